@@ -8,7 +8,7 @@ import type { FleetStatus, History, MemberStatus } from "../status/fleet_model.t
 import { type MemberInfo, memberStateName } from "../status/read_model.ts";
 import type { ReplyOf } from "./protocol.ts";
 import type { GatheredFiles } from "../fleet/replaced_files.ts";
-import { CHUNK_BYTES } from "../model/content.ts";
+import { CHUNK_BYTES } from "../model/artifact.ts";
 
 /** Members in one reply to `members`: with the longest names and tags it takes about a megabyte. */
 const MEMBERS_PER_REPLY = 1_000;

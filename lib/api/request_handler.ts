@@ -57,7 +57,7 @@ import type { ClientService } from "./server.ts";
 import { silenceWarnings } from "../silences/batch_warnings.ts";
 import type { Steering } from "./steering.ts";
 import type { StoredInputs } from "./stored_inputs.ts";
-import { type ContentService, withContents } from "./content_requests.ts";
+import { type ArtifactService, withArtifacts } from "./artifact_requests.ts";
 import { putSecret, type SecretService } from "./secret_requests.ts";
 import { UsageError } from "../base/errors.ts";
 
@@ -100,7 +100,7 @@ export interface RequestHandlerOptions extends BatchIssuerOptions, BatchResultsO
   readonly audit: (change: { token: string; request: string; subject: string }) => void;
   readonly inputs: Pick<StoredInputs, "put">;
   readonly files: FetchService;
-  readonly contents?: ContentService;
+  readonly artifacts?: ArtifactService;
   readonly replacedFiles: (query: HistoryQuery, signal: AbortSignal) => Promise<GatheredFiles>;
   readonly secrets: SecretService;
   /** The members that operators have retired. */
@@ -147,31 +147,31 @@ export class RequestHandler implements ClientService {
       return { type: "done" };
     },
     offer_pieces: ({ pieces: chunks }) =>
-      withContents(this.#options.contents, async (contents) => (
+      withArtifacts(this.#options.artifacts, async (artifacts) => (
         {
           type: "lacking_pieces",
-          places: await contents.offer(chunks),
+          places: await artifacts.offer(chunks),
           takesMore: true,
-          cacheBytes: contents.store.maxBytes,
+          cacheBytes: artifacts.store.maxBytes,
         } as const
       )),
     put_piece: ({ piece: chunk, more = [] }) =>
-      withContents(this.#options.contents, async (contents) => {
-        for (const each of [chunk, ...more]) await contents.upload(each);
+      withArtifacts(this.#options.artifacts, async (artifacts) => {
+        for (const each of [chunk, ...more]) await artifacts.upload(each);
         return { type: "done" } as const;
       }),
     pulls: ({ root }) => ({
       type: "pulls",
-      members: this.#options.contents?.listPulls(root) ?? [],
+      members: this.#options.artifacts?.listPulls(root) ?? [],
     }),
     content_list: ({ root }, signal) =>
-      withContents(
-        this.#options.contents,
-        async (contents) => [...listPages(await contents.list({ list: root }, signal)), SETTLED],
+      withArtifacts(
+        this.#options.artifacts,
+        async (artifacts) => [...listPages(await artifacts.list({ list: root }, signal)), SETTLED],
       ),
     content_copies: ({ root }, signal) =>
-      withContents(this.#options.contents, async (contents) => (
-        { type: "content_copies", ...await contents.findCopies(root, signal) } as const
+      withArtifacts(this.#options.artifacts, async (artifacts) => (
+        { type: "content_copies", ...await artifacts.findCopies(root, signal) } as const
       )),
     fetch: (request, signal, caller) => {
       const order = withSender(request.order, caller);

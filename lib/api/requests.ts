@@ -56,7 +56,7 @@ import {
   SILENCE_INFO,
   TOKEN_INFO,
 } from "./message_parts.ts";
-import { CHUNK_BYTES, CHUNK_RECORD, MEMBER_PULL } from "../model/content.ts";
+import { CHUNK_BYTES, CHUNK_RECORD, MEMBER_PULL } from "../model/artifact.ts";
 import { REPLACED_FILE } from "../model/replaced_file_codec.ts";
 import { SALTED_VALUE, SIGNED_COMPARISON } from "../secrets/entry.ts";
 import { DEPLOYMENT_RECORD } from "../deployments/history_codec.ts";

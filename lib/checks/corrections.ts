@@ -14,7 +14,7 @@
  */
 import { isOlder, type Release } from "../base/features.ts";
 import { type Check, isFailure, type Outcome } from "../model/check.ts";
-import { readTemplateText } from "../model/content.ts";
+import { readTemplateText } from "../model/artifact.ts";
 import type { FactCorrection } from "../model/facts.ts";
 import { matchesTarget, type Target, type TargetedMember } from "../model/target.ts";
 import { deriveReason } from "../model/private_span.ts";

@@ -7,7 +7,7 @@ import type { CheckResult, CommandOutput, FieldValue, Outcome } from "../model/c
 import type { ClockOffset } from "../runtime/clock_offset.ts";
 import type { Host, OutputStream } from "../runtime/host.ts";
 import type { WrittenFile } from "../runtime/writer.ts";
-import type { ContentAccess } from "./content_access.ts";
+import type { ArtifactAccess } from "./artifact_access.ts";
 import type { Matcher } from "./matching/matcher.ts";
 import type { PathHistory } from "./path_history.ts";
 
@@ -124,7 +124,7 @@ export interface ProbeContext {
   /** Absent without a daemon. */
   readonly memory?: CheckMemory | undefined;
   /** Absent on a node without a state directory. */
-  readonly contents?: ContentAccess | undefined;
+  readonly artifacts?: ArtifactAccess | undefined;
   /** The folder for the backups of `gcheck deploy`; absent without a state directory. */
   readonly backups?: string | undefined;
   /** Whether a token with `check` permissions has sent the check. `host` then refuses some paths. */

@@ -6,7 +6,7 @@
 import { createHash, type Hash } from "node:crypto";
 import { bytesText } from "../base/byte_size.ts";
 import { HostError, WireError } from "../base/errors.ts";
-import { FOLDER_ENTRIES_MAX } from "../model/content.ts";
+import { FOLDER_ENTRIES_MAX } from "../model/artifact.ts";
 import { ArchiveDecoder, type ArchiveRecord } from "../model/fetch_archive.ts";
 import type { Download, DownloadFolder } from "../runtime/downloads.ts";
 

@@ -3,8 +3,8 @@
  * @module
  */
 import { withSource } from "../base/flag_errors.ts";
-import { Downloader } from "../content/archives/downloader.ts";
-import { getUrl } from "../content/archives/get_url.ts";
+import { Downloader } from "../artifacts/archives/downloader.ts";
+import { getUrl } from "../artifacts/archives/get_url.ts";
 import { DenoServices } from "../deno/net/services.ts";
 import { readCertificateFolders, readCertificates } from "../deno/net/tls_identity.ts";
 import { openDownloadCache } from "../deno/storage/download_cache.ts";

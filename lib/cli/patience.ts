@@ -4,7 +4,7 @@
  */
 import type { Check } from "../model/check.ts";
 import { CHECK_TIMEOUT_MS } from "../base/limits.ts";
-import { listContents } from "../model/content.ts";
+import { listArtifacts } from "../model/artifact.ts";
 
 /** Caps the wait, because a timer cannot be set for more than about 24 days. */
 const RUN_MAX_MS = 7 * 24 * 3_600_000;
@@ -23,7 +23,7 @@ function limitOf(check: Check): number {
   // A repair that had to wait runs its check again before its action, and the last recheck may time out.
   const repairMs = probeMs + check.actionTimeoutMs + recheckMs + timeoutMs;
   // The download of an artifact has no timeout while it makes progress, so assume a slow rate.
-  const pullMs = listContents([check]).reduce(
+  const pullMs = listArtifacts([check]).reduce(
     (sum, { size }) => sum + size / SLOWEST_BYTES_PER_MS,
     0,
   );

@@ -6,15 +6,15 @@ import { isAbsolute, join } from "@std/path";
 import { findExclusionProblem } from "../base/path_patterns.ts";
 import type { PackageIdentity } from "../checks/check_type.ts";
 import type { UrlSource } from "../checks/fields/url_source.ts";
-import type { Downloader } from "../content/archives/downloader.ts";
+import type { Downloader } from "../artifacts/archives/downloader.ts";
 import type { FingerprintOptions } from "../model/fingerprints.ts";
 import { showUrl } from "../base/url_password.ts";
-import { SourceListing, type SourceOptions } from "../content/source_listing.ts";
+import { SourceListing, type SourceOptions } from "../artifacts/source_listing.ts";
 import type { FolderReader } from "../runtime/folders.ts";
 import { HostError, UsageError } from "../base/errors.ts";
 import { type Inspect, requireDecodableNames } from "../base/undecodable_names.ts";
 import type { WantedSource } from "../language/files/paths.ts";
-import { CONTENT_DEFAULT_MAX_BYTES, type ContentName } from "../model/content.ts";
+import { ARTIFACT_DEFAULT_MAX_BYTES, type ArtifactName } from "../model/artifact.ts";
 
 const DELETES_ALL =
   "has no files, so the whole destination would be emptied: name the right folder";
@@ -70,8 +70,8 @@ export class SourceFiles {
     throw new UsageError(`${JSON.stringify(path)} ${DELETES_ALL}`);
   }
 
-  /** Implements `FileAccess.readContent`. */
-  async readForCheck(path: string, wanted: WantedSource): Promise<ContentName | undefined> {
+  /** Implements `FileAccess.readArtifact`. */
+  async readForCheck(path: string, wanted: WantedSource): Promise<ArtifactName | undefined> {
     const found = this.describe(path);
     if (!wanted.isFolder && (!found || found.isFolder || found.sizeBytes <= wanted.inlineBytes)) {
       return undefined;
@@ -80,7 +80,8 @@ export class SourceFiles {
       throw new UsageError(`${JSON.stringify(path)} is not a folder: use file_equals`);
     }
     const remedy = "split it, or use gcheck copy -max-size";
-    return (await this.read(path, { ...wanted, maxBytes: CONTENT_DEFAULT_MAX_BYTES, remedy })).name;
+    return (await this.read(path, { ...wanted, maxBytes: ARTIFACT_DEFAULT_MAX_BYTES, remedy }))
+      .name;
   }
 
   /** Implements `FileAccess.download`. */
@@ -88,11 +89,11 @@ export class SourceFiles {
     source: UrlSource,
     wanted: WantedSource,
     downloader: Downloader,
-  ): Promise<ContentName> {
+  ): Promise<ArtifactName> {
     const key = JSON.stringify([source.sha256, source.extract, wanted]);
     const reader = await downloader.open(source, wanted.isFolder ? "directory" : "file");
     const label = showUrl(source.url);
-    const limit = { maxBytes: CONTENT_DEFAULT_MAX_BYTES, remedy: "extract or exclude a part" };
+    const limit = { maxBytes: ARTIFACT_DEFAULT_MAX_BYTES, remedy: "extract or exclude a part" };
     try {
       const listing = this.#listings.get(key) ??
         new SourceListing(reader, "/", { ...wanted, ...limit, label });
@@ -106,8 +107,8 @@ export class SourceFiles {
   }
 
   /** Implements `FileAccess.identifyPackage`. */
-  async identifyPackage(content: ContentName | Uint8Array): Promise<PackageIdentity> {
-    const { identifyPackage } = await import("../content/archives/package_header.ts");
+  async identifyPackage(content: ArtifactName | Uint8Array): Promise<PackageIdentity> {
+    const { identifyPackage } = await import("../artifacts/archives/package_header.ts");
     if (content instanceof Uint8Array) return await identifyPackage(content);
     const listing = this.find(content.list)!;
     using file = (this.#downloads.get(listing) ?? this.#reader).open(listing.tree.top);

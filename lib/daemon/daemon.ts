@@ -51,14 +51,14 @@ import { Serving } from "./serving.ts";
 import type { DaemonOptions } from "./settings.ts";
 import { Stores } from "./stores.ts";
 import { startWatching } from "./watching.ts";
-import type { Contents } from "../content/contents.ts";
+import type { Artifacts } from "../artifacts/artifacts.ts";
 
 /** A running node, from `start` to `stop`. */
 export class Daemon {
   readonly #core: Core;
   readonly #stores: Stores;
   readonly #runner: Runner;
-  readonly #contents: Contents | undefined;
+  readonly #artifacts: Artifacts | undefined;
   readonly #deployments: Deployments;
   readonly #ackReviews: AckReviews;
   readonly #batches: Batches;
@@ -161,7 +161,7 @@ export class Daemon {
 
     const running = createRunner(core, stores);
     const runner = this.#runner = running.runner;
-    const contents = this.#contents = running.spreading?.contents;
+    const artifacts = this.#artifacts = running.spreading?.artifacts;
     const isDrained = () =>
       drains.of(name) !== undefined || silences.matches({ node: name }, "drain");
     const service = new ServiceGuard({
@@ -231,7 +231,7 @@ export class Daemon {
       silences,
       notifier,
       tokens,
-      contents,
+      artifacts,
       replaced: running.replaced,
       secrets: stores.secrets,
       deployments,
@@ -294,7 +294,7 @@ export class Daemon {
     await runs.reportsSettled(REPORT_GRACE_MS);
     requests.close();
     files.close();
-    this.#contents?.close();
+    this.#artifacts?.close();
     await node.leave(LEAVE_TIMEOUT_MS);
     clients?.close();
     agent?.close();

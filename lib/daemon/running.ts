@@ -86,7 +86,7 @@ export function createRunner(core: Core, stores: Stores): Running {
     originals: stores.originals,
     marks,
     privateLog,
-    contents: spreading?.access,
+    artifacts: spreading?.access,
     writer: {
       command: runtime.writerCommand ?? [],
       store: runtime.chunkFiles?.({ name })?.directory,

@@ -20,7 +20,7 @@ import type { Batches } from "./batches.ts";
 import type { Core } from "./core.ts";
 import { findUnreachable } from "./unreachable_node.ts";
 import { startFetching } from "./fetching.ts";
-import type { ContentService } from "../api/content_requests.ts";
+import type { ArtifactService } from "../api/artifact_requests.ts";
 import { serveReplacedFiles } from "../fleet/replaced_files.ts";
 import type { ReplacedFiles } from "../run/replaced_files.ts";
 import type { SecretService } from "../api/secret_requests.ts";
@@ -36,7 +36,7 @@ export interface Served {
   readonly silences: Silences;
   readonly notifier: Notifier;
   readonly tokens: Tokens;
-  readonly contents: ContentService;
+  readonly artifacts: ArtifactService;
   readonly replaced: Pick<ReplacedFiles, "list">;
   readonly secrets: SecretService;
   readonly deployments: Deployments;
@@ -74,7 +74,7 @@ export class Serving {
     });
     this.requests = new RequestHandler({
       files: this.files,
-      contents: served.contents,
+      artifacts: served.artifacts,
       replacedFiles: serveReplacedFiles({
         peers,
         calls,

@@ -8,7 +8,7 @@ import { bytes, count, encodeMessage, list, row, text, tryDecode } from "../base
 import { type Entry, VALUE_MAX_BYTES } from "../cluster/replication/entry.ts";
 import { KEYS_MAX, type ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
-import { type ContentName, listContents } from "../model/content.ts";
+import { type ArtifactName, listArtifacts } from "../model/artifact.ts";
 import type { Catalog } from "../schedules/catalog.ts";
 import {
   decodeDefinition,
@@ -27,12 +27,12 @@ const FAILED_STORED = 3;
 
 interface StoredVersion {
   /** Listed apart, so that a daemon need not decode the definition to keep them. */
-  readonly contents: readonly ContentName[];
+  readonly contents: readonly ArtifactName[];
   readonly definition: Uint8Array;
 }
 
 const STORED = row<StoredVersion>({
-  contents: list(row<ContentName>({ list: text({ max: 128 }), size: count() })),
+  contents: list(row<ArtifactName>({ list: text({ max: 128 }), size: count() })),
   definition: bytes({ max: VALUE_MAX_BYTES }),
 });
 
@@ -54,9 +54,9 @@ export function makeVersionKey(name: string, removals: number, definition: Defin
 
 /** The value of a version's entry. It may be too large for one. */
 export function encodeStoredVersion(definition: Definition): Uint8Array {
-  const contents = listContents(definition.checks);
+  const artifacts = listArtifacts(definition.checks);
   const encoded = encodeDefinition({ ...definition, restoration: undefined });
-  return encodeMessage(STORED, { contents, definition: pack(encoded) });
+  return encodeMessage(STORED, { contents: artifacts, definition: pack(encoded) });
 }
 
 /** The version in an entry, if there is one. Raises `WireError`. */
@@ -66,7 +66,7 @@ export function decodeStoredVersion(entry: Entry | undefined): Definition | unde
 }
 
 /** The artifacts of the version in an entry. */
-export function listStoredContents({ value }: Entry): readonly ContentName[] {
+export function listStoredArtifacts({ value }: Entry): readonly ArtifactName[] {
   return (value && tryDecode(STORED, value))?.contents ?? [];
 }
 

@@ -15,7 +15,7 @@ import { compileExclusions, matchesName, splitAtWildcard } from "../base/path_pa
 import { describeUndecodable, findUndecodablePaths } from "../base/undecodable_names.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import { OwnFileError } from "../checks/confined_host.ts";
-import { FOLDER_ENTRIES_MAX, joinEntryPath, splitEntryPath } from "../model/content.ts";
+import { FOLDER_ENTRIES_MAX, joinEntryPath, splitEntryPath } from "../model/artifact.ts";
 import type { FetchEnd, WantedFile } from "../model/fetch.ts";
 import { type ArchiveRecord, encodeArchiveRecord } from "../model/fetch_archive.ts";
 import type { ReadSmallFiles, SmallFile } from "../runtime/folders.ts";

@@ -2,7 +2,7 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { WireError } from "../base/errors.ts";
 import { decode } from "../std/msgpack_decode.ts";
 import { Encoder } from "../std/msgpack_encode.ts";
-import { decodeList, encodeListEntries } from "./content.ts";
+import { decodeList, encodeListEntries } from "./artifact.ts";
 import { readPackedEntry } from "./packed_entry.ts";
 
 const TOP = { type: "directory", path: "", mode: 0o755 };

@@ -8,7 +8,7 @@
  */
 import { createHash } from "node:crypto";
 import type { DirectorySurvey, FolderCache, Ownership } from "../runtime/folders.ts";
-import { type ListRun, splitIntoRuns } from "./content.ts";
+import { type ListRun, splitIntoRuns } from "./artifact.ts";
 import { SETTLED_MS } from "./fingerprints.ts";
 
 /** A shorter list, of less than about 350 files, is compared without seals. */

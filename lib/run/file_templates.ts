@@ -6,8 +6,8 @@
 import { HostError } from "../base/errors.ts";
 import { isOlder } from "../base/features.ts";
 import type { CheckMemory } from "../checks/check_type.ts";
-import { type ContentAccess, requireContents } from "../checks/content_access.ts";
-import { type ContentName, readTemplateText } from "../model/content.ts";
+import { type ArtifactAccess, requireArtifacts } from "../checks/artifact_access.ts";
+import { type ArtifactName, readTemplateText } from "../model/artifact.ts";
 import { BoundedMap } from "../base/bounded_map.ts";
 import { CHECK_TIMEOUT_MS, REASON_MAX_BYTES, TEMPLATE_FILE_MAX_BYTES } from "../base/limits.ts";
 import { encodeUtf8, truncateUtf8 } from "../base/utf8.ts";
@@ -34,7 +34,7 @@ export type ListMembers = () => MemberListing | undefined;
 export interface FileTemplatesOptions {
   readonly host: Host;
   /** Absent without a state directory. */
-  readonly contents?: ContentAccess | undefined;
+  readonly artifacts?: ArtifactAccess | undefined;
   readonly timers: Timers;
   /** Absent without a daemon. */
   readonly listMembers?: ListMembers | undefined;
@@ -157,7 +157,7 @@ export class FileTemplates {
   }
 
   /** Fetches a template that is too large to be stored in its schedule. */
-  async #pullText(content: ContentName, check: Check, stopping: AbortSignal): Promise<string> {
+  async #pullText(content: ArtifactName, check: Check, stopping: AbortSignal): Promise<string> {
     const { timers } = this.#options;
     if (check.confinedTo !== undefined || content.size > TEMPLATE_FILE_MAX_BYTES) {
       throw new HostError(
@@ -168,7 +168,7 @@ export class FileTemplates {
     const cancel = timers.after(check.timeoutMs ?? CHECK_TIMEOUT_MS, () => late.abort());
     const signal = AbortSignal.any([stopping, late.signal]);
     try {
-      const bytes = await requireContents(this.#options).readFile(content, signal);
+      const bytes = await requireArtifacts(this.#options).readFile(content, signal);
       if (bytes.length !== content.size) throw new HostError("the stored template is damaged");
       return new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
     } finally {

@@ -7,8 +7,8 @@ import { HostError } from "../base/errors.ts";
 import { ACTION_OUTPUT_MAX_BYTES } from "../base/limits.ts";
 import { decodeText, diffLines } from "../base/text_difference.ts";
 import { printable } from "../base/printable.ts";
-import type { ContentAccess } from "../checks/content_access.ts";
-import { joinEntryPath } from "../model/content.ts";
+import type { ArtifactAccess } from "../checks/artifact_access.ts";
+import { joinEntryPath } from "../model/artifact.ts";
 import { smallFile } from "../checks/probes/small_file.ts";
 import type { Operation, RepairPlan } from "../checks/repairs/repair.ts";
 import {
@@ -37,7 +37,7 @@ export interface FileTask {
   readonly pipeline: {
     readonly host: Host;
     readonly closing: AbortSignal;
-    readonly contents?: ContentAccess | undefined;
+    readonly artifacts?: ArtifactAccess | undefined;
     readonly memories?: CheckMemories;
     readonly marks?: PathMarks;
     readonly ownPaths?: (() => readonly string[]) | undefined;
@@ -127,12 +127,12 @@ async function pullWrittenText(
   task: FileTask,
   operation: Operation,
 ): Promise<FileText | undefined> {
-  const { contents, closing } = task.pipeline;
+  const { artifacts, closing } = task.pipeline;
   if (operation.kind === "write" && "copy" in operation.content) {
     return await readFileText(task, operation.path, undefined, operation.content.copy);
   }
   if (operation.kind !== "write" || !isSmallPull(operation)) return undefined;
-  const bytes = await contents?.readFile(operation.pulls!.content, closing).catch(() => undefined);
+  const bytes = await artifacts?.readFile(operation.pulls!.content, closing).catch(() => undefined);
   return bytes ? judgeBytes(task, operation.path, bytes) : { withheld: "unreadable" };
 }
 
@@ -142,13 +142,13 @@ async function withFolderDifferences(
   { realPath, replaces = [], pulls, extra }: Operation & { readonly kind: "folder" },
   action: ActionResult,
 ): Promise<ActionResult> {
-  const { contents, closing } = task.pipeline;
+  const { artifacts, closing } = task.pipeline;
   const paths = replaces.slice(0, FOLDER_DIFFERENCES_MAX).map((path) =>
     path.slice(realPath.length + 1)
   );
   if (paths.length === 0 || pulls === undefined) return action;
   const wanted = { paths, maxBytes: KEPT_FILE_MAX_BYTES };
-  const written = await contents?.readSmallFiles(pulls.content, wanted, closing).catch(() =>
+  const written = await artifacts?.readSmallFiles(pulls.content, wanted, closing).catch(() =>
     undefined
   );
   const removed = new Set(extra.map(({ path }) => path));

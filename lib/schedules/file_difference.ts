@@ -8,7 +8,7 @@ import { checkType } from "../checks/registry.ts";
 import { namesSecret } from "../checks/secrets/named.ts";
 import { isPackedTemplate, unpackTemplate } from "../checks/templates/packed.ts";
 import type { Check } from "../model/check.ts";
-import { listContents } from "../model/content.ts";
+import { listArtifacts } from "../model/artifact.ts";
 import { withoutMemberValues } from "../model/member_values.ts";
 import { looksConfidential } from "../model/confidential_files.ts";
 import type { Definition } from "./definition.ts";
@@ -41,7 +41,7 @@ export function compareFiles(
     const both = [check, ...old ? [old] : []];
     const head = `file ${withoutMemberValues(String(check.fields.path))} of check ${check.name}:`;
     if (both.some(({ fields }) => fields.secret)) return { head: `${head} it is secret` };
-    if (listContents(both).length > 0) return { head: `${head} it is large` };
+    if (listArtifacts(both).length > 0) return { head: `${head} it is large` };
     if (both.some(isHidden)) return { head: `${head} it is confidential` };
     const [from, to] = [old === undefined ? "" : textOf(old), textOf(check)];
     if (from === undefined || to === undefined) return { head: `${head} it is not text` };
@@ -75,7 +75,7 @@ function withArtifacts(
   const describe = (definition: Definition | undefined) => {
     const check = definition?.checks.find(({ name }) => name === change.check);
     if (check === undefined || check.fields.secret) return undefined;
-    const [artifact] = listContents([check]);
+    const [artifact] = listArtifacts([check]);
     return artifact && `artifact ${artifact.list.slice(0, 8)}, ${artifact.size} bytes`;
   };
   return {

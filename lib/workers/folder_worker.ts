@@ -3,7 +3,7 @@
  * nearly double its memory use.
  * @module
  */
-import { runFolderJob } from "../content/folders/jobs.ts";
+import { runFolderJob } from "../artifacts/folders/jobs.ts";
 import { serveFolderJobs } from "../deno/host/folder_thread.ts";
 
 serveFolderJobs(runFolderJob);

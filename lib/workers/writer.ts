@@ -5,7 +5,7 @@
  */
 import { runOneOrder, serveOrders } from "../deno/storage/writer_process.ts";
 import { carryOut } from "../writer/writer.ts";
-import { answerJob, type ComparingOrder } from "../content/folders/writer_jobs.ts";
+import { answerJob, type ComparingOrder } from "../artifacts/folders/writer_jobs.ts";
 import { makeFolderReader } from "../deno/storage/folder_reader.ts";
 import { runSmallFileReader } from "../deno/storage/small_files.ts";
 import { type HelperMode, READ_FILES, SERVE_WRITES, WRITE_FILES } from "../base/called_program.ts";

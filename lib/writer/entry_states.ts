@@ -4,7 +4,7 @@
  * @module
  */
 import { HostError } from "../base/errors.ts";
-import { CHUNK_BYTES, digestOfChunk, joinDigests, type ListEntry } from "../model/content.ts";
+import { CHUNK_BYTES, digestOfChunk, joinDigests, type ListEntry } from "../model/artifact.ts";
 import type { OpenEntry } from "../runtime/folders.ts";
 import { readChunks } from "./staging.ts";
 

@@ -14,7 +14,7 @@
 import { useOnce } from "../base/disposal.ts";
 import { HostError } from "../base/errors.ts";
 import { encodeUtf8 } from "../base/utf8.ts";
-import { joinEntryPath, splitEntryPath } from "../model/content.ts";
+import { joinEntryPath, splitEntryPath } from "../model/artifact.ts";
 import type { OpenEntry } from "../runtime/folders.ts";
 import { describeContent, describeOld } from "./entry_states.ts";
 import { type Leftovers, LIST_SUFFIX, nameKeptFolder, removeWithFiles } from "./leftovers.ts";

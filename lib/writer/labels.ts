@@ -5,7 +5,7 @@
  * @module
  */
 import { encodeUtf8 } from "../base/utf8.ts";
-import { joinEntryPath, splitEntryPath } from "../model/content.ts";
+import { joinEntryPath, splitEntryPath } from "../model/artifact.ts";
 import type { OpenEntry, WriterSystem } from "../runtime/folders.ts";
 import type { FileType } from "../runtime/host.ts";
 import { LABEL } from "./extended_attributes.ts";

@@ -5,7 +5,7 @@
  */
 import { useOnce } from "../base/disposal.ts";
 import { HostError } from "../base/errors.ts";
-import { CHUNK_BYTES, joinEntryPath } from "../model/content.ts";
+import { CHUNK_BYTES, joinEntryPath } from "../model/artifact.ts";
 import type { OpenEntry, Ownership } from "../runtime/folders.ts";
 import { copyExtended, LABEL } from "./extended_attributes.ts";
 import { STAGED_PREFIX } from "./operations.ts";

@@ -4,7 +4,7 @@
  * its file has been unchanged for `SETTLED_MS`.
  * @module
  */
-import { CHUNK_BYTES, pickEntries, splitEntryPath } from "../model/content.ts";
+import { CHUNK_BYTES, pickEntries, splitEntryPath } from "../model/artifact.ts";
 import { type FileStamp, Fingerprints, SETTLED_MS } from "../model/fingerprints.ts";
 import type { OpenEntry, OpenStatus } from "../runtime/folders.ts";
 import { readDigest } from "./entry_states.ts";

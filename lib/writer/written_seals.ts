@@ -3,7 +3,7 @@
  * comparison reads none of their files.
  * @module
  */
-import type { ListEntry } from "../model/content.ts";
+import type { ListEntry } from "../model/artifact.ts";
 import {
   SEALED_LIST_MIN_BYTES,
   type SealedFolder,

@@ -6,7 +6,7 @@ import { SeededRandom } from "../sim/simulator/time.ts";
 import { CHECK_DECODERS } from "./decoders/checks.ts";
 import { CLIENT_DECODERS } from "./decoders/client.ts";
 import { ALERT_DECODERS } from "./decoders/alerts.ts";
-import { CONTENT_DECODERS } from "./decoders/contents.ts";
+import { ARTIFACT_DECODERS } from "./decoders/artifacts.ts";
 import { FETCH_DECODERS } from "./decoders/fetch.ts";
 import { GOSSIP_DECODERS } from "./decoders/gossip.ts";
 import { HTTP_DECODERS } from "./decoders/http.ts";
@@ -36,7 +36,7 @@ const SUBJECTS: readonly Subject[] = [
   ...SCHEDULE_DECODERS,
   ...FETCH_DECODERS,
   ...SECRET_CALL_DECODERS,
-  ...CONTENT_DECODERS,
+  ...ARTIFACT_DECODERS,
   ...HTTP_DECODERS,
   ...MEMBER_DECODERS,
   ...SECRET_DECODERS,

@@ -74,7 +74,7 @@ async function loadCheckFile(name: string, disk: Disk): Promise<void> {
     read: (path) =>
       Promise.resolve(encodeUtf8(disk[path] ?? (path.endsWith(".yaml") ? ANY_ROLE : ""))),
     list: () => Promise.resolve(undefined),
-    readContent: (_, { isFolder }) =>
+    readArtifact: (_, { isFolder }) =>
       Promise.resolve(isFolder ? { list: "0".repeat(64), size: 1 } : undefined),
   });
 }

@@ -9,10 +9,10 @@ import { encodeUtf8, utf8Length } from "../../base/utf8.ts";
 import type { FieldValues, ProbeContext, StoredInput } from "../check_type.ts";
 import { isPackedTemplate } from "../templates/packed.ts";
 import { type Kind, TEXT } from "../fields/kinds.ts";
-import { type ContentName, readContentName } from "../../model/content.ts";
+import { type ArtifactName, readArtifactName } from "../../model/artifact.ts";
 
 /** Standard input: the bytes themselves, a reference to bytes on the origin of the batch, or an artifact. */
-export type Input = Uint8Array | StoredInput | ContentName;
+export type Input = Uint8Array | StoredInput | ArtifactName;
 
 const SHA_256 = /^[0-9a-f]{64}$/;
 
@@ -39,8 +39,8 @@ export const INPUT: Kind<Input> = {
     const isStored = count === 2 && typeof sha256 === "string" && SHA_256.test(sha256) &&
       typeof size === "number" && Number.isInteger(size) && size > 0 && size <= INPUT_MAX_BYTES;
     if (isStored) return { sha256, size };
-    const content = readContentName(value);
-    if (content !== undefined) return content;
+    const artifact = readArtifactName(value);
+    if (artifact !== undefined) return artifact;
     throw new UsageError('must be a text, or an object such as {"base64": "AAE="}');
   },
 };

@@ -4,7 +4,7 @@
  */
 import { andMore } from "../../base/lists.ts";
 import { printable } from "../../base/printable.ts";
-import type { FolderFindings, FolderStep } from "../content_access.ts";
+import type { FolderFindings, FolderStep } from "../artifact_access.ts";
 
 /** The past tense of each step. */
 export const DONE: Readonly<Record<FolderStep, string>> = {

@@ -7,13 +7,13 @@ import { findExclusionProblem } from "../../base/path_patterns.ts";
 import { isWithin } from "../../base/paths.ts";
 import { quote } from "../../base/quote.ts";
 import {
-  type ContentName,
+  type ArtifactName,
   joinEntryPath,
-  readContentName,
+  readArtifactName,
   splitEntryPath,
-} from "../../model/content.ts";
+} from "../../model/artifact.ts";
 import type { ProbeContext } from "../check_type.ts";
-import { type FolderFindings, requireContents } from "../content_access.ts";
+import { type FolderFindings, requireArtifacts } from "../artifact_access.ts";
 import type { Kind } from "../fields/kinds.ts";
 import { findLinkEnd } from "../repairs/whole_file.ts";
 
@@ -21,7 +21,7 @@ import { findLinkEnd } from "../repairs/whole_file.ts";
 const NO_ID = -1;
 
 /** The value of the field `content` of a folder. */
-export const CONTENT: Kind<ContentName> = {
+export const ARTIFACT: Kind<ArtifactName> = {
   name: "object",
   schema: {
     type: "object",
@@ -30,8 +30,8 @@ export const CONTENT: Kind<ContentName> = {
     additionalProperties: false,
   },
   read(value) {
-    const content = readContentName(value);
-    if (content !== undefined) return content;
+    const artifact = readArtifactName(value);
+    if (artifact !== undefined) return artifact;
     throw new UsageError('is written by gcheck; give "source" in its place');
   },
 };
@@ -39,7 +39,7 @@ export const CONTENT: Kind<ContentName> = {
 /** The desired state of a directory, from the fields of `directory_equals`. */
 export interface SourcedFolder {
   readonly path: string;
-  readonly content: ContentName | undefined;
+  readonly content: ArtifactName | undefined;
   readonly exclude: readonly string[] | undefined;
   readonly delete: boolean;
   readonly owner: string | undefined;
@@ -66,8 +66,8 @@ export async function probeFolder(
   context: ProbeContext,
 ): Promise<SeenFolder> {
   const { host, isConfined = false, signal } = context;
-  const { content, exclude = [], delete: deletes, repair: isRepaired } = fields;
-  if (content === undefined) throw new HostError("gcheck has not read the source of this check");
+  const { content: artifact, exclude = [], delete: deletes, repair: isRepaired } = fields;
+  if (artifact === undefined) throw new HostError("gcheck has not read the source of this check");
   // Reasons quote `fields.path` unchanged, because a shortened secret in it would not be redacted.
   const path = withoutLastSlash(fields.path);
   const status = await host.fileStatus(path, { ...context, follow: false });
@@ -99,14 +99,14 @@ export async function probeFolder(
   const problem = findExclusionProblem(exclude, [realPath]);
   if (problem !== undefined) throw new HostError(`exclude ${problem}`);
   const spared = deletes ? await findSpared([path, realPath], context) : [];
-  const contents = requireContents(context);
-  const request = { content, path: realPath, exclude, deletes, spared, owner };
-  const found = await contents.compareFolder({ ...request, isRepaired, isConfined }, signal);
+  const artifacts = requireArtifacts(context);
+  const request = { content: artifact, path: realPath, exclude, deletes, spared, owner };
+  const found = await artifacts.compareFolder({ ...request, isRepaired, isConfined }, signal);
   return {
     realPath,
     found,
     lack,
-    parts: found.changes ? await contents.listParts(content, signal) : [],
+    parts: found.changes ? await artifacts.listParts(artifact, signal) : [],
   };
 }
 

@@ -18,7 +18,7 @@ import type { CheckResult } from "../../model/check.ts";
 import type { StampedBytes } from "../../model/file_stamp.ts";
 import type { FileOperation } from "../../writer/operations.ts";
 import type { FieldProblem, FieldValues, ProbeContext, ProbeOutcome } from "../probe_context.ts";
-import type { ContentPull } from "../content_access.ts";
+import type { ArtifactPull } from "../artifact_access.ts";
 
 /**
  * The placeholder action of a check that has `repair: true` but no `action`. It is needed because a check
@@ -79,7 +79,7 @@ export type Operation = (FileOperation | ProgramOperation) & {
   /** For a write: the old content, so that the record of replaced files need not read it again. */
   readonly present?: StampedBytes;
   /** The chunks that must be in the cache. They are fetched before the member is drained. */
-  readonly pulls?: ContentPull;
+  readonly pulls?: ArtifactPull;
 };
 
 /** What a repair would do now. */

@@ -3,7 +3,7 @@
  * A _state_ identifies the type and the content of a path, in the format of `describeWanted`.
  * @module
  */
-import { CHUNK_BYTES, digestOfChunk } from "../../model/content.ts";
+import { CHUNK_BYTES, digestOfChunk } from "../../model/artifact.ts";
 import type { FileStatus } from "../../runtime/host.ts";
 import { describeWanted, NOTHING } from "../../writer/entry_states.ts";
 import type { Takeover } from "../path_history.ts";

@@ -5,14 +5,14 @@
  */
 import { HostError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
-import { type ContentName, digestOfChunk, joinDigests } from "../../model/content.ts";
+import { type ArtifactName, digestOfChunk, joinDigests } from "../../model/artifact.ts";
 import { hasStamp, type StampedBytes, stampOf } from "../../model/file_stamp.ts";
 import type { FileStatus } from "../../runtime/host.ts";
 import { NEW_FILE_MODE } from "../../writer/operations.ts";
 import type { ProbeContext } from "../check_type.ts";
 import { readBlocks } from "../probes/text/file_blocks.ts";
 import { streamChunks } from "../probes/text/file_chunks.ts";
-import { requireContents } from "../content_access.ts";
+import { requireArtifacts } from "../artifact_access.ts";
 import { type Input, readInputBytes } from "../probes/command_input.ts";
 import type { Operation } from "./repair.ts";
 
@@ -45,7 +45,10 @@ export interface SeenFile {
   /** For a symbolic link: its final target. */
   readonly linkEnd?: string | undefined;
   /** The wanted bytes, or the chunks of a large file. */
-  readonly content: Uint8Array | { readonly name: ContentName; readonly chunks: readonly string[] };
+  readonly content: Uint8Array | {
+    readonly name: ArtifactName;
+    readonly chunks: readonly string[];
+  };
   /** Absent if the path is a regular file with the wanted content. For a large file, `line` is not known. */
   readonly difference?: { readonly line?: number } | undefined;
   readonly other: OtherAccounts;
@@ -66,7 +69,7 @@ export async function probeFile(
   const content = "list" in input
     ? {
       name: input,
-      chunks: (await requireContents(context).describeFile(input, context.signal)).digests,
+      chunks: (await requireArtifacts(context).describeFile(input, context.signal)).digests,
     }
     : await readInputBytes(input, context);
   const file = await context.host.fileStatus(path, { ...context, follow: false });

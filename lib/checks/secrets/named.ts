@@ -4,7 +4,7 @@
  */
 import { UsageError } from "../../base/errors.ts";
 import { type Check, type FieldValue, listReferencedNames } from "../../model/check.ts";
-import { readTemplateText } from "../../model/content.ts";
+import { readTemplateText } from "../../model/artifact.ts";
 import {
   isPackedTemplate,
   listTemplateReferences,

@@ -6,7 +6,7 @@
 import { UsageError } from "../../base/errors.ts";
 import { decodeUtf8, encodeUtf8 } from "../../base/utf8.ts";
 import type { Check, FieldValue, Probed } from "../../model/check.ts";
-import { type ContentName, readContentName } from "../../model/content.ts";
+import { type ArtifactName, readArtifactName } from "../../model/artifact.ts";
 import type { Target } from "../../model/target.ts";
 import { isObject } from "../../data_formats/json_values.ts";
 import { listReferences } from "../variables/secret_reference.ts";
@@ -41,7 +41,7 @@ export function packTemplate(template: FileTemplate): FieldValue {
  */
 export function packSpreadTemplate(
   { text: _, ...rest }: FileTemplate,
-  text: ContentName,
+  text: ArtifactName,
 ): FieldValue {
   return { template: encodeTemplate(rest), text };
 }
@@ -77,7 +77,7 @@ export function unpackTemplate(packed: PackedTemplate): FileTemplate {
   try {
     const whole = JSON.parse(decodeUtf8(Uint8Array.fromBase64(packed.template)) ?? "");
     const read = whole.withSecrets ?? whole;
-    if (readContentName(packed.text)) read.text = "";
+    if (readArtifactName(packed.text)) read.text = "";
     const isValid = typeof read.file === "string" && typeof read.text === "string" &&
       read.variables.every(({ target, values }: Record<string, FieldValue>) =>
         isObject(target ?? null) && isObject(values ?? null)

@@ -5,7 +5,7 @@
 import { listSome } from "../../base/lists.ts";
 import { findExclusionProblem } from "../../base/path_patterns.ts";
 import { quoteWord } from "../../base/quote.ts";
-import { joinEntryPath } from "../../model/content.ts";
+import { joinEntryPath } from "../../model/artifact.ts";
 import {
   type CheckType,
   type FieldValues,
@@ -15,11 +15,11 @@ import {
   required,
   withDefault,
 } from "../check_type.ts";
-import type { FolderFindings } from "../content_access.ts";
+import type { FolderFindings } from "../artifact_access.ts";
 import { ACCOUNT, DIRECTORY_MODE, SOURCE_FILE_MODE } from "../fields/file_kinds.ts";
 import { countSteps, DONE, listPaths } from "../probes/folder_text.ts";
 import {
-  CONTENT,
+  ARTIFACT,
   probeFolder,
   type SeenFolder,
   withoutLastSlash,
@@ -41,7 +41,7 @@ const FIELDS = {
       "and optionally `extract`.",
   ),
   content: optional(
-    CONTENT,
+    ARTIFACT,
     "You do not write this field. `gcheck` sets it to the checksum and the size of the " +
       "`source`.",
   ),

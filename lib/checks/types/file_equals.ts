@@ -4,7 +4,7 @@
  */
 import { HostError } from "../../base/errors.ts";
 import { quoteWord } from "../../base/quote.ts";
-import { readContentName } from "../../model/content.ts";
+import { readArtifactName } from "../../model/artifact.ts";
 import {
   type CheckType,
   type FieldValues,
@@ -130,7 +130,7 @@ function nameAsCopy(fields: FieldValues): string[] | undefined {
   const content = fields.content === undefined ? undefined : INPUT.read(fields.content);
   if (content === undefined || "sha256" in content) return undefined;
   const small = "validate" in fields ? VALIDATING_COPY_SCRIPT : COPY_SCRIPT;
-  const script = readContentName(fields.content) ? LARGE_COPY_SCRIPT : small;
+  const script = readArtifactName(fields.content) ? LARGE_COPY_SCRIPT : small;
   const flags = ["mode", "owner", "group", "validate"].filter((name) => name in fields)
     .map((name) => `-${name}=${fields[name]}`);
   const secret = "validate" in fields && fields.secret ? ["-secret"] : [];

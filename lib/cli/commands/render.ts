@@ -11,7 +11,7 @@ import { type ListedMember, renderFile } from "../../checks/templates/render.ts"
 import { writeTemplate } from "../../checks/variables/template.ts";
 import { unknownSchedule } from "../../fleet/selection.ts";
 import type { Check } from "../../model/check.ts";
-import { readTemplateText } from "../../model/content.ts";
+import { readTemplateText } from "../../model/artifact.ts";
 import { decodeVersions, sharedDefinition } from "../../schedules/versions.ts";
 import { isTargeted } from "../../status/member_selection.ts";
 import type { MemberInfo } from "../../status/read_model.ts";

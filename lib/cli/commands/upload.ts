@@ -7,14 +7,14 @@ import { OFFERED_MAX } from "../../api/requests.ts";
 import { bytesText } from "../../base/byte_size.ts";
 import { UnreachableError } from "../../base/errors.ts";
 import { listSome } from "../../base/lists.ts";
-import type { SourceListing } from "../../content/source_listing.ts";
+import type { SourceListing } from "../../artifacts/source_listing.ts";
 import type { Check } from "../../model/check.ts";
 import {
   CHUNK_BYTES,
   type ChunkRecord,
-  listContents,
+  listArtifacts,
   type MemberPull,
-} from "../../model/content.ts";
+} from "../../model/artifact.ts";
 import { printable } from "../../base/printable.ts";
 import { pause } from "../../runtime/on_abort.ts";
 import { RedrawnLines } from "../redrawn_lines.ts";
@@ -31,12 +31,12 @@ const SLOWEST_SHOWN = 3;
  * Uploads the chunks of the checks' local sources that the daemon does not have. Raises as `repliesTo`
  * does.
  */
-export async function uploadContents(
+export async function uploadArtifacts(
   context: CommandContext,
   checks: readonly Check[],
 ): Promise<void> {
   context.onSourcesRead?.();
-  for (const list of new Set(listContents(checks).map(({ list }) => list))) {
+  for (const list of new Set(listArtifacts(checks).map(({ list }) => list))) {
     const listing = (await context.sourceFiles()).find(list);
     if (listing === undefined) continue;
     if (listing.exclusionWarning !== undefined) warn(context, listing.exclusionWarning);
@@ -143,7 +143,7 @@ export function watchPulls(
   const poll = async () => {
     while (!ended.signal.aborted) {
       const replies = await Promise.all(
-        listContents(checks).map(({ list }) => apiOf(context).ask({ type: "pulls", root: list })),
+        listArtifacts(checks).map(({ list }) => apiOf(context).ask({ type: "pulls", root: list })),
       );
       lines = describePulls(replies.flatMap(({ members }) => members), clock.nowMs() - startMs);
       await pause(POLL_MS, timers, ended.signal);

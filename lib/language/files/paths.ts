@@ -4,7 +4,7 @@
  */
 import { dirname, globToRegExp, join } from "@std/path";
 import { formatOfPath } from "../../data_formats/formats.ts";
-import type { ContentName } from "../../model/content.ts";
+import type { ArtifactName } from "../../model/artifact.ts";
 import type { UrlSource } from "../../checks/fields/url_source.ts";
 import type { PackageIdentity } from "../../checks/check_type.ts";
 
@@ -17,17 +17,17 @@ export interface FileAccess {
    */
   list(path: string): Promise<readonly string[] | undefined>;
   /**
-   * Reads a folder, or a file of over `inlineBytes`, as a content; `undefined` for a smaller file. Rejects
+   * Reads a folder, or a file of over `inlineBytes`, as an artifact; `undefined` for a smaller file. Rejects
    * with `UsageError`.
    */
-  readContent?(path: string, wanted: WantedSource): Promise<ContentName | undefined>;
+  readArtifact?(path: string, wanted: WantedSource): Promise<ArtifactName | undefined>;
   /**
-   * Reads a source at a URL as a content. Rejects with `HostError`. If it is absent, such a source stays in
+   * Reads a source at a URL as an artifact. Rejects with `HostError`. If it is absent, such a source stays in
    * its check.
    */
-  download?(source: UrlSource, wanted: WantedSource): Promise<ContentName>;
+  download?(source: UrlSource, wanted: WantedSource): Promise<ArtifactName>;
   /** Reads the header of a source that is a package. Rejects with `HostError`. */
-  identifyPackage?(content: ContentName | Uint8Array): Promise<PackageIdentity>;
+  identifyPackage?(content: ArtifactName | Uint8Array): Promise<PackageIdentity>;
 }
 
 /** What a check expects of its source. */

@@ -6,7 +6,7 @@ import { dirname, isAbsolute, join } from "@std/path";
 import { HostError, UnreadableError, UsageError } from "../../base/errors.ts";
 import type { Check, FieldValue, Probed } from "../../model/check.ts";
 import type { FileAccess } from "./paths.ts";
-import { type ContentName, listContents, timeToCompare } from "../../model/content.ts";
+import { type ArtifactName, listArtifacts, timeToCompare } from "../../model/artifact.ts";
 import { checkType } from "../../checks/registry.ts";
 import { SOURCE } from "../../checks/fields/url_source.ts";
 
@@ -17,12 +17,12 @@ import { SOURCE } from "../../checks/fields/url_source.ts";
 export async function withSources(
   check: Check,
   from: string,
-  access: Pick<FileAccess, "read" | "readContent" | "download" | "identifyPackage"> & {
+  access: Pick<FileAccess, "read" | "readArtifact" | "download" | "identifyPackage"> & {
     readonly inlineBytes: number;
   },
 ): Promise<Check> {
   const read = async <T extends Probed>(probed: T, prefix = ""): Promise<T> => {
-    // The modes are stored in the content itself, so that members of any release apply them.
+    // The modes are stored in the artifact itself, so that members of any release apply them.
     const { source, file_mode, directory_mode, ...fields } = probed.fields;
     const kind = checkType(probed.type)?.source;
     if (kind === undefined || source === undefined) return probed;
@@ -47,7 +47,7 @@ export async function withSources(
       exclude: [fields.exclude ?? []].flat().map(String),
       deletes: fields.delete === true,
     };
-    const withContent = async (found: ContentName | Uint8Array): Promise<T> => {
+    const withContent = async (found: ArtifactName | Uint8Array): Promise<T> => {
       const all = { ...fields, content: found instanceof Uint8Array ? contentValue(found) : found };
       const { withPackage } = checkType(probed.type)!;
       const isLate = ["name", "version"].some((field) => check.templates?.includes(prefix + field));
@@ -60,12 +60,12 @@ export async function withSources(
     };
     const place = SOURCE.read(source);
     if (typeof place !== "string") {
-      const content = await access.download?.(place, wanted);
-      return content === undefined ? probed : await withContent(content);
+      const artifact = await access.download?.(place, wanted);
+      return artifact === undefined ? probed : await withContent(artifact);
     }
     const path = isAbsolute(place) ? place : join(dirname(from), place);
-    const content = await access.readContent?.(path, wanted);
-    if (content !== undefined) return await withContent(content);
+    const artifact = await access.readArtifact?.(path, wanted);
+    if (artifact !== undefined) return await withContent(artifact);
     const bytes = await access.read(path === "-" ? "./-" : path).catch((cause) => {
       if (!(cause instanceof UnreadableError)) throw cause;
       throw new UsageError(`cannot read ${cause.problem}`, {
@@ -80,8 +80,8 @@ export async function withSources(
     ...(onlyIf?.type === "check" &&
       { onlyIf: { ...onlyIf, check: await read(onlyIf.check, "only_if.") } }),
   };
-  const [content] = listContents([whole]);
-  return content ? { timeoutMs: timeToCompare(content), ...whole } : whole;
+  const [artifact] = listArtifacts([whole]);
+  return artifact ? { timeoutMs: timeToCompare(artifact), ...whole } : whole;
 }
 
 /** Whether a check, or its `only_if`, has a source. */

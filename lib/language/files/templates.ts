@@ -7,7 +7,7 @@ import { dirname, isAbsolute, join } from "@std/path";
 import { type Problem, UnreadableError, UsageError } from "../../base/errors.ts";
 import { decodeUtf8, encodeUtf8 } from "../../base/utf8.ts";
 import type { Check, FieldValue, Probed } from "../../model/check.ts";
-import type { ContentName } from "../../model/content.ts";
+import type { ArtifactName } from "../../model/artifact.ts";
 import { packSpreadTemplate, packTemplate } from "../../checks/templates/packed.ts";
 import { INPUT } from "../../checks/probes/command_input.ts";
 import { checkType } from "../../checks/registry.ts";
@@ -24,10 +24,10 @@ export interface TemplateOrigin {
   readonly onVariable: (name: string) => void;
   readonly warn: (warning: Problem) => void;
   /**
-   * Reads the template as a content. Present only if the template is to be distributed separately from its
+   * Reads the template as an artifact. Present only if the template is to be distributed separately from its
    * check.
    */
-  readonly readContent?: ((path: string) => Promise<ContentName | undefined>) | undefined;
+  readonly readArtifact?: ((path: string) => Promise<ArtifactName | undefined>) | undefined;
 }
 
 const KNOWN_NAME = new RegExp(
@@ -69,7 +69,7 @@ export async function withTemplates(check: Check, origin: TemplateOrigin): Promi
     for (const warning of warnings) origin.warn(warning);
     // If variables were renamed, the text differs from the file, so the file cannot be sent in its place.
     const isAsRead = equals(encodeUtf8(template.text), bytes);
-    const text = isAsRead ? await origin.readContent?.(path) : undefined;
+    const text = isAsRead ? await origin.readArtifact?.(path) : undefined;
     const content = text ? packSpreadTemplate(template, text) : packTemplate(template);
     return { ...probed, fields: { ...fields, content } };
   };

@@ -4,7 +4,7 @@
  * @module
  */
 import { CHECK_TIMEOUT_MS } from "../../base/limits.ts";
-import { requireContents } from "../../checks/content_access.ts";
+import { requireArtifacts } from "../../checks/artifact_access.ts";
 import { messageOf, refusedAction, withShortReason } from "../../checks/outcomes.ts";
 import type { Probe } from "../../checks/probe.ts";
 import type { RepairPlan } from "../../checks/repairs/repair.ts";
@@ -65,7 +65,7 @@ export async function prepare(
   if (objection !== undefined) return { result: endBlocked(task, found, objection) };
   const prepared = await planRepair(task, probe, { found });
   if (prepared.result) return prepared;
-  const why = await fetchContents(task, prepared.plan);
+  const why = await fetchArtifacts(task, prepared.plan);
   if (stopping.aborted) return stopped();
   if (why === undefined) return prepared;
   task.run.onUnfetched?.(task.check);
@@ -91,7 +91,7 @@ async function planRepair(
  * Fetches the artifacts of a plan, and releases the action slot meanwhile. Resolves with the reason if the
  * fetch fails.
  */
-async function fetchContents(
+async function fetchArtifacts(
   task: Task,
   plan: RepairPlan | undefined,
 ): Promise<string | undefined> {
@@ -99,7 +99,7 @@ async function fetchContents(
   const pulls = plan?.operations.flatMap(({ pulls }) => pulls ?? []) ?? [];
   if (pulls.length > 0) slot.release();
   try {
-    for (const pull of pulls) await requireContents(pipeline).pull(pull, stopping);
+    for (const pull of pulls) await requireArtifacts(pipeline).pull(pull, stopping);
   } catch (error) {
     return messageOf(error);
   }

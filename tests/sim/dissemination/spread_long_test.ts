@@ -1,7 +1,7 @@
-/** The spreading of contents in a model of uplinks, with members that fail, lie or are slow. */
+/** The spreading of artifacts in a model of uplinks, with members that fail, lie or are slow. */
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { CHUNK_BYTES, digestOfChunk } from "../../../lib/model/content.ts";
-import { listSources } from "../../../lib/content/source_choice.ts";
+import { CHUNK_BYTES, digestOfChunk } from "../../../lib/model/artifact.ts";
+import { listSources } from "../../../lib/artifacts/source_choice.ts";
 import { DATA_BYTES, SpreadWorld, UPLINK_BYTES_PER_MS } from "../simulator/spread_world.ts";
 
 const CHUNKS = 100;
@@ -42,7 +42,7 @@ Deno.test("members go round a relay that dies, loses chunks, lies, is full or is
   for (const [name, befall] of Object.entries(faults)) {
     const world = new SpreadWorld(6);
     const published = await world.publish(CHUNKS);
-    const relay = chainOf(world, published.content)[1];
+    const relay = chainOf(world, published.artifact)[1];
     befall(relay);
     const others = world.members.slice(1).filter((member) => member !== relay);
     assertWithin(await world.pull(published, others), name === "slow" ? 12 : 2 * ONE_COPY_S);
@@ -59,7 +59,7 @@ Deno.test("a member that has just started waits for the others, and holds nothin
   await world.pass(1_000);
   const [idle, late] = [world.add(), world.add()];
   idle.hasJoined = late.hasJoined = false;
-  idle.contents.refresh();
+  idle.artifacts.refresh();
   world.time.after(5_000, () => late.hasJoined = true);
   assertWithin(await world.pull(published, [late]), 8);
   await world.pass(5 * 60_000);
@@ -70,16 +70,16 @@ Deno.test("a member that has just started waits for the others, and holds nothin
 
 Deno.test("an upload keeps the chunks that it shares with a roll-out that ends meanwhile", async () => {
   const world = new SpreadWorld(1);
-  const [{ contents, files }] = world.members;
+  const [{ artifacts, files }] = world.members;
   const { digests: [shared] } = await world.publish(5);
   world.namings[0] = { ...world.namings[0], hasEnded: () => Promise.resolve(true) };
   await world.pass(8 * 60_000);
-  assertEquals(await contents.offer([{ digest: shared, size: DATA_BYTES }]), []);
+  assertEquals(await artifacts.offer([{ digest: shared, size: DATA_BYTES }]), []);
   await world.pass(5 * 60_000);
   assertEquals([...files.chunks.keys()], [shared]);
 });
 
-Deno.test("content outlives its origin, until no member has it", async () => {
+Deno.test("an artifact outlives its origin, until no member has it", async () => {
   const world = new SpreadWorld(5);
   const published = await world.publish(20);
   const [origin] = world.members;
@@ -91,11 +91,11 @@ Deno.test("content outlives its origin, until no member has it", async () => {
   for (const end of ends) assertMatch(String(end), /apply the file again/);
 });
 
-Deno.test("three members hold a schedule's content, and all drop what nothing names", async () => {
+Deno.test("three members hold a schedule's artifact, and all drop what nothing names", async () => {
   const world = new SpreadWorld(8);
   const { digests } = await world.publish(5, { isLasting: true });
   world.namings[0] = { ...world.namings[0], targets: () => false };
-  world.members[0].contents.refresh();
+  world.members[0].artifacts.refresh();
   const holders = () =>
     world.members.slice(1).filter(({ isUp, files }) =>
       isUp && digests.every((each) => files.chunks.has(each))
@@ -110,12 +110,12 @@ Deno.test("three members hold a schedule's content, and all drop what nothing na
   assertEquals(world.members.filter(({ isUp, files }) => isUp && files.chunks.size > 0), []);
 });
 
-Deno.test("a full store drops a content that is not in use, and else says what to do", async () => {
+Deno.test("a full store drops an artifact that is not in use, and else says what to do", async () => {
   const world = new SpreadWorld(2, 1_500);
   const first = await world.publish(20);
   await world.pull(first);
   await assertRejects(() => world.publish(20, { seed: 1 }), Error, "raise its -max-store-size");
   await world.pass(20 * 60_000);
   assertWithin(await world.pull(await world.publish(20, { seed: 1 })), 1);
-  for (const { contents } of world.members) assert(contents.store.bytes <= 1_500);
+  for (const { artifacts } of world.members) assert(artifacts.store.bytes <= 1_500);
 });

@@ -40,7 +40,7 @@ export function makeFileContext(
   const access = {
     read,
     list: () => Promise.resolve(undefined),
-    readContent: (path, wanted) => Promise.resolve(sources.readForCheck(path, wanted)),
+    readArtifact: (path, wanted) => Promise.resolve(sources.readForCheck(path, wanted)),
   };
   return {
     loadChecks: (options) => loadChecks(options, access),

@@ -32,7 +32,7 @@ import type { VirtualHost, VirtualProcess } from "./host.ts";
 import { VirtualNetwork } from "./network.ts";
 import { SeededRandom } from "./time.ts";
 import { HEARTBEAT, WEBHOOK, WebServer } from "./web_server.ts";
-import { runFolderJob } from "../../../lib/content/folders/jobs.ts";
+import { runFolderJob } from "../../../lib/artifacts/folders/jobs.ts";
 
 export { check, mostAtOnce, repaired } from "./machine.ts";
 

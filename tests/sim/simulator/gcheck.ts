@@ -62,7 +62,7 @@ export async function startCommand(
   const access = {
     read: () => read(file),
     list: () => Promise.resolve(undefined),
-    readContent: (path, wanted) => Promise.resolve(sources.readForCheck(path, wanted)),
+    readArtifact: (path, wanted) => Promise.resolve(sources.readForCheck(path, wanted)),
   };
   const noticed = (client: Requester): Requester => ({
     request: (request, options) => {

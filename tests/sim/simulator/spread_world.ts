@@ -1,14 +1,19 @@
 /**
- * Members that spread contents with the shipped classes, on uplinks of a given rate and in virtual time.
+ * Members that spread artifacts with the shipped classes, on uplinks of a given rate and in virtual time.
  * A chunk has a few bytes, and takes the time of a whole one.
  * @module
  */
 import { StreamError } from "../../../lib/base/errors.ts";
 import type { BulkChannel, BulkService } from "../../../lib/cluster/streams/bulk_streams.ts";
 import type { PeerCalls } from "../../../lib/cluster/transport/peer_calls.ts";
-import { type ContentNaming, Contents } from "../../../lib/content/contents.ts";
-import { CHUNK_FRAME } from "../../../lib/content/methods.ts";
-import { CHUNK_BYTES, digestOfChunk, encodeIndex, encodeRoot } from "../../../lib/model/content.ts";
+import { type ArtifactNaming, Artifacts } from "../../../lib/artifacts/artifacts.ts";
+import { CHUNK_FRAME } from "../../../lib/artifacts/methods.ts";
+import {
+  CHUNK_BYTES,
+  digestOfChunk,
+  encodeIndex,
+  encodeRoot,
+} from "../../../lib/model/artifact.ts";
 import { MemoryChunkFiles } from "../../support/fakes/memory_folders.ts";
 import { Schedule } from "./time.ts";
 
@@ -24,7 +29,7 @@ export class SpreadMember {
   readonly channels = new Set<BulkChannel>();
   readonly files = new MemoryChunkFiles();
   readonly logged: string[] = [];
-  contents!: Contents;
+  artifacts!: Artifacts;
   isUp = true;
   hasJoined = true;
   bytesPerMs = UPLINK_BYTES_PER_MS;
@@ -37,7 +42,7 @@ export class SpreadMember {
 
   kill(): void {
     this.isUp = false;
-    this.contents.close();
+    this.artifacts.close();
     for (const channel of this.channels) channel[Symbol.dispose]();
   }
 }
@@ -47,7 +52,7 @@ export class SpreadWorld {
   readonly time = new Schedule();
   readonly members: SpreadMember[] = [];
   readonly #byName = new Map<string, SpreadMember>();
-  namings: ContentNaming[] = [];
+  namings: ArtifactNaming[] = [];
 
   constructor(size: number, readonly maxBytes = Infinity) {
     for (let index = 0; index < size; index++) this.add();
@@ -77,7 +82,7 @@ export class SpreadWorld {
       answer.response(far).catch(() => {});
       return near;
     };
-    member.contents = new Contents({
+    member.artifacts = new Artifacts({
       self: member.name,
       clock: { nowMs: () => this.time.nowMs, wallMs: () => this.time.nowMs },
       timers: { after: (ms, callback) => this.time.after(ms, callback) },
@@ -98,7 +103,7 @@ export class SpreadWorld {
     return member;
   }
 
-  /** Gives the first member a content, and names it to all. Resolves with the digests of its data. */
+  /** Gives the first member an artifact, and names it to all. Resolves with the digests of its data. */
   async publish(count: number, { seed = 0, isLasting = false } = {}) {
     const data = Array.from(
       { length: count },
@@ -107,19 +112,19 @@ export class SpreadWorld {
     const digests = data.map(digestOfChunk);
     const index = encodeIndex(digests.map((digest) => ({ digest, size: DATA_BYTES })));
     const root = encodeRoot({ type: "file", parts: 0, index: [digestOfChunk(index)] });
-    for (const chunk of [...data, index, root]) await this.members[0]!.contents.upload(chunk);
-    const content = { list: digestOfChunk(root), size: count * CHUNK_BYTES };
-    this.namings.push({ content, origin: "n0", targets: () => true, isLasting });
-    for (const { contents, isUp } of this.members) if (isUp) contents.refresh();
-    return { content, digests };
+    for (const chunk of [...data, index, root]) await this.members[0]!.artifacts.upload(chunk);
+    const artifact = { list: digestOfChunk(root), size: count * CHUNK_BYTES };
+    this.namings.push({ artifact, origin: "n0", targets: () => true, isLasting });
+    for (const { artifacts, isUp } of this.members) if (isUp) artifacts.refresh();
+    return { artifact, digests };
   }
 
   /** Lets members pull. Resolves with the seconds that each took, or with its error. */
-  async pull({ content, digests }, members = this.members.slice(1)): Promise<(number | string)[]> {
+  async pull({ artifact, digests }, members = this.members.slice(1)): Promise<(number | string)[]> {
     const [startMs, signal] = [this.time.nowMs, new AbortController().signal];
     let ends: (number | string)[] | undefined;
-    void Promise.all(members.map(({ contents }) =>
-      contents.pull(content, digests, { signal })
+    void Promise.all(members.map(({ artifacts }) =>
+      artifacts.pull(artifact, digests, { signal })
         .then(() => (this.time.nowMs - startMs) / 1_000, ({ message }) => message)
     )).then((all) => ends = all);
     while (ends === undefined) await this.pass(100);

@@ -3,7 +3,7 @@
  * @module
  */
 import { HostError } from "../../../base/errors.ts";
-import { CHUNK_BYTES } from "../../../model/content.ts";
+import { CHUNK_BYTES } from "../../../model/artifact.ts";
 import type { Host, HostCall } from "../../../runtime/host.ts";
 
 /** Yields the blocks of a file, each valid until the next. Rejects with `HostError`. */

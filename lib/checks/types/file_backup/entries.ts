@@ -2,7 +2,7 @@
  * The entries of a backup: what is saved of each path, and the operations that restore it.
  * @module
  */
-import { digestOfChunk } from "../../../model/content.ts";
+import { digestOfChunk } from "../../../model/artifact.ts";
 import type { FileStatus } from "../../../runtime/host.ts";
 import type { ProbeContext } from "../../check_type.ts";
 import { readBlocks } from "../../probes/text/file_blocks.ts";

@@ -9,7 +9,7 @@
 import { dirname } from "@std/path";
 import { HostError, UsageError } from "../../../base/errors.ts";
 import { encodeUtf8 } from "../../../base/utf8.ts";
-import { joinEntryPath } from "../../../model/content.ts";
+import { joinEntryPath } from "../../../model/artifact.ts";
 import {
   type CheckType,
   optional,
@@ -21,7 +21,7 @@ import {
 import { ACCOUNT } from "../../fields/file_kinds.ts";
 import { BOOLEAN, choice, type Kind, listOf, PATH, TEXT } from "../../fields/kinds.ts";
 import { smallFile } from "../../probes/small_file.ts";
-import { CONTENT, probeFolder } from "../../probes/source_folder.ts";
+import { ARTIFACT, probeFolder } from "../../probes/source_folder.ts";
 import { findUnmanagedFiles, PURGE_PATTERNS } from "../../probes/unmanaged_files.ts";
 import { defineRepairedType } from "../../repairs/define.ts";
 import type { Operation } from "../../repairs/repair.ts";
@@ -48,7 +48,7 @@ const FIELDS = {
   attributes: optional(BOOLEAN, "If true, the content of a file is not saved."),
   follow: optional(BOOLEAN, "With `attributes`: whether a link at the path is followed."),
   purge: optional(PURGE_PATTERNS, "The unmanaged files that match are saved too."),
-  content: optional(CONTENT, "As in `directory_equals`, and so are the next four."),
+  content: optional(ARTIFACT, "As in `directory_equals`, and so are the next four."),
   exclude: optional(listOf(TEXT), ""),
   delete: withDefault(BOOLEAN, { default: false, summary: "" }),
   owner: optional(ACCOUNT, ""),

@@ -9,7 +9,7 @@ import { isTooOld, supports } from "../../../base/features.ts";
 import type { FieldValues } from "../../../checks/check_type.ts";
 import { makeDescribingCheck, type NamedThing } from "../../../checks/present_state.ts";
 import type { PathDetails } from "../../../checks/types/file_exists/details.ts";
-import { CONTENT_DEFAULT_MAX_BYTES } from "../../../model/content.ts";
+import { ARTIFACT_DEFAULT_MAX_BYTES } from "../../../model/artifact.ts";
 import type { FetchEnd } from "../../../model/fetch.ts";
 import { BATCH_LABEL } from "../../../status/node_results.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
@@ -96,7 +96,7 @@ export async function fetchParts(
   const hash = createHash("sha256");
   const ends: FetchEnd[] = [];
   const settings = { ...context.settings, target: { nodes: [info.name] } };
-  const wanted = { path, maxBytes: CONTENT_DEFAULT_MAX_BYTES };
+  const wanted = { path, maxBytes: ARTIFACT_DEFAULT_MAX_BYTES };
   const request = await fetchRequest(deriveContext(context, { settings }), wanted, signer);
   await follow(context, request, (reply) => {
     if (reply.type === "file_end") ends.push(reply.end);

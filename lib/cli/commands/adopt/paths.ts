@@ -11,7 +11,7 @@ import { CHECK_NAME_MAX_BYTES } from "../../../base/limits.ts";
 import { compileExclusions, findExclusionProblem } from "../../../base/path_patterns.ts";
 import { escapedPath, literalPath, unexpandedPart } from "../../../base/paths.ts";
 import { utf8Length } from "../../../base/utf8.ts";
-import { CONTENT_DEFAULT_MAX_BYTES } from "../../../model/content.ts";
+import { ARTIFACT_DEFAULT_MAX_BYTES } from "../../../model/artifact.ts";
 import {
   type AskedMember,
   describeThings,
@@ -100,8 +100,8 @@ function findObstacle(
   { fields: { filetype }, details: { sizeBytes = 0 } }: AdoptedPath,
 ): string | undefined {
   if (!["file", "directory", "symlink"].includes(String(filetype))) return `it is a ${filetype}`;
-  if (sizeBytes <= CONTENT_DEFAULT_MAX_BYTES) return undefined;
-  return `it is ${sizeBytes} bytes long; maximum ${bytesText(CONTENT_DEFAULT_MAX_BYTES)}: ` +
+  if (sizeBytes <= ARTIFACT_DEFAULT_MAX_BYTES) return undefined;
+  return `it is ${sizeBytes} bytes long; maximum ${bytesText(ARTIFACT_DEFAULT_MAX_BYTES)}: ` +
     'use "gcheck fetch" and "gcheck copy" with -max-size';
 }
 

@@ -25,11 +25,11 @@ import { escapedPath } from "../../../base/paths.ts";
 import { NO_COMMAND } from "../../../checks/repairs/repair.ts";
 import { refuseDeletion } from "../../../checks/repairs/system_folders.ts";
 import {
-  CONTENT_DEFAULT_MAX_BYTES,
-  CONTENT_MAX_BYTES,
+  ARTIFACT_DEFAULT_MAX_BYTES,
+  ARTIFACT_MAX_BYTES,
   timeToCompare,
-} from "../../../model/content.ts";
-import type { SourceListing } from "../../../content/source_listing.ts";
+} from "../../../model/artifact.ts";
+import type { SourceListing } from "../../../artifacts/source_listing.ts";
 import { NEW_FILE_MODE } from "../../../writer/operations.ts";
 import { join } from "@std/path";
 import { PATH } from "../../../checks/fields/kinds.ts";
@@ -39,11 +39,11 @@ export async function planCopy(context: ContextOf<"copy">): Promise<PlannedChang
   const { argument: source = "", secondArgument: destination = "", ...settings } = context.settings;
   const { mode, owner, group, validateCommand, dryRun } = settings;
   requireDestination(destination, source);
-  if (settings.maxFileBytes > CONTENT_MAX_BYTES) {
+  if (settings.maxFileBytes > ARTIFACT_MAX_BYTES) {
     refuseOrWarn(
       context,
       `flag -max-size is ${bytesText(settings.maxFileBytes)}; maximum ${
-        bytesText(CONTENT_MAX_BYTES)
+        bytesText(ARTIFACT_MAX_BYTES)
       }`,
     );
   }
@@ -126,8 +126,8 @@ async function readLargeSource(
   if (problem !== undefined) throw new UsageError(`flag -exclude: ${problem}`);
   if (!found || !found.isFolder && found.sizeBytes <= INPUT_MAX_BYTES) return undefined;
   if (
-    found.sizeBytes > CONTENT_DEFAULT_MAX_BYTES &&
-    found.sizeBytes <= Math.min(maxBytes, CONTENT_MAX_BYTES)
+    found.sizeBytes > ARTIFACT_DEFAULT_MAX_BYTES &&
+    found.sizeBytes <= Math.min(maxBytes, ARTIFACT_MAX_BYTES)
   ) {
     await (await import("../upload.ts")).warnOfSmallCache(context, found.sizeBytes);
   }

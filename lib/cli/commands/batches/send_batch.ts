@@ -51,7 +51,7 @@ import { type PlannedChange, planNothing } from "../planned_change.ts";
 import { needsReview, reviewCondition, reviewForMembers } from "../member_review.ts";
 import type { TypeLookup } from "../older_members.ts";
 import { sendAhead } from "../send_ahead.ts";
-import { listContents } from "../../../model/content.ts";
+import { listArtifacts } from "../../../model/artifact.ts";
 import type { CommandField } from "../../client_flags.ts";
 
 /** The context of a command that sends checks. `check` and `run` have all flags that shape a batch. */
@@ -96,17 +96,17 @@ export async function planChecks(
   await warnOfExpiry(context, checks, chosen.target);
   const batch = unsignedBatch(context, body, chosen.target);
   const signer = await signerOf(context);
-  const hasContents = listContents(checks).length > 0;
+  const hasArtifacts = listArtifacts(checks).length > 0;
   const show = (request: RequestSource) =>
     wait
       ? showBatch(rollout?.delayMs || guard ? untilRolloutEnds(context) : context, request, checks)
       : sendWithoutWaiting(context, request);
   return {
-    needs: hasContents ? "admin" : { type: "check", ...batch },
+    needs: hasArtifacts ? "admin" : { type: "check", ...batch },
     stageDelayMs: rollout?.delayMs,
     async send() {
       given.onSourcesRead?.();
-      if (hasContents) await (await import("../upload.ts")).uploadContents(given, checks);
+      if (hasArtifacts) await (await import("../upload.ts")).uploadArtifacts(given, checks);
       const isOrdered = signer && mayAct(context, checks) && !settings.dryRun;
       const request = batchRequest(
         batch,

@@ -28,7 +28,7 @@ import { Interrupted } from "../interrupted.ts";
 import type { LinesReply } from "../../../api/followed_lines.ts";
 import { linesOf } from "../../../status/text/action_output.ts";
 import { plural } from "../../../status/text/counts.ts";
-import { listContents } from "../../../model/content.ts";
+import { listArtifacts } from "../../../model/artifact.ts";
 
 /**
  * Sends a `check` or `results` request and shows the batch. `sentChecks` are its checks if
@@ -106,7 +106,7 @@ async function streamResults(
   const waits = new Map<string, string | undefined>();
   let batchShown = false;
   const nodes = command === "results" ? target.nodes : undefined;
-  const pulls = live && !quiet && listContents(sentChecks ?? []).length > 0
+  const pulls = live && !quiet && listArtifacts(sentChecks ?? []).length > 0
     ? (await import("../upload.ts")).watchPulls(context, sentChecks!)
     : undefined;
   const line = new ProgressLine({

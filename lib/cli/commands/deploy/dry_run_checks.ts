@@ -10,7 +10,7 @@ import { utf8Length } from "../../../base/utf8.ts";
 import { mayUseSecret, namesSecret } from "../../../checks/secrets/named.ts";
 import { encodeBody } from "../../../model/body.ts";
 import { type Check, listReferencedNames } from "../../../model/check.ts";
-import { listContents } from "../../../model/content.ts";
+import { listArtifacts } from "../../../model/artifact.ts";
 import { renameCheck, withSecretContent } from "../../../checks/rewrites.ts";
 import { hasFileContent } from "../../../schedules/file_difference.ts";
 
@@ -74,7 +74,7 @@ export function adaptChecks(
 
 function needsAdmin(check: Check): boolean {
   return effectOf({ type: "dry_run", checks: [check] }) !== undefined ||
-    listContents([check]).length > 0 || namesSecret([check]) ||
+    listArtifacts([check]).length > 0 || namesSecret([check]) ||
     listReferencedNames(check, "env").length > 0;
 }
 

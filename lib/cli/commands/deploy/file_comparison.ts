@@ -9,7 +9,7 @@ import { warnOfBroadMatches } from "../batches/broad_matches.ts";
 import { warnOfSkippedChecks } from "../batches/skipped_checks.ts";
 import type { CommandContext, ContextWith } from "../context.ts";
 import { compareFleet, type FleetChange, type FleetFile } from "../schedules/apply.ts";
-import { uploadContents } from "../upload.ts";
+import { uploadArtifacts } from "../upload.ts";
 import { listAdoptedFiles, listPlaceholders } from "./moved_files.ts";
 import {
   type PreviewFacts,
@@ -87,7 +87,7 @@ export async function previewFile(
   const checks = edits.flatMap(({ draft }) =>
     draft && (runsAtOnce(draft) || !context.settings.dryRun) ? draft.checks : []
   );
-  await uploadContents(context, facts.access === "admin" ? checks : []);
+  await uploadArtifacts(context, facts.access === "admin" ? checks : []);
   const previews = await previewSchedules(context, edits, facts);
   const auditErrors = new Map(previews.flatMap((preview) => [...preview.auditErrors]));
   for (const [node, reason] of auditErrors) warn(context, `${node} is left out: ${reason}`);

@@ -21,7 +21,7 @@ import { warn } from "../../safety_checks.ts";
 import type { Signer } from "../../signed_submission.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { askReceipts, writerOf } from "../entries.ts";
-import { awaitCopies } from "../schedules/content_copies.ts";
+import { awaitCopies } from "../schedules/artifact_copies.ts";
 import { writeVersions } from "../schedules/schedule_entry.ts";
 import {
   type Plan,

@@ -12,7 +12,7 @@ import {
   VERSIONS,
 } from "../../../deployments/versions.ts";
 import { findStep } from "../../../deployments/lineage.ts";
-import { listContents } from "../../../model/content.ts";
+import { listArtifacts } from "../../../model/artifact.ts";
 import type { Definition } from "../../../schedules/definition.ts";
 import { pollUntil } from "../../poll.ts";
 import { warn } from "../../safety_checks.ts";
@@ -99,7 +99,7 @@ export async function requireVersion(
     );
   }
   for (const check of definition.checks) {
-    for (const { list: root } of listContents([check])) {
+    for (const { list: root } of listArtifacts([check])) {
       const { complete, isHere } = await apiOf(context).ask({ type: "content_copies", root });
       if (isHere || complete.length > 0) continue;
       throw refuse(

@@ -50,14 +50,14 @@ import { deriveContext } from "../derived_context.ts";
 import { Interrupted } from "../interrupted.ts";
 import { type PlannedChange, planNothing } from "../planned_change.ts";
 import { sendAhead } from "../send_ahead.ts";
-import { uploadContents } from "../upload.ts";
+import { uploadArtifacts } from "../upload.ts";
 import {
   type FleetSecret,
   type FleetSecrets,
   planFleetSecrets,
   readFleetSecrets,
 } from "../secrets/fleet_secrets.ts";
-import { awaitCopies } from "./content_copies.ts";
+import { awaitCopies } from "./artifact_copies.ts";
 import { withFirstResults } from "./first_results.ts";
 import { folderDifferences } from "./folder_differences.ts";
 import {
@@ -232,7 +232,7 @@ export async function planApply(context: ContextOf<"apply">): Promise<PlannedCha
     ),
     async send() {
       // Upload even for an unchanged schedule, since the members may have lost its artifacts.
-      if (!dryRun) await uploadContents(context, wanted.flatMap(({ draft }) => draft.checks));
+      if (!dryRun) await uploadArtifacts(context, wanted.flatMap(({ draft }) => draft.checks));
       await secrets?.set(steps.map(({ plan }) => plan));
       const changes = await sendSteps(context, steps, signer, cluster);
       // A schedule that was rolled back may still use the secrets, so prune them only after a success.

@@ -7,7 +7,7 @@ import { concat } from "@std/bytes";
 import { UnreachableError } from "../../../base/errors.ts";
 import { checkType } from "../../../checks/registry.ts";
 import type { Check } from "../../../model/check.ts";
-import { decodeList, type ListEntry, readContentName } from "../../../model/content.ts";
+import { decodeList, type ListEntry, readArtifactName } from "../../../model/artifact.ts";
 import { withoutMemberValues } from "../../../model/member_values.ts";
 import { differenceBlock } from "../../../status/text/differences.ts";
 import type { CommandContext } from "../context.ts";
@@ -25,7 +25,7 @@ export async function folderDifferences(
   let text = "";
   for (const check of after.filter(({ type }) => checkType(type)?.source === "folder")) {
     const old = before.find(({ name, type }) => name === check.name && type === check.type);
-    const [from, to] = [old, check].map((each) => readContentName(each?.fields.content)?.list);
+    const [from, to] = [old, check].map((each) => readArtifactName(each?.fields.content)?.list);
     if (from === to) continue;
     const head = `folder ${withoutMemberValues(String(check.fields.path))} of check ${check.name}:`;
     try {

@@ -33,8 +33,8 @@ import { reviewForMembers } from "../member_review.ts";
 import { type Draft, planChange, readFacts, withSignature } from "./schedule_plan.ts";
 import { carryOut, stagedMembers } from "./schedule_rollout.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
-import { uploadContents } from "../upload.ts";
-import { awaitCopies } from "./content_copies.ts";
+import { uploadArtifacts } from "../upload.ts";
+import { awaitCopies } from "./artifact_copies.ts";
 import { withFirstResults } from "./first_results.ts";
 import { describeMissingReceiver } from "../../../status/receiver_model.ts";
 import { apiOf } from "../daemon_replies.ts";
@@ -55,7 +55,7 @@ export async function addSchedule(context: CommandContext, name: string): Promis
   const plan = withSignature(await planChange(context, draft, facts), signer);
   await askOrWarn(context, describeSpread(draft, facts.versions.present?.target));
   const members = stagedMembers(plan, facts);
-  await uploadContents(context, draft.checks);
+  await uploadArtifacts(context, draft.checks);
   const change = await carryOut(plan, { members, signer });
   // Text is printed before the waits. JSON is printed after them, so that it includes their results.
   if (context.settings.output === "text") printChange(context, change);

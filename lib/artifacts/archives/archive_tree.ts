@@ -14,7 +14,7 @@ import { NAMED_MAX, PATH_MAX_BYTES } from "../../base/limits.ts";
 import { listSome } from "../../base/lists.ts";
 import { compileExclusions } from "../../base/path_patterns.ts";
 import { quote } from "../../base/quote.ts";
-import { FOLDER_ENTRIES_MAX, joinEntryPath } from "../../model/content.ts";
+import { FOLDER_ENTRIES_MAX, joinEntryPath } from "../../model/artifact.ts";
 import type { EntryStatus, FolderReader } from "../../runtime/folders.ts";
 import type { SizedFile } from "../../runtime/url_files.ts";
 

@@ -1,19 +1,18 @@
 /**
- * Stores, pulls and serves the contents of one node. A _content_ is what the manual calls an artifact: a
- * large file or a folder. It is split into _chunks_, which are named by their digests. The _store_
- * is the node's cache of chunks.
+ * Stores, pulls and serves the artifacts of one node. An artifact is a large file or a folder. It is split
+ * into chunks, which are named by their digests. The _store_ is the node's cache of chunks.
  *
  * The batch of a roll-out lasts for weeks, so its chunks are dropped earlier, when the roll-out ends. The
- * node still knows the content, and pulls and relays it again if the roll-out is resumed.
+ * node still knows the artifact, and pulls and relays it again if the roll-out is resumed.
  *
  * Invariants:
- * - A node stores and serves only chunks of contents that an accepted batch or schedule refers to. For a
- *   limited time, it also keeps a content that it has just used, and the chunks that its own client has
+ * - A node stores and serves only chunks of artifacts that an accepted batch or schedule refers to. For a
+ *   limited time, it also keeps an artifact that it has just used, and the chunks that its own client has
  *   uploaded.
  * - A chunk is verified against its digest before it is stored.
- * - Up to three members, the _holders_, each store a complete replica of a schedule's content.
- * - A full store evicts the least recently used content. It never evicts a content for which this node is a
- *   holder, or that was used within `IN_USE_MS`.
+ * - Up to three members, the _holders_, each store a complete replica of a schedule's artifact.
+ * - A full store evicts the least recently used artifact. It never evicts an artifact for which this node is
+ *   a holder, or that was used within `IN_USE_MS`.
  * - The store stays within its size limit, and leaves a reserve of its file system free.
  * @module
  */
@@ -23,17 +22,17 @@ import { rendezvous } from "../base/rendezvous.ts";
 import type { BulkService } from "../cluster/streams/bulk_streams.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import {
+  type ArtifactName,
+  type ArtifactRoot,
   CHUNK_BYTES,
   type ChunkRecord,
   CHUNKS_MAX,
-  type ContentName,
-  type ContentRoot,
   decodeIndex,
   decodeRoot,
   digestOfChunk,
   LIST_MAX_BYTES,
   type MemberPull,
-} from "../model/content.ts";
+} from "../model/artifact.ts";
 import { onAbort, within } from "../runtime/on_abort.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { ASKED_MAX, HOLDS_ALL, HOLDS_CHUNK, PULL_CHUNKS, TELL_PROGRESS } from "./methods.ts";
@@ -42,25 +41,25 @@ import { serveChunks } from "./chunk_server.ts";
 import { ChunkStore, type ChunkStoreOptions } from "./chunk_store.ts";
 import { listSources } from "./source_choice.ts";
 
-/** Number of members that store a complete replica of a schedule's content. */
+/** Number of members that store a complete replica of a schedule's artifact. */
 const HOLDERS = 3;
-/** A content is kept for this time after its last use, even if nothing refers to it. */
+/** An artifact is kept for this time after its last use, even if nothing refers to it. */
 const IN_USE_MS = 10 * 60_000;
 /** After uploading its last chunk, the client has this time to send the batch or schedule. */
 const UPLOAD_MS = 15 * 60_000;
-/** How often a node drops unneeded chunks, and pulls the contents for which it is a holder. */
+/** How often a node drops unneeded chunks, and pulls the artifacts for which it is a holder. */
 const TIDY_MS = 60_000;
-/** How long a request for an unknown content waits. A member may ask just before the batch arrives here. */
+/** How long a request for an unknown artifact waits. A member may ask just before the batch arrives here. */
 const NAMING_MS = 2_000;
 /** Parts of a list that are read at once. */
 const PARALLEL_READS = 8;
 /** Approximate maximum number of progress messages that the origin receives each second. */
 const PROGRESS_RATE = 50;
 
-/** A batch or a schedule that refers to a content. */
-export interface ContentNaming {
-  readonly content: ContentName;
-  /** The node to which the client has sent the content. */
+/** A batch or a schedule that refers to an artifact. */
+export interface ArtifactNaming {
+  readonly artifact: ArtifactName;
+  /** The node to which the client has sent the artifact. */
   readonly origin: string;
   /** Whether a member is in its target. */
   readonly targets: (member: string) => boolean;
@@ -72,52 +71,52 @@ export interface ContentNaming {
   readonly hasEnded?: (() => Promise<boolean>) | undefined;
 }
 
-/** What a content consists of. */
-export interface ContentIndex {
-  readonly type: ContentRoot["type"];
+/** What an artifact consists of. */
+export interface ArtifactIndex {
+  readonly type: ArtifactRoot["type"];
   /** The parts of the list, in order. */
   readonly parts: readonly ChunkRecord[];
   /** The size of each chunk, including the chunks of the root and the index. */
   readonly sizes: ReadonlyMap<string, number>;
 }
 
-export interface ContentsOptions extends Runtime, Omit<ChunkStoreOptions, "evict"> {
+export interface ArtifactsOptions extends Runtime, Omit<ChunkStoreOptions, "evict"> {
   readonly self: string;
   readonly calls: PeerCalls;
   readonly bulk: BulkService;
-  /** The other members that are up and support the distribution of contents. */
+  /** The other members that are up and support the distribution of artifacts. */
   readonly others: () => readonly string[];
   /** False after a start, while `others` may lack members that are up. */
   readonly knowsMembers: () => boolean;
-  /** All batches and schedules that currently refer to a content. */
-  readonly namings: () => readonly ContentNaming[];
+  /** All batches and schedules that currently refer to an artifact. */
+  readonly namings: () => readonly ArtifactNaming[];
 }
 
-/** A content that a batch or schedule refers to, or that was used recently. */
-interface KnownContent {
+/** An artifact that a batch or schedule refers to, or that was used recently. */
+interface KnownArtifact {
   readonly list: string;
   /** The batches and schedules that refer to it. If there are none any more, the last ones that did. */
-  namings: readonly ContentNaming[];
+  namings: readonly ArtifactNaming[];
   isNamed: boolean;
   usedMs: number;
   /** When its roll-outs were last asked whether they have ended. */
   askedMs?: number;
   readonly puller: ChunkPuller;
   /**
-   * Cached while the content is referred to, since evicting another content may drop a shared root or index
+   * Cached while the artifact is referred to, since evicting another artifact may drop a shared root or index
    * chunk.
    */
-  index?: ContentIndex | undefined;
-  loading?: Promise<ContentIndex> | undefined;
+  index?: ArtifactIndex | undefined;
+  loading?: Promise<ArtifactIndex> | undefined;
   isReplicating?: boolean;
   /** The last logged reason why this node could not store its replica. */
   failure?: string | undefined;
 }
 
-/** Stores, pulls and serves contents. Its methods reject with `HostError`. */
-export class Contents {
-  readonly #options: ContentsOptions;
-  readonly #known = new Map<string, KnownContent>();
+/** Stores, pulls and serves artifacts. Its methods reject with `HostError`. */
+export class Artifacts {
+  readonly #options: ArtifactsOptions;
+  readonly #known = new Map<string, KnownArtifact>();
   /** The chunks that clients have uploaded or offered, each with the time when they did. */
   readonly #uploaded = new Map<string, number>();
   #uploadMs = -Infinity;
@@ -128,7 +127,7 @@ export class Contents {
 
   readonly store: ChunkStore;
 
-  constructor(options: ContentsOptions) {
+  constructor(options: ArtifactsOptions) {
     const { calls, bulk, timers } = options;
     this.#options = options;
     const store = this.store = new ChunkStore({ ...options, evict: (bytes) => this.#evict(bytes) });
@@ -159,17 +158,19 @@ export class Contents {
     void store.opened.then(() => store.bytes > 0 && this.#planTidy());
   }
 
-  /** Rereads which contents are referred to. Call it after each new batch or schedule that has a content. */
+  /**
+   * Rereads which artifacts are referred to. Call it after each new batch or schedule that has an artifact.
+   */
   refresh(): void {
     const { namings, clock, knowsMembers } = this.#options;
-    const named = Map.groupBy(namings(), ({ content }) => content.list);
+    const named = Map.groupBy(namings(), ({ artifact }) => artifact.list);
     for (const [list, all] of named) {
       const known = this.#known.get(list) ?? this.#add(list);
       known.namings = all;
     }
     for (const [list, known] of this.#known) {
       known.isNamed = named.has(list);
-      // A node that knows only a few members would consider itself a holder of every content.
+      // A node that knows only a few members would consider itself a holder of every artifact.
       if (knowsMembers() && this.#isHolder(known)) void this.#replicate(known);
       if (known.isNamed || clock.nowMs() - known.usedMs < IN_USE_MS) continue;
       this.#known.delete(list);
@@ -207,7 +208,8 @@ export class Contents {
   }
 
   /**
-   * For a client: lists the other holders of a schedule's content, and which of them have a complete replica.
+   * For a client: lists the other holders of a schedule's artifact, and which of them have a complete
+   * replica.
    */
   async findCopies(
     list: string,
@@ -226,19 +228,19 @@ export class Contents {
     return { holders, complete, isHere: await this.#isComplete(this.#use(list)) };
   }
 
-  /** The index of a content. */
-  index({ list }: Pick<ContentName, "list">, signal: AbortSignal): Promise<ContentIndex> {
+  /** The index of an artifact. */
+  index({ list }: Pick<ArtifactName, "list">, signal: AbortSignal): Promise<ArtifactIndex> {
     return unlessAborted(this.#loadIndex(this.#use(list)), signal);
   }
 
-  /** The encoded entries of a content. */
-  async list(content: Pick<ContentName, "list">, signal: AbortSignal): Promise<Uint8Array> {
-    const { parts } = await this.index(content, signal);
-    await this.pull(content, parts.map(({ digest }) => digest), { signal });
+  /** The encoded entries of an artifact. */
+  async list(artifact: Pick<ArtifactName, "list">, signal: AbortSignal): Promise<Uint8Array> {
+    const { parts } = await this.index(artifact, signal);
+    await this.pull(artifact, parts.map(({ digest }) => digest), { signal });
     const list = new Uint8Array(parts.reduce((sum, { size }) => sum + size, 0));
     let end = 0;
     const places = parts.map(({ digest, size }) => ({ digest, size, at: (end += size) - size }));
-    const [known, queue] = [this.#use(content.list), places.values()];
+    const [known, queue] = [this.#use(artifact.list), places.values()];
     const largest = parts.reduce((most, { size }) => Math.max(most, size), 0);
     await Promise.all(Array.from({ length: Math.min(PARALLEL_READS, parts.length) }, async () => {
       const buffer = new Uint8Array(largest + 1);
@@ -249,17 +251,17 @@ export class Contents {
     return list;
   }
 
-  /** Pulls chunks of a content into the store. With `tells`, the progress is reported to the origin. */
+  /** Pulls chunks of an artifact into the store. With `tells`, the progress is reported to the origin. */
   async pull(
-    content: Pick<ContentName, "list">,
+    artifact: Pick<ArtifactName, "list">,
     digests: readonly string[],
     { signal, tells = false }: { readonly signal: AbortSignal; readonly tells?: boolean },
   ): Promise<void> {
-    const { sizes } = await this.index(content, signal);
+    const { sizes } = await this.index(artifact, signal);
     if (!digests.every((digest) => sizes.has(digest))) {
       throw new HostError("the file list of the artifact names a chunk that is not in its index");
     }
-    const known = this.#use(content.list);
+    const known = this.#use(artifact.list);
     const lacking = await this.#findLacking([...new Set(digests)]);
     if (lacking.length === 0) return;
     const neededBytes = lacking.reduce((sum, digest) => sum + sizes.get(digest)!, 0);
@@ -286,7 +288,7 @@ export class Contents {
     this.#cancelTidy?.();
   }
 
-  #add(list: string): KnownContent {
+  #add(list: string): KnownArtifact {
     const { self, clock } = this.#options;
     const puller = new ChunkPuller({
       ...this.#options,
@@ -298,12 +300,18 @@ export class Contents {
         return this.store.put(digest, chunk);
       },
     });
-    const known: KnownContent = { list, namings: [], isNamed: true, usedMs: clock.nowMs(), puller };
+    const known: KnownArtifact = {
+      list,
+      namings: [],
+      isNamed: true,
+      usedMs: clock.nowMs(),
+      puller,
+    };
     this.#known.set(list, known);
     return known;
   }
 
-  #use(list: string): KnownContent {
+  #use(list: string): KnownArtifact {
     if (!this.#known.has(list)) this.refresh();
     const known = this.#known.get(list);
     if (known === undefined) {
@@ -313,14 +321,14 @@ export class Contents {
     return known;
   }
 
-  /** Resolves at once if the content is known, and otherwise after the next `refresh`. */
+  /** Resolves at once if the artifact is known, and otherwise after the next `refresh`. */
   async #untilKnown(list: string): Promise<void> {
     await this.store.opened;
     if (!this.#known.has(list)) this.refresh();
     if (!this.#known.has(list)) await this.#named.promise;
   }
 
-  #describeSpread(known: KnownContent): Parameters<typeof listSources>[1] {
+  #describeSpread(known: KnownArtifact): Parameters<typeof listSources>[1] {
     const { self, others } = this.#options;
     const { list, namings } = known;
     const up = [self, ...others()];
@@ -328,7 +336,7 @@ export class Contents {
     const holders = this.#listHolders(known);
     return {
       list,
-      sizeBytes: namings[0]!.content.size,
+      sizeBytes: namings[0]!.artifact.size,
       members: up.filter((name) =>
         holders.includes(name) || namings.some((one) => one.targets(name))
       ),
@@ -336,31 +344,31 @@ export class Contents {
     };
   }
 
-  #listHolders({ list, namings, isNamed }: KnownContent): string[] {
+  #listHolders({ list, namings, isNamed }: KnownArtifact): string[] {
     const { self, others } = this.#options;
     if (!isNamed || !namings.some(({ isLasting }) => isLasting)) return [];
     return rendezvous(list, [self, ...others()], HOLDERS);
   }
 
-  async #isComplete(known: KnownContent): Promise<boolean> {
+  async #isComplete(known: KnownArtifact): Promise<boolean> {
     await this.#listStored(known);
     return known.index?.sizes.keys().every((digest) => this.store.has(digest)) ?? false;
   }
 
-  #isHolder(known: KnownContent): boolean {
+  #isHolder(known: KnownArtifact): boolean {
     return known.namings.some(({ isLasting, isSpare }) => isLasting && !isSpare) &&
       this.#listHolders(known).includes(this.#options.self);
   }
 
-  /** Pulls a complete replica of a content. Never rejects. */
-  async #replicate(known: KnownContent): Promise<void> {
+  /** Pulls a complete replica of an artifact. Never rejects. */
+  async #replicate(known: KnownArtifact): Promise<void> {
     if (known.isReplicating) return;
     known.isReplicating = true;
-    const [{ content }, { signal }] = [known.namings[0]!, this.#closing];
+    const [{ artifact }, { signal }] = [known.namings[0]!, this.#closing];
     try {
       const { sizes } = await this.#loadIndex(known);
       const lacking = [...sizes.keys()].filter((digest) => !this.store.has(digest));
-      if (lacking.length > 0) await this.pull(content, lacking, { signal });
+      if (lacking.length > 0) await this.pull(artifact, lacking, { signal });
       known.failure = undefined;
     } catch (error) {
       const reason = errorText(error);
@@ -373,29 +381,31 @@ export class Contents {
     }
   }
 
-  /** Returns whether a chunk of a content is in the store. With `relays`, a missing chunk is pulled first. */
-  async #obtain(known: KnownContent, digest: string, relays: boolean): Promise<boolean> {
+  /**
+   * Returns whether a chunk of an artifact is in the store. With `relays`, a missing chunk is pulled first.
+   */
+  async #obtain(known: KnownArtifact, digest: string, relays: boolean): Promise<boolean> {
     await this.store.opened;
     known.usedMs = this.#options.clock.nowMs();
     if (digest !== known.list) {
-      const isOfContent = relays
+      const isOfArtifact = relays
         ? (await this.#loadIndex(known)).sizes.has(digest)
         : this.store.has(digest) && (await this.#listStored(known)).has(digest);
-      if (!isOfContent) return false;
+      if (!isOfArtifact) return false;
     }
     if (relays && !this.store.has(digest)) await known.puller.pull(digest);
     return this.store.has(digest);
   }
 
-  #loadIndex(known: KnownContent): Promise<ContentIndex> {
+  #loadIndex(known: KnownArtifact): Promise<ArtifactIndex> {
     if (known.index !== undefined) return Promise.resolve(known.index);
     return known.loading ??= readIndex(known.list, (digest) => this.#read(known, digest))
       .then((index) => known.index = index)
       .finally(() => known.loading = undefined);
   }
 
-  /** Lists the chunks of a content, as far as that is possible without asking another member. */
-  async #listStored(known: KnownContent): Promise<Pick<ReadonlySet<string>, "has" | "keys">> {
+  /** Lists the chunks of an artifact, as far as that is possible without asking another member. */
+  async #listStored(known: KnownArtifact): Promise<Pick<ReadonlySet<string>, "has" | "keys">> {
     const seen = new Set<string>();
     const read = async (digest: string) => {
       const chunk = await this.store.read(digest);
@@ -409,7 +419,7 @@ export class Contents {
     return known.index?.sizes ?? seen;
   }
 
-  async #read(known: KnownContent, digest: string, buffer?: Uint8Array): Promise<Uint8Array> {
+  async #read(known: KnownArtifact, digest: string, buffer?: Uint8Array): Promise<Uint8Array> {
     await this.store.opened;
     const stored = await this.store.read(digest, buffer);
     if (stored === undefined) await known.puller.pull(digest);
@@ -430,7 +440,7 @@ export class Contents {
     return lacking;
   }
 
-  #makeTeller({ list, namings }: KnownContent, neededBytes: number): (bytes: number) => void {
+  #makeTeller({ list, namings }: KnownArtifact, neededBytes: number): (bytes: number) => void {
     const { calls, clock, others } = this.#options;
     const origin = namings.find(({ isLasting }) => !isLasting)?.origin;
     const intervalMs = 1_000 * Math.max(0.5, others().length / PROGRESS_RATE);
@@ -462,10 +472,10 @@ export class Contents {
     });
   }
 
-  /** Finds the contents that are not in use, and that are referred to only by roll-outs that have ended. */
-  async #findEnded(): Promise<Set<KnownContent>> {
+  /** Finds the artifacts that are not in use, and that are referred to only by roll-outs that have ended. */
+  async #findEnded(): Promise<Set<KnownArtifact>> {
     const nowMs = this.#options.clock.nowMs();
-    const hasEnded = async (known: KnownContent) => {
+    const hasEnded = async (known: KnownArtifact) => {
       const { namings, usedMs, askedMs = -Infinity } = known;
       if (nowMs - usedMs < IN_USE_MS || !namings.every((each) => each.hasEnded)) return false;
       // If the root is gone, the other chunks have been dropped too.
@@ -491,14 +501,14 @@ export class Contents {
     }
   }
 
-  /** Drops every chunk that belongs neither to one of these contents nor to an upload. Never rejects. */
-  async #dropAllBut(kept: readonly KnownContent[]): Promise<void> {
+  /** Drops every chunk that belongs neither to one of these artifacts nor to an upload. Never rejects. */
+  async #dropAllBut(kept: readonly KnownArtifact[]): Promise<void> {
     const { clock } = this.#options;
     const [startMs, unneeded] = [clock.nowMs(), new Set(this.store.digests())];
-    const keep = async (known: KnownContent) => {
+    const keep = async (known: KnownArtifact) => {
       for (const digest of (await this.#listStored(known)).keys()) {
         unneeded.delete(digest);
-        // An upload after the last use may be for another content that shares the chunk, so it stays
+        // An upload after the last use may be for another artifact that shares the chunk, so it stays
         // protected.
         const isTaken = known.index !== undefined && this.#uploaded.get(digest)! <= known.usedMs;
         if (isTaken) this.#uploaded.delete(digest);
@@ -513,11 +523,11 @@ export class Contents {
   }
 }
 
-/** Reads the root and the index of a content. Rejects with `HostError`. */
+/** Reads the root and the index of an artifact. Rejects with `HostError`. */
 async function readIndex(
   list: string,
   read: (digest: string) => Promise<Uint8Array>,
-): Promise<ContentIndex> {
+): Promise<ArtifactIndex> {
   try {
     const rootChunk = await read(list);
     const root = decodeRoot(rootChunk);

@@ -5,9 +5,9 @@
 import { boolean, count, row } from "../base/msgpack_codec.ts";
 import { type BulkMethod, defineBulkMethod } from "../cluster/streams/bulk_streams.ts";
 import type { Method } from "../cluster/transport/peer_calls.ts";
-import { CHUNK_DIGEST } from "../model/content.ts";
+import { CHUNK_DIGEST } from "../model/artifact.ts";
 
-/** Opens a stream for the chunks of one content. */
+/** Opens a stream for the chunks of one artifact. */
 export interface ChunkStreamRequest {
   readonly list: string;
   /** Whether the member should act as a relay: pull the chunks that it lacks, and pass them on. */
@@ -37,21 +37,21 @@ export const CHUNK_FRAME = {
 /** Maximum number of outstanding requests on one stream. */
 export const ASKED_MAX = 32;
 
-/** A chunk of a content. */
-export interface ChunkOfContent {
+/** A chunk of an artifact. */
+export interface ChunkOfArtifact {
   readonly list: string;
   readonly piece: string;
 }
 
 /** Asks whether a member holds a chunk. */
-export const HOLDS_CHUNK: Method<ChunkOfContent, boolean> = {
+export const HOLDS_CHUNK: Method<ChunkOfArtifact, boolean> = {
   name: "content.holds",
-  request: row<ChunkOfContent>({ list: CHUNK_DIGEST, piece: CHUNK_DIGEST }),
+  request: row<ChunkOfArtifact>({ list: CHUNK_DIGEST, piece: CHUNK_DIGEST }),
   response: boolean,
 };
 
 /**
- * Asks a holder whether it has a complete replica. The request is the digest of the content's list. A holder
+ * Asks a holder whether it has a complete replica. The request is the digest of the artifact's list. A holder
  * without a complete replica starts to pull it.
  */
 export const HOLDS_ALL: Method<string, boolean> = {
@@ -67,7 +67,7 @@ export interface PullProgress {
   readonly neededBytes: number;
 }
 
-/** Reports progress to the origin of a content, which uses it only for display. */
+/** Reports progress to the origin of an artifact, which uses it only for display. */
 export const TELL_PROGRESS: Method<PullProgress, boolean> = {
   name: "content.progress",
   request: row<PullProgress>({ list: CHUNK_DIGEST, bytes: count(), neededBytes: count() }),

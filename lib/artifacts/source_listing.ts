@@ -1,5 +1,5 @@
 /**
- * Reads a local file or folder as a content. `gcheck` does that before it sends a check.
+ * Reads a local file or folder as an artifact. `gcheck` does that before it sends a check.
  *
  * Packs of small files, parts of the list and chunks of the index are split at boundaries that a hash
  * determines, not after a fixed count. A changed, new or removed file therefore changes only the few chunks
@@ -15,10 +15,10 @@ import { weightOf } from "../base/rendezvous.ts";
 import type { ListedTree } from "../base/undecodable_names.ts";
 import { utf8Length } from "../base/utf8.ts";
 import {
+  ARTIFACT_MAX_BYTES,
+  type ArtifactName,
   CHUNK_BYTES,
   type ChunkRecord,
-  CONTENT_MAX_BYTES,
-  type ContentName,
   digestOfChunk,
   encodeIndex,
   encodeListEntries,
@@ -29,7 +29,7 @@ import {
   LIST_MAX_BYTES,
   type ListEntry,
   PACKED_MAX_BYTES,
-} from "../model/content.ts";
+} from "../model/artifact.ts";
 import type { EntryStatus, FolderReader } from "../runtime/folders.ts";
 import { useOnce } from "../base/disposal.ts";
 import { type FingerprintOptions, Fingerprints } from "../model/fingerprints.ts";
@@ -81,7 +81,7 @@ interface Segment {
 
 type Found = { readonly path: string; readonly status: EntryStatus };
 
-/** A local file or folder as a content. It holds the list; most data stays in the files. */
+/** A local file or folder as an artifact. It holds the list; most data stays in the files. */
 export class SourceListing {
   readonly #reader: FolderReader;
   readonly #top: string;
@@ -95,7 +95,7 @@ export class SourceListing {
   #noted: ChunkRecord[] = [];
   #keptBytes = 0;
 
-  readonly name: ContentName;
+  readonly name: ArtifactName;
   readonly type: "file" | "folder";
   /** Of the file, or of the top of the folder. */
   readonly mode: number;
@@ -105,7 +105,7 @@ export class SourceListing {
   readonly paths: readonly string[];
   /** The encoded entries. */
   readonly list: Uint8Array;
-  /** What was listed. Names that are not UTF-8 are missing from the content. */
+  /** What was listed. Names that are not UTF-8 are missing from the artifact. */
   readonly tree: ListedTree;
   /** The paths of the files in a folder that were recognized as private keys. */
   readonly privateKeys: readonly string[];
@@ -122,9 +122,9 @@ export class SourceListing {
         .map(({ path }) => joinEntryPath(this.#top, path));
       this.tree = { top: this.#top, folders, exclude: options.exclude ?? [] };
       const size = found.reduce((sum, { status }) => sum + sizeOfFile(status), 0);
-      const maxBytes = Math.min(options.maxBytes, CONTENT_MAX_BYTES);
+      const maxBytes = Math.min(options.maxBytes, ARTIFACT_MAX_BYTES);
       if (size > maxBytes) {
-        const remedy = size > CONTENT_MAX_BYTES ? "split it" : options.remedy;
+        const remedy = size > ARTIFACT_MAX_BYTES ? "split it" : options.remedy;
         throw new HostError(`it is ${size} bytes long; maximum ${bytesText(maxBytes)}: ${remedy}`);
       }
       this.type = found[0]!.status.type === "file" ? "file" : "folder";

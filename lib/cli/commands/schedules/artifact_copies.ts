@@ -5,7 +5,7 @@
  */
 import { formatDuration } from "../../../base/duration.ts";
 import { UnreachableError } from "../../../base/errors.ts";
-import { listContents } from "../../../model/content.ts";
+import { listArtifacts } from "../../../model/artifact.ts";
 import { pollUntil } from "../../poll.ts";
 import type { ScheduleChange } from "../../schedule_output.ts";
 import { warn } from "../../safety_checks.ts";
@@ -23,7 +23,7 @@ export async function awaitCopies(plan: Plan, change: ScheduleChange): Promise<v
   // In a cluster of one member, there can be no second copy.
   if (present === undefined || failures || receipts.length < 2) return;
   const deadlineMs = context.clock.nowMs() + context.settings.timeoutMs;
-  for (const root of new Set(listContents(present.checks).map(({ list }) => list))) {
+  for (const root of new Set(listArtifacts(present.checks).map(({ list }) => list))) {
     const problem = await ifInterrupted(
       // The schedule is written, so no error here changes the exit code.
       findProblem(plan, root, deadlineMs).catch((error) => {

@@ -1,9 +1,9 @@
-/** Decoders of the root, the index and the list of a content, and of archives. @module */
+/** Decoders of the root, the index and the list of an artifact, and of archives. @module */
 import { HostError, WireError } from "../../../lib/base/errors.ts";
-import { identifyPackage } from "../../../lib/content/archives/package_header.ts";
-import { unpackArchive } from "../../../lib/content/archives/unpack.ts";
-import { SourceListing } from "../../../lib/content/source_listing.ts";
-import { decodeIndex, decodeList, decodeRoot, encodeIndex } from "../../../lib/model/content.ts";
+import { identifyPackage } from "../../../lib/artifacts/archives/package_header.ts";
+import { unpackArchive } from "../../../lib/artifacts/archives/unpack.ts";
+import { SourceListing } from "../../../lib/artifacts/source_listing.ts";
+import { decodeIndex, decodeList, decodeRoot, encodeIndex } from "../../../lib/model/artifact.ts";
 import { MemoryFolders } from "../../support/fakes/memory_folders.ts";
 import { makeTar, memoryScratch } from "../../support/fakes/memory_scratch.ts";
 import { makeDebHead, makeRpmHead } from "../../support/fakes/package_files.ts";
@@ -23,7 +23,7 @@ const ZIP = Uint8Array.fromBase64(
     "PAgAAAAkAAAAAwAAAAAAAAAAAAAAgAEAAAAAYS9iUEsFBgAAAAABAAEAMQAAACkAAAAAAA==",
 );
 
-export const CONTENT_DECODERS: readonly Subject[] = [
+export const ARTIFACT_DECODERS: readonly Subject[] = [
   subject({ ...common, name: "roots of contents", samples: [root], decode: decodeRoot }),
   subject({
     ...common,

@@ -1,5 +1,5 @@
 /**
- * `ContentAccess` for the checks of a daemon, and for those of `gcheck local-check`.
+ * `ArtifactAccess` for the checks of a daemon, and for those of `gcheck local-check`.
  * @module
  */
 import { concat } from "@std/bytes";
@@ -7,76 +7,76 @@ import { HostError, WireError } from "../base/errors.ts";
 import { requireDecodableNames } from "../base/undecodable_names.ts";
 import { readBlocks } from "../checks/probes/text/file_blocks.ts";
 import type {
-  ContentAccess,
-  ContentPull,
+  ArtifactAccess,
+  ArtifactPull,
   FolderFindings,
   FolderRequest,
-} from "../checks/content_access.ts";
+} from "../checks/artifact_access.ts";
 import {
-  type ContentName,
+  type ArtifactName,
   decodeList,
   digestOfChunk,
   type FileEntry,
   listFileChunks,
-} from "../model/content.ts";
+} from "../model/artifact.ts";
 import type { FolderThread } from "../runtime/folders.ts";
 import type { Host } from "../runtime/host.ts";
 import type { Clock } from "../runtime/runtime.ts";
-import type { Contents } from "./contents.ts";
+import type { Artifacts } from "./artifacts.ts";
 import { admitDestination, type DestinationHost } from "./folders/destination.ts";
 import type { FolderJob, FolderJobResult } from "./folders/jobs.ts";
 import { SEALED_LIST_MIN_BYTES } from "../model/seals.ts";
 import type { WriterJobs } from "./folders/writer_jobs.ts";
 
-export interface NodeContentsOptions extends DestinationHost {
+export interface NodeArtifactsOptions extends DestinationHost {
   readonly host: Host;
   readonly clock: Clock;
   readonly thread: FolderThread;
   /** Compares large folders; absent if the thread compares all. */
   readonly writer?: WriterJobs | undefined;
-  /** The encoded entries of a content. Rejects with `HostError`. */
-  readonly readList: (content: ContentName, signal: AbortSignal) => Promise<Uint8Array>;
+  /** The encoded entries of an artifact. Rejects with `HostError`. */
+  readonly readList: (artifact: ArtifactName, signal: AbortSignal) => Promise<Uint8Array>;
   /** Absent if checks only compare, and never repair. */
-  readonly contents?: Contents;
+  readonly artifacts?: Artifacts;
   /** The directory of the fingerprints; absent if none are kept. */
   readonly fingerprints?: string | undefined;
 }
 
-/** Compares files and folders with contents, and pulls the chunks that a repair needs. */
-export class NodeContents implements ContentAccess {
-  readonly #options: NodeContentsOptions;
+/** Compares files and folders with artifacts, and pulls the chunks that a repair needs. */
+export class NodeArtifacts implements ArtifactAccess {
+  readonly #options: NodeArtifactsOptions;
 
-  constructor(options: NodeContentsOptions) {
+  constructor(options: NodeArtifactsOptions) {
     this.#options = options;
   }
 
-  async describeFile(content: ContentName, signal: AbortSignal): Promise<FileEntry> {
-    const top = readTop(await this.#options.readList(content, signal));
+  async describeFile(artifact: ArtifactName, signal: AbortSignal): Promise<FileEntry> {
+    const top = readTop(await this.#options.readList(artifact, signal));
     if (top.type === "file" && top.pack === undefined) return top;
     throw new HostError("the artifact is a folder; expected a file");
   }
 
-  async readFile(content: ContentName, signal: AbortSignal): Promise<Uint8Array> {
-    const { digests: chunks } = await this.describeFile(content, signal);
-    await this.pull({ content, pieces: chunks, similar: [] }, signal);
-    const { store } = this.#options.contents!;
+  async readFile(artifact: ArtifactName, signal: AbortSignal): Promise<Uint8Array> {
+    const { digests: chunks } = await this.describeFile(artifact, signal);
+    await this.pull({ content: artifact, pieces: chunks, similar: [] }, signal);
+    const { store } = this.#options.artifacts!;
     const blocks = await Promise.all(chunks.map((digest) => store.read(digest)));
     return concat(blocks.map((block) => block ?? new Uint8Array()));
   }
 
   async readSmallFiles(
-    content: ContentName,
+    artifact: ArtifactName,
     { paths, maxBytes }: { readonly paths: readonly string[]; readonly maxBytes: number },
     signal: AbortSignal,
   ): Promise<Map<string, Uint8Array>> {
     const wanted = new Set(paths);
-    const files = [...decodeList(await this.#options.readList(content, signal))]
+    const files = [...decodeList(await this.#options.readList(artifact, signal))]
       .filter((entry): entry is FileEntry =>
         entry.type === "file" && entry.size <= maxBytes && wanted.has(entry.path)
       );
     const chunks = [...new Set(files.flatMap(listFileChunks))];
-    await this.pull({ content, pieces: chunks, similar: [] }, signal);
-    const { store } = this.#options.contents!;
+    await this.pull({ content: artifact, pieces: chunks, similar: [] }, signal);
+    const { store } = this.#options.artifacts!;
     const found = new Map<string, Uint8Array>();
     for (const file of files) {
       const blocks = await Promise.all(listFileChunks(file).map((digest) => store.read(digest)));
@@ -88,31 +88,31 @@ export class NodeContents implements ContentAccess {
     return found;
   }
 
-  async listParts(content: ContentName, signal: AbortSignal): Promise<readonly string[]> {
-    const index = await this.#options.contents?.index(content, signal);
+  async listParts(artifact: ArtifactName, signal: AbortSignal): Promise<readonly string[]> {
+    const index = await this.#options.artifacts?.index(artifact, signal);
     return index?.parts.map(({ digest }) => digest) ?? [];
   }
 
   async pull(
-    { content, pieces: chunks, similar }: ContentPull,
+    { content: artifact, pieces: chunks, similar }: ArtifactPull,
     signal: AbortSignal,
   ): Promise<void> {
     for (const { path, digests } of similar) await this.#reuse(path, digests, signal);
-    await this.#options.contents!.pull(content, chunks, { signal, tells: true });
+    await this.#options.artifacts!.pull(artifact, chunks, { signal, tells: true });
   }
 
   async compareFolder(request: FolderRequest, signal: AbortSignal): Promise<FolderFindings> {
     const { thread, readList, clock, fingerprints: cache } = this.#options;
-    const { content, isRepaired, path: key } = request;
-    const parts = await this.#pullLargeList(content, signal);
-    const list = parts ? undefined : await readList(content, signal);
+    const { content: artifact, isRepaired, path: key } = request;
+    const parts = await this.#pullLargeList(artifact, signal);
+    const list = parts ? undefined : await readList(artifact, signal);
     const wanted = await admitDestination(request, this.#options, signal);
     const common = { isRepaired, nowMs: clock.wallMs() };
     let result = parts && await this.#options.writer!.run({ ...common, wanted, parts }, signal);
     if (result === undefined) {
       const job: FolderJob = {
         ...common,
-        wanted: { ...wanted, list: list ?? await readList(content, signal) },
+        wanted: { ...wanted, list: list ?? await readList(artifact, signal) },
       };
       result = await thread.run(job, { key, cache, signal }) as FolderJobResult;
     }
@@ -124,20 +124,20 @@ export class NodeContents implements ContentAccess {
   }
 
   /** If the writer is to compare a list, pulls its parts into the store, and resolves with them. */
-  async #pullLargeList(content: ContentName, signal: AbortSignal): Promise<string[] | undefined> {
-    const { contents, writer } = this.#options;
-    if (contents === undefined || writer === undefined) return undefined;
-    const { parts } = await contents.index(content, signal);
+  async #pullLargeList(artifact: ArtifactName, signal: AbortSignal): Promise<string[] | undefined> {
+    const { artifacts, writer } = this.#options;
+    if (artifacts === undefined || writer === undefined) return undefined;
+    const { parts } = await artifacts.index(artifact, signal);
     if (parts.reduce((sum, { size }) => sum + size, 0) < SEALED_LIST_MIN_BYTES) return undefined;
     const digests = parts.map(({ digest }) => digest);
-    await contents.pull(content, digests, { signal });
+    await artifacts.pull(artifact, digests, { signal });
     return digests;
   }
 
   /** Copies wanted chunks from a local file into the store, so that they need not be transferred. */
   async #reuse(path: string, digests: readonly string[], signal: AbortSignal): Promise<void> {
-    const { host, contents } = this.#options;
-    const { store } = contents!;
+    const { host, artifacts } = this.#options;
+    const { store } = artifacts!;
     const wanted = new Set(digests.filter((digest) => !store.has(digest)));
     try {
       if (wanted.size === 0 || (await host.fileStatus(path, { signal }))?.type !== "file") return;

@@ -2,7 +2,7 @@ import { gzipSync } from "node:zlib";
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { concat } from "@std/bytes";
 import { makeTar, memoryScratch } from "../../../tests/support/fakes/memory_scratch.ts";
-import { decodeList } from "../../model/content.ts";
+import { decodeList } from "../../model/artifact.ts";
 import { SourceListing } from "../source_listing.ts";
 import { expandSparseFile } from "./sparse_files.ts";
 import { unpackArchive } from "./unpack.ts";

@@ -1,4 +1,4 @@
-/** The stores of whole daemons drop the content of a roll-out when it has ended, and not before. */
+/** The stores of whole daemons drop the artifact of a roll-out when it has ended, and not before. */
 import { assertEquals } from "@std/assert";
 import { DaemonWorld } from "../simulator/daemons.ts";
 
@@ -17,7 +17,7 @@ const holders = ({ daemons }: DaemonWorld) =>
 const countChanged = ({ daemons }: DaemonWorld) =>
   daemons.filter(({ machine }) => machine.folders.status("/srv/site/page")).length;
 
-Deno.test("all drop the content of a finished roll-out, also after a restart", async () => {
+Deno.test("all drop the artifact of a finished roll-out, also after a restart", async () => {
   using world = await DaemonWorld.of(4);
   await rollOut(world);
   await world.pass(MINUTE);
@@ -30,7 +30,7 @@ Deno.test("all drop the content of a finished roll-out, also after a restart", a
   assertEquals(holders(world), []);
 });
 
-Deno.test("members keep the content between stages, and while the origin is down", async () => {
+Deno.test("members keep the artifact between stages, and while the origin is down", async () => {
   using world = await DaemonWorld.of(4);
   const [origin] = world.daemons;
   await rollOut(world, "-stage-delay 30m");
@@ -46,7 +46,7 @@ Deno.test("members keep the content between stages, and while the origin is down
   assertEquals([countChanged(world), holders(world)], [3, []]);
 });
 
-Deno.test("the origin alone keeps the content of a paused roll-out, until it is resumed or cancelled", async () => {
+Deno.test("the origin alone keeps the artifact of a paused roll-out, until it is resumed or cancelled", async () => {
   for (const [step, expected] of [["resume", 3], ["cancel", 1]]) {
     using world = await DaemonWorld.of(4);
     const [origin] = world.daemons;
@@ -66,7 +66,7 @@ Deno.test("the origin alone keeps the content of a paused roll-out, until it is 
   }
 });
 
-Deno.test("the origin alone keeps the content for a member that is down, until it is forgotten", async () => {
+Deno.test("the origin alone keeps the artifact for a member that is down, until it is forgotten", async () => {
   using world = await DaemonWorld.of(4);
   world.daemons[3].kill();
   await rollOut(world, "-max-failures 1");

@@ -3,21 +3,21 @@
  * @module
  */
 import { HostError } from "../base/errors.ts";
-import type { Contents } from "../content/contents.ts";
+import type { Artifacts } from "../artifacts/artifacts.ts";
 import type { ReplyOf } from "./protocol.ts";
 
 /** What these requests need; absent without a state directory. */
-export type ContentService =
-  | Pick<Contents, "offer" | "upload" | "listPulls" | "list" | "findCopies" | "store">
+export type ArtifactService =
+  | Pick<Artifacts, "offer" | "upload" | "listPulls" | "list" | "findCopies" | "store">
   | undefined;
 
 /** Runs `work`. Returns a refusal if the artifact cache is missing or full. */
-export async function withContents<R>(
-  contents: ContentService,
-  work: (contents: NonNullable<ContentService>) => Promise<R>,
+export async function withArtifacts<R>(
+  artifacts: ArtifactService,
+  work: (artifacts: NonNullable<ArtifactService>) => Promise<R>,
 ): Promise<R | ReplyOf<"error">> {
   try {
-    if (contents !== undefined) return await work(contents);
+    if (artifacts !== undefined) return await work(artifacts);
     throw new HostError("a large file or a folder needs a state directory, which this node lacks");
   } catch (error) {
     if (!(error instanceof HostError)) throw error;

@@ -4,14 +4,14 @@ import { MemoryFolders } from "../../../tests/support/fakes/memory_folders.ts";
 import { VirtualTime } from "../../../tests/support/fakes/virtual_time.ts";
 import { HostError } from "../../base/errors.ts";
 import { carryOut } from "../../writer/writer.ts";
-import { NodeContents } from "../node_contents.ts";
+import { NodeArtifacts } from "../node_artifacts.ts";
 import { WriterJobs } from "./writer_jobs.ts";
 
 /** Returns a function that compares a large folder, and resolves with who has done it. */
 function prepare(runWriter) {
-  const access = new NodeContents({
+  const access = new NodeArtifacts({
     clock: new VirtualTime(),
-    contents: { index: () => ({ parts: [{ digest: "a", size: 1e6 }] }), pull() {} },
+    artifacts: { index: () => ({ parts: [{ digest: "a", size: 1e6 }] }), pull() {} },
     readList: () => new Uint8Array(),
     thread: { run: () => "thread" },
     writer: new WriterJobs({ host: { runWriter }, random: new SeededRandom(1) }),

@@ -1,7 +1,7 @@
 /**
- * Chooses the members from which a member pulls a content. It needs no tracker, and does no I/O.
+ * Chooses the members from which a member pulls an artifact. It needs no tracker, and does no I/O.
  *
- * The members that need a content form a tree, ordered by rendezvous hashing. A member asks its parent. The
+ * The members that need an artifact form a tree, ordered by rendezvous hashing. A member asks its parent. The
  * parent pulls missing chunks from its own parent, and forwards each chunk immediately. Only the root of the
  * tree asks the origin. If a parent fails or is slow, the member asks the next ancestor.
  *
@@ -10,7 +10,7 @@
  * @module
  */
 import { rendezvous } from "../base/rendezvous.ts";
-import { CHUNK_BYTES } from "../model/content.ts";
+import { CHUNK_BYTES } from "../model/artifact.ts";
 
 /** Maximum length of a chain. In a longer one, too many members could each delay all the others. */
 const CHAIN_MAX = 32;
@@ -19,11 +19,11 @@ const FAILED_MS = 5_000;
 /** After a switch, the new source must be faster by this factor, or the member switches back. */
 const GAIN = 1.5;
 
-/** The members that take part in the spreading of a content. */
+/** The members that take part in the spreading of an artifact. */
 export interface Spread {
   readonly list: string;
   readonly sizeBytes: number;
-  /** The members that are up and need the content. */
+  /** The members that are up and need the artifact. */
   readonly members: readonly string[];
   /** The members that are up and should have it, the origin first. */
   readonly holders: readonly string[];
@@ -59,7 +59,7 @@ export function listSources(
   ];
 }
 
-/** What a member has learned about its sources while it pulls one content. */
+/** What a member has learned about its sources while it pulls one artifact. */
 export class SourceChoice {
   /** The time until which each failed source is not asked. */
   readonly #failed = new Map<string, number>();

@@ -3,8 +3,8 @@
  * @module
  */
 import { HostError, WireError } from "../../base/errors.ts";
-import type { FolderFindings } from "../../checks/content_access.ts";
-import { CHUNK_BYTES, joinEntryPath, listFileChunks } from "../../model/content.ts";
+import type { FolderFindings } from "../../checks/artifact_access.ts";
+import { CHUNK_BYTES, joinEntryPath, listFileChunks } from "../../model/artifact.ts";
 import {
   compareFolder,
   type CompareOptions,

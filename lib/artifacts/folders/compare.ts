@@ -13,7 +13,7 @@ import {
   joinEntryPath,
   type ListEntry,
   splitEntryPath,
-} from "../../model/content.ts";
+} from "../../model/artifact.ts";
 import type {
   EntryStatus,
   FolderReader,

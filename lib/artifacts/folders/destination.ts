@@ -5,7 +5,7 @@
 import { HostError } from "../../base/errors.ts";
 import { parseMounts } from "../../base/mount_table.ts";
 import { isWithin } from "../../base/paths.ts";
-import type { FolderRequest } from "../../checks/content_access.ts";
+import type { FolderRequest } from "../../checks/artifact_access.ts";
 import { overlapsOwnFiles } from "../../checks/repairs/own_files.ts";
 import { isSystemFolder, refuseDeletion } from "../../checks/repairs/system_folders.ts";
 import type { Host } from "../../runtime/host.ts";

@@ -4,18 +4,18 @@
  */
 import { StreamError } from "../base/errors.ts";
 import type { BulkChannel } from "../cluster/streams/bulk_streams.ts";
-import { CHUNK_BYTES, DIGEST_BYTES } from "../model/content.ts";
+import { CHUNK_BYTES, DIGEST_BYTES } from "../model/artifact.ts";
 import { within } from "../runtime/on_abort.ts";
 import type { Timers } from "../runtime/runtime.ts";
 import { ASKED_MAX, CHUNK_FRAME } from "./methods.ts";
-import { ContentLost } from "./chunk_puller.ts";
+import { ArtifactLost } from "./chunk_puller.ts";
 
 /** A relay that is waiting for a chunk sends a keep-alive at this interval. */
 const WAITING_MS = 1_000;
 
 /** The chunks that a stream may get. */
 export interface ServedChunks {
-  /** Resolves with whether the chunk belongs to the content and is stored. Rejects with `HostError`. */
+  /** Resolves with whether the chunk belongs to the artifact and is stored. Rejects with `HostError`. */
   obtain(digest: string): Promise<boolean>;
   /** Undefined if the chunk is gone. Rejects with `HostError`. */
   read(digest: string, buffer: Uint8Array): Promise<Uint8Array | undefined>;
@@ -46,7 +46,7 @@ export async function serveChunks(
     // Start pulling each requested chunk immediately, so that a chain of relays stays busy.
     const obtained = chunks.obtain(digest).then(
       (isHeld) => isHeld ? CHUNK_FRAME.chunk : CHUNK_FRAME.lacking,
-      (error) => error instanceof ContentLost ? CHUNK_FRAME.lost : CHUNK_FRAME.unable,
+      (error) => error instanceof ArtifactLost ? CHUNK_FRAME.lost : CHUNK_FRAME.unable,
     );
     answered = answered.then(() => answer(digest, obtained)).then(
       () => void open--,

@@ -4,7 +4,7 @@
  */
 import { bytesText } from "../base/byte_size.ts";
 import { HostError } from "../base/errors.ts";
-import { CHUNK_BYTES, digestOfChunk } from "../model/content.ts";
+import { CHUNK_BYTES, digestOfChunk } from "../model/artifact.ts";
 import type { ChunkFiles } from "../runtime/folders.ts";
 import type { FileSystem } from "../runtime/host.ts";
 import type { Clock } from "../runtime/runtime.ts";

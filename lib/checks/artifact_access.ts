@@ -1,16 +1,16 @@
 /**
- * The interface through which checks access artifacts (large files and directories). `lib/content` implements
- * it.
+ * The interface through which checks access artifacts (large files and directories). `lib/artifacts`
+ * implements it.
  * @module
  */
 import { HostError } from "../base/errors.ts";
-import type { ContentName, FileEntry } from "../model/content.ts";
+import type { ArtifactName, FileEntry } from "../model/artifact.ts";
 import type { Ownership } from "../runtime/folders.ts";
 import type { FolderChanges } from "../writer/operations.ts";
 
 /** A request to compare a directory with an artifact. */
 export interface FolderRequest {
-  readonly content: ContentName;
+  readonly content: ArtifactName;
   /** Absolute, and without links. */
   readonly path: string;
   readonly exclude: readonly string[];
@@ -41,43 +41,43 @@ export interface FolderFindings {
   /** Why it cannot be made equal. */
   readonly obstacle?: string | undefined;
   /** Present if it differs and is to be repaired. */
-  readonly changes?: FolderChanges & Omit<ContentPull, "content">;
+  readonly changes?: FolderChanges & Omit<ArtifactPull, "content">;
 }
 
 /** The chunks of an artifact that a node needs. */
-export interface ContentPull {
-  readonly content: ContentName;
+export interface ArtifactPull {
+  readonly content: ArtifactName;
   readonly pieces: readonly string[];
   /** Local files that may already contain some of these chunks. */
   readonly similar: readonly { readonly path: string; readonly digests: readonly string[] }[];
 }
 
 /** Access to artifacts. The methods reject with `HostError`, including when the signal aborts. */
-export interface ContentAccess {
+export interface ArtifactAccess {
   /** The entry of an artifact that is a single file. */
-  describeFile(content: ContentName, signal: AbortSignal): Promise<FileEntry>;
+  describeFile(artifact: ArtifactName, signal: AbortSignal): Promise<FileEntry>;
   /** Fetches an artifact that is a small file, and resolves with its bytes. */
-  readFile(content: ContentName, signal: AbortSignal): Promise<Uint8Array>;
+  readFile(artifact: ArtifactName, signal: AbortSignal): Promise<Uint8Array>;
   /**
    * Fetches the given paths of a directory artifact. It skips those that are not files, or exceed `maxBytes`.
    */
   readSmallFiles(
-    content: ContentName,
+    artifact: ArtifactName,
     wanted: { readonly paths: readonly string[]; readonly maxBytes: number },
     signal: AbortSignal,
   ): Promise<Map<string, Uint8Array>>;
   compareFolder(request: FolderRequest, signal: AbortSignal): Promise<FolderFindings>;
   /** The chunks that store an artifact's file list; none if this node has no artifact cache. */
-  listParts(content: ContentName, signal: AbortSignal): Promise<readonly string[]>;
+  listParts(artifact: ArtifactName, signal: AbortSignal): Promise<readonly string[]>;
   /** Fetches chunks into this node's cache. */
-  pull(pull: ContentPull, signal: AbortSignal): Promise<void>;
+  pull(pull: ArtifactPull, signal: AbortSignal): Promise<void>;
 }
 
 /** The probe's access to artifacts. Raises `HostError` if the node has no state directory. */
-export function requireContents(
-  { contents }: { readonly contents?: ContentAccess | undefined },
-): ContentAccess {
-  if (contents !== undefined) return contents;
+export function requireArtifacts(
+  { artifacts }: { readonly artifacts?: ArtifactAccess | undefined },
+): ArtifactAccess {
+  if (artifacts !== undefined) return artifacts;
   throw new HostError(
     "a large file or a directory needs a state directory, which this member lacks",
   );

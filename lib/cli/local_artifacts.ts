@@ -3,19 +3,19 @@
  * @module
  */
 import { HostError } from "../base/errors.ts";
-import type { ContentAccess } from "../checks/content_access.ts";
-import { NodeContents } from "../content/node_contents.ts";
+import type { ArtifactAccess } from "../checks/artifact_access.ts";
+import { NodeArtifacts } from "../artifacts/node_artifacts.ts";
 import { DenoFolderThread } from "../deno/host/folder_thread.ts";
 import type { Host } from "../runtime/host.ts";
 import type { Clock } from "../runtime/runtime.ts";
 import type { SourceFiles } from "./source_files.ts";
 
 /** Lets checks compare the host with the local sources that the command has read. */
-export function localContents(
+export function localArtifacts(
   { host, clock }: { readonly host: Host; readonly clock: Clock },
   sourceFiles: () => Promise<SourceFiles>,
-): ContentAccess {
-  return new NodeContents({
+): ArtifactAccess {
+  return new NodeArtifacts({
     host,
     clock,
     ownPaths: () => [],

@@ -1,5 +1,5 @@
 /**
- * Pulls the chunks of one content from other members, both for this node and for the members that it relays
+ * Pulls the chunks of one artifact from other members, both for this node and for the members that it relays
  * to.
  *
  * It uses one stream at a time. The window of outstanding requests is the number of chunks that arrive in
@@ -9,7 +9,7 @@
 import { HostError, StreamError } from "../base/errors.ts";
 import type { BulkChannel, BulkService } from "../cluster/streams/bulk_streams.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
-import { digestOfChunk } from "../model/content.ts";
+import { digestOfChunk } from "../model/artifact.ts";
 import { pause, within } from "../runtime/on_abort.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
 import { ASKED_MAX, CHUNK_FRAME, HOLDS_CHUNK, PULL_CHUNKS } from "./methods.ts";
@@ -34,7 +34,7 @@ const RETRY_MS = 1_000;
 const SEARCHED_AT_ONCE = 16;
 
 /** Raised if none of the members that are up has a wanted chunk. */
-export class ContentLost extends HostError {
+export class ArtifactLost extends HostError {
   constructor() {
     super("no member that is up has the artifact: apply the file again, or repeat the copy");
   }
@@ -64,7 +64,7 @@ interface WantedChunk extends PromiseWithResolvers<void> {
   isSearched: boolean;
 }
 
-/** Pulls the chunks of one content. */
+/** Pulls the chunks of one artifact. */
 export class ChunkPuller {
   readonly #options: ChunkPullerOptions;
   /** In the order in which they were wanted. */
@@ -80,7 +80,7 @@ export class ChunkPuller {
     this.#options = options;
   }
 
-  /** Resolves when a chunk is stored. Rejects with `HostError`, such as `ContentLost`. */
+  /** Resolves when a chunk is stored. Rejects with `HostError`, such as `ArtifactLost`. */
   pull(digest: string): Promise<void> {
     const wanted = this.#wanted.get(digest) ??
       { ...Promise.withResolvers<void>(), lacking: new Set<string>(), isSearched: false };
@@ -128,7 +128,7 @@ export class ChunkPuller {
     wanted.isSearched ||= !mayMissMembers;
     if (open.length > 0 || mayMissMembers) return await pause(RETRY_MS, timers, closing);
     // Without this chunk, the others are of no use.
-    throw new ContentLost();
+    throw new ArtifactLost();
   }
 
   /** Asks all members for a chunk. Resolves with whether a new source was found. */

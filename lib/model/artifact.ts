@@ -1,5 +1,5 @@
 /**
- * An artifact ("content" in the code): a large file or a folder, split into chunks that are named
+ * An artifact: a large file or a folder, split into chunks that are named
  * by their SHA-256.
  *
  * A check contains only the digest of the root chunk, so its signature covers every byte. The root names the
@@ -42,9 +42,9 @@ export const PACKED_MAX_BYTES: number = 32 * 1024;
 /** Maximum number of files, links and folders in a folder. */
 export const FOLDER_ENTRIES_MAX = 100_000;
 /** The default limit of the size of an artifact. */
-export const CONTENT_DEFAULT_MAX_BYTES: number = 2 ** 30;
+export const ARTIFACT_DEFAULT_MAX_BYTES: number = 2 ** 30;
 /** Maximum size of an artifact, whatever `-max-size` says. */
-export const CONTENT_MAX_BYTES: number = 64 * 2 ** 30;
+export const ARTIFACT_MAX_BYTES: number = 64 * 2 ** 30;
 /** Maximum size of an encoded list. */
 export const LIST_MAX_BYTES: number = 64 * 2 ** 20;
 /** Maximum number of chunks of an artifact. */
@@ -55,7 +55,7 @@ export const DIGEST_BYTES = 32;
 export const INDEX_RECORD_BYTES: number = DIGEST_BYTES + 4;
 
 /** The reference to an artifact in a field of a check. */
-export type ContentName = {
+export type ArtifactName = {
   /** The digest of the root chunk. */
   readonly list: string;
   /** The total size of all files, in bytes. */
@@ -63,7 +63,7 @@ export type ContentName = {
 };
 
 /** The root chunk. */
-export interface ContentRoot {
+export interface ArtifactRoot {
   readonly type: "file" | "folder";
   /** How many chunks at the start of the index are parts of the file list. */
   readonly parts: number;
@@ -120,7 +120,7 @@ export const CHUNK_RECORD: Codec<ChunkRecord> = row<ChunkRecord>({
   size: count(CHUNK_BYTES),
 });
 
-const ROOT = row<ContentRoot>({
+const ROOT = row<ArtifactRoot>({
   type: oneOf(["file", "folder"]),
   parts: count(CHUNKS_MAX),
   index: list(CHUNK_DIGEST),
@@ -138,7 +138,7 @@ const LIST_ENTRY = taggedRow<ListEntry, "type">("type", {
   file: {
     path: ENTRY_PATH,
     mode: count(FILE_MODE_MAX),
-    size: count(CONTENT_MAX_BYTES),
+    size: count(ARTIFACT_MAX_BYTES),
     digests: list(CHUNK_DIGEST),
     pack: optional(row({ piece: CHUNK_DIGEST, offset: count(CHUNK_BYTES) })),
   },
@@ -166,30 +166,30 @@ export function joinDigests(digests: readonly string[]): string {
 }
 
 /** The artifact that the value of a field refers to, if any. */
-export function readContentName(value: FieldValue | undefined): ContentName | undefined {
+export function readArtifactName(value: FieldValue | undefined): ArtifactName | undefined {
   if (typeof value !== "object" || value === null || Object.keys(value).length !== 2) {
     return undefined;
   }
   const { list, size } = value as Record<string, unknown>;
   const isValid = typeof list === "string" && /^[0-9a-f]{64}$/.test(list) &&
-    typeof size === "number" && Number.isInteger(size) && size >= 0 && size <= CONTENT_MAX_BYTES;
+    typeof size === "number" && Number.isInteger(size) && size >= 0 && size <= ARTIFACT_MAX_BYTES;
   return isValid ? { list, size } : undefined;
 }
 
 /** The artifacts that checks refer to. */
-export function listContents(checks: readonly Check[]): ContentName[] {
+export function listArtifacts(checks: readonly Check[]): ArtifactName[] {
   return checks.flatMap(({ fields, onlyIf }) =>
     [fields, ...onlyIf?.type === "check" ? [onlyIf.check.fields] : []]
       .flatMap(({ content, stdin }) =>
-        readContentName(content ?? stdin) ?? readTemplateText(content) ?? []
+        readArtifactName(content ?? stdin) ?? readTemplateText(content) ?? []
       )
   );
 }
 
 /** The artifact that contains the text of a large template, if the value of a field has one. */
-export function readTemplateText(value: FieldValue | undefined): ContentName | undefined {
+export function readTemplateText(value: FieldValue | undefined): ArtifactName | undefined {
   const isTemplate = typeof value === "object" && value !== null && "template" in value;
-  return isTemplate ? readContentName(value.text) : undefined;
+  return isTemplate ? readArtifactName(value.text) : undefined;
 }
 
 /** The chunks that contain the bytes of a file, in order. */
@@ -198,12 +198,12 @@ export function listFileChunks({ pack, digests }: FileEntry): readonly string[] 
 }
 
 /** Encodes a root chunk. */
-export function encodeRoot(root: ContentRoot): Uint8Array {
+export function encodeRoot(root: ArtifactRoot): Uint8Array {
   return encodeMessage(ROOT, root);
 }
 
 /** Decodes a root chunk. Raises `WireError`. */
-export function decodeRoot(chunk: Uint8Array): ContentRoot {
+export function decodeRoot(chunk: Uint8Array): ArtifactRoot {
   return decodeMessage(chunk, { codec: ROOT, what: "the root of an artifact" });
 }
 
@@ -362,6 +362,6 @@ export function joinEntryPath(folder: string, name: string): string {
 }
 
 /** The default timeout of a check that compares an artifact: five minutes, plus a second for each 5 MB. */
-export function timeToCompare({ size }: ContentName): number {
+export function timeToCompare({ size }: ArtifactName): number {
   return 300_000 + 1_000 * Math.floor(size / 5e6);
 }

@@ -8,7 +8,7 @@ import { bytesText } from "../../base/byte_size.ts";
 import { HostError } from "../../base/errors.ts";
 import { showUrl } from "../../base/url_password.ts";
 import type { UrlSource } from "../../checks/fields/url_source.ts";
-import { CONTENT_DEFAULT_MAX_BYTES } from "../../model/content.ts";
+import { ARTIFACT_DEFAULT_MAX_BYTES } from "../../model/artifact.ts";
 import type { FolderReader } from "../../runtime/folders.ts";
 import type { DownloadCache, ScratchFile, SizedFile } from "../../runtime/url_files.ts";
 import { type ArchiveTree, readerOfFile } from "./archive_tree.ts";
@@ -79,7 +79,7 @@ export class Downloader {
     const name = url.pathname.split("/").at(-1) || url.host;
     const stop = showProgress(() => `downloading ${name}: ${bytesText(file.sizeBytes)}${total}`);
     await get({ url, headers }, {
-      maxBytes: CONTENT_DEFAULT_MAX_BYTES,
+      maxBytes: ARTIFACT_DEFAULT_MAX_BYTES,
       onSize: (bytes) => total = ` of ${bytesText(bytes)}`,
       write(bytes) {
         hash.update(bytes);

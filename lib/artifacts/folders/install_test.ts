@@ -8,7 +8,7 @@ import {
   digestOfChunk,
   encodeListEntries,
   type ListEntry,
-} from "../../model/content.ts";
+} from "../../model/artifact.ts";
 import { SourceListing } from "../source_listing.ts";
 import { carryOut } from "../../writer/writer.ts";
 import { compareFolder } from "./compare.ts";
@@ -150,7 +150,7 @@ Deno.test("a member reads a file again only if it differed, is recent or has cha
   assertEquals(probe()[1], "abd");
 });
 
-Deno.test("the client reads only what has changed, and names the same content", () => {
+Deno.test("the client reads only what has changed, and names the same artifact", () => {
   const [disk, known] = [new MemoryFolders(), {
     cache: memoryCache(),
     worthLength: 0,
