@@ -2,6 +2,7 @@ import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { MemoryFolders } from "../../../tests/support/fakes/memory_folders.ts";
 import { SeededRandom } from "../../../tests/sim/simulator/time.ts";
 import { HostError, WireError } from "../../base/errors.ts";
+import { compileExclusions } from "../../base/path_patterns.ts";
 import {
   CHUNK_BYTES,
   decodeList,

@@ -3,7 +3,8 @@
  * @module
  */
 import type { Check, CheckResult } from "../../../lib/model/check.ts";
-import { Runner, type RunnerOptions } from "../../../lib/run/runner.ts";
+import { Runner } from "../../../lib/run/runner.ts";
+import type { RunnerOptions } from "../../../lib/run/task.ts";
 import type { Run, RunJournal } from "../../../lib/run/types.ts";
 import { FakeHost } from "./fake_host.ts";
 import { settle, VirtualTime } from "./virtual_time.ts";
