@@ -5,6 +5,7 @@
  */
 import { CHECK_NAME_MAX_BYTES } from "../../base/limits.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
+import { isObject } from "../../data_formats/json_values.ts";
 import {
   findChangeGroups,
   listPatterns,
@@ -66,9 +67,19 @@ export function listLastingEdits(old: readonly Check[], newer: readonly Check[])
   return [...groupByPath(newer)].flatMap(([path, writers]) => {
     const extents = oldByPath.get(path)?.map(findExtent) ?? [];
     if (!extents.includes("lines") || extents.includes("file")) return [];
-    const known = oldByPath.get(path)!.map(({ fields }) => JSON.stringify(fields));
-    return writers.find((it) => setsContent(it) && !known.includes(JSON.stringify(it.fields))) ??
-      [];
+    const known = new Set(oldByPath.get(path)!.flatMap(listEditedPlaces));
+    const editsOthers = (check: Check) => listEditedPlaces(check).some((it) => !known.has(it));
+    return writers.filter(setsContent).find(editsOthers) ?? [];
+  });
+}
+
+/** Items with the same `replaces` or `marker` edit the same place, whatever they write there. */
+function listEditedPlaces({ fields }: Check): string[] {
+  return [fields.lines ?? fields].flat().map((item) => {
+    if (!isObject(item)) return JSON.stringify(item);
+    const { replaces, marker, section } = item;
+    const isAnchored = replaces !== undefined || marker !== undefined;
+    return JSON.stringify(isAnchored ? { replaces, marker, section } : item);
   });
 }
 

@@ -11,6 +11,8 @@ export const ALLOWANCES = {
   "last server":
     "A good deploy fails after two minutes rather than drain the only web server that is up.",
   "locked out": "A new password is rolled back, because it breaks a member that cannot be changed.",
+  "renamed column":
+    "The return to the old files fails, because a migration has renamed a column that they need.",
   "left out": "A command exits with 3, and a member had a fault or has joined meanwhile.",
   "overtaken by apply":
     "A deploy fails, or its files do not stay, in a schedule that a colleague's apply has written meanwhile.",

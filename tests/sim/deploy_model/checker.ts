@@ -141,9 +141,12 @@ function* checkExit(trace: Trace, command: Command): Generator<Violation> {
   const isOutdated = trace.facts.some(({ files }) =>
     hasEffect(files, "renames") && files.version > source.app.needs
   );
-  if (isOutdated && command.output.some(({ text }) => /^failed on .*site\/page/.test(text))) return;
+  const isRenamed = isOutdated &&
+    command.output.some(({ text }) => /^(?:failed|not recovered) on .*site\/page/.test(text));
   const isLeftOut = listStruck(trace, command, [...MEMBER_FAULTS, "new member"]).length > 0;
-  const allowance = end.code === 3 ? isLeftOut && "left out" : excuseFailure(trace, command);
+  const allowance = end.code === 3
+    ? isLeftOut && "left out"
+    : isRenamed && "renamed column" || excuseFailure(trace, command);
   yield {
     assertion: 4,
     rule: "a good command fails",
@@ -212,13 +215,18 @@ function* checkReport(trace: Trace, command: Command): Generator<Violation> {
   const lines = command.output.map(({ text }) => text);
   const struck = listStruck(trace, command, MEMBER_FAULTS);
   const migrated = trace.facts.filter(({ schedule }) => schedule === "schema");
+  const leftovers = listLeftovers(trace, command);
+  for (const detail of command.end?.code === 0 ? leftovers : []) {
+    if (lines.some((text) => text.startsWith("not rolled back") && text.includes(detail))) continue;
+    yield { assertion: 3, rule: "a rollback hides what stays", detail };
+  }
   for (const detail of lines) {
     const [, what, nodes] = /^not (recovered|rolled back) on (.*?):/.exec(detail) ?? [];
     const lasting = what === "recovered" ? /check (?:site\/)?page/ : /check migrated/;
     const isRenamed = trace.round.edits.includes("rename");
     const isTrue = migrated.length > 0 && lasting.test(detail) &&
       (what !== "recovered" || isRenamed);
-    if (what === undefined || isTrue) continue;
+    if (what === undefined || isTrue || leftovers.some((it) => detail.includes(it))) continue;
     const allowance = what === "recovered" &&
       (nodes!.split(", ").every((node) => struck.includes(node)) && "not recovered" ||
         findApply(trace) && detail.includes("answers") && "mixed by apply");
@@ -232,6 +240,17 @@ function* checkReport(trace: Trace, command: Command): Generator<Violation> {
     beganMs < atMs && atMs < command.end?.atMs && !struck.includes(node)
   );
   if (isOwn && lines.includes(detail)) yield { assertion: 3, rule: "hides a migration", detail };
+}
+
+/** `gcheck rollback` removes no file, and restores none that was purged. The checks of such files, as it names them. */
+function listLeftovers({ before }: Trace, { line, end }: Command): string[] {
+  if (!line.startsWith("rollback") || end === undefined) return [];
+  return before.services.flatMap(({ files: old }, index) => {
+    const { files } = end.services[index]!;
+    const names = Object.keys({ ...old, ...files }).filter((name) => !name.startsWith("."));
+    return names.filter((name) => old[name] !== files[name])
+      .map((name) => `check file ${name in files ? name : "purge"}:`);
+  });
 }
 
 /** Assertion 5. */

@@ -47,6 +47,10 @@ const ROUNDS: Record<string, Partial<Round>> = {
     disturbances: dies(2),
     sequel: "stored rollback",
   },
+  "rollback restores a hand-made file, and names a new and a purged one": {
+    edits: ["takeover", "site"],
+    isRegretted: true,
+  },
   "the canary is silenced": {
     flaw: "no answer",
     disturbances: [{ kind: "silence", at: "restart" }],

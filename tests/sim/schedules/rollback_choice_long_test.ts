@@ -173,6 +173,16 @@ Deno.test("rollback withdraws an interrupted deploy, continues a rollback, and p
   assertEquals(lab.running(), "1,1");
 });
 
+Deno.test("rollback fails if the withdrawal of an interrupted deploy does not help", async () => {
+  using lab = await start(1);
+  await lab.release("1", "-nodes n*", check("copes"));
+  lab.edit("2", "app", check("copes"));
+  await lab.interrupt("deploy app.json");
+  lab.world.daemons[0].break("copes");
+  assertMatch(await lab.run("rollback app", 1), /not recovered on n0: check copes/);
+  assertEquals(lab.running(), "1");
+});
+
 Deno.test("rollback waits for a colleague, and two at once go back one version", async () => {
   using lab = await start();
   for (const word of ["0", "1", "2"]) await lab.release(word);

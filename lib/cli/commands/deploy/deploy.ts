@@ -93,13 +93,19 @@ async function planAndRun(context: CommandContext, shown: FileComparison): Promi
     compared,
     compared === shown ? previews : await previewFile(context, compared),
   );
-  const result = isApproved ? await carryOut(context, deployment) : "refused";
+  const ownResult = isApproved ? await carryOut(context, deployment) : "refused";
+  // If the command has only withdrawn an unfinished deployment, it has failed unless that has helped.
+  const isUnrecovered = deployment.records.every(({ result }) => result === "unchanged") &&
+    ended.some(hasFailingCheck);
+  const result = isUnrecovered ? "failed" : ownResult;
   const schedules = plan.schedules.map(({ schedule }) => {
     const [own, earlier] = [deployment.records, ended].map((all) =>
       all.find((each) => each.schedule === schedule)
     );
     const isIdle = own === undefined || own.result === "unchanged";
-    return earlier && isIdle ? { ...earlier, left_out: own?.left_out ?? [] } : own!;
+    if (!earlier || !isIdle) return own!;
+    const result = isUnrecovered && hasFailingCheck(earlier) ? "failed" : earlier.result;
+    return { ...earlier, result, left_out: own?.left_out ?? [] };
   });
   const plans = compared.edits.map((it) => it.plan).filter(({ name }) =>
     schedules.some((it) => it.schedule === name && ["deployed", "unchanged"].includes(it.result))
@@ -144,6 +150,11 @@ async function endLeftovers(
     }
   }
   return records;
+}
+
+/** A failure without a check is a member that is down, which is reported as left out. */
+function hasFailingCheck({ failures }: DeployedScheduleRecord): boolean {
+  return failures.some(({ check }) => check !== undefined);
 }
 
 async function carryOut(

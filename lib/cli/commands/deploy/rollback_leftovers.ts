@@ -4,7 +4,12 @@
  */
 import { firstReleaseWith } from "../../../base/features.ts";
 import { listLastingEdits } from "../../../checks/repairs/restoring_checks.ts";
-import { keepsAbsent, listSubjects, restoresOriginal } from "../../../checks/repairs/traits.ts";
+import {
+  isPurging,
+  keepsAbsent,
+  listSubjects,
+  restoresOriginal,
+} from "../../../checks/repairs/traits.ts";
 import type { Check } from "../../../model/check.ts";
 import { withoutMemberValues } from "../../../model/member_values.ts";
 import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
@@ -24,6 +29,7 @@ export function listRollbackLeftovers(preview: SchedulePreview): StageFailureRec
       { check, reason: `${subject} stays as it is` }
     )),
     ...listRemoved(draft.takenBack, managing),
+    ...listPurged(draft.takenBack, managing),
     ...listLastingEdits(draft.checks, draft.takenBack).map((check) => ({
       check: check.name,
       reason: `${nameSubject(check)} keeps the lines that the old version does not manage`,
@@ -51,6 +57,21 @@ function listRemoved(
     }
   }
   return removed;
+}
+
+function listPurged(
+  newer: readonly Check[],
+  managing: readonly Check[],
+): Omit<StageFailureRecord, "node">[] {
+  const known = new Set(managing.filter(isPurging).map(nameSubject));
+  const byFolder = new Map(
+    newer.filter(isPurging).map((check) => [nameSubject(check), check.name]),
+  );
+  return [...byFolder].filter(([folder]) => !known.has(folder))
+    .map(([folder, check]) => ({
+      check,
+      reason: `any file that it has purged from ${folder} stays absent`,
+    }));
 }
 
 function explainUnrestored(check: Check, results: ResultsByCheck | undefined): string | undefined {
