@@ -79,7 +79,7 @@ function listEditedPlaces({ fields }: Check): string[] {
     if (!isObject(item)) return JSON.stringify(item);
     const { replaces, marker, section } = item;
     const isAnchored = replaces !== undefined || marker !== undefined;
-    return JSON.stringify(isAnchored ? { replaces, marker, section } : item);
+    return JSON.stringify(isAnchored ? [replaces, marker, section] : item);
   });
 }
 

@@ -195,7 +195,7 @@ Deno.test("a member that is down makes the status red, comes first, and keeps ex
   const status = member([FAILED], { ...down, failedAtMs: 0 });
   const shown = await gcheck("status", status, { ...TERMINAL, color: true });
   const [headline, first] = shown.stdout.split("\n");
-  assertEquals(headline, "\x1b[31mFAIL\x1b[0m  web-2 has failed");
+  assertEquals(headline, "\x1b[31mFAIL\x1b[0m  web-2 is down");
   assert(first.startsWith("\x1b[31mdown\x1b[0m  web-2, for "), first);
   assertEquals(shown.status, 3);
   assertMatch((await gcheck("status", status)).stdout, /^INCOMPLETE /m);
