@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { Counter } from "../../tests/support/fakes/api_server.ts";
-import { offerTo } from "../api/credentials.ts";
+import { beginAuthentication } from "../api/credentials.ts";
 import { proofOf } from "../api/proof.ts";
 import { UsageError } from "../base/errors.ts";
 import { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
@@ -101,14 +101,20 @@ Deno.test("neither what a node stores nor an earlier proof passes the handshake"
   const { storedKey, serverKey } = verifierOf(token);
   const connect = () => {
     const nonces = { clientNonce: OWN, daemonNonce: random.bytes(32) };
-    const offer = offerTo({ node: "a", name: "ci", ...nonces }, { token: OWN, tokens });
-    assert(typeof offer !== "string");
-    return { offer, challenge: proofOf({ prover: "gcheck", token: serverKey, ...nonces }) };
+    const authentication = beginAuthentication({ node: "a", name: "ci", ...nonces }, {
+      token: OWN,
+      tokens,
+    });
+    assert(typeof authentication !== "string");
+    return {
+      authentication,
+      challenge: proofOf({ prover: "gcheck", token: serverKey, ...nonces }),
+    };
   };
-  const { offer, challenge } = connect();
-  assertEquals(offer.verify(tokenProof(token, challenge))?.caller.token, "ci");
+  const { authentication, challenge } = connect();
+  assertEquals(authentication.verify(tokenProof(token, challenge))?.caller.token, "ci");
   const wrong = [storedKey, serverKey].map((secret) => tokenProof({ ...token, secret }, challenge));
   for (const proof of [...wrong, challenge, tokenProof(token, connect().challenge), undefined]) {
-    assertEquals(offer.verify(proof), undefined);
+    assertEquals(authentication.verify(proof), undefined);
   }
 });

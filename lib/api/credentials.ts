@@ -1,6 +1,16 @@
 /**
- * The tokens that a daemon offers to a client during the handshake, and the caller that each token
- * authenticates.
+ * The daemon's side of the authentication of a client. No token is ever sent: each side sends a _proof_ that
+ * it knows the token (`proof.ts`).
+ *
+ * 1. The client's first message, its _hello_, has a nonce, and the name of its token if it has a named one.
+ * 2. The daemon's hello has another nonce, and a proof for each token that the client may be using.
+ * 3. The client sends its own proof, which decides its identity and its permissions.
+ *
+ * There are two kinds of tokens:
+ * - A _file token_ is in a file on the daemon's host: the daemon's own token, or that of `-token-group`. Both
+ *   sides know it, so they compute their proofs in the same way.
+ * - A _named token_ is valid on every member. Members store only a _verifier_ (`lib/access/named_token.ts`),
+ *   which can check the client's proof but cannot produce it. So a stolen state directory reveals no such token.
  * @module
  */
 import { type Caller, OWNER } from "../access/caller.ts";
@@ -37,15 +47,16 @@ export interface ClientSession {
 }
 
 /** The daemon's part of the authentication of one connection. */
-export interface Offer {
-  /** For the daemon's hello. */
+export interface Authentication {
+  /** The fields to add to the daemon's hello. */
   readonly fields: Partial<Handshake & { type: "hello" }>;
   /** The session that the client's proof opens; undefined if the proof is wrong. */
   verify(proof: Uint8Array | undefined): ClientSession | undefined;
 }
 
-/** What the hellos of a connection state. */
+/** The values from both hellos that the proofs cover. */
 export interface Greeting extends Omit<SessionSecrets, "token"> {
+  /** The name of the daemon's node. */
   readonly node: string;
   /** The name of the client's token, if it is a named one. */
   readonly name: string | undefined;
@@ -53,46 +64,66 @@ export interface Greeting extends Omit<SessionSecrets, "token"> {
   readonly release?: string | undefined;
 }
 
-/** The offer to a client, or why it is refused at once. */
-export function offerTo(greeting: Greeting, credentials: Credentials): Offer | HandshakeRefusal {
-  const { node, name, release, ...nonces } = greeting;
-  if (name === undefined) return ownOffer(greeting, credentials);
-  const found = credentials.tokens?.find(name);
-  if (found === undefined) return credentials.tokens?.isCatchingUp ? "starting" : "unauthorised";
+/** Answers the hello of a client. Returns a refusal if the client names an unknown token. */
+export function beginAuthentication(
+  greeting: Greeting,
+  credentials: Credentials,
+): Authentication | HandshakeRefusal {
+  if (greeting.name === undefined) return beginWithFileTokens(greeting, credentials);
+  return beginWithNamedToken(greeting.name, greeting, credentials);
+}
+
+function beginWithNamedToken(
+  tokenName: string,
+  { node, release, clientNonce, daemonNonce }: Greeting,
+  { tokens: namedTokens }: Credentials,
+): Authentication | HandshakeRefusal {
+  const found = namedTokens?.find(tokenName);
+  // A node that is still fetching the tokens from its peers cannot know that the name is wrong.
+  if (found === undefined) return namedTokens?.isCatchingUp ? "starting" : "unauthorised";
   const { verifier, caller } = found;
-  const secrets = { token: verifier.serverKey, ...nonces };
+  // The daemon lacks the token itself. The server key, which the client derives from it, takes its place.
+  const secrets = { token: verifier.serverKey, clientNonce, daemonNonce };
+  // Every member has that key, so an ordinary proof would not identify the client. It serves as a challenge
+  // instead: a value unique to this connection, which the client must sign with the real token.
   const challenge = proofOf({ prover: "gcheck", ...secrets });
-  const texts = helloTexts(node, name, release);
+  const texts = helloTexts(node, tokenName, release);
+  const daemonProof = proofOf({ prover: "daemon", ...secrets, texts });
   return {
-    fields: { token: name, proof: proofOf({ prover: "daemon", ...secrets, texts }) },
+    fields: { token: tokenName, proof: daemonProof },
     verify: (proof) => isTokenProof(proof, verifier, challenge) ? { caller, secrets } : undefined,
   };
 }
 
-/** Offers the daemon's own token, and beside it that of the group. */
-function ownOffer(
+/** The daemon does not know which file the client can read, so it sends a path and a proof for each. */
+function beginWithFileTokens(
   { node, release, clientNonce, daemonNonce }: Greeting,
-  { token, tokenFile: path, group }: Credentials,
-): Offer {
-  if (token === undefined) return { fields: {}, verify: () => ({ caller: OWNER }) };
-  const session = (caller: Caller, token: Uint8Array) => ({
-    caller,
-    secrets: { token, clientNonce, daemonNonce },
-  });
-  const own = session(OWNER, token);
-  const tokenFile = utf8Length(path ?? "") <= TOKEN_PATH_MAX_BYTES ? path : undefined;
-  const prove = ({ secrets }: Required<ClientSession>, file: string | undefined) =>
-    proofOf({ prover: "daemon", ...secrets, texts: helloTexts(node, file, release) });
-  // The two paths share one limit, because the size of a hello is limited.
-  const fits = group && utf8Length((tokenFile ?? "") + group.file) <= TOKEN_PATH_MAX_BYTES;
-  const ofGroup = fits ? session({ token: group.name, role: "admin" }, group.token) : undefined;
+  { token: ownToken, tokenFile: ownPath, group }: Credentials,
+): Authentication {
+  if (ownToken === undefined) return { fields: {}, verify: () => ({ caller: OWNER }) };
+  const prove = (secrets: SessionSecrets, path: string | undefined) =>
+    proofOf({ prover: "daemon", ...secrets, texts: helloTexts(node, path, release) });
+
+  const ownSecrets = { token: ownToken, clientNonce, daemonNonce };
+  const tokenFile = fitsInHello(ownPath) ? ownPath : undefined;
+  const candidates: Required<ClientSession>[] = [{ caller: OWNER, secrets: ownSecrets }];
+
+  let groupField: Authentication["fields"]["group"];
+  if (group && fitsInHello(tokenFile, group.file)) {
+    const secrets = { token: group.token, clientNonce, daemonNonce };
+    // A caller's `token` is only the name of its token.
+    const caller: Caller = { token: group.name, role: "admin" };
+    candidates.push({ caller, secrets });
+    groupField = { file: group.file, proof: prove(secrets, group.file) };
+  }
   return {
-    fields: {
-      tokenFile,
-      proof: prove(own, tokenFile),
-      group: group && ofGroup && { file: group.file, proof: prove(ofGroup, group.file) },
-    },
+    fields: { tokenFile, proof: prove(ownSecrets, tokenFile), group: groupField },
     verify: (proof) =>
-      [own, ofGroup].find((each) => each && isProof(proof, { prover: "gcheck", ...each.secrets })),
+      candidates.find(({ secrets }) => isProof(proof, { prover: "gcheck", ...secrets })),
   };
+}
+
+/** Whether the paths fit in a hello together. Its size is limited, so they share one limit. */
+function fitsInHello(ownPath = "", groupPath = ""): boolean {
+  return utf8Length(ownPath + groupPath) <= TOKEN_PATH_MAX_BYTES;
 }

@@ -25,7 +25,7 @@ import { shareFiles } from "../runtime/file_shares.ts";
 import { VERSION } from "../base/version.ts";
 import { FrameChannel } from "./channel.ts";
 import { decodeHandshake, encodeHandshake } from "./codec.ts";
-import { type Credentials, offerTo } from "./credentials.ts";
+import { beginAuthentication, type Credentials } from "./credentials.ts";
 import { encodeFrame, readFrame } from "./frames.ts";
 import { RequestFrames } from "./multiplexing.ts";
 import { proofOf } from "./proof.ts";
@@ -204,15 +204,20 @@ export class ClientServer {
     const nonces = { clientNonce: hello.nonce, daemonNonce: random.bytes(NONCE_BYTES) };
     const isMultiplexed = hello.release !== undefined;
     const own = { node, release: isMultiplexed ? release : undefined };
-    const offer = offerTo({ ...own, name: hello.token, ...nonces }, this.#options);
-    if (typeof offer === "string") return await this.#turnAway(stream, offer, hello.token);
+    const authentication = beginAuthentication(
+      { ...own, name: hello.token, ...nonces },
+      this.#options,
+    );
+    if (typeof authentication === "string") {
+      return await this.#turnAway(stream, authentication, hello.token);
+    }
     await send(stream, {
       type: "hello",
       protocol: CLIENT_PROTOCOL_NAME,
       version: CLIENT_PROTOCOL_VERSION,
       nonce: nonces.daemonNonce,
       ...own,
-      ...offer.fields,
+      ...authentication.fields,
     });
     const answer = await receive(stream, deadline);
     // A gcheck of another version, or without the token, disconnects here: it has seen the daemon's hello.
@@ -221,7 +226,7 @@ export class ClientServer {
     if (answer.type !== "proof") {
       throw new WireError("unexpected", "a client's second message is not its proof");
     }
-    const session = offer.verify(answer.proof);
+    const session = authentication.verify(answer.proof);
     if (session === undefined) return await this.#turnAway(stream, "unauthorised", hello.token);
     const { caller, secrets } = session;
     const proof = secrets && proofOf({ prover: "daemon", ...secrets, texts: [release] });

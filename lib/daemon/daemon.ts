@@ -1,6 +1,9 @@
 /**
  * The daemon: assembles a node from its parts, and starts, stops and reloads it.
  *
+ * A daemon belongs to one cluster. If it finds that its node has been moved to another one, `service.ts`
+ * stops it and starts a new daemon with a `move`: the ids of both clusters, and the addresses to join.
+ *
  * Invariants:
  * - Each part receives only parts that were built before it. It reaches later parts through events or
  *   listeners.
@@ -19,7 +22,6 @@ import type { Replication } from "../cluster/replication/replication.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { Deployments } from "../deployments/deployments.ts";
 import type { Fleet } from "../fleet/fleet.ts";
-import { openState } from "../journal/node_state.ts";
 import type { ClusterIdentity } from "../members/cluster_identity.ts";
 import { defaultName } from "../config/daemon_settings.ts";
 import { bindAll, bindListener } from "../node/bind.ts";
@@ -37,7 +39,7 @@ import { nodePolicy } from "../trust/node_policy.ts";
 import { Trust } from "../trust/trust.ts";
 import { Batches } from "./batches.ts";
 import { ClientAccess } from "./client_access.ts";
-import { chooseState, type ChosenState } from "./cluster.ts";
+import { openClusterState } from "./cluster_state.ts";
 import { Core, type Resources } from "./core.ts";
 import type { DaemonEvents } from "./events.ts";
 import { FactWatch } from "./fact_watch.ts";
@@ -52,6 +54,9 @@ import type { DaemonOptions } from "./settings.ts";
 import { Stores } from "./stores.ts";
 import { startWatching } from "./watching.ts";
 import type { Artifacts } from "../artifacts/artifacts.ts";
+
+/** What a daemon needs before it has opened anything. */
+type StartOptions = Pick<Resources, "settings" | "runtime" | "move">;
 
 /** A running node, from `start` to `stop`. */
 export class Daemon {
@@ -82,39 +87,47 @@ export class Daemon {
   readonly finished: Promise<void>;
 
   /**
-   * Binds the sockets, opens the state and starts the node. Rejects with `AddressError`,
+   * Opens the sockets and the state, and starts the node. Rejects with `AddressError`,
    * `UsageError`, `StoreError` and `HostError`; nothing is then left open.
    */
-  static async start(options: Pick<Resources, "settings" | "runtime" | "move">): Promise<Daemon> {
-    const { settings, runtime, move } = options;
+  static async start(options: StartOptions): Promise<Daemon> {
+    const { settings, runtime } = options;
     using cleanup = new DisposableStack();
     const facts = new FactWatch(runtime);
     cleanup.defer(() => facts.close());
+
     const bound = await bindAll(runtime.network, settings);
     cleanup.defer(() => bound.sockets.datagrams.close());
     cleanup.defer(() => bound.sockets.streams.close());
     cleanup.defer(() => bound.clients?.close());
     const name = settings.name ?? defaultName(runtime.hostname, bound.address.port);
-    const { local: listen } = bound.sockets.datagrams;
-    const { stateMoved = false } = settings;
-    const place = { listen, address: bound.address, stateMoved };
-    let chosen: ChosenState = move ? { claim: move.to, wasMoved: true } : {};
-    const state = openState({
-      name,
-      place,
-      runtime,
-      failedKeptMs: settings.forgetAfterMs,
-      choose: (choice) => chosen = chooseState(choice, options),
-    });
+
+    const { state, chosen } = openClusterState({ ...options, name, bound });
     cleanup.defer(() => void state.close());
-    const listening = { bound: listen, clients: bound.clients?.local };
-    const checkTypes = CHECK_TYPES;
-    const trust = new Trust({ name, ...listening, settings, checkTypes, runtime });
+
+    const trust = new Trust({
+      name,
+      bound: bound.sockets.datagrams.local,
+      clients: bound.clients?.local,
+      settings,
+      checkTypes: CHECK_TYPES,
+      runtime,
+    });
     cleanup.defer(() => trust.close());
     const access = await ClientAccess.open({ ...options, name, hasToken: !!trust.token });
     cleanup.defer(() => access.close());
-    const http = settings.http && await (await import("./http.ts")).HttpService
-      .open({ ...options, bind: settings.http, name, address: bound.address });
+
+    let http: Resources["http"];
+    if (settings.http) {
+      // A daemon without `-http` never loads the HTTP server.
+      const { HttpService } = await import("./http.ts");
+      http = await HttpService.open({
+        ...options,
+        bind: settings.http,
+        name,
+        address: bound.address,
+      });
+    }
     cleanup.defer(() => void http?.close());
     const agent = settings.agentCheck && await bindListener(runtime.network, {
       bind: settings.agentCheck,
@@ -122,6 +135,7 @@ export class Daemon {
       listen: (local) => runtime.network.listenStreams(local),
     });
     cleanup.defer(() => agent?.close());
+
     await facts.known;
     const daemon = new Daemon({
       ...options,
@@ -135,6 +149,7 @@ export class Daemon {
       agent,
       chosen,
     });
+    // The start has succeeded, so cancel the cleanup. From now on, `stop` closes the resources.
     cleanup.move();
     return daemon;
   }
@@ -145,7 +160,8 @@ export class Daemon {
    */
   constructor(resources: Resources) {
     const { name, settings, runtime, trust, facts, move } = resources;
-    const core = this.#core = new Core(resources);
+    const core = new Core(resources);
+    this.#core = core;
     const { node, events, cluster, common } = core;
     this.name = name;
     this.events = events;
@@ -153,36 +169,44 @@ export class Daemon {
     this.calls = common.calls;
     this.replication = common.replication;
 
-    const stores = this.#stores = new Stores(core);
+    const stores = new Stores(core);
+    this.#stores = stores;
     const { silences, drains, tokens } = stores;
     this.silences = silences;
     this.drains = drains;
     this.tokens = tokens;
 
     const running = createRunner(core, stores);
-    const runner = this.#runner = running.runner;
-    const artifacts = this.#artifacts = running.spreading?.artifacts;
+    const { runner, spreading: artifactDistribution, replaced: replacedFiles } = running;
+    this.#runner = runner;
+    const artifacts = artifactDistribution?.artifacts;
+    this.#artifacts = artifacts;
+
+    // A drained node is out of service, for a change or for maintenance: its health endpoints answer 503.
     const isDrained = () =>
       drains.of(name) !== undefined || silences.matches({ node: name }, "drain");
-    const service = new ServiceGuard({
+    const serviceGuard = new ServiceGuard({
       ...common,
       peers: node.peers,
       drains,
       isDrained,
       isInMaintenance: (member) => silences.isInMaintenance(member),
     });
-    const { schedules, fleet, deployments } = startWatching(core, stores, running, service);
+    const { schedules, fleet, deployments } = startWatching(core, stores, running, serviceGuard);
     this.#deployments = deployments;
     this.schedules = schedules;
     this.fleet = fleet;
-    const ackReviews = this.#ackReviews = new AckReviews({
+
+    const ackReviews = new AckReviews({
       ...common,
       silences,
       fleet: judgedView(fleet, schedules, silences),
     });
+    this.#ackReviews = ackReviews;
     events.on("holds_changed", () => ackReviews.holdsChanged());
+    // The silences and drains that suppress alerts.
     const holds = new SenderHolds({ ...common, silences, drains });
-    const notifier = this.notifier = new Notifier({
+    const notifier = new Notifier({
       ...common,
       cluster,
       host: runtime.host,
@@ -193,24 +217,35 @@ export class Daemon {
       forgotten: () => core.forgotten.names,
       forgetAfterMs: core.forgetAfterMs,
     });
+    this.notifier = notifier;
 
-    const guarded = new GuardedRuns({ ...common, self: name, drains, service, runner, schedules });
+    // Runs the batches that drain this node. If one fails, the drain stays until a maintenance is ended.
+    const guarded = new GuardedRuns({
+      ...common,
+      self: name,
+      drains,
+      service: serviceGuard,
+      runner,
+      schedules,
+    });
     this.#guarded = guarded;
     events.on("maintenance_removed", () => {
       if (!silences.matches({ node: name }, "drain")) guarded.endFailed();
     });
-    const batches = this.#batches = new Batches(core, {
+    const batches = new Batches(core, {
       ...running,
       silences,
       guarded,
       catalog: stores.catalog,
     });
+    this.#batches = batches;
     serveHealth({
       ...common,
       schedules,
       isDrained,
-      isChanging: () => service.isChanging,
-      isAsking: () => service.isAsking,
+      isChanging: () => serviceGuard.isChanging,
+      // True while this node is still asking its peers whether it may go out of service.
+      isAsking: () => serviceGuard.isAsking,
     });
     guardStages({
       ...common,
@@ -219,8 +254,7 @@ export class Daemon {
       peers: node.peers,
       schedules,
       drains,
-      isInMaintenance: (member) =>
-        silences.list().some((each) => each.kind === "maintenance" && coversMember(each, member)),
+      isInMaintenance: (member) => hasCurrentOrPlannedMaintenance(silences, member),
       signal: guarded.closing,
     });
 
@@ -232,7 +266,7 @@ export class Daemon {
       notifier,
       tokens,
       artifacts,
-      replaced: running.replaced,
+      replaced: replacedFiles,
       secrets: stores.secrets,
       deployments,
     });
@@ -242,13 +276,14 @@ export class Daemon {
       schedules.refresh();
     });
 
+    // All parts exist now. Start to serve, resume the work of the last session, and join the cluster.
     notifier.configure(settings);
     trust.logStart();
     this.#serving.serveHttp({ isStopping: () => core.isStopping, isDrained });
     if (resources.agent) void serveAgentCheck(resources.agent, isDrained, runtime.timers);
     this.#logStart();
     batches.resume(schedules.detachedIds);
-    guarded.endOrphan();
+    guarded.failAbandonedDrain();
     this.finished = this.#run();
     if (move) node.membership.rejoin(move.addresses);
     cluster.start();
@@ -262,8 +297,8 @@ export class Daemon {
 
   /** Whether detached actions of an earlier session still ran at the start. */
   get awaitsDetached(): boolean {
-    return (this.#core.resources.state.resumable ?? []).length + this.schedules.detachedIds.length >
-      0;
+    const resumableBatches = this.#core.resources.state.resumable ?? [];
+    return resumableBatches.length > 0 || this.schedules.detachedIds.length > 0;
   }
 
   /**
@@ -272,7 +307,9 @@ export class Daemon {
    * acknowledged before it leaves the cluster, so that the origins do not count it as unreachable.
    */
   async stop({ graceMs }: { graceMs: number }): Promise<void> {
-    const { node, resources: { runtime: { log }, trust, facts, http, agent } } = this.#core;
+    const { node, resources } = this.#core;
+    const { trust, facts, http, agent } = resources;
+    const { log } = resources.runtime;
     const { requests, clients, files } = this.#serving;
     const { runs } = this.#batches;
     facts.close();
@@ -319,15 +356,25 @@ export class Daemon {
 
   /** Applies the settings that a reload may change. Rejects with `UsageError`; nothing has changed then. */
   async reconfigure(settings: DaemonOptions): Promise<void> {
-    const { node, tags, resources: { trust, runtime: { readRulesFile } } } = this.#core;
+    const { node, tags, resources } = this.#core;
+    const { readRulesFile } = resources.runtime;
+
+    // The steps that can reject the settings come first.
     const policy = nodePolicy(settings, { readRulesFile, knownTypes: CHECK_TYPES });
-    tags.withTags(settings.tags, (next) => node.checkTags(next));
+    this.#validateTags(settings.tags);
     await node.reconfigure(settings);
+
     tags.configure(settings.tags);
-    trust.policy.replace(policy);
+    resources.trust.policy.replace(policy);
     this.cluster.givenName = settings.clusterName;
     this.notifier.configure(settings);
     this.#core.publishTags();
+  }
+
+  /** Raises `UsageError` if the configured tags, merged with those of `gcheck tags`, are too large. */
+  #validateTags(configured: DaemonOptions["tags"]): void {
+    const { node, tags } = this.#core;
+    tags.withTags(configured, (merged) => node.checkTags(merged));
   }
 
   /** Waits until the state is on the disk, unless the disk takes too long. */
@@ -344,9 +391,10 @@ export class Daemon {
   }
 
   #logStart(): void {
-    const { settings, runtime: { log }, bound: { sockets, clients, address }, facts } =
-      this.#core.resources;
-    const [bind, advertise] = [sockets.datagrams.local, address].map(formatAddress);
+    const { settings, runtime: { log }, bound, facts } = this.#core.resources;
+    const { sockets, clients, address } = bound;
+    const bind = formatAddress(sockets.datagrams.local);
+    const advertise = formatAddress(address);
     log.write("info", "daemon_started", "gossipcheckd is up", {
       name: this.name,
       bind,
@@ -359,4 +407,9 @@ export class Daemon {
       "-target cannot select it by facts: shorten some tags";
     log.write("warn", "facts_not_published", message);
   }
+}
+
+/** Unlike `Silences.isInMaintenance`, this also counts a maintenance whose window has not begun. */
+function hasCurrentOrPlannedMaintenance(silences: Silences, member: string): boolean {
+  return silences.list().some((each) => each.kind === "maintenance" && coversMember(each, member));
 }

@@ -1,10 +1,16 @@
 /**
- * Named versions, by which a schedule refers to its secrets, and a secret refers to what was sent with it.
+ * The version numbers that keep a schedule and its secrets in step.
+ *
+ * One command can change a schedule and its secrets together, but they reach a member separately, in any
+ * order. A repair in between could install a new certificate beside the old private key, and so break the
+ * service. To prevent that, a schedule lists the versions of the secrets that were sent with it, and a secret
+ * lists those of the schedules and the other secrets. The member blocks such repairs until it has them all
+ * (`lib/secrets/awaited.ts`).
  * @module
  */
 import { type Codec, count, list, row, text } from "../base/msgpack_codec.ts";
 
-/** A version of a secret or of a schedule. */
+/** The name of a secret or of a schedule, and the number of one of its versions. */
 export interface NamedVersion {
   readonly name: string;
   readonly version: number;
@@ -16,7 +22,7 @@ export const NAMED_VERSIONS: Codec<readonly NamedVersion[]> = list(
   1_000,
 );
 
-/** The version with a name; undefined if the list has none. */
+/** Returns the version number that the list has for `name`, if any. */
 export function findVersion(
   versions: readonly NamedVersion[] | undefined,
   name: string,
@@ -24,10 +30,11 @@ export function findVersion(
   return versions?.find((each) => each.name === name)?.version;
 }
 
-/** A version of a schedule, as a user of secrets. */
-export interface SecretUser extends NamedVersion {
+/** The secrets that one version of a schedule needs. `name` and `version` are the schedule's. */
+export interface ScheduleSecretNeeds extends NamedVersion {
   /** The versions of the secrets that it was sent with; absent before release 0.7.0. */
   readonly secrets: readonly NamedVersion[] | undefined;
+  /** Whether a check of the schedule may use the secret with this name. */
   uses(secret: string): boolean;
 }
 
@@ -36,6 +43,9 @@ export interface AwaitedSecret {
   readonly secret: string;
   /** What the member waits for, such as `version 3 of secret db`. */
   readonly what: string;
-  /** Whether the member has some value of the secret, which it could mix with new files. */
+  /**
+   * Whether the member has a value of the secret, from a version that may not fit the schedule. New checks
+   * then wait even if they do not name the secret: one may write the certificate that belongs to a new key.
+   */
   readonly hasValue: boolean;
 }

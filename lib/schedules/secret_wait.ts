@@ -9,7 +9,7 @@
 import { mayUseSecret } from "../checks/secrets/named.ts";
 import { findChangeGroups, findWaiting } from "../model/change_groups.ts";
 import { type CheckResult, isSuccess } from "../model/check.ts";
-import type { AwaitedSecret, NamedVersion, SecretUser } from "../model/secret_versions.ts";
+import type { AwaitedSecret, NamedVersion, ScheduleSecretNeeds } from "../model/secret_versions.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
 import type { Schedule } from "./catalog.ts";
 import type { RepairBlock } from "./repair_log.ts";
@@ -23,7 +23,7 @@ const POLL_MS = 500;
 export interface SecretWaitHost {
   /** By name: the versions of the cluster's secrets that this node uses for a schedule. */
   readonly secretVersions: (named?: readonly NamedVersion[]) => ReadonlyMap<string, number>;
-  readonly findAwaitedSecrets: (user: SecretUser) => readonly AwaitedSecret[];
+  readonly findAwaitedSecrets: (schedule: ScheduleSecretNeeds) => readonly AwaitedSecret[];
   readonly active: (name: string) => Schedule | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -34,7 +34,7 @@ export class RunSecrets {
   readonly probesOnly: boolean;
   readonly #host: SecretWaitHost;
   readonly #schedule: Schedule;
-  readonly #user: SecretUser;
+  readonly #secretNeeds: ScheduleSecretNeeds;
   readonly #atStart: ReadonlyMap<string, number>;
   /** The checks whose repairs were blocked for a secret in this run. */
   readonly #held = new Set<string>();
@@ -45,7 +45,7 @@ export class RunSecrets {
     const { name, entry, definition } = schedule;
     this.#host = host;
     this.#schedule = schedule;
-    this.#user = {
+    this.#secretNeeds = {
       name,
       version: entry.counter,
       secrets: definition.secrets,
@@ -62,7 +62,8 @@ export class RunSecrets {
   /** Whether a run that started now would wait too, for the same versions. */
   get isWaiting(): boolean {
     return this.#host.active(this.#schedule.name)?.entry === this.#schedule.entry &&
-      this.#listChanged().length === 0 && this.#host.findAwaitedSecrets(this.#user).length > 0;
+      this.#listChanged().length === 0 &&
+      this.#host.findAwaitedSecrets(this.#secretNeeds).length > 0;
   }
 
   /**
@@ -116,7 +117,7 @@ export class RunSecrets {
     const changed = this.#listChanged().map((secret) => (
       { secret, what: `a run with the new version of secret ${secret}`, hasValue: true }
     ));
-    return [...this.#host.findAwaitedSecrets(this.#user), ...changed];
+    return [...this.#host.findAwaitedSecrets(this.#secretNeeds), ...changed];
   }
 
   #listChanged(): string[] {
@@ -126,8 +127,8 @@ export class RunSecrets {
   }
 
   #listVersions(): Map<string, number> {
-    const all = this.#host.secretVersions(this.#user.secrets);
-    return new Map([...all].filter(([name]) => this.#user.uses(name)));
+    const all = this.#host.secretVersions(this.#secretNeeds.secrets);
+    return new Map([...all].filter(([name]) => this.#secretNeeds.uses(name)));
   }
 }
 

@@ -3,7 +3,11 @@
  * @module
  */
 import type { Entry } from "../cluster/replication/entry.ts";
-import { type AwaitedSecret, findVersion, type SecretUser } from "../model/secret_versions.ts";
+import {
+  type AwaitedSecret,
+  findVersion,
+  type ScheduleSecretNeeds,
+} from "../model/secret_versions.ts";
 import { readSecretDefinition, valueVersion } from "./entry.ts";
 
 /** The state of one secret on this member. */
@@ -21,7 +25,7 @@ export interface SecretView {
  * other secrets, and the new version of the schedule.
  */
 export function findAwaited(
-  user: SecretUser,
+  schedule: ScheduleSecretNeeds,
   held: Iterable<string>,
   view: (name: string) => SecretView,
 ): AwaitedSecret[] {
@@ -35,23 +39,23 @@ export function findAwaited(
       (isDropped ? ", which a deploy has dropped: apply or deploy the schedule again" : "");
   };
   const awaited: AwaitedSecret[] = [];
-  for (const { name: secret, version } of user.secrets ?? []) {
+  for (const { name: secret, version } of schedule.secrets ?? []) {
     const what = describeMissing(secret, version);
     if (what !== undefined) {
       awaited.push({ secret, what, hasValue: view(secret).used !== undefined });
     }
   }
   for (const secret of held) {
-    if (!user.uses(secret)) continue;
+    if (!schedule.uses(secret)) continue;
     const { entry, used, hasOwnFile } = view(secret);
     if (entry === undefined || hasOwnFile || used !== valueVersion(entry)) continue;
     const { withSecrets = [], withSchedules } = readSecretDefinition(entry) ?? {};
-    const wanted = findVersion(withSchedules, user.name) ?? 0;
+    const wanted = findVersion(withSchedules, schedule.name) ?? 0;
     const missing = [
       ...withSecrets.flatMap(({ name, version }) =>
-        user.uses(name) && describeMissing(name, version) || []
+        schedule.uses(name) && describeMissing(name, version) || []
       ),
-      ...user.version < wanted ? [`version ${wanted} of the schedule`] : [],
+      ...schedule.version < wanted ? [`version ${wanted} of the schedule`] : [],
     ];
     if (missing.length === 0) continue;
     const what = `${missing[0]}, which was sent with version ${used} of secret ${secret}`;

@@ -29,7 +29,7 @@ import {
   type AwaitedSecret,
   findVersion,
   type NamedVersion,
-  type SecretUser,
+  type ScheduleSecretNeeds,
 } from "../model/secret_versions.ts";
 import { matchesTarget, type TargetedMember } from "../model/target.ts";
 import type { ReadSecrets, SecretFiles } from "../runtime/host.ts";
@@ -174,9 +174,9 @@ export class SecretKeeper {
   }
 
   /** The secrets that a schedule must not use yet. */
-  findAwaited(user: SecretUser): AwaitedSecret[] {
-    const used = this.versions(user.secrets);
-    return findAwaited(user, used.keys(), (name) => {
+  findAwaited(schedule: ScheduleSecretNeeds): AwaitedSecret[] {
+    const used = this.versions(schedule.secrets);
+    return findAwaited(schedule, used.keys(), (name) => {
       const entry = this.#options.map.get(name);
       const hasOwnFile = this.#ownNames.has(name);
       return { entry, used: used.get(name), isTargeted: this.#isTargeted(entry), hasOwnFile };

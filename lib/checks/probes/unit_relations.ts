@@ -1,15 +1,22 @@
 /**
- * What else systemd starts, stops or enables together with a unit, and what starts a stopped one again.
+ * Asks systemd which other units it starts, stops or enables together with a unit, and which units would
+ * start a stopped one again.
+ *
+ * A _relation_ is a property of `systemctl show` that lists other units, such as `Requires`. A unit is _up_
+ * if it is running or starting.
  * @module
  */
 import type { ProbeContext } from "../check_type.ts";
 import { programError, runScript } from "./programs.ts";
 import { RUNNING_STATES, type ServiceStatus } from "./service_managers.ts";
 
+/** The relations that list the units that stop when this unit stops. */
 const STOPPED_WITH = ["RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo"];
+/** The relations that list the units that start when this unit starts. */
 const STARTED_WITH = ["Requires", "Wants", "BindsTo", "Upholds"];
+/** The relations that list the units that stop when this unit starts. */
 const CONFLICTS = ["Conflicts", "ConflictedBy"];
-const SHOWN = [
+const PROPERTIES = [
   "Id",
   "LoadState",
   "ActiveState",
@@ -21,6 +28,7 @@ const SHOWN = [
   ...CONFLICTS,
 ];
 
+/** The properties of a unit, as `systemctl show` prints them. */
 type Unit = Readonly<Record<string, string | undefined>>;
 
 /** The other units that change with a unit. */
@@ -37,29 +45,34 @@ export interface UnitRelations {
 
 /** Asks a running systemd about the relations of a unit. Rejects with `HostError`. */
 export async function findRelations(name: string, context: ProbeContext): Promise<UnitRelations> {
-  const follow = (
-    from: readonly Unit[],
-    keys: readonly string[],
-    counts: (unit: Unit) => boolean,
-  ) => followRelations(from, { name, keys, counts }, context);
+  const starting = { origin: name, relations: STARTED_WITH, isAffected: isDown };
+  const stopping = { origin: name, relations: STOPPED_WITH, isAffected: isUp };
   const own = await showUnits([name], context);
-  const started = await follow(
-    own,
-    STARTED_WITH,
-    (unit) => unit.LoadState === "loaded" && !isUp(unit),
-  );
-  const rivals = (await showUnits(listNamed([...own, ...started], CONFLICTS), context)).filter(
-    isUp,
-  );
-  const ids = (units: readonly Unit[]) =>
-    [...new Set(units.map(({ Id = "" }) => Id))].filter((id) => !id.endsWith(".slice")).sort();
-  const { stdout } = await runScript('systemctl cat -- "$1"', [name], context);
+  const started = await followRelations(own, starting, context);
+  const conflictingNames = listRelatedNames([...own, ...started], CONFLICTS);
+  const conflicting = await showUpUnits(conflictingNames, context);
+  const also = await readAlsoSetting(name, context);
+  const stopped = await followRelations(own, stopping, context);
+  const stoppedWithConflicting = await followRelations(conflicting, stopping, context);
   return {
-    stopped: ids(await follow(own, STOPPED_WITH, isUp)),
-    started: ids(started),
-    displaced: ids([...rivals, ...await follow(rivals, STOPPED_WITH, isUp)]),
-    also: stdout.match(/(?<=^Also *=).*/gm)?.join(" ").match(/\S+/g) ?? [],
+    stopped: listReportedIds(stopped),
+    started: listReportedIds(started),
+    displaced: listReportedIds([...conflicting, ...stoppedWithConflicting]),
+    also,
   };
+}
+
+/** Reads `Also=` from the files of a unit, because `systemctl show` does not print it. */
+async function readAlsoSetting(name: string, context: ProbeContext): Promise<string[]> {
+  const { stdout } = await runScript('systemctl cat -- "$1"', [name], context);
+  const values = stdout.match(/(?<=^Also *=).*/gm) ?? [];
+  return values.flatMap(splitWords);
+}
+
+/** The distinct names of units, sorted. Slices are left out, since they only group other units. */
+function listReportedIds(units: readonly Unit[]): string[] {
+  const ids = new Set(units.map(({ Id = "" }) => Id));
+  return [...ids].filter((id) => !id.endsWith(".slice")).sort();
 }
 
 /**
@@ -68,33 +81,43 @@ export async function findRelations(name: string, context: ProbeContext): Promis
  */
 export async function listDependents(name: string, context: ProbeContext): Promise<string[]> {
   const own = await showUnits([name], context);
-  const triggered = await showUnits(await listTriggered(name, context), context);
-  const walk = { name, keys: STOPPED_WITH, counts: isUp };
-  const stopped = [...triggered, ...await followRelations([...own, ...triggered], walk, context)];
-  const lasting = stopped.filter(({ Id = "", ActiveState = "", TriggeredBy = "" }) =>
-    RUNNING_STATES.includes(ActiveState) && !/\.(?:timer|path)\b/.test(TriggeredBy) &&
-    !/\.(?:scope|slice|device)$/.test(Id)
-  );
-  return [...new Set(lasting.map(({ Id }) => Id!))];
+  const triggeredNames = await listTriggered(name, context);
+  const triggered = await showUnits(triggeredNames, context);
+  const stopping = { origin: name, relations: STOPPED_WITH, isAffected: isUp };
+  const stopped = await followRelations([...own, ...triggered], stopping, context);
+  const dependents = [...triggered, ...stopped].filter(needsExplicitStart);
+  return [...new Set(dependents.map(({ Id }) => Id!))];
 }
 
-/** The services of a socket that run; none for another unit. Rejects with `HostError`. */
+/** Whether a unit runs now, and would have to be started by a command after a stop. */
+function needsExplicitStart({ Id = "", ActiveState = "", TriggeredBy = "" }: Unit): boolean {
+  const startsOnEvent = /\.(?:timer|path)\b/.test(TriggeredBy);
+  const isGroupOrDevice = /\.(?:scope|slice|device)$/.test(Id);
+  return RUNNING_STATES.includes(ActiveState) && !startsOnEvent && !isGroupOrDevice;
+}
+
+/** The services that a socket activates and that are up; none for another unit. Rejects with `HostError`. */
 export async function listTriggered(name: string, context: ProbeContext): Promise<string[]> {
   if (!name.endsWith(".socket")) return [];
-  const names = listNamed(await showUnits([name], context), ["Triggers"]);
-  return (await showUnits(names, context)).filter(isUp).map(({ Id }) => Id!);
+  const own = await showUnits([name], context);
+  const names = listRelatedNames(own, ["Triggers"]);
+  const units = await showUpUnits(names, context);
+  return units.map(({ Id }) => Id!);
 }
 
 /** The sockets that listen for a service. Rejects with `HostError`. */
 export async function listSockets(unit: Unit, context: ProbeContext): Promise<string[]> {
-  const names = listNamed([unit], ["TriggeredBy"]).filter((name) => name.endsWith(".socket"));
-  return (await showUnits(names, context)).filter(isUp).map(({ Id }) => Id!);
+  const names = listRelatedNames([unit], ["TriggeredBy"]).filter((name) =>
+    name.endsWith(".socket")
+  );
+  const units = await showUpUnits(names, context);
+  return units.map(({ Id }) => Id!);
 }
 
 /** Selects the units that exist, but are neither running nor starting. Rejects with `HostError`. */
 export async function listDown(names: readonly string[], context: ProbeContext): Promise<string[]> {
   const units = await showUnits(names, context);
-  return units.filter((unit) => unit.LoadState === "loaded" && !isUp(unit)).map(({ Id }) => Id!);
+  return units.filter(isDown).map(({ Id }) => Id!);
 }
 
 /**
@@ -108,51 +131,85 @@ export async function describeTriggers(
   context: ProbeContext,
 ): Promise<string | undefined> {
   if (unit === undefined || unitFileState === "masked") return undefined;
-  const triggers = (await showUnits(listNamed([unit], ["TriggeredBy"]), context))
-    .filter((each) =>
-      afterBoot
-        ? isUp(each) || each.UnitFileState === "enabled"
-        : isUp(each) && !each.Id?.endsWith(".timer")
-    );
-  if (triggers.length === 0) return undefined;
-  return `${
-    triggers.map(({ Id }) => Id).join(" and ")
-  } can start it again; turn that unit off with a ` +
+  const canStartService = (trigger: Unit) => {
+    if (afterBoot) return isUp(trigger) || trigger.UnitFileState === "enabled";
+    return isUp(trigger) && !trigger.Id?.endsWith(".timer");
+  };
+  const triggers = await showUnits(listRelatedNames([unit], ["TriggeredBy"]), context);
+  const ids = triggers.filter(canStartService).map(({ Id }) => Id);
+  if (ids.length === 0) return undefined;
+  return `${ids.join(" and ")} can start it again; turn that unit off with a ` +
     'check of its own, or add "masked: true"';
 }
 
-/**
- * Follows the properties `keys` transitively, and returns the units that `counts` accepts, without `name`.
- */
+/** How a start or a stop spreads from unit to unit. */
+interface Propagation {
+  /** The name of the unit that is started or stopped. Relations back to it are ignored. */
+  readonly origin: string;
+  readonly relations: readonly string[];
+  /** Whether a unit would change its state. The search does not continue through other units. */
+  isAffected(unit: Unit): boolean;
+}
+
+/** Finds the affected units by a breadth-first search, with one call of `systemctl` for each level. */
 async function followRelations(
   from: readonly Unit[],
-  { name, keys, counts }: { name: string; keys: readonly string[]; counts(unit: Unit): boolean },
+  { origin, relations, isAffected }: Propagation,
   context: ProbeContext,
 ): Promise<Unit[]> {
-  const found: Unit[] = [];
-  const known = new Set([name]);
-  for (let last = from; last.length > 0; found.push(...last)) {
-    const names = listNamed(last, keys).filter((each) => !known.has(each) && known.add(each));
-    last = (await showUnits(names, context)).filter(counts);
+  const affected: Unit[] = [];
+  const visited = new Set([origin]);
+  let level = from;
+  while (level.length > 0) {
+    const related = new Set(listRelatedNames(level, relations));
+    const unvisited = [...related].filter((name) => !visited.has(name));
+    for (const name of unvisited) visited.add(name);
+    const units = await showUnits(unvisited, context);
+    level = units.filter(isAffected);
+    affected.push(...level);
   }
-  return found;
+  return affected;
+}
+
+/** Whether a unit exists, but is not up. */
+function isDown(unit: Unit): boolean {
+  return unit.LoadState === "loaded" && !isUp(unit);
 }
 
 function isUp({ ActiveState = "" }: Unit): boolean {
   return [...RUNNING_STATES, "activating"].includes(ActiveState);
 }
 
-/** systemctl quotes a name that has a backslash, as a shell would. */
-function listNamed(units: readonly Unit[], keys: readonly string[]): string[] {
-  return units.flatMap((unit) => keys.flatMap((key) => unit[key]?.match(/\S+/g) ?? []))
-    .map((name) => name.startsWith('"') ? name.slice(1, -1).replaceAll("\\\\", "\\") : name);
+/** The names of the units that these relations of `units` list. A name may occur more than once. */
+function listRelatedNames(units: readonly Unit[], relations: readonly string[]): string[] {
+  const values = units.flatMap((unit) => relations.map((relation) => unit[relation] ?? ""));
+  return values.flatMap(splitWords).map(unquoteName);
+}
+
+function splitWords(text: string): string[] {
+  return text.match(/\S+/g) ?? [];
+}
+
+/** Removes the quoting that systemctl gives a name with a backslash: `"a\\x2db"` becomes `a\x2db`. */
+function unquoteName(name: string): string {
+  if (!name.startsWith('"')) return name;
+  return name.slice(1, -1).replaceAll("\\\\", "\\");
+}
+
+async function showUpUnits(names: readonly string[], context: ProbeContext): Promise<Unit[]> {
+  const units = await showUnits(names, context);
+  return units.filter(isUp);
 }
 
 async function showUnits(names: readonly string[], context: ProbeContext): Promise<Unit[]> {
   if (names.length === 0) return [];
-  const output = await runScript(`systemctl show -p ${SHOWN.join()} -- "$@"`, names, context);
+  const output = await runScript(`systemctl show -p ${PROPERTIES.join()} -- "$@"`, names, context);
   if (output.code !== 0) throw programError(`the state of ${names[0]} is not known`, output);
-  return output.stdout.split("\n\n").map((text) =>
-    Object.fromEntries(text.matchAll(/^(\w+)=(.*)/gm).map(([, key, value]) => [key, value]))
-  );
+  return output.stdout.split("\n\n").map(parseUnit);
+}
+
+/** Parses the `Key=value` lines of one unit. */
+function parseUnit(text: string): Unit {
+  const lines = text.matchAll(/^(\w+)=(.*)/gm);
+  return Object.fromEntries(lines.map(([, key, value]) => [key, value]));
 }

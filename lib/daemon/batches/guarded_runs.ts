@@ -73,7 +73,7 @@ export class GuardedRuns {
 
   constructor(options: GuardedRunsOptions) {
     this.#options = options;
-    options.drains.onChange((name) => name === options.self && this.endOrphan());
+    options.drains.onChange((name) => name === options.self && this.failAbandonedDrain());
   }
 
   /** Aborts when this node stops. */
@@ -125,7 +125,7 @@ export class GuardedRuns {
    * Marks this node's drain as failed if no run is going to end it, as after the journal was lost. It then
    * alerts.
    */
-  endOrphan(): void {
+  failAbandonedDrain(): void {
     const { service } = this.#options;
     const { drain, holder } = service;
     if (holder !== undefined || !isUnderWay(drain) || drain!.schedule !== undefined) return;

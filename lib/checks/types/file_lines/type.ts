@@ -1,12 +1,13 @@
 /**
  * Check type `file_lines`: manages some lines of a file, and leaves the others alone.
+ *
+ * The probe reads the file. `edit` then applies the items of `lines`, here called _rules_, to that text in
+ * memory. `judge` fails the check if this changes any line, and `plan` writes the edited text. If the rules
+ * cannot be applied safely, as to a block without an end, `edit` returns an _obstacle_ and nothing is written.
  * @module
  */
-import { andMore, listSome } from "../../../base/lists.ts";
 import { Buffer } from "node:buffer";
 import { HostError } from "../../../base/errors.ts";
-import { printable } from "../../../base/printable.ts";
-import { quote } from "../../../base/quote.ts";
 import type { FileStatus } from "../../../runtime/host.ts";
 import { type CheckType, optional, required, withDefault } from "../../check_type.ts";
 import { matchLines } from "../../probes/text/line_matches.ts";
@@ -27,20 +28,22 @@ import {
   type OtherAccounts,
 } from "../../repairs/whole_file.ts";
 import { VALIDATE_COMMAND } from "../../repairs/validation.ts";
-import { edit, type LineChange, type MatchedText, splitLines } from "./edit.ts";
+import { describeChanges, describeOtherKeys, showChanges } from "./differences.ts";
+import { edit, type EditedText, type MatchedText, splitLines } from "./edit.ts";
 import { listExpressions, listWritten, RULES, warnOfRules } from "./rules.ts";
 import { NAMED_MAX } from "../../../base/limits.ts";
 
 const FILE_MAX_MIB = 4;
-/** The maximum number of differences that a dry run shows. */
-const SHOWN_MAX = 200;
+/** Matches the start of `{{ secrets.NAME }}`. */
+const SECRET_REFERENCE = /\{\{-? *secrets\./;
 
 /** A file as `file_lines` sees it. */
 export interface SeenLines extends MatchedText {
   readonly file: FileStatus | undefined;
   /** For a symbolic link: its final target. */
   readonly linkEnd?: string | undefined;
-  readonly other: OtherAccounts;
+  /** The file's owner and group, if they differ from the check's. */
+  readonly otherAccounts: OtherAccounts;
 }
 
 /** The definition of `file_lines`. */
@@ -87,23 +90,25 @@ export const FILE_LINES: CheckType = defineRepairedType({
         "`validate`.",
     }),
   },
-  findWarnings: ({ path, lines = [], repair, create, mode, secret }) => [
-    ...warnOfRules(lines).map((message) => ({ field: "lines", message })),
-    ...create === true && repair === true && mode === undefined &&
-        (secret === true || /\{\{-? *secrets\./.test(JSON.stringify(lines)))
-      ? [{
+  findWarnings({ path, lines = [], repair, create, mode, secret }) {
+    const warnings = warnOfRules(lines).map((message) => ({ field: "lines", message }));
+    if (repair !== true) return warnings;
+    const hasSecret = secret === true || SECRET_REFERENCE.test(JSON.stringify(lines));
+    if (create === true && mode === undefined && hasSecret) {
+      warnings.push({
         field: "create",
         message: 'makes a file with a secret that every user can read; add mode: "0600"',
-      }]
-      : [],
-    ...path === "/etc/fstab" && repair === true
-      ? [{
+      });
+    }
+    if (path === "/etc/fstab") {
+      warnings.push({
         field: "path",
         message:
           "is /etc/fstab, where a wrong line stops the boot; use the type mount, which tests the entry",
-      }]
-      : [],
-  ],
+      });
+    }
+    return warnings;
+  },
   readsFiles: () => false,
   inputs: () => ["files", "accounts"],
   example: {
@@ -118,7 +123,9 @@ export const FILE_LINES: CheckType = defineRepairedType({
     if (content.includes(0)) {
       throw new HostError(`${path} has NUL bytes, as binary data or UTF-16; expected a text file`);
     }
+    // Latin-1 maps each byte to one character and back, so untouched lines keep their bytes in any encoding.
     const bytes = Buffer.from(content).toString("latin1");
+    // Matching is asynchronous, and `edit` is not. So match all lines that it can meet now, old and new.
     const texts = [
       ...splitLines(bytes).map(({ text }) => text),
       ...rules.flatMap(listWritten),
@@ -130,50 +137,55 @@ export const FILE_LINES: CheckType = defineRepairedType({
       linkEnd: await findLinkEnd(path, file, context),
       bytes,
       matches,
-      other: isFile ? await compareAccounts(file, wanted, context) : {},
+      otherAccounts: isFile ? await compareAccounts(file, wanted, context) : {},
     };
   },
   judge({ lines: rules, secret, ...wanted }, seen) {
-    const [{ path }, { file }] = [wanted, seen];
-    if (file?.type !== "file") return { status: "fail", reason: describeObstacle(path, seen) };
-    const { changes, obstacle, hasSparedLines } = edit(rules, seen);
+    const { path } = wanted;
+    const { file } = seen;
+    if (file?.type !== "file") return { status: "fail", reason: describeNonFile(path, seen) };
+    const edited = edit(rules, seen);
+    const { changes, obstacle } = edited;
     const all = obstacle === undefined ? describeChanges(changes, secret) : [obstacle];
     const named = all.slice(0, NAMED_MAX);
     const more = all.length > NAMED_MAX ? `${all.length - NAMED_MAX} more differ` : undefined;
-    const attributes = describeAttributes(wanted, file, seen.other);
-    const outcome = withBroadMatch(
-      outcomeOf(path, [...named, more, ...attributes]),
-      describeOtherKeys(changes),
-    );
-    const passedBefore = obstacle === undefined && !hasSparedLines && !attributes.some(Boolean) &&
-      changes.every(({ isSurplus }) => isSurplus);
-    const isAsBefore = passedBefore === (outcome.status === "pass");
-    return isAsBefore ? outcome : { ...outcome, correctedIn: "0.8.0" };
+    const attributes = describeAttributes(wanted, file, seen.otherAccounts);
+    const plainOutcome = outcomeOf(path, [...named, more, ...attributes]);
+    const outcome = withBroadMatch(plainOutcome, describeOtherKeys(changes));
+
+    // An upgrade alone must start no repair, so mark a verdict that older releases did not give
+    // (`lib/checks/corrections.ts`).
+    const passesNow = outcome.status === "pass";
+    const passedInOldReleases = linesPassedInOldReleases(edited) && !attributes.some(Boolean);
+    if (passesNow === passedInOldReleases) return outcome;
+    return { ...outcome, correctedIn: "0.8.0" };
   },
   plan({ lines: rules, create, validate, secret, ...wanted }, seen) {
-    const [{ path, mode, owner, group }, { file }] = [wanted, seen];
-    const refusal = describeObstacle(path, seen);
+    const { path, mode, owner, group } = wanted;
+    const { file } = seen;
+    const refusal = describeNonFile(path, seen);
     if (file && file.type !== "file") throw new RepairRefusal(refusal);
     const { changes, bytes, obstacle } = edit(rules, seen);
     if (obstacle !== undefined) {
       throw new RepairRefusal(`${obstacle}; correct ${path} by hand, or the check`);
     }
-    const isOther = !file || describeAttributes(wanted, file, seen.other).some(Boolean);
-    if (changes.length === 0 && !isOther) return { operations: [] };
+    const needsAttributes = !file ||
+      describeAttributes(wanted, file, seen.otherAccounts).some(Boolean);
+    if (changes.length === 0 && !needsAttributes) return { operations: [] };
     const count = `${changes.length} ${changes.length === 1 ? "line" : "lines"}`;
-    const words = changes.length === 0 && file
-      ? wording("set", `mode and owner of ${path}`)
-      : !file && create
-      ? wording("create", `${path} with ${count}`)
-      : wording("edit", `${count} of ${path}`);
+    let summary = wording("edit", `${count} of ${path}`);
+    if (file && changes.length === 0) summary = wording("set", `mode and owner of ${path}`);
+    if (!file && create) summary = wording("create", `${path} with ${count}`);
+    // Without `create`, the file is a missing precondition of the write.
     const lacks = [{ kind: "path", name: path, refusal: `${refusal}; add create: true` }] as const;
     return {
       operations: [{
         kind: "write",
-        words: words.words,
-        report: words.done,
+        words: summary.words,
+        report: summary.done,
         path,
         content: { base64: Buffer.from(bytes, "latin1").toString("base64") },
+        // The digest of what the probe has read. The writer does not replace a file that has changed since.
         edited: file ? sha256Of(Buffer.from(seen.bytes, "latin1")) : "",
         set: { mode: mode === undefined ? undefined : parseInt(mode, 8), owner, group },
         ...validate !== undefined && { validate, isSecret: secret },
@@ -183,61 +195,37 @@ export const FILE_LINES: CheckType = defineRepairedType({
     };
   },
   repair: {
+    // The action may restart the daemon, so it is detached even if the check has no `detach: true`.
     detach: "unasked",
     undoes: true,
     ownFields: ["validate", "create"],
-    // Every token can see this line in results. The digest follows `stdin:` because results hide it there.
+    // Describes the repair as a command line, which every user can see in results. The managed lines may be
+    // private, so it has only their digest. Even that would let a reader test guesses, so it gets the prefix
+    // `stdin:`, after which results hide a digest (`lib/model/reason_patterns.ts`).
     lines: ({ lines, ...fields }) => [
       `${defaultLine("file_lines", fields)} stdin:${sha256Of(JSON.stringify(lines))}`,
     ],
     subject: ({ path }) => String(path),
     manages: (fields) => managedAt(fields, { extent: "lines" }),
+    // The check fails until its action has succeeded. Other checks may manage other lines of the same file,
+    // so `isPartial` tracks that pending action for each check, and not for the whole file.
     owes: (fields) => ({ ...OWES_AFTER_CHANGE(fields), isPartial: true }),
   },
 });
 
-function describeObstacle(path: string, { file, linkEnd = file?.linkTarget }: SeenLines): string {
+/** Whether releases before 0.8.0 accepted the lines of this file. They differ in two cases. */
+function linesPassedInOldReleases({ changes, obstacle, hasSparedLines }: EditedText): boolean {
+  if (obstacle !== undefined) return false;
+  // They rejected a matching line that is now left alone, because it belongs to another value or section.
+  if (hasSparedLines) return false;
+  // They overlooked surplus continuation lines after the correct first line of a value.
+  return changes.every(({ isSurplus }) => isSurplus);
+}
+
+/** Describes a path that is missing, or is not a regular file. */
+function describeNonFile(path: string, { file, linkEnd = file?.linkTarget }: SeenLines): string {
   if (file === undefined) return `${path} does not exist`;
   return file.type === "symlink"
     ? `${path} is a symbolic link to ${linkEnd}: name that file`
     : `${path} is a ${file.type}, expected a file`;
-}
-
-/** Describes each difference. A block counts as one difference. */
-function describeChanges(changes: readonly LineChange[], isSecret: boolean): string[] {
-  const byBlock = Map.groupBy(changes, (change) => change.block ?? change);
-  return [...byBlock.values()].map((same) => {
-    const { old, line, block } = same[0]!;
-    if (block !== undefined) {
-      const isNew = same.some((each) => each.line === block);
-      const isOld = same.some((each) => each.old?.text.trim() === block);
-      const state = isNew
-        ? isOld ? "is misplaced" : "is missing"
-        : isOld
-        ? "is unwanted"
-        : "differs";
-      return `${isSecret ? "a secret block" : `the block ${quote(block)}`} ${state}`;
-    }
-    if (line === undefined) return `line ${old!.number} is unwanted`;
-    const shown = isSecret ? "a secret line" : quote(line.replace(/(?<=\S)([\s=:]).+/, "$1…"));
-    return old ? `line ${old.number} is not ${shown}` : `${shown} is missing`;
-  });
-}
-
-/** Gives only line numbers, since results show no text of the file. */
-function describeOtherKeys(changes: readonly LineChange[]): string | undefined {
-  const places = changes.filter(({ broadItem }) => broadItem !== undefined)
-    .map(({ old, broadItem }) => `line ${old!.number} (item ${broadItem})`);
-  if (places.length === 0) return undefined;
-  return `"replaces" matches a different key in ${listSome(places, NAMED_MAX)}; ` +
-    "if that setting must stay, match the whole key, as in '^#?KEY[\\s=]'";
-}
-
-function showChanges(changes: readonly LineChange[]): string {
-  const lines = changes.slice(0, SHOWN_MAX).flatMap(({ old, line }) => [
-    ...old ? [`@@ line ${old.number} @@`, `-${old.text}`] : ["@@ new @@"],
-    ...line === undefined ? [] : [`+${line}`],
-  ]);
-  const more = andMore(changes.length - SHOWN_MAX);
-  return [...lines, ...more].map((line) => `${printable(line)}\n`).join("");
 }

@@ -1,5 +1,11 @@
 /**
  * Checks the size of a schedule before anything is sent.
+ *
+ * All versions of a schedule (the present one, the previous one, and one that is being rolled out) are stored
+ * together, as one value of a replicated map. Two limits apply to that value:
+ * - Up to `SCHEDULE_MAX_BYTES`, it is stored uncompressed, and every release can read it.
+ * - A larger value is compressed, or _packed_, and must then fit in `PACKED_MAX_BYTES`. Members older than
+ *   `OLDEST_PEER` may be unable to read it.
  * @module
  */
 import { describeNames } from "../../../status/name_list.ts";
@@ -14,14 +20,21 @@ import { isPacked, pack, PACKED_MAX_BYTES } from "../../../schedules/packing.ts"
 import { type DefinitionVersions, encodeVersions } from "../../../schedules/versions.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 
-/** Raises `UsageError` if the versions fit in no entry that the targeted members can read. */
+/**
+ * Raises `UsageError` if a schedule is too large even when compressed, or if it needs compression and targets
+ * a member that is too old.
+ */
 export function requireRoom(
   name: string,
   versions: DefinitionVersions,
   members: readonly MemberInfo[],
 ): void {
-  if (!isPacked(withSource(`schedule ${name}`, () => encodeVersions(versions)))) return;
-  const targets = [versions.present, versions.stage?.definition].flatMap((it) => it?.target ?? []);
+  // `encodeVersions` compresses if necessary, and raises if that is not enough.
+  const encoded = withSource(`schedule ${name}`, () => encodeVersions(versions));
+  if (!isPacked(encoded)) return;
+
+  const activeVersions = [versions.present, versions.stage?.definition];
+  const targets = activeVersions.flatMap((definition) => definition?.target ?? []);
   const tooOld = members.filter(isTooOld).filter((member) =>
     targets.some((target) => isTargeted(member, target))
   );
@@ -33,10 +46,14 @@ export function requireRoom(
   );
 }
 
-/** Why checks that were loaded for a schedule are too large for one. */
+/**
+ * Returns a message if the checks alone exceed the size of a compressed schedule. It needs no cluster, so
+ * `gcheck validate` can use it.
+ */
 export function findSizeProblem(checks: readonly Check[]): string | undefined {
   const plain = encodeChecks(checks);
-  const { length } = plain.length > PACKED_MAX_BYTES ? pack(plain) : plain;
+  if (plain.length <= PACKED_MAX_BYTES) return undefined;
+  const { length } = pack(plain);
   if (length <= PACKED_MAX_BYTES) return undefined;
   return `too large to deploy: the checks are ${length} bytes long when compressed; maximum ` +
     `${PACKED_MAX_BYTES}: give long contents as a source, or divide the checks among several schedules`;
