@@ -339,7 +339,8 @@ function withComparison(
     DIGESTED.set(progress.report, digested);
     return { ...digested, node };
   });
-  const [compare, compared] = [compareOutputs(answered), new Map(members)];
+  const compare = compareOutputs(answered);
+  const compared = new Map(members);
   for (const each of answered) {
     const progress = members.get(each.node)!;
     if (each.state !== "done" || progress.state !== "done" || allPassed(compare(each))) continue;

@@ -240,7 +240,8 @@ export class Artifacts {
     const list = new Uint8Array(parts.reduce((sum, { size }) => sum + size, 0));
     let end = 0;
     const places = parts.map(({ digest, size }) => ({ digest, size, at: (end += size) - size }));
-    const [known, queue] = [this.#use(artifact.list), places.values()];
+    const known = this.#use(artifact.list);
+    const queue = places.values();
     const largest = parts.reduce((most, { size }) => Math.max(most, size), 0);
     await Promise.all(Array.from({ length: Math.min(PARALLEL_READS, parts.length) }, async () => {
       const buffer = new Uint8Array(largest + 1);
@@ -268,7 +269,8 @@ export class Artifacts {
     await this.store.makeRoom(neededBytes);
     const tell = tells ? this.#makeTeller(known, neededBytes) : undefined;
     const queue = lacking.values();
-    let [bytes, hasFailed] = [0, false];
+    let bytes = 0;
+    let hasFailed = false;
     const work = async () => {
       for (const digest of queue) {
         if (signal.aborted || hasFailed) return;
@@ -364,7 +366,8 @@ export class Artifacts {
   async #replicate(known: KnownArtifact): Promise<void> {
     if (known.isReplicating) return;
     known.isReplicating = true;
-    const [{ artifact }, { signal }] = [known.namings[0]!, this.#closing];
+    const { artifact } = known.namings[0]!;
+    const { signal } = this.#closing;
     try {
       const { sizes } = await this.#loadIndex(known);
       const lacking = [...sizes.keys()].filter((digest) => !this.store.has(digest));
@@ -504,7 +507,8 @@ export class Artifacts {
   /** Drops every chunk that belongs neither to one of these artifacts nor to an upload. Never rejects. */
   async #dropAllBut(kept: readonly KnownArtifact[]): Promise<void> {
     const { clock } = this.#options;
-    const [startMs, unneeded] = [clock.nowMs(), new Set(this.store.digests())];
+    const startMs = clock.nowMs();
+    const unneeded = new Set(this.store.digests());
     const keep = async (known: KnownArtifact) => {
       for (const digest of (await this.#listStored(known)).keys()) {
         unneeded.delete(digest);

@@ -35,7 +35,8 @@ export async function serveChunks(
     const chunk = await chunks.read(digest, buffer).catch(() => undefined);
     await channel.send(chunk ? kind : CHUNK_FRAME.lacking, chunk);
   };
-  let [answered, open] = [Promise.resolve(), 0];
+  let answered = Promise.resolve();
+  let open = 0;
   for (;;) {
     const { data } = await channel.receive();
     // Allow twice the maximum: the caller may receive an answer, and ask again, before `send` resolves here.

@@ -13,8 +13,10 @@ import type { Clock } from "../runtime/runtime.ts";
 const VERIFIED_MS = 10 * 60_000;
 /** The store leaves 5% of its file system free, or this many bytes if that is less. */
 const RESERVE_MAX_BYTES = 2 ** 30;
-/** The free space is looked up again after this many bytes, or this time. */
-const [SPACE_STEP_BYTES, SPACE_STEP_MS] = [64 * 2 ** 20, 10_000];
+/** The free space is looked up again after this many bytes. */
+const SPACE_STEP_BYTES = 64 * 2 ** 20;
+/** The free space is also looked up again after this time. */
+const SPACE_STEP_MS = 10_000;
 
 export interface ChunkStoreOptions {
   readonly files: ChunkFiles;

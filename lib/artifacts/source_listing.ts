@@ -35,8 +35,10 @@ import { useOnce } from "../base/disposal.ts";
 import { type FingerprintOptions, Fingerprints } from "../model/fingerprints.ts";
 import { hasPrivateKey } from "../model/private_keys.ts";
 
-/** The mean number of files in a pack, and of entries in a part of the list. */
-const [PACK_FILES, PART_ENTRIES] = [16, 128];
+/** The mean number of files in a pack. */
+const PACK_FILES = 16;
+/** The mean number of entries in a part of the list. */
+const PART_ENTRIES = 128;
 /**
  * New packs stay in memory up to this total size, since reopening their files takes longer than sending them.
  */
@@ -242,7 +244,8 @@ export class SourceListing {
     let end = 0;
     const cuts = lists.map(({ length }) => end += length)
       .filter((_, index) => endsPart(groups[index]!.at(-1)!));
-    const [list, chunks] = [concat(lists), this.#noted];
+    const list = concat(lists);
+    const chunks = this.#noted;
     known.note(key, `${JSON.stringify({ cuts, pieces: chunks })} ${list.toBase64()}`);
     return { list, cuts, pieces: chunks };
   }

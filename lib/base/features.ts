@@ -72,7 +72,8 @@ export function firstReleaseWith(feature: Feature): Release {
  * number precedes all others.
  */
 export function isOlder(release: string, other: string): boolean {
-  const [numbers, otherNumbers] = [parseRelease(release), parseRelease(other)];
+  const numbers = parseRelease(release);
+  const otherNumbers = parseRelease(other);
   if (numbers === undefined || otherNumbers === undefined) return true;
   const index = numbers.findIndex((number, index) => number !== otherNumbers[index]);
   return index >= 0 && numbers[index]! < otherNumbers[index]!;

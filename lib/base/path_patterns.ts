@@ -110,7 +110,8 @@ function findFolderPrefix(pattern: string, folder: readonly string[]): string | 
   if (!isAnchored(pattern) || pattern.startsWith("/./")) return undefined;
   const names = splitNames(pattern);
   for (let count = names.length; count > 0; count--) {
-    const [start, rest] = [names.slice(0, count), names.slice(count)];
+    const start = names.slice(0, count);
+    const rest = names.slice(count);
     const isWhole = matchesAll(start, folder, "**", matchesName);
     const isPrefix = start.some(hasWildcard)
       ? isWhole && rest.length > 0 && pattern.startsWith("/") && !hasWildcard(start[0]!)
@@ -147,7 +148,10 @@ function matchesAll(
   star: string,
   matches: (token: string, item: string) => boolean,
 ): boolean {
-  let [token, item, starAt, starItem] = [0, 0, -1, 0];
+  let token = 0;
+  let item = 0;
+  let starAt = -1;
+  let starItem = 0;
   while (item < items.length) {
     if (tokens[token] === star) [starAt, starItem] = [token++, item];
     else if (token < tokens.length && matches(tokens[token]!, items[item]!)) {

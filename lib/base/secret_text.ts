@@ -14,8 +14,10 @@ export const BINARY_SECRET_MAX_BYTES: number = 32 * 1024;
 /** The prefix of the base64 of a binary secret. A text secret cannot contain this character. */
 const BINARY_MARK = "\0";
 
-/** How many earlier values of a secret a member keeps in memory to redact them, and their total length. */
-const [FORMER_MAX, FORMER_MAX_LENGTH] = [8, 2 * SECRET_MAX_BYTES];
+/** How many earlier values of a secret a member keeps in memory to redact them. */
+const FORMER_MAX = 8;
+/** The maximum total length of those values. */
+const FORMER_MAX_LENGTH = 2 * SECRET_MAX_BYTES;
 
 /**
  * Selects the earlier values of a secret that a member may keep: the latest distinct ones. `values` has the

@@ -29,7 +29,8 @@ export function diffLines(from: string, to: string, changedMax = CHANGED_LINES_M
 function replaceAll(from: string, to: string) {
   const mark = (sign: string, text: string) =>
     text === "" ? [] : text.replace(/\n$/, "").split("\n").map((line) => sign + line);
-  const [old, added] = [mark("-", from), mark("+", to)];
+  const old = mark("-", from);
+  const added = mark("+", to);
   const counts = { oldLines: old.length, newLines: added.length };
   return { oldStart: 1, newStart: 1, ...counts, lines: [...old, ...added] };
 }

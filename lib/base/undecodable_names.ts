@@ -63,7 +63,8 @@ export async function findUndecodablePaths(
 /** The error message for a path whose name is not UTF-8. */
 export function describeUndecodable(path: string): string {
   const slash = path.lastIndexOf("/");
-  const [folder, name] = [path.slice(0, slash) || "/", path.slice(slash + 1)];
+  const folder = path.slice(0, slash) || "/";
+  const name = path.slice(slash + 1);
   return printable(`${folder} contains a name that is not UTF-8 ("${name}"): rename or exclude it`);
 }
 

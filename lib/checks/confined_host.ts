@@ -153,7 +153,8 @@ export class Confinement {
           "the role admin",
       );
     const rest = splitPath(path);
-    let [real, links] = ["", 0];
+    let real = "";
+    let links = 0;
     for (let name; (name = rest.shift()) !== undefined;) {
       const next = name === ".." ? real.replace(/\/[^/]*$/, "") : `${real}/${name}`;
       // A secret file is written as NAME.new, and then renamed.

@@ -59,7 +59,8 @@ export class FetchedFiles {
 
   /** The bytes received so far, and the total size of all files whose transfer has begun. */
   get progress(): { readonly bytes: number; readonly knownBytes: number } {
-    let [bytes, knownBytes] = [this.#wholeBytes, this.#wholeBytes];
+    let bytes = this.#wholeBytes;
+    let knownBytes = this.#wholeBytes;
     for (const file of this.#arriving.values()) {
       bytes += file.bytes;
       knownBytes += Math.max(file.bytes, file.sizeBytes);

@@ -53,7 +53,8 @@ export class GossFiles implements Translator {
       directory: (await import("../deno/host/helper.ts")).workingDirectory(),
       readFile: readTemplateFile,
     };
-    const [env, isStrict] = [this.#environment, command === "validate"];
+    const env = this.#environment;
+    const isStrict = command === "validate";
     return await loadGossFile(file, { access, vars, warn, env, isStrict, ...local });
   }
 }

@@ -127,7 +127,8 @@ export function showOutput(
   versions: DefinitionVersions,
   nowMs: number,
 ): Output {
-  const [{ checks }, { present, stage }] = [sharedDefinition(versions), versions];
+  const { checks } = sharedDefinition(versions);
+  const { present, stage } = versions;
   const staged = present && stage ? diffDefinitions(present, stage.definition) : [];
   const record = scheduleRecord(schedule);
   const { name, version, state, origin, signer, halted_by } = record;

@@ -94,7 +94,8 @@ function configPaths(
     throw new UsageError(`${named.source}: ${path} does not exist`);
   }
   if (kind !== "folder") return kind === undefined ? [] : [path];
-  const [main, parts] = [`${path}/config.yaml`, `${path}/config.d`];
+  const main = `${path}/config.yaml`;
+  const parts = `${path}/config.d`;
   const names = machine.kindOf(parts) === "folder" ? machine.list(parts) : [];
   const unread = [
     ...["yml", "toml", "json", "jsonc"].map((extension) => `${path}/config.${extension}`)

@@ -41,7 +41,8 @@ export function startFetching({ node, common, resources }: Core): FetchService &
     members: node.membership,
     unjoinedPeers: () => node.unjoinedPeers().map(formatPeer),
     admit(order, path) {
-      const [refusal, audit] = [trust.admit(order), trust.auditOfFetch(order, path)];
+      const refusal = trust.admit(order);
+      const audit = trust.auditOfFetch(order, path);
       if (refusal === undefined) audit.requested();
       else audit.refused(refusal.reason);
       return refusal;

@@ -43,7 +43,8 @@ export interface Running {
 
 /** Creates the runner of a daemon. */
 export function createRunner(core: Core, stores: Stores): Running {
-  const [{ node, common, resources }, { boot }] = [core, stores];
+  const { node, common, resources } = core;
+  const { boot } = stores;
   const spreading = startSpreading(core, stores);
   const { name, settings, runtime, trust, facts } = resources;
   const { checks } = shareFiles(runtime.openFilesMax);

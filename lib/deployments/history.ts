@@ -31,7 +31,8 @@ export function listHistory(host: Host, id: string | undefined): DeploymentRecor
   const all = host.store.all();
   if (id === undefined) return all.slice(0, RECENT).map((each) => describe(each, host));
   const deployment = findById(all, id);
-  const [summary, steps] = [describe(deployment, host), listActive(deployment)];
+  const summary = describe(deployment, host);
+  const steps = listActive(deployment);
   const schedules = summary.schedules.map((each, index) => {
     const diff = readDiff(steps[index]!, host, Math.floor(DIFF_LINES / steps.length));
     return { ...each, stages: steps[index]!.stages ?? [], ...diff && { diff } };

@@ -179,7 +179,8 @@ export class DeploymentStore {
     const id = readId(changed);
     const signed = readDeployment(this.#records.get(id));
     if (signed === undefined) return;
-    const [renewal, lease] = [this.#notes.get(id), this.#leases.get(id)];
+    const renewal = this.#notes.get(id);
+    const lease = this.#leases.get(id);
     if (lease === undefined || changed === renewal) {
       const ageMs = this.#clock.wallMs() - (readNote(renewal) ?? signed.author).atMs;
       const counter = renewal?.counter ?? 0;

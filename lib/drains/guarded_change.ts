@@ -89,7 +89,8 @@ export class GuardedChange {
     const { log, service } = this.#host;
     const { owner, logFields } = this.#plan;
     const next = nextDrain(service.drain, { type: "end", ...ending }, owner);
-    const [failure, storeError] = [next?.failure, await service.setDrain(next)];
+    const failure = next?.failure;
+    const storeError = await service.setDrain(next);
     if (failure) log.write("warn", "drain_kept", `this node stays drained: ${failure}`);
     else log.write("info", "drain_ended", "this node is no longer drained", logFields);
     if (storeError !== undefined) {

@@ -23,8 +23,10 @@ import type { StoredDrain } from "./states.ts";
 
 /** Maximum number of members that are asked at once. */
 const PARALLEL = 16;
-/** How often, and after what delay, a member asks again while it expects another member to step back. */
-const [CONTEST_ROUNDS, CONTEST_PAUSE_MS] = [10, 250];
+/** How often a member asks again while it expects another member to step back. */
+const CONTEST_ROUNDS = 10;
+/** The delay before it asks again. */
+const CONTEST_PAUSE_MS = 250;
 
 /** The schedule that serves as the health check of a member. */
 export interface HealthSource {

@@ -79,7 +79,8 @@ async function decide(
   const relapsed = [...earlier].filter(([, { problem, failure }]) => problem ?? failure);
   if (relapsed.length > spareFailures) return { objection: relapseText(schedule, relapsed) };
   if (mayWait && earlier.values().some(({ isChanging }) => isChanging)) return undefined;
-  const [members, names] = [targeted(stage, peers), healthSchedules(schedule)];
+  const members = targeted(stage, peers);
+  const names = healthSchedules(schedule);
   if (names.length === 1) {
     return await keepServing({ ...stage, members, earlier }, mayWait, options);
   }

@@ -26,8 +26,10 @@ import { FileReader, GENERATED, type ReadableHost, REPLACED_MEANWHILE } from "./
 const NAMED_FILES_MAX = 3;
 /** Files up to this size are small. */
 const SMALL_MAX_BYTES = 256 * 1024;
-/** Maximum number and total size of the small files in one group. */
-const [GROUP_FILES, GROUP_BYTES] = [2_000, 4 * 1024 * 1024];
+/** Maximum number of small files in one group. */
+const GROUP_FILES = 2_000;
+/** Maximum total size of the small files in one group. */
+const GROUP_BYTES = 4 * 1024 * 1024;
 /** With fewer files, reading them one by one is faster than starting the helper that reads a group. */
 const GROUP_MIN_FILES = 8;
 

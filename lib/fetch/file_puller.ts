@@ -37,10 +37,10 @@ import { PartStream, STREAM_PARTS } from "./part_stream.ts";
 const MEMBERS_MAX = 32;
 const FIRST_WINDOW_BYTES = 32 * 1024;
 const LEAST_WINDOW_BYTES = 8 * 1024;
-/**
- * From this window size on, parts are sent over a stream. A failed stream is reopened after the retry time.
- */
-const [STREAMED_WINDOW_BYTES, STREAM_RETRY_MS] = [128 * 1024, 20_000];
+/** From this window size on, parts are sent over a stream. */
+const STREAMED_WINDOW_BYTES = 128 * 1024;
+/** A failed stream is reopened after this time. */
+const STREAM_RETRY_MS = 20_000;
 /**
  * Maximum total of all windows of one origin. It can be exceeded if every window is already at its minimum.
  */
@@ -179,15 +179,19 @@ export class FilePuller {
   ): Promise<FetchEnd> {
     const { clock, timers } = this.#options;
     const { order, patienceMs, signal, transfer, takesArchive } = state;
-    let [received, sizeBytes, window] = [0, 0, FIRST_WINDOW_BYTES];
-    let [heardMs, progressMs] = [clock.nowMs(), clock.nowMs()];
+    let received = 0;
+    let sizeBytes = 0;
+    let window = FIRST_WINDOW_BYTES;
+    let heardMs = clock.nowMs();
+    let progressMs = clock.nowMs();
     while (!signal.aborted) {
       if (window >= STREAMED_WINDOW_BYTES) {
         const askedMs = clock.nowMs();
         await this.#openStream(node, state);
         heardMs += clock.nowMs() - askedMs;
       }
-      const [startMs, before] = [clock.nowMs(), received];
+      const startMs = clock.nowMs();
+      const before = received;
       const share = Math.floor(ALL_WINDOWS_BYTES / this.#active);
       window = Math.max(LEAST_WINDOW_BYTES, Math.min(window, share, FETCH_WINDOW_BYTES));
       const timeoutMs = Math.min(CALL_TIMEOUT_MS, heardMs + patienceMs - startMs);

@@ -120,7 +120,8 @@ export class FileReader {
    * changed.
    */
   async #verify(sha256: string): Promise<string | undefined> {
-    const [before, { path }] = [this.#status, this.#wanted];
+    const before = this.#status;
+    const { path } = this.#wanted;
     const after = await this.#host.fileStatus(path, this.#call);
     if (!isSameFile(before, after)) return REPLACED_MEANWHILE;
     if (after.sizeBytes === before.sizeBytes && after.modifiedMs === before.modifiedMs) {

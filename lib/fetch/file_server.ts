@@ -154,7 +154,8 @@ class Transfer {
     caller: string | undefined,
     access: FileServerOptions["access"],
   ): Promise<void> {
-    const [{ path }, { signal }] = [this.#wanted, this.#closing];
+    const { path } = this.#wanted;
+    const { signal } = this.#closing;
     const refusal = await access.refusal(order, path, caller);
     if (refusal !== undefined) {
       this.#audit.refused(refusal);
@@ -164,7 +165,8 @@ class Transfer {
     this.#audit.starting();
     this.#owesRecord = true;
     const files = access.startReading();
-    const [host, { isPattern }] = [files.hostFor(path), this.#wanted];
+    const host = files.hostFor(path);
+    const { isPattern } = this.#wanted;
     const isArchive = this.#takesArchive &&
       (isPattern || (await host.fileStatus(path, { signal }))?.type === "directory");
     this.#reader = isArchive
@@ -176,7 +178,8 @@ class Transfer {
   }
 
   async #read({ received, offset, length }: PartRequest): Promise<PartAnswer> {
-    const [reader, blocks] = [this.#reader!, this.#blocks];
+    const reader = this.#reader!;
+    const blocks = this.#blocks;
     // This is a late duplicate of an earlier call.
     if (offset < this.#received) return WAIT;
     if (received > reader.position || offset + length - received > FETCH_WINDOW_BYTES) {

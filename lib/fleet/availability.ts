@@ -77,7 +77,8 @@ export async function ownBars(
     for (const event of page.events) {
       if (!("result" in event)) continue;
       oldestMs = event.atMs;
-      const [ofSchedule, { check }] = [marks.get(event.schedule), event.result];
+      const ofSchedule = marks.get(event.schedule);
+      const { check } = event.result;
       if (ofSchedule === undefined) continue;
       if (!ofSchedule.has(check)) ofSchedule.set(check, []);
       ofSchedule.get(check)!.push(...listMarks(event).reverse());

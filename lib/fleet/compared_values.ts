@@ -72,7 +72,8 @@ export class OwnJobs {
     if (!runs.some(({ compared }) => compared)) return runs;
     const starts = [...runs.filter(({ awaitsTurn }) => awaitsTurn), ...repairing]
       .flatMap(({ schedule }) => this.#schedules.findJobStartMs(schedule) ?? []);
-    const [isOver, endMs] = [starts.length === 0, this.#clock.wallMs()];
+    const isOver = starts.length === 0;
+    const endMs = this.#clock.wallMs();
     if (!isOver) this.#last = { startMs: Math.min(...starts), endMs, isOver };
     else if (!this.#last.isOver) this.#last = { ...this.#last, endMs, isOver };
     const jobSinceS = Math.floor(this.#last.startMs / 1_000);
@@ -100,7 +101,8 @@ export class OwnRollouts {
   listAffected(schedules: Iterable<ScheduleInfo>): string[] {
     const compared = [...schedules].filter(({ checks }) => checks.some(({ same }) => same));
     if (compared.length === 0) return [];
-    const [isUnderWay, nowMs] = [this.#isUnderWay(), this.#clock.nowMs()];
+    const isUnderWay = this.#isUnderWay();
+    const nowMs = this.#clock.nowMs();
     if (isUnderWay || this.#wasUnderWay) this.#endedMs = nowMs;
     this.#wasUnderWay = isUnderWay;
     return compared.filter(({ timing }) =>

@@ -113,10 +113,8 @@ export class Details {
     const cut = member.runs.filter(({ omitted }) => omitted);
     const identify = (runs: readonly RunState[]) =>
       fingerprintOf({ ...NO_SUMMARY, runs }, () => 1) + stamp?.session;
-    const [summary, outcomes] = [
-      identify(cut),
-      identify(cut.map((run) => ({ ...run, checks: [] }))),
-    ];
+    const summary = identify(cut);
+    const outcomes = identify(cut.map((run) => ({ ...run, checks: [] })));
     const known = this.#fetched.get(name);
     const isCurrent = known?.summary === summary && !known.isOld;
     const mayDo = known?.outcomes === outcomes && !known.hasFailed && this.#calls.isSlow(name);

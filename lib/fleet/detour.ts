@@ -14,8 +14,10 @@ import { isUp } from "../status/read_model.ts";
 const FAN_OUTS = [1, 4, 16, 64];
 /** If this many members do not reach the collector either, it is probably down. */
 const REFUSALS_MAX = 4;
-/** Timeout of the call to a relay, and of its call to the collector. */
-const [RELAY_TIMEOUT_MS, FORWARD_TIMEOUT_MS] = [3_000, 2_000];
+/** Timeout of the call to a relay. */
+const RELAY_TIMEOUT_MS = 3_000;
+/** Timeout of the relay's call to the collector. */
+const FORWARD_TIMEOUT_MS = 2_000;
 
 export interface DetourOptions {
   readonly peers: FleetPeers;

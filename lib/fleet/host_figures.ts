@@ -59,7 +59,8 @@ export function serveHostFigures(
     return { ...uptimeS >= 0 && { uptimeS }, ...countUpdates(runs(), schedules()) };
   });
   return async (names) => {
-    const [wanted, figures] = [new Set(names), new Map<string, HostFigures>()];
+    const wanted = new Set(names);
+    const figures = new Map<string, HostFigures>();
     const asked = fleetMembers(peers).filter((peer) => isUp(peer) && wanted.has(peer.name));
     await askEach(asked, async ({ name }) => {
       const answer = await calls.call(name, HOST_FIGURES, {});

@@ -57,7 +57,8 @@ export class MemberTable {
     const isCollected = reading.answered.length > 0;
     const rows = this.#rowsOf(reading, schedules);
     const isAll = target.nodes === undefined && target.where === undefined;
-    const [self, nowMs] = [peers.self.name, clock.nowMs()];
+    const self = peers.self.name;
+    const nowMs = clock.nowMs();
     const members: MemberStatus[] = [];
     for (const peer of this.#sortedMembers()) {
       const isSelf = peer.name === self;

@@ -365,7 +365,8 @@ export class OwnChecks {
       ? countLines(past, result, this.#runsOfLines(schedule))
       : countRun(past, result);
     const parts = nextParts(past, { result, atMs, runs: counted.runs, alertAfter });
-    const [held, repairs] = [run.holds.get(check), run.repairs.get(check) ?? []];
+    const held = run.holds.get(check);
+    const repairs = run.repairs.get(check) ?? [];
     const state = { ...nextState(before, result, { atMs, held, repairs }), ...counted, ...parts };
     const type = eventType(before, state);
     if (type !== undefined) {
@@ -601,7 +602,8 @@ function countRun(
     const flapping = series?.flapping ? changes > STEADY_CHANGES : changes >= FLAPPING_CHANGES;
     return { recent, flapping };
   };
-  const [last, fails] = [before && criticalSeries(before), isCritical(result.outcome)];
+  const last = before && criticalSeries(before);
+  const fails = isCritical(result.outcome);
   const critical = { runs: fails ? (last?.runs ?? 0) + 1 : 0, ...advance(last, fails) };
   const { recent, flapping } = advance(before, verdict === "failure");
   const runs = before && hasSameVerdict(before, result) ? before.runs + 1 : 1;

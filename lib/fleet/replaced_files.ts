@@ -14,15 +14,16 @@ import { isUp } from "../status/read_model.ts";
 import { QUERY } from "./codec.ts";
 import { fleetMembers, type FleetPeers } from "./members.ts";
 
-/** A page ends after this many files or characters, so that computing its diffs does not block the member. */
-const [PAGE_FILES, PAGE_LENGTH] = [8, 32 * 1024];
+/** A page ends after this many files, so that computing its diffs does not block the member. */
+const PAGE_FILES = 8;
+/** A page also ends after this many characters. */
+const PAGE_LENGTH = 32 * 1024;
 /** A member with more pages than this counts as not answering. */
 const PAGES_MAX = 1_000;
-/**
- * The newest files are gathered up to this many characters. Each file counts `FILE_LENGTH` for its other
- * fields.
- */
-const [GATHERED_LENGTH, FILE_LENGTH] = [8 * 1024 * 1024, 500];
+/** The newest files are gathered up to this many characters. */
+const GATHERED_LENGTH = 8 * 1024 * 1024;
+/** Each file counts this many characters for its other fields. */
+const FILE_LENGTH = 500;
 
 /** Selects a page of the files of a member. */
 interface FilesRequest {
@@ -96,10 +97,12 @@ async function gather(
 ): Promise<GatheredFiles> {
   const { nodes } = query;
   const selected = fleetMembers(peers).filter(({ name }) => !nodes || matchesNames(nodes, name));
-  const [unanswered, tooOld] = [new Set(selected.map(({ name }) => name)), new Set<string>()];
+  const unanswered = new Set(selected.map(({ name }) => name));
+  const tooOld = new Set<string>();
   const lengthOf = (file: ReplacedFile) => file.difference.length + FILE_LENGTH;
   const files: ReplacedFile[] = [];
-  let [length, more] = [0, false];
+  let length = 0;
+  let more = false;
   const keepNewest = () => {
     files.sort((a, b) => b.atMs - a.atMs);
     for (; length > GATHERED_LENGTH; more = true) length -= lengthOf(files.pop()!);

@@ -51,7 +51,8 @@ export function hostGuard(names: readonly string[]): MiddlewareHandler {
 export function crossSiteGuard(publicUrl: string | undefined): MiddlewareHandler {
   const publicOrigin = publicUrl === undefined ? undefined : new URL(publicUrl).origin;
   return (c, next) => {
-    const [site, origin] = [c.req.header("sec-fetch-site"), c.req.header("origin")];
+    const site = c.req.header("sec-fetch-site");
+    const origin = c.req.header("origin");
     // Browsers send `Sec-Fetch-Site` only over TLS and to loopback, and `Origin` with every write.
     const isOwn = site === undefined
       ? origin === undefined || origin === publicOrigin ||

@@ -71,7 +71,8 @@ export function kinship(recorded: NodeIdentity, present: NodeIdentity): Kinship 
   for (
     const [field, what] of [["machineId", "machine id"], ["hardwareId", "hardware id"]] as const
   ) {
-    const [before, now] = [recorded[field], present[field]];
+    const before = recorded[field];
+    const now = present[field];
     if (before !== undefined && now !== undefined && before !== now) {
       return { reason: `was written on another machine (${what} ${before}, here ${now})` };
     }

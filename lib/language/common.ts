@@ -126,7 +126,8 @@ export function canMatch(pattern: string, name: string): boolean {
   for (let at = 0; at <= pattern.length; at++) {
     const next: boolean[] = [];
     for (let to = 0; to <= other.length; to++) {
-      const [own, theirs] = [pattern[at - 1], other[to - 1]];
+      const own = pattern[at - 1];
+      const theirs = other[to - 1];
       next[to] = at === 0 && to === 0 ||
         !!row[to] && (own === "*" || other[to] === "*") ||
         !!next[to - 1] && (theirs === "*" || pattern[at] === "*") ||

@@ -235,7 +235,8 @@ export function decodeIndex(chunk: Uint8Array): ChunkRecord[] {
 export function encodeListEntries(entries: readonly ListEntry[]): Uint8Array {
   // Reuse the buffers: allocating them for each entry would take longer than the encoding.
   const encoder = new Encoder();
-  let [encoded, at] = [new Uint8Array(16 * 1024), 0];
+  let encoded = new Uint8Array(16 * 1024);
+  let at = 0;
   let view = new DataView(encoded.buffer);
   const scratch = new Uint8Array(PACKED_ENTRY_MAX_BYTES);
   for (const entry of entries) {
@@ -279,7 +280,8 @@ export function splitIntoRuns(encoded: Uint8Array): ListRun[] {
   const endOf = (at: number) => at + 4 > encoded.length ? Infinity : at + 4 + view.getUint32(at);
   const runs: ListRun[] = [];
   for (let at = 0, count = 0; at < encoded.length;) {
-    const [start, position] = [at, count];
+    const start = at;
+    const position = count;
     do {
       at = endOf(at);
       if (at > encoded.length || count++ > FOLDER_ENTRIES_MAX) {
@@ -342,7 +344,8 @@ export function* decodeList(
 /** Decodes the entries at some positions, ascending, of a list that `decodeList` has accepted. */
 export function pickEntries(encoded: Uint8Array, positions: readonly number[]): ListEntry[] {
   const view = new DataView(encoded.buffer, encoded.byteOffset, encoded.length);
-  let [at, reached] = [0, 0];
+  let at = 0;
+  let reached = 0;
   return positions.map((position) => {
     for (; reached < position; reached++) at += 4 + view.getUint32(at);
     const bytes = encoded.subarray(at + 4, at + 4 + view.getUint32(at));

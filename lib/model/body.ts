@@ -146,7 +146,8 @@ function separated(checks: readonly Check[]): SentChecks {
 
 function joined({ checks, metas = [], furtherFields = [] }: SentChecks): readonly Check[] {
   return checks.map((check, index) => {
-    const [meta, further] = [metas[index], furtherFields[index]];
+    const meta = metas[index];
+    const further = furtherFields[index];
     if (meta === undefined && further === undefined) return check;
     return { ...check, fields: { ...check.fields, ...further }, ...(meta && { meta }) };
   });

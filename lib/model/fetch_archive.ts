@@ -25,7 +25,8 @@ type ArchiveMark =
   | { readonly type: "end"; readonly end: FetchEnd };
 
 const HEAD_BYTES = 5;
-const [MARK, DATA] = [0, 1];
+const MARK = 0;
+const DATA = 1;
 
 const PATH = checked(text({ min: 1, max: PATH_MAX_BYTES }), (path, at) => {
   if (!/\0|(?:^|\/)\.{0,2}(?:\/|$)/.test(path)) return path;

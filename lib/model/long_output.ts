@@ -27,7 +27,8 @@ function shortenText(
   { text, end = "", droppedBytes }: CommandOutput,
   maxBytes: number,
 ): Partial<CommandOutput> {
-  const [first, last] = [encodeUtf8(text), encodeUtf8(end)];
+  const first = encodeUtf8(text);
+  const last = encodeUtf8(end);
   if (first.length + last.length <= maxBytes) return {};
   const half = Math.floor(maxBytes / 2);
   const head = headOf(first, half);

@@ -47,7 +47,8 @@ export const PACKED_CODES: Codec<ValueType | undefined> = {
 
 /** The codes of an outcome as they travel; undefined if it has none that its reason shows. */
 export function packCodes(outcome: Coded): ValueType | undefined {
-  const [codes, { reason = "" }] = [carriedCodes(outcome), outcome];
+  const codes = carriedCodes(outcome);
+  const { reason = "" } = outcome;
   if (codes === undefined || codes.length > CODES_MAX) return undefined;
   const pack = (item: ValueType, index: number) =>
     index > 0 && typeof item === "string" ? [reason.indexOf(item), item.length] : item;

@@ -56,7 +56,8 @@ function makePrivateSpan(reason: string, start: number, end = reason.length): Pr
 export function hidePrivateSpan<T extends Coded>(outcome: T): T {
   if (outcome.privateSpan === undefined) return outcome;
   const { privateSpan: _, ...rest } = outcome;
-  const [span, { reason = "" }] = [locatePrivateSpan(outcome), outcome];
+  const span = locatePrivateSpan(outcome);
+  const { reason = "" } = outcome;
   if (span === undefined) return rest as T;
   return { ...rest, reason: reason.slice(0, span[0]) + HIDDEN + reason.slice(span[1]) } as T;
 }
@@ -92,7 +93,8 @@ export function editReason<T extends Coded>(outcome: T, edit: (text: string) => 
   if (before === undefined || reason === undefined || reason === before) return outcome;
   const span = locatePrivateSpan(outcome);
   if (span === undefined) return { ...hidePrivateSpan(outcome), reason };
-  const [head, tail] = [edit(before.slice(0, span[0])), edit(before.slice(span[1]))];
+  const head = edit(before.slice(0, span[0]));
+  const tail = edit(before.slice(span[1]));
   let start = 0;
   while (start < head.length && head[start] === reason[start]) start++;
   const end = reason.length - (reason.slice(start).endsWith(tail) ? tail.length : 0);

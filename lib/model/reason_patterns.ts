@@ -127,7 +127,8 @@ const SILENCE_VERBS: Readonly<Record<string, SilenceEdit["kind"]>> = {
 
 /** Parses the silence of a history edit that was stored with only its description. */
 export function readSilenceEdit(detail: string): SilenceEdit {
-  const [span, windows] = [SPAN.exec(detail), WINDOWS.exec(detail)];
+  const span = SPAN.exec(detail);
+  const windows = WINDOWS.exec(detail);
   const { from, until } = span?.groups ?? {};
   const subject = detail.slice(0, (windows ?? span)?.index)
     .replace(/^(holds [a-z ]+) of \*\/\* on /, "$1 on ")

@@ -173,7 +173,8 @@ function boundedEnd(end: ActionEnd, maxBytes: number): ActionEnd {
     if (end.words === undefined) return { ...end, command: short(end.command) };
     // In a large report, the command and its description share the space of one reason.
     const half = maxBytes < REASON_MAX_BYTES ? maxBytes >> 1 : maxBytes;
-    const [command, words] = [truncateUtf8(end.command, half), truncateUtf8(end.words, half)];
+    const command = truncateUtf8(end.command, half);
+    const words = truncateUtf8(end.words, half);
     return { ...end, command: command.text, words: words.text };
   }
   return end.type === "refused" ? { ...end, reason: short(end.reason) } : end;

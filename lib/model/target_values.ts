@@ -18,9 +18,11 @@ export function isComparable(text: string): boolean {
  * one is neither a version nor a size, or if only one of them is a size.
  */
 export function compareValues(a: string, b: string): number | undefined {
-  const [size, otherSize] = [sizeOf(a), sizeOf(b)];
+  const size = sizeOf(a);
+  const otherSize = sizeOf(b);
   if (size !== undefined && otherSize !== undefined) return size - otherSize;
-  const [parts, otherParts] = [partsOf(a), partsOf(b)];
+  const parts = partsOf(a);
+  const otherParts = partsOf(b);
   if (size !== otherSize || parts === undefined || otherParts === undefined) return undefined;
   for (let index = 0; index < Math.max(parts.length, otherParts.length); index++) {
     const difference = (parts[index] ?? 0) - (otherParts[index] ?? 0);

@@ -85,7 +85,8 @@ function degraded({ member: { degraded }, was }: SwimEvent & { type: "member_deg
 }
 
 function conflict(event: SwimEvent & { type: "name_conflict" }, self: string): string {
-  const [held, claimed] = [formatAddress(event.held), formatAddress(event.claimed)];
+  const held = formatAddress(event.held);
+  const claimed = formatAddress(event.claimed);
   const name = JSON.stringify(event.name);
   return event.name === self
     ? `name conflict: the node at ${claimed} is named ${name}, like this node (${held}): ` +

@@ -136,7 +136,8 @@ export class StreamServer {
 
   async #serve(stream: ByteStream): Promise<void> {
     const { timers, onMessage } = this.#options;
-    let [late, isAdopted] = [false, false];
+    let late = false;
+    let isAdopted = false;
     let cancel = timers.after(STREAM_DEADLINE_MS, () => {
       late = true;
       const extraMs = STREAM_DEADLINE_MS * ((this.#options.lag?.factor ?? 1) - 1);

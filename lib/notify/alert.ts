@@ -200,7 +200,8 @@ export function listOwed({ incidents, held }: Alert): readonly Incident[] {
  * Filters the incidents of an alert, including the suppressed ones. Returns an empty list if none remains.
  */
 export function narrowAlert(alert: Alert, isKept: (incident: Incident) => boolean): Alert[] {
-  const [incidents, held] = [alert.incidents.filter(isKept), alert.held.filter(isKept)];
+  const incidents = alert.incidents.filter(isKept);
+  const held = alert.held.filter(isKept);
   const count = incidents.length + held.length;
   if (count === 0) return [];
   // Later steps cache by object identity.

@@ -207,7 +207,8 @@ export class Notifier {
   /** The receivers of this node. */
   receivers(): ReceiverState[] {
     return Array.from(this.#channels, ([name, { state }]) => {
-      const [idle, differs] = [this.#idle.get(name), this.#differences.get(name)];
+      const idle = this.#idle.get(name);
+      const differs = this.#differences.get(name);
       return { ...state, ...(idle && { idle }), ...(differs && { differs }) };
     });
   }
@@ -335,7 +336,8 @@ export class Notifier {
     const isCurrent = this.#options.replication.synced || this.#options.members.isAlone();
     const startMs = this.#host.clock.nowMs();
     for (const own of this.#settings.receivers ?? []) {
-      const [channel, rank] = [this.#channels.get(own.name)!, ranks.get(own.name)];
+      const channel = this.#channels.get(own.name)!;
+      const rank = ranks.get(own.name);
       const receiver = this.#agree(own, rank);
       channel.configure(receiver);
       channel.health.expire();

@@ -183,7 +183,8 @@ export function makeCall(
   const { run: { sentAtMs }, check, revealed } = task;
   const real = withActionUser(revealed.real);
   if (plan === undefined) return { shell: withForcedReboot(check, real.action!) };
-  const [after, undoes] = [followingAction(real), findRepair(check)?.undoes];
+  const after = followingAction(real);
+  const undoes = findRepair(check)?.undoes;
   return planCall(plan, { after, undoes, hasRun, sentAtMs, retainAs: task.retainAs });
 }
 
@@ -246,7 +247,8 @@ function findRefusal({ revealed }: Task, { answer }: EndedAction): FileRefusal |
 
 /** Builds the result of a command that has run as a repair, such as a `copy`. */
 function endCommand(task: Task, found: CheckResult, ended: EndedAction): CheckResult {
-  const [{ check, revealed, stopping }, { end }] = [task, ended];
+  const { check, revealed, stopping } = task;
+  const { end } = ended;
   const durationMs = found.durationMs + ended.durationMs;
   const refusal = findRefusal(task, ended);
   if (end.type === "exited" && refusal !== undefined) {

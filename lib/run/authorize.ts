@@ -40,7 +40,8 @@ export function actionRefusal(check: Check, policy: ActionPolicy | undefined): s
   const setup = check.actionUser && digestSetup({ user: check.actionUser });
   if (repair === undefined) return policy?.refusal(check.action ?? "", setup);
   if (check.detach && !repair.detach) return `a repair of ${check.type} cannot be detached`;
-  const [lines, after] = [repairLines(check), followingAction(check)];
+  const lines = repairLines(check);
+  const after = followingAction(check);
   if (lines === undefined) return `a repair of ${check.type} needs its content`;
   for (const line of repair.restoresOriginal ? [] : lines) {
     const refusal = repair.countsAsCommand ? policy?.commandRefusal(line) : policy?.refusal(line);

@@ -39,7 +39,8 @@ export function commandResult(revealed: Revealed, ended: EndedAction): CheckResu
   if (end.type === "refused") {
     return resultOf(check, { outcome: { status: "error", reason: end.reason }, durationMs });
   }
-  const [text, capture] = [revealed.output(ended.output), new OutputCapture()];
+  const text = revealed.output(ended.output);
+  const capture = new OutputCapture();
   capture.write(encodeUtf8(text), "stdout");
   const { digest, ...kept } = capture.output();
   const output = {

@@ -123,7 +123,9 @@ export class TaskLocks implements Disposable {
    * Takes all locks for a check that failed with `found`. Resolves with the reason if its action is refused.
    */
   async take(found: CheckResult): Promise<string | undefined> {
-    const [locks, check, stopping] = [this.#locks, this.#check, this.#stopping];
+    const locks = this.#locks;
+    const check = this.#check;
+    const stopping = this.#stopping;
     if (this.#serialEntry?.isReady === false) {
       this.#wasQueued = true;
       this.#run.journal?.keep({
@@ -152,7 +154,8 @@ export class TaskLocks implements Disposable {
     others: readonly TaskLocks[],
     found: CheckResult,
   ): Promise<string | undefined> {
-    const [all, stopping] = [[this, ...others], this.#stopping];
+    const all = [this, ...others];
+    const stopping = this.#stopping;
     const entry = this.#enterQueue(SERVICE_CHANGES);
     const isFirst = entry.isReady;
     if (!await entry.wait(stopping) || stopping.aborted) return this.notStarted();
@@ -247,7 +250,8 @@ export class TaskLocks implements Disposable {
   }
 
   #change(found: CheckResult | undefined): HostChange {
-    const [run, check] = [this.#run, this.#check];
+    const run = this.#run;
+    const check = this.#check;
     const of = run.schedule === undefined ? `batch ${run.id}` : `schedule ${run.schedule}`;
     const onWait = (what: string | undefined) => {
       const reason = `waiting for ${what}`;

@@ -81,7 +81,8 @@ export class SharedCalls {
 
   /** To be called when a check that may add a step begins. */
   enter({ isAlone = false } = {}): CallShare {
-    const [token, earlier] = [{}, this.#renewal];
+    const token = {};
+    const earlier = this.#renewal;
     this.#expected.add(token);
     const leave = () => {
       if (this.#expected.delete(token) && this.#expected.size === 0) this.#flush();

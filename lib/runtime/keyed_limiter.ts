@@ -141,7 +141,8 @@ export class KeyedLimiter {
 
 /** Number of leading parts that two paths have in common. */
 function commonParts(one: string, other: string): number {
-  const [a, b] = [one.split("/"), other.split("/")];
+  const a = one.split("/");
+  const b = other.split("/");
   const end = a.findIndex((part, index) => part !== b[index]);
   return end === -1 ? a.length : end;
 }

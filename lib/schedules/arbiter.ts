@@ -282,7 +282,8 @@ export class Arbiter {
     { schedule, epoch }: Omit<Failure, "member">,
     member: string,
   ): ReturnType<Records["put"]> {
-    const [key, failure] = [`${schedule}/${member}`, { schedule, epoch, member }];
+    const key = `${schedule}/${member}`;
+    const failure = { schedule, epoch, member };
     this.#failures.set(key, failure);
     return this.#failureRecords.put(key, encodeMessage(FAILURE, failure));
   }
@@ -406,7 +407,8 @@ export class Arbiter {
     this.#expireForgotten(name);
     await Promise.all(this.#listExpired(name).map((lease) => this.#askHolder(lease)));
     await this.#dropReleased(catalog.get(name));
-    const [schedule, expired] = [catalog.get(name), this.#listExpired(name)];
+    const schedule = catalog.get(name);
+    const expired = this.#listExpired(name);
     if (schedule === undefined || expired.length === 0) return void this.#reviewed.delete(name);
     if (schedule.haltedBy === undefined && seats.isVoter(schedule)) {
       const roster = rosters.current(schedule);

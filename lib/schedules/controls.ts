@@ -116,7 +116,8 @@ function computeRank(entry: Entry): Pick<Entry, "removals" | "counter"> {
 }
 
 function outranks(control: Entry, other: Entry): boolean {
-  const [a, b] = [computeRank(control), computeRank(other)];
+  const a = computeRank(control);
+  const b = computeRank(other);
   return a.removals === b.removals ? a.counter > b.counter : a.removals > b.removals;
 }
 

@@ -92,9 +92,11 @@ function inZone(local: CronTimes, offsetAt: ZoneOffsets): CronTimes {
 }
 
 function firstReached(localMs: number, offsetAt: ZoneOffsets): number {
-  const [oldMs, newMs] = [offsetAt(localMs - DAY_MS), offsetAt(localMs + DAY_MS)];
+  const oldMs = offsetAt(localMs - DAY_MS);
+  const newMs = offsetAt(localMs + DAY_MS);
   if (oldMs === newMs || offsetAt(localMs - oldMs) === oldMs) return localMs - oldMs;
-  let [earlyMs, lateMs] = [localMs - newMs, localMs - oldMs];
+  let earlyMs = localMs - newMs;
+  let lateMs = localMs - oldMs;
   if (offsetAt(earlyMs) === newMs) return earlyMs;
   // The time is skipped: find the change by bisection.
   while (lateMs - earlyMs > 1) {

@@ -43,7 +43,8 @@ export function compareFiles(
     if (both.some(({ fields }) => fields.secret)) return { head: `${head} it is secret` };
     if (listArtifacts(both).length > 0) return { head: `${head} it is large` };
     if (both.some(isHidden)) return { head: `${head} it is confidential` };
-    const [from, to] = [old === undefined ? "" : textOf(old), textOf(check)];
+    const from = old === undefined ? "" : textOf(old);
+    const to = textOf(check);
     if (from === undefined || to === undefined) return { head: `${head} it is not text` };
     const lines = diffLines(from, to, CHANGED_LINES_MAX);
     const isLong = lines.filter((line) => /^[+-]/.test(line)).length > CHANGED_LINES_MAX;

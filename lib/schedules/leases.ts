@@ -304,7 +304,8 @@ export class Leases {
     const durationMs = Math.min(LEASE_MAX_MS, repairMs + START_MS);
     const deadlineMs = clock.nowMs() + CHANGE_WAIT_MS;
     for (;;) {
-      const [roster, sentMs] = [rosters.current(schedule), clock.nowMs()];
+      const roster = rosters.current(schedule);
+      const sentMs = clock.nowMs();
       const votes = await this.#collectVotes(schedule, roster, lease, durationMs);
       const block = this.#failureBlock(schedule, lease, votes);
       if (block !== undefined) return { block, votes };

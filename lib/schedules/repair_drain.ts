@@ -164,7 +164,8 @@ export class RepairDrain {
 
   async #begin({ definition }: Schedule, lease: LeaseUser): Promise<RepairBlock | undefined> {
     const { health, service, whyNotRun } = this.#host;
-    const [guard, { target }] = [definition.guard!, definition];
+    const guard = definition.guard!;
+    const { target } = definition;
     const refuse = (reason: string, isQueued = false): RepairBlock => {
       if (!this.isChanging) service.unlock(this.#holder);
       return { why: "no_lease", reason: `${reason} (-drain)`, isQueued };
@@ -210,7 +211,9 @@ export class RepairDrain {
    */
   async #settle(): Promise<boolean> {
     const { active, service, stopping } = this.#host;
-    const [results, asked, drain] = [this.#decided(), this.#asked, this.#drain!];
+    const results = this.#decided();
+    const asked = this.#asked;
+    const drain = this.#drain!;
     if (results === undefined) return false;
     this.#guard = active(this.#name)?.definition.guard ?? this.#guard;
     const failure = drain.state === "draining" ? drain.failure : await this.#findFailure(results);

@@ -189,7 +189,8 @@ export class Rosters {
       return Number(generation) < this.current(schedule).generation;
     }
     // An entry may arrive before its definition.
-    const [held, written] = [catalog.entry(name), this.#decode(entry)];
+    const held = catalog.entry(name);
+    const written = this.#decode(entry);
     if (held === undefined || written === undefined) return false;
     return (held.removals - written.removals || held.counter - written.counter) > 0;
   }

@@ -192,7 +192,8 @@ export class RunProgress {
    */
   record(result: CheckResult, wait: Wait | undefined): "new" | "pending" | "acting" {
     const { check, outcome } = result;
-    const [isOwn, fails] = [this.#own.has(check), !isSuccess(outcome)];
+    const isOwn = this.#own.has(check);
+    const fails = !isSuccess(outcome);
     this.#open.delete(check);
     this.#inRepair.delete(check);
     if (isOwn) this.#undecided.release(check);
@@ -251,7 +252,8 @@ export class RunProgress {
     );
     const namesInState = (wanted: LatestResult["state"]) =>
       new Set(all.filter(({ state }) => state === wanted).map(({ result }) => result.check));
-    const [pending, repeated] = [namesInState("pending"), namesInState("repeated")];
+    const pending = namesInState("pending");
+    const repeated = namesInState("repeated");
     const unrepaired = all.filter(({ awaits }) => awaits !== undefined);
     const queued = unrepaired.filter(({ awaits }) => awaits === "queue");
     for (const each of all) if (each.state === "new") each.state = "repeated";
@@ -298,7 +300,8 @@ function withDependents(
   const waiting = findWaiting(checks, inRepair.keys());
   const results = new Map<string, CheckResult>();
   for (const check of inRepair.size === 0 ? [] : checks) {
-    const [found, awaited] = [inRepair.get(check.name), waiting.get(check.name)];
+    const found = inRepair.get(check.name);
+    const awaited = waiting.get(check.name);
     if (found !== undefined) results.set(check.name, found);
     else if (awaited !== undefined) {
       const how = inRepair.has(awaited) ? "is being repaired" : "waits for a repair";

@@ -189,7 +189,8 @@ export class Runs {
     const gate = this.#host.deployments()?.findGate(this.#name);
     if (gate) await gate;
     const isBooting = await boot.isBooting();
-    const [atMs, startMs] = [Math.floor(clock.wallMs()), clock.nowMs()];
+    const atMs = Math.floor(clock.wallMs());
+    const startMs = clock.nowMs();
     const secrets = this.#lastSecrets = new RunSecrets(this.#host, schedule, probesOnly);
     const shared = { secrets: secrets.key, undecided: this.#undecided, previous: this.#last };
     const run = this.#last = new RunProgress(schedule, { atMs, isBooting, probesOnly, ...shared });

@@ -177,7 +177,8 @@ export class ServingMemory {
   ): void {
     const { name, definition: { checks } } = schedule;
     const state = this.#stateOf(name);
-    const [failing, skipped] = [new Set<string>(), new Set<string>()];
+    const failing = new Set<string>();
+    const skipped = new Set<string>();
     for (const { check, outcome } of results.filter(({ outcome }) => !isAtMostWarning(outcome))) {
       (outcome.status === "skipped" ? skipped : failing).add(check);
     }
@@ -226,7 +227,8 @@ export class ServingMemory {
     }
     if (isSame && state.isStored) return;
     state.isStored = true;
-    const [passed, failed] = [[...state.passed.values()], [...state.failed.values()]];
+    const passed = [...state.passed.values()];
+    const failed = [...state.failed.values()];
     const record = { ...state, passed, failed, excused: [...state.excused] };
     void this.#records.put(name, encodeMessage(SERVING_RECORD, record), { lazy: true });
   }

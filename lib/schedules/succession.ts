@@ -119,7 +119,8 @@ export class Succession {
       const schedule = seats.matchingSchedule(request);
       if (schedule === undefined) return undefined;
       const promised = seats.promise(schedule, request);
-      const [seal, table] = [seats.currentSeal(schedule), arbiter.leaseTable(schedule)];
+      const seal = seats.currentSeal(schedule);
+      const table = arbiter.leaseTable(schedule);
       return await promised ? { ...seal!, table } : seal && { ballot: seal.ballot };
     });
     calls.serve(COPY, async ({ table, ...scope }) => {

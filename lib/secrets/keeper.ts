@@ -429,7 +429,8 @@ export class SecretKeeper {
     const { state, reason } = map.receipt(version);
     if (state !== "held") return { state: state === "missing" ? "behind" : state, reason };
     const { key } = version;
-    const [entry, held] = [map.get(key)!, this.#held.get(key)];
+    const entry = map.get(key)!;
+    const held = this.#held.get(key);
     const targeted = this.#isTargeted(entry);
     const hasStaged = !readSecretDefinition(entry)?.staged || this.#findCommitted(entry, "staged");
     if (targeted && hasStaged && this.#findCommitted(entry, "current")) return { state: "held" };

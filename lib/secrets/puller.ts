@@ -19,10 +19,10 @@ import { PULL, PULL_STAGED } from "./methods.ts";
 const FIRST_PAUSE_MS = 500;
 const PAUSE_MAX_MS = 15_000;
 const CALL_TIMEOUT_MS = 2_000;
-/**
- * How many members a round asks inside the target, and outside it. A former target keeps a value for a day.
- */
-const [ASKED_INSIDE, ASKED_OUTSIDE] = [4, 2];
+/** How many members a round asks inside the target. */
+const ASKED_INSIDE = 4;
+/** How many it asks outside the target. A former target keeps a value for a day. */
+const ASKED_OUTSIDE = 2;
 
 /** A value that a member lacks. */
 export interface LackingValue {

@@ -140,7 +140,8 @@ export class SecretSurvey {
    * out, because the status shows them anyway.
    */
   async findGaps(selection: Target = {}): Promise<string[]> {
-    const [entries, complete] = [this.#entries(), this.#complete];
+    const entries = this.#entries();
+    const complete = this.#complete;
     if (entries.length === 0) return [];
     const targets = entries.map((entry) => readSecretDefinition(entry)?.target ?? {});
     const members = this.#members().filter((member) =>

@@ -90,7 +90,9 @@ export class SenderHolds {
    */
   list(): ListedHold[] {
     const { silences, drains, clock } = this.#options;
-    const [nowMs, all, changing] = [clock.nowMs(), silences.list(), new Set(drains.changing())];
+    const nowMs = clock.nowMs();
+    const all = silences.list();
+    const changing = new Set(drains.changing());
     const holding = new Map(withEffect(all, "alerts").map((each) => [each.id, each]));
     for (const [id, silence] of holding) this.#silences.set(id, { silence, atMs: nowMs });
     for (const name of changing) this.#drains.set(name, nowMs);

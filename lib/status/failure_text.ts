@@ -10,7 +10,8 @@ import { embedReason } from "../model/private_span.ts";
  * The reason of a failed check. If its action has failed too, the result starts with `describeActionError`.
  */
 export function describeFailure(result: CheckResult): string {
-  const [error, reason] = [describeActionError(result), embedReason(result.outcome)];
+  const error = describeActionError(result);
+  const reason = embedReason(result.outcome);
   // The error comes first, because redacting a file's content removes the end of the reason.
   return error === undefined ? reason : `${error}; ${reason}`;
 }

@@ -35,14 +35,18 @@ const OUTCOMES: readonly Outcome[] = [
   { status: "skipped", reason, planned: true },
   { status: "skipped", reason: `accepted (${reason})`, planned: true, accepted: true },
 ];
-const [PLANNED, ACCEPTED] = [6, 7];
-const [WARNING, ERROR] = [2, 4];
+const PLANNED = 6;
+const ACCEPTED = 7;
+const WARNING = 2;
+const ERROR = 4;
 /**
  * The reasons for a blocked repair that raise an alert, indexed by their codes. Other reasons are not
  * encoded.
  */
 const REPAIR_LIMITS: readonly (HoldReason | undefined)[] = [undefined, "max_repairs", "no_lease"];
-const [LASTING, FLAPPING, LIMIT_SHIFT] = [0b1000, 0b1_0000, 5];
+const LASTING = 0b1000;
+const FLAPPING = 0b1_0000;
+const LIMIT_SHIFT = 5;
 const REPEAT = 128;
 /**
  * Only clients get this code. It reuses the bits for a blocked repair, which an accepted failure never has,
@@ -158,7 +162,8 @@ export function findingsOf(run: RunState, info: ScheduleInfo | undefined): Findi
     const outcome = code === TOLERATED
       ? TOLERATED_OUTCOME
       : OUTCOMES[code & 0b111] ?? OUTCOMES[ERROR]!;
-    const [isLasting, flapping] = [(code & LASTING) !== 0, (code & FLAPPING) !== 0];
+    const isLasting = (code & LASTING) !== 0;
+    const flapping = (code & FLAPPING) !== 0;
     const critical = usualCriticalBits(outcome, isLasting, flapping) ^ (unusual[index] ?? 0);
     findings.push({
       check,

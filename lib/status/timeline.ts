@@ -17,7 +17,8 @@ export function timelineOf(
   batches: readonly BatchInfo[],
   { untilMs = Infinity, limit = Infinity }: { readonly untilMs?: number; readonly limit?: number },
 ): History<TimelineEvent> {
-  const [first, last] = [history.events[0]?.atMs ?? 0, history.events.at(-1)?.atMs ?? 0];
+  const first = history.events[0]?.atMs ?? 0;
+  const last = history.events.at(-1)?.atMs ?? 0;
   const wholeFromMs = history.more ? Math.min(first + 1, last) : 0;
   const started = batches.filter(mayChangeHosts).map((batch): TimelineEvent => (
     { type: "batch", atMs: batch.issuedAtMs, node: batch.origin, batch }

@@ -130,7 +130,8 @@ class Parser {
 
   #definition(token: Token, name: string): void {
     this.#end();
-    const [variables, ranges] = [this.#variables, this.#ranges];
+    const variables = this.#variables;
+    const ranges = this.#ranges;
     this.#variables = ["$"];
     this.#ranges = 0;
     const { nodes, closing } = this.#body(token);

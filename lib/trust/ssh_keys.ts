@@ -55,12 +55,16 @@ function privateKeyOf(lines: readonly string[]): SigningKey | PublicHalf | undef
   const encoded = lines.filter((line) => !line.startsWith("-----")).join("");
   const file = new SshReader(Buffer.from(encoded, "base64"));
   if (new TextDecoder().decode(file.take(MAGIC.length)) !== MAGIC) throw malformed();
-  const [cipher, _derivation, _options] = [file.text(), file.bytes(), file.bytes()];
+  const cipher = file.text();
+  file.bytes(); // Skip the key derivation function.
+  file.bytes(); // Skip the options of that function.
   if (file.number() !== 1) throw malformed();
   const half = publicHalfOf(file.bytes());
   if (half === undefined || cipher !== "none") return half;
   const secret = new SshReader(file.bytes());
-  const [_checks, _type, _public] = [secret.take(8), secret.bytes(), secret.bytes()];
+  secret.take(8); // Skip the check numbers.
+  secret.bytes(); // Skip the key type.
+  secret.bytes(); // Skip the public key.
   // The seed, followed by the public key.
   const key = signingKeyOf(new SshReader(secret.bytes()).take(PUBLIC_KEY_BYTES));
   if (Buffer.compare(key.publicKey, half.publicKey) !== 0) throw malformed();

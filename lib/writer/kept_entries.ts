@@ -340,7 +340,8 @@ export class KeptEntries {
       }
       if (this.#open(folder)!.addName(name, used.get(each)!, kept.name)) return;
     }
-    const [hidden, partial] = [used.get(folder)!, `${kept.name}.part`];
+    const hidden = used.get(folder)!;
+    const partial = `${kept.name}.part`;
     using old = this.#open(folder)!.open(name)!;
     const { type, mode, modifiedMs, linkTarget } = old.status;
     const copy = { name: partial, owner: {}, old, mode, modifiedMs };

@@ -12,7 +12,9 @@ import type { FileStatus } from "../runtime/host.ts";
 
 /** The same limit as in Linux. */
 const LINKS_MAX = 40;
-const [SEARCH, WRITE, STICKY] = [0o1, 0o2, 0o1000];
+const SEARCH = 0o1;
+const WRITE = 0o2;
+const STICKY = 0o1000;
 
 /** A path contains a link that must not be followed, or a component that is not a directory. */
 export class UnsafePathError extends HostError {}

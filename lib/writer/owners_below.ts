@@ -27,7 +27,8 @@ export async function setOwnersBelow(
     for (const name of directory.entry.names()) {
       using entry = directory.entry.open(name);
       if (entry === undefined || isMountPoint(entry, top.entry)) continue;
-      const [path, { type, mode, userId, groupId }] = [`${directory.path}/${name}`, entry.status];
+      const path = `${directory.path}/${name}`;
+      const { type, mode, userId, groupId } = entry.status;
       if (type === "directory") await visit({ path, entry });
       if ((owner.userId ?? userId) === userId && (owner.groupId ?? groupId) === groupId) continue;
       try {

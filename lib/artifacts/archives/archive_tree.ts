@@ -109,7 +109,8 @@ export class ArchiveTree {
     if (found !== undefined) {
       throw new HostError(`${what} several ${noun}s: ${listPaths([found, ...others])}; name one`);
     }
-    const [match, target] = [matches[0], targets[0]];
+    const match = matches[0];
+    const target = targets[0];
     if (match === undefined) {
       throw new HostError(`${what} nothing; ${this.#suggest(pattern, type)}`);
     }

@@ -41,6 +41,7 @@ function covers(exception: string, host: string): boolean {
   if (exception === "*" || exception === host) return true;
   if (!isIp(host)) return `.${host}`.endsWith(exception.replace(/^\*?\.?/, "."));
   if (!ipaddr.isValidCIDR(exception)) return false;
-  const [address, [network, bits]] = [ipaddr.parse(host), ipaddr.parseCIDR(exception)];
+  const address = ipaddr.parse(host);
+  const [network, bits] = ipaddr.parseCIDR(exception);
   return address.kind() === network.kind() && address.match(network, bits);
 }

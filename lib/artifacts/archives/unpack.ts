@@ -134,7 +134,8 @@ class Unpacker {
   async readTar(input: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<boolean> {
     // The tar reader accepts truncated input, so count the trailing zeros to detect the end marker, a block
     // of zeros.
-    let [zeros, zerosOfEntry] = [0, 0];
+    let zeros = 0;
+    let zerosOfEntry = 0;
     const recent = new RecentBytes();
     const counted = async function* () {
       for await (const chunk of input) {

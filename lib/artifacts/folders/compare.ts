@@ -100,7 +100,8 @@ class FolderComparison {
 
   run(): FolderDifferences {
     const { list, deletes } = this.#wanted;
-    const [seals, sealed] = [this.#seals, this.#sealed];
+    const seals = this.#seals;
+    const sealed = this.#sealed;
     const entries: DifferingEntry[] = [];
     const [inTheWay, extra]: [ExtraPath[], ExtraPath[]] = [[], []];
     const obstacles: string[] = [];

@@ -55,7 +55,8 @@ export class WriterJobs {
 
   /** Resolves with `undefined` if the job fails or is aborted, or if the writer is older or cannot start. */
   async run(job: StoredFolderJob, signal: AbortSignal): Promise<FolderJobResult | undefined> {
-    const [{ host, random, store, fingerprints }, { path }] = [this.#options, job.wanted];
+    const { host, random, store, fingerprints } = this.#options;
+    const { path } = job.wanted;
     if (!await this.#limiter.acquire(path, { signal })) return undefined;
     try {
       if (this.#hanging.has(path)) return undefined;

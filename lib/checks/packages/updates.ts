@@ -56,7 +56,9 @@ export class Updates {
 
   /** The packages that lack a security fix. The action gets their names. */
   async security(): Promise<readonly string[]> {
-    const [manager, scope, context] = [this.#manager, this.#scope, this.#context];
+    const manager = this.#manager;
+    const scope = this.#scope;
+    const context = this.#context;
     if (!manager.security || !scope.repositories.some(({ hasSecurity }) => hasSecurity)) {
       throw this.unmarked();
     }
@@ -92,7 +94,9 @@ export class Updates {
 
   /** Rejects if updates may be pending that the queries cannot detect. */
   async refuseUnseen({ onlySecurity }: { readonly onlySecurity: boolean }): Promise<void> {
-    const [manager, scope, context] = [this.#manager, this.#scope, this.#context];
+    const manager = this.#manager;
+    const scope = this.#scope;
+    const context = this.#context;
     const hidden = await manager.hiddenUpdates?.(context);
     if (hidden !== undefined) throw new HostError(hidden);
     const marked = scope.repositories.filter(({ hasSecurity }) => hasSecurity);
@@ -114,7 +118,9 @@ export class Updates {
    * manager can detect that.
    */
   async #split(): Promise<Record<"wanted" | "leftOut", readonly string[]>> {
-    const [manager, scope, context] = [this.#manager, this.#scope, this.#context];
+    const manager = this.#manager;
+    const scope = this.#scope;
+    const context = this.#context;
     const all = await manager.pending({ ...scope, exclude: [] }, context);
     if (scope.exclude.length === 0) return { wanted: all, leftOut: [] };
     const wanted = (await manager.pending(scope, context))

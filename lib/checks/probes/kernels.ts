@@ -62,7 +62,8 @@ function flavourOf(release: string): string {
  * `553.22.el8` follows `553.el8`. A release candidate precedes its release.
  */
 function compareReleases(one: string, other: string): number {
-  const [a, b] = [runsOf(one), runsOf(other)];
+  const a = runsOf(one);
+  const b = runsOf(other);
   const index = [...a, ""].findIndex((run, index) => run !== (b[index] ?? ""));
   if (index === -1) return 0;
   const [x = "", y = ""] = [a[index], b[index]];

@@ -28,7 +28,8 @@ export class OutputCapture {
   /** The output so far. */
   output(): CommandOutput {
     const { stdout, stderr } = this.#streams;
-    const [out, errors] = [stdout.kept(), stderr.kept()];
+    const out = stdout.kept();
+    const errors = stderr.kept();
     const parts = [out.bytes, errors.bytes];
     const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
     const texts = parts.map((part) => withoutLineEnds(decoder.decode(part)));
@@ -74,7 +75,8 @@ class StreamCapture {
 
   /** The kept bytes, in which the gap splits no character of UTF-8, and the size of the gap. */
   kept(): BinaryOutput {
-    const [head, tail] = [concat(this.#head), concat(this.#tail)];
+    const head = concat(this.#head);
+    const tail = concat(this.#tail);
     if (this.#droppedBytes === 0) return { bytes: concat([head, tail]), droppedBytes: 0 };
     const before = [1, 2, 3].find((count) => !isContinuation(head.at(-count))) ?? 4;
     const after = [0, 1, 2].find((count) => !isContinuation(tail[count])) ?? 3;

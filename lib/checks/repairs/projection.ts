@@ -115,7 +115,8 @@ async function requireDestination(
   { before, isDryRun }: ProjectPlanOptions,
 ): Promise<string> {
   const place = await resolveDestination(operation.path, context, operation);
-  const [missing, directory] = [findMissingParent(place), place.parent?.path ?? "/"];
+  const missing = findMissingParent(place);
+  const directory = place.parent?.path ?? "/";
   const last = before.expected.findLast(({ kind, name }) =>
     kind === "file" || kind === "removal" ? isWithin(directory, name) : isWithin(name, directory)
   );

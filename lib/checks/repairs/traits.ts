@@ -72,13 +72,15 @@ export function followingAction({ action }: Check): string | undefined {
 
 /** Wraps the check's action so that it runs as `action_user`, if that is set. */
 export function withActionUser(check: Check): Check {
-  const [action, user] = [followingAction(check), check.actionUser];
+  const action = followingAction(check);
+  const user = check.actionUser;
   return action && user ? { ...check, action: asUser(action, user) } : check;
 }
 
 /** The command of a check's own action for people, with its user: `as app: make`. */
 export function shownAction(check: Check): string | undefined {
-  const [action, user] = [followingAction(check), check.actionUser];
+  const action = followingAction(check);
+  const user = check.actionUser;
   return action && user ? `as ${user}: ${action}` : action;
 }
 
@@ -93,7 +95,8 @@ export function repairLines(check: Check): readonly string[] | undefined {
 
 /** The action of a check as results and the audit log show it; undefined if it has none. */
 export function actionText(check: Check): string | undefined {
-  const [lines, after] = [repairLines(check), shownAction(check)];
+  const lines = repairLines(check);
+  const after = shownAction(check);
   if (lines === undefined) return after ?? check.action;
   return [...lines, ...after === undefined ? [] : [after]].join(" && ");
 }
@@ -128,7 +131,8 @@ export function isRechecked(
   action: ActionResult | undefined,
   hasRebooted = false,
 ): boolean {
-  const [{ recheckMs = 0 }, end] = [check, action?.end];
+  const { recheckMs = 0 } = check;
+  const end = action?.end;
   if (recheckMs === 0 || end === undefined || end.type === "refused") return false;
   if (hasRebooted || end.type === "exited" && end.code === 0) return true;
   const isCutShort = end.type === "exited"

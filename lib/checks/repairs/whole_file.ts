@@ -221,7 +221,8 @@ async function firstDifference(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   expected: Uint8Array,
 ): Promise<number | undefined> {
-  let [offset, line] = [0, 1];
+  let offset = 0;
+  let line = 1;
   for await (const chunk of chunks) {
     for (let index = 0; index < chunk.length; index++) {
       if (chunk[index] !== expected[offset++]) return line;

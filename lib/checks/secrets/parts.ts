@@ -53,7 +53,8 @@ export interface PasswordParts {
  * ```
  */
 export function findSettingValues(text: string): PasswordParts {
-  const [parts, words] = [[] as string[], [] as string[]];
+  const parts = [] as string[];
+  const words = [] as string[];
   for (const line of text.split("\n")) {
     parts.push(...URL_PASSWORD.exec(line)?.slice(1) ?? []);
     const [, name = "", rest] = SETTING.exec(line.trim()) ?? [];

@@ -228,7 +228,8 @@ export function renameVariables(
   text: string,
   rename: (variable: string) => string | undefined,
 ): string {
-  let [renamed, at] = ["", 0];
+  let renamed = "";
+  let at = 0;
   for (const { type, text: word, offset } of tokensOf(new SourceText(text), DOTTED_NAMES)) {
     const name = type === "word" && word.startsWith("vars.") && rename(word.slice("vars.".length));
     if (!name) continue;

@@ -107,7 +107,8 @@ function memberWorld({ template, values, members, isFirstDialect }: Rendering): 
       lists.set(target.where, list);
       if (list.length > 0 || mayBeEmpty) return list;
       // The template may have built the target from a value.
-      const [after, quoted] = ["no member is in the target ", quote(target.where ?? "")];
+      const after = "no member is in the target ";
+      const quoted = quote(target.where ?? "");
       throw new ReasonError(`${after}${quoted}; if the list may be empty, write membersOrNone`, {
         privateSpan: { after, length: quoted.length },
       });

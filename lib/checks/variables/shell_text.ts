@@ -261,7 +261,8 @@ class ShellReader {
       this.#places.pop();
     } else if (word !== undefined) {
       const delimiter = word.replace(/['"\\]/g, "");
-      const [isLiteral, stripsTabs] = [word !== delimiter, minus === "-"];
+      const isLiteral = word !== delimiter;
+      const stripsTabs = minus === "-";
       if (this.#places.length > 1) this.#giveUp("<< in $()");
       else this.#pending.push({ type: "document", delimiter, isLiteral, stripsTabs });
     } else if ("parentheses" in place && /^(?:\(|\)\)?)$/.test(token)) {

@@ -64,7 +64,8 @@ export class FailoverClient {
     const ended = new AbortController();
     const first = Promise.withResolvers<ListedDaemon>();
     const errors = new Map<ListedDaemon, UnreachableError>();
-    let [started, cancelTimer] = [0, () => {}];
+    let started = 0;
+    let cancelTimer = () => {};
     const tryNext = () => {
       cancelTimer();
       const daemon = daemons[started++];

@@ -187,7 +187,8 @@ async function planAgain<T>(
   index: number,
 ): Promise<ClusterPart<SitePlan<T>>> {
   const { sites, selectLate } = change;
-  const [site, { cluster, gap, lines }] = [sites[index]!, plans[index]!];
+  const site = sites[index]!;
+  const { cluster, gap, lines } = plans[index]!;
   const part = await attempt(site, async () => {
     let selected = site;
     // A cluster that was not reached at first may be back.

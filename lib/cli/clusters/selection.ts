@@ -69,7 +69,8 @@ export async function selectSites(
  * members.
  */
 async function readSelection(context: CommandContext): Promise<Selection> {
-  const [api, { target }] = [apiOf(context), context.settings];
+  const api = apiOf(context);
+  const { target } = context.settings;
   const members = await api.members();
   const isSelected = members.some((each) => each.runsGossipcheck && isTargeted(each, target));
   // A daemon that knows a second member has joined.

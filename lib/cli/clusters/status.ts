@@ -95,7 +95,8 @@ function screenOf(
     return { ...clustersOnScreen(parts, screen), content };
   }
   if (output !== "json" && output !== "jsonl") {
-    const [format, report] = [reportFormat(output), join()];
+    const format = reportFormat(output);
+    const report = join();
     const exitStatus = format.exitStatus?.(report) ?? report.exitStatus;
     return { text: format.write(report, options), content, exitStatus };
   }

@@ -39,7 +39,8 @@ export async function guardFor(
     throw refuse(`${checks.length} checks; maximum ${GUARDED_CHECKS_MAX}: split the file`);
   }
   const api = apiOf(context);
-  const [schedules, members] = [await api.schedules(), await api.members()];
+  const schedules = await api.schedules();
+  const members = await api.members();
   requireWatched(schedule, target, schedules, members);
   const timeoutMs = healthyTimeoutMs ?? HEALTHY_TIMEOUT_MS;
   return { schedule, timeoutMs, ...(drainMs !== undefined && { drainMs }) };

@@ -73,7 +73,9 @@ function describeExcess(sizeBytes: number, cacheBytes: number): string {
 }
 
 async function upload(context: ContextWith<"quiet">, listing: SourceListing): Promise<void> {
-  const [api, { chunks }, { clock }] = [apiOf(context), listing, context];
+  const api = apiOf(context);
+  const { chunks } = listing;
+  const { clock } = context;
   const lacking: typeof chunks = [];
   const totalBytes = chunks.reduce((sum, { size }) => sum + size, 0);
   let groupBytes = 0;
@@ -89,8 +91,10 @@ async function upload(context: ContextWith<"quiet">, listing: SourceListing): Pr
     lacking.push(...places.flatMap((place) => offered[place] ?? []));
     if (takesMore) groupBytes = CHUNK_BYTES;
   }
-  const [neededBytes, startMs] = [lacking.reduce((sum, { size }) => sum + size, 0), clock.nowMs()];
-  let [bytes, hasFailed] = [0, false];
+  const neededBytes = lacking.reduce((sum, { size }) => sum + size, 0);
+  const startMs = clock.nowMs();
+  let bytes = 0;
+  let hasFailed = false;
   const line = new RedrawnLines({
     ...context,
     live: context.live && !context.settings.quiet,
@@ -120,7 +124,8 @@ async function upload(context: ContextWith<"quiet">, listing: SourceListing): Pr
 
 /** Groups chunks into requests of at most `maxBytes`. Each request has at least one chunk. */
 function* groupChunks(chunks: readonly ChunkRecord[], maxBytes: number): Generator<ChunkRecord[]> {
-  let [group, bytes] = [[] as ChunkRecord[], 0];
+  let group = [] as ChunkRecord[];
+  let bytes = 0;
   for (const chunk of chunks) {
     if (group.length > 0 && (bytes + chunk.size > maxBytes || group.length === OFFERED_MAX)) {
       yield group;
@@ -138,7 +143,8 @@ export function watchPulls(
   checks: readonly Check[],
 ): { lines(): string[]; stop(): void } {
   const { clock, timers } = context;
-  const [ended, startMs] = [new AbortController(), clock.nowMs()];
+  const ended = new AbortController();
+  const startMs = clock.nowMs();
   let lines: string[] = [];
   const poll = async () => {
     while (!ended.signal.aborted) {

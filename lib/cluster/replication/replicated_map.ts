@@ -119,7 +119,8 @@ export class ReplicatedMap {
 
   /** The version on which a client bases the next one, and whether that may overrule. */
   base(key: string): { readonly entry?: Entry; readonly mayOverrule?: boolean } {
-    const [held, value] = [this.get(key), this.#rules.merged?.(key)];
+    const held = this.get(key);
+    const value = this.#rules.merged?.(key);
     const none = { collection: this.#rules.name, key, removals: 0, counter: 0, writer: key };
     const isHeld = value === undefined || held?.value !== undefined && equals(held.value, value);
     const entry = isHeld ? held : entryOf(encodeContent({ ...held ?? none, value }));

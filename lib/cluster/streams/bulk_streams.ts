@@ -24,7 +24,10 @@ const SILENCE_MS = 15_000;
 const TICKET_MS = 10_000;
 /** The first bytes of the message with a ticket. No message of the link has this prefix. */
 const TICKET_MARK = [0xc1, 0x62, 0x6c, 0x6b];
-const [TICKET_BYTES, KEY_BYTES, LENGTH_BYTES, TAG_BYTES] = [16, 32, 4, 16];
+const TICKET_BYTES = 16;
+const KEY_BYTES = 32;
+const LENGTH_BYTES = 4;
+const TAG_BYTES = 16;
 /** A frame is written in steps of this size, each within `SILENCE_MS`. */
 const WRITE_BYTES = 64 * 1024;
 /** One read takes up to this many bytes, or a frame that is longer: a read costs more than a small frame. */
@@ -112,7 +115,8 @@ export class BulkStreams implements BulkService {
       if (!use || this.#isClosed || this.#served + this.#granted.size >= SERVED_MAX) {
         return undefined;
       }
-      const [ticket, key] = [random.bytes(TICKET_BYTES), random.bytes(KEY_BYTES)];
+      const ticket = random.bytes(TICKET_BYTES);
+      const key = random.bytes(KEY_BYTES);
       const cancel = timers.after(TICKET_MS, () => this.#granted.delete(ticket.toHex()));
       this.#granted.set(ticket.toHex(), { key, use, cancel });
       return { ticket, key };

@@ -37,7 +37,8 @@ export class CallDelays {
   /** The delay of a call that has just been read. It is at most `stalledMs`, this node's recent stall. */
   estimateMs(caller: Session, sentMs: number, stalledMs: number): number {
     const nowMs = this.#clock.nowMs();
-    const [offsetMs, known] = [nowMs - sentMs, this.#offsets.get(caller)];
+    const offsetMs = nowMs - sentMs;
+    const known = this.#offsets.get(caller);
     if (known !== undefined && stalledMs > 0) {
       const delayMs = offsetMs - known.offsetMs - DRIFT * (nowMs - known.measuredMs);
       known.firstUsedMs ??= nowMs;

@@ -66,7 +66,9 @@ interface CodeReader {
 }
 
 function readCodes(input: Uint8Array, reader: CodeReader): void {
-  let [width, bits, bitCount] = [LITERAL_BITS + 1, 0, 0];
+  let width = LITERAL_BITS + 1;
+  let bits = 0;
+  let bitCount = 0;
   for (let at = 0;;) {
     while (bitCount < width) {
       if (at === input.length) throw bad("no end code");

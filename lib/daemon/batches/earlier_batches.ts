@@ -18,8 +18,10 @@ import type { Records } from "../../runtime/records.ts";
 import type { Clock } from "../../runtime/runtime.ts";
 import { isUp } from "../../status/read_model.ts";
 
-/** Timeout of the call to an origin that is up, and to one that is not. */
-const [UP_TIMEOUT_MS, DOWN_TIMEOUT_MS] = [15_000, 2_000];
+/** Timeout of the call to an origin that is up. */
+const UP_TIMEOUT_MS = 15_000;
+/** Timeout of the call to an origin that is not up. */
+const DOWN_TIMEOUT_MS = 2_000;
 
 const REPORTS = ["nothing", "start", "end"] as const;
 type Reported = typeof REPORTS[number];

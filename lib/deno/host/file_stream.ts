@@ -13,8 +13,9 @@ import { freeBytes } from "../../base/free_bytes.ts";
 /** Maximum number of processes that read files, including those that could not be killed. */
 const READERS_MAX = 64;
 
-/** The first byte that `READ_SCRIPT` prints. */
-const [OPENED, NO_PROGRAM] = [".", "!"];
+// The first byte that `READ_SCRIPT` prints.
+const OPENED = ".";
+const NO_PROGRAM = "!";
 /**
  * Prints one byte once the file is open, and then passes the file to the command in its arguments. It asks
  * the kernel which file was actually opened.

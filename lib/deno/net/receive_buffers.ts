@@ -36,7 +36,8 @@ const DESCRIPTORS_MAX = 256;
 export function receiveBufferEnlarger(): () => void {
   const calls = openCLibrary(SYMBOLS);
   if (calls === undefined) return () => {};
-  const [value, length] = [new Int32Array(1), Uint32Array.of(INT_BYTES)];
+  const value = new Int32Array(1);
+  const length = Uint32Array.of(INT_BYTES);
   const optionOf = (descriptor: number, name: number) =>
     calls.getsockopt(descriptor, SOL_SOCKET, name, value, length) === 0 ? value[0]! : 0;
   return () => {

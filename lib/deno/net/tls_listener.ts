@@ -57,7 +57,8 @@ export class DenoTlsListener implements TlsListener {
 /** Returns the decrypted stream of a client's connection. */
 async function decrypted(client: ByteStream, identity: TlsIdentity): Promise<ByteStream> {
   const [near, far] = await tlsPair(identity);
-  const [encrypted, plain] = [new DenoByteStream(near), new DenoByteStream(far)];
+  const encrypted = new DenoByteStream(near);
+  const plain = new DenoByteStream(far);
   const endInput = () => void near.closeWrite().catch(() => {});
   let cancelLinger: (() => void) | undefined;
   const end = () => {

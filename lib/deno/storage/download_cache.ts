@@ -32,7 +32,8 @@ export function openDownloadCache(directory: string | undefined): DownloadCache 
     directory,
     find(sha256, url) {
       if (directory === undefined) return undefined;
-      const [path, now] = [`${directory}/${sha256}`, new Date()];
+      const path = `${directory}/${sha256}`;
+      const now = new Date();
       // A file that the user has put there has no such list.
       const urls = attempt(() => Deno.readTextFileSync(path + URLS).split("\n"));
       if (urls?.includes(url) === false) return undefined;

@@ -28,7 +28,9 @@ export type Fault = string;
  */
 export function pathFault(path: string): Fault | undefined {
   const rest = parts(resolve(path));
-  let [at, device, links] = ["/", Deno.lstatSync("/").dev, 0];
+  let at = "/";
+  let device = Deno.lstatSync("/").dev;
+  let links = 0;
   for (let name = rest.shift(); name !== undefined; name = rest.shift()) {
     const next = join(at, name);
     const info = lookAt(next);

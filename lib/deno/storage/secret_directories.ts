@@ -55,7 +55,8 @@ class SecretsReader {
       }
       await Promise.all(
         (listed ?? []).filter((name) => !files.has(name)).map(async (name) => {
-          const [path, isNamed] = [join(directory, name), names.includes(name)];
+          const path = join(directory, name);
+          const isNamed = names.includes(name);
           const value = await this.#await(path, isNamed, () => this.#value(path, isNamed));
           if (value !== undefined) files.set(name, value);
         }),

@@ -27,8 +27,11 @@ const SYMBOLS = {
   close: { parameters: ["i32"], result: "i32" },
 } as const;
 
-const [O_NONBLOCK, O_CLOEXEC, O_PATH] = [0o4000, 0o2000000, 0o10000000];
-const [LEFT_OUT, COPIED] = [0, 1];
+const O_NONBLOCK = 0o4000;
+const O_CLOEXEC = 0o2000000;
+const O_PATH = 0o10000000;
+const LEFT_OUT = 0;
+const COPIED = 1;
 
 type Calls = NonNullable<ReturnType<typeof openCLibrary<typeof SYMBOLS>>>;
 
@@ -87,7 +90,8 @@ function readAtRealPath(calls: Calls, path: string, sizeBytes: number): Uint8Arr
   if (pinned < 0) return undefined;
   let opened = -1;
   try {
-    const [link, real] = [Buffer.from(`/proc/self/fd/${pinned}\0`), Buffer.alloc(name.length)];
+    const link = Buffer.from(`/proc/self/fd/${pinned}\0`);
+    const real = Buffer.alloc(name.length);
     const length = calls.readlink(link, real, real.length);
     if (length !== name.length - 1 || !real.equals(name)) return undefined;
     // Waits neither for the writer of a FIFO nor for the holder of a lease.

@@ -66,7 +66,8 @@ export class RecentRuns {
 
   /** Records a run. Its failures make a check flaky unless a deployment may have caused them. */
   noteRun(ran: ScheduleRan, isDeploying: () => boolean): void {
-    const [memory, nowMs] = [this.of(ran.schedule), this.#host.clock.nowMs()];
+    const memory = this.of(ran.schedule);
+    const nowMs = this.#host.clock.nowMs();
     const results = ran.results.filter(({ outcome, action }) =>
       !isAtMostWarning(outcome) || action?.end.type === "refused"
     );

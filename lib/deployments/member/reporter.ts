@@ -232,10 +232,8 @@ export class Reporter {
     // A repair that was skipped will not come, and a log check has consumed its lines.
     const isFinal = (each: typeof counted[number]) =>
       hasRepair(each) || countsLines(byName.get(each.check));
-    const [final, open] = [
-      judge(counted.filter(isFinal)),
-      judge(counted.filter((it) => !isFinal(it))),
-    ];
+    const final = judge(counted.filter(isFinal));
+    const open = judge(counted.filter((it) => !isFinal(it)));
     const isSilenced = final.some(({ check }) => holds.get(check) === "silence");
     return { final: final.length > 0 ? judge(counted) : [], open, isSilenced };
   }

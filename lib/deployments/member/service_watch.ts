@@ -53,7 +53,8 @@ export class ServiceWatch {
 
   /** Notes the services that have started again without a repair. */
   async poll(): Promise<void> {
-    const [known, reading] = [this.#starts, this.#readStarts()];
+    const known = this.#starts;
+    const reading = this.#readStarts();
     this.#starts ??= reading;
     const [before, now] = await Promise.all([known, reading]);
     if (known !== this.#starts) return;

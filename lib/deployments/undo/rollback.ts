@@ -65,7 +65,8 @@ export class UndoSteps {
 
   /** Restores the files, and arranges for their actions and restarts. */
   async restore({ earlier, later }: Neighbours): Promise<void> {
-    const [{ retained }, old] = [this.#host.runner, this.#old];
+    const { retained } = this.#host.runner;
+    const old = this.#old;
     const isRestored = ({ path }: UndoEntry) =>
       earlier.some((it) => it.path === path && it.changed?.replaced.length);
     for (const [index, entry] of this.#log.entries.entries()) {
@@ -103,7 +104,9 @@ export class UndoSteps {
 
   /** Ends the rollback after the run of the old version, whose repairs are given. */
   async finish({ repairs }: RunMemory, warnings: readonly string[]): Promise<StageRollback> {
-    const [{ retained }, old, reverted] = [this.#host.runner, this.#old, this.#reverted];
+    const { retained } = this.#host.runner;
+    const old = this.#old;
+    const reverted = this.#reverted;
     const owing = new Map(
       this.#divideRestarts().owing.entries().filter(([, it]) => retained.owesRestart(it)),
     );
@@ -171,7 +174,8 @@ export class UndoSteps {
 
   /** The services that the rollback restarts itself, and the others, each with the old check that does it. */
   #divideRestarts(): { own: RecordedService[]; owing: Map<RecordedService, Check> } {
-    const [reverted, owing] = [this.#reverted, new Map<RecordedService, Check>()];
+    const reverted = this.#reverted;
+    const owing = new Map<RecordedService, Check>();
     const services = listServices(reverted);
     for (const service of this.runsOld ? services : []) {
       const check = findSubscribed(service, reverted, this.#old);

@@ -119,7 +119,8 @@ export class StageUndo {
     if (this.#isDrift(schedule, sent)) return undefined;
     const undo = this.#open(schedule);
     const { log } = undo;
-    const [hash, managed] = [hashCheck(sent), findManagedPath(check)];
+    const hash = hashCheck(sent);
+    const managed = findManagedPath(check);
     const join = (words: readonly string[]) => truncateUtf8(words.join(", "), WORDS_BYTES).text;
     const action = shownAction(check);
     // A service that an earlier repair of this stage has started or broken counts as it was before that.
@@ -174,7 +175,8 @@ export class StageUndo {
     const known = this.#undos.get(name);
     // A gate means that this repair belongs to the withdrawn stage, whose rollback waits for it.
     if (known && (known.log.head.state === "staged" || known.gate)) return known;
-    const [deployment, base] = [stage!.deployment!, present && digestVersion(present)];
+    const deployment = stage!.deployment!;
+    const base = present && digestVersion(present);
     const head = { deployment, baseNumber, base, state: "staged" } as const;
     const undo = { log: new UndoLog(this.#records, `${name}/${this.#newId()}`, head) };
     if (known?.log.head.state === "restoring") {
@@ -198,10 +200,8 @@ export class StageUndo {
 
   /** How the stage of a log has ended for this member, if it has. */
   #findEnd(log: UndoLog): "restore" | "discard" | undefined {
-    const [{ store, catalog }, { schedule: name, head: { deployment: id, base, baseNumber } }] = [
-      this.#host,
-      log,
-    ];
+    const { store, catalog } = this.#host;
+    const { schedule: name, head: { deployment: id, base, baseNumber } } = log;
     const { isStaged, versions: { present, stage, presentNumber, isRollback } = {} } =
       catalog.get(name) ?? {};
     const hasSameBase = stage !== undefined && presentNumber === baseNumber;
@@ -224,7 +224,8 @@ export class StageUndo {
   }
 
   async #rollBack(undo: Undo): Promise<void> {
-    const [host, { log, log: { schedule: name } }] = [this.#host, undo];
+    const host = this.#host;
+    const { log, log: { schedule: name } } = undo;
     const version = () => this.#runs.of(name).digest;
     undo.rollback = PENDING;
     if (log.head.state !== "restored") undo.gate = Promise.withResolvers();
@@ -253,7 +254,8 @@ export class StageUndo {
   }
 
   async #attempt(undo: Undo): Promise<void> {
-    const [host, { log, log: { schedule: name } }] = [this.#host, undo];
+    const host = this.#host;
+    const { log, log: { schedule: name } } = undo;
     const steps = new UndoSteps(log, host);
     let sharers: PathSharer[];
     try {

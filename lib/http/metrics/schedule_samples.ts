@@ -97,7 +97,8 @@ function addCheck(add: AddSample, listed: Listed, isSilenced: IsSilenced): void 
 /** Returns the number of values that were left out. */
 function addValues(add: AddSample, checks: readonly Listed[]): number {
   const short = (text: string) => truncateUtf8(printable(text), VALUE_LABEL_MAX_BYTES).text;
-  let [room, omitted] = [VALUES_MAX, 0];
+  let room = VALUES_MAX;
+  let omitted = 0;
   for (const listed of checks) {
     const values = measurementsOf(listed.check.result?.performance ?? "");
     const kept = values.slice(0, Math.min(room, VALUES_PER_CHECK_MAX));

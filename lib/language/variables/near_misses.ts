@@ -119,7 +119,8 @@ export function listLoneNames(
 ): LoneName[] {
   const plain = new Set(children.map(nameOf));
   return children.flatMap((property) => {
-    const [section, body] = [nameOf(property), property.children?.[1]];
+    const section = nameOf(property);
+    const body = property.children?.[1];
     const own = SECTION_KEY.test(section) && body?.type === "object" && body.children || [];
     const siblings = new Set(own.map(nameOf));
     return own.filter((each) => !plain.has(nameOf(each)))

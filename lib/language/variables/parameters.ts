@@ -122,7 +122,8 @@ function splitSection(section: SourceNode): (readonly [string, SourceNode])[] {
  * Reads the variables that one property of `with` or `defaults` sets. Returns none after reporting an error.
  */
 function readProperty(property: SourceNode, scope: Scope, reader: ValueReader): ScopeVariables {
-  const [name, node] = [nameOf(property), property.children?.[1]];
+  const name = nameOf(property);
+  const node = property.children?.[1];
   if (node === undefined) return NO_VARIABLES;
   try {
     return SECTION_KEY.test(name)

@@ -107,7 +107,8 @@ function findFlood(warnings: readonly Alert[]): Set<Alert> {
  */
 function makeOverflow(alerts: readonly Alert[]): Alert {
   const { schedule, seenAtMs, pageUrl } = alerts[0]!;
-  const [incidents, held] = [new Map<string, Incident>(), new Map<string, Incident>()];
+  const incidents = new Map<string, Incident>();
+  const held = new Map<string, Incident>();
   const reason = "further alerts, which the status no longer shows";
   for (const part of alerts) {
     for (const { node, severity, isStale, isAcknowledged } of part.incidents) {

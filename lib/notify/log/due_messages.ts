@@ -241,7 +241,8 @@ function findUpdate(
 
 /** An alert is over when every incident that the receiver may know of is closed. */
 function findEnd(compared: ComparedAlert, context: MessageContext): DueMessage | undefined {
-  const [{ subject, message, groups }, { endId, observation }] = [compared, context];
+  const { subject, message, groups } = compared;
+  const { endId, observation } = context;
   if (isEvent(subject) || isQuiet(message) || groups.some(needsEnd)) return undefined;
   const flaps = message!.state === "flapping";
   // While a flapping alert waits for its resolution, its check or its members may be removed.

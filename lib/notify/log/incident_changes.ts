@@ -306,7 +306,8 @@ function closeIncidents(
   // A member in an unknown state keeps a shared alert open, because it may bring the alert up to its
   // threshold.
   const hasUnknown = !context.sendsEachIncident && groups.some(({ state }) => state === "unknown");
-  const [put, drop] = [[] as IncidentRecord[], [] as IncidentRecord[]];
+  const put = [] as IncidentRecord[];
+  const drop = [] as IncidentRecord[];
   for (const group of groups) {
     const { record, resolution, isHeld } = group;
     if (resolution === undefined || resolution === "below_threshold" && hasUnknown) continue;
@@ -317,10 +318,8 @@ function closeIncidents(
     const delivery = isWithdrawn ? advance(record.delivery, "withdraw") : record.delivery;
     if (isWithdrawn && delivery === "waiting") drop.push(record);
     else {
-      const [untilMs, isTentative] = [
-        context.endingSinceMs(key, group),
-        isWithdrawn && record.isTentative,
-      ];
+      const untilMs = context.endingSinceMs(key, group);
+      const isTentative = isWithdrawn && record.isTentative;
       put.push({ ...record, resolution, delivery, untilMs, isTentative: isTentative || undefined });
     }
   }
@@ -337,7 +336,8 @@ function tidyIncidents(
   const needsNoEnd = !sendsEachIncident && (isEvent(subject) || isQuiet(message) ||
     message!.state === "firing" && groups.some(isKnownOpen));
   const isDoubtful = isIsolated && findRules(subject).isAbsence;
-  const [put, drop] = [[] as IncidentRecord[], [] as IncidentRecord[]];
+  const put = [] as IncidentRecord[];
+  const drop = [] as IncidentRecord[];
   for (const { record, state, incidents: [first] } of groups) {
     if (state === "closed" && !isOwed(record.delivery) && needsNoEnd) drop.push(record);
     if (state === "closed" || first === undefined) continue;

@@ -77,7 +77,8 @@ function readAlert(records: AlertRecords): LoggedAlert {
   const known = READ.get(records);
   if (known !== undefined) return known;
   const { subject, messages } = records;
-  const [incidents, indexes] = [[] as RecordVersion<IncidentRecord>[], new Map<number, number>()];
+  const incidents = [] as RecordVersion<IncidentRecord>[];
+  const indexes = new Map<number, number>();
   for (const version of records.incidents.toSorted(byPrecedence)) {
     const all = listIds(version.value);
     const ids = incidents.length === 0 ? all : all.filter((id) => !indexes.has(id));

@@ -40,7 +40,8 @@ export function packSets(
     view.setUint16(ID_BYTES * position, Math.floor(id / 2 ** 32));
     view.setUint32(ID_BYTES * position + 2, id % 2 ** 32);
   });
-  const [sets, known] = [[] as PackedSets["sets"][number][], new Map<string, number>()];
+  const sets = [] as PackedSets["sets"][number][];
+  const known = new Map<string, number>();
   const indexes = new Map(all.map((set) => {
     const packed = packSet(Uint32Array.from(set, (id) => positions.get(id)!), positions.size);
     const key = packed.bits?.toBase64() ?? `,${packed.gaps}`;

@@ -275,7 +275,8 @@ export function mergeLogs(one: NotificationLog, other: NotificationLog): Notific
     ];
   };
   for (const [key, { subject }] of new Map([...other.alerts, ...one.alerts])) {
-    const [ones, others] = [one.alerts.get(key), other.alerts.get(key)];
+    const ones = one.alerts.get(key);
+    const others = other.alerts.get(key);
     // Later steps cache by object identity.
     if (ones && hasSameVersions(ones, others) && !ones.incidents.some(lacksMembers)) {
       setRecords(alerts, key, ones);

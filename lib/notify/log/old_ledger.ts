@@ -25,8 +25,10 @@ import { type LoggedAlert, readLog } from "./logged_alerts.ts";
 import type { IncidentRecord, LogEdit, NotificationLog } from "./notification_log.ts";
 import type { Observation } from "../observe/observation.ts";
 
-/** Maximum records of a ledger, and of its first list. */
-const [RECORDS_MAX, FIRST_RECORDS_MAX] = [2_000, 500];
+/** Maximum records of a ledger. */
+const RECORDS_MAX = 2_000;
+/** Maximum records of a ledger's first list. */
+const FIRST_RECORDS_MAX = 500;
 
 /** What a receiver knows of one alert. */
 export interface LedgerAlert extends Omit<AlertSubject, "node"> {

@@ -213,13 +213,16 @@ class AlertFinder {
   #findOfCheck(info: ScheduleInfo, check: ScheduledCheck, judged: CheckVerdict): Alert[] {
     const { name: schedule, timing, alertAfter } = info;
     const subject = { schedule, check: check.name };
-    const [lasting, early] = [[] as Incident[], [] as Incident[]];
-    const [limited, queued] = [[] as Incident[], [] as Incident[]];
+    const lasting = [] as Incident[];
+    const early = [] as Incident[];
+    const limited = [] as Incident[];
+    const queued = [] as Incident[];
     const graded: ScheduledCheck = judged.critical.staysOpen
       ? check
       : { ...check, severity: "warning" };
     // Most members have the same reason as the one before.
-    let [whole, redacted] = ["", ""];
+    let whole = "";
+    let redacted = "";
     const redact = (reason: string) =>
       reason === whole ? redacted : redacted = withoutContent(whole = reason);
     const incidents = this.#kept.map(

@@ -229,7 +229,8 @@ export class Observer {
 
   /** By schedule: for how long members have waited for a lease, if one of them or this node lacks CPU time. */
   #timeSlowQueues(members: readonly MemberStatus[]): Map<string, number> {
-    const [queued, slow] = [new Set<string>(), new Set<string>()];
+    const queued = new Set<string>();
+    const slow = new Set<string>();
     for (const { name, degraded, runs } of members) {
       for (const { schedule, checks } of runs) {
         if (!checks.some(({ held }) => held === "no_lease")) continue;

@@ -28,7 +28,8 @@ export function findUnmatched(
     allChecks(info).map(({ name }) => name),
     (check) => matches.map((match) => Number(matchesSchedule(match, info, check))).join(""),
   );
-  const [checks, nodes] = [[] as string[], new Set<string>()];
+  const checks = [] as string[];
+  const nodes = new Set<string>();
   for (const [selecting, names] of groups) {
     const sets = selected.filter((_, index) => selecting[index] === "1");
     if (sets.includes(undefined)) continue;

@@ -93,7 +93,8 @@ export class ReceiverVersions {
       summarizesDeploys,
       node: self,
     });
-    const [present, last] = [value.toBase64(), this.#readLast(name)];
+    const present = value.toBase64();
+    const last = this.#readLast(name);
     const isOrphan = rank === 0 && (entry?.node === undefined || !isMember(entry.node));
     const isOutdated = entry?.node === self && published.get(name)!.value!.toBase64() !== present;
     const remember = () => {

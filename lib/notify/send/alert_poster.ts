@@ -116,7 +116,8 @@ export class AlertPoster {
     isStillDue?: IsStillDue,
   ): Promise<FailedTransmission | undefined> {
     this.track(view);
-    const [before, { cluster }] = [this.#firing, this.#host];
+    const before = this.#firing;
+    const { cluster } = this.#host;
     const due = new Map(messages.map((each) => [each.compared.key, each]));
     const { compared, observation } = view;
     const after = listFiringSets(compared, { observation, before, cluster, due });

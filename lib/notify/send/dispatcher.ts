@@ -247,12 +247,14 @@ export class Dispatcher {
 
   /** The same array within a round, until the log changes. */
   #compare(round: SenderRound): readonly ComparedAlert[] {
-    const [{ observation, isSlow }, { log }] = [round, this.#log];
+    const { observation, isSlow } = round;
+    const { log } = this.#log;
     if (this.#compared?.round === round && this.#compared.log === log) return this.#compared.alerts;
     const inputs = [observation, log, this.#receiver, isSlow];
     if (this.#assigned?.inputs.every((each, index) => each === inputs[index]) !== true) {
       const logged = readLog(log);
-      const [{ perMember }, listsAll] = [this.#receiver, this.#sendsEachIncident];
+      const { perMember } = this.#receiver;
+      const listsAll = this.#sendsEachIncident;
       const alerts = assignSlots(observation.alerts, logged, { perMember, listsAll, isSlow });
       this.#assigned = { inputs, alerts, logged };
     }
@@ -393,10 +395,8 @@ export class Dispatcher {
     view: LogView,
     serial: number,
   ): Promise<{ failed: FailedTransmission | undefined; counts: number[]; fields: LogFields }> {
-    const [{ self: sender, cluster, clock, turns, timers }, receiver] = [
-      this.#host,
-      this.#receiver,
-    ];
+    const { self: sender, cluster, clock, turns, timers } = this.#host;
+    const receiver = this.#receiver;
     const renew = () => {
       void turns.take(receiver.name);
       cancel = timers.after(RENEW_MS, renew);
@@ -425,7 +425,8 @@ export class Dispatcher {
    */
   #watchDue(messages: readonly DueMessage[]): IsStillDue {
     const { clock } = this.#host;
-    let [askedMs, isRetry] = [clock.nowMs(), this.health.isRetrying];
+    let askedMs = clock.nowMs();
+    let isRetry = this.health.isRetrying;
     return async () => {
       if (!isRetry && clock.nowMs() - askedMs < SLOW_CONNECT_MS) return true;
       await this.#log.exchange({ withLost: true });

@@ -37,7 +37,8 @@ export class ReceiverHealth {
 
   /** For the status. */
   get state(): Omit<ReceiverState, "name" | "kind" | "queued"> {
-    const [error, refusal] = [this.#error, this.#refusal?.text];
+    const error = this.#error;
+    const refusal = this.#refusal?.text;
     return { ...this.#counts, ...(error && { error }), ...(refusal && { refusal }) };
   }
 

@@ -78,7 +78,8 @@ export function listFiringSets(
   const sizeOf = ({ alert }: ComparedAlert) => alert?.incidents.length ?? 0;
   // Alerts with few members get their slots first.
   for (const { key, subject, alert, groups } of open.sort((a, b) => sizeOf(a) - sizeOf(b))) {
-    const [message, about] = [due?.get(key), { ...alert, ...subject }];
+    const message = due?.get(key);
+    const about = { ...alert, ...subject };
     const lasting = groups.filter((group) => !message?.ended.includes(group));
     const rest: Incident[] = [];
     for (const group of lasting) {

@@ -95,7 +95,8 @@ export type ChangeEvent =
   | { readonly type: "restored"; readonly restarts: readonly RecordedService[] }
   | { readonly type: "verified" | "kept" | "restarted" | "superseded" };
 
-const [UNIT, ID] = [text({ max: 1024 }), text({ max: 64 })];
+const UNIT = text({ max: 1024 });
+const ID = text({ max: 64 });
 /** The encoding of recorded services. */
 export const RECORDED_SERVICES: Codec<readonly RecordedService[]> = list(row<RecordedService>({
   unit: UNIT,

@@ -326,7 +326,9 @@ export class ChangeSteps {
     const cause = redactor.text(
       stopping.aborted ? `interrupted: ${abortReason(stopping)}` : messageOf(thrown),
     );
-    const [change, step, affected] = [this.#change, this.#step, this.#listAffected()];
+    const change = this.#change;
+    const step = this.#step;
+    const affected = this.#listAffected();
     const failed = { cause, lasting: this.#lasting };
     let end: Pick<ChangeFailure, "state" | "problem" | "fault">;
     const { hasWorked, verification } = this.#order;

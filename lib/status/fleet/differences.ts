@@ -75,7 +75,8 @@ export function findDifferences(
       // A suspect member still counts, because most suspicions are refuted.
       const isCurrent = (!member.stale || member.state === "suspect") &&
         !member.overdue.includes(info.name);
-      const [run, isAvailable] = [runOf(member, info), isCurrent && !isInMaintenance(member)];
+      const run = runOf(member, info);
+      const isAvailable = isCurrent && !isInMaintenance(member);
       if (isCurrent) jobSinceS = Math.min(jobSinceS, run?.jobSinceS ?? Infinity);
       for (const compared of run?.compared ?? []) {
         const { key, value, vote = value } = compared;

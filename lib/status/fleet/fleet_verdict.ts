@@ -169,7 +169,8 @@ function judgeSchedule(
           reaches(count + gone.length, alertWhen, members.length + gone.length - awaited) &&
             fails((tally?.failing[severity] ?? 0) + untallied, untallied - awaited);
       };
-      const [staysOpen, gone] = [holdsWith([]), foundOnLeft.get(check)!.filter(counts)];
+      const staysOpen = holdsWith([]);
+      const gone = foundOnLeft.get(check)!.filter(counts);
       return {
         staysOpen,
         isBelow: !staysOpen && !holdsWith(gone),

@@ -142,7 +142,8 @@ function describeGaps(
   const awaited = [...new Set(gaps.filter(onlyWaits).flatMap(({ waiting }) => waiting!))];
   const hasRun = (name: string) =>
     members.some(({ runs }) => runs.some(({ schedule }) => schedule === name));
-  const [again, first] = [awaited.filter(hasRun), awaited.filter((name) => !hasRun(name))];
+  const again = awaited.filter(hasRun);
+  const first = awaited.filter((name) => !hasRun(name));
   const lacking = gaps.filter((each) => !onlyWaits(each));
   return [
     ...sayOf("unknown", nameMembers(lacking), ["lacks current results", "lack current results"]),

@@ -345,7 +345,8 @@ export function eventRecord(event: TimelineEvent): HistoryEventRecord {
     const { kind: subject, name, change, version, signer } = event;
     const schedule = subject === "schedule" ? name : event.schedule;
     const author = event.author && authorRecord(event.author);
-    const [reason, silence] = [editText(event) || undefined, findSilenceEdit(event)];
+    const reason = editText(event) || undefined;
+    const silence = findSilenceEdit(event);
     return {
       ...head,
       event: "edit",

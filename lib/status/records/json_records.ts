@@ -90,7 +90,8 @@ export function missingRecords(batch: BatchMembers): (ResultRecord | PartialReco
 export function sentRecord(batch: BatchMembers & { readonly batchId: string }): SentRecord {
   const inState = (wanted: NodeResults["state"]) =>
     batch.nodes.filter(({ state }) => state === wanted).map((node) => nodeRecord(node, batch));
-  const [unreached, leftOut] = [inState("unreached"), inState("skipped")];
+  const unreached = inState("unreached");
+  const leftOut = inState("skipped");
   return {
     batch: batch.batchId,
     unreached: unreached.length === 0 ? undefined : unreached,

@@ -110,7 +110,8 @@ function differences(
   isAlone = false,
 ): string | undefined {
   const like = `${headOf(group)} as ${foldNames(most.nodes).join(", ")}`;
-  const [text, usualText] = [keptText(group.output), keptText(most.output)];
+  const text = keptText(group.output);
+  const usualText = keptText(most.output);
   const isPartial = [group, most].some(({ output }) => output.droppedBytes > 0 || output.binary);
   if (text === usualText && group.output.digest && most.output.digest) {
     if (group.output.digest === most.output.digest) return `${like}\n`;

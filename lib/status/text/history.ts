@@ -100,7 +100,8 @@ function describeFold({ first, nodes, cells }: Row): { event: string; shown: unk
 function blockRow({ first, nodes, cells }: Row, options: HistoryTextOptions, count = 1): BlockRow {
   const { nowMs, isNamed, hasNodes } = options;
   const age = ageText(nowMs - first.atMs);
-  let [members, event] = [membersOnScreen(nodes), cells[1]!];
+  let members = membersOnScreen(nodes);
+  let event = cells[1]!;
   let [name = "", , cause = "", action = ""] = cells.map(({ text }) => text);
   if ("result" in first && count > 1) {
     name = `${count} checks of ${first.schedule}`;
@@ -117,7 +118,8 @@ function blockRow({ first, nodes, cells }: Row, options: HistoryTextOptions, cou
   }
   if (first.type === "edited" && first.kind === "silence") {
     const { change, atMs, author } = first;
-    const [silence, format] = [findSilenceEdit(first)!, spanFrom(atMs, "", { isPast: true })];
+    const silence = findSilenceEdit(first)!;
+    const format = spanFrom(atMs, "", { isPast: true });
     const text = describeSilenceEdit(silence, { change, comment: author?.comment }, format);
     event = { text: editLabel(change, silence, atMs) };
     [name, cause] = ["", printableCell(text, { whole: options.verbose })];

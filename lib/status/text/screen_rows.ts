@@ -103,7 +103,8 @@ function rowOf(group: OutcomeGroup, { isLocal, nowMs }: OutcomesOptions): BlockR
   const members = isLocal ? "" : membersOnScreen(nodes);
   // On a line of its own, a title such as "The shop answers" would look like a success.
   const check = printable(result.check + (result.title ? ` "${result.title}"` : ""));
-  const [label, explanation] = [outcomeCell(result), explainResult(result)];
+  const label = outcomeCell(result);
+  const explanation = explainResult(result);
   const copy = explainCopy(result);
   const isSentence = copy !== undefined || result.action?.end.type === "would_run";
   const action = group.actionLines.size > 1 && !isSentence

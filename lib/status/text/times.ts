@@ -51,7 +51,8 @@ export function plannedText(timeMs: number, nowMs: number): string {
 /** A Unix time to the minute, with the offset of the local zone at that time: `2025-02-01 04:00 UTC+5:30`. */
 export function clockText(timeMs: number): string {
   const east = -new Date(timeMs).getTimezoneOffset();
-  const [hours, minutes] = [Math.floor(Math.abs(east) / 60), Math.abs(east) % 60];
+  const hours = Math.floor(Math.abs(east) / 60);
+  const minutes = Math.abs(east) % 60;
   const offset = `${east < 0 ? "-" : "+"}${hours}${minutes === 0 ? "" : `:${minutes}`}`;
   return `${timeText(timeMs).slice(0, -3)} UTC${east === 0 ? "" : offset}`;
 }

@@ -97,7 +97,8 @@ function checksum(algorithm: string) {
 
 /** Adler-32 of RFC 1950, in decimal digits. */
 function adler32(text: string): string {
-  let [low, high] = [1, 0];
+  let low = 1;
+  let high = 0;
   for (const byte of encodeUtf8(text)) {
     low = (low + byte) % 65_521;
     high = (high + low) % 65_521;

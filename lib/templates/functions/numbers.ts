@@ -84,7 +84,8 @@ function until(start: number, stop: number, step: number): bigint[] {
 /** The numbers that seq(1) prints, with spaces between them. */
 function sequence(...given: number[]): string {
   if (given.length === 0 || given.length > 3) return "";
-  const [first, last] = [given.length === 1 ? 1 : given[0]!, given.at(-1)!];
+  const first = given.length === 1 ? 1 : given[0]!;
+  const last = given.at(-1)!;
   const direction = last < first ? -1 : 1;
   const step = given.length === 3 ? given[1]! : direction;
   return joinTexts(until(first, last + direction, step), String, " ");

@@ -20,7 +20,8 @@ function* matchesOf(pattern: string, text: string, count = -1): Generator<Match>
   const matcher = RE2JS.compile(pattern).matcher(text);
   let lastEnd = -1;
   for (let found = 0; found !== count && matcher.find();) {
-    const [start, end] = [matcher.start(), matcher.end()];
+    const start = matcher.start();
+    const end = matcher.end();
     // Go skips an empty match right after another match.
     if (end === lastEnd) continue;
     lastEnd = end;
@@ -63,7 +64,8 @@ function split(pattern: string, text: string, count: number): string[] {
   if (count === 0) return [];
   if (pattern !== "" && text === "") return [""];
   const parts: string[] = [];
-  let [from, lastStart] = [0, 0];
+  let from = 0;
+  let lastStart = 0;
   for (const { start, end } of matches) {
     if (parts.length === count - 1) break;
     if (end !== 0) parts.push(text.slice(from, start));

@@ -49,7 +49,8 @@ function indent(spaces: number, text: string): string {
 function trimAll(characters: string, text: string): string {
   const dropped = new Set(characters);
   const all = [...text];
-  let [start, end] = [0, all.length];
+  let start = 0;
+  let end = all.length;
   while (start < end && dropped.has(all[start]!)) start++;
   while (end > start && dropped.has(all[end - 1]!)) end--;
   return all.slice(start, end).join("");

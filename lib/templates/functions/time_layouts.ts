@@ -64,7 +64,8 @@ export function formatTime({ timeNs, zone }: ZonedTime, layout: string): string 
   const [seconds, nanoseconds] = splitSeconds(timeNs);
   const offset = offsetAt(zone, seconds * 1_000);
   const date = new Date((seconds + offset.seconds) * 1_000);
-  const [year, hour] = [date.getUTCFullYear(), date.getUTCHours()];
+  const year = date.getUTCFullYear();
+  const hour = date.getUTCHours();
   const fields: Fields = {
     year,
     month: date.getUTCMonth() + 1,

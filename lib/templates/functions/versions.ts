@@ -80,7 +80,8 @@ class Version extends Struct {
   }
 
   toString(): string {
-    const [prerelease, metadata] = [this.prerelease, this.#metadata];
+    const prerelease = this.prerelease;
+    const metadata = this.#metadata;
     return this.numbers.join(".") + (prerelease && `-${prerelease}`) + (metadata && `+${metadata}`);
   }
 
@@ -154,7 +155,8 @@ function holds({ operator, bound, given }: Comparison, version: Version): boolea
 export const SEMVER_FUNCTIONS: FunctionTable = {
   semver: define(["text"], (text) => new Version(text)),
   semverCompare: define(["text", "text"], (range, text) => {
-    const [alternatives, version] = [parseRange(range), new Version(text)];
+    const alternatives = parseRange(range);
+    const version = new Version(text);
     return alternatives.some((all) => all.every((comparison) => holds(comparison, version)));
   }),
 };

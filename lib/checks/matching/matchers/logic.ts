@@ -22,7 +22,8 @@ function isEqual(one: FieldValue, other: FieldValue): boolean {
     return one === other;
   }
   if (Array.isArray(one) !== Array.isArray(other)) return false;
-  const [entries, others] = [Object.entries(one), new Map(Object.entries(other))];
+  const entries = Object.entries(one);
+  const others = new Map(Object.entries(other));
   return entries.length === others.size &&
     entries.every(([key, value]) => {
       const same = others.get(key);

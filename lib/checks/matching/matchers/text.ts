@@ -147,7 +147,8 @@ function comparatorOf(part: string, range: string): Range {
   const [, operator = "=", major, minor, patch, pre = "", build = ""] = part.match(COMPARATOR) ??
     [];
   const wild = minor === "x" || patch === "x" || patch === undefined;
-  const [one, two] = [Number(major), Number(minor)];
+  const one = Number(major);
+  const two = Number(minor);
   const lowest = minor === "x" ? `${one}.0.0` : `${one}.${two}.${wild ? 0 : patch}${pre}${build}`;
   const low = tryParse(lowest);
   if (low === undefined) {

@@ -82,7 +82,8 @@ export class AnswerReader {
       const first = await this.#line();
       const digits = /^HTTP\/1\.[01] +([1-9]\d\d)(?:\s|$)/.exec(first)?.[1];
       if (digits === undefined) throw this.#broken(`sent no HTTP answer, but ${quote(first)}`);
-      const [status, headers] = [Number(digits), await this.#headers()];
+      const status = Number(digits);
+      const headers = await this.#headers();
       if (status >= 200 || status === SWITCHING_PROTOCOLS) return { status, headers };
     }
   }

@@ -72,7 +72,8 @@ function countInOrder(
   lines: readonly { readonly hash: number }[],
   anchors: readonly number[],
 ): number {
-  let [count, rest] = [0, anchors];
+  let count = 0;
+  let rest = anchors;
   for (const { hash } of lines.toReversed()) {
     const index = rest.lastIndexOf(hash);
     if (index >= 0) [count, rest] = [count + 1, rest.slice(0, index)];

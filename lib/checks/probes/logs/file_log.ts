@@ -385,7 +385,8 @@ class FileRun {
       file === this.#options.files.rotated.at(-1);
     if (!isUncut && !mayBeCopied) return false;
     if (file.sizeBytes === 0) return true;
-    const [original, head] = [await this.#head(current), await this.#head(file)];
+    const original = await this.#head(current);
+    const head = await this.#head(file);
     const common = Math.min(original.length, head.length);
     if (common === 0) return false;
     if (digest(original.subarray(0, common)) !== digest(head.subarray(0, common))) return false;
@@ -506,7 +507,8 @@ class FileRun {
     const mark = { ...this.#describe(file), offset: 0, isDone: true };
     if (file.decompressor !== undefined) return mark;
     if (file === this.#current) await this.#findEncoding(file);
-    const [head, offset] = [digest(await this.#head(file)), file.sizeBytes];
+    const head = digest(await this.#head(file));
+    const offset = file.sizeBytes;
     const bytes = await this.#before(file, offset);
     const anchors = await this.#findAnchors(file, { bytes, offset: offset - bytes.length }, false);
     return { ...mark, offset, head, tail: digest(bytes), anchors };

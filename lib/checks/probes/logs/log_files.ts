@@ -79,7 +79,8 @@ export class RotationError extends HostError {}
  * that is made after the listing has at least that size. Rejects with `HostError`, or `RotationError`.
  */
 export async function listLogFiles(paths: LogPaths, context: ProbeContext): Promise<LogListing> {
-  const [first, second] = [await listOnce(paths, context), await listOnce(paths, context)];
+  const first = await listOnce(paths, context);
+  const second = await listOnce(paths, context);
   const names = ({ current, rotated }: LogListing) =>
     [current, ...rotated].map((file) => `${file?.identity} ${file?.path}`).sort().join("\n");
   if (names(first) === names(second)) return second;

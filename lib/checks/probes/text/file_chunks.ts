@@ -27,7 +27,8 @@ export async function* streamChunks(
 ): AsyncGenerator<Uint8Array, void> {
   try {
     if (file.content !== undefined) return yield file.content;
-    let [buffer, other] = [readBuffer(READ_BYTES), readBuffer(READ_BYTES)];
+    let buffer = readBuffer(READ_BYTES);
+    let other = readBuffer(READ_BYTES);
     let next = file.read(buffer);
     for (let fullReads = 0;;) {
       const count = await next;

@@ -187,7 +187,8 @@ function contains(subtree: GeneralName, name: GeneralName): boolean | undefined 
   if (subtree.type === "ip" || name.type === "ip") {
     return "bytes" in subtree && "bytes" in name && isInRange(name.bytes, subtree.bytes);
   }
-  const [base, text] = [subtree.text, name.text];
+  const base = subtree.text;
+  const text = name.text;
   switch (name.type) {
     case "directory":
       return text.startsWith(base);
@@ -206,7 +207,8 @@ function contains(subtree: GeneralName, name: GeneralName): boolean | undefined 
 /** `example.com` is that host, and `.example.com` any below it. */
 function isAtHost(host: string | undefined, base: string): boolean | undefined {
   if (host === undefined) return undefined;
-  const [name, wanted] = [host.toLowerCase(), base.toLowerCase()];
+  const name = host.toLowerCase();
+  const wanted = base.toLowerCase();
   return base.startsWith(".") ? name.endsWith(wanted) : name === wanted;
 }
 

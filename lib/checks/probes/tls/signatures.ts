@@ -55,7 +55,8 @@ export function readPublicKey({ content, encoded: spki }: DerValue): PublicKey {
   const point = fields.bytesOfBits();
   if (oid === RSA || oid === RSA_PSS) {
     const numbers = new DerReader(point).inner();
-    const [n, e] = [unsigned(numbers.next(TAG.integer)), unsigned(numbers.next(TAG.integer))];
+    const n = unsigned(numbers.next(TAG.integer));
+    const e = unsigned(numbers.next(TAG.integer));
     const bits = n.toString(2).length;
     if (bits <= RSA_MAX_BITS && e < RSA_MAX_EXPONENT) return { type: "rsa", bits, n, e };
   }

@@ -361,7 +361,8 @@ class Editor {
     const gap = this.#lines.at(-1)?.text.trim() ? [""] : [];
     const header = at === undefined ? [...gap, `[${rule.section}]`] : [];
     const place = at === undefined ? this.#lines.length : this.#leaveBlocks(at, rule);
-    const [last, next] = [this.#lines[place - 1], this.#lines[place]];
+    const last = this.#lines[place - 1];
+    const next = this.#lines[place];
     if (at !== undefined) this.#requireSureSection((each) => each === place, rule);
     const isOpen = at !== undefined && rule.section !== undefined && last?.number !== undefined &&
       last.text.endsWith("\\") && !BLANK_OR_COMMENT.test(last.text);
@@ -415,7 +416,8 @@ function describeRivalSections(
 ): string | undefined {
   const owners = new Map<string, Line>();
   for (const line of scope.filter((each) => entries.get(each)?.first === each)) {
-    const [key, header] = [findIniKey(line.text), headers.get(line)];
+    const key = findIniKey(line.text);
+    const header = headers.get(line);
     if (key === undefined || header === undefined) continue;
     if ((owners.get(key) ?? header) !== header) return describeRepeated(header);
     owners.set(key, header);

@@ -48,7 +48,8 @@ export function measureIndent(text: string): number {
 export function readIniLayout<T extends { readonly text: string }>(
   lines: readonly T[],
 ): IniLayout<T> {
-  const [entries, headers] = [new Map<T, IniEntry<T>>(), new Map<T, T | undefined>()];
+  const entries = new Map<T, IniEntry<T>>();
+  const headers = new Map<T, T | undefined>();
   const keyIndents = listKeyIndents(lines.map(({ text }) => text));
   let header: T | undefined;
   let open: IniEntry<T> | undefined;

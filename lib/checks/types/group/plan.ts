@@ -71,7 +71,9 @@ export const GROUP_REPAIR: RepairType<SeenGroup> = {
 };
 
 function planGroup(fields: FieldValues, seen: SeenGroup): Operation[] {
-  const [name, gid, { group }] = [String(fields.name), wantedText(fields.gid), seen];
+  const name = String(fields.name);
+  const gid = wantedText(fields.gid);
+  const { group } = seen;
   const operations: Operation[] = [];
   if (group === undefined) {
     operations.push({
@@ -96,7 +98,8 @@ function planGroup(fields: FieldValues, seen: SeenGroup): Operation[] {
     operations.push({ kind: "run", ...words, command });
   }
   const exact = exactMembers(fields.members);
-  const [wanted, members] = [wantedNames(exact ?? fields.members), group?.members ?? []];
+  const wanted = wantedNames(exact ?? fields.members);
+  const members = group?.members ?? [];
   for (const user of wanted.filter((each) => !members.includes(each))) {
     operations.push({
       kind: "run",

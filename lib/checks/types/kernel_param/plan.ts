@@ -62,7 +62,8 @@ export const KERNEL_PARAM_REPAIR: RepairType<SeenParameter> = {
   manages: () => undefined,
   probe: (_fields, { seen }) => Promise.resolve(seen as SeenParameter),
   plan(fields, { now, lines }) {
-    const [path, value] = [parameterPath(String(fields.name)), withSpaces(String(fields.value))];
+    const path = parameterPath(String(fields.name));
+    const value = withSpaces(String(fields.value));
     const name = swapSeparators(path);
     const operations: Operation[] = [];
     if (now === undefined || withSpaces(now) !== value) {

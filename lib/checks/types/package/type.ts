@@ -170,7 +170,8 @@ export const PACKAGE: CheckType = defineCheckType({
     const reasons = failures.map(({ reason }) => reason!);
     const codes = failures.flatMap(({ codes }) => codes ?? []);
     if (missing.length > 0) {
-      const [count, names] = [missing.length, missing.map(({ text }) => quote(text)).join(", ")];
+      const count = missing.length;
+      const names = missing.map(({ text }) => quote(text)).join(", ");
       const text = count > 1 ? `packages ${names} do not exist` : `package ${names} does not exist`;
       if (count > 1) reasons.unshift(text);
       codes.unshift({ type: "not_installed", text, names, count });

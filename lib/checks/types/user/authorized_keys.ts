@@ -139,7 +139,8 @@ function parseKey(text: string): AuthorizedKey | undefined {
   const [, options = "", type = "", base64 = "", comment = ""] = LINE.exec(line) ?? [];
   const bytes = Buffer.from(base64, "base64");
   if (!Object.hasOwn(PARTS, type) || bytes.toString("base64") !== base64) return undefined;
-  let [at, parts] = [0, 0];
+  let at = 0;
+  let parts = 0;
   for (; at + 4 <= bytes.length; parts++) at += 4 + bytes.readUInt32BE(at);
   if (at !== bytes.length || parts !== PARTS[type]) return undefined;
   if (bytes.toString("latin1", 4, 4 + bytes.readUInt32BE(0)) !== type) return undefined;

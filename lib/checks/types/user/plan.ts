@@ -280,7 +280,8 @@ async function probeGroups(
   memberships: readonly string[],
   context: ProbeContext,
 ) {
-  const [name, { accounts }] = [String(fields.name), context.host];
+  const name = String(fields.name);
+  const { accounts } = context.host;
   const [primary, ...listed] = memberships;
   const first = wantedText(fields.group) ??
     ("gid" in fields
@@ -291,7 +292,8 @@ async function probeGroups(
   if (primary && (await accounts.group(primary, context))?.members.includes(name)) {
     listed.push(primary);
   }
-  const [groups, wanted] = [[...new Set([first, ...listed])], wantedNames(fields.groups)];
+  const groups = [...new Set([first, ...listed])];
+  const wanted = wantedNames(fields.groups);
   const missing = wanted.filter((group) => !groups.includes(group));
   const others = fields.only_these_groups === true
     ? groups.slice(1).filter((group) => !wanted.includes(group))
@@ -345,7 +347,8 @@ function takesShell(fields: FieldValues, user: User | undefined): boolean {
 
 /** Plans the steps that revoke access. All of them work while the user has running processes. */
 function planRevoking(fields: FieldValues, user: User, seen: SeenUser): Operation[] {
-  const [{ name }, { login, keys, home, otherGroups = [] }] = [user, seen];
+  const { name } = user;
+  const { login, keys, home, otherGroups = [] } = seen;
   const shell: Operation = {
     kind: "run",
     ...wording("change", `user ${name} (shell ${fields.shell})`),
@@ -362,7 +365,8 @@ function planRevoking(fields: FieldValues, user: User, seen: SeenUser): Operatio
 }
 
 function planRest(fields: FieldValues, seen: SeenUser): Operation[] {
-  const [wanted, { user, home, keys, login, obstacle }] = [readLogin(fields), seen];
+  const wanted = readLogin(fields);
+  const { user, home, keys, login, obstacle } = seen;
   if (obstacle !== undefined) throw new RepairRefusal(obstacle);
   if (keys && home === NO_HOME) throw new RepairRefusal(`the home ${home} cannot contain keys`);
   if (keys?.badHome) throw new RepairRefusal(`${keys.badHome}; a repair does not change that`);
@@ -382,7 +386,8 @@ function planRest(fields: FieldValues, seen: SeenUser): Operation[] {
 }
 
 function planAccount(fields: FieldValues, seen: SeenUser): Operation[] {
-  const [name, { user, knownGroups }] = [String(fields.name), seen];
+  const name = String(fields.name);
+  const { user, knownGroups } = seen;
   const changed = listChanged(fields, seen)
     .filter((field) => field !== "shell" || !takesShell(fields, user));
   const groups = wantedNames(fields.groups).filter((group) => !seen.groups.includes(group));
@@ -428,8 +433,10 @@ function planCreation(
     readonly makesGroup: boolean;
   },
 ): Operation[] {
-  const [name, { options, lacks, makesGroup }] = [String(fields.name), account];
-  const [isSystem, isLocked] = [fields.system === true, fields.locked === true];
+  const name = String(fields.name);
+  const { options, lacks, makesGroup } = account;
+  const isSystem = fields.system === true;
+  const isLocked = fields.locked === true;
   const hasPassword = (fields.password_hash ?? NO_PASSWORD) !== NO_PASSWORD;
   const hasHome = home !== NO_HOME && fields.create_home !== false;
   const command = [

@@ -46,7 +46,8 @@ export interface SeenRemoval extends OwnIds {
  * fails because the user has running processes.
  */
 export function planRemoval(user: User, seen: SeenRemoval, endsProcesses: boolean): Operation[] {
-  const [{ name, id }, { processes = [], namesake }] = [user, seen];
+  const { name, id } = user;
+  const { processes = [], namesake } = seen;
   const remove = removal("user", user, seen);
   const shut = wording("shut", `the account ${name}`);
   const first = {

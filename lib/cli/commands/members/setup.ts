@@ -63,8 +63,10 @@ const CLUSTER_ID_BYTES = 8;
 const STATE_DIRECTORY = "/var/lib/gossipcheck";
 const TOKEN_PEERS_MAX = 5;
 const POLL_MS = 250;
-/** How many members are asked to connect back to a new member, and how often. One attempt takes up to 5 s. */
-const [ASKED_MAX, REACH_ATTEMPTS] = [3, 2];
+/** How many members are asked to connect back to a new member. */
+const ASKED_MAX = 3;
+/** How often they are asked. One attempt takes up to 5 s. */
+const REACH_ATTEMPTS = 2;
 
 /** Starts a new cluster. Returns the exit code; raises `UsageError` and `HostError`. */
 export async function init(context: ContextOf<"init">): Promise<number> {

@@ -382,7 +382,8 @@ async function printHeading(context: ContextOf<"apply">, { name, plan }: FleetSt
     printLine(context, `schedule ${name}`);
   }
   if (showsFiles && differences.length > 0) {
-    const [before, after] = [plan.versions.present?.checks, plan.next.present?.checks];
+    const before = plan.versions.present?.checks;
+    const after = plan.next.present?.checks;
     context.print(fileDifferences(before, after, context.color));
     context.print(await folderDifferences(context, before, after));
   }
@@ -429,7 +430,8 @@ function withinLimit(
   { schedules }: ClusterFacts,
 ): FleetStep[] {
   const isNew = ({ name }: FleetStep) => !schedules.some((each) => each.name === name);
-  const [steps, left] = [[] as FleetStep[], [...removals]];
+  const steps = [] as FleetStep[];
+  const left = [...removals];
   let count = schedules.length;
   for (const step of writes) {
     for (count += Number(isNew(step)); isNew(step) && count > SCHEDULES_MAX; count--) {

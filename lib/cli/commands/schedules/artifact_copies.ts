@@ -13,8 +13,10 @@ import { repliesTo } from "../daemon_replies.ts";
 import { ifInterrupted } from "../interrupted.ts";
 import type { Plan } from "./schedule_plan.ts";
 
-/** The polling interval starts at the first value, and doubles up to the second. */
-const [POLL_FIRST_MS, POLL_MAX_MS] = [20, 500];
+/** The first polling interval. */
+const POLL_FIRST_MS = 20;
+/** The polling interval doubles up to this value. */
+const POLL_MAX_MS = 500;
 
 /** Waits, up to `-timeout`, until another member has all artifacts of a written change. Warns if none has. */
 export async function awaitCopies(plan: Plan, change: ScheduleChange): Promise<void> {

@@ -87,7 +87,8 @@ async function awaitResults(
   const nodes = first.members.filter((each) => each.schedules.includes(name))
     .map((each) => each.name);
   const holders = new Set(receipts.filter(({ state }) => state === "held").map(({ node }) => node));
-  const [open, decided] = [new Set(nodes).intersection(holders), new Set<string>()];
+  const open = new Set(nodes).intersection(holders);
+  const decided = new Set<string>();
   const waiting = new Set<string>();
   const found: StageFailureRecord[] = [];
   let failures: StageFailureRecord[] = [];

@@ -45,7 +45,8 @@ export async function folderDifferences(
 export function compareLists(before: readonly ListEntry[], after: readonly ListEntry[]): string[] {
   const [from, to] = [before, after].map((list) => new Map(list.map((one) => [one.path, one])));
   return [...new Set([...from!.keys(), ...to!.keys()])].sort().flatMap((path) => {
-    const [old, entry] = [from!.get(path), to!.get(path)];
+    const old = from!.get(path);
+    const entry = to!.get(path);
     const name = (path || ".") + ((entry ?? old)!.type === "directory" ? "/" : "");
     if (!old || !entry) return path === "" ? [] : `${old ? "-" : "+"} ${name}`;
     const changes = listChanges(old, entry);

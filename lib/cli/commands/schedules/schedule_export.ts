@@ -42,7 +42,8 @@ export async function exportSchedules(context: CommandContext, directory: string
     }
     if (present === undefined) continue;
     if (info.paused) warn(context, `schedule ${name} is paused, which the file does not say`);
-    const [file, text] = [`checks/${name}.yaml`, await yamlOf(present.checks.map(writtenCheck))];
+    const file = `checks/${name}.yaml`;
+    const text = await yamlOf(present.checks.map(writtenCheck));
     texts.set(join(directory, file), text);
     listed.set(name, { file, ...(isGossFile(text) && { format: "yaml" }), ...keysOf(present) });
   }

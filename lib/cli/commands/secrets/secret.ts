@@ -69,7 +69,8 @@ async function planSet(given: ContextOf<"secret">, name: string): Promise<Secret
   const context = sendAhead(given, (api) => [api.members(), api.entry(SECRETS, name)]);
   const api = apiOf(context);
   const [known] = await askSecrets(context, name);
-  const [members, current] = [await api.members(), await api.entry(SECRETS, name)];
+  const members = await api.members();
+  const current = await api.entry(SECRETS, name);
   requireKnownNames(target, members);
   const mistyped = target.where && mistypedCondition(target.where, members);
   if (mistyped || selectMembers(members, target).length === 0) {

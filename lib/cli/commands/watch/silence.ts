@@ -150,7 +150,8 @@ export function silencesOutput(
   };
   const rows = silences.map((silence) => {
     const { id, nodes, target, author, comment } = silence;
-    const [schedule, check] = [formatCovered(silence, "schedule"), formatCovered(silence, "check")];
+    const schedule = formatCovered(silence, "schedule");
+    const check = formatCovered(silence, "check");
     const { nextAtMs, endsAtMs, untilMs = endsAtMs, windows } = silence;
     const names = [nodes && foldNames(nodes).join(","), target].filter(Boolean).join("; ") || "*";
     const cron = windows?.cron ?? "";

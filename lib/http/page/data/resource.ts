@@ -40,7 +40,9 @@ export function useResource<T>(
   const [read, setRead] = useState<Read<T>>();
   useEffect(() => {
     if (path === "") return undefined;
-    let [isActive, isReading, isDue] = [true, false, false];
+    let isActive = true;
+    let isReading = false;
+    let isDue = false;
     const readOnce = async () => {
       const { epoch } = connection;
       try {

@@ -54,7 +54,8 @@ export function FleetStatus({ children }: { children?: ComponentChildren }): VNo
 /** The status of the members that `target` and `nodes` of a query select. */
 export function useStatus({ target, nodes }: PageQuery): ApiResource<StatusRecord> {
   const path = target || nodes ? withQuery("status", { passing: "false", target, nodes }) : "";
-  const [all, selected] = [useContext(FLEET), useResource<StatusRecord>(path, TOPICS)];
+  const all = useContext(FLEET);
+  const selected = useResource<StatusRecord>(path, TOPICS);
   return path === "" ? all : selected;
 }
 

@@ -56,7 +56,8 @@ export function listSteps(
   const totals = bar.map((step) => step.reduce((sum, seconds) => sum + seconds, 0));
   const first = totals.findIndex((total) => total > 0);
   return bar.map((step, index) => {
-    const [fromMs, total] = [Date.parse(from) + index * step_ms, totals[index]!];
+    const fromMs = Date.parse(from) + index * step_ms;
+    const total = totals[index]!;
     const lengthMs = Math.min(step_ms, Math.max(1, nowMs - fromMs));
     const recordedMs = 1_000 * total / Math.max(1, members);
     return {

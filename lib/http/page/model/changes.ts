@@ -108,7 +108,8 @@ export function listChanges(
 function joinEqual(single: readonly ChangeRow[]): ChangeRow[] {
   const latest = new Map<string, { readonly row: ChangeRow; readonly nodes: Set<string> }>();
   return single.filter((row) => {
-    const [key, node] = [describeChange(row), row.nodes[0]!];
+    const key = describeChange(row);
+    const node = row.nodes[0]!;
     const same = latest.get(key);
     const isNew = same === undefined || same.nodes.has(node) ||
       Date.parse(row.at) - Date.parse(same.row.at) >= TOGETHER_MS;

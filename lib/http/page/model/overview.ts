@@ -72,7 +72,8 @@ export function sectionsOf(status: StatusRecord, nowMs: number, text?: string): 
       ),
     };
   }).filter(({ failing, others }) => !text || failing.length + others.length > 0).sort((a, b) => {
-    const [first, second] = [a.failing[0], b.failing[0]];
+    const first = a.failing[0];
+    const second = b.failing[0];
     return (first && second ? compareUrgency(first, second) : Number(!first) - Number(!second)) ||
       Number(IDLE.includes(a.tone)) - Number(IDLE.includes(b.tone)) ||
       compareTones(a.tone, b.tone) ||

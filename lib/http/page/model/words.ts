@@ -98,7 +98,8 @@ export function zoneText(timeMs: number, timeZone?: string): string {
 /** The start of a step of a bar in the local zone: `14:02`, `Mon 14:00` or `Jan 31`. */
 export function stepText(timeMs: number, period: string): string {
   const time = new Date(timeMs);
-  const [date, clock] = [time.toDateString(), time.toTimeString().slice(0, 5)];
+  const date = time.toDateString();
+  const clock = time.toTimeString().slice(0, 5);
   if (period === "month") return date.slice(4, 10);
   return period === "hour" ? clock : `${date.slice(0, 3)} ${clock}`;
 }
@@ -159,7 +160,8 @@ export function describeWork(
 
 function describeDone(outcome: Worded, output: string): string {
   const last = lastLine(output);
-  const [file, path] = [findFileReport(output), findReasonPath(outcome.reason ?? "")];
+  const file = findFileReport(output);
+  const path = findReasonPath(outcome.reason ?? "");
   if (!file || !path) return describeCopy(outcome, last) ?? (last || "ran the action");
   return `${file.verb} ${path} (${file.changes})${last === file.line ? "" : `; then: ${last}`}`;
 }

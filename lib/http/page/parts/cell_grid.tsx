@@ -100,7 +100,8 @@ export function CellGrid(
     const toColumn = Math.min(Math.max(column + right, 0), columns.length - 1);
     select({ node: members[toRow]!.node, column: toColumn });
     const box = scroller.current!;
-    const [top, left] = [toRow * ROW_HEIGHT, toColumn * columnWidth];
+    const top = toRow * ROW_HEIGHT;
+    const left = toColumn * columnWidth;
     box.scrollTo(
       Math.min(left, Math.max(box.scrollLeft, left + columnWidth + nameWidth - box.clientWidth)),
       Math.min(top, Math.max(box.scrollTop, top + ROW_HEIGHT + headHeight - box.clientHeight)),

@@ -13,7 +13,8 @@ import { Clock, Elapsed, Remaining } from "./time.tsx";
 export function JobRuns(
   { job, members }: { job: ScheduleRecord; members: readonly MemberStatusRecord[] },
 ): VNode {
-  const [last, next] = [findLastRun(members, job.name), job.next_run_at];
+  const last = findLastRun(members, job.name);
+  const next = job.next_run_at;
   return (
     <div class="runs">
       <Fields

@@ -306,7 +306,8 @@ function Results(
 /** Shows an output as a diff against the most common output, or in full. */
 function Compared({ group, usual }: { group: ResultGroup; usual: ResultGroup }): VNode {
   const [isWhole, setWhole] = useState(false);
-  const [text, usualText] = [outputOf(group), outputOf(usual)];
+  const text = outputOf(group);
+  const usualText = outputOf(usual);
   const lines = useMemo(() => differences(usualText, text), [usualText, text]);
   if (lines === undefined) return <Output text={text} />;
   return (

@@ -107,7 +107,8 @@ function Row({ batch }: { batch: BatchRecord }): VNode {
     planned = 0,
   } = counts ??
     {};
-  const [state, failing] = [batchState(batch), not_passing - planned];
+  const state = batchState(batch);
+  const failing = not_passing - planned;
   const sender = describeSender(batch);
   return (
     <div class="summary">

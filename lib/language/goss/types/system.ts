@@ -92,7 +92,8 @@ export const GOSS_COMMAND: GossType = {
     if (status === undefined && !resource.flag("skip")) {
       throw new AttributeError("exit-status", "is missing; Goss fails each command without it");
     }
-    const [stdout, stderr] = [resource.lines("stdout"), resource.lines("stderr")];
+    const stdout = resource.lines("stdout");
+    const stderr = resource.lines("stderr");
     // A list of line patterns does not see the final line break, but any other matcher gets the whole output.
     const isWhole = [stdout, stderr].some((each) => each && !Array.isArray(each.value));
     return {
