@@ -7,6 +7,7 @@ import type { RolloutStanding } from "../model/progress.ts";
 import { cutText } from "../status/text/display_width.ts";
 import { phaseLines } from "../status/text/phases.ts";
 import { type BatchCounts, skippedCount } from "../status/verdict.ts";
+import { DOWN } from "../status/view/labels.ts";
 import { DEFAULT_COLUMNS, RedrawnLines, type RedrawnLinesOptions } from "./redrawn_lines.ts";
 
 const INDENT = "  ";
@@ -54,7 +55,7 @@ export class ProgressLine extends RedrawnLines {
     const skipped = skippedCount(now);
     const text = [
       `${now.answered}/${now.nodes} answered`,
-      ...(now.unreached === 0 ? [] : [`${now.unreached} unreachable`]),
+      ...(now.unreached === 0 ? [] : [`${now.unreached} ${DOWN}`]),
       ...(now.refused === 0 ? [] : [`${now.refused} refused`]),
       ...(skipped === 0 ? [] : [`${skipped} skipped`]),
       `${now.notPassing} ${isDryRun ? "differing" : "failing"}`,

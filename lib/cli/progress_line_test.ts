@@ -36,7 +36,7 @@ Deno.test("the line is redrawn in place while the batch runs, and erased at its 
   assertEquals(written.length, 12);
   assertEquals(written[0], "\r\x1b[K0/3 answered, 0 failing, 0.0s");
   assertEquals(written[1], "\r\x1b[K1/3 answered, 0 failing, 0.1s");
-  assertEquals(written[10], "\r\x1b[K2/3 answered, 1 unreachable, 0 failing, 1 repaired, 1.0s");
+  assertEquals(written[10], "\r\x1b[K2/3 answered, 1 down, 0 failing, 1 repaired, 1.0s");
   assertEquals(written[11], "\r\x1b[K");
   assertEquals(time.pending, 0);
 });

@@ -9,7 +9,7 @@ import { clustersOnScreen } from "../../status/clusters/clusters_screen.ts";
 import { joinReports } from "../../status/clusters/joined_report.ts";
 import type { FleetStatus } from "../../status/fleet_model.ts";
 import { statusLines, statusRecord } from "../../status/records/fleet_records.ts";
-import { fleetReport } from "../../status/fleet/fleet_report.ts";
+import { chooseNoteStyle, fleetReport } from "../../status/fleet/fleet_report.ts";
 import { reportFormat } from "../../status/formats/registry.ts";
 import { isForScreen } from "../../status/text/blocks.ts";
 import type { CommandContext, ContextOf } from "../commands/context.ts";
@@ -83,7 +83,7 @@ function screenOf(
   const join = () =>
     joinReports(
       parts.map(({ report, ...part }): ClusterPart<BatchReport> => (
-        { ...part, report: report && fleetReport(report) }
+        { ...part, report: report && fleetReport(report, chooseNoteStyle(output, terminal)) }
       )),
       { isStatus: true, verbose },
     );

@@ -47,7 +47,7 @@ const SENDING = {
     value: anyText("ID"),
     unset: "all members",
     meaning: "Select only the members that failed in the earlier batch with this id. A member " +
-      "counts as failed if it was unreachable, if it refused the batch, or if one of its checks " +
+      "counts as failed if it was down, if it refused the batch, or if one of its checks " +
       "had a failure, a warning or an error. Members that have not reported yet are listed, but " +
       "not selected. The daemon through which the earlier batch was sent must be running. You " +
       "can narrow the selection with -target and -nodes.",
@@ -422,7 +422,7 @@ export const BATCH_COMMANDS = {
       0: "All files were downloaded.",
       1: "A member does not have the file, cannot read it, or refuses to send it.",
       2: INVALID_USAGE,
-      3: "A member is unreachable.",
+      3: "A member is down.",
       4: NO_DAEMON,
     },
     examples: ["fetch /var/log/syslog logs", "fetch -nodes db-1 -max-size 8G /srv/db.dump ."],
@@ -436,7 +436,7 @@ export const BATCH_COMMANDS = {
       "alive-only": {
         ...SHARED_FLAGS["alive-only"],
         meaning: "Skip the members that appear to be down, that is, whose state is `failed` or " +
-          "`suspect`. The report lists them, but does not count them as unreachable.",
+          "`suspect`. The report lists them, but they do not make it incomplete.",
       },
       "max-size": {
         field: "maxFileBytes",

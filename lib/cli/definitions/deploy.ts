@@ -161,7 +161,7 @@ export const DEPLOY_COMMANDS = {
       0: "The plan can be deployed.",
       1: "A step of the plan cannot work, or you gave -strict and something would change.",
       2: "The command line or a file is invalid.",
-      3: "A member is unreachable. With -strict, the code is also 3 if gcheck " +
+      3: "A member is down. With -strict, the code is also 3 if gcheck " +
         "cannot tell whether a schedule would change, because some of its values are hidden " +
         "from your token.",
       4: NO_DAEMON,

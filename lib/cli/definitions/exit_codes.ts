@@ -31,6 +31,6 @@ export const CHANGE_EXIT_CODES = {
   1: "A member refused the change, or already has a newer change.",
   2: "The command line is invalid, or names something that does not exist. " +
     "Nothing was sent.",
-  3: "A member is unreachable, or its gossipcheck version is too old for the change.",
+  3: "A member is down, or its gossipcheck version is too old for the change.",
   4: NO_DAEMON,
 } as const;

@@ -222,7 +222,7 @@ export const SCHEDULE_COMMANDS = {
         "fails.",
       2: "The command line or a file is invalid, or there is no such schedule. " +
         "Nothing was sent.",
-      3: "A member is unreachable, or its gossipcheck version is too old for the " +
+      3: "A member is down, or its gossipcheck version is too old for the " +
         "change. With -wait, the code is also 3 if a member has not reported a result.",
     },
     examples: [
@@ -290,7 +290,7 @@ export const SCHEDULE_COMMANDS = {
         "failed. With -wait, the code is also 1 if a check still fails. With `-dry-run " +
         "-strict`, it is 1 if something would change.",
       2: "The command line or a file is invalid. Nothing was sent.",
-      3: "A member is unreachable, or its gossipcheck version is too old for the " +
+      3: "A member is down, or its gossipcheck version is too old for the " +
         "change. With -wait, the code is also 3 if a member has not reported a result.",
     },
     examples: ["apply fleet.yaml -dry-run", "apply fleet.yaml -prune -batch-size 1,50%"],

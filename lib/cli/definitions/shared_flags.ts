@@ -241,7 +241,7 @@ export const SHARED_FLAGS = {
     on: true,
     off: false,
     meaning: "Do not wait for the members that appear to be down, that is, whose state is " +
-      "`failed` or `suspect`. The report lists them, but does not count them as unreachable. " +
+      "`failed` or `suspect`. The report lists them, but they do not make it incomplete. " +
       "A member that is down still runs the batch if it comes back before the batch expires.",
   },
   "batch-size": {
@@ -264,7 +264,7 @@ export const SHARED_FLAGS = {
     default: "0",
     meaning: "With -batch-size: how many members may fail without stopping the roll-out, as a " +
       "number or a percentage. With 0, the first failure stops the roll-out, and with 1, the " +
-      "second failure stops it. A member counts as failed if it is unreachable, if it refuses " +
+      "second failure stops it. A member counts as failed if it is down, if it refuses " +
       "the batch, or if one of its checks fails or has an error. Warnings do not count. The flag " +
       "counts differently for a schedule: a schedule with `-max-failures 1` halts its repairs at " +
       "the first failure.",

@@ -70,7 +70,7 @@ export const WATCH_COMMANDS = {
     exitCodes: {
       0: "The events were shown.",
       2: INVALID_USAGE,
-      3: "A member is unreachable, so its events are missing.",
+      3: "A member is down, so its events are missing.",
       4: NO_DAEMON,
     },
     examples: ["history -since 7d web", "history -diff -nodes web-2"],

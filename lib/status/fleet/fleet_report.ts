@@ -41,8 +41,8 @@ import { describeDegradations } from "../degradation.ts";
 const MORE_LABEL = "(more)";
 const PASS = { status: "pass" } as const;
 
-/** How the notes of a report state Unix times. */
-export interface NoteTimes {
+/** How the notes of a report state Unix times, and the members that are down. */
+export interface NoteStyle {
   /** The counts of a last known state, with the time of its summary. */
   readonly lastKnown: (counts: string, timeMs: number) => string;
   /** The time of a job's next run. */
@@ -51,13 +51,20 @@ export interface NoteTimes {
   readonly silence: (silence: SilenceInfo) => string;
   /** Set by the screen, which has its own line and label for the members that are down. */
   readonly omitsFailed?: true;
+  /** Whether a member is called `down`, and not `failed` as in piped text and JSON. */
+  readonly usesLabels?: true;
 }
 
-const DATES: NoteTimes = {
+const DATES: NoteStyle = {
   lastKnown: (counts, timeMs) => `last known at ${timeText(timeMs)}: ${counts}`,
   future: timeText,
   silence: (silence) => `silence ${silence.id} ${silenceText(silence)}`,
 };
+
+/** The style of the notes for an output format. Only text on a terminal uses the labels of the screen. */
+export function chooseNoteStyle(output: string, terminal: boolean): NoteStyle {
+  return output === "text" && terminal ? { ...DATES, usesLabels: true } : DATES;
+}
 
 /** One check of a member. */
 export interface StatusResult {
@@ -71,9 +78,9 @@ export interface StatusResult {
 
 /**
  * The report on a status. Checks are named `SCHEDULE/CHECK`. A member whose results are missing or
- * old makes it incomplete, unless no schedule applies to it. `time` formats the times in its notes.
+ * old makes it incomplete, unless no schedule applies to it. `style` words its notes.
  */
-export function fleetReport(status: FleetStatus, time: NoteTimes = DATES): BatchReport {
+export function fleetReport(status: FleetStatus, style: NoteStyle = DATES): BatchReport {
   const builder = new ReportBuilder();
   const watched = status.members.filter(isWatched).map(withRepairs);
   const since = new Map<CheckResult, number>();
@@ -98,8 +105,8 @@ export function fleetReport(status: FleetStatus, time: NoteTimes = DATES): Batch
   const report = builder.report();
   const verdict = gaps.size + problems.length > 0 ? "incomplete" : report.verdict;
   const notes = [
-    ...notesOf(status, time),
-    ...describeJobs(status, time.future),
+    ...notesOf(status, style),
+    ...describeJobs(status, style.future),
     ...problems.map((each) => each === NO_SCHEDULE.problem ? NO_SCHEDULE.note : each),
   ].map(
     printable,
@@ -313,7 +320,7 @@ function problemsOf(status: FleetStatus): string[] {
 }
 
 /** The lines under the table. */
-function notesOf({ members, schedules, silences = [] }: FleetStatus, time: NoteTimes): string[] {
+function notesOf({ members, schedules, silences = [] }: FleetStatus, style: NoteStyle): string[] {
   const lines = (head: (member: MemberStatus) => readonly string[]) => {
     const heads = members.flatMap((member) => head(member).map((text) => ({ text, member })));
     return Array.from(Map.groupBy(heads, ({ text }) => text), ([text, same]) => {
@@ -323,13 +330,15 @@ function notesOf({ members, schedules, silences = [] }: FleetStatus, time: NoteT
     });
   };
   const label = (member: MemberStatus) =>
-    time.omitsFailed ? labelMemberState(member.standing) : standingText(member);
+    style.omitsFailed || style.usesLabels
+      ? labelMemberState(member.standing)
+      : standingText(member);
   const gaps = lines((member) =>
     member.why !== undefined && isWatched(member) &&
-      !(time.omitsFailed && member.standing === "failed")
-      ? [gapText(member)]
+      !(style.omitsFailed && member.standing === "failed")
+      ? [gapText(member, label(member))]
       : []
-  ).map(({ group, line }) => line + lastKnownText(group, time));
+  ).map(({ group, line }) => line + lastKnownText(group, style));
   const others = [
     lines(({ drain }) =>
       drain?.isChanging
@@ -357,7 +366,7 @@ function notesOf({ members, schedules, silences = [] }: FleetStatus, time: NoteT
     ),
   ].flat().map(({ line }) => line);
   // Accepted failures are already shown in the table.
-  const held = silences.filter(({ kind }) => kind !== "accept").map(time.silence);
+  const held = silences.filter(({ kind }) => kind !== "accept").map(style.silence);
   return [
     ...gaps,
     ...others,
@@ -372,12 +381,12 @@ function standingText({ standing }: MemberStatus): string {
   return standing.replace("_", " ");
 }
 
-function gapText(member: MemberStatus): string {
-  return `${member.standing === "failing" ? "incomplete" : standingText(member)}, ${member.why}`;
+function gapText(member: MemberStatus, label: string): string {
+  return `${member.standing === "failing" ? "incomplete" : label}, ${member.why}`;
 }
 
 /** The counts of the members' last runs, and the latest time at which one of them was heard. */
-function lastKnownText(group: readonly MemberStatus[], time: NoteTimes): string {
+function lastKnownText(group: readonly MemberStatus[], style: NoteStyle): string {
   const known = group.filter(({ stale, runs }) => stale && runs.length > 0);
   if (known.length === 0) return "";
   const runs = known.flatMap(({ runs }) => runs);
@@ -386,7 +395,7 @@ function lastKnownText(group: readonly MemberStatus[], time: NoteTimes): string 
     `${sum(runs, "pass") + sum(runs, "repaired")} passed`,
     ...countIfAny(sum(runs, "fail") + sum(runs, "warning") + sum(runs, "error"), "did not"),
   ];
-  return `; ${time.lastKnown(counts.join(", "), heardAtMs)}`;
+  return `; ${style.lastKnown(counts.join(", "), heardAtMs)}`;
 }
 
 function scheduleNotes(schedule: ScheduleInfo): string[] {

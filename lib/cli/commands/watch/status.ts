@@ -8,7 +8,7 @@ import { printable } from "../../../base/printable.ts";
 import type { History, TimelineEvent } from "../../../status/fleet_model.ts";
 import type { BatchInfo } from "../../../status/read_model.ts";
 import { historyRecord, statusLines, statusRecord } from "../../../status/records/fleet_records.ts";
-import { fleetReport } from "../../../status/fleet/fleet_report.ts";
+import { chooseNoteStyle, fleetReport } from "../../../status/fleet/fleet_report.ts";
 import { reportFormat } from "../../../status/formats/registry.ts";
 import { foldNames } from "../../../status/name_list.ts";
 import { timelineOf } from "../../../status/timeline.ts";
@@ -223,7 +223,7 @@ async function watch(
 async function fetchScreen(context: ContextOf<"status">): Promise<StatusScreen> {
   const { settings: { output, watch }, color, terminal, columns, verbose } = context;
   const status = await readStatus(context);
-  const report = fleetReport(status);
+  const report = fleetReport(status, chooseNoteStyle(output, terminal));
   const format = reportFormat(output);
   const options = { color, terminal, columns, verbose, showPassing: verbose };
   const exitStatus = format.exitStatus?.(report) ?? report.exitStatus;
