@@ -34,7 +34,6 @@ import type { Silences } from "../silences/silences.ts";
 import type { Runner } from "../run/runner.ts";
 import { within } from "../runtime/on_abort.ts";
 import type { Schedules } from "../schedules/schedules.ts";
-import { coversMember } from "../status/silence_model.ts";
 import { nodePolicy } from "../trust/node_policy.ts";
 import { Trust } from "../trust/trust.ts";
 import { Batches } from "./batches.ts";
@@ -254,7 +253,7 @@ export class Daemon {
       peers: node.peers,
       schedules,
       drains,
-      isInMaintenance: (member) => hasCurrentOrPlannedMaintenance(silences, member),
+      isInMaintenance: (member) => silences.isInMaintenance(member),
       signal: guarded.closing,
     });
 
@@ -407,9 +406,4 @@ export class Daemon {
       "-target cannot select it by facts: shorten some tags";
     log.write("warn", "facts_not_published", message);
   }
-}
-
-/** Unlike `Silences.isInMaintenance`, this also counts a maintenance whose window has not begun. */
-function hasCurrentOrPlannedMaintenance(silences: Silences, member: string): boolean {
-  return silences.list().some((each) => each.kind === "maintenance" && coversMember(each, member));
 }
