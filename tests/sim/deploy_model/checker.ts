@@ -170,7 +170,11 @@ function excuseFailure(trace: Trace, command: Command): Allowance | undefined {
       return [];
     }
     if (nodes.every((node) => isHit(trace, node))) return ["struck during its change"];
-    if (isLast && text.includes("not drained within 2m: it is the last server")) {
+    // A canary that was cut off keeps its lease, so the last server does not even ask to be drained.
+    if (
+      isLast &&
+      /not drained within 2m: it is the last server|other members are repairing/.test(text)
+    ) {
       return ["last server"];
     }
     const isLockedOut = nodes.every((node) => frozen.includes(node)) && text.includes("answers");

@@ -275,13 +275,19 @@ export class Player implements Estate {
     if (sequel === "stored rollback" && hasBegun) {
       return await this.start("rollback -yes", old, "ada");
     }
-    if (sequel === "rollback") {
+    // After the commit, `schedule rollback` would take back only one schedule of a change that has passed.
+    if (sequel === "rollback" && !await this.#isCommitted()) {
       for (const name of SCHEDULES.toReversed()) {
         const shown = JSON.parse(await this.ask(`schedule show ${name} -o json`));
         if (shown.staged_nodes) return await this.start(`schedule rollback ${name}`, old, "ada");
       }
     }
     return await this.deploy(sequel === "repeat" ? wanted : old);
+  }
+
+  async #isCommitted(): Promise<boolean> {
+    const [last] = JSON.parse(await this.ask("deployments -o json")).deployments;
+    return last?.schedules.every(({ state }) => state === "deployed");
   }
 
   async #step(stepMs = STEP_MS): Promise<void> {

@@ -168,11 +168,13 @@ function drawRound(random: SeededRandom): Round {
     staysAway: random.chance(0.4),
     sequel: random.pick(["repeat", "rollback", "old files"]),
   };
+  const hasNewPassword = flaw === "misread password" || edits.includes("password");
   // `gcheck rollback` restores neither a password nor a column.
-  const isReversible = flaw !== "misread password" &&
-    !edits.some((edit) => edit === "password" || edit === "rename");
+  const isReversible = !hasNewPassword && !edits.includes("rename");
   const isStored = round.sequel !== "repeat" && isReversible && length !== 2;
-  return isStored ? { ...round, sequel: "stored rollback" } : round;
+  // After the database's new password, the health check would never pass before the member's change.
+  const hasHiccup = round.hasHiccup && !hasNewPassword;
+  return { ...round, hasHiccup, sequel: isStored ? "stored rollback" : round.sequel };
 }
 
 function drawDisturbance(random: SeededRandom, kind: Disturbance["kind"]): Disturbance {

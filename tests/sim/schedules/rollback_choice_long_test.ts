@@ -124,6 +124,22 @@ Deno.test("after a new password, rollback takes back no release", async () => {
   }
 });
 
+Deno.test("a rollback in the middle of a commit leaves one password in use", async () => {
+  using lab = await withSecret();
+  lab.files.password = "second-password";
+  const interruption = new AbortController();
+  const findStage = (name) =>
+    lab.world.daemons[0].daemon.schedules.list().find((each) => each.name === name).stage;
+  await lab.start("deploy fleet.json", { context: { interrupted: interruption.signal } });
+  for (let ms = 0; ms < 10_000 && (findStage("db") || !findStage("app")); ms += 2) {
+    await lab.world.pass(2);
+  }
+  interruption.abort();
+  assertStringIncludes(await lab.run("schedule rollback app"), "ending the unfinished deployment");
+  await lab.world.pass(5_000);
+  assertEquals(lab.values(), Array(3).fill("second-password"));
+});
+
 Deno.test("without a name, each rollback takes back the deployment before, of whichever schedule", async () => {
   using lab = await start(1);
   lab.files["fleet.json"] = fleetOf({ db: {}, app: {} });

@@ -5,7 +5,12 @@
  */
 import type { WrittenEntry } from "../../../api/entry_changes.ts";
 import { printable } from "../../../base/printable.ts";
-import { type Deployment, findStepIndex, shortenId } from "../../../deployments/record.ts";
+import {
+  type Deployment,
+  findStepIndex,
+  listRolledBack,
+  shortenId,
+} from "../../../deployments/record.ts";
 import type { DeploymentView } from "../../../deployments/report.ts";
 import { pause } from "../../../runtime/on_abort.ts";
 import type { Signer } from "../../signed_submission.ts";
@@ -28,6 +33,8 @@ const POLL_MS = 1_000;
 export interface EndedDeployment {
   readonly recoveries: ReadonlyMap<string, Recovery>;
   readonly written: ReadonlyMap<string, WrittenEntry>;
+  /** Whether its commit was completed. A `withdrawn` schedule must then be rolled back like any other. */
+  readonly isCompleted: boolean;
 }
 
 /** The running deployment of one of these schedules, other than `own`. */
@@ -86,7 +93,9 @@ export async function endUnfinished(
   );
   const from = Math.min(...withdrawn.map((name) => findStepIndex(deployment, name)));
   const cause = `${context.user() ?? "an operator"} has rolled it back`;
-  const reported = deployment.state === "committed" && withdrawn.length === 0
+  const isCompleted = deployment.state === "committed" &&
+    (withdrawn.length === 0 || hasFinalSecret(await session.read(), from));
+  const reported = isCompleted
     ? new Map<string, Recovery>()
     : await abortDeployment(session, { from, cause });
   // A corrected version must not wait for the inspection of a rollback that nobody has asked for now.
@@ -100,7 +109,19 @@ export async function endUnfinished(
         failureText("not rolled back", lasting, context),
     );
   }
-  return { recoveries, written };
+  return { recoveries, written, isCompleted };
+}
+
+/**
+ * Whether an abort would discard a new secret that an interrupted commit has made final in some schedule. A
+ * database would then keep the new password, and its clients would get the old one.
+ */
+function hasFinalSecret({ deployment, entries }: DeploymentView, from: number): boolean {
+  const undone = listRolledBack(deployment, from);
+  return deployment.steps.some(({ schedule, secrets, stages }, index) => {
+    const isFinal = stages !== undefined && !entries[index]!.hasStage;
+    return isFinal && secrets.length > 0 && undone.includes(schedule);
+  });
 }
 
 async function verifyRollback(

@@ -79,8 +79,9 @@ export class DeployTransaction {
     return this.#session?.deployment;
   }
 
-  /** The last schedule that has a stage. */
+  /** The last schedule that has a stage, unless all have passed. */
   get unfinished(): string | undefined {
+    if (this.deployment?.state === "committed") return undefined;
     return this.#steps.findLast(({ state }) => state === "staged")?.plan.name;
   }
 

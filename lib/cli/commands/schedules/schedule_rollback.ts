@@ -51,6 +51,7 @@ export async function rollBack(context: ContextOf<"schedule">, name: string): Pr
   const view = id && (await readOpenDeployments(context)).find((it) => it.deployment.id === id);
   if (view) {
     const ended = await endUnfinished(context, view.deployment, { withdrawn: [name], signer });
+    if (ended.isCompleted) return await rollBack(context, name);
     const status = printChange(context, {
       ...plan.change,
       receipts: ended.written.get(name)?.receipts ?? [],
