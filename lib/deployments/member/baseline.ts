@@ -27,6 +27,8 @@ export interface ScheduleBaseline {
   readonly warned?: readonly string[] | undefined;
   /** Whether the checks with `severity: warning` have run too. */
   readonly withWarnings?: boolean | undefined;
+  /** The checks that did not run, such as for their `only_if`. Absent in a baseline of 0.8.0. */
+  readonly skipped?: readonly string[] | undefined;
 }
 
 const NAMES = list(text({ max: CHECK_NAME_MAX_BYTES }));
@@ -40,6 +42,7 @@ export const BASELINES: Codec<readonly ScheduleBaseline[]> = list(row<ScheduleBa
   flaky: NAMES,
   warned: optional(NAMES),
   withWarnings: optional(boolean),
+  skipped: optional(NAMES),
 }));
 
 /** Whether a check repairs a path. Its failure is drift, which says nothing about the health of a service. */
@@ -83,6 +86,7 @@ export function makeBaseline(
     flaky: [...failedAtMs.keys()],
     warned: listWarned(probed.results),
     withWarnings: probed.withWarnings,
+    skipped: probed.results.filter((it) => it.outcome.status === "skipped").map((it) => it.check),
   };
 }
 

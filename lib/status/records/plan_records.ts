@@ -112,6 +112,11 @@ export interface DeployedScheduleRecord {
   /** Present if the schedule cannot repair on any member, because it is in this state. */
   readonly state?: "paused" | "halted" | "blocked";
   readonly failures: readonly StageFailureRecord[];
+  /**
+   * The checks of a deployed schedule that fail or cannot run, and did not count, for example because they failed
+   * before. Absent if there are none.
+   */
+  readonly not_passing?: readonly StageFailureRecord[];
   /** After a rollback: the members that are not back in the old state. */
   readonly rollback_failures?: readonly StageFailureRecord[];
   /** After a rollback: the changes that could not be reverted. */

@@ -71,6 +71,8 @@ export class Player implements Estate {
   readonly #waiting = new Map<Disturbance, number>();
   #lastChanged = 1;
   #clients = 0;
+  /** Whether a client of this round has sent its commit. */
+  #hasCommitted = false;
 
   constructor(readonly story: Story, readonly world: DaemonWorld) {}
 
@@ -104,6 +106,7 @@ export class Player implements Estate {
       facts: [],
     };
     if (round.followsApply) await this.#interruptApply();
+    this.#hasCommitted = false;
     this.hasHiccup = !!round.hasHiccup;
     for (const each of round.disturbances ?? []) this.#waiting.set(each, each.skips ?? 0);
     this.#reach("before");
@@ -195,6 +198,7 @@ export class Player implements Estate {
     };
     const request = (asked, options) => {
       if (asked.type === "put_entry") this.#reach("entry");
+      this.#hasCommitted ||= new TextDecoder().decode(asked.entry?.content).includes("committed");
       return client.request(asked, options);
     };
     const interruption = new AbortController();
@@ -276,18 +280,13 @@ export class Player implements Estate {
       return await this.start("rollback -yes", old, "ada");
     }
     // After the commit, `schedule rollback` would take back only one schedule of a change that has passed.
-    if (sequel === "rollback" && !await this.#isCommitted()) {
+    if (sequel === "rollback" && !this.#hasCommitted) {
       for (const name of SCHEDULES.toReversed()) {
         const shown = JSON.parse(await this.ask(`schedule show ${name} -o json`));
         if (shown.staged_nodes) return await this.start(`schedule rollback ${name}`, old, "ada");
       }
     }
     return await this.deploy(sequel === "repeat" ? wanted : old);
-  }
-
-  async #isCommitted(): Promise<boolean> {
-    const [last] = JSON.parse(await this.ask("deployments -o json")).deployments;
-    return last?.schedules.every(({ state }) => state === "deployed");
   }
 
   async #step(stepMs = STEP_MS): Promise<void> {

@@ -104,15 +104,6 @@ for (const schedule of ["app", "watch"]) {
   });
 }
 
-Deno.test("a corrected release has a healthy canary, and then goes to the failing member", async () => {
-  using lab = await start(3);
-  lab.edit("one", "app", check("copes"));
-  const [first, second, last] = listStages(await lab.run("deploy app.json -nodes n*"));
-  lab.world.daemons.find(({ name }) => name === last).break("copes");
-  lab.edit("two", "app", check("copes"));
-  assertEquals(listStages(await lab.run("deploy app.json")), [first, last, second]);
-});
-
 Deno.test("after a new password, rollback takes back no release", async () => {
   using lab = await withSecret();
   lab.files["app.json"].conf = managed("/srv/conf", "two");

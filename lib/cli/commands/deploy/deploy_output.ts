@@ -123,6 +123,7 @@ export function endText(
           "it is repaired when the acceptance ends";
       })
     ),
+    ...schedules.flatMap((each) => describeNotPassing(each, options) ?? []),
     ...schedules.flatMap((each, at) => describeLeavers(each, plan.schedules[at]!, options) ?? []),
     ...result === "deployed" ? [] : list("these schedules stay deployed", select("deployed")),
     ...list("not deployed", select("skipped")),
@@ -134,6 +135,16 @@ export function endText(
     : ["Deploy incomplete.", "yellow"] as const;
   return rollbacks.join("") + linesText(notes, options) +
     `${paint(summary, { style, color: options.color })}\n`;
+}
+
+function describeNotPassing(
+  { schedule, not_passing: all }: DeployedScheduleRecord,
+  options: TextOptions,
+): string | undefined {
+  if (all === undefined) return undefined;
+  const nodes = listNames([...new Set(all.map(({ node }) => node))], options);
+  const checks = listSome([...new Set(all.map(({ check }) => check!))], SUBJECTS_MAX);
+  return `schedule ${schedule} does not pass on ${nodes}; these checks could not verify the change: ${checks}`;
 }
 
 function describeLeavers(

@@ -9,6 +9,7 @@ import { isAtMostWarning } from "../../../model/check.ts";
 import type { MemberStatus } from "../../../status/fleet_model.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
+import type { ChecksByMember } from "./canary.ts";
 import { untilAnswered } from "./session.ts";
 import type { PlanStep } from "./steps.ts";
 
@@ -39,6 +40,13 @@ export class FailingMembers {
     }
   }
 
+  /** Adds the failures of this schedule to those of a plan, which runs no check that depends on a change. */
+  addTo(planned: ChecksByMember): ChecksByMember {
+    return new Map(
+      Array.from(planned, ([node, checks]) => [node, new Set([...checks, ...this.#listOwn(node)])]),
+    );
+  }
+
   /** Sorts members: those that fail in this schedule, those that fail in another one, and the healthy ones. */
   sort(nodes: readonly string[]): string[] {
     const ranks = new Map(nodes.map((node) => [node, this.#rank(node)]));
@@ -67,9 +75,14 @@ export class FailingMembers {
   }
 
   #rank(node: string): number {
-    const failures = [...this.#failures.get(node) ?? []];
-    if (failures.some((check) => check.startsWith(`${this.#schedule}/`))) return 1;
-    return failures.length > 0 ? 2 : 3;
+    if (this.#listOwn(node).length > 0) return 1;
+    return this.#failures.get(node)?.size ? 2 : 3;
+  }
+
+  #listOwn(node: string): string[] {
+    const prefix = `${this.#schedule}/`;
+    const own = [...this.#failures.get(node) ?? []].filter((check) => check.startsWith(prefix));
+    return own.map((check) => check.slice(prefix.length));
   }
 }
 

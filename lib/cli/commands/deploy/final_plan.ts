@@ -5,6 +5,8 @@
 import { EXIT_STATUS } from "../../../base/errors.ts";
 import { isIgnored } from "../../../deployments/record.ts";
 import type { DeployedScheduleRecord, DeployRecord } from "../../../status/records/plan_records.ts";
+import { isAtMostWarning } from "../../../model/check.ts";
+import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
 import { isPurging } from "../../../checks/repairs/traits.ts";
 import { printFailures } from "./deploy_output.ts";
 import type { CommandContext } from "../context.ts";
@@ -69,14 +71,34 @@ export function withFinalPlan(
     { node, check, reason: isChange({ kind }) ? `it would still ${description}` : description }
   ));
   printFailures(context, `schedule ${name} still differs`, failures);
+  const leftOut = new Set([...record.left_out, ...unreached, ...silenced, ...late]);
+  const isDeployed = record.result === "deployed" && failures.length === 0 && !state;
+  const notPassing = isDeployed
+    ? listNotPassing(after).filter(({ node }) => !leftOut.has(node))
+    : [];
   return {
     ...record,
-    left_out: [...new Set([...record.left_out, ...unreached, ...silenced, ...late])],
+    left_out: [...leftOut],
+    ...notPassing.length > 0 && { not_passing: notPassing },
     failures,
     ...state && { state },
     ...leftovers.length > 0 && { not_rolled_back: leftovers },
     ...failures.length > 0 && { result: "failed" },
   };
+}
+
+/** The checks that the judge has excused, and those that could not run because of them. */
+function listNotPassing({ results, draft }: SchedulePreview): StageFailureRecord[] {
+  const own = new Set(draft?.checks.map(({ name }) => name));
+  const found: StageFailureRecord[] = [];
+  for (const [node, byCheck] of results) {
+    for (const [check, { outcome }] of byCheck) {
+      if (own.has(check) && !isAtMostWarning(outcome)) {
+        found.push({ node, check, reason: outcome.reason ?? "" });
+      }
+    }
+  }
+  return found;
 }
 
 /** The result of a deployment whose schedules have these final records. */

@@ -16,7 +16,15 @@ Deno.test("a deploy is complete only if the final plan finds nothing to do on an
   const draft = { checks: [{ name: "conf", isFollowed: true }, { name: "motd" }] };
   for (const [found, ignored, result] of rows) {
     const plan = { name: "app", context: { settings: { ignored } } };
-    const final = { plan, draft, steps: [], unreached: [], silenced: [], ...found };
+    const final = {
+      plan,
+      draft,
+      steps: [],
+      results: new Map(),
+      unreached: [],
+      silenced: [],
+      ...found,
+    };
     assertEquals(findResult([withFinalPlan(step, final)], {}), result, JSON.stringify(found));
   }
 });

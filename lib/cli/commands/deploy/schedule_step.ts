@@ -140,7 +140,7 @@ export class ScheduleStep {
     const { preview, record: { left_out: leftOut } } = this;
     if (!runsAtOnce(preview.draft) || preview.state !== undefined) return [];
     const drifted = new Set(preview.steps.filter(isChange).map(({ node }) => node));
-    return orderMembers(preview, findOldFailures(preview))
+    return orderMembers(preview, this.#failing.addTo(findOldFailures(preview)))
       .filter((node) => !leftOut.includes(node) && (this.#isNew || drifted.has(node)))
       .sort((a, b) => Number(this.#present.has(b)) - Number(this.#present.has(a)));
   }
@@ -192,14 +192,13 @@ export class ScheduleStep {
       else if (stage && this.state === "unsent") await this.store();
       this.#staged = new Set(this.#resumed);
       this.#passedStage = 0;
-      const hasChoice = order.length > (isRollback ? 1 : 2);
-      if (hasChoice) await this.#failing.read(this.#present, this.preview.steps);
+      if (order.length > 1) await this.#failing.read(this.#present, this.preview.steps);
     }
     this.#postponed.clear();
     this.#isDeferred = false;
     await runStages({
       // The canary of a new version must be healthy to prove anything. An old version has been proven.
-      order: isRollback ? this.#failing.sort(order) : order,
+      order: isRollback ? this.#failing.sort(order) : this.order,
       isUrgent: (node) => this.#failing.isUrgent(node),
       sizes: context.settings.rollout ?? DEPLOY_STAGES,
       resumed: this.#resumed,

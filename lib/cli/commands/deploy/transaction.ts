@@ -17,6 +17,8 @@ import { describeCause } from "../../../deployments/cause.ts";
 import { runsAtOnce } from "../../../schedules/timing.ts";
 import type { DeployedScheduleRecord, DeployRecord } from "../../../status/records/plan_records.ts";
 import type { ContextWith } from "../context.ts";
+import { apiOf } from "../daemon_replies.ts";
+import { selectMembers } from "../secrets/secret_plan.ts";
 import { printNextRuns } from "../schedules/schedule_add.ts";
 import { describeResult, printFailures, printProgress } from "./deploy_output.ts";
 import { awaitFinalRun } from "./ending.ts";
@@ -33,6 +35,7 @@ import {
   EndedElsewhere,
   Overtaken,
   readOpenDeployments,
+  untilAnswered,
   writeDeployment,
 } from "./session.ts";
 import { storeVersions } from "./stored_versions.ts";
@@ -235,7 +238,9 @@ export class DeployTransaction {
   }
 
   async #commit(running: RunningDeployment): Promise<Result> {
-    const [context, steps, { secrets }] = [this.#context, this.#steps, this.#compared];
+    const context = this.#context;
+    const steps = this.#steps;
+    const { secrets } = this.#compared;
     running.judge.entries.clear();
     await this.#store(steps);
     await secrets?.promote();
@@ -264,10 +269,14 @@ export class DeployTransaction {
     }
   }
 
+  /** Also waits for the members that have joined too late for a stage, and get the version now. */
   async #awaitFinalRuns(session: DeploymentSession): Promise<void> {
-    for (const { hasWritten, preview: { targeted, state }, record } of this.#steps) {
+    const members = await untilAnswered(this.#context, () => apiOf(this.#context).members());
+    for (const { hasWritten, preview: { draft, state }, record } of this.#steps) {
+      if (!hasWritten || state || draft === undefined) continue;
+      const targeted = selectMembers(members, draft.target).map(({ name }) => name);
       const nodes = targeted.filter((node) => !record.left_out.includes(node));
-      if (hasWritten && !state) await awaitFinalRun(session, record.schedule, nodes);
+      await awaitFinalRun(session, record.schedule, nodes);
     }
   }
 

@@ -1,0 +1,56 @@
+/** What `deploy` does about checks and members that cannot verify a change. */
+import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
+import { check, repaired } from "../simulator/daemons.ts";
+import { managed, startLab } from "./deploy_lab.ts";
+
+function deploy(lab, word, more) {
+  lab.files["app.json"] = { conf: managed("/srv/conf", word), ...more };
+  return lab.run("deploy app.json -nodes n*");
+}
+
+const listStages = (output) => output.match(/(?<=^(?:canary|stage \d) of app: ).*/gm);
+
+Deno.test("a failing member is not the canary, but follows it", async () => {
+  using lab = await startLab(3);
+  const answers = check("answers", { depends_on: "conf" });
+  const [first, second, last] = listStages(await deploy(lab, "one", answers));
+  lab.world.daemons.find(({ name }) => name === first).break("answers");
+  await lab.run("schedule run app");
+  await lab.world.pass(5_000);
+  assertEquals(listStages(await deploy(lab, "two", answers)), [second, first, last]);
+});
+
+Deno.test("the last lines name an old failure, and the health check that it blocks", async () => {
+  using lab = await startLab(1);
+  const more = { ...check("disk"), ...check("answers", { depends_on: ["conf", "disk"] }) };
+  assertNotMatch(await deploy(lab, "one", more), /does not pass/);
+  lab.world.daemons[0].break("disk");
+  assertMatch(
+    await deploy(lab, "two", more),
+    /app does not pass on n0; .*: disk, answers\nDeploy complete/,
+  );
+});
+
+Deno.test("a health check that a change switches off is a new warning, once", async () => {
+  using lab = await startLab(1);
+  const only_if = { type: "file_contains", path: "/srv/conf", check: "one" };
+  const answers = check("answers", { only_if, after: "conf" });
+  await deploy(lab, "one", answers);
+  assertStringIncludes(
+    await deploy(lab, "two", answers),
+    "app/answers has a new warning on n0: it no longer runs",
+  );
+  assertNotMatch(await deploy(lab, "three", answers), /new warning/);
+});
+
+Deno.test("deploy waits for a member that joins during the watch", async () => {
+  using lab = await startLab(1);
+  lab.files["app.json"] = repaired("ready");
+  const { ended } = await lab.start("deploy app.json -nodes n* -stage-delay 20s");
+  await lab.world.pass(3_000);
+  const late = await lab.world.add();
+  late.break("ready");
+  late.machine.repairMs = () => 5_000;
+  const { status, stdout } = await lab.world.until(ended);
+  assertEquals([status, late.machine.broken.size], [0, 0], stdout);
+});
