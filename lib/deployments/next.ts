@@ -320,7 +320,7 @@ function findTransition(
 function isExcused(
   failure: Failure,
   deployment: Deployment,
-  { step, ends, transition: { until, broken, symptoms = [] } }: Situation,
+  { step, ends, transition: { since, until, broken, symptoms = [] } }: Situation,
 ): boolean {
   if (ends === "abandoned" || ends === "rollback") return false;
   const index = findStepIndex(deployment, failure.schedule);
@@ -330,7 +330,12 @@ function isExcused(
   if (step !== until) return step < until;
   const hasFix = findProgress(failure.member, deployment.steps[step]?.schedule)?.isStaged;
   if (ends !== "stage") return false;
-  if (!hasFix || !broken?.has(failure.schedule)) return true;
+  if (!hasFix) return true;
+  // What the fix itself has broken counts at once. With a new secret, no inspection has shown when a failure began.
+  const isCausedByFix = since.get(failure.schedule) === step &&
+    !deployment.steps[step]!.secrets.length;
+  if (isCausedByFix) return false;
+  if (!broken?.has(failure.schedule)) return true;
   const failing = failure.member.report!.regressions.map(nameCheck);
   return symptoms.some((check) => !failing.includes(check));
 }
