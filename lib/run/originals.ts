@@ -136,7 +136,9 @@ export class Originals {
     if (operation.kind !== "write") {
       const status = await host.fileStatus(path, { signal, follow: false });
       if (operation.kind === "attributes") {
-        if (status?.type !== "file") return undefined;
+        if (status?.type !== "file" && status?.type !== "directory") return undefined;
+        // The owners of the entries below are not saved.
+        if (status.type === "directory" && operation.isRecursive) return undefined;
         const old = { mode: status.mode, owner: `${status.userId}`, group: `${status.groupId}` };
         return { takeover: { ...first, before: status.type, attributes: { old, set: {} } } };
       }

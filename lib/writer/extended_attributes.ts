@@ -20,12 +20,20 @@ const CAPABILITY_NAMES = ("chown dac_override dac_read_search fowner fsetid kill
   "mac_override mac_admin syslog wake_alarm block_suspend audit_read perfmon bpf " +
   "checkpoint_restore").split(" ");
 
-/** Gives a new file the attributes of the one that it replaces. Raises `HostError`. */
-export function copyExtended(old: ReadonlyMap<string, Uint8Array>, file: OpenEntry): void {
+/**
+ * Gives a new file the attributes of the one that it replaces. A copy has the same content, so it also gets the
+ * capabilities. Raises `HostError`.
+ */
+export function copyExtended(
+  old: ReadonlyMap<string, Uint8Array>,
+  file: OpenEntry,
+  { isCopy = false } = {},
+): void {
   const inherited = file.readExtended();
   if (inherited.has(ACL) && !old.has(ACL)) file.setExtended(ACL, undefined);
   for (const [name, value] of old) {
-    if (OF_CONTENT.includes(name) || inherited.get(name)?.toHex() === value.toHex()) continue;
+    const applies = !OF_CONTENT.includes(name) || isCopy && name === CAPABILITIES;
+    if (!applies || inherited.get(name)?.toHex() === value.toHex()) continue;
     try {
       file.setExtended(name, value);
     } catch (cause) {
@@ -35,6 +43,11 @@ export function copyExtended(old: ReadonlyMap<string, Uint8Array>, file: OpenEnt
       throw new HostError(`cannot preserve its ${what}: ${(cause as Error).message}`, { cause });
     }
   }
+}
+
+/** Whether a file has any capability. */
+export function hasCapabilities(file: OpenEntry): boolean {
+  return file.readExtended().has(CAPABILITIES);
 }
 
 /** Such as `/usr/bin/app has lost cap_net_raw`; undefined if the attributes have no capability. */

@@ -25,6 +25,8 @@ export interface EntryToStage {
 export interface FileToStage extends EntryToStage {
   readonly chunks: Iterable<Uint8Array>;
   readonly mode: number;
+  /** Whether `chunks` are the content of `old`. */
+  readonly isCopy?: boolean;
   /** In Unix milliseconds. Default: now. */
   readonly modifiedMs?: number | undefined;
 }
@@ -52,12 +54,12 @@ export function openStage({ entry, path }: Directory, host: OrderContext): OpenE
 
 /** Writes a file into a stage, and returns it. Raises `HostError`. */
 export function stageFile(stage: OpenEntry, staged: FileToStage): OpenEntry {
-  const { name, chunks, mode, modifiedMs, old } = staged;
+  const { name, chunks, mode, modifiedMs, old, isCopy = false } = staged;
   const file = stage.createFile(name);
   try {
     for (const chunk of chunks) file.write(chunk);
     adopt(file, staged);
-    if (old !== undefined) copyExtended(old.readExtended(), file);
+    if (old !== undefined) copyExtended(old.readExtended(), file, { isCopy });
     // After the owner, which clears the set-ID bits, and after the ACL, whose mask it sets.
     file.setMode(mode);
     if (modifiedMs !== undefined) file.setTime(modifiedMs);

@@ -43,7 +43,7 @@ export const FILE_ORIGINAL: CheckType = defineRepairedType({
     const takeover = chooseTakeover(takeovers, Number(version));
     if (takeover === undefined) return "this member has saved no earlier state of it";
     const found = takeover.attributes
-      ? await planAttributes(literalPath(path), takeover.attributes, context)
+      ? await planAttributes(literalPath(path), takeover, context)
       : await planContent({ path: literalPath(path), secret }, takeover, context);
     const manager = listManagers().find((it) => takeover.attributes || it.extent !== "attributes");
     return manager && found.length > 0 ? `schedule ${manager.schedule} manages it` : found;
@@ -92,11 +92,12 @@ async function planContent(
 
 async function planAttributes(
   path: string,
-  { old, set }: NonNullable<Takeover["attributes"]>,
+  { before, attributes }: Takeover,
   context: ProbeContext,
 ): Promise<Finding> {
   const status = await context.host.fileStatus(path, { ...context, follow: false });
-  if (status?.type !== "file") return WRITTEN_SINCE;
+  if (status?.type !== before) return WRITTEN_SINCE;
+  const { old, set } = attributes!;
   const has = async (wanted: typeof set) => {
     const { owner, group } = await compareAccounts(status, wanted, context);
     return !owner && !group && (wanted.mode ?? status.mode) === status.mode;

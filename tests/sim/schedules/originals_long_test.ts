@@ -166,3 +166,20 @@ Deno.test("the old version still purges a file that the newer one has added", as
   assertNotMatch(await lab.run("rollback app"), /not rolled back/);
   assertEquals([lab.texts("/srv/a"), lab.texts("/srv/shop/2.conf")], [["hand a\n"], [undefined]]);
 });
+
+Deno.test("rollback restores extended attributes, and the mode of a directory", async () => {
+  using lab = await start(1);
+  const { folders } = lab.world.daemons[0].machine;
+  const names = ["security.capability", "system.posix_acl_access", "user.note"];
+  const extended = new Map(names.map((name) => [name, Uint8Array.of(0, 0, 0, 2, 1)]));
+  folders.entries.get("/srv/a").extended = new Map(extended);
+  lab.put("/srv/data", { type: "directory", mode: 0o750 });
+  await lab.deploy({
+    a: managed("/srv/a", "bad"),
+    data: { type: "file_exists", path: "/srv/data", mode: "0777", repair: true },
+  });
+  assertEquals(folders.status("/srv/a").extended.has("security.capability"), false);
+  assertNotMatch(await lab.run("rollback app"), /not rolled back/);
+  assertEquals(folders.status("/srv/a").extended, extended);
+  assertEquals(folders.status("/srv/data").mode, 0o750);
+});
