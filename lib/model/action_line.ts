@@ -10,6 +10,11 @@ import { splitOutput, wholeOutput } from "./excerpts.ts";
 
 /** The line that replaces the dropped lines. */
 const GAP = "…\n";
+/** What systemd writes into the journal of any unit that starts or stops. */
+const UNIT_ROUTINE = [
+  /^(?:Start|Stopp|Reload)(?:ed|ing) .*\.$/,
+  /^\S+: (?:Deactivated successfully|Succeeded|Scheduled restart job|Consumed )/,
+];
 
 /**
  * The line that represents the output of an action: the line with its error, or else the last line. A dry run
@@ -31,6 +36,12 @@ export function failureLine(output: string): string {
   if (endsWithCause(output)) return lastLine(output);
   const error = findErrorLine(splitOutput(output).output);
   return namesError(error) ? error : lastLine(output);
+}
+
+/** The line of a journal that may explain why its service has ended; empty if there is none. */
+export function journalLine(journal: string): string {
+  const isTelling = (line: string) => namesError(line) || !UNIT_ROUTINE.some((it) => it.test(line));
+  return failureLine(journal.split("\n").filter(isTelling).join("\n"));
 }
 
 /**

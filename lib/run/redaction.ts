@@ -16,7 +16,7 @@ import { checkType } from "../checks/registry.ts";
 import { findManagedPath, findRepair, followingAction } from "../checks/repairs/traits.ts";
 import { redact, type Redacted } from "../checks/secrets/redactor.ts";
 import { listConfidentialLines, type Revealed } from "../checks/secrets/secrets.ts";
-import { failureLine } from "../model/action_line.ts";
+import { failureLine, journalLine } from "../model/action_line.ts";
 import type { ActionEnd, ActionResult, Check, CheckResult } from "../model/check.ts";
 import { listAwaited } from "../model/dependencies.ts";
 import { splitOutput, wholeOutput } from "../model/excerpts.ts";
@@ -131,7 +131,9 @@ export class RunRedactor {
       return { text: `${privateLog?.keep(heading, text) ?? UNKEPT_OUTPUT}\n` };
     }
     if (audience === "admin" || schedule === undefined) return { text };
-    const line = `${this.text(source)} wrote: ${failureLine(text)}`;
+    const cause = journalLine(text);
+    if (cause === "") return { text };
+    const line = `${this.text(source)} wrote: ${cause}`;
     return { text, errorLine: truncateUtf8(line, ERROR_LINE_MAX_BYTES).text };
   }
 
