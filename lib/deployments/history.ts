@@ -16,7 +16,11 @@ import type { DeploymentHost } from "./member/host.ts";
 import { type Deployment, type DeploymentStep, isDeployed, shortenId } from "./record.ts";
 import { RECENT } from "./store.ts";
 import { decodeStoredVersion } from "./versions.ts";
-import { hasDeploymentEnded, summarizeDeployment } from "../status/deployment_story.ts";
+import {
+  hasDeploymentEnded,
+  labelDeployment,
+  summarizeDeployment,
+} from "../status/deployment_story.ts";
 import { awaitsFinalEntry, findOutcome, type OutcomeHost } from "./outcome.ts";
 import { withoutReasons } from "./recovery.ts";
 
@@ -50,7 +54,8 @@ export function listEnds(host: Host): DeploymentEnd[] {
     const open = { ...deployment, rollbackEnd: rollbackEnd && withoutReasons(rollbackEnd) };
     const record = describe(open, host);
     if (node === undefined || !hasDeploymentEnded(record)) return [];
-    return { atMs, node, reason: summarizeDeployment(record) };
+    const isRoutine = labelDeployment(record).tone === "pass";
+    return { atMs, node, reason: summarizeDeployment(record), isRoutine };
   });
 }
 

@@ -25,6 +25,8 @@ export interface AlertSubject {
 
 /** One problem on one member, as the status shows it. */
 export interface Incident {
+  /** As in `DeploymentEnd`. */
+  readonly isRoutine?: boolean;
   /** Its `hashIncident`. */
   readonly id: number;
   readonly node: string;

@@ -101,6 +101,8 @@ export interface DeploymentEnd {
   /** Its first canary. */
   readonly node: string;
   readonly reason: string;
+  /** Whether it has succeeded, and has left nothing to do. */
+  readonly isRoutine: boolean;
 }
 
 /** Why a deployment needs an operator, and the members that it concerns. */

@@ -44,7 +44,9 @@ export function describeMessage(due: DueMessage, observation: Observation): Aler
     count: new Set(listed.map(({ node }) => node)).size || sumMembers(told),
     ...(unknown > 0 && { unknown }),
     ...(state === "flapping" && !isFlapping(open) && { recurring: true as const }),
-    reasons: describeReasons(told, listed),
+    reasons: subject.kind === "deploy" && listed.length > 0
+      ? listDeployments(listed)
+      : describeReasons(told, listed),
     ...(closed.length > 0 && { past: describePast(closed, observation) }),
     ...(open.length === 0 && { over: true as const }),
     ...start,
@@ -108,6 +110,14 @@ function summarizeParts(listed: readonly (Named & Partial<Incident>)[]): readonl
   const reason = `${parts.length} further alert${parts.length === 1 ? "" : "s"}, which ` +
     `"gcheck status" shows: ${[...named, ...andMore(names.length - named.length)].join(", ")}`;
   return Array.from(nodes, (node) => ({ node, reason, severity }));
+}
+
+/** Every deployment, the oldest first. Successes come last, since a receiver may cut the text. */
+function listDeployments(ends: readonly (Named & Partial<Incident>)[]): AlertNews["reasons"] {
+  const byTime = ends.toSorted((a, b) => (a.atMs ?? 0) - (b.atMs ?? 0));
+  const failures = byTime.filter(({ isRoutine }) => !isRoutine);
+  const successes = byTime.filter(({ isRoutine }) => isRoutine);
+  return [...failures, ...successes].flatMap((end) => groupReasons([end]));
 }
 
 /** Members whose names this node does not know are at least counted. */

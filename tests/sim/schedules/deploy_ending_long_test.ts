@@ -137,3 +137,29 @@ Deno.test("the cause of a failed migration is its error", async () => {
     "app/migrated failed on n1: its repair ended with exit 3: error near TABEL",
   );
 });
+
+Deno.test("a receiver gets every deployment of a burst, and the failed one first", async () => {
+  using site = await installed();
+  site.programs.health = (member) => site.read(member) !== "bad";
+  for (const version of ["2", "3", "4", "5", "6", "7", "8", "bad"]) {
+    const deploy = await site.deploy({ app: app(version) }, "-stage-delay 0s");
+    await deploy.end(version === "bad" ? 1 : 0);
+  }
+  await site.world.pass(180_000);
+  const messages = site.summaries().map((each) => JSON.parse(each).reasons);
+  assertEquals(messages.flat().length, 8);
+  assertEquals(messages.some(({ length }) => length > 5), true);
+  assertMatch(messages.at(-1)[0].reason, /failed/);
+});
+
+Deno.test("the routine lines of systemd are no cause", async () => {
+  using lab = await shop(1);
+  const [service] = lab.services;
+  const output = "shop.service: Deactivated successfully.\nStarted shop.service.\n";
+  service.readJournal = () => Promise.resolve({ code: 0, output });
+  lab.files["shop.json"] = shopRole({ a: "two", b: "one" });
+  const print = (text) => text.includes("watching") && service.stop();
+  await lab.run("deploy fleet.json", 1, { context: { print } });
+  assertNotMatch((await newest(lab)).cause, /wrote/);
+  assertMatch(await show(lab), /\| Started shop/);
+});
