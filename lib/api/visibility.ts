@@ -213,11 +213,14 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     open: "name type title severity hasAction description",
   },
   Deployment: {
-    open: "id started_at ended_at user token source commit comment outcome ending cause",
+    open:
+      "id started_at ended_at user token source commit comment outcome ending cause rollback shortfall",
     parts: {
       schedules: "DeploymentSchedule",
       not_recovered: "DeploymentRemark",
       not_rolled_back: "DeploymentRemark",
+      failures: "DeploymentRemark",
+      left_out: "DeploymentRemark",
     },
     admin: { log: "all" },
   },

@@ -8,9 +8,11 @@ import { REPAIR_NEWS_MS } from "../status/fleet_model.ts";
 import type {
   DeploymentRecord,
   DeploymentScheduleRecord,
+  DeploymentShortfall,
 } from "../status/records/deployment_records.ts";
 import type { DeploymentEnd } from "../status/schedule_model.ts";
 import { isoTime } from "../status/text/times.ts";
+import type { CommitEnd } from "./commit_end.ts";
 import { findById } from "./lineage.ts";
 import type { DeploymentHost } from "./member/host.ts";
 import { type Deployment, type DeploymentStep, isDeployed, shortenId } from "./record.ts";
@@ -48,10 +50,16 @@ export function listHistory(host: Host, id: string | undefined): DeploymentRecor
 export function listEnds(host: Host): DeploymentEnd[] {
   return host.store.all().flatMap((deployment) => {
     // The time of the decision identifies the message, also for a sender of 0.8.0.
-    const { endedAtMs: atMs = 0, steps, rollbackEnd } = deployment;
+    const { endedAtMs: atMs = 0, steps, rollbackEnd, commitEnd } = deployment;
     if (host.clock.wallMs() - atMs > REPAIR_NEWS_MS) return [];
+    // Its client is still making the final plan.
+    if (deployment.state === "committed" && host.store.isLive(deployment.id)) return [];
     const [node] = steps.flatMap(({ stages }) => stages?.[0]?.nodes ?? []);
-    const open = { ...deployment, rollbackEnd: rollbackEnd && withoutReasons(rollbackEnd) };
+    const open = {
+      ...deployment,
+      rollbackEnd: rollbackEnd && withoutReasons(rollbackEnd),
+      commitEnd: commitEnd && withoutReasons(commitEnd),
+    };
     const record = describe(open, host);
     if (node === undefined || !hasDeploymentEnded(record)) return [];
     const isRoutine = labelDeployment(record).tone === "pass";
@@ -62,6 +70,7 @@ export function listEnds(host: Host): DeploymentEnd[] {
 function describe(deployment: Deployment, host: Host): DeploymentRecord {
   const { id, author: { atMs, user, token, comment }, source, commit, cause, rollbackEnd } =
     deployment;
+  const { commitEnd, isRollback } = deployment;
   const state = findOutcome(deployment, host);
   const hasEnded = hasDeploymentEnded(state);
   const endedAtMs = rollbackEnd?.atMs ?? deployment.endedAtMs;
@@ -71,13 +80,25 @@ function describe(deployment: Deployment, host: Host): DeploymentRecord {
     ended_at: hasEnded && endedAtMs !== undefined ? isoTime(endedAtMs) : undefined,
     ...{ user, token, source, commit, comment, ...state, cause },
     not_recovered: rollbackEnd?.failures,
-    not_rolled_back: rollbackEnd?.lasting,
+    not_rolled_back: (rollbackEnd ?? commitEnd)?.lasting,
+    ...isRollback && { rollback: true },
+    ...commitEnd &&
+      {
+        shortfall: nameShortfall(commitEnd),
+        failures: commitEnd.failures,
+        left_out: commitEnd.leftOut,
+      },
     schedules: listActive(deployment).map((step) => ({
       schedule: step.schedule,
       change: nameChange(step),
       state: findStepState(deployment, step, { host, hasEnded }),
     })),
   };
+}
+
+function nameShortfall({ result }: CommitEnd): DeploymentShortfall {
+  if (result === "deployed") return "changes_stay";
+  return result === "incomplete" ? "incomplete" : "failed";
 }
 
 function listActive({ steps }: Deployment): DeploymentStep[] {

@@ -3,7 +3,7 @@
  * @module
  */
 import { PATH_MAX_BYTES } from "../base/limits.ts";
-import { type Codec, list, oneOf, optional, record, text } from "../base/msgpack_codec.ts";
+import { boolean, type Codec, list, oneOf, optional, record, text } from "../base/msgpack_codec.ts";
 import { SCHEDULE_NAME } from "../model/schedule_codec.ts";
 import type {
   DeploymentRecord,
@@ -39,6 +39,10 @@ export const DEPLOYMENT_RECORD: Codec<DeploymentRecord> = record<DeploymentRecor
   log: optional(list(TEXT)),
   not_recovered: optional(DEPLOYMENT_REMARKS),
   not_rolled_back: optional(DEPLOYMENT_REMARKS),
+  rollback: optional(boolean),
+  shortfall: optional(oneOf(["failed", "incomplete", "changes_stay"])),
+  failures: optional(DEPLOYMENT_REMARKS),
+  left_out: optional(DEPLOYMENT_REMARKS),
   schedules: list(record<DeploymentScheduleRecord>({
     schedule: SCHEDULE_NAME,
     change: oneOf(["added", "replaced", "removed", "unchanged"]),

@@ -26,6 +26,7 @@ import type { Definition } from "../schedules/definition.ts";
 import { digestChecks } from "../schedules/release_marks.ts";
 import { ENTRY_NAME } from "../cluster/replication/entry.ts";
 import type { DeploymentStageRecord } from "../status/records/deployment_records.ts";
+import { COMMIT_END, type CommitEnd } from "./commit_end.ts";
 import { ROLLBACK_END, type RollbackEnd } from "./recovery.ts";
 
 /** The collection of the records, by id. */
@@ -107,6 +108,8 @@ export interface Deployment {
   readonly log?: readonly string[] | undefined;
   /** Present once the members have rolled back those schedules. */
   readonly rollbackEnd?: RollbackEnd | undefined;
+  /** Present if it was committed, and has left something undone. */
+  readonly commitEnd?: CommitEnd | undefined;
 }
 
 /** A stage in a record and in replies. */
@@ -150,6 +153,7 @@ export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
   rolledBack: list(SCHEDULE_NAME),
   log: optional(list(text({ max: CAUSE_MAX_BYTES }))),
   rollbackEnd: optional(ROLLBACK_END),
+  commitEnd: optional(COMMIT_END),
 });
 
 const DIGESTS = new WeakMap<Definition, string>();

@@ -13,6 +13,9 @@ import type { StageFailureRecord } from "../status/records/schedule_records.ts";
 const NOTED_MAX = 10;
 const REASON_BYTES = 500;
 
+/** A finding on one member. */
+export type MemberRemark = Partial<StageFailureRecord> & Pick<StageFailureRecord, "node">;
+
 /** How the rollback of one schedule has ended. */
 export interface Recovery {
   /** The members that are not back in the old state. */
@@ -62,13 +65,14 @@ export function summarizeRecoveries(
 }
 
 /** An end without the parts that only `admin` may read. */
-export function withoutReasons({ atMs, failures, lasting }: RollbackEnd): RollbackEnd {
+export function withoutReasons<End extends Omit<RollbackEnd, "atMs">>(end: End): End {
   const strip = ({ reason: _, ...open }: DeploymentRemarkRecord) => open;
-  return { atMs, failures: failures.map(strip), lasting: lasting.map(strip) };
+  return { ...end, failures: end.failures.map(strip), lasting: end.lasting.map(strip) };
 }
 
-function groupRemarks(
-  all: readonly (StageFailureRecord & { readonly schedule: string })[],
+/** Groups members by schedule and check, within the limits of a record. */
+export function groupRemarks(
+  all: readonly (MemberRemark & { readonly schedule: string })[],
 ): DeploymentRemarkRecord[] {
   const groups = Map.groupBy(all, ({ schedule, check = "" }) => `${schedule}/${check}`);
   return [...groups.values()].slice(0, NOTED_MAX).map((same) => {
@@ -79,7 +83,7 @@ function groupRemarks(
       ...check && { check: truncateUtf8(check, CHECK_NAME_MAX_BYTES).text },
       count: nodes.length,
       nodes: nodes.slice(0, NOTED_MAX),
-      reason: truncateUtf8(reason, REASON_BYTES).text,
+      ...reason !== undefined && { reason: truncateUtf8(reason, REASON_BYTES).text },
     };
   });
 }

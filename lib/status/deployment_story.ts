@@ -8,6 +8,7 @@ import type {
   DeploymentRecord,
   DeploymentRemarkRecord,
   DeploymentScheduleRecord,
+  DeploymentShortfall,
   DeploymentStageRecord,
 } from "./records/deployment_records.ts";
 
@@ -40,11 +41,34 @@ const LABELS: Readonly<Record<State, DeploymentLabel>> = {
   rolled_back: { label: "rolled back", tone: "warning" },
 };
 
+const SHORTFALLS: Readonly<Record<DeploymentShortfall, DeploymentLabel>> = {
+  failed: { label: "deployed (failed at the end)", tone: "fail" },
+  incomplete: { label: "deployed (incomplete)", tone: "warning" },
+  changes_stay: { label: "deployed (some changes stay)", tone: "warning" },
+};
+
+/** For an aborted `gcheck rollback`, "rolled back" would read as a success. */
+const FAILED_ROLLBACKS: Readonly<Partial<Record<State, string>>> = {
+  rolling_back: "rollback failed, being undone",
+  recovered: "rollback failed",
+  changes_stay: "rollback failed, partly applied",
+  not_recovered: "rollback failed, not recovered",
+};
+
 /** The state of a deployment. */
 export function labelDeployment(
-  { outcome, ending }: Pick<DeploymentRecord, "outcome" | "ending">,
+  record: Pick<DeploymentRecord, "outcome" | "ending" | "shortfall" | "rollback">,
 ): DeploymentLabel {
-  return LABELS[ending ?? outcome];
+  const { outcome, ending, shortfall, rollback } = record;
+  if (outcome === "deployed" && shortfall) return SHORTFALLS[shortfall];
+  const state = ending ?? outcome;
+  const label = rollback ? FAILED_ROLLBACKS[state] : undefined;
+  return label ? { label, tone: "fail" } : LABELS[state];
+}
+
+/** What an aborted `gcheck rollback` means for a schedule. */
+export function describeFailedRollback(schedule: string): string {
+  return `schedule ${schedule} still has the version that the rollback was to replace`;
 }
 
 /** The state of one of its schedules. */
@@ -52,6 +76,7 @@ export function labelDeployedSchedule(
   record: DeploymentRecord,
   { state }: DeploymentScheduleRecord,
 ): DeploymentLabel {
+  if (record.rollback && state === "rolled_back") return { label: "rollback failed", tone: "fail" };
   const isLeft = state === "staged" && record.outcome !== "running" && record.outcome !== "aborted";
   const isReturning = state === "rolled_back" && record.ending === "rolling_back";
   return isLeft || isReturning ? labelDeployment(record) : LABELS[state];
@@ -72,7 +97,13 @@ export function listAftermath(record: DeploymentRecord): string[] {
   }
   const kept = schedules.filter(({ state }) => state === "deployed" || state === "staged");
   const names = outcome === "aborted" ? kept.map(({ schedule }) => schedule) : [];
+  const { rollback, failures = [], left_out = [] } = record;
+  const isFailedRollback = rollback && outcome === "aborted";
+  const unchanged = isFailedRollback ? schedules.filter((each) => !kept.includes(each)) : [];
   return [
+    ...unchanged.map(({ schedule }) => describeFailedRollback(schedule)),
+    ...failures.map((each) => `failed on ${describeRemark(each)}`),
+    ...left_out.map((each) => `left out ${describeRemark(each)}`),
     ...not_recovered.map((each) => `not recovered on ${describeRemark(each)}`),
     ...not_rolled_back.map((each) => `not rolled back on ${describeRemark(each)}`),
     ...names.length > 0 ? [`these schedules stay deployed: ${names.join(", ")}`] : [],
@@ -84,8 +115,10 @@ export function summarizeDeployment(record: DeploymentRecord): string {
   const { id, source, user, comment, cause, outcome } = record;
   const subject = user ? `${source} by ${user}` : source;
   const names = comment ? `${id}, ${comment}` : id;
-  if (outcome === "deployed") return `${subject} is deployed (${names})`;
-  const head = `${subject} failed (${labelDeployment(record).label}): ${cause}`;
+  const { label } = labelDeployment(record);
+  const head = outcome === "deployed"
+    ? `${subject} is ${label}`
+    : `${subject} failed (${label}): ${cause}`;
   return `${[head, ...listAftermath(record)].join("; ")} (${names})`;
 }
 
@@ -101,7 +134,8 @@ export function selectNoteworthy(
     const isLatest = reached.some((name) => !changedLater.has(name));
     for (const name of reached) changedLater.add(name);
     const isRecent = nowMs - Date.parse(ended_at) < NEWS_MS;
-    return !hasDeploymentEnded(record) || outcome === "aborted" && isLatest && isRecent;
+    const hasFailed = outcome === "aborted" || record.shortfall === "failed";
+    return !hasDeploymentEnded(record) || hasFailed && isLatest && isRecent;
   });
 }
 

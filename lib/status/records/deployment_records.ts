@@ -13,6 +13,9 @@ export interface DeploymentsRecord {
 /** The values of `ending`. */
 export type DeploymentEnding = NonNullable<DeploymentRecord["ending"]>;
 
+/** The values of `shortfall`. */
+export type DeploymentShortfall = NonNullable<DeploymentRecord["shortfall"]>;
+
 /** One run of `gcheck deploy` or `gcheck rollback`. */
 export interface DeploymentRecord {
   /** The short id, which `gcheck deployments` and `rollback -to` take. */
@@ -54,6 +57,17 @@ export interface DeploymentRecord {
   readonly not_recovered?: readonly DeploymentRemarkRecord[];
   /** The first ten checks whose changes stay, such as a migration. */
   readonly not_rolled_back?: readonly DeploymentRemarkRecord[];
+  /** True for `gcheck rollback`. If that is `aborted`, the version that it was to replace stays. */
+  readonly rollback?: boolean;
+  /**
+   * Present if it is `deployed`, but its client has found something undone. `failed` and `incomplete` are
+   * the results of the command. `changes_stay`: see `not_rolled_back`.
+   */
+  readonly shortfall?: "failed" | "incomplete" | "changes_stay";
+  /** With `shortfall`: the first ten checks that still differed or failed at the end. */
+  readonly failures?: readonly DeploymentRemarkRecord[];
+  /** With `shortfall`: the members that were down, silenced or too old, for the first ten schedules. */
+  readonly left_out?: readonly DeploymentRemarkRecord[];
   /** The schedules that it changes or repairs, in the order of the file. */
   readonly schedules: readonly DeploymentScheduleRecord[];
 }
@@ -80,7 +94,7 @@ export interface DeploymentStageRecord {
   readonly nodes: readonly string[];
 }
 
-/** A check that fails after a rollback, or whose change stays. */
+/** A check that still fails or whose change stays, or members that were left out. */
 export interface DeploymentRemarkRecord {
   readonly schedule: string;
   /** Absent if it concerns the whole member, such as one that is down. */
@@ -89,6 +103,6 @@ export interface DeploymentRemarkRecord {
   readonly count: Integer;
   /** The first ten of them. */
   readonly nodes: readonly string[];
-  /** As the first member has reported it. Only for `admin`, and if a client has seen the rollback end. */
+  /** As the first member has reported it. Only for `admin`, and if a client has seen the end. */
   readonly reason?: string;
 }

@@ -73,6 +73,9 @@ function* checkEnding({ commands: [command], before, after }: Trace, record): Ge
   if (command.end!.code === 0 && outcome !== "deployed") {
     yield `it says ${outcome} after exit code 0`;
   }
+  if (outcome === "deployed" && hasPrinted(/^Deploy incomplete/) && !record.shortfall) {
+    yield "it omits that it is incomplete";
+  }
   if (hasPrinted(/^rolling back/) && ending === undefined) yield "its rollback has no end";
   if (hasPrinted(/^not recovered/) !== (ending === "not_recovered")) {
     yield `it says ${ending}, unlike the terminal`;

@@ -2,7 +2,7 @@
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { notifying, repaired } from "../simulator/daemons.ts";
 import { shopRole } from "../simulator/service.ts";
-import { shop } from "./deploy_lab.ts";
+import { managed, shop } from "./deploy_lab.ts";
 import { app, startSite } from "./deploy_site.ts";
 
 const newest = async ({ run }) => JSON.parse(await run("deployments -o json")).deployments[0];
@@ -162,4 +162,46 @@ Deno.test("the routine lines of systemd are no cause", async () => {
   await lab.run("deploy fleet.json", 1, { context: { print } });
   assertNotMatch((await newest(lab)).cause, /wrote/);
   assertMatch(await show(lab), /\| Started shop/);
+});
+
+Deno.test("the record and the receiver name a member that was left out", async () => {
+  using site = await startSite(2, { settings: notifying({ deploys: "summary" }) });
+  await site.install({ app: app("one") });
+  await site.run("maintenance start -nodes n2 -comment disk");
+  await (await site.deploy({ app: app("two") }, "-stage-delay 0s")).end(3);
+  await site.world.pass(70_000);
+  const words = /deployed \(incomplete\)[^]*left out n2: schedule app/;
+  assertMatch(await show(site), words);
+  assertMatch(JSON.stringify(site.world.web.notifications), words);
+});
+
+Deno.test("the record says that the final plan has failed", async () => {
+  using site = await installed();
+  const [{ machine }] = site.webs;
+  const role = { ...app("two"), extra: managed("/srv/extra", "x") };
+  const deploy = await site.deploy({ app: role }, "-stage-delay 0s");
+  const isCommit = ({ value }) => new TextDecoder().decode(value).includes("committed");
+  site.world.daemons[0].daemon.replication.find("deployments").onChange((entry) =>
+    isCommit(entry) && machine.folders.put("/srv/extra", { type: "directory", mode: 0o755 })
+  );
+  await deploy.end(1);
+  assertMatch(await show(site), /deployed \(failed at the end\)[^]*failed on n1: check app\/extra/);
+});
+
+Deno.test("the record of a rollback says that it has failed, or what it has left", async () => {
+  using site = await installed();
+  const role = { ...app("two"), extra: managed("/srv/extra", "x") };
+  await (await site.deploy({ app: role }, "-stage-delay 0s")).end(0);
+  site.programs.health = (member) => site.read(member) === "two";
+  for (const text of [await (await site.begin("rollback app")).end(1), await show(site)]) {
+    assertMatch(text, /app still has the version that the rollback was to replace/);
+    assertNotMatch(text, /rolled back/);
+  }
+  site.programs.health = () => true;
+  await (await site.begin("rollback app")).end(0);
+  await site.world.pass(70_000);
+  const words = /deployed \(some changes stay\)[^]*not rolled back on n1: check app\/extra/;
+  assertMatch(await show(site), words);
+  assertMatch(site.summaries().at(-1), words);
+  assertNotMatch(site.summaries().at(-1), /it is new/);
 });

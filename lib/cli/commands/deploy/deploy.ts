@@ -74,7 +74,11 @@ async function deploy(context: CommandContext, first: FileComparison): Promise<n
     if (await awaitOtherClients(context, names)) continue;
     try {
       const record = await planAndRun(context, compared);
-      printOutput(context, { text: (options) => endText(record, options), document: record });
+      const rollback = compared.file.rollback !== undefined;
+      printOutput(context, {
+        text: (options) => endText(record, options, { rollback }),
+        document: record,
+      });
       return EXIT_STATUSES[record.result];
     } catch (error) {
       if (!(error instanceof DeploymentCollision)) throw error;

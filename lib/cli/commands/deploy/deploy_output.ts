@@ -19,7 +19,7 @@ import { RedrawnLines } from "../../redrawn_lines.ts";
 import type { CommandContext } from "../context.ts";
 import { findProgress, type MemberAnswer } from "../../../deployments/report.ts";
 import { KEPT_DAYS } from "../../../checks/repairs/archive.ts";
-import { labelDeployment } from "../../../status/deployment_story.ts";
+import { describeFailedRollback, labelDeployment } from "../../../status/deployment_story.ts";
 
 /** Without `-v`, a line names at most this many things that stay on a member. */
 const SUBJECTS_MAX = 10;
@@ -66,6 +66,7 @@ export function failureText(
 export function endText(
   { result, deployment, ending, plan, schedules }: DeployRecord,
   options: TextOptions,
+  { rollback }: { readonly rollback: boolean },
 ): string {
   if (result === "refused" || result === "deployed" && plan.empty) return "";
   const rollbacks = schedules.map((each, index) => {
@@ -80,7 +81,10 @@ export function endText(
       : "rolled back";
     return failureText("not recovered", failures, options) +
       failureText("not rolled back", lasting, options) +
-      linesText([`schedule ${schedule} ${end}`], options);
+      linesText(
+        [rollback ? describeFailedRollback(schedule) : `schedule ${schedule} ${end}`],
+        options,
+      );
   });
   const select = (wanted: DeployedScheduleRecord["result"]) =>
     schedules.filter((each, index) =>
@@ -93,9 +97,9 @@ export function endText(
   const tooOld = [...new Set(schedules.flatMap((each) => each.too_old ?? []))];
   const absent = leftOut.filter((node) => !tooOld.includes(node));
   const hasDeployed = select("deployed").length > 0;
-  const { label } = labelDeployment({ outcome: "aborted", ending });
+  const { label } = labelDeployment({ outcome: "aborted", ending, rollback });
   const notes = [
-    ...ending && ending !== "recovered" ? [`deployment ${deployment}: ${label}`] : [],
+    ...ending && (rollback || ending !== "recovered") ? [`deployment ${deployment}: ${label}`] : [],
     ...schedules.flatMap(({ schedule, state, result }) =>
       state && result !== "skipped"
         ? `schedule ${schedule} does not repair: ${describeState(schedule, state)}`

@@ -14,6 +14,7 @@
  */
 import { printable } from "../../../base/printable.ts";
 import { describeCause } from "../../../deployments/cause.ts";
+import { summarizeCommit } from "../../../deployments/commit_end.ts";
 import { runsAtOnce } from "../../../schedules/timing.ts";
 import type { DeployedScheduleRecord, DeployRecord } from "../../../status/records/plan_records.ts";
 import type { ContextWith } from "../context.ts";
@@ -115,7 +116,10 @@ export class DeployTransaction {
       await this.#fail(running, error);
       return "failed";
     }
-    return await this.#commit(running).catch((error) => this.#report(error));
+    const result = await this.#commit(running).catch((error) => this.#report(error));
+    const commitEnd = summarizeCommit(result, this.records);
+    if (commitEnd) await session.write({ commitEnd });
+    return result;
   }
 
   /** Without any work there is no deployment. Sending the schedules again finds the members that lack them. */
