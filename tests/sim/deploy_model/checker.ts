@@ -321,7 +321,10 @@ function listEnds(trace: Trace, schedule: ScheduleName): Files[][] {
   if (isBad(trace) && isFrom(FLAWS[flaw!])) return [[]];
   const [, withdrawn] = /^schedule rollback (\w+)/.exec(last.line) ?? [];
   if (withdrawn && isFrom(withdrawn)) return [[]];
-  if (withdrawn || last.end!.code === 1) return [[], [wanted[schedule]]];
+  // If all web servers are away, the command stops. "left out" counts that.
+  const isStopped = last.end!.code === 3 &&
+    last.output.some(({ text }) => text.includes("no canary can test it"));
+  if (withdrawn || last.end!.code === 1 || isStopped) return [[], [wanted[schedule]]];
   if (last.source === wanted) return [[wanted[schedule]]];
   // If the schedule was deployed already, the old files are an ordinary change.
   const isDeployed = commands.some(({ source, output }) =>
