@@ -37,6 +37,12 @@ export function* checkPlan(
     if (facts.some((it) => it.type === "disturbance" && it.node === node)) {
       return "plan of a struck member";
     }
+    // After a fault in an earlier round, a member may still owe that round's migration.
+    const isLate = facts.some((it) =>
+      it.node === node && it.schedule === "schema" &&
+      it.files.version !== first!.source.schema.version
+    );
+    if (subject === "schema" && isLate) return "plan of a struck member";
     // A colleague's apply restores what the plan has changed, and sends a release of its own.
     const isOverlapped = others.some(({ line, startMs }) =>
       startMs < end.atMs &&
