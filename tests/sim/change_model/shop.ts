@@ -120,7 +120,8 @@ export class ShopHost {
     linux.programs["shop-ask"] = (call) => this.#answer(call);
     linux.onChange = () => this.onChange(false);
     linux.onOrder = (kinds) => {
-      if (kinds.includes("write")) this.onMoment("write");
+      const savesOriginal = kinds.join() === "directory,write";
+      if (kinds.includes("write") && !savesOriginal) this.onMoment("write");
       if (kinds.includes("restore")) this.onMoment("rollback");
     };
     const { systemd } = linux;
