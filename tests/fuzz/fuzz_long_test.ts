@@ -1,6 +1,6 @@
 /** Mutated input for every decoder that reads from a socket or from a file of the operator. */
 import { assert, assertGreater, assertLess } from "@std/assert";
-import { scaleCount } from "../support/seeds.ts";
+import { isFullRun, scaleCount } from "../support/seeds.ts";
 import { withoutStackTraces } from "../support/stack_traces.ts";
 import { SeededRandom } from "../sim/simulator/time.ts";
 import { CHECK_DECODERS } from "./decoders/checks.ts";
@@ -22,7 +22,7 @@ import { TEXT_MUTATIONS } from "./text_mutations.ts";
 import { SECRET_CALL_DECODERS } from "./decoders/secret_calls.ts";
 
 /** How many inputs each decoder gets, and where chance begins: another seed gives others. */
-const CASES = scaleCount(100_000);
+const CASES = isFullRun() ? scaleCount(100_000) : scaleCount(20_000);
 const SEED = Deno.env.get("GOSSIPCHECK_FUZZ_SEED") ?? "1";
 /** Of a thousand inputs this many are noise, not made of a sample. */
 const NOISE_PER_MILLE = 20;

@@ -8,6 +8,7 @@ import { exists } from "../../lib/deno/storage/exists.ts";
 import { FakeClock, missingForClocks } from "../support/faults/fake_clock.ts";
 import { mustRun } from "../support/process.ts";
 import { PROJECT } from "../support/programs.ts";
+import { isFullRun } from "../support/seeds.ts";
 import { testCache } from "../support/test_cache.ts";
 import { Fleet } from "./fleet.ts";
 import { type Programs, programsOf, testEachRelease } from "./programs.ts";
@@ -108,7 +109,10 @@ export function testState<Notes>(
   const { id, releases = RELEASES, signed = false } = state;
   const missing = missingForClocks();
   const because = missing === undefined ? "" : ` (skipped: needs ${missing})`;
-  for (const { version } of beforeLast(releases)) {
+  const recorded = beforeLast(releases);
+  // Every run opens the batches of each release, and the oldest and newest record of the other kinds.
+  const isEnd = (release: Release) => release === recorded[0] || release === recorded.at(-1);
+  for (const { version } of isFullRun() || id === "batches" ? recorded : recorded.filter(isEnd)) {
     const file = `${version}/${id}.tar.gz`;
     registerRecording(file, (path) => recordState(state, version, path));
     Deno.test(

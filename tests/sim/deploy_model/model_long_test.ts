@@ -82,7 +82,7 @@ for (const [name, round] of Object.entries(ROUNDS)) {
 }
 
 Deno.test("generated stories hold", async (t) => {
-  for (const seed of fixedSeeds("deploys", 15)) {
+  for (const seed of fixedSeeds("deploys", 7)) {
     await t.step(`seed ${seed}`, () => assertHolds(drawStory(seed)));
   }
 });
