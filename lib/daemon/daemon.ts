@@ -184,6 +184,7 @@ export class Daemon {
     // A drained node is out of service, for a change or for maintenance: its health endpoints answer 503.
     const isDrained = () =>
       drains.of(name) !== undefined || silences.matches({ node: name }, "drain");
+    // Lets one change at a time drain this node, and only while another member is serving.
     const serviceGuard = new ServiceGuard({
       ...common,
       peers: node.peers,
@@ -229,7 +230,7 @@ export class Daemon {
     });
     this.#guarded = guarded;
     events.on("maintenance_removed", () => {
-      if (!silences.matches({ node: name }, "drain")) guarded.endFailed();
+      if (!silences.matches({ node: name }, "drain")) guarded.endFailedDrain();
     });
     const batches = new Batches(core, {
       ...running,
@@ -246,6 +247,7 @@ export class Daemon {
       // True while this node is still asking its peers whether it may go out of service.
       isAsking: () => serviceGuard.isAsking,
     });
+    // For the roll-outs that this node has issued: verifies the health of the members before each stage.
     guardStages({
       ...common,
       onStageDue: (listener) => events.on("stage_due", listener),
@@ -311,6 +313,7 @@ export class Daemon {
     const { log } = resources.runtime;
     const { requests, clients, files } = this.#serving;
     const { runs } = this.#batches;
+    // First start no further work. The node stays in the cluster, and still answers clients.
     facts.close();
     this.notifier.close();
     this.#ackReviews.close();
@@ -325,9 +328,11 @@ export class Daemon {
       running: runs.running,
     });
     this.#deployments.close();
+    // Then let the running work end, and deliver its results.
     await Promise.all([runs.drain(graceMs), this.schedules.stop(graceMs)]);
     this.fleet.close();
     await runs.reportsSettled(REPORT_GRACE_MS);
+    // Last, answer the clients that still wait, leave the cluster, and close the sockets and the state.
     requests.close();
     files.close();
     this.#artifacts?.close();

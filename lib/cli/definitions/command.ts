@@ -18,7 +18,7 @@
  *     wait: {
  *       field: "waits",
  *       brief: "wait for the members",
- *       on: true,
+ *       on: true, // The flag takes no value, and sets its field to this.
  *       meaning: "Return when all members have stopped.",
  *     },
  *     ...shared("sign", "v"),
@@ -53,10 +53,14 @@ export type ClientFlagTable = Readonly<
 >;
 
 /** Merges a union of flag tables into one table type that has all their flags. */
-export type Merged<Tables> = {
-  readonly [Name in Tables extends unknown ? keyof Tables : never]: Tables extends
-    { readonly [_ in Name]: infer F extends Flag } ? F : never;
-};
+export type Merged<Tables> = { readonly [Name in FlagNames<Tables>]: FlagNamed<Tables, Name> };
+
+/** The names in any table of a union. A plain `keyof` would give only the names that all tables have. */
+type FlagNames<Tables> = Tables extends unknown ? keyof Tables : never;
+
+/** The flag of this name, from those tables of a union that have it. */
+type FlagNamed<Tables, Name extends PropertyKey> = Tables extends
+  { readonly [_ in Name]: infer Found extends Flag } ? Found : never;
 
 /** A parsed command line of a command with these flags. */
 export interface TypedLine<Flags extends FlagTable = FlagTable> {
@@ -217,12 +221,12 @@ export function checkStep(
     const hint = instead ? `: use "${instead}"` : "";
     throw new UsageError(`unexpected argument ${JSON.stringify(argument)} after ${step}${hint}`);
   }
-  const unused = Object.keys(flagsOfSteps(steps)).find((flag) =>
+  const misplaced = Object.keys(flagsOfSteps(steps)).find((flag) =>
     given.has(flag) && !(flag in flags)
   );
-  if (unused) {
+  if (misplaced) {
     throw new UsageError(
-      `flag -${unused} does not apply to ${step}: ${adviseWithout(unused, name)}`,
+      `flag -${misplaced} does not apply to ${step}: ${adviseWithout(misplaced, name)}`,
     );
   }
 }

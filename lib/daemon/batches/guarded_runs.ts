@@ -133,7 +133,7 @@ export class GuardedRuns {
   }
 
   /** Ends the drain that a failed roll-out or repair has left on this node. */
-  endFailed(): void {
+  endFailedDrain(): void {
     const { service } = this.#options;
     if (service.drain?.state === "failed") void service.setDrain(undefined);
   }

@@ -18,25 +18,35 @@ type Sample = readonly [labels: Labels, value: number];
 export const PROMETHEUS_FORMAT: ReportFormat = {
   name: "prometheus",
   summary: "for the textfile collector",
-  write(report) {
-    const parts = report.clusters?.parts ?? [];
-    const reports = report.clusters
-      ? parts.flatMap(({ cluster, report }) => report ? [{ of: { cluster }, report }] : [])
-      : [{ of: {}, report }];
-    const results = reports.flatMap(({ of, report }) =>
-      listReportCases(report).flatMap(({ node, check, result }) =>
-        result === undefined ? [] : [{ labels: { ...of, node, check }, ...result, result }]
+  write(whole) {
+    // With several clusters, each has a part, and its samples get the label `cluster`. A part that has no
+    // report has a `gap` instead: the cluster has not answered, or was not selected.
+    const parts = whole.clusters?.parts ?? [];
+    const reports = whole.clusters
+      ? parts.flatMap(({ cluster, report }) =>
+        report ? [{ clusterLabel: { cluster }, report }] : []
       )
+      : [{ clusterLabel: {}, report: whole }];
+    const results = reports.flatMap(({ clusterLabel, report }) =>
+      listReportCases(report).flatMap(({ node, check, result }) => {
+        if (result === undefined) return [];
+        const labels = { ...clusterLabel, node, check };
+        return [{ labels, result, outcome: result.outcome }];
+      })
     );
+    // In a status, `since` lists the results that the members have really sent. A summary only counts
+    // its passing checks, so the other results are placeholders without a duration.
+    const timed = results.filter(({ result }) => whole.fleet?.since.has(result) ?? true);
     return [
       gauge("success", "Whether every member answered and all checks succeeded.", [
-        [{}, Number(report.verdict === "pass")],
+        [{}, Number(whole.verdict === "pass")],
       ]),
       gauge(
         "cluster_success",
         "The same for one of several clusters.",
         parts.map(({ cluster, report, gap }) => [
           { cluster },
+          // A cluster that was not selected has no verdict, and must not raise an alert.
           Number((clusterVerdict(gap, report?.verdict) ?? "pass") === "pass"),
         ]),
       ),
@@ -50,15 +60,17 @@ export const PROMETHEUS_FORMAT: ReportFormat = {
       gauge(
         "node_answered",
         "Whether a targeted member reported its results.",
-        reports.flatMap(({ of, report }) =>
-          report.nodes.map(({ node, state }): Sample => [{ ...of, node }, Number(state === "done")])
+        reports.flatMap(({ clusterLabel, report }) =>
+          report.nodes.map((
+            { node, state },
+          ): Sample => [{ ...clusterLabel, node }, Number(state === "done")])
         ),
       ),
       gauge(
         "node_left",
         "1 for a member that the target selects and that left the cluster.",
-        reports.flatMap(({ of, report }) =>
-          (report.state?.left ?? []).map((node): Sample => [{ ...of, node }, 1])
+        reports.flatMap(({ clusterLabel, report }) =>
+          (report.state?.left ?? []).map((node): Sample => [{ ...clusterLabel, node }, 1])
         ),
       ),
       gauge(
@@ -85,14 +97,12 @@ export const PROMETHEUS_FORMAT: ReportFormat = {
       gauge(
         "check_duration_seconds",
         "How long a check took, without its action.",
-        // A member's summary only counts its passing checks, so their durations are unknown.
-        results.filter(({ result }) => report.fleet?.since.has(result) ?? true)
-          .map(({ labels, durationMs }) => [labels, durationMs / 1_000]),
+        timed.map(({ labels, result }) => [labels, result.durationMs / 1_000]),
       ),
       gauge(
         "check_value",
         "A value that a check measured, in the base unit that the label unit names.",
-        results.flatMap(({ labels, performance = "" }) =>
+        results.flatMap(({ labels, result: { performance = "" } }) =>
           measurementsOf(performance).map((
             { value, ...named },
           ): Sample => [{ ...labels, ...named }, value])

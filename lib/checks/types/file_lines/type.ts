@@ -144,27 +144,27 @@ export const FILE_LINES: CheckType = defineRepairedType({
     const { path } = wanted;
     const { file } = seen;
     if (file?.type !== "file") return { status: "fail", reason: describeNonFile(path, seen) };
-    const edited = edit(rules, seen);
-    const { changes, obstacle } = edited;
+    const editResult = edit(rules, seen);
+    const { changes, obstacle } = editResult;
     const all = obstacle === undefined ? describeChanges(changes, secret) : [obstacle];
     const named = all.slice(0, NAMED_MAX);
     const more = all.length > NAMED_MAX ? `${all.length - NAMED_MAX} more differ` : undefined;
     const attributes = describeAttributes(wanted, file, seen.otherAccounts);
     const plainOutcome = outcomeOf(path, [...named, more, ...attributes]);
+    // Warn if a `replaces` is too broad: it would overwrite another setting than the one that its line sets.
     const outcome = withBroadMatch(plainOutcome, describeOtherKeys(changes));
 
     // An upgrade alone must start no repair, so mark a verdict that older releases did not give
     // (`lib/checks/corrections.ts`).
     const passesNow = outcome.status === "pass";
-    const passedInOldReleases = linesPassedInOldReleases(edited) && !attributes.some(Boolean);
+    const passedInOldReleases = linesPassedInOldReleases(editResult) && !attributes.some(Boolean);
     if (passesNow === passedInOldReleases) return outcome;
     return { ...outcome, correctedIn: "0.8.0" };
   },
   plan({ lines: rules, create, validate, secret, ...wanted }, seen) {
     const { path, mode, owner, group } = wanted;
     const { file } = seen;
-    const refusal = describeNonFile(path, seen);
-    if (file && file.type !== "file") throw new RepairRefusal(refusal);
+    if (file && file.type !== "file") throw new RepairRefusal(describeNonFile(path, seen));
     const { changes, bytes, obstacle } = edit(rules, seen);
     if (obstacle !== undefined) {
       throw new RepairRefusal(`${obstacle}; correct ${path} by hand, or the check`);
@@ -176,8 +176,10 @@ export const FILE_LINES: CheckType = defineRepairedType({
     let summary = wording("edit", `${count} of ${path}`);
     if (file && changes.length === 0) summary = wording("set", `mode and owner of ${path}`);
     if (!file && create) summary = wording("create", `${path} with ${count}`);
-    // Without `create`, the file is a missing precondition of the write.
-    const lacks = [{ kind: "path", name: path, refusal: `${refusal}; add create: true` }] as const;
+    // Without `create`, a missing file is a prerequisite of the write, and not yet a refusal: in a dry run,
+    // an earlier repair may create it.
+    const refusal = `${path} does not exist; add create: true`;
+    const lacks = [{ kind: "path", name: path, refusal }] as const;
     return {
       operations: [{
         kind: "write",
@@ -197,13 +199,14 @@ export const FILE_LINES: CheckType = defineRepairedType({
   repair: {
     // The action may restart the daemon, so it is detached even if the check has no `detach: true`.
     detach: "unasked",
+    // If the action fails, the old file is restored.
     undoes: true,
     ownFields: ["validate", "create"],
     // Describes the repair as a command line, which every user can see in results. The managed lines may be
     // private, so it has only their digest. Even that would let a reader test guesses, so it gets the prefix
     // `stdin:`, after which results hide a digest (`lib/model/reason_patterns.ts`).
-    lines: ({ lines, ...fields }) => [
-      `${defaultLine("file_lines", fields)} stdin:${sha256Of(JSON.stringify(lines))}`,
+    lines: ({ lines: rules, ...fields }) => [
+      `${defaultLine("file_lines", fields)} stdin:${sha256Of(JSON.stringify(rules))}`,
     ],
     subject: ({ path }) => String(path),
     manages: (fields) => managedAt(fields, { extent: "lines" }),
