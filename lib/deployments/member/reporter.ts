@@ -10,7 +10,6 @@ import {
 } from "../../checks/repairs/restarts.ts";
 import { findWaiting } from "../../model/change_groups.ts";
 import type { Check } from "../../model/check.ts";
-import { type Guard, HEALTHY_TIMEOUT_MS } from "../../model/guard.ts";
 import type { StagedChanges } from "../undo/staged_changes.ts";
 import type { Schedule } from "../../schedules/catalog.ts";
 import { countsLines, type RepairEvent, type ScheduleRan } from "../../status/schedule_model.ts";
@@ -251,7 +250,7 @@ export class Reporter {
   #describeDrain({ name, definition }: Schedule, open: readonly NewFailure[]): string | undefined {
     const { checks, guard } = definition;
     if (guard === undefined || !isUnderWay(this.#host.schedules.findDrain(name))) return undefined;
-    if (open.some((failure) => hasHadItsTime(failure, checks, guard))) return undefined;
+    if (open.some((failure) => hasHadItsTime(failure, checks))) return undefined;
     const [failure] = open;
     const why = failure
       ? `while check ${failure.check} fails: ${failure.reason}`
@@ -266,12 +265,8 @@ export class Reporter {
 function hasHadItsTime(
   { check, isNew, isFlaky }: NewFailure,
   checks: readonly Check[],
-  guard: Guard,
 ): boolean {
   if (isFlaky) return false;
-  // The check's own `retry` says how long it needs, unless the user has said that with `-healthy-timeout`.
-  const attempts = checks.find(({ name }) => name === check)?.retry?.attempts ?? 1;
-  if (attempts > 1 && guard.timeoutMs === HEALTHY_TIMEOUT_MS) return true;
   // A service has had its time to start.
   const services = checks.filter(wantsRunningService).map(({ name }) => name);
   return !isNew && findWaiting(checks, services).has(check);

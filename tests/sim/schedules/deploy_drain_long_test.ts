@@ -37,8 +37,8 @@ async function deploy({ world, run }, expected) {
   return { text, tookMs: world.nowMs - startMs };
 }
 
-Deno.test("a drained canary fails once the retry of its check is over", async () => {
-  using lab = await startServers({ retry: { attempts: 3 } });
+Deno.test("a drained canary fails soon with a short -healthy-timeout", async () => {
+  using lab = await startServers({ retry: { attempts: 3 }, keys: { "healthy-timeout": "5s" } });
   delayAnswers(lab, Infinity);
   const { text, tookMs } = await deploy(lab, 1);
   assertMatch(text, /failed on n\d: check answers/);
@@ -46,7 +46,7 @@ Deno.test("a drained canary fails once the retry of its check is over", async ()
   assertEquals(lab.texts("/srv/conf"), [undefined, "one", "one"]);
 });
 
-for (const options of [{}, { retry: { attempts: 3 }, keys: { "healthy-timeout": "2m" } }]) {
+for (const options of [{}, { retry: { attempts: 3 } }]) {
   Deno.test(`a drained member has -healthy-timeout to warm up: ${JSON.stringify(options)}`, async () => {
     using lab = await startServers(options);
     delayAnswers(lab, 25_000);
