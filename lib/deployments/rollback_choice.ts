@@ -115,7 +115,8 @@ function findLastChange(all: readonly Deployment[], running: RunningVersions): L
     const step = staging?.isRollback ? findStep(staging, schedule) : undefined;
     return { ...change, goal: makeGoal(schedule, line, step?.restoredKey ?? step?.newKey ?? key) };
   }
-  const previous = line.at(-2);
+  // A version that was restored with a later target may equal the one before it.
+  const previous = line.findLast((each) => each.key !== key);
   const step = last && findStep(last, schedule);
   if (last && step && step.oldKey === key) {
     const change = { schedule, deployment: last, earlier: previous?.deployment };
@@ -129,7 +130,8 @@ function findLastChange(all: readonly Deployment[], running: RunningVersions): L
   const fallback = last?.isRollback && previous === undefined ? undefined : last;
   const deployment = line.at(-1)?.deployment ?? fallback;
   if (previous === undefined) return { schedule, deployment, obstacle: "first version" };
-  return { schedule, deployment, goal: { schedule, version: previous, later: line.slice(-1) } };
+  const later = line.slice(line.lastIndexOf(previous) + 1);
+  return { schedule, deployment, goal: { schedule, version: previous, later } };
 }
 
 /** Whether a deployment has tried to change a schedule or its secrets. A failed rollback may be tried again. */

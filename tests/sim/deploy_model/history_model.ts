@@ -129,16 +129,17 @@ class Operator {
 
   async #rollBack(): Promise<void> {
     const named = this.random.pick(this.#stack);
-    const isNamed = named.id !== undefined &&
-      (named.release !== this.#top.release || named.nodes !== this.#top.nodes) &&
-      this.random.chance(0.7);
-    const refusal = this.#refusal ?? (this.#stack.length === 1 ? "no earlier version" : undefined);
+    const differs = ({ release, nodes }) =>
+      release !== this.#top.release || nodes !== this.#top.nodes;
+    const isNamed = named.id !== undefined && differs(named) && this.random.chance(0.7);
+    const previous = this.#stack.findLastIndex(differs);
+    const refusal = this.#refusal ?? (previous < 0 ? "no earlier version" : undefined);
     if (!isNamed && refusal !== undefined) {
       assertStringIncludes(await this.#run("rollback app", 2), refusal);
       return this.#verify(this.#refusal);
     }
     const before = this.#top;
-    const [goal, ...later] = this.#stack.splice(isNamed ? this.#stack.indexOf(named) : -2);
+    const [goal, ...later] = this.#stack.splice(isNamed ? this.#stack.indexOf(named) : previous);
     const kept = goal.release !== before.release && later.findLast((it) => it.hasOwnTarget);
     const isMoved = kept && kept.nodes !== goal.nodes;
     this.#stack.push(isMoved ? { ...goal, nodes: kept.nodes, hasOwnTarget: true } : goal);
