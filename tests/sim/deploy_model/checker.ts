@@ -221,6 +221,9 @@ function* checkReport(trace: Trace, command: Command): Generator<Violation> {
   const migrated = trace.facts.filter(({ schedule }) => schedule === "schema");
   const leftovers = listLeftovers(trace, command);
   for (const detail of command.end?.code === 0 ? leftovers : []) {
+    if (!/(?:\.site|purge):$/.test(detail)) {
+      yield { assertion: 3, rule: "a rollback leaves a replaced file", detail };
+    }
     if (lines.some((text) => text.startsWith("not rolled back") && text.includes(detail))) continue;
     yield { assertion: 3, rule: "a rollback hides what stays", detail };
   }
