@@ -70,7 +70,8 @@ containerTest("install-ssh.sh copes with the shells and sudos of servers", async
     }
     const { code, screen } = await terminal.ended();
     assertNotMatch(screen, /ecret/);
-    assertEquals(await host.sh("find /tmp -name 'tmp.*' -o -name 'gossipcheck*'"), "");
+    // The container also sees the project's folder, which may be below /tmp.
+    assertEquals(await host.sh("find /tmp -xdev -name 'tmp.*' -o -name 'gossipcheck*'"), "");
     return [code, await host.sh("cat /out"), await host.sh("cat /err")];
   };
 

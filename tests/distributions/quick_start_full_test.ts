@@ -17,7 +17,7 @@ const read = (page) => Deno.readTextFileSync(PROJECT + page);
 
 /** The commands of each block that a page leaves to this test. */
 function typedBlocks(page) {
-  return read(page).matchAll(/quick_start_test\.ts types it -->\s*(```console[^`]*```)/g)
+  return read(page).matchAll(/quick_start_\w+\.ts types it -->\s*(```console[^`]*```)/g)
     .map(([, block]) => stepsOf(block));
 }
 
