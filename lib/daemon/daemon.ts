@@ -197,6 +197,7 @@ export class Daemon {
     this.schedules = schedules;
     this.fleet = fleet;
 
+    // Ends each `gcheck ack` when its problems are over.
     const ackReviews = new AckReviews({
       ...common,
       silences,
@@ -219,7 +220,7 @@ export class Daemon {
     });
     this.notifier = notifier;
 
-    // Runs the batches that drain this node. If one fails, the drain stays until a maintenance is ended.
+    // Runs the batches that drain this node. If one fails, the drain stays until `gcheck maintenance end`.
     const guarded = new GuardedRuns({
       ...common,
       self: name,

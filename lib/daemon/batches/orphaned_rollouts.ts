@@ -1,8 +1,10 @@
 /**
  * Cancels the roll-outs of forgotten origins. If such an origin returned, its next stage would overwrite the
- * changes made since. So when a member forgets an origin, it records the batches that still wait for that
- * origin's `start`. It cancels such a batch as soon as the `start` arrives. Cancelling at once would also
- * kill the actions that are still running.
+ * changes made since.
+ *
+ * The batch of a roll-out is _held_: a member runs it only after the message `start` from its origin. When a
+ * member no longer lists an origin, it records that origin's held batches, and cancels each as soon as its
+ * `start` arrives. Cancelling at once would also kill the actions that still run on other members.
  * @module
  */
 import type { Dissemination } from "../../batches/dissemination.ts";
@@ -39,6 +41,7 @@ export class OrphanedRollouts {
     });
     events.on("batch_accepted", ({ batch }) => {
       const { name } = batch.origin;
+      // An unlisted origin may also be a new member.
       if (!isMember(name) && isForgotten(name)) this.#add(batch);
     });
     events.on("batch_expired", ({ batchId }) => this.#drop(batchId));
@@ -62,6 +65,7 @@ export class OrphanedRollouts {
   #add({ id, held }: Batch): void {
     if (!held || this.#ids.has(id)) return;
     this.#ids.add(id);
+    // Only the key matters.
     void this.#options.records.put(id, new Uint8Array(1));
   }
 
