@@ -39,7 +39,7 @@ export interface Incident {
   readonly deployment?: string | undefined;
   /** When the problem began, if known. For a check, this is by the member's clock. */
   readonly sinceMs?: number | undefined;
-  /** The severity of its last run, if that has not lasted for long enough. */
+  /** The severity of its last run, if that has not lasted for long enough and is not suppressed. */
   readonly rising?: Severity | undefined;
   /** Set if its check flaps at its severity. */
   readonly isFlapping?: true | undefined;

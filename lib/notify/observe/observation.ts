@@ -294,20 +294,24 @@ class AlertFinder {
       this.#verdict.status.schedules.find(({ name }) => name === schedule) ?? {};
     // A suppressed member does not count toward these thresholds.
     const keepsLines = isAboutLines(subject, this.#verdict) && !alertWhen && !failWhen;
+    const findMember = (node: string) => late.has(node) ? undefined : this.#byName.get(node);
+    const findSuppression = ({ node, severity }: Incident) =>
+      mayHold && findHold(silences, findMember(node), { ...about, node, severity });
     const incidents: Incident[] = [];
     for (const incident of found) {
-      const { node, severity } = incident;
-      const member = mayHold && !late.has(node) ? this.#byName.get(node) : undefined;
-      const hold = mayHold && findHold(silences, member, { ...about, node, severity });
+      const hold = findSuppression(incident);
       // The status may lack these when the silence ends: lines expire, and a schedule may be removed.
       const isOwed = keepsLines && incident.hasLines ||
-        kind === "repair" && !member?.drain?.isChanging;
+        kind === "repair" && !findMember(incident.node)?.drain?.isChanging;
       if (hold === "alerts" && isOwed) {
         held.push({ ...incident, severity: "warning", isSilenced: true });
       } else if (isDoubtful || hold === "alerts") held.push(incident);
       else incidents.push(hold === "reminders" ? { ...incident, isAcknowledged: true } : incident);
     }
-    return { ...subject, incidents, held };
+    // An update waits for rising incidents, but a suppressed one would not join it.
+    const settle = (each: Incident): Incident =>
+      each.rising && findSuppression(each) === "alerts" ? { ...each, rising: undefined } : each;
+    return { ...subject, incidents, held: held.map(settle) };
   }
 
   #critical(node: string, reason: string): Incident {

@@ -164,7 +164,8 @@ class AlertAudit {
     this.#all = messages;
     this.#story = story;
     this.#trace = trace;
-    this.#windows = new Windows(story, trace, without !== "takeover");
+    const allowsTakeover = without !== "takeover";
+    this.#windows = new Windows(story, trace, { subject: course.subject, allowsTakeover });
     this.#without = without;
   }
 
@@ -329,8 +330,7 @@ class AlertAudit {
     return new Windows(
       { ...this.#story, senders },
       { ...this.#trace, facts: own },
-      this.#allows("takeover"),
-      received,
+      { subject: this.#course.subject, allowsTakeover: this.#allows("takeover"), received },
     );
   }
 

@@ -28,7 +28,7 @@ const LINES_MIN_MS = 5_000;
 export type Verdict =
   /** It has the problem. */
   | { is: "due"; level: Level; flaps?: boolean; isAcknowledged?: boolean }
-  /** No news: it is held, not known, or has not lasted. An incident neither begins nor ends. While its member has crashed, messages go on naming it, with the `lastKnown` level. A log that `hasLines` under a hold owes them afterwards.
+  /** No news: it is held, not known, or has not lasted. An incident neither begins nor ends. While its member has crashed or has not run a new version yet, messages go on naming it, with the `lastKnown` level. A log that `hasLines` under a hold owes them afterwards.
    */
   | { is: "undecided"; lastKnown?: Level; isYoung?: true; hasLines?: true }
   /** `passed` is a recovery. After `removed`, an alert cannot return. It `hovers` if it flaps as a warning. A removed repair `isSelected` if the `match` still has its name. A log `isHeld` under a hold. */
@@ -46,6 +46,7 @@ export function hasLines(verdict: Verdict): boolean {
 }
 
 const UNDECIDED: Verdict = { is: "undecided" };
+const YOUNG: Verdict = { is: "undecided", isYoung: true };
 const PASSED: Verdict = { is: "over", how: "passed" };
 const ENDED: Verdict = { is: "over", how: "ended" };
 const REMOVED: Verdict = { is: "over", how: "removed" };
@@ -81,6 +82,14 @@ interface CheckState {
   readonly content: Content;
 }
 
+/** A hold that has ended. It applies until its member has run all its schedules again. */
+interface Recheck {
+  readonly scope: Scope;
+  readonly sinceMs: number;
+  /** The checks of these schedules that have no new result yet. */
+  readonly awaited: Set<string>;
+}
+
 interface Member {
   state: "alive" | "failed" | "left";
   sinceMs: number;
@@ -88,14 +97,13 @@ interface Member {
   readonly checks: Map<string, CheckState>;
   /** The schedules whose present version it has run since its boot. */
   readonly current: Set<string>;
-  /** The checks whose results were found under a hold, with the time of its end. */
-  readonly rechecking: Map<string, number>;
+  readonly rechecks: Recheck[];
   /** While it is down: the checks that were accepted in its last results. */
   accepted?: readonly string[];
   drain?: { readonly isChanging: boolean; readonly hasFailed: boolean } | undefined;
 }
 
-/** `acknowledged` has the level of each `NODE SCHEDULE/CHECK` that an `ack` still covers. */
+/** `acknowledged` has the level of each member that an `ack` still covers. */
 type Hold = Silence & { readonly acknowledged: Map<string, Level> };
 
 /** The fleet after some facts. */
@@ -116,6 +124,26 @@ export class Truth {
   add(fact: TimedFact): void {
     this.#apply(fact);
     this.#compareMembers();
+    this.#reviewAcks();
+  }
+
+  /** An acknowledgement ends where the status shows the problem no more, or as worse. */
+  #reviewAcks(): void {
+    for (const { acknowledged, check } of this.#holds.values()) {
+      for (const [node, level] of acknowledged) {
+        const member = this.#members.get(node);
+        const state = member?.checks.get(check!);
+        if (state === undefined || member!.state !== "alive") continue;
+        const shown = Math.min(state.last.level, this.#findWorstShown(check!));
+        const isOver = shown === 0 && !state.series[1].flaps;
+        if (isOver || shown > level) acknowledged.delete(node);
+      }
+    }
+  }
+
+  /** Below `-fail-when`, the status shows a failure as a warning, or tolerates it. */
+  #findWorstShown(check: string): Level {
+    return ([2, 1] as const).find((level) => this.#count(check, level).failsInStatus) ?? 0;
   }
 
   /** Gives the check with `same` the outcomes that the comparison has for it now. */
@@ -148,7 +176,7 @@ export class Truth {
         );
         // The results of a job and its drain outlast a boot.
         const current = new Set(member?.current.has(JOB) ? [JOB] : []);
-        const fresh = { current, rechecking: new Map<string, number>(), drain: member?.drain };
+        const fresh = { current, rechecks: [], drain: member?.drain };
         this.#members.set(fact.node, { state: "alive", sinceMs: fact.atMs, checks, ...fresh });
         return;
       }
@@ -194,7 +222,7 @@ export class Truth {
     const { alertAfter, isPaused, alertWhen, failWhen } = this.#schedules.get(scheduleOf(check))!;
     const state = member.checks.get(check);
     if (state === undefined) return UNDECIDED;
-    const isShown = member.state === "failed" && !isPaused && !this.#isHeld(node, check);
+    const isShown = member.state !== "left" && !isPaused && !this.#isHeld(node, check);
     const unknown: Verdict = isShown
       ? { is: "undecided", lastKnown: findLevel(state, alertAfter) }
       : UNDECIDED;
@@ -223,13 +251,13 @@ export class Truth {
     }
     // Too few failures amid enough warnings are warnings.
     const level = Math.min(findLevel(state, alertAfter), counts[2].staysOpen ? 2 : 1) as Level;
-    if (level < receiver.level) return { is: "undecided", isYoung: true };
+    if (level < receiver.level) return this.#isHeld(node, check) ? UNDECIDED : YOUNG;
     const mayBegin = counts[1].mayBegin && counts[level as 1 | 2].mayBegin;
     if (isHeldLog && !alertWhen && !failWhen) return { is: "undecided", hasLines: true };
     if (!mayBegin || isPaused || this.#isHeld(node, check)) return UNDECIDED;
     if (kind === "brake" && last.held !== "max_repairs") return UNDECIDED;
     const isAcknowledged = this.#holds.values().some((it) =>
-      it.acknowledged.has(`${node} ${check}`)
+      it.check === check && it.acknowledged.has(node)
     );
     return {
       is: "due",
@@ -344,7 +372,9 @@ export class Truth {
     }
     for (const [name, found] of Object.entries(outcomes)) {
       const check = `${schedule}/${name}`;
-      if (startMs >= member.rechecking.get(check)!) member.rechecking.delete(check);
+      for (const { sinceMs, awaited } of member.rechecks) {
+        if (startMs >= sinceMs) awaited.delete(check);
+      }
       const before = member.checks.get(check);
       const sinceMs = before?.last.level ? before.sinceMs : run.startMs;
       const hasNewLines = before && isLog(this.#story, `check ${check}`) &&
@@ -372,13 +402,6 @@ export class Truth {
         content,
         isRepaired: last.held === "back_off" || isRepaired && last.held !== "max_repairs",
       });
-      // An acknowledgement ends where the problem is over, or has become worse.
-      for (const { acknowledged } of this.#holds.values()) {
-        const isOver = last.level === 0 && !series[1].flaps;
-        const key = `${node} ${check}`;
-        const level = this.#count(check, 2).failsInStatus ? last.level : Math.min(last.level, 1);
-        if (isOver || level > acknowledged.get(key)!) acknowledged.delete(key);
-      }
     }
   }
 
@@ -399,10 +422,9 @@ export class Truth {
       const state = checks.get(silence.check!);
       if (state === undefined || node !== (silence.node ?? node)) continue;
       const flapsAt = state.series[2].flaps ? 2 : state.series[1].flaps ? 1 : 0;
-      // The status has a failure as a warning while it is below `-fail-when`.
-      const worst = this.#count(silence.check!, 2).failsInStatus ? 2 : 1;
+      const worst = this.#findWorstShown(silence.check!) || 1;
       const level = Math.min(Math.max(state.last.level, flapsAt), worst) as Level;
-      if (level > 0) acknowledged.set(`${node} ${silence.check}`, level);
+      if (level > 0) acknowledged.set(node, level);
     }
     this.#holds.set(id, { ...silence, acknowledged });
   }
@@ -414,21 +436,26 @@ export class Truth {
     if (hold !== undefined && HOLDS_ALERTS.includes(hold.kind)) this.#recheck(hold);
   }
 
-  #recheck(hold: Scope): void {
-    for (const [node, { checks, rechecking, state }] of this.#members) {
-      for (const check of state === "alive" ? checks.keys() : []) {
-        const runs = scheduleOf(check) !== JOB && !this.#schedules.get(scheduleOf(check))?.isPaused;
-        if (runs && covers(hold, node, check)) rechecking.set(check, this.nowMs);
-      }
+  #recheck(scope: Scope): void {
+    const runs = (schedule: string) => schedule !== JOB && !this.#schedules.get(schedule)?.isPaused;
+    for (const [node, { checks, rechecks, state }] of this.#members) {
+      if (state !== "alive") continue;
+      const covered = [...checks.keys()].filter((check) => covers(scope, node, check));
+      const schedules = covered.map(scheduleOf).filter(runs);
+      const awaited = checks.keys().filter((check) => schedules.includes(scheduleOf(check)));
+      rechecks.push({ scope, sinceMs: this.nowMs, awaited: new Set(awaited) });
     }
   }
 
   #isHeld(node: string, check: string | undefined): boolean {
-    const { rechecking, drain } = this.#members.get(node)!;
+    const { rechecks, checks, drain } = this.#members.get(node)!;
     if (this.#covering(node, check, HOLDS_ALERTS)) return true;
     if (check === undefined) return false;
+    const isRechecked = rechecks.some(({ scope, awaited }) =>
+      covers(scope, node, check) && !awaited.isDisjointFrom(checks)
+    );
     // The alert of a member that stays drained stands for the checks of its job.
-    return rechecking.has(check) ||
+    return isRechecked ||
       drain !== undefined && (drain.isChanging || drain.hasFailed && scheduleOf(check) === JOB);
   }
 

@@ -13,6 +13,14 @@ const TAKEOVER_MS = 40_000;
 /** A crashed collector delays a round until it is known to have failed. */
 const DETECTION_MS = 15_000;
 
+/** What widens or narrows the windows. */
+interface WindowOptions {
+  readonly subject: string;
+  readonly allowsTakeover: boolean;
+  /** The messages of one receiver: a sender that has started has taken over at its first one. */
+  readonly received?: readonly Message[];
+}
+
 /** The windows of one story. */
 export class Windows {
   /** The setting `notify-wait`. */
@@ -21,18 +29,19 @@ export class Windows {
   /** The times in which a sender takes over, or waits for a collector that has crashed. */
   readonly #delays: readonly Span[];
 
-  /** `received` are the messages of one receiver: a sender that has started has taken over at its first one. */
   constructor(
-    { senders, waitMs }: Story,
+    { senders, waitMs, leftAfterMs }: Story,
     { facts }: Trace,
-    allowsTakeover = true,
-    received: readonly Message[] = [],
+    { subject, allowsTakeover, received = [] }: WindowOptions,
   ) {
     this.waitMs = waitMs;
     this.#facts = facts;
     this.#delays = (allowsTakeover ? facts : []).flatMap((fact) => {
       if (fact.type !== "stopped" && fact.type !== "started" || fact.atMs < 5_000) return [];
-      const forMs = senders.includes(fact.node) ? TAKEOVER_MS : DETECTION_MS;
+      // A sender that starts counts `alert-left-after` from when it learns of the shutdown.
+      const countsAnew = subject === "member_left" && fact.type === "started";
+      const senderMs = countsAnew ? DETECTION_MS + leftAfterMs : TAKEOVER_MS;
+      const forMs = senders.includes(fact.node) ? senderMs : DETECTION_MS;
       const first = received.find((it) => it.sender === fact.node && it.atMs > fact.atMs);
       const sendsMs = fact.type === "started" && first?.atMs || Infinity;
       return { fromMs: fact.atMs, untilMs: Math.min(fact.atMs + forMs, sendsMs) };
