@@ -161,6 +161,13 @@ Deno.test(`a bad change takes nothing down, seed ${seed}${MISSING ? ` (needs ${M
       await eventually(async () => assertEquals(await readStates(), before), WAIT);
       const killed = await Promise.all(webs.map((web) => web.sh("ls /killed 2>/dev/null || :")));
       assertEquals(killed.some(Boolean), killAt !== undefined);
+      if (killAt === "undo") {
+        // An interrupted rollback has no verdict, so the member tries once more after a minute.
+        await delay(60_000);
+        await gcheck("schedule run web");
+        await delay(12_000);
+        await eventually(async () => assertEquals(await readStates(), before), WAIT);
+      }
       // A further try, or a further page, would follow this run.
       await gcheck("schedule run web");
       await delay(12_000);
