@@ -44,7 +44,9 @@ function findPlace(word: string): string {
   const path = resolve(Deno.env.get("INIT_CWD") ?? ".", word);
   const place = path.replace(PROJECT, "");
   if (listPlaceJobs([place]).length > 0) return place;
-  refuse(`found no test in "${word}": expected "long", "all", a test file or a folder of tests`);
+  if (Object.hasOwn(PARTS, word)) refuse(`"${word}" is a part: run it with "all ${word}"`);
+  const expected = 'test files or folders of tests, "all" with parts, or "long" alone';
+  refuse(`found no test in "${word}": expected ${expected}`);
 }
 
 /** Fresh seeds begin above those that the tasks of the models try by default. */
