@@ -96,6 +96,7 @@ export function describeSecretMember(
   terminal = false,
 ): string | undefined {
   const unreached = terminal ? DOWN : "unreached";
+  const left = terminal ? "left" : "stopped";
   const uses = version === undefined ? "" : `; still has version ${version}`;
   switch (state) {
     case "held":
@@ -117,7 +118,7 @@ export function describeSecretMember(
       return "a newer change replaces it";
     case "unreached":
     case "left":
-      return `${state === "left" ? "stopped" : unreached}; when it returns, it ` +
+      return `${state === "left" ? left : unreached}; when it returns, it ` +
         (secret.target ? "gets the value from the other members" : "deletes its value");
     case "too_old":
       return TOO_OLD;

@@ -31,7 +31,9 @@ export async function render(context: ContextOf<"render">): Promise<number> {
   const { content } = check.fields;
   if (!isPackedTemplate(content)) {
     throw new UsageError(
-      `the check ${quote(check.name)} has no template that you may read; that needs an admin token`,
+      `the check ${
+        quote(check.name)
+      } has no template, or you may not read it: only an admin token may`,
     );
   }
   if (readTemplateText(content)) {

@@ -160,7 +160,7 @@ export const CLUSTER_COMMANDS = {
     load: { run: async () => (await import("../commands/members/tags.ts")).tags },
   }),
   forget: defineCommand({
-    brief: "remove failed members",
+    brief: "remove down members",
     summary: "remove members that are down or shut down from the cluster",
     details: "Each NAME is the name of a member, or a pattern such as `'worker-*'` or " +
       "`web-[08-10]`. You can forget only members whose state is `failed` or `left`, and a " +

@@ -6,6 +6,7 @@ import type { MemberInfo } from "../read_model.ts";
 import { BASIC_FACTS, FACT_NAMES } from "../../model/facts.ts";
 import { printableCell } from "./cell_text.ts";
 import { compareNames, describeNames } from "../name_list.ts";
+import { DOWN } from "../view/labels.ts";
 import { plural } from "./counts.ts";
 import { type Cell, table, type TextOptions } from "./table.ts";
 
@@ -55,7 +56,6 @@ function aboutText(members: readonly MemberInfo[], { terminal }: TextOptions): s
   const notAlive = members.filter(({ state }) => state !== "alive").map(({ name }) => name);
   const count = plural(members.length, "member");
   if (notAlive.length === 0) return `${count}\n`;
-  return `${count}; not alive, as last known: ${
-    printableCell(describeNames(notAlive, { terminal }), { whole: true })
-  }\n`;
+  const names = printableCell(describeNames(notAlive, { terminal }), { whole: true });
+  return `${count}; ${terminal ? DOWN : "not alive"}, as last known: ${names}\n`;
 }

@@ -117,7 +117,7 @@ export function planText(
     schedulesText(record, previews, options) +
     linesText(notes, options) +
     `${
-      paint(proseText(summarize(record, previews), options), {
+      paint(proseText(summarize(record, previews, options), options), {
         style: "bold",
         color: options.color,
       })
@@ -298,6 +298,7 @@ export function stepsText(steps: readonly PlanStepRecord[], options: TextOptions
 function summarize(
   { schedules, secrets = [], empty, members_asked: isAsked }: PlanRecord,
   previews: readonly SchedulePreview[],
+  { terminal }: TextOptions,
 ): string {
   const steps = schedules.flatMap((each) => each.steps);
   const count = (kind: PlanStepRecord["kind"]) =>
@@ -330,7 +331,7 @@ function summarize(
     ...some(
       new Set(schedules.flatMap(({ unreached }) => unreached)).size,
       "member",
-      " unreachable",
+      terminal ? ` ${DOWN}` : " unreachable",
     ),
   ];
   const head = empty || work.length === 0
