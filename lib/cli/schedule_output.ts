@@ -350,7 +350,9 @@ export function receiptsText(
       const why =
         (terminal ? NOT_RECEIVED_ON_TERMINAL : NOT_RECEIVED)[state as keyof typeof NOT_RECEIVED];
       if (reason === undefined) return why;
-      return state === "too_old" ? `too old: ${reason}; upgrade it` : `${why}: ${reason}`;
+      return state === "too_old"
+        ? `too old, and keeps what it has (${reason}); upgrade it`
+        : `${why}: ${reason}`;
     },
   );
   const holders = receipts.filter(({ state }) => state === "held").length;

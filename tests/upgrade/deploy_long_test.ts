@@ -87,8 +87,9 @@ testRelease(
     await fleet.add("a", CURRENT);
     await fleet.add("b", release);
     await fleet.converged();
-    const { texts, deploy, run, upgrade } = operate(fleet);
+    const { manage, texts, deploy, run, upgrade } = operate(fleet);
     assertStringIncludes(await run(deploy("good 1"), 3), "older than 0.8.0: b");
+    assertStringIncludes(await run(deploy("bad").with(0, "plan")), "older than 0.8.0: b");
     await run([...deploy("bad"), "-batch-size=100%"], 1);
     await eventually(() => assertEquals(texts(), ["good 1", "good 1"]));
     const advice = "too old, upgrade to 0.8.0 or later";
@@ -105,6 +106,18 @@ testRelease(
 
     const large = "good".repeat(80_000);
     assertStringIncludes(await run(deploy(large), 2), "upgrade b");
+    const add = (content: string, nodes: string) =>
+      ["schedule", "add", "wide", "-every=1h", `-nodes=${nodes}`]
+        .concat(fleet.file(
+          "wide",
+          Object.fromEntries(
+            [1, 2, 3, 4, 5].map((n) => [`wide${n}`, manage(`wide${n}`, content)]),
+          ),
+        ));
+    await run(add("x".repeat(30_000), "*"));
+    // Otherwise b would go on managing the files, although it has left the target.
+    assertStringIncludes(await run(add("y".repeat(60_000), "a"), 2), "upgrade b");
+    assertStringIncludes(await run(add("y".repeat(30_000), "a")), "on 2 of 2 members");
     await run([...deploy("good 2").with(-1, "-nodes=a"), "-judge-all"]);
     await run(deploy(large).with(-1, "-nodes=a"));
 

@@ -112,7 +112,7 @@ const ROLLING = {
   },
   "batch-size": {
     ...SHARED_FLAGS["batch-size"],
-    brief: "members in each stage, instead of 1,25%",
+    brief: "members in each stage",
     meaning: "Change N members at a time, or N percent of the members. You can give a list " +
       "of sizes, of which the last one repeats: `1,10%,50%` changes one member, then 10%, " +
       "and then 50% at a time.",
@@ -199,7 +199,7 @@ export const DEPLOY_COMMANDS = {
       0: "Everything is deployed, so a new plan would show no changes.",
       1: "The deployment failed or was refused.",
       2: "The command line or a file is invalid. Nothing was sent.",
-      3: "The deployment is incomplete, because a member is down or silenced, or a schedule is " +
+      3: "The deployment is incomplete, because a member is down, silenced or too old, or a schedule is " +
         "paused.",
       4: NO_DAEMON,
     },
@@ -257,7 +257,7 @@ export const DEPLOY_COMMANDS = {
       2: "The command line is invalid, or the version is gone or conflicts with another " +
         "schedule. Or the last deployment is rolled back already, or has changed only a " +
         "secret. Nothing was sent.",
-      3: "The rollback is incomplete, because a member is down or silenced, or a schedule is " +
+      3: "The rollback is incomplete, because a member is down, silenced or too old, or a schedule is " +
         "paused.",
       4: NO_DAEMON,
     },

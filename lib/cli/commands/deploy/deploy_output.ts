@@ -18,6 +18,7 @@ import type { SchedulePreview } from "./preview.ts";
 import { RedrawnLines } from "../../redrawn_lines.ts";
 import type { CommandContext } from "../context.ts";
 import { findProgress, type MemberAnswer } from "../../../deployments/report.ts";
+import { describeNames } from "../../../status/name_list.ts";
 import { KEPT_DAYS } from "../../../checks/repairs/archive.ts";
 import { describeFailedRollback, labelDeployment } from "../../../status/deployment_story.ts";
 
@@ -32,7 +33,9 @@ export function describeResult(
   if (result === "unchanged") return undefined;
   if (result === "removed") return `schedule ${schedule} removed`;
   if (result === "skipped") {
-    const absent = tooOld ? "down, silenced or too old" : "down or silenced";
+    const absent = tooOld
+      ? `down, silenced or too old; upgrade ${describeNames(tooOld, { maxColumns: 200 })}`
+      : "down or silenced";
     const why = state ? describeState(schedule, state) : `all its members are ${absent}`;
     return `schedule ${schedule} was not sent, since no canary can test it: ${why}; -force stores it untested`;
   }
@@ -41,6 +44,11 @@ export function describeResult(
   return runsAtOnce(draft) && reached.length > 0
     ? `schedule ${schedule} deployed to ${members}, version ${version}`
     : `schedule ${schedule} stored, version ${version}`;
+}
+
+/** Says what a deployment does with the targeted members that are too old. */
+export function describeOldMembers(names: string): string {
+  return `older than ${OLDEST_PEER}: ${names}; they get the changes last, without a rollback: upgrade them`;
 }
 
 /** Lines such as `failed on web-1: check conf: …`. Members with the same failure share one. */
@@ -110,13 +118,7 @@ export function endText(
         `down or silenced: ${listNames(absent, options)}; they get the changes when they are back`,
       ]
       : [],
-    ...tooOld.length > 0 && hasDeployed
-      ? [
-        `older than ${OLDEST_PEER}: ${
-          listNames(tooOld, options)
-        }; they get the changes last, without a rollback: upgrade them`,
-      ]
-      : [],
+    ...tooOld.length > 0 && hasDeployed ? [describeOldMembers(listNames(tooOld, options))] : [],
     ...plan.schedules.flatMap(({ schedule, steps }) =>
       steps.flatMap(({ kind, check, nodes }) => {
         const accepted = kind === "silenced" ? nodes.filter((node) => !leftOut.includes(node)) : [];

@@ -3,6 +3,9 @@
  * @module
  */
 import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { isTooOld } from "../../../base/features.ts";
+import { runsAtOnce } from "../../../schedules/timing.ts";
+import { describeNames } from "../../../status/name_list.ts";
 import type { PlanRecord } from "../../../status/records/plan_records.ts";
 import { printOutput } from "../../output.ts";
 import { invalidChecks } from "../check_file.ts";
@@ -16,6 +19,8 @@ import {
   requireStages,
   warnOfMistakes,
 } from "./file_comparison.ts";
+import { describeOldMembers } from "./deploy_output.ts";
+import { hasNewDefinition } from "./planned_versions.ts";
 import { planRecord, planText } from "./plan_output.ts";
 import { warn } from "../../safety_checks.ts";
 import { findRefusal } from "./refusals.ts";
@@ -45,6 +50,7 @@ export function planPreview(
         document: record,
       });
       warnOfMistakes(context, compared);
+      warnOfOldMembers(context, compared);
       warnOfRefusal(context, compared, previews);
       return findExitStatus(record, {
         isStrict: context.settings.strict ?? false,
@@ -52,6 +58,15 @@ export function planPreview(
       });
     },
   };
+}
+
+function warnOfOldMembers(context: CommandContext, { edits, facts }: FileComparison): void {
+  const staged = edits.filter(({ plan, draft }) => hasNewDefinition(plan) && runsAtOnce(draft));
+  const targeted = new Set(staged.flatMap(({ plan }) => plan.change.runsOn ?? []));
+  const tooOld = facts.members.filter(isTooOld).map(({ name }) => name);
+  const names = tooOld.filter((name) => targeted.has(name));
+  if (names.length === 0) return;
+  warn(context, describeOldMembers(describeNames(names, { maxColumns: 200 })));
 }
 
 function warnOfRefusal(

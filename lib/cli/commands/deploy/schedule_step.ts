@@ -420,7 +420,7 @@ export class ScheduleStep {
 
   #leaveOut(node: string, why: string): void {
     this.#leftOut.add(node);
-    warn(this.plan.context, `${node} is left out of schedule ${this.plan.name}: ${why}`);
+    warn(this.plan.context, `${node} is left out of the stages of ${this.plan.name}: ${why}`);
   }
 
   async #writeStage({ session, judge }: RunningDeployment, stage: StagedVersion): Promise<void> {

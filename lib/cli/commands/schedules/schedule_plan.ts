@@ -42,6 +42,7 @@ import { readBatchSignature } from "../../../trust/batch_signature.ts";
 import { verifySignature } from "../../../trust/signing.ts";
 import type { ScheduleChange } from "../../schedule_output.ts";
 import type { Signer } from "../../signed_submission.ts";
+import { isTooOld } from "../../../base/features.ts";
 import { warn } from "../../safety_checks.ts";
 import type { CommandContext, ContextWith } from "../context.ts";
 import { apiOf, repliesTo } from "../daemon_replies.ts";
@@ -63,7 +64,7 @@ import {
 } from "../../left_behind.ts";
 import type { LeftBehindRecord } from "../../../status/records/plan_records.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
-import { requireRoom } from "./schedule_size.ts";
+import { listUnableToRead, requireRoom } from "./schedule_size.ts";
 import type { EntryWriter, WrittenEntry } from "../../../api/entry_changes.ts";
 
 /** A schedule as an operator wants it; its arbiters are not chosen yet. */
@@ -265,7 +266,20 @@ export function planOf(
       ...mayHaveLostAlertAfter(present, definition) && { corrected: definition },
     };
   }
-  requireRoom(name, { present: definition }, members);
+  requireRoom(name, { present: definition }, members, present);
+  const next = {
+    present: definition,
+    previous: present && encodeDefinition(present),
+    previousNumber: findPresentNumber(facts),
+  };
+  const [unable] = members.some(isTooOld) ? listUnableToRead(next, members, present) : [];
+  if (unable !== undefined) {
+    next.previous = undefined;
+    warn(
+      context,
+      `schedule ${name} keeps no version for "schedule rollback": ${unable} is too old`,
+    );
+  }
   return {
     ...plan,
     change: {
@@ -279,11 +293,7 @@ export function planOf(
       each.runsGossipcheck && present && isTargeted(each, present.target) &&
       !isTargeted(each, draft.target)
     ),
-    next: {
-      present: definition,
-      previous: present && encodeDefinition(present),
-      previousNumber: findPresentNumber(facts),
-    },
+    next,
   };
 }
 

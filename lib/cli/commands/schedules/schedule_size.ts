@@ -15,35 +15,47 @@ import { UsageError } from "../../../base/errors.ts";
 import { withSource } from "../../../base/flag_errors.ts";
 import { encodeChecks } from "../../../model/encoded_checks.ts";
 import type { Check } from "../../../model/check.ts";
-import { SCHEDULE_MAX_BYTES } from "../../../schedules/definition.ts";
+import { type Definition, SCHEDULE_MAX_BYTES } from "../../../schedules/definition.ts";
 import { isPacked, pack, PACKED_MAX_BYTES } from "../../../schedules/packing.ts";
 import { type DefinitionVersions, encodeVersions } from "../../../schedules/versions.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 
 /**
- * Raises `UsageError` if a schedule is too large even when compressed, or if it needs compression and targets
- * a member that is too old.
+ * Raises `UsageError` if a schedule is too large even when compressed, or if it needs compression and a member
+ * that is too old must read it. `replaced` is the version that the members run until then.
  */
 export function requireRoom(
   name: string,
   versions: DefinitionVersions,
   members: readonly MemberInfo[],
+  replaced?: Definition,
 ): void {
-  // `encodeVersions` compresses if necessary, and raises if that is not enough.
-  const encoded = withSource(`schedule ${name}`, () => encodeVersions(versions));
-  if (!isPacked(encoded)) return;
-
-  const activeVersions = [versions.present, versions.stage?.definition];
-  const targets = activeVersions.flatMap((definition) => definition?.target ?? []);
-  const tooOld = members.filter(isTooOld).filter((member) =>
-    targets.some((target) => isTargeted(member, target))
+  const unable = withSource(
+    `schedule ${name}`,
+    () => listUnableToRead(versions, members, replaced),
   );
-  if (tooOld.length === 0) return;
-  const names = describeNames(tooOld.map((member) => member.name), { maxColumns: 200 });
+  if (unable.length === 0) return;
   throw new UsageError(
     `schedule ${name} has over ${SCHEDULE_MAX_BYTES} bytes in all its versions, and needs ` +
-      `gossipcheckd ${OLDEST_PEER} or later: upgrade ${names}`,
+      `gossipcheckd ${OLDEST_PEER} or later: upgrade ${describeNames(unable, { maxColumns: 200 })}`,
   );
+}
+
+/**
+ * The names of the members that must read these versions, but are too old for their size. A member that leaves
+ * the target must read them too, or it would go on running the `replaced` version. Raises `UsageError`.
+ */
+export function listUnableToRead(
+  versions: DefinitionVersions,
+  members: readonly MemberInfo[],
+  replaced?: Definition,
+): string[] {
+  // `encodeVersions` compresses if necessary, and raises if that is not enough.
+  if (!isPacked(encodeVersions(versions))) return [];
+  const definitions = [replaced, versions.present, versions.stage?.definition];
+  const targets = definitions.flatMap((definition) => definition?.target ?? []);
+  const mustRead = (member: MemberInfo) => targets.some((target) => isTargeted(member, target));
+  return members.filter(isTooOld).filter(mustRead).map(({ name }) => name);
 }
 
 /**
