@@ -1,9 +1,8 @@
 /** A configured id in join tokens, and beside nodes of the last release that do not set it. */
 import { assertEquals } from "@std/assert";
-import { join } from "@std/path";
 import { formatJoinToken, parseJoinToken } from "../../lib/cli/join_token.ts";
 import type { Json } from "../support/http_client.ts";
-import { eventually } from "../support/process.ts";
+import { eventually, mustRun } from "../support/process.ts";
 import { Fleet } from "./fleet.ts";
 import { CURRENT, testLastRelease, testSources } from "./programs.ts";
 import { onlyRelease } from "./releases.ts";
@@ -12,10 +11,13 @@ import { Inbox } from "./watching.ts";
 const ID = "f".repeat(16);
 
 testSources("join tokens of %s and of this version work with both", async (release) => {
-  const old = await import(join(release.directory, "lib/cli/join_token.ts"));
   const token = { peers: ["192.0.2.1:3505"], label: "prod", keys: [new Uint8Array(32)] };
-  assertEquals(parseJoinToken(old.formatJoinToken(token)), token);
-  assertEquals(old.parseJoinToken(formatJoinToken({ ...token, id: ID })), token);
+  // In its own process, because an import would add the release's packages to our lock file.
+  const script = `import * as old from "./lib/cli/join_token.ts";
+    console.log(old.formatJoinToken(old.parseJoinToken(Deno.args[0])));`;
+  const args = ["eval", script, formatJoinToken({ ...token, id: ID })];
+  const text = await mustRun({ program: Deno.execPath(), args, directory: release.directory });
+  assertEquals(parseJoinToken(text.trim()), token);
 }, { releases: onlyRelease("0.3.0") });
 
 testLastRelease("nodes of %s learn a configured id, and keep it", async (release, test) => {
