@@ -97,6 +97,12 @@ notify:
     await t.step("another node tells of the death of the sender, and of its return", async () => {
       const { sender } = notifications.at(-1)!;
       const index = cluster.names.indexOf(sender);
+      // A sender that dies before the others know of its last notification causes a duplicate. This change
+      // reaches them after that news.
+      await gcheck(
+        "silence add -check base/motd -hold repairs -for 1h -comment x",
+        cluster.node(index),
+      );
       await cluster.node(index).kill();
       await expect("member_failed", ["firing"]);
       assert(notifications.at(-1)!.text.includes(`${sender} has failed`));
