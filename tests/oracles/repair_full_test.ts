@@ -304,6 +304,10 @@ containerTest(
           })),
         ].map((fields, index) => [`seed ${seed} ${slot}.${index}`, fields]);
       }));
+      // A new id does not own the home of a removed user, and no repair changes that.
+      for (const { type, name, uid } of Object.values(role)) {
+        if (type === "user" && uid) await host.sh(`id ${name} || rm -rf /home/${name}`);
+      }
       await assertRole(host, role, /^(pass|repaired)/);
       await assertRole(host, role, "pass");
     }
