@@ -246,7 +246,10 @@ containerTest("updates agrees with zypper", async (container) => {
   );
 
   await container.sh("sleep 600 </dev/null >/dev/null 2>&1 & echo $! >/run/zypp.pid");
-  await assertRows(container, [[updates({ pending: 0 }), /^error: zypper cannot list .* locked/]]);
+  const impatient = updates({ pending: 0, timeout: "40s" });
+  await assertRows(container, [[impatient, /^error: zypper cannot list .* locked/]]);
+  await container.sh("(sleep 10; : >/run/zypp.pid) </dev/null >/dev/null 2>&1 &");
+  await assertRows(container, [[updates({ pending: 0 }), /^(?!.* locked)/]]);
 });
 
 containerTest("updates agrees with pacman", async (container) => {

@@ -153,7 +153,7 @@ export const ZYPPER: PackageManager = {
     const updates = ["list-updates", "--all", ...zypperOnly(scope.repositories)];
     const excluded = listUpdateNames(await zypperElements("update", updates, context))
       .filter((name) => isExcluded(name, scope.exclude));
-    const infos = await ask("zypper", PATCHES_SCRIPT, [
+    const infos = await ask("zypper", waitForLock(PATCHES_SCRIPT, context), [
       ...zypperOnly(scope.repositories),
       ...missing,
     ], context);
@@ -165,7 +165,8 @@ export const ZYPPER: PackageManager = {
 
   async unneeded(scope, context) {
     const script = `${UNNEEDED} ${REMOVABLE} unneeded >"$work/all" && removable <"$work/all"`;
-    return nonBlankLines(await ask("zypper", ...inScope(script, scope), context));
+    const scoped = inScope(waitForLock(script, context), scope);
+    return nonBlankLines(await ask("zypper", ...scoped, context));
   },
 
   async offersSystem(repositories, context) {
@@ -186,13 +187,21 @@ export const ZYPPER: PackageManager = {
 
 type Attributes = Readonly<Record<string, string>>;
 
+/**
+ * Lets a script wait for zypper's lock, which even a query takes, so that checks can run side by side. It gives
+ * up after half of the check's timeout, so that the error can name the holder.
+ */
+export function waitForLock(script: string, { timeoutMs = 0 }: ProbeContext): string {
+  return `export ZYPP_LOCK_TIMEOUT=${Math.floor(timeoutMs / 2_000)}; ${script}`;
+}
+
 /** Runs zypper and returns the attributes of the elements with this tag. */
 async function zypperElements(
   tag: string,
   args: readonly string[],
   context: ProbeContext,
 ): Promise<Attributes[]> {
-  const output = await runScript(ZYPPER_SCRIPT, args, context);
+  const output = await runScript(waitForLock(ZYPPER_SCRIPT, context), args, context);
   if (!ZYPPER_SUCCESS.includes(output.code)) {
     const stderr = /<message type="error">(.*?)(?:<|$)/m.exec(output.stdout)?.[1] ?? output.stderr;
     throw programError("zypper cannot list the pending updates", { ...output, stderr });
