@@ -2,12 +2,11 @@
  * The versions of packages that the lists of apt, dnf and zypper offer.
  * @module
  */
-import { HostError } from "../../base/errors.ts";
 import type { ProbeContext } from "../check_type.ts";
 import type { InstalledPackage } from "../probes/package_managers.ts";
 import { nonBlankLines, runScript } from "../probes/programs.ts";
 import { ask, captures } from "./manager.ts";
-import { waitForLock } from "./zypper.ts";
+import { queryZypper } from "./zypper.ts";
 
 /** A version that can be installed, written as it would appear once installed. */
 export interface PackageOffer extends InstalledPackage {
@@ -33,17 +32,6 @@ const DNF_SCRIPT = `dnf -q -C --setopt='*.skip_if_unavailable=1' repoquery --ava
   --qf '%{name} %{epoch}:%{version}-%{release} %{arch}\\n' "$@"`;
 const ZYPPER_SCRIPT =
   'zypper --xmlout --non-interactive --no-refresh search --details --match-exact -t package "$@"';
-/** The exit code of zypper(8) if another process has its lock. */
-const ZYPPER_LOCKED = 7;
-
-/** Rejects with `HostError` if zypper stays locked, because an empty result would mean that nothing is offered. */
-async function searchZypper(args: readonly string[], context: ProbeContext): Promise<string> {
-  const { code, stdout } = await runScript(waitForLock(ZYPPER_SCRIPT, context), args, context);
-  if (code !== ZYPPER_LOCKED) return stdout;
-  throw new HostError(
-    "zypper is locked by another process; try again, or raise the check's timeout",
-  );
-}
 
 const joined = (separator: string, ...parts: (string | undefined)[]) =>
   parts.filter((part) => part !== undefined).join(separator);
@@ -105,7 +93,7 @@ export const CATALOGS: Readonly<Record<string, PackageCatalog>> = {
   zypper: {
     async offers(texts, context) {
       const names = [...new Set(texts.flatMap((text) => [text, text.replace(/[.:]\w+$/, "")]))];
-      const stdout = await searchZypper(names, context);
+      const { stdout } = await queryZypper(ZYPPER_SCRIPT, names, context);
       const entries = stdout.matchAll(
         /<solvable .*?name="([^"]+)".*? edition="([^"]+)" arch="([^"]+)" repository="(?!\(System)/g,
       );
@@ -116,7 +104,7 @@ export const CATALOGS: Readonly<Record<string, PackageCatalog>> = {
       }));
     },
     async providers(name, context) {
-      const stdout = await searchZypper(["--provides", name], context);
+      const { stdout } = await queryZypper(ZYPPER_SCRIPT, ["--provides", name], context);
       return captures(stdout, /<solvable .*?name="([^"]+)"/g);
     },
     operand: (name, { version, architecture }) =>

@@ -2,10 +2,11 @@
  * The package manager zypper.
  * @module
  */
+import { CHECK_TIMEOUT_MS } from "../../base/limits.ts";
 import type { ProbeContext } from "../check_type.ts";
-import { nonBlankLines, programError, runScript } from "../probes/programs.ts";
+import { nonBlankLines, programError, type ProgramOutput, runScript } from "../probes/programs.ts";
 import { listFiles, repositoryOf } from "./lists.ts";
-import { ask, captures, inScope, type PackageManager, type Repository } from "./manager.ts";
+import { captures, inScope, type PackageManager, type Repository } from "./manager.ts";
 import { listKernels, REMOVABLE, RPM_CHANGES, SYSTEM_PACKAGES } from "./rpm.ts";
 import { isExcluded } from "./exclusion.ts";
 
@@ -15,6 +16,9 @@ const PATCHES_SCRIPT = 'zypper --non-interactive --no-refresh info --conflicts -
 const ZYPPER_CACHE = "/var/cache/zypp/raw";
 /** Exit statuses of zypper(8) that are no errors: done, no repository is defined, and nothing found. */
 const ZYPPER_SUCCESS = [0, 6, 104];
+/** The exit status if another process has zypper's lock, and how long one attempt waits for it. */
+const ZYPPER_LOCKED = 7;
+const LOCK_ATTEMPT_MS = 3_000;
 /** States of a patch that is not applied; a locked one is unwanted. */
 const MISSING_PATCH = ["needed", "unwanted"];
 
@@ -153,7 +157,7 @@ export const ZYPPER: PackageManager = {
     const updates = ["list-updates", "--all", ...zypperOnly(scope.repositories)];
     const excluded = listUpdateNames(await zypperElements("update", updates, context))
       .filter((name) => isExcluded(name, scope.exclude));
-    const infos = await ask("zypper", waitForLock(PATCHES_SCRIPT, context), [
+    const infos = await askZypper(PATCHES_SCRIPT, [
       ...zypperOnly(scope.repositories),
       ...missing,
     ], context);
@@ -165,8 +169,7 @@ export const ZYPPER: PackageManager = {
 
   async unneeded(scope, context) {
     const script = `${UNNEEDED} ${REMOVABLE} unneeded >"$work/all" && removable <"$work/all"`;
-    const scoped = inScope(waitForLock(script, context), scope);
-    return nonBlankLines(await ask("zypper", ...scoped, context));
+    return nonBlankLines(await askZypper(...inScope(script, scope), context));
   },
 
   async offersSystem(repositories, context) {
@@ -188,11 +191,35 @@ export const ZYPPER: PackageManager = {
 type Attributes = Readonly<Record<string, string>>;
 
 /**
- * Lets a script wait for zypper's lock, which even a query takes, so that checks can run side by side. It gives
- * up after half of the check's timeout, so that the error can name the holder.
+ * Runs a script that queries zypper. Even a query takes zypper's lock, so checks that run side by side must wait
+ * for each other. This waits for about half of the check's timeout, in short attempts, because zypper's own
+ * pauses grow. Rejects with `HostError` if the lock stays taken.
  */
-export function waitForLock(script: string, { timeoutMs = 0 }: ProbeContext): string {
-  return `export ZYPP_LOCK_TIMEOUT=${Math.floor(timeoutMs / 2_000)}; ${script}`;
+export async function queryZypper(
+  script: string,
+  args: readonly string[],
+  context: ProbeContext,
+): Promise<ProgramOutput> {
+  const waiting = `export ZYPP_LOCK_TIMEOUT=${LOCK_ATTEMPT_MS / 1_000}; ${script}`;
+  let leftMs = (context.timeoutMs ?? CHECK_TIMEOUT_MS) / 2;
+  while (true) {
+    const output = await runScript(waiting, args, context);
+    if (output.code !== ZYPPER_LOCKED) return output;
+    leftMs -= LOCK_ATTEMPT_MS;
+    if (leftMs <= 0) throw makeQueryError(output);
+  }
+}
+
+/** The stdout of a query. Rejects with `HostError` unless it exits with 0. */
+async function askZypper(...query: Parameters<typeof queryZypper>): Promise<string> {
+  const output = await queryZypper(...query);
+  if (output.code !== 0) throw makeQueryError(output);
+  return output.stdout;
+}
+
+function makeQueryError(output: ProgramOutput): Error {
+  const stderr = /<message type="error">(.*?)(?:<|$)/m.exec(output.stdout)?.[1] ?? output.stderr;
+  return programError("zypper cannot list the pending updates", { ...output, stderr });
 }
 
 /** Runs zypper and returns the attributes of the elements with this tag. */
@@ -201,11 +228,8 @@ async function zypperElements(
   args: readonly string[],
   context: ProbeContext,
 ): Promise<Attributes[]> {
-  const output = await runScript(waitForLock(ZYPPER_SCRIPT, context), args, context);
-  if (!ZYPPER_SUCCESS.includes(output.code)) {
-    const stderr = /<message type="error">(.*?)(?:<|$)/m.exec(output.stdout)?.[1] ?? output.stderr;
-    throw programError("zypper cannot list the pending updates", { ...output, stderr });
-  }
+  const output = await queryZypper(ZYPPER_SCRIPT, args, context);
+  if (!ZYPPER_SUCCESS.includes(output.code)) throw makeQueryError(output);
   return Array.from(
     output.stdout.matchAll(new RegExp(`<${tag} [^>]*>`, "g")),
     ([element]) =>

@@ -18,6 +18,8 @@ interface Statement {
   readonly check: string;
   /** Whether it would be repaired, or was. */
   readonly works: boolean;
+  /** Of its refusal, or else of its outcome. It only explains a finding. */
+  readonly reason: string | undefined;
   /** What it would do, or has done. */
   readonly text: string;
 }
@@ -33,8 +35,9 @@ async function runRole(host: Container, role: Role, flags: string[]): Promise<St
   const results = stdout.split("\n").filter(Boolean).map((line) => JSON.parse(line))
     .filter(({ check }) => check);
   assertEquals(results.length, checks.length, stderr + stdout);
-  return results.map(({ check, status, action }) => ({
+  return results.map(({ check, status, reason, action }) => ({
     check,
+    reason: action?.reason ?? reason,
     // After a restart, a warning names the services that need a reboot.
     works: action?.end === "would_run" || ["pass", "repaired", "warning"].includes(status),
     text: action?.end === "refused" ? "" : `${action?.words ?? ""}\n${action?.output ?? ""}`,
