@@ -97,6 +97,8 @@ step() {
     "$@" </dev/null >"$work/step" 2>&1
     status=$?
     cat "$work/step" >>"$work/log"
+    # zypper exits with 7 if it is locked: some versions do not wait with a negative timeout.
+    if [ "$1 $status" = "zypper 7" ] && [ -z "$dry" ]; then sleep 1; continue; fi
     [ $status != 0 ] && grep -qE '^(E: Could not get lock|dpkg: error: .* locked by)' "$work/step" ||
       return $status
     sleep 1
