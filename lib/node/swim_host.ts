@@ -64,8 +64,9 @@ export class SwimHost implements SwimEffects {
 
   /** Calls the machine with `timer` after `delayMs`, unless the returned function is called before. */
   setTimer(delayMs: number, timer: SwimTimer): () => void {
-    // Not the timers of a probe: a probe whose deadline comes late is abandoned, and finds no failure.
-    const factor = timer.type === "suspicion" && this.#options.lag?.recentFactor || 1;
+    // A probe or a final check whose timer comes late is abandoned, so with longer timers it would never end.
+    const isLengthened = timer.type === "suspicion" && !timer.isFinalCheck;
+    const factor = isLengthened && this.#options.lag?.recentFactor || 1;
     return this.#timers.after(delayMs * factor, () => this.#options.machine.fire(timer));
   }
 

@@ -93,6 +93,8 @@ export type SwimTimer =
   | { readonly type: "verify"; readonly name: string }
   | {
     readonly type: "suspicion";
+    /** Whether the suspect is being pinged for the last time. */
+    readonly isFinalCheck: boolean;
     readonly name: string;
     readonly incarnation: number;
     readonly token: number;

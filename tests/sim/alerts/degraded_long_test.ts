@@ -118,3 +118,14 @@ Deno.test("status and alert say that a command which cannot be audited did not r
   assertMatch(stdout + stderr, /audit log/);
   assertNotMatch(stdout + stderr, /acted although/);
 });
+
+Deno.test("a daemon that stays slow still finds that a member has failed", async () => {
+  using world = await DaemonWorld.of(2, {});
+  const [n0, n1] = world.daemons;
+  const hasFoundFailure = () => JSON.stringify(n0.logged).includes("member_failed");
+  n0.slowDown({ stallMs: 1_200, runMs: 1_800 });
+  await world.pass(120_000);
+  assertEquals(hasFoundFailure(), false);
+  world.partition([n1]);
+  await world.passUntil(hasFoundFailure, 300_000, 5_000);
+});

@@ -142,6 +142,7 @@ export class SuspicionTimers {
     record.timerToken = ++this.#tokens;
     this.#node.options.effects.setTimer(record.timerDueMs - now, {
       type: "suspicion",
+      isFinalCheck: finalCheck !== undefined,
       name: record.member.name,
       incarnation: record.member.incarnation,
       token: record.timerToken,
