@@ -154,17 +154,22 @@ containerTest("a repair that is killed after any of its tools is finished later"
 containerTest("the repair of a user passes only if its login is as wanted", async (host) => {
   await startDaemon(host);
   await host.sh(`useradd -m bob; useradd -m bert; install -d -o bert /home/anna; useradd -u 3000 app
+    install -d -o 4000 /home/dora; install -d -o 4100 /home/emil
     setpriv --reuid=bob sleep 100 </dev/null >/dev/null 2>&1 &`);
   const user = (name: string, fields = {}) => ({ type: "user", name, ...fields });
   await assertRole(host, {
     busy: user("bob", { absent: true }),
     foreign: user("anna", { ssh_keys: sshKey(1) }),
+    orphaned: user("dora", { uid: 4001, ssh_keys: sshKey(1) }),
+    returned: user("emil", { uid: 4100, ssh_keys: sshKey(1) }),
     new: user("cleo", { ssh_keys: sshKey(1) }),
     homeless: user("shop", { home: "/nonexistent" }),
     renumbered: user("app", { uid: 2500 }),
   }, {
     busy: /^fail: userdel: user bob is currently used/,
     foreign: /^refused: sshd refuses the home .home.anna, which belongs to bert/,
+    orphaned: /^refused: sshd refuses the home .home.dora, which belongs to the id 4000/,
+    returned: /^repaired/,
     new: /^repaired/,
     homeless: /^repaired/,
     renumbered: /^repaired: .*files outside its home keep the id 3000/,

@@ -203,7 +203,7 @@ export async function compareKeys(
 }
 
 /**
- * Describes why sshd would reject a home directory. For a user that does not exist yet, an owner id without
+ * Describes why sshd would reject a home directory. If the id of a new user is still open, an owner id without
  * an account is accepted, since the new user may get that id.
  */
 async function judgeHome(

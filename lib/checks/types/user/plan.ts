@@ -223,6 +223,7 @@ async function probeUser(fields: FieldValues, context: ProbeContext): Promise<Se
   if (wanted && fields.create_home === false && await lacksHome(home, context)) {
     obstacle ??= `the keys need the home ${home}, which "create_home: false" does not make`;
   }
+  const id = user?.id ?? ("uid" in fields ? Number(fields.uid) : undefined);
   return {
     ...common,
     ...groups,
@@ -233,7 +234,7 @@ async function probeUser(fields: FieldValues, context: ProbeContext): Promise<Se
     formerId: user || "uid" in fields ? undefined : await findFormerId(home, fields, context),
     homeMode: user && !context.isConfined ? await readHomeMode(context) : undefined,
     ...wanted && home !== user?.home &&
-      { keys: await compareKeys({ ...user, home }, wanted, context) },
+      { keys: await compareKeys({ id, home }, wanted, context) },
   };
 }
 
