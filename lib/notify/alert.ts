@@ -47,6 +47,8 @@ export interface Incident {
   readonly isStale?: true | undefined;
   /** Set if the cause is the same on all members, so that `per_member` does not split the alert. */
   readonly isShared?: true | undefined;
+  /** Set if the member has not tried a change, because that change was rolled back on another one. */
+  readonly isBlocked?: true | undefined;
   /** Set if it is acknowledged, so that it causes no reminder. */
   readonly isAcknowledged?: true;
   /**

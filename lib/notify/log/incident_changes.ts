@@ -141,16 +141,28 @@ function joinsQuietly(
     messageVersions.every((each) => ages.isOwn(each) && ages.ageMs(each) < alert.spreadMs!);
 }
 
+/** Whether the receiver knows of a rolled-back change, so that the members which it blocks are no news. */
+function knowsRollback(
+  { alert, message }: ComparedAlert,
+  { sendsEachIncident }: ChangeContext,
+): boolean {
+  if (sendsEachIncident || alert === undefined || !isFiring(message)) return false;
+  return alert.incidents.every(({ isShared }) => isShared);
+}
+
 function countSingles(groups: readonly IncidentGroup[]): number {
   return groups.filter(({ record }) => record.node !== "").length;
 }
 
 function openIncidents(
-  { subject, alert, message, groups, unrecorded }: ComparedAlert,
+  compared: ComparedAlert,
   { shares, isJoining }: { readonly shares: Shares; readonly isJoining: boolean },
-  { observation, sendsEachIncident }: ChangeContext,
+  context: ChangeContext,
 ): RecordEdits {
+  const { subject, alert, message, groups, unrecorded } = compared;
+  const { observation, sendsEachIncident } = context;
   if (alert === undefined) return {};
+  const isRollbackKnown = knowsRollback(compared, context);
   const isFresh = ({ isStale }: Incident) => !isStale;
   // Mark them now, because the network may be back before the next round.
   const isTentative = observation.isIsolated && findRules(subject).isAbsence || undefined;
@@ -159,7 +171,9 @@ function openIncidents(
       // If the receiver was never told that the incident ended, it need not be told that it is back.
       const isKnown = before !== undefined && (isOwed(before.delivery) ||
         isFiring(message) && (!before.isLate || message.state === "flapping"));
-      const joins = isJoining && !before?.isLate && record.news === undefined &&
+      const hasKnownCause = isJoining ||
+        isRollbackKnown && (isSet ? incidents : [incident]).every(({ isBlocked }) => isBlocked);
+      const joins = hasKnownCause && !before?.isLate && record.news === undefined &&
         !incident.isSilenced;
       const delivery: DeliveryState = isKnown ? before.delivery : joins ? "joined" : "waiting";
       if (isOwed(delivery)) {

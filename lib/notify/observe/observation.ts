@@ -4,7 +4,7 @@
  */
 import { weightOf } from "../../base/rendezvous.ts";
 import { actionLine } from "../../model/action_line.ts";
-import { endText, isSuccess, type Severity } from "../../model/check.ts";
+import { type CheckResult, endText, isSuccess, type Severity } from "../../model/check.ts";
 import { withoutContent } from "../../model/reason_patterns.ts";
 import { findNews, hasLines } from "../../model/log_reason.ts";
 import { hidePrivateSpan } from "../../model/private_span.ts";
@@ -377,9 +377,28 @@ function makeIncident(
     isFlapping: isFlapping || undefined,
     isStale: isStale || undefined,
     isShared: state?.result.isUndone || undefined,
+    isBlocked: isBlockedByOther(info, found) || undefined,
     hasLines: logged && !isFlapping && hasLines(logged) || undefined,
     news: words === "" ? state?.news : weightOf("", words) * 2 ** 32,
   };
+}
+
+/** Whether a member leaves out a change that it has never tried, because another member has rolled it back. */
+function isBlockedByOther(info: ScheduleInfo, found: MemberFinding): boolean {
+  const result = found.finding.state?.result;
+  if (!result?.isUndone || result.action?.end.type !== "refused") return false;
+  return findLastRepair(info, found) === undefined;
+}
+
+/** The last repair of a check since it has begun to fail. */
+function findLastRepair(
+  info: ScheduleInfo,
+  { member: { repairs }, finding: { state } }: MemberFinding,
+): CheckResult | undefined {
+  if (state === undefined) return undefined;
+  return repairs.findLast(({ schedule, atMs, result }) =>
+    schedule === info.name && result.check === state.result.check && atMs >= state.sinceMs
+  )?.result;
 }
 
 /**
@@ -389,18 +408,17 @@ function makeIncident(
 function describeCause(
   info: ScheduleInfo,
   check: ScheduledCheck,
-  { member: { repairs }, finding: { outcome, state } }: MemberFinding,
+  found: MemberFinding,
 ): string {
+  const { outcome, state } = found.finding;
   const reason = hidePrivateSpan(outcome).reason ?? outcome.status;
   if (state === undefined) return reason;
   // Look up the last repair, because the runs after it are blocked by the back-off and have no action output.
-  const repair = repairs.findLast(({ schedule, atMs, result }) =>
-    schedule === info.name && result.check === check.name && atMs >= state.sinceMs
-  );
-  const line = !isSuccess(outcome) && (state.result.errorLine ?? repair?.result.errorLine);
+  const repair = findLastRepair(info, found);
+  const line = !isSuccess(outcome) && (state.result.errorLine ?? repair?.errorLine);
   if (line) return `${reason}; ${line}`;
   if (info.job && state.result.action) return describeFailure(state.result);
-  const error = repair && !isSuccess(outcome) && describeActionError(repair.result);
+  const error = repair && !isSuccess(outcome) && describeActionError(repair);
   if (!error) return reason;
   const failure = `its repair failed (${error})`;
   // Keep the log lines first, because senders look there for a new wording.

@@ -229,3 +229,20 @@ Deno.test("the alert of a job says that a crash has interrupted its action", asy
   await world.pass(2 * MINUTE);
   assertMatch(world.web.take().join("\n"), /drained[^]*interrupted/);
 });
+
+Deno.test("a late member causes an update if it tries a failed change, but not if it is blocked", async () => {
+  for (const [event, updates] of [["nothing", 0], ["the first is silenced", 0], ["a retry", 1]]) {
+    using lab = await shop(2);
+    const { world, first, send } = lab;
+    await first.gcheck("silence add -nodes n1 -for 2m -comment late");
+    await send("conf-1-sick");
+    await world.pass(MINUTE);
+    assertEquals(world.web.take().length, 1);
+    if (event !== "nothing") await first.gcheck("silence add -nodes n0 -for 1h -comment work");
+    if (event === "a retry") await first.gcheck("schedule run shop -retry");
+    await world.pass(4 * MINUTE);
+    assertMatch((await first.gcheck("status")).stdout, /n1.*shop\/conf .*was undone/);
+    const pages = world.web.take();
+    assertEquals(pages.length, updates, `${event}: ${pages.join("\n")}`);
+  }
+});
