@@ -29,6 +29,14 @@ export function isVirtual(path: string): boolean {
   return isWithin(path, ["tests/sim", "tests/fuzz"]);
 }
 
+/**
+ * Whether a test measures the memory of daemons. It needs the whole machine, because a daemon that lacks CPU
+ * time collects its garbage less often.
+ */
+export function measuresMemory(path: string): boolean {
+  return isWithin(path, ["tests/e2e/load"]) && path.endsWith("_endurance_test.ts");
+}
+
 /** Whether a test needs the executable or the packages. The others start the programs with Deno. */
 export function needsExecutable(path: string): boolean {
   const folders = ["distributions", "month", "oracles", "release", "vm"];

@@ -5,7 +5,14 @@
 import { dirname, join } from "@std/path";
 import { PROJECT } from "../support/programs.ts";
 import { type Model, recordFailedSeeds } from "../support/seeds.ts";
-import { chooseTier, isUnitTest, isVirtual, isWithin, needsExecutable } from "./files.ts";
+import {
+  chooseTier,
+  isUnitTest,
+  isVirtual,
+  isWithin,
+  measuresMemory,
+  needsExecutable,
+} from "./files.ts";
 import type { Build, Lane, TestJob } from "./job.ts";
 
 const DENO = Deno.execPath();
@@ -71,7 +78,7 @@ export function makeFileJobs(paths: readonly string[], percent: number): TestJob
     return {
       name: files.length === 1 ? first : name,
       command: [DENO, "test", "--no-check", permissions, ...modules],
-      lane: isVirtual(first) ? "computing" : "real",
+      lane: chooseLane(first),
       environment: {
         SIM_SEEDS: Deno.env.get("SIM_SEEDS") ?? String(percent),
         ...needs !== undefined && BUNDLE,
@@ -90,6 +97,11 @@ function chooseProcess(path: string, index: number): string {
   if (isUnitTest(path)) return `${tier} unit tests ${index % UNIT_PROCESSES + 1}`;
   if (isVirtual(path)) return dirname(path);
   return tier === "quick" && !isWithin(path, ["tests/e2e"]) ? "project tests" : path;
+}
+
+function chooseLane(path: string): Lane {
+  if (measuresMemory(path)) return "exclusive";
+  return isVirtual(path) ? "computing" : "real";
 }
 
 /** Quick tests start the programs from source, which takes less time than a build. */

@@ -2,7 +2,7 @@
  * What each test command runs: the tiers `quick` and `long`, and the parts of `.ci/run all`.
  * @module
  */
-import { chooseTier, findTestFiles, isWithin } from "./files.ts";
+import { chooseTier, findTestFiles, isWithin, measuresMemory } from "./files.ts";
 import type { TestJob } from "./job.ts";
 import { makeDrillJob, makeFileJobs, makeSeedJobs, makeTaskJob } from "./jobs.ts";
 
@@ -40,6 +40,7 @@ export const PARTS: Readonly<Record<string, TestPart>> = {
   month: { folders: inTests("month") },
   vm: { folders: inTests("vm") },
   endurance: {},
+  memory: {},
   deploys: { makeJobs: (seed) => makeSeedJobs("deploys", seed, 200) },
   changes: { makeJobs: (seed) => makeSeedJobs("changes", seed, 100) },
   alerts: { makeJobs: (seed) => makeSeedJobs("alerts", seed, 100) },
@@ -51,6 +52,7 @@ const PERCENT = { everyday: 10, full: 100 };
 
 /** The name of the part that runs a test file; undefined if none does. */
 export function findPart(path: string): string | undefined {
+  if (measuresMemory(path)) return "memory";
   if (path.endsWith("_endurance_test.ts")) return "endurance";
   return Object.keys(PARTS).find((name) => isWithin(path, PARTS[name]!.folders ?? []));
 }

@@ -27,8 +27,7 @@ const GROWTH_MAX = 0.1;
 /** When memory in use is measured first: all that serves a batch has run often by then. */
 const SETTLED_AFTER = 180;
 /**
- * Maximum memory in use, without garbage, that a node needs for each batch that it remembers: about
- * twice what it does need.
+ * Maximum memory in use, without garbage, that a node needs for each batch that it remembers.
  */
 const BATCH_MAX_BYTES = 8 * 1024;
 /** Number of short connections that may be open in every sample of a minute. */
