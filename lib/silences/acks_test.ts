@@ -60,6 +60,16 @@ Deno.test("an acknowledgement keeps a problem until it is resolved or more sever
   }
 });
 
+Deno.test("an acknowledgement covers the failures of a flapping check whose last run has only warned", () => {
+  for (const [flapping, expected] of [[true, "a/disk"], [false, ""]]) {
+    const status = statusOf({ a: "disk=warning" });
+    const [state] = status.members[0].runs[0].checks;
+    Object.assign(state, { flapping: true, critical: { runs: 0, flapping } });
+    const given = scopeOfAck(DISK, problemsIn(DISK, status).problems);
+    assertEquals(covered(given, { a: "disk=fail" }), expected);
+  }
+});
+
 Deno.test("an acknowledgement of too many members to list still ends with its severity", () => {
   const fleet = (text: string) =>
     Object.fromEntries(Array.from({ length: 2_000 }, (_, index) => [`web-${index}`, text]));

@@ -106,10 +106,11 @@ export function problemsIn(
  * The severity of a finding. Undefined if its last outcome does not show it, because the check is flapping or
  * was skipped for a dependency.
  */
-function severityOf({ check, outcome }: Finding, info: ScheduleInfo): Severity | undefined {
+function severityOf(finding: Finding, info: ScheduleInfo): Severity | undefined {
+  const { check, outcome, isCriticalFlapping } = finding;
   if (checkOf([info], info.name, check)?.severity === "warning") return "warning";
   if (outcome.status === "fail" || outcome.status === "error") return "critical";
-  return outcome.status === "warning" ? "warning" : undefined;
+  return outcome.status === "warning" && !isCriticalFlapping ? "warning" : undefined;
 }
 
 /** The schedules that match the scope, and have a check that does. */
