@@ -11,7 +11,8 @@
  *
  * A notification is due `notify-wait` after its cause. It may be up to 5 s late, because a sender works in
  * periodic rounds. It may be another 40 s late while a sender stops or starts, or 15 s while any other
- * member does. If a problem begins and ends within that window, the sender is free to report it or not.
+ * member does, and until a crash is detected. If a problem begins and ends within that window, the
+ * sender is free to report it or not.
  * @module
  */
 import { type Allowance, ALLOWANCES } from "./allowances.ts";
@@ -570,7 +571,8 @@ class AlertAudit {
     const candidates = this.#members.flatMap((
       [, line],
     ) => [...line.spans(isOver), ...line.spans(isRemoved)])
-      .map(({ fromMs }) =>
+      .map(({ fromMs }) => this.#windows.findPublication(fromMs))
+      .map((fromMs) =>
         this.#windows.deadline(Math.max(fromMs + waitMs, this.#firesUntil(last)), 0)
       );
     for (const closedMs of candidates.sort((a, b) => a - b)) {

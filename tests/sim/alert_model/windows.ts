@@ -4,7 +4,7 @@
  */
 import type { Story } from "./story.ts";
 import type { Span } from "./timeline.ts";
-import type { Message, Trace } from "./trace.ts";
+import type { Message, TimedFact, Trace } from "./trace.ts";
 
 /** A sender sees a change in its next round of 2 s, and ends its wait in another one. */
 export const ROUNDS_MS = 5_000;
@@ -44,8 +44,24 @@ export class Windows {
       const forMs = senders.includes(fact.node) ? senderMs : DETECTION_MS;
       const first = received.find((it) => it.sender === fact.node && it.atMs > fact.atMs);
       const sendsMs = fact.type === "started" && first?.atMs || Infinity;
-      return { fromMs: fact.atMs, untilMs: Math.min(fact.atMs + forMs, sendsMs) };
+      const untilMs = Math.max(fact.atMs + forMs, this.#findDetection(fact));
+      return { fromMs: fact.atMs, untilMs: Math.min(untilMs, sendsMs) };
     });
+  }
+
+  /** When a crash was detected, which takes longer if another member has crashed too; 0 for other facts. */
+  #findDetection({ type, node, atMs }: TimedFact & { readonly node: string }): number {
+    if (type !== "stopped") return 0;
+    const next = this.#facts.find((it) =>
+      (it.type === "failed" || it.type === "started") && it.node === node && it.atMs > atMs
+    );
+    return next?.type === "failed" ? next.atMs : 0;
+  }
+
+  /** When all senders can see a change. A new `match` is only published in the next round of its sender. */
+  findPublication(atMs: number): number {
+    const isReload = this.#facts.some((it) => it.type === "reloaded" && it.atMs === atMs);
+    return isReload ? atMs + ROUNDS_MS / 2 : atMs;
   }
 
   /** By when a message must have come that is due `waitMs` after a time. */
