@@ -6,18 +6,24 @@
  * pool.
  *
  * The answer `ready` also cancels a maintenance that an operator has set in HAProxy. A load balancer that
- * sends `weight` therefore gets `0%` or `100%` instead.
+ * sends `weight` therefore gets `0%` or `100%` instead. Its request must not be missed, because `100%` does not
+ * end a `drain`: the server would stay out of the pool.
  * @module
  */
+import { BoundedMap } from "../base/bounded_map.ts";
 import { StreamError } from "../base/errors.ts";
 import { encodeUtf8 } from "../base/utf8.ts";
 import { within } from "../runtime/on_abort.ts";
 import type { ByteStream, StreamListener, Timers } from "../runtime/runtime.ts";
 
-/** How long to wait for a request. Without `agent-send` none comes, and HAProxy waits only for `agent-inter`. */
-const REQUEST_WAIT_MS = 50;
-/** The same for an address that has asked for the weight before. It covers the retransmission of a packet. */
-const KNOWN_REQUEST_WAIT_MS = 700;
+/** How long to wait for a request. It covers the retransmission of a packet. */
+const REQUEST_WAIT_MS = 700;
+/** The same for an address that is known to send none. HAProxy waits only for `agent-inter`. */
+const SHORT_WAIT_MS = 50;
+/** An address is known to send no request after this many connections in a row without one. */
+const SILENT_CONNECTIONS = 3;
+/** A wait has several steps: after a stall of the daemon, a timer may fire before a waiting request is read. */
+const WAIT_STEPS = 5;
 const REQUEST_MAX_BYTES = 256;
 /** The most addresses that are remembered. */
 const BALANCERS_MAX = 1_000;
@@ -28,14 +34,14 @@ export async function serveAgentCheck(
   isDrained: () => boolean,
   timers: Timers,
 ): Promise<void> {
-  const askedForWeight = new Set<string>();
+  const silentCounts = new BoundedMap<string, number>({ max: BALANCERS_MAX });
   const answer = async (stream: ByteStream): Promise<void> => {
     try {
       const { host } = stream.remote;
-      const waitMs = askedForWeight.has(host) ? KNOWN_REQUEST_WAIT_MS : REQUEST_WAIT_MS;
+      const silentCount = silentCounts.get(host) ?? 0;
+      const waitMs = silentCount < SILENT_CONNECTIONS ? REQUEST_WAIT_MS : SHORT_WAIT_MS;
       const wantsWeight = await readRequest(stream, waitMs, timers) === "weight";
-      if (!wantsWeight) askedForWeight.delete(host);
-      else if (askedForWeight.size < BALANCERS_MAX) askedForWeight.add(host);
+      silentCounts.set(host, wantsWeight ? 0 : silentCount + 1);
       const [drained, serving] = wantsWeight ? ["0%", "100%"] : ["drain", "ready"];
       await stream.write(encodeUtf8(`${isDrained() ? drained : serving}\n`));
     } catch (error) {
@@ -52,8 +58,9 @@ export async function serveAgentCheck(
 async function readRequest(stream: ByteStream, waitMs: number, timers: Timers): Promise<string> {
   const buffer = new Uint8Array(REQUEST_MAX_BYTES);
   const length = stream.read(buffer);
-  // In two halves: after a stall of the daemon, a timer may fire before a waiting request is read.
-  const hasCome = await within(length, waitMs / 2, timers) ||
-    await within(length, waitMs / 2, timers);
-  return hasCome ? new TextDecoder().decode(buffer.subarray(0, await length ?? 0)).trim() : "";
+  for (let step = 0; step < WAIT_STEPS; step++) {
+    const hasCome = await within(length, waitMs / WAIT_STEPS, timers);
+    if (hasCome) return new TextDecoder().decode(buffer.subarray(0, await length ?? 0)).trim();
+  }
+  return "";
 }

@@ -34,13 +34,18 @@ async function ask(...connections: (readonly [string, number])[]): Promise<strin
   return answers;
 }
 
-Deno.test("a load balancer that does not ask for the weight soon gets the state", async () => {
-  assertEquals(await ask(["", Infinity], ["hello\n", 1]), ["ready at 50", "ready at 1"]);
+const SILENT = ["", Infinity];
+const LATE = ["weight\n", 300];
+
+Deno.test("a load balancer that never asks for the weight soon gets the state", async () => {
+  assertEquals(
+    await ask(SILENT, ["hello\n", 1], SILENT, SILENT),
+    ["ready at 700", "ready at 1", "ready at 700", "ready at 50"],
+  );
 });
 
-Deno.test("a retransmitted request for the weight does not get ready", async () => {
-  assertEquals(
-    await ask(["weight\n", 1], ["weight\n", 300], ["", Infinity], ["", Infinity]),
-    ["100% at 1", "100% at 300", "ready at 700", "ready at 50"],
-  );
+Deno.test("a late request for the weight gets it, also as the first one and after a port check", async () => {
+  for (const before of [[], [LATE], [LATE, ["", 1]], [SILENT, SILENT, SILENT, ["weight\n", 1]]]) {
+    assertEquals((await ask(...before, LATE)).at(-1), "100% at 300", JSON.stringify(before));
+  }
 });

@@ -119,6 +119,7 @@ Deno.test(`a bad change takes nothing down, seed ${seed}${MISSING ? ` (needs ${M
         assertEquals(await company.listLost(), []);
       } catch (error) {
         print(`${await gcheck("status || :; gcheck history || :")}\n${(await pages()).join("\n")}`);
+        print(await company.readJournals());
         throw error;
       }
     });

@@ -71,11 +71,18 @@ export async function bootCompany(webNames: readonly string[], shared: readonly 
   };
   const listLost = async () =>
     (await lines("/answers")).filter((line) => !line.startsWith("200 <h1>"));
+  /** The last lines of the daemons and of HAProxy, in the order of their times. */
+  const readJournals = async () => {
+    const read = "journalctl -q -o short-iso-precise -n 150 -u gossipcheck -u haproxy";
+    const journals = await Promise.all([lb, ...webs].map((host) => host.sh(read)));
+    return journals.flatMap((text) => text.split("\n")).sort().join("\n");
+  };
 
   const started = starting.move();
   return {
     ...{ hosts, laptop, lb, webs, gcheck, addWebServer, lines, messages, balances, open, listLost },
     deploy,
+    readJournals,
     onAll: (script) => Promise.all([lb, ...webs].map((host) => host.sh(script))),
     [Symbol.asyncDispose]: () => started.disposeAsync(),
   };
