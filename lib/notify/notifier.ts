@@ -66,6 +66,8 @@ export const HEARTBEAT_MS = 60_000;
 const START_MS = 15_000;
 /** For how long a sender skips its rounds after a freeze. */
 const REST_MS = 10_000;
+/** Further freezes do not extend a rest, so that a sender that keeps freezing still sends. */
+const REST_FREEZES_MAX = 2;
 /** The heartbeat in the lists of senders; no receiver can have this name. */
 const HEARTBEAT = "/heartbeat";
 
@@ -132,8 +134,9 @@ export class Notifier {
   #workMs = 0;
   /** The end of the last freeze that a round has noticed. */
   #freezeEndMs = -Infinity;
-  /** Present from a freeze until the first round after its rest. */
-  #restUntilMs: number | undefined;
+  #restUntilMs = -Infinity;
+  /** The number of freezes since the last round that was not skipped. */
+  #freezes = 0;
   #nextBeatMs = 0;
   /** Why the heartbeat was last not called, or failed. */
   #beatProblem: string | undefined;
@@ -352,16 +355,19 @@ export class Notifier {
 
   /**
    * Whether to skip this round. After a freeze, the status and the log are old: this node's own runs look
-   * overdue, and other senders may have sent its pending messages. Further freezes do not extend the rest, so
-   * that it always ends.
+   * overdue, and other senders may have sent its pending messages.
    */
   #mustRest(): boolean {
     const { lag } = this.#options;
     const freezeEndMs = lag.lastFreezeEndMs();
-    if (freezeEndMs > this.#freezeEndMs) this.#restUntilMs ??= freezeEndMs + REST_MS;
+    if (freezeEndMs > this.#freezeEndMs && this.#freezes < REST_FREEZES_MAX) {
+      this.#freezes++;
+      this.#restUntilMs = freezeEndMs + REST_MS;
+    }
     this.#freezeEndMs = freezeEndMs;
-    if (lag.suspendClock.nowMs() >= (this.#restUntilMs ?? 0)) this.#restUntilMs = undefined;
-    return this.#restUntilMs !== undefined;
+    if (lag.suspendClock.nowMs() < this.#restUntilMs) return true;
+    this.#freezes = 0;
+    return false;
   }
 
   /** A receiver with the settings that its senders have agreed on. */
