@@ -302,6 +302,10 @@ class Player implements Disposable {
   #started(member: WorldDaemon): void {
     const { name: node, daemon: { events, drains, fleet } } = member;
     this.#note({ type: "started", node });
+    // A sender that starts lists a former member as down until it has heard of it.
+    for (const name of this.#story.senders.includes(node) ? this.#unnoticed : []) {
+      if (!this.#downMs.has(name)) this.#downMs.set(name, this.#world.nowMs);
+    }
     drains.onChange((name) => {
       const { isChanging = false, failure } = drains.status(node) ?? {};
       if (name === node) {
