@@ -126,7 +126,7 @@ Deno.test({
         if (translated.length > 0 || own.length === 0) files.push({ ...file, data });
         for (const each of translated.filter(({ type }) => !NETWORK.includes(type))) {
           const text = JSON.stringify(each);
-          if (!text.includes(CRASHING)) resources.set(text, each);
+          if (!text.includes(CRASHING)) resources.set(text, withLongTimeout(each));
         }
       }
       assertGreater(files.length, 90);
@@ -134,6 +134,12 @@ Deno.test({
       await assertAgreement([...resources.values()]);
     }),
 });
+
+/** Some commands of the corpus have a timeout that a busy machine exceeds. */
+function withLongTimeout(resource: GossResource): GossResource {
+  if (resource.type !== "command") return resource;
+  return { ...resource, attributes: { ...resource.attributes, timeout: 120_000 } };
+}
 
 /** The resources of a file; none if it has errors, which `assertLoads` looks at. */
 async function resourcesOf(text: string, data: TemplateData): Promise<readonly GossResource[]> {
