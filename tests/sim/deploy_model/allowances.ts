@@ -23,7 +23,8 @@ export const ALLOWANCES = {
   "plan of a struck member":
     "A member that is new, or had a fault or a job, departs from the plan.",
   "down at the end": "After exit code 0, a member is booting, joining or being patched.",
-  "not recovered": "A member that had a fault is reported as not recovered.",
+  "not recovered":
+    "A member that had a fault, or still waits for the lease of one, is reported as not recovered.",
   "no member to roll back": "Without a client, a member that had a fault stays broken.",
   "hidden by a transition": "A bad port spreads, because the proxy may fail until its own turn.",
   "another canary":

@@ -234,8 +234,11 @@ function* checkReport(trace: Trace, command: Command): Generator<Violation> {
     const isTrue = migrated.length > 0 && lasting.test(detail) &&
       (what !== "recovered" || isRenamed);
     if (what === undefined || isTrue || leftovers.some((it) => detail.includes(it))) continue;
+    const isHeldUp = (node: string) =>
+      struck.includes(node) ||
+      struck.length > 0 && detail.includes("is queued") && startsLater(trace, command, node);
     const allowance = what === "recovered" &&
-      (nodes!.split(", ").every((node) => struck.includes(node)) && "not recovered" ||
+      (nodes!.split(", ").every(isHeldUp) && "not recovered" ||
         findApply(trace) && detail.includes("answers") && "mixed by apply");
     yield { assertion: 3, rule: `says wrongly: not ${what}`, detail, allowance };
   }
@@ -247,6 +250,11 @@ function* checkReport(trace: Trace, command: Command): Generator<Violation> {
     beganMs < atMs && atMs < command.end?.atMs && !struck.includes(node)
   );
   if (isOwn && lines.includes(detail)) yield { assertion: 3, rule: "hides a migration", detail };
+}
+
+/** Whether a member starts a service after a command has ended. */
+function startsLater({ facts }: Trace, { end }: Command, node: string): boolean {
+  return facts.some((it) => it.node === node && it.schedule !== undefined && it.atMs > end?.atMs);
 }
 
 /** `gcheck rollback` removes no file, and restores none that was purged. The checks of such files, as it names them. */
