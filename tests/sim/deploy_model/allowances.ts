@@ -24,7 +24,7 @@ export const ALLOWANCES = {
     "A member that is new, or had a fault or a job, departs from the plan.",
   "down at the end": "After exit code 0, a member is booting, joining or being patched.",
   "not recovered":
-    "A member that had a fault, or still waits for the lease of one, is reported as not recovered.",
+    "A member that had a fault, or the last server that waits to drain, is reported as not recovered.",
   "no member to roll back": "Without a client, a member that had a fault stays broken.",
   "hidden by a transition": "A bad port spreads, because the proxy may fail until its own turn.",
   "another canary":

@@ -157,8 +157,8 @@ function* checkExit(trace: Trace, command: Command): Generator<Violation> {
 
 /** Why a good command may fail. Each of the failures that it prints needs a reason. */
 function excuseFailure(trace: Trace, command: Command): Allowance | undefined {
-  const { story: { drains, size }, old, wanted } = trace;
-  const isLast = drains && listStruck(trace, command, MEMBER_FAULTS).length >= size - 1;
+  const { old, wanted } = trace;
+  const isLast = cannotDrain(trace, command);
   const frozen = old.db.key === wanted.db.key
     ? []
     : listStruck(trace, command, ["silence", "full disk"]);
@@ -236,7 +236,8 @@ function* checkReport(trace: Trace, command: Command): Generator<Violation> {
     if (what === undefined || isTrue || leftovers.some((it) => detail.includes(it))) continue;
     const isHeldUp = (node: string) =>
       struck.includes(node) ||
-      struck.length > 0 && detail.includes("is queued") && startsLater(trace, command, node);
+      cannotDrain(trace, command) && detail.includes("is queued") &&
+        startsLater(trace, command, node);
     const allowance = what === "recovered" &&
       (nodes!.split(", ").every(isHeldUp) && "not recovered" ||
         findApply(trace) && detail.includes("answers") && "mixed by apply");
@@ -250,6 +251,12 @@ function* checkReport(trace: Trace, command: Command): Generator<Violation> {
     beganMs < atMs && atMs < command.end?.atMs && !struck.includes(node)
   );
   if (isOwn && lines.includes(detail)) yield { assertion: 3, rule: "hides a migration", detail };
+}
+
+/** Whether faults have left at most one web server, which must then not be drained. */
+function cannotDrain(trace: Trace, command: Command): boolean {
+  const { drains, size } = trace.story;
+  return Boolean(drains) && listStruck(trace, command, MEMBER_FAULTS).length >= size - 1;
 }
 
 /** Whether a member starts a service after a command has ended. */
