@@ -36,18 +36,20 @@ export async function serveAgentCheck(
 ): Promise<void> {
   const silentCounts = new BoundedMap<string, number>({ max: BALANCERS_MAX });
   const answer = async (stream: ByteStream): Promise<void> => {
+    const { host } = stream.remote;
+    const silentCount = silentCounts.get(host) ?? 0;
+    const waitMs = silentCount < SILENT_CONNECTIONS ? REQUEST_WAIT_MS : SHORT_WAIT_MS;
+    let wantsWeight = false;
     try {
-      const { host } = stream.remote;
-      const silentCount = silentCounts.get(host) ?? 0;
-      const waitMs = silentCount < SILENT_CONNECTIONS ? REQUEST_WAIT_MS : SHORT_WAIT_MS;
-      const wantsWeight = await readRequest(stream, waitMs, timers) === "weight";
-      silentCounts.set(host, wantsWeight ? 0 : silentCount + 1);
+      wantsWeight = await readRequest(stream, waitMs, timers) === "weight";
       const [drained, serving] = wantsWeight ? ["0%", "100%"] : ["drain", "ready"];
       await stream.write(encodeUtf8(`${isDrained() ? drained : serving}\n`));
     } catch (error) {
       // HAProxy asks again.
       if (!(error instanceof StreamError)) throw error;
     } finally {
+      // A reset counts too: HAProxy gives up first if `agent-inter` is shorter than the wait.
+      silentCounts.set(host, wantsWeight ? 0 : silentCount + 1);
       stream.close();
     }
   };

@@ -31,10 +31,13 @@ Deno.test(
       timeout server 10s
       default-server check agent-check agent-addr 127.0.0.2 agent-port ${port} agent-inter 1s
       server web 127.0.0.1:${port}
+      # It resets its first connections, while the daemon still waits for a request.
+      server impatient 127.0.0.1:${port} source 127.0.0.4 agent-inter 400ms
       default-server source 127.0.0.3 agent-send "weight\\n"
       server weighted 127.0.0.1:${port} weight 20
       server manual 127.0.0.1:${port}`,
     });
+    const inPool = ["web", "impatient", "weighted"];
     const serves = (names) => eventually(async () => assertEquals(await proxy.serving(), names));
 
     await web.gcheck(["maintenance", "start", "-nodes=web", "-for=1h", "-comment=disk"]);
@@ -43,9 +46,9 @@ Deno.test(
     await proxy.command("set server web/manual state drain");
     await web.gcheck(["maintenance", "end", "-nodes=web"]);
     await eventually(async () => assertMatch(await proxy.command("get weight web/manual"), /^1 /));
-    await serves(["web", "weighted"]);
+    await serves(inPool);
     assertMatch(await proxy.command("get weight web/weighted"), /^20 /);
     await web.kill();
-    assertEquals([await proxy.serving(), await proxy.request()], [["web", "weighted"], 200]);
+    assertEquals([await proxy.serving(), await proxy.request()], [inPool, 200]);
   },
 );
