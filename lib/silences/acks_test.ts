@@ -60,9 +60,16 @@ Deno.test("an acknowledgement keeps a problem until it is resolved or more sever
   }
 });
 
-Deno.test("an acknowledgement covers the failures of a flapping check whose last run has only warned", () => {
-  for (const [flapping, expected] of [[true, "a/disk"], [false, ""]]) {
-    const status = statusOf({ a: "disk=warning" });
+Deno.test("an acknowledgement covers the failures of a flapping check only if it flaps as critical", () => {
+  // The outcome of its last run, whether it flaps as critical, and what is covered when it fails.
+  const rows = [
+    ["warning", true, "a/disk"],
+    ["warning", false, ""],
+    ["pass", true, "a/disk"],
+    ["pass", false, ""],
+  ];
+  for (const [last, flapping, expected] of rows) {
+    const status = statusOf({ a: `disk=${last}` });
     const [state] = status.members[0].runs[0].checks;
     Object.assign(state, { flapping: true, critical: { runs: 0, flapping } });
     const given = scopeOfAck(DISK, problemsIn(DISK, status).problems);

@@ -7,7 +7,7 @@ import { matchesPattern } from "../model/node_patterns.ts";
 import type { FleetStatus, MemberStatus } from "../status/fleet_model.ts";
 import { awaitsFirstRun } from "../status/fleet/fleet_verdict.ts";
 import { isTargeted } from "../status/member_selection.ts";
-import { type Finding, findingsOf } from "../status/outcomes.ts";
+import { type Finding, findingsOf, isGrave } from "../status/outcomes.ts";
 import { isUp, type MemberInfo } from "../status/read_model.ts";
 import { allChecks, checkOf, type ScheduleInfo } from "../status/schedule_model.ts";
 import {
@@ -103,14 +103,15 @@ export function problemsIn(
 }
 
 /**
- * The severity of a finding. Undefined if its last outcome does not show it, because the check is flapping or
- * was skipped for a dependency.
+ * The severity of a finding. Undefined if its last outcome does not show it, because the check flaps as
+ * critical or was skipped for a dependency.
  */
 function severityOf(finding: Finding, info: ScheduleInfo): Severity | undefined {
-  const { check, outcome, isCriticalFlapping } = finding;
+  const { check, outcome, flapping } = finding;
   if (checkOf([info], info.name, check)?.severity === "warning") return "warning";
   if (outcome.status === "fail" || outcome.status === "error") return "critical";
-  return outcome.status === "warning" && !isCriticalFlapping ? "warning" : undefined;
+  if (isGrave(finding)) return undefined;
+  return outcome.status === "warning" || flapping ? "warning" : undefined;
 }
 
 /** The schedules that match the scope, and have a check that does. */
