@@ -79,7 +79,9 @@ export function findDueMessages(
     const unsent = each.groups.filter(isUnsent);
     const due = findMessage(each, unsent, context);
     if (due === undefined) return [];
-    return hasOnlyNewLines(each, unsent, context) ? { ...due, delayMs: context.waitMs } : due;
+    // An end has had its wait, so the new lines of another member do not delay it.
+    const mustWait = due.ended.length === 0 && hasOnlyNewLines(each, unsent, context);
+    return mustWait ? { ...due, delayMs: context.waitMs } : due;
   });
 }
 
