@@ -122,6 +122,7 @@ const isDeliberate = (it: Verdict) => it.is === "over" && ["removed", "accepted"
 const levelIn = (verdict: Verdict): Level => verdict.is === "due" ? verdict.level : 0;
 
 const isHeldLog = (it: Verdict) => hasLines(it) || it.is === "over" && it.isHeld === true;
+const isOverAndFree = (it: Verdict) => isOver(it) && !isHeldLog(it);
 const isOrWillBeDue = (it: Verdict) => isDue(it) || hasLines(it);
 const lastKnown = (it: Verdict): Level => it.is === "undecided" && it.lastKnown || 0;
 
@@ -568,9 +569,8 @@ class AlertAudit {
     if (steadyMs && steadyMs < nextMs) {
       yield [steadyMs, "a failure that has become steady is not told"];
     }
-    const candidates = this.#members.flatMap((
-      [, line],
-    ) => [...line.spans(isOver), ...line.spans(isRemoved)])
+    const candidates = this.#members
+      .flatMap(([, line]) => [isOver, isOverAndFree, isRemoved].flatMap((it) => line.spans(it)))
       .map(({ fromMs }) => this.#windows.findPublication(fromMs))
       .map((fromMs) =>
         this.#windows.deadline(Math.max(fromMs + waitMs, this.#firesUntil(last)), 0)
@@ -585,12 +585,21 @@ class AlertAudit {
         : closedMs;
       const isHeldUp = this.#members.some(([node, line]) =>
         line.during(closedMs, dueMs).some(isDue) ||
+        this.#owesHeldWords(node, line, told, closedMs) ||
         this.#mayBeOpen(line, closedMs) &&
           (this.#mayKnow(node, line, told, closedMs) ||
             line.during(closedMs, closedMs)[0]!.is !== "undecided")
       );
       if (dueMs < nextMs && !isHeldUp) return yield [dueMs, "its end is not told"];
     }
+  }
+
+  /** Whether a hold keeps back lines with other words. The alert stays open, to tell them afterwards. */
+  #owesHeldWords(node: string, line: Timeline, told: readonly Message[], atMs: number): boolean {
+    const named = told.findLast((it) => names(it, node));
+    const waitedMs = atMs - this.#story.waitMs - ROUNDS_MS + 1;
+    if (named === undefined || !line.during(waitedMs, atMs).some(isHeldLog)) return false;
+    return this.#listNewWords(node).some(({ fromMs }) => fromMs > named.atMs && fromMs < atMs);
   }
 
   /** An incident that has lasted for `notify-wait` is told, also if it is over by then; so is its rise. */

@@ -89,7 +89,7 @@ function findLongest(line: Timeline | undefined, atMs: number, windows: Windows)
     );
     if (span.fromMs > windows.deadline(untilMs, windows.waitMs) && !isHeld) fromMs = span.fromMs;
     untilMs = Math.min(span.untilMs, atMs);
-    longestMs = Math.max(longestMs, windows.deadline(untilMs, 0) - fromMs);
+    longestMs = Math.max(longestMs, windows.deadline(untilMs, 0) - windows.findRunStart(fromMs));
   }
   return longestMs;
 }

@@ -86,6 +86,10 @@ export class Windows {
   /** The earliest time that the status of a sender at a time may be from. */
   seenFrom(atMs: number): number {
     const delay = this.#delays.find((it) => it.fromMs < atMs && it.untilMs > atMs - ROUNDS_MS);
-    return (delay?.fromMs ?? atMs) - ROUNDS_MS;
+    const seenMs = (delay?.fromMs ?? atMs) - ROUNDS_MS;
+    const unpublished = this.#facts.find((it) =>
+      it.type === "reloaded" && it.atMs <= seenMs && seenMs < this.findPublication(it.atMs)
+    );
+    return unpublished === undefined ? seenMs : unpublished.atMs - 1;
   }
 }
