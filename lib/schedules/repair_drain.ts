@@ -262,7 +262,10 @@ export class RepairDrain {
     if (!this.isChanging) {
       return schedule === this.#name ? healthProblem(open, checks) : source.check();
     }
-    const problem = await this.#change().verify(source);
+    // A further repair ends this wait: `#settle` then discards the answer, and the timeout starts anew.
+    const asked = this.#asked;
+    const check = async () => asked === this.#asked ? await source.check() : undefined;
+    const problem = await this.#change().verify({ ...source, check });
     return problem && `after a repair of schedule ${this.#name}, schedule ${schedule} did not ` +
         `pass within ${formatDuration(timeoutMs)}: ${problem}`;
   }
