@@ -305,12 +305,19 @@ function findAbsentState(
   const isHeld = node !== undefined && observation.isHeld(subject, node);
   if (resolution === undefined) {
     const endsWhenSettled = !age.isSettled && resolve(true) !== undefined;
-    return { state: isHeld ? "held" : "unknown", endsWhenSettled };
+    const isSuppressed = isHeld || isPaused(subject, observation);
+    return { state: isSuppressed ? "held" : "unknown", endsWhenSettled };
   }
   if (!mayEventReturn(subject, resolution, age)) return { state: "ending", resolution, isHeld };
 
   const maySend = !isHeld && proofs.selects(subject, node);
   return { state: maySend ? "unknown" : "held" };
+}
+
+/** Whether a pause suppresses an alert, also for a member that has lost its results in a reboot. */
+function isPaused(subject: AlertSubject, { status }: Observation): boolean {
+  if (isEvent(subject)) return false;
+  return status.schedules.some(({ name, paused }) => name === subject.schedule && paused);
 }
 
 /**
