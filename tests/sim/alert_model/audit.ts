@@ -493,8 +493,8 @@ class AlertAudit {
       const changes = this.#listNewWords(node);
       if (changes.some(({ fromMs }) => fromMs > sinceMs && fromMs < atMs)) return true;
       const verdicts = line.during(this.#windows.seenFrom(told.atMs - waitMs), atMs);
-      const levels = verdicts.map(levelIn);
-      const hasRisen = levels.includes(1) && levels.lastIndexOf(2) > levels.indexOf(1);
+      const warned = verdicts.findIndex((it) => levelIn(it) === 1 || lastKnown(it) === 1);
+      const hasRisen = warned >= 0 && verdicts.map(levelIn).lastIndexOf(2) > warned;
       return hasRisen || !this.#mustFlap(before) && verdicts.some(isOver);
     });
     if (news.length === 0) return yield [atMs, "is an update without news"];

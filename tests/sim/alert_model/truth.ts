@@ -335,12 +335,13 @@ export class Truth {
       const isBad = !isAccepted && state?.last.level;
       const fails = isBad && (isBad >= level || state!.series[level].flaps);
       const lasts = !isAccepted && state && findLevel(state, alertAfter) >= level;
-      // A member in maintenance counts with its last result, also while it is down.
+      const isCounted = member.state !== "left" || withLeft && (fails || lasts);
+      add("targeted", isCounted);
+      add("found", isCounted && (fails || lasts));
+      add("due", isCounted && lasts && !this.#isHeld(node, check));
+      // For `-fail-when`, a member in maintenance counts with its last result, also while it is down.
       const isExpected = this.#isInMaintenance(node);
-      if (member.state === "left" && !isExpected && !(withLeft && (fails || lasts))) continue;
-      add("targeted", true);
-      add("found", fails || lasts);
-      add("due", lasts && !this.#isHeld(node, check));
+      if (!isCounted && !isExpected) continue;
       add("total", !isAccepted && (member.state === "alive" || isExpected || isBad));
       add("failing", fails);
       add("lasting", fails && lasts);
