@@ -31,6 +31,8 @@ export const ALLOWANCES = {
     "A bad version reaches one more member, because a maintenance has taken its canary.",
   "queued repair":
     "A command that has named a queued repair, a drain or a colleague is then silent for up to 440 s.",
+  "lost in a job":
+    "A command that has named a job waits up to 15 minutes for a member that has gone down in it.",
 } as const;
 
 /** The name of an allowance. */

@@ -32,6 +32,8 @@ const INTERRUPTED = 130;
 const EXPLAINED_MS = 140_000;
 /** The longest silence behind another change: `-healthy-timeout`, and the timeouts of one run. */
 const QUEUED_MS = 5 * 60_000 + EXPLAINED_MS;
+/** The longest wait for a member that a job has taken out of service, by the manual. */
+const UPKEEP_MS = 15 * 60_000;
 /** From the start of a bad release to the line that reports it: its crash, an inspection and the confirmation. */
 const DETECTION_MS = 45_000;
 
@@ -236,7 +238,7 @@ function* checkReport(trace: Trace, command: Command): Generator<Violation> {
     if (what === undefined || isTrue || leftovers.some((it) => detail.includes(it))) continue;
     const isHeldUp = (node: string) =>
       struck.includes(node) ||
-      cannotDrain(trace, command) && detail.includes("is queued") &&
+      cannotDrain(trace, command) && /is queued|is the last server/.test(detail) &&
         startsLater(trace, command, node);
     const allowance = what === "recovered" &&
       (nodes!.split(", ").every(isHeldUp) && "not recovered" ||
@@ -288,7 +290,12 @@ function* checkWaits({ line, startMs, output, end }: Command): Generator<Violati
     }
     const isQueued = says(/is queued|stays drained|first|waiting for the deploy/);
     const isBounded = silentMs <= QUEUED_MS && !says(/last server/);
-    const allowance = isQueued && isBounded && "queued repair";
+    const awaitsJob = output.some((it) =>
+      it.text.includes("a job, patch or reboot") && it.atMs <= atMs &&
+      atMs + silentMs <= it.atMs + UPKEEP_MS
+    );
+    const isLostInJob = awaitsJob && moments[index + 1]?.[1][0]!.text.endsWith("it is down");
+    const allowance = isQueued && isBounded && "queued repair" || isLostInJob && "lost in a job";
     const detail = `${Math.round(silentMs / 1_000)} s after: ${lines.at(-1)!.text}`;
     yield { assertion: 5, rule: "waits in silence", detail, allowance };
   }

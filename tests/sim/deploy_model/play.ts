@@ -25,7 +25,7 @@ import { assertRecordsAgree } from "./record_checker.ts";
 const SETTINGS = { encryptionKey: new Uint8Array(32).fill(1).toBase64() };
 const STEP_MS = 250;
 /** The longest time for the commands of a round, and for the members to catch up afterwards. */
-const PATIENCE_MS = 15 * 60_000;
+const PATIENCE_MS = 20 * 60_000;
 const AWAY_MS = 120_000;
 const ANSWER_MS = 45_000;
 /** The end of a round must be right for this long. */
