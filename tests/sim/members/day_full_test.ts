@@ -1,4 +1,4 @@
-/** An hour of churn; `tests/sim/members/day_endurance_test.ts` has the whole day. */
+/** An hour of churn; `tests/sim/members/day_endurance_test.ts` has ten hours. */
 import { assertEquals, assertGreater } from "@std/assert";
 import { dayCommand, runDay } from "../day.ts";
 
