@@ -57,8 +57,9 @@ export interface Threshold {
    */
   readonly staysOpen: boolean;
   /**
-   * Whether too few members are affected, even counting the last results of members that were shut down. This
-   * ensures that shutting down one failing member does not end the incident of another.
+   * Whether too few members are affected, even counting the last results of members that were shut down, and
+   * the members that wait for their first run. So the shutdown or the reboot of one failing member does not
+   * end the incident of another.
    */
   readonly isBelow: boolean;
   /**
@@ -163,17 +164,18 @@ function judgeSchedule(
       const counts = ({ finding }: MemberFinding) => severity === "warning" || isGrave(finding);
       // Without `-alert-when`, one affected member is enough, so there is no need to count.
       const count = alertWhen ? ofCheck.filter(counts).length : Number(ofCheck.some(counts));
-      const holdsWith = (gone: readonly MemberFinding[]) => {
-        const untallied = gone.filter(({ member }) => !isInMaintenance(member)).length;
+      const holdsWith = (gone: readonly MemberFinding[], presumedFailing = 0) => {
+        const added = gone.length + presumedFailing;
+        const untallied = added - gone.filter(({ member }) => isInMaintenance(member)).length;
         return hasUnknown ||
-          reaches(count + gone.length, alertWhen, members.length + gone.length - awaited) &&
+          reaches(count + added, alertWhen, members.length + added - awaited) &&
             fails((tally?.failing[severity] ?? 0) + untallied, untallied - awaited);
       };
       const staysOpen = holdsWith([]);
       const gone = foundOnLeft.get(check)!.filter(counts);
       return {
         staysOpen,
-        isBelow: !staysOpen && !holdsWith(gone),
+        isBelow: !staysOpen && !holdsWith(gone, awaited),
         mayBegin: (due) =>
           reaches(due, alertWhen, members.length) && fails(tally?.lasting[severity] ?? 0),
       };
