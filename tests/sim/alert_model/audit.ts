@@ -126,6 +126,19 @@ const isOverAndFree = (it: Verdict) => isOver(it) && !isHeldLog(it);
 const isOrWillBeDue = (it: Verdict) => isDue(it) || hasLines(it);
 const lastKnown = (it: Verdict): Level => it.is === "undecided" && it.lastKnown || 0;
 
+/** The last message with the state of a member. One that names it by an outdated result tells no rise. */
+function findLastTold(
+  messages: readonly Message[],
+  node: string,
+  line: Timeline,
+): Message | undefined {
+  const naming = messages.filter((it) => names(it, node));
+  const current = naming.findLast(({ atMs }) => lastKnown(line.during(atMs, atMs)[0]!) < 2);
+  const hasWarned = current &&
+    line.during(current.atMs, current.atMs).some((it) => levelIn(it) === 1);
+  return hasWarned ? current : naming.at(-1);
+}
+
 /** One alert of one receiver, from the start of the story to its end. */
 class AlertAudit {
   readonly #course: Course;
@@ -394,7 +407,8 @@ class AlertAudit {
         }
         most = Math.max(most, ...recent.map(levelIn), ...recent.map(lastKnown));
       } else if (past.includes(node)) {
-        const toldMs = this.#messages.findLast((it) => it.atMs < atMs && names(it, node))?.atMs;
+        const earlier = this.#messages.filter((it) => it.atMs < atMs);
+        const toldMs = findLastTold(earlier, node, line)?.atMs;
         const untold = line.during(toldMs ?? 0, atMs);
         if (!untold.some(isOrWillBeDue)) {
           yield [atMs, "tells of a past that was not, or is known", node];
@@ -487,7 +501,7 @@ class AlertAudit {
     if (!this.#mustFlap([...before, message]) && this.#mayFlap(before)) return;
     const news = this.#members.filter(([node, line]) => {
       if (!names(message, node)) return false;
-      const told = before.findLast((each) => names(each, node));
+      const told = findLastTold(before, node, line);
       if (told === undefined) return true;
       const sinceMs = this.#windows.seenFrom(told.atMs - waitMs);
       const changes = this.#listNewWords(node);

@@ -63,6 +63,8 @@ class Player implements Disposable {
   readonly #restedMs = new Map<string, number>();
   /** By member: how long each check of a file takes. */
   readonly #slowMs = new Map<string, number>();
+  /** By `NODE SCHEDULE`: the start of the run since which a repair is under way. */
+  readonly #pendingSinceMs = new Map<string, number>();
   /** By member: the `match` that it has got while it was down, and reads at its boot. */
   readonly #unread = new Map<string, Match>();
 
@@ -393,7 +395,12 @@ class Player implements Disposable {
     }]));
     const slow = this.#slowMs.has(member.name) && { slowMs: durationMs };
     const startMs = this.#world.nowMs - durationMs;
-    this.#note({ type: "run", node: member.name, schedule, startMs, outcomes, ...slow });
+    const key = `${member.name} ${schedule}`;
+    const pendingSinceMs = this.#pendingSinceMs.get(key) ?? startMs;
+    if (pending?.size) this.#pendingSinceMs.set(key, pendingSinceMs);
+    else this.#pendingSinceMs.delete(key);
+    const times = { startMs, pendingSinceMs, ...slow };
+    this.#note({ type: "run", node: member.name, schedule, outcomes, ...times });
     for (const { check } of decided) this.#advance(member, check);
   }
 

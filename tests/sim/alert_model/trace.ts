@@ -31,6 +31,8 @@ export type Fact =
     outcomes: Record<string, Outcome>;
     startMs: number;
     slowMs?: number;
+    /** The start of the first run that has left one of these checks to its repair. */
+    pendingSinceMs?: number;
   }
   | { type: "repair"; node: string; check: string }
   /** The drain of a member has changed. */

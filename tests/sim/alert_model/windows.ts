@@ -78,7 +78,7 @@ export class Windows {
   /** When the runs began that are under way at a time, or end then. Slow checks, a drain and a repair all take time. */
   findRunStart(atMs: number): number {
     const starts = this.#facts.flatMap((it) =>
-      it.type === "run" && it.atMs >= atMs ? it.startMs : []
+      it.type === "run" && it.atMs >= atMs ? it.pendingSinceMs ?? it.startMs : []
     );
     return Math.min(atMs, ...starts);
   }
