@@ -294,7 +294,7 @@ function* checkWaits({ line, startMs, output, end }: Command): Generator<Violati
       it.text.includes("a job, patch or reboot") && it.atMs <= atMs &&
       atMs + silentMs <= it.atMs + UPKEEP_MS
     );
-    const isLostInJob = awaitsJob && moments[index + 1]?.[1][0]!.text.endsWith("it is down");
+    const isLostInJob = awaitsJob && moments[index + 1]?.[1][0]?.text.endsWith("it is down");
     const allowance = isQueued && isBounded && "queued repair" || isLostInJob && "lost in a job";
     const detail = `${Math.round(silentMs / 1_000)} s after: ${lines.at(-1)!.text}`;
     yield { assertion: 5, rule: "waits in silence", detail, allowance };
