@@ -69,6 +69,8 @@ export interface Observation {
   readonly isHeld: (subject: AlertSubject, node: string) => boolean;
   /** As in `Isolation`. */
   readonly isIsolated: boolean;
+  /** As in `Isolation`. */
+  readonly isReturning: boolean;
   /** Names of receivers that a node has failed to send to. */
   readonly downReceivers: readonly string[];
 }

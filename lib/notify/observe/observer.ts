@@ -95,8 +95,6 @@ export class Observer {
   /** By schedule: the wait for its lease. */
   readonly #queues: Stopwatches;
   #last: Last | undefined;
-  /** By the key of each alert, and of each incident that has no start: when it was first observed. */
-  #seenAtMs = new Map<string, number>();
   /** By schedule: a sum that changes when a repair ends, and when a repair was last noticed. */
   #repairs = new Map<string, { readonly sum: number; readonly atMs: number }>();
 
@@ -132,7 +130,7 @@ export class Observer {
     const byName = new Map(members.map((member) => [member.name, member]));
     const alerts = this.#explain(findAlerts(verdict, context, this.#kept), status, settings);
     const observation: Observation = {
-      alerts: reuseAlerts(alerts, last?.observation.alerts ?? []),
+      alerts,
       proofs: new Proofs(verdict, {
         alertsOfLeft: context.notBack !== undefined,
         isForgotten: (node) => this.#isForgotten(node),
@@ -147,6 +145,7 @@ export class Observer {
         return findHold(context.silences, byName.get(node), problem) === "alerts";
       },
       isIsolated,
+      isReturning: context.isReturning,
       downReceivers: [...new Set(down.map(({ name }) => name))],
     };
     const hasGaps = members.some(({ runs }) => runs.some((run) => run.omitted && !run.outcomes));
@@ -172,31 +171,24 @@ export class Observer {
     };
   }
 
-  /** The alerts with their start, the description of their check, and their link. */
+  /**
+   * The alerts with their start, the description of their check, and their link. One that has not changed is
+   * the same object as in the last observation.
+   */
   #explain(alerts: Alert[], { schedules }: FleetStatus, { httpUrl }: ObserverSettings): Alert[] {
     const nowMs = Math.floor(this.#options.clock.wallMs());
-    const before = this.#seenAtMs;
-    this.#seenAtMs = new Map();
-    const see = (key: string) => {
-      this.#seenAtMs.set(key, before.get(key) ?? nowMs);
-      return before.get(key) ?? nowMs;
-    };
-    const dated = (alert: Alert, incidents: readonly Incident[]) =>
-      incidents.map((each) =>
-        each.sinceMs === undefined
-          ? { ...each, sinceMs: see(alertKey({ ...alert, node: each.node })) }
-          : each
-      );
-    return alerts.map((alert) => ({
-      ...alert,
-      // The members of a large failure of a check share one record, and so one time.
-      ...(alert.check === undefined ||
-        alert.incidents.length + alert.held.length <= ALERT_RECORDS_MAX) &&
-        { incidents: dated(alert, alert.incidents), held: dated(alert, alert.held) },
-      seenAtMs: see(alertKey(alert)),
-      description: checkOf(schedules, alert.schedule, alert.check)?.description,
-      pageUrl: httpUrl,
-    }));
+    const lastAlerts = this.#last?.observation.alerts ?? [];
+    const byKey = new Map(lastAlerts.map((alert) => [alertKey(alert), alert]));
+    return alerts.map((alert) => {
+      const before = byKey.get(alertKey(alert));
+      const explained = {
+        ...dateIncidents(alert, before, nowMs),
+        seenAtMs: before?.seenAtMs ?? nowMs,
+        description: checkOf(schedules, alert.schedule, alert.check)?.description,
+        pageUrl: httpUrl,
+      };
+      return before && isSameAlert(before, explained) ? before : explained;
+    });
   }
 
   /** The schedules for which a member is repairing or drained, now or within the last `HANDOVER_MS`. */
@@ -253,12 +245,22 @@ export class Observer {
   }
 }
 
-function reuseAlerts(alerts: readonly Alert[], before: readonly Alert[]): Alert[] {
-  const byKey = new Map(before.map((alert) => [alertKey(alert), alert]));
-  return alerts.map((alert) => {
-    const known = byKey.get(alertKey(alert));
-    return known && isSameAlert(known, alert) ? known : alert;
-  });
+/**
+ * Gives a start to the incidents for which the status has none. Each keeps the start that it had in the last
+ * observation, so a failure that begins to flap does not begin anew.
+ */
+function dateIncidents(alert: Alert, before: Alert | undefined, nowMs: number): Alert {
+  const { check, incidents, held } = alert;
+  // The members of a large failure of a check share one record, and so one time.
+  if (check !== undefined && incidents.length + held.length > ALERT_RECORDS_MAX) return alert;
+  const hasStart = ({ sinceMs }: Incident) => sinceMs !== undefined;
+  if (incidents.every(hasStart) && held.every(hasStart)) return alert;
+
+  const known = before ? [...before.incidents, ...before.held] : [];
+  const starts = new Map(known.map(({ id, sinceMs }) => [id, sinceMs]));
+  const date = (each: Incident) =>
+    hasStart(each) ? each : { ...each, sinceMs: starts.get(each.id) ?? nowMs };
+  return { ...alert, incidents: incidents.map(date), held: held.map(date) };
 }
 
 function isSame(before: readonly MemberStatus[], { members, schedules }: FleetStatus): boolean {
