@@ -637,7 +637,8 @@ class AlertAudit {
         const isKnown = this.#allows("known") && (this.#mayFlap(before) || wasOpen) &&
           this.#mayKnow(node, line, before, fromMs - 1);
         // What was told of an earlier incident does not matter to a new one that joins.
-        const needsNoMessage = (isKnown || mayJoin) && mayKnowLevel || mayJoin && !wasOpen;
+        const mayBeNew = !wasOpen || line.during(fromMs - waitMs, fromMs - 1).every(isOver);
+        const needsNoMessage = (isKnown || mayJoin) && mayKnowLevel || mayJoin && mayBeNew;
         if (needsNoMessage && told[0] === (before[0] ?? told[0])) continue;
         const last = told.at(-1);
         const isUrgent = last === undefined || level > last.level;
