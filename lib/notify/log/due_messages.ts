@@ -11,7 +11,7 @@ import {
   findWorst,
   FLAP_WINDOW_MS,
 } from "../alert.ts";
-import { isEvent } from "../kinds.ts";
+import { findRules, isEvent } from "../kinds.ts";
 import { isAboutLines, type Observation } from "../observe/observation.ts";
 import { isFinal, type Resolution } from "../observe/proofs.ts";
 import {
@@ -30,6 +30,8 @@ const FLAP_STARTS = 3;
 const UPDATE_WAITS = 6;
 /** How long an incident that was sent late stays open: twice the default of Alertmanager's `group_wait`. */
 const LATE_INCIDENT_MS = 60_000;
+/** The longest time for which an unconfirmed incident delays the end of its alert. */
+const CONFIRMATION_MS = 60_000;
 
 /** One alert of a notification that is due. */
 export interface DueMessage {
@@ -258,15 +260,25 @@ function findEnd(compared: ComparedAlert, context: MessageContext): DueMessage |
     ? message!.resolution
     : resolutions.find((each) => each === "below_threshold") ??
       resolutions.find((each) => each !== "passed");
+  const confirmationMs = hasUnconfirmed(compared, observation) ? CONFIRMATION_MS : 0;
   return {
     compared,
     state: "resolved",
-    delayMs: mayReturn ? FLAP_WINDOW_MS : 0,
+    delayMs: mayReturn ? FLAP_WINDOW_MS : confirmationMs,
     record: { ...message!, state: "resolved", lastEnd, resolution },
     reported: [],
     lowered: [],
     ended: groups.filter(({ state }) => state === "closed"),
   };
+}
+
+/**
+ * Whether an alert has an open incident that this sender cannot confirm yet, for example because it has just
+ * started or reconnected. If the alert ended now, that incident would fire it again moments later.
+ */
+function hasUnconfirmed({ subject, groups }: ComparedAlert, { isReturning }: Observation): boolean {
+  const isHeldByReturn = isReturning && findRules(subject).isAbsence;
+  return groups.some(({ state }) => state === "unknown" || state === "held" && isHeldByReturn);
 }
 
 /** Why the closed incidents of a group cannot return; undefined if one of them can. */
