@@ -32,6 +32,8 @@ const SETTLED_AFTER = 180;
 const BATCH_MAX_BYTES = 8 * 1024;
 /** Number of short connections that may be open in every sample of a minute. */
 const FILES_SLACK = 2;
+/** No multiple of a second: otherwise every sample may meet a running batch, and count its files. */
+const SAMPLE_MS = 1_300;
 
 Deno.test({
   name: `${NODES} nodes, a batch a second for ${
@@ -42,7 +44,7 @@ Deno.test({
   withCluster({ size: NODES, wrap: withGarbageCollection }, async (cluster) => {
     const clients = cluster.nodes.map(clientOf);
     const checks = stampingChecks(cluster);
-    using gauge = new SoakGauge({ pids: cluster.nodes.map(({ pid }) => pid), periodMs: 5_000 });
+    using gauge = new SoakGauge({ pids: cluster.nodes.map(({ pid }) => pid), periodMs: SAMPLE_MS });
     const ids: string[] = [];
     const inUse = () => Promise.all(cluster.nodes.map(collectGarbage));
     let settledBytes: readonly number[] = [];
