@@ -17,6 +17,7 @@ import {
   record,
   row,
   text,
+  trailing,
 } from "../base/msgpack_codec.ts";
 import { AMOUNT, type Amount } from "../model/amount.ts";
 import { MEMBER, SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
@@ -61,6 +62,8 @@ export interface DeploymentStep {
   readonly stageDelayMs?: number | undefined;
   /** If a rollback restores a version with a later target: the key of that version with its own target. */
   readonly restoredKey?: string | undefined;
+  /** If it has taken over a stage whose members have no baseline: the checks that fail without that stage. */
+  readonly oldFailures?: readonly string[] | undefined;
 }
 
 /** The members that run a schedule's checks of other hosts for a deployment, even if it does not change them. */
@@ -140,6 +143,7 @@ export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
     batchSizes: optional(list(AMOUNT)),
     stageDelayMs: optional(count()),
     restoredKey: optional(ENTRY_NAME),
+    oldFailures: trailing(list(text({ max: CHECK_NAME_MAX_BYTES }))),
   })),
   secrets: NAMED_VERSIONS,
   observers: list(row<Observers>({ schedule: SCHEDULE_NAME, nodes: list(MEMBER) })),

@@ -173,8 +173,11 @@ export class ScheduleStep {
       if (this.#present.has(node) || suspects.has(node)) changed.set(node, this.#index);
     }
     if (stage.deployment !== undefined) return;
-    const failures = [...findOldFailures(this.preview)];
-    inherited.set(name, new Map(failures.filter(([node]) => stage.nodes.includes(node))));
+    const everywhere = [...findOldFailures(this.preview)];
+    const failures = new Map(everywhere.filter(([node]) => stage.nodes.includes(node)));
+    inherited.set(name, failures);
+    const checks = new Set(failures.values().flatMap((names) => names));
+    if (checks.size > 0) await running.session.noteOldFailures(this.#index, [...checks]);
   }
 
   /** Runs the stages, or those that were postponed. Resolves with whether a member has passed. */

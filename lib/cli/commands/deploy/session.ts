@@ -145,6 +145,12 @@ export class DeploymentSession implements AsyncDisposable {
     await this.write({ steps: steps.with(index, { ...step, stages: [...stages, stage] }) });
   }
 
+  /** Tells the members without a baseline which failures must not keep them drained. */
+  async noteOldFailures(index: number, oldFailures: readonly string[]): Promise<void> {
+    const { steps } = this.#deployment;
+    await this.write({ steps: steps.with(index, { ...steps[index]!, oldFailures }) });
+  }
+
   /** Reads the deployment as it is now. */
   async read(): Promise<DeploymentView> {
     return (await this.ask([], { isChanged: false })).view;
