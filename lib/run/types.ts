@@ -195,6 +195,12 @@ export interface ChangeLimits {
    * Call this before the other repair limits are asked. `retried` is the block if this attempt is its retry.
    */
   attempting(change: ChangeSubject, retried: ChangeBlock | undefined): void;
+  /** To be called if the host prevents the retry of a blocked change, as with a missing disk. */
+  noteHostFault(change: ChangeSubject): void;
+  /** Forgets such a fault, and returns whether there was one. */
+  clearHostFault(change: ChangeSubject): boolean;
+  /** Lets the repair of a check run now, although the last one did not help. */
+  endBackOff(check: string): void;
   succeeded(change: ChangeSubject, success: ChangeSuccess): Promise<void>;
   /** To be called when a rollback begins, before the fault is known. `check` is as in `BlockRetry`. */
   failing(

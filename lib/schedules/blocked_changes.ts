@@ -162,6 +162,8 @@ export class BlockedChanges {
   readonly #obeyed = new Map<string, string>();
   /** By key: the hash of the entry that this member found when it last had the lease. */
   readonly #foundWithLease = new Map<string, string | undefined>();
+  /** The keys of the changes whose last retry this host has prevented. */
+  readonly #hostFaults = new Set<string>();
   /** By key: the function that stops watching the services of a change. */
   readonly #watches = new Map<string, () => void>();
 
@@ -243,6 +245,14 @@ export class BlockedChanges {
       isLate,
       retry: check !== undefined && isDue ? { check, ifPasses } : undefined,
     };
+  }
+
+  noteHostFault(schedule: Schedule, change: ChangeSubject): void {
+    this.#hostFaults.add(makeKey(schedule, change));
+  }
+
+  clearHostFault(schedule: Schedule, change: ChangeSubject): boolean {
+    return this.#hostFaults.delete(makeKey(schedule, change));
   }
 
   async refresh(schedule: Schedule, change: ChangeSubject): Promise<void> {

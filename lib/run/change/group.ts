@@ -183,7 +183,16 @@ class GroupChange {
       const missing = await awaitReplacements(task, this.#found(task), this.#run);
       if (missing !== undefined) return this.#refuse(differing, missing);
     }
-    if (!await this.#fetch(differing)) return;
+    if (!await this.#fetch(differing)) {
+      if (block) limits?.noteHostFault(subject);
+      return;
+    }
+    const hasHostRecovered = limits?.clearHostFault(subject);
+    if (block && hasHostRecovered) {
+      // The fault may be why the service has failed with the old files, so they get another try first.
+      for (const { task } of services) limits?.endBackOff(task.check.name);
+      return this.#block(differing, block);
+    }
     try {
       await this.#change(differing, services, { subject, retried: block });
     } catch (error) {
