@@ -22,6 +22,7 @@ const SETTINGS = {
 const { receivers } = notifying();
 const TARGET = "-target role=web";
 const STEP_MS = 1_000;
+const OPERATOR_REACTION_MS = 30_000;
 /** A round ends this long after its last disturbance, calm or not. The longer time covers a lease. */
 const PATIENCE_MS = { plain: 120_000, disturbed: 420_000 };
 /** A calm must last for this long, so that a member that would try a bad change again does so. */
@@ -242,6 +243,18 @@ export class Player {
     const { member, member: { name: node } } = host;
     this.#hosts.push(host);
     host.onMoment = (moment) => this.#reach(moment, host);
+    // The member cannot tell this failure from a bad change, so it blocks the change, and alerts.
+    host.onHiddenFault = () => {
+      this.#lasting++;
+      this.world.network.schedule.after(
+        OPERATOR_REACTION_MS,
+        () =>
+          this.#commands.push(async () => {
+            await this.#retry();
+            this.#lasting--;
+          }),
+      );
+    };
     host.onCrash = () => this.#record({ type: "crash", node });
     host.onChange = (isByHand) => {
       const { state } = host;

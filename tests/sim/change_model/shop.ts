@@ -86,6 +86,8 @@ export class ShopHost {
   onMoment: (moment: Moment) => void = () => {};
   /** Is called when the service has ended by itself. */
   onCrash: () => void = () => {};
+  /** Is called when a reload times out that a missing disk has made hang, and that disk is already back. */
+  onHiddenFault: () => void = () => {};
   /** Is called when `state` may have changed. */
   onChange: (isByHand: boolean) => void = () => {};
   readonly #layout: Layout;
@@ -199,9 +201,18 @@ export class ShopHost {
   async #reload(call: ProgramCall): Promise<number> {
     const status = await this.#tryFiles("restart", "dies", call);
     this.#isStuck ||= status !== 0 && !!this.#layout.hangsInReload;
-    if (this.#isStuck) return await this.linux.sleep(Infinity, call.signal);
+    if (this.#isStuck) return await this.#hang(call);
     if (status === 0) this.#load(this.#readVersions());
     return status;
+  }
+
+  async #hang({ signal }: ProgramCall): Promise<number> {
+    const wasMounted = this.isMounted;
+    try {
+      return await this.linux.sleep(Infinity, signal);
+    } finally {
+      if (!wasMounted && this.isMounted) this.onHiddenFault();
+    }
   }
 
   #serve(call: ProgramCall): Promise<number> {
