@@ -225,9 +225,10 @@ export class Arbiter {
       holders: holders.slice(0, SCHEDULE_COUNT_MAX).map((lease) => lease.holder),
       late: late.slice(0, SCHEDULE_COUNT_MAX).map((lease) => lease.holder),
     };
+    if (this.#released.has({ holder, id: request.id })) return { ...known, isReleased: true };
     const mayGrant = known.failed.length < maxFailures &&
       this.#isSlotFree(schedule, request.slot, slots) &&
-      !this.#released.has({ holder, id: request.id }) && this.#leases.size < LEASES_MAX;
+      this.#leases.size < LEASES_MAX;
     if (!mayGrant) return known;
     const error = await this.#store({ request, holder, expired: false });
     if (error === undefined) return { ...known, granted: true };

@@ -15,7 +15,16 @@
 import { REASON_MAX_BYTES, SCHEDULE_COUNT_MAX } from "../base/limits.ts";
 import type { Amount } from "../model/amount.ts";
 import type { Method } from "../cluster/transport/peer_calls.ts";
-import { boolean, type Codec, count, list, optional, row, text } from "../base/msgpack_codec.ts";
+import {
+  boolean,
+  type Codec,
+  count,
+  list,
+  optional,
+  row,
+  text,
+  trailing,
+} from "../base/msgpack_codec.ts";
 import { MEMBER, SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
 
 /** Maximum slots of a schedule. */
@@ -58,6 +67,8 @@ export interface LeaseResponse {
   readonly problem?: string;
   /** The holders of expired leases that keep their slots. */
   readonly late?: readonly string[];
+  /** True if the holder has already released this lease. */
+  readonly isReleased?: boolean | undefined;
 }
 
 /** Ends a lease. */
@@ -104,6 +115,7 @@ export const LEASE: Method<LeaseRequest, LeaseResponse> = {
     changing: optional(boolean),
     problem: optional(text({ max: REASON_MAX_BYTES })),
     late: optional(FAILED),
+    isReleased: trailing(boolean),
   }),
 };
 

@@ -75,6 +75,7 @@ export interface StoredLease extends LeaseRelease {
 
 /** A lease of this node, from its first request to its release. */
 export interface Lease extends StoredLease {
+  id: string;
   arbiters: readonly string[];
   /** The id of the roster that `arbiters` belong to; absent before a request, and after a restart. */
   roster?: string;
@@ -115,6 +116,7 @@ interface Votes {
   readonly holders: Set<string>;
   readonly late: Set<string>;
   changing: boolean;
+  isReleased?: boolean;
   problem?: string;
 }
 
@@ -124,6 +126,8 @@ export class Leases {
   readonly #records: Records;
   /** The ids of the leases whose release has not begun. */
   readonly #held = new Set<string>();
+  /** The ids of the leases that have a slot according to the disk. */
+  readonly #storedWithSlot = new Set<string>();
   /** By arbiter, from an unanswered release until the next answer. */
   readonly #backlogs = new Map<string, ReleaseBacklog>();
   /** By schedule: the refusal that a slow node repeats without asking. */
@@ -141,7 +145,10 @@ export class Leases {
       ...decodeMessage(bytes, { codec: STORED_LEASE, what: "a stored lease" }),
       untilMs: -Infinity,
     }));
-    for (const { id } of this.restored) this.#held.add(id);
+    for (const { id, slot } of this.restored) {
+      this.#held.add(id);
+      if (slot !== undefined) this.#storedWithSlot.add(id);
+    }
     options.calls.serve(HAS_LEASE, (id) => this.#held.has(id));
   }
 
@@ -189,7 +196,7 @@ export class Leases {
       const lease: Lease = {
         schedule: schedule.name,
         epoch: schedule.epoch,
-        id: random.bytes(12).toHex(),
+        id: this.#makeId(),
         ...(slot !== undefined && { slot }),
         arbiters,
         failed: false,
@@ -198,7 +205,10 @@ export class Leases {
       this.#held.add(lease.id);
       this.#store(lease);
       const { block, votes } = await this.#request(schedule, lease, repairMs);
-      if (block === undefined) return lease;
+      if (block === undefined) {
+        this.#deleteStale();
+        return lease;
+      }
       void this.release(lease);
       free = free.filter((other) => other !== slot && !votes.taken.has(other));
       const mayFindSlot = block.why === "no_lease" && votes.taken.size > 0 && free.length > 0;
@@ -213,6 +223,14 @@ export class Leases {
     repairMs: number,
   ): Promise<RepairBlock | undefined> {
     if (!lease.failed && this.covers(lease, repairMs + START_MS / 2)) return undefined;
+    const { block, votes } = await this.#request(schedule, lease, repairMs);
+    if (block === undefined || !votes.isReleased || !this.#held.has(lease.id)) return block;
+    // An earlier session has released this lease, but could not store that. Its id is never granted again.
+    const ending = this.release({ ...lease });
+    lease.id = this.#makeId();
+    this.#held.add(lease.id);
+    this.#store(lease);
+    await ending;
     return (await this.#request(schedule, lease, repairMs)).block;
   }
 
@@ -254,7 +272,7 @@ export class Leases {
     );
     if (lease.arbiters.length === 0 || this.#retried >= RETRIED_MAX) {
       for (const { ids } of this.#backlogs.values()) ids.delete(lease.id);
-      return void this.#records.put(lease.id, undefined, { lazy: true });
+      return void this.#write(lease.id, undefined);
     }
     this.#retried++;
     timers.after(backoffMs({ attempt, firstMs: 1_000, maxMs: 30_000, random }), () => {
@@ -288,10 +306,27 @@ export class Leases {
     return ended.ok ? ended.response : undefined;
   }
 
+  /** Deletes the records that a full disk has left. A later session would take one for the current lease. */
+  #deleteStale(): void {
+    for (const id of this.#storedWithSlot.difference(this.#held)) void this.#write(id, undefined);
+  }
+
+  #makeId(): string {
+    return this.#options.random.bytes(12).toHex();
+  }
+
   /** Stores a lease lazily. It becomes durable together with the record of the action, which follows. */
   #store(lease: Lease): void {
     const stored = { ...lease, arbiters: lease.arbiters.slice(0, ARBITERS_MAX) };
-    void this.#records.put(lease.id, encodeMessage(STORED_LEASE, stored), { lazy: true });
+    void this.#write(lease.id, stored);
+  }
+
+  async #write(id: string, lease: StoredLease | undefined): Promise<void> {
+    const bytes = lease && encodeMessage(STORED_LEASE, lease);
+    const error = await this.#records.put(id, bytes, { lazy: true });
+    if (error) return;
+    if (lease?.slot === undefined) this.#storedWithSlot.delete(id);
+    else this.#storedWithSlot.add(id);
   }
 
   /** Requests a lease. Retries for `CHANGE_WAIT_MS` while the arbiters are changing. */
@@ -386,6 +421,7 @@ function addVote(votes: Votes, arbiter: string, response: LeaseResponse): void {
   const { granted, taken, failed, reported = failed, holders = [], changing, problem } = response;
   if (granted) votes.granted++;
   if (changing) votes.changing = true;
+  if (response.isReleased) votes.isReleased = true;
   if (problem) votes.problem = `${arbiter} cannot store it: ${problem}`;
   for (const slot of taken) votes.taken.add(slot);
   for (const member of failed) votes.failed.add(member);

@@ -21,6 +21,18 @@ export const WRITTEN_STORIES: Readonly<Record<string, Partial<Story> & Pick<Stor
       disturbances: [{ kind: "maintenance", at: "validate", forMs: 90_000 }],
     }],
   },
+  "a member that could not store the end of its lease gets a new one after a power cut": {
+    seed: 832002,
+    size: 3,
+    rounds: [{
+      part: "conf",
+      effect: "fine",
+      disturbances: [
+        { kind: "full disk", at: "restart", afterMs: 1_000, forMs: 25_000 },
+        { kind: "power cut", at: "restart", afterMs: 15_000, forMs: 20_000 },
+      ],
+    }],
+  },
   "a restart by hand just before a bad change does not hide its failure": {
     rounds: [{
       part: "conf",
