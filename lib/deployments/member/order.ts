@@ -76,14 +76,21 @@ export class StepOrder {
   noteRun(name: string): void {
     const schedule = this.#host.schedules.findActive(name);
     const digest = schedule && digestVersion(schedule.definition);
-    if (digest && this.#applied.get(name) !== digest) {
-      const state = this.#runs.readPhase(schedule);
-      if (state.phase === "finished" && !state.ran.held.some(({ why }) => why === "silence")) {
-        this.#applied.set(name, digest);
-        void this.#records.put(name, encodeUtf8(digest), { lazy: true });
-      }
+    if (digest && this.#applied.get(name) !== digest && this.#hasHadTurn(schedule)) {
+      this.#applied.set(name, digest);
+      void this.#records.put(name, encodeUtf8(digest), { lazy: true });
     }
     this.#release();
+  }
+
+  #hasHadTurn(schedule: Schedule): boolean {
+    const state = this.#runs.readPhase(schedule);
+    if (state.phase !== "finished") return false;
+    const { held, results } = state.ran;
+    if (held.some(({ why }) => why === "silence")) return false;
+    // A run may end before its repairs ask for their turn, for example on a full disk.
+    const hasWorkLeft = results.length > 0;
+    return !hasWorkLeft || this.#findReason(schedule) === undefined;
   }
 
   #release(): void {
