@@ -167,6 +167,8 @@ function excuseFailure(trace: Trace, command: Command): Allowance | undefined {
   const excuses = command.output.flatMap(({ text }): (Allowance | undefined)[] => {
     const [, overtaken] = /(\w+)"? (?:was changed meanwhile|still differs)/.exec(text) ?? [];
     if (listApplied(trace).includes(overtaken)) return ["overtaken by apply"];
+    const lacking = /^ *(.*?): lacks version \d+: no space/.exec(text)?.[1]?.split(", ");
+    if (lacking?.every((node) => isHit(trace, node))) return ["struck during its change"];
     const nodes = /(?:failed|differs|not recovered) on (.*?):/.exec(text)?.[1]?.split(", ");
     if (nodes === undefined || text.startsWith("not recovered") && command.source === wanted) {
       return [];
