@@ -118,6 +118,11 @@ export function listOpen(
   );
 }
 
+/** When the last of some closed incidents ended, in Unix milliseconds; 0 if that is unknown. */
+export function findEndMs(ended: readonly IncidentGroup[]): number {
+  return Math.max(0, ...ended.map(({ record }) => record.untilMs ?? 0));
+}
+
 /** Whether a check flaps on all the members that a message names as open. */
 export function isFlapping(open: readonly IncidentGroup[]): boolean {
   const incidents = open.flatMap((each) => each.incidents);

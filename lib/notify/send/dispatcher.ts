@@ -24,7 +24,7 @@ import {
 } from "../log/comparison.ts";
 import { isOwed } from "../log/deliveries.ts";
 import { recordAcceptance, recordAttempt, recordUnsent } from "../log/delivery_edits.ts";
-import { type DueMessage, findDueMessages } from "../log/due_messages.ts";
+import { type DueMessage, findDueMessages, findEndMs } from "../log/due_messages.ts";
 import { findIncidentChanges, type IncidentChange } from "../log/incident_changes.ts";
 import { lastSerial, type LoggedAlert, readLog } from "../log/logged_alerts.ts";
 import type { LogEdit, NotificationLog } from "../log/notification_log.ts";
@@ -283,10 +283,8 @@ export class Dispatcher {
       waitMs: round.waitMs,
       endId: weightOf(String(serial), this.#host.self) * 2 ** 32,
     });
-    const name = ({ compared: { key, message }, state }: DueMessage) =>
-      `${state === "resolved"} ${state === "reminder"} ${message?.serial ?? 0} ${key}`;
-    this.#waits.messages.keep(all.map(name));
-    const lateMs = (due: DueMessage) => this.#waits.messages.read(name(due)) - due.delayMs;
+    this.#waits.messages.keep(all.map(nameMessage));
+    const lateMs = (due: DueMessage) => this.#waits.messages.read(nameMessage(due)) - due.delayMs;
     const ready = all.filter((due) => lateMs(due) >= 0);
     const offered = ready.filter((due) =>
       !round.isSlow || due.record.severity === "critical" ||
@@ -518,6 +516,15 @@ export class Dispatcher {
       this.#publishRetryAtMs = clock.nowMs() + TAKEOVER_MS;
     }
   }
+}
+
+/**
+ * The stopwatch name of a message. That of a resolution changes with each later end in the log, because this
+ * sender may have missed a whole incident while it was frozen or partitioned.
+ */
+function nameMessage({ compared: { key, message }, state, ended }: DueMessage): string {
+  const end = state === "resolved" ? findEndMs(ended) : "open";
+  return `${end} ${state === "reminder"} ${message?.serial ?? 0} ${key}`;
 }
 
 /**

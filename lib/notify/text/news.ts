@@ -11,7 +11,7 @@ import { type AlertNews, findWorst, type Incident, pickSubject } from "../alert.
 import { findRules, isEvent } from "../kinds.ts";
 import { countMembers, type IncidentGroup, listNames } from "../log/comparison.ts";
 import { isOwed } from "../log/deliveries.ts";
-import { type DueMessage, isFlapping, listOpen } from "../log/due_messages.ts";
+import { type DueMessage, findEndMs, isFlapping, listOpen } from "../log/due_messages.ts";
 import type { Observation } from "../observe/observation.ts";
 import { END_TEXTS, groupReasons, makeLink, type Named } from "./wording.ts";
 
@@ -60,7 +60,7 @@ function describeEnd({ compared, record, ended }: DueMessage, observation: Obser
   const nodes = count > NAMED_MEMBERS_MAX
     ? []
     : ended.flatMap((each) => listNames(each.record, observation));
-  const endMs = Math.max(0, ...ended.map((each) => each.record.untilMs ?? 0));
+  const endMs = findEndMs(ended);
   return {
     ...pickSubject(subject),
     state: "resolved",

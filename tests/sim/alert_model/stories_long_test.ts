@@ -86,6 +86,19 @@ Deno.test("a member that keeps returning and then stays down is an update", asyn
   assertEquals(pages(trace).slice(-2), ["flapping", "update"]);
 });
 
+Deno.test("a failure that a frozen sender has missed delays the end of a flapping alert", async () => {
+  const story = twoMembers(1, ...["n1", "n0", "n1"].map((node) => [120_000, node, "fp"]));
+  const steps = [
+    ...story.steps,
+    { type: "freeze", node: "n2", forMs: 150_000, afterMs: 400_000 },
+    { type: "outcomes", node: "n1", check: "base/disk", runs: "fp", afterMs: 30_000 },
+  ];
+  const fleet = { members: ["n0", "n1", "n2"], senders: ["n0", "n2"], repeatMs: 14_400_000 };
+  const trace = await assertAgrees({ ...story, ...fleet, steps, restMs: 750_000 });
+  const messages = trace.messages.filter(({ subject }) => subject === "check base/disk");
+  assertEquals(pages({ messages }).slice(-2), ["flapping", "resolved"]);
+});
+
 Deno.test("an alert that waits out its flapping ends when its schedule is removed", async () => {
   const story = twoMembers(1, ...["n1", "n0", "n1"].map((node) => [120_000, node, "fp"]));
   const steps = [...story.steps, { type: "remove", schedule: "base", afterMs: 90_000 }];
