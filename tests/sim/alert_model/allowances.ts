@@ -19,6 +19,7 @@ export const ALLOWANCES = {
   "known words": "not tell the words of a log that it may have told last",
   "join": "let a member join an alert without an update, with -alert-after 1",
   "kept back": "not tell an incident that was held or removed before its message was due",
+  "isolated": "drop an outage that it alone has seen, if the member returns without a restart",
   "spreading": "delay an update while a further member has only begun to fail",
   "early update": "send an update early that holds up an end, or has become critical",
   "removed repair": "tell a repair whose check was removed while the message waited",

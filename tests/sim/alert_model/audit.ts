@@ -657,6 +657,7 @@ class AlertAudit {
           (each.level >= level || each.atMs > span.untilMs)
         );
         if (isTold || isKeptBack || dueMs > this.#trace.endMs) continue;
+        if (span.untilMs < dueMs && this.#looksLikePartition(node, span)) continue;
         yield [
           dueMs,
           level === 2 ? "a critical incident is not told" : "an incident is not told",
@@ -664,6 +665,20 @@ class AlertAudit {
         ];
       }
     }
+  }
+
+  /** A sender that reaches no other member cannot tell a frozen member from its own partition. */
+  #looksLikePartition(node: string, { untilMs }: Span): boolean {
+    if (this.#course.subject !== "member_failed" || !this.#allows("isolated")) return false;
+    const running = new Set<string>();
+    for (const fact of this.#trace.facts) {
+      if (fact.type === "stopped") running.delete(fact.node);
+      if (fact.type !== "started") continue;
+      const isReturn = fact.node === node && fact.atMs === untilMs;
+      if (isReturn) return fact.wasFrozen === true && running.size === 1;
+      running.add(fact.node);
+    }
+    return false;
   }
 
   /** Whether Alertmanager got an incident whose end had already lasted for `notify-wait`. */

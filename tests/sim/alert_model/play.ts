@@ -338,7 +338,7 @@ class Player implements Disposable {
     world.network.schedule.after(forMs + 1, () => {
       this.#frozen.delete(node);
       this.#restedMs.set(node, world.nowMs + REST_MS);
-      this.#note({ type: "started", node });
+      this.#note({ type: "started", node, wasFrozen: true });
       const match = this.#unread.get(node);
       if (this.#unread.delete(node)) this.#reload(member, match!);
     });

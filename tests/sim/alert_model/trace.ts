@@ -41,8 +41,10 @@ export type Fact =
   | { type: "silence ended"; id: number }
   | { type: "define"; schedule: string; version: Version }
   | { type: "pause" | "resume" | "remove"; schedule: string }
-  /** `stopped`: its daemon has ended or is frozen. `started`: also if it wakes. `failed`, `left`: the others list it so. */
-  | { type: "started" | "stopped" | "failed" | "left" | "forgotten"; node: string }
+  /** Its daemon has started, or `wasFrozen` and runs again. */
+  | { type: "started"; node: string; wasFrozen?: true }
+  /** `stopped`: its daemon has ended or is frozen. `failed`, `left`: the others list it so. */
+  | { type: "stopped" | "failed" | "left" | "forgotten"; node: string }
   | { type: "reloaded"; node: string; match: Match };
 
 /** A fact with its time. */

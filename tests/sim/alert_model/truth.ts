@@ -78,6 +78,8 @@ interface CheckState {
   readonly series: Record<1 | 2, Series>;
   /** Whether its repair has run since it reached a repair limit, or may run after its back-off. */
   isRepaired: boolean;
+  /** Set from the end of a repair until its result is published, which waits for a run that is under way. */
+  hasUnpublishedRepair?: boolean;
   /** Of the check with `same`. */
   readonly content: Content;
 }
@@ -194,7 +196,7 @@ export class Truth {
         return void (member!.drain = fact);
       case "repair": {
         const state = member?.checks.get(fact.check);
-        return void (state && (state.isRepaired = true));
+        return void (state && (state.hasUnpublishedRepair = true));
       }
       case "define":
       case "remove":
@@ -367,9 +369,11 @@ export class Truth {
     // A slow run may have begun with the version before, or under a hold.
     const startMs = atMs - slowMs + 1;
     if (startMs >= version.sinceMs) member.current.add(schedule);
-    for (const check of member.checks.keys()) {
+    for (const [check, state] of member.checks) {
       const [of, name] = check.split("/");
-      if (of === schedule && !version.checks.includes(name!)) member.checks.delete(check);
+      if (of !== schedule) continue;
+      if (!version.checks.includes(name!)) member.checks.delete(check);
+      if (state.hasUnpublishedRepair) state.isRepaired = true;
     }
     for (const [name, found] of Object.entries(outcomes)) {
       const check = `${schedule}/${name}`;
