@@ -670,15 +670,10 @@ class AlertAudit {
   /** A sender that reaches no other member cannot tell a frozen member from its own partition. */
   #looksLikePartition(node: string, { untilMs }: Span): boolean {
     if (this.#course.subject !== "member_failed" || !this.#allows("isolated")) return false;
-    const running = new Set<string>();
-    for (const fact of this.#trace.facts) {
-      if (fact.type === "stopped") running.delete(fact.node);
-      if (fact.type !== "started") continue;
-      const isReturn = fact.node === node && fact.atMs === untilMs;
-      if (isReturn) return fact.wasFrozen === true && running.size === 1;
-      running.add(fact.node);
-    }
-    return false;
+    const wakes = this.#trace.facts.some((it) =>
+      it.type === "started" && it.wasFrozen && it.node === node && it.atMs === untilMs
+    );
+    return wakes && this.#windows.countLost(untilMs) > 0;
   }
 
   /** Whether Alertmanager got an incident whose end had already lasted for `notify-wait`. */

@@ -12,6 +12,8 @@ export const ROUNDS_MS = 5_000;
 const TAKEOVER_MS = 40_000;
 /** A crashed collector delays a round until it is known to have failed. */
 const DETECTION_MS = 15_000;
+/** An isolated sender probes the lost members for so long before each notification about one of them. */
+const PROBE_MS = 2_000;
 
 /** What widens or narrows the windows. */
 interface WindowOptions {
@@ -21,6 +23,23 @@ interface WindowOptions {
   readonly received?: readonly Message[];
 }
 
+/** The result of `countLost` from a time on. */
+interface Isolation {
+  readonly fromMs: number;
+  readonly lost: number;
+}
+
+function listIsolations(facts: Trace["facts"]): Isolation[] {
+  const types = ["started", "stopped", "failed", "left", "forgotten"];
+  const states = new Map<string, string>();
+  const count = (state: string) => [...states.values()].filter((it) => it === state).length;
+  return facts.flatMap((fact) => {
+    if (!("node" in fact) || !types.includes(fact.type)) return [];
+    states.set(fact.node, fact.type);
+    return { fromMs: fact.atMs, lost: count("started") === 1 ? count("failed") : 0 };
+  });
+}
+
 /** The windows of one story. */
 export class Windows {
   /** The setting `notify-wait`. */
@@ -28,6 +47,7 @@ export class Windows {
   readonly #facts: Trace["facts"];
   /** The times in which a sender takes over, or waits for a collector that has crashed. */
   readonly #delays: readonly Span[];
+  readonly #isolations: readonly Isolation[];
 
   constructor(
     { senders, waitMs, leftAfterMs }: Story,
@@ -36,6 +56,7 @@ export class Windows {
   ) {
     this.waitMs = waitMs;
     this.#facts = facts;
+    this.#isolations = listIsolations(facts);
     this.#delays = (allowsTakeover ? facts : []).flatMap((fact) => {
       if (fact.type !== "stopped" && fact.type !== "started" || fact.atMs < 5_000) return [];
       // A sender that starts counts `alert-left-after` from when it learns of the shutdown.
@@ -72,7 +93,12 @@ export class Windows {
         dueMs = Math.max(dueMs, span.untilMs + waitMs + ROUNDS_MS);
       }
     }
-    return dueMs;
+    return dueMs + PROBE_MS * this.countLost(dueMs);
+  }
+
+  /** How many members have failed just before a time, if only one is running then; otherwise 0. */
+  countLost(atMs: number): number {
+    return this.#isolations.findLast(({ fromMs }) => fromMs < atMs)?.lost ?? 0;
   }
 
   /** When the runs began that are under way at a time, or end then. Slow checks, a drain and a repair all take time. */
