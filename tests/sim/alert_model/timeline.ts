@@ -4,7 +4,7 @@
  */
 import type { Story } from "./story.ts";
 import type { Receiver, TimedFact, Trace } from "./trace.ts";
-import { Truth, type Verdict } from "./truth.ts";
+import { RECHECK_MS, Truth, type Verdict } from "./truth.ts";
 
 /** A period of time. */
 export interface Span {
@@ -73,8 +73,11 @@ export function followCourses(story: Story, trace: Trace, agreedMs: number): Cou
       return { receiver, subject, members, joins: [] };
     })
   );
-  // Verdicts also change when a member has been shut down for long enough.
-  const ticks = facts.flatMap(({ type, atMs }) => type === "left" ? atMs + story.leftAfterMs : []);
+  // Verdicts also change when a member has been shut down, or a hold has been over, for long enough.
+  const ticks = facts.flatMap(({ type, atMs }) => {
+    if (type === "left") return atMs + story.leftAfterMs;
+    return type === "silence ended" || type === "drain" ? atMs + RECHECK_MS + 1 : [];
+  });
   const moments = Map.groupBy<number, TimedFact>(facts, ({ atMs }) => atMs);
   const truth = new Truth(story);
   for (const atMs of [...new Set([...moments.keys(), ...ticks])].sort((a, b) => a - b)) {

@@ -24,6 +24,9 @@ const FLAPPING = { runs: 20, begins: 6, ends: 1 };
 /** The lines of a log count for at least this long. */
 const LINES_MIN_MS = 5_000;
 
+/** After a hold, alerts wait at most this long for new results. */
+export const RECHECK_MS = 120_000;
+
 /** What a receiver should know of one subject on one member. */
 export type Verdict =
   /** It has the problem. */
@@ -84,7 +87,7 @@ interface CheckState {
   readonly content: Content;
 }
 
-/** A hold that has ended. It applies until its member has run all its schedules again. */
+/** A hold that has ended. It applies until its member has run all its schedules again, or for `RECHECK_MS`. */
 interface Recheck {
   readonly scope: Scope;
   readonly sinceMs: number;
@@ -456,7 +459,8 @@ export class Truth {
     const { rechecks, checks, drain } = this.#members.get(node)!;
     if (this.#covering(node, check, HOLDS_ALERTS)) return true;
     if (check === undefined) return false;
-    const isRechecked = rechecks.some(({ scope, awaited }) =>
+    const recent = rechecks.filter(({ sinceMs }) => this.nowMs - sinceMs < RECHECK_MS);
+    const isRechecked = recent.some(({ scope, awaited }) =>
       covers(scope, node, check) && !awaited.isDisjointFrom(checks)
     );
     // The alert of a member that stays drained stands for the checks of its job.
