@@ -165,6 +165,8 @@ function excuseFailure(trace: Trace, command: Command): Allowance | undefined {
     ? []
     : listStruck(trace, command, ["silence", "full disk"]);
   const excuses = command.output.flatMap(({ text }): (Allowance | undefined)[] => {
+    // This line quotes the failure of an earlier command.
+    if (text.startsWith("ending the unfinished deployment")) return [];
     const [, overtaken] = /(\w+)"? (?:was changed meanwhile|still differs)/.exec(text) ?? [];
     if (listApplied(trace).includes(overtaken)) return ["overtaken by apply"];
     const lacking = /^ *(.*?): lacks version \d+: no space/.exec(text)?.[1]?.split(", ");
