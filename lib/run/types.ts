@@ -128,14 +128,14 @@ export type ChangeFault =
     readonly check?: string | undefined;
     /** Set if that check has failed after the rollback too. */
     readonly isInconclusive?: boolean;
+    /** In place of `check`, if it failed before the change too. It may need the new files, as for a new port. */
+    readonly newCheck?: string | undefined;
   };
 
-/**
- * When a blocked change is tried again: if `check` fails with the old files. With `ifPasses`, the change is
- * also retried if `check` passes.
- */
+/** When a blocked change is tried again, by the result of `check` with the old files. */
 export interface BlockRetry {
   readonly check: string;
+  readonly ifFails: boolean;
   readonly ifPasses: boolean;
 }
 

@@ -42,7 +42,13 @@ import { KEYS_MAX, type ReplicatedMap } from "../cluster/replication/replicated_
 import type { Replication } from "../cluster/replication/replication.ts";
 import { TOKEN } from "../model/schedule_codec.ts";
 import type { Runner } from "../run/runner.ts";
-import type { ChangeBlock, ChangeLimits, ChangeSubject, ChangeSuccess } from "../run/types.ts";
+import type {
+  BlockRetry,
+  ChangeBlock,
+  ChangeLimits,
+  ChangeSubject,
+  ChangeSuccess,
+} from "../run/types.ts";
 import { within } from "../runtime/on_abort.ts";
 import type { OpenRecords, Records } from "../runtime/records.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
@@ -78,6 +84,8 @@ export interface FailedChange {
   readonly isLate?: boolean | undefined;
   /** Set until it is known whether the change or the host was at fault. */
   readonly isProvisional?: boolean | undefined;
+  /** In place of `check`, if it may need the new files. Only a pass with the old files then causes a retry. */
+  readonly newCheck?: string | undefined;
 }
 
 /** A change that was verified on this member, and whose services are still watched for crashes. */
@@ -119,6 +127,7 @@ export const FAILED_CHANGE: Codec<FailedChange> = row<FailedChange>({
   inconclusiveTries: optional(count()),
   isLate: optional(boolean),
   isProvisional: optional(boolean),
+  newCheck: optional(CHECK_NAME),
 });
 const OWN_RECORD = row<OwnRecord>({
   failed: optional(FAILED_CHANGE),
@@ -232,7 +241,7 @@ export class BlockedChanges {
     const entry = this.#map.get(key);
     if (!own && failed.isProvisional && this.#foundWithLease.get(key) !== entry!.hash) return;
     if (shared) this.#obeyed.set(key, entry!.hash);
-    const { cause, check, isLate } = failed;
+    const { cause, isLate } = failed;
     const retry = `"gcheck schedule run ${schedule.name} -retry"`;
     const isDue = [own, shared].every((it) => nowMs >= (it?.notBeforeMs ?? 0));
     const ifPasses = (own?.inconclusiveTries ?? Infinity) < INCONCLUSIVE_TRIES_MAX &&
@@ -243,7 +252,7 @@ export class BlockedChanges {
         ? `the change waits until that service has been stable for 5m, or for ${retry}`
         : `the change was undone; ${retry} tries it again`,
       isLate,
-      retry: check !== undefined && isDue ? { check, ifPasses } : undefined,
+      retry: isDue ? chooseRetry(failed, ifPasses) : undefined,
     };
   }
 
@@ -320,15 +329,19 @@ export class BlockedChanges {
     const nowMs = Math.floor(this.#options.clock.wallMs());
     const laterMs = nowMs + schedule.definition.brakes.repairWindowMs;
     const earlier = [this.#own.get(key)?.failed, this.#findEntry(schedule, change)]
-      .find((it) => it?.check !== undefined && !it.isProvisional);
+      .find((it) => it && !it.isProvisional && (it.check ?? it.newCheck) !== undefined);
     let details: Partial<FailedChange> = { retry: { version: schedule.entry.hash, atMs: laterMs } };
     if (fault.of === "change") {
+      const check = fault.check ?? earlier?.check;
+      const newCheck = check === undefined ? fault.newCheck : undefined;
+      const failsEitherWay = fault.isInconclusive || newCheck !== undefined;
       // Once a failure was conclusive, later attempts cannot make it inconclusive.
       const tries = earlier ? earlier.inconclusiveTries : 0;
-      const isInconclusive = fault.isInconclusive && tries !== undefined;
+      const isInconclusive = failsEitherWay && tries !== undefined;
       const pauseMs = INCONCLUSIVE_PAUSE_MS * 2 ** Math.min(tries ?? 0, 6);
       details = {
-        check: fault.check ?? earlier?.check,
+        check,
+        newCheck,
         notBeforeMs: isInconclusive ? nowMs + pauseMs : earlier && laterMs,
         inconclusiveTries: isInconclusive ? tries + 1 : undefined,
       };
@@ -481,6 +494,12 @@ export class BlockedChanges {
     const isOwn = failed && entry?.value && entry.writer === this.#options.self;
     if (isOwn && this.#own.has(key)) await this.#update(key, { published: entry.hash });
   }
+}
+
+function chooseRetry({ check, newCheck }: FailedChange, ifPasses: boolean): BlockRetry | undefined {
+  if (check !== undefined) return { check, ifFails: true, ifPasses };
+  if (newCheck !== undefined && ifPasses) return { check: newCheck, ifFails: false, ifPasses };
+  return undefined;
 }
 
 function makeKey({ name }: Schedule, { service }: ChangeSubject): string {

@@ -50,9 +50,10 @@ export async function findFault(
   const regression = await verification.afterRollback();
   const found = { problem: problem ?? regression?.reason };
   if (isPartition) return { ...found, fault: HOST };
+  if (judging === undefined) return { ...found, fault: { of: "change", newCheck: check } };
   const service = affected.find(({ task }) => task.check.name === check);
   if (service === undefined || await runsAgain(service)) {
-    const isInconclusive = judging !== undefined && !!regression?.failing.includes(judging);
+    const isInconclusive = !!regression?.failing.includes(judging);
     return { ...found, fault: { of: "change", check: judging, isInconclusive } };
   }
   const wasWell = isWorking(service, service) && verification.hasPassedBefore(check!);

@@ -15,7 +15,7 @@ import { findServiceTraits } from "../../checks/repairs/restarts.ts";
  * group. Never rejects.
  */
 export async function isRetryDue(
-  { check, ifPasses }: BlockRetry,
+  { check, ifFails, ifPasses }: BlockRetry,
   members: readonly Task[],
   verification: Verification,
 ): Promise<boolean> {
@@ -24,7 +24,7 @@ export async function isRetryDue(
     .map((task) => task.check.name);
   const failing = await verification.listFailingNow();
   if (!failing.includes(check)) return ifPasses;
-  if (run.isAccepted?.(check) || stopping.aborted) return false;
+  if (!ifFails || run.isAccepted?.(check) || stopping.aborted) return false;
   // A service that is down first gets its own repair.
   const isDown = (name: string) => failing.includes(name) && !run.limits?.hasFailedRepair(name);
   if (services.some(isDown)) return false;

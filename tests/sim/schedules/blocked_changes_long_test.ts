@@ -79,6 +79,33 @@ Deno.test("a good change that an outage has rolled back goes on after it", async
   assertEquals(loaded(), ["conf-1-fine", "conf-1-fine"]);
 });
 
+for (
+  const [what, passesWith, tries, end] of [
+    ["a good change goes on", /conf/, 3, "conf-1-fine"],
+    ["a bad change gets one retry", /conf-0/, 2, "conf-0-fine"],
+    ["nothing is retried while it fails", /never/, 1, "conf-0-fine"],
+  ]
+) {
+  Deno.test(`after a new health check has failed in an outage, ${what}`, async () => {
+    using lab = await shop(2);
+    const { world, first, hosts, role, loaded } = lab;
+    let isOut = true;
+    let writes = 0;
+    for (const host of hosts) {
+      host.linux.programs.search = () => Number(isOut || !passesWith.test(host.state.loaded?.conf));
+      host.onMoment = (moment) => writes += Number(moment === "write");
+    }
+    const checks = role("conf-1-fine");
+    const search = { ...checks.answers, command: "search" };
+    await first.addSchedule("shop", "-every 20s -max-repairing 1", { ...checks, search });
+    await world.pass(3 * MINUTE);
+    assertEquals([writes, loaded()], [1, ["conf-0-fine", "conf-0-fine"]]);
+    isOut = false;
+    await world.pass(10 * MINUTE);
+    assertEquals([writes, loaded()], [tries, [end, end]]);
+  });
+}
+
 Deno.test("a batch that makes a blocked change ends the block, also for drift", async () => {
   using lab = await shop(2);
   const { world, first, hosts, role, send, loaded } = lab;
