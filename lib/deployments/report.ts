@@ -100,6 +100,8 @@ export interface DeploymentReport {
   readonly warnings?: readonly NewFailure[] | undefined;
   /** Why the member cannot write its state. */
   readonly storeError?: string | undefined;
+  /** The number of checks that cannot detect a bad change, because they fail in the baseline. Absent in 0.8.0. */
+  readonly excusedChecks?: number | undefined;
 }
 
 /**
@@ -179,6 +181,7 @@ const REPORT = record<DeploymentReport>({
   regressions: REGRESSIONS,
   warnings: optional(REGRESSIONS),
   storeError: optional(TEXT),
+  excusedChecks: optional(count()),
 });
 
 /** A query in a request and in a call. */

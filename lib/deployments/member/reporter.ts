@@ -74,6 +74,7 @@ export class Reporter {
       ...this.#rounds.state,
       schedules: await Promise.all(names.map((name) => this.#readProgress(name))),
       storeError: this.#inspector.storeError,
+      excusedChecks: this.#inspector.countExcused(),
     };
   }
 

@@ -59,6 +59,7 @@ export const DEPLOYMENT_SAMPLES: {
       unfinished: { round: 2, schedules: ["audit"] },
       warnings: FAILURES,
       storeError: "the disk is full",
+      excusedChecks: 2,
       schedules: [{
         schedule: "app",
         entry: "ab",

@@ -11,5 +11,6 @@ Deno.test("the canary is the healthy member on which a change does most", () => 
   ];
   const plan = { name: "app", versions: { stage: { nodes: ["interrupted"] } } };
   const failures = new Map([["failing", new Set(["disk"])]]);
-  assertEquals(orderMembers({ plan, steps, targeted: order.toSorted() }, failures), order);
+  const preview = { plan, steps, targeted: order.toSorted() };
+  assertEquals(orderMembers(preview, failures, new Map([["restarts", 1]])), order);
 });

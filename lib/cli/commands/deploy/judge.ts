@@ -72,6 +72,8 @@ export class DeploymentJudge {
   readonly changed: Map<string, number> = new Map();
   /** By schedule with an adopted stage that has no baseline: the old failures of its members. */
   readonly inherited: Map<string, ChecksByMember> = new Map();
+  /** By member that is to be changed: as in `DeploymentReport`, after its last `prepare`. */
+  readonly excusedChecks: Map<string, number> = new Map();
   /** By schedule: the hash that its entry must keep. */
   readonly entries: Map<string, string> = new Map();
   /** As in `Situation`. */
@@ -119,8 +121,12 @@ export class DeploymentJudge {
       { parts, query: { round, prepares: true, withWarnings } },
       ({ report }) => report!.round === round ? undefined : "it takes the baseline",
     );
+    const prepared = members.filter(({ part }) => part !== "observer");
+    for (const { node, report } of prepared) {
+      if (report?.excusedChecks !== undefined) this.excusedChecks.set(node, report.excusedChecks);
+    }
     return new Map(
-      members.filter(({ part }) => part !== "observer").flatMap((member) => {
+      prepared.flatMap((member) => {
         const { node, lost, report: { storeError } = {} } = member;
         if (storeError !== undefined) return [[node, `it cannot write its state: ${storeError}`]];
         return lost === undefined ? [] : [[node, describeAbsence(member)]];

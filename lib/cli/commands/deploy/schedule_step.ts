@@ -89,6 +89,8 @@ export class ScheduleStep {
    */
   #openWatch: { readonly nodes: readonly string[]; readonly endMs: number } | undefined;
   readonly #failing: FailingMembers;
+  /** As in `DeploymentJudge`, when this step began. */
+  #excusedChecks: ReadonlyMap<string, number> = new Map();
   /** The length of a watch that was put off for the sake of failing members. */
   #owedWatchMs = 0;
 
@@ -140,7 +142,8 @@ export class ScheduleStep {
     const { preview, record: { left_out: leftOut } } = this;
     if (!runsAtOnce(preview.draft) || preview.state !== undefined) return [];
     const drifted = new Set(preview.steps.filter(isChange).map(({ node }) => node));
-    return orderMembers(preview, this.#failing.addTo(findOldFailures(preview)))
+    const oldFailures = this.#failing.addTo(findOldFailures(preview));
+    return orderMembers(preview, oldFailures, this.#excusedChecks)
       .filter((node) => !leftOut.includes(node) && (this.#isNew || drifted.has(node)))
       .sort((a, b) => Number(this.#present.has(b)) - Number(this.#present.has(a)));
   }
@@ -195,6 +198,7 @@ export class ScheduleStep {
       else if (stage && this.state === "unsent") await this.store();
       this.#staged = new Set(this.#resumed);
       this.#passedStage = 0;
+      this.#excusedChecks = new Map(running.judge.excusedChecks);
       if (order.length > 1) await this.#failing.read(this.#present, this.preview.steps);
     }
     this.#postponed.clear();
