@@ -20,14 +20,14 @@ Deno.test("a failing member is not the canary, but follows it", async () => {
   assertEquals(listStages(await deploy(lab, "two", answers)), [second, first, last]);
 });
 
-Deno.test("the canary has the fewest failures in other schedules, also before they are reported", async () => {
-  using lab = await startLab(2);
+Deno.test("a member with a further, unreported failure in another schedule follows the canary", async () => {
+  using lab = await startLab(3);
   lab.files["proxy.json"] = { ...check("disk"), ...check("answers") };
   await lab.run("schedule add proxy -file proxy.json -nodes n* -every 24h");
-  const [first, second] = listStages(await deploy(lab, "one"));
+  const [first, second, last] = listStages(await deploy(lab, "one"));
   for (const daemon of lab.world.daemons) daemon.break("disk");
   lab.world.daemons.find(({ name }) => name === first).break("answers");
-  assertEquals(listStages(await deploy(lab, "two")), [second, first]);
+  assertEquals(listStages(await deploy(lab, "two")), [second, first, last]);
 });
 
 Deno.test("the last lines name an old failure, and the health check that it blocks", async () => {

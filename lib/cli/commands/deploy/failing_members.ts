@@ -23,6 +23,9 @@ export class FailingMembers {
   /** The checks that the rollback has fixed on some member. */
   readonly #fixed = new Set<string>();
 
+  /** By member: how many checks fail in its baseline. The status may not show these yet. */
+  readonly excusedChecks: Map<string, number> = new Map();
+
   constructor(context: CommandContext, schedule: string) {
     this.#context = context;
     this.#schedule = schedule;
@@ -40,6 +43,11 @@ export class FailingMembers {
     }
   }
 
+  /** Keeps the `excusedChecks` of members as they are before the first stage. */
+  noteBaselines(nodes: ReadonlySet<string>, excusedChecks: ReadonlyMap<string, number>): void {
+    for (const node of nodes) this.excusedChecks.set(node, excusedChecks.get(node) ?? 0);
+  }
+
   /** Adds the failures of this schedule to those of a plan, which runs no check that depends on a change. */
   addTo(planned: ChecksByMember): ChecksByMember {
     return new Map(
@@ -50,7 +58,8 @@ export class FailingMembers {
   /** Sorts members: those that fail in this schedule, those that fail in another one, and the healthy ones. */
   sort(nodes: readonly string[]): string[] {
     const ranks = new Map(nodes.map((node) => [node, this.#rank(node)]));
-    return nodes.toSorted((a, b) => ranks.get(a)! - ranks.get(b)!);
+    const excused = (node: string) => this.excusedChecks.get(node) ?? 0;
+    return nodes.toSorted((a, b) => ranks.get(a)! - ranks.get(b)! || excused(b) - excused(a));
   }
 
   /** Whether a member fails in a way that the rollback has fixed elsewhere. */

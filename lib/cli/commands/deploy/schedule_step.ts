@@ -89,8 +89,6 @@ export class ScheduleStep {
    */
   #openWatch: { readonly nodes: readonly string[]; readonly endMs: number } | undefined;
   readonly #failing: FailingMembers;
-  /** As in `DeploymentJudge`, when this step began. */
-  #excusedChecks: ReadonlyMap<string, number> = new Map();
   /** The length of a watch that was put off for the sake of failing members. */
   #owedWatchMs = 0;
 
@@ -143,7 +141,7 @@ export class ScheduleStep {
     if (!runsAtOnce(preview.draft) || preview.state !== undefined) return [];
     const drifted = new Set(preview.steps.filter(isChange).map(({ node }) => node));
     const oldFailures = this.#failing.addTo(findOldFailures(preview));
-    return orderMembers(preview, oldFailures, this.#excusedChecks)
+    return orderMembers(preview, oldFailures, this.#failing.excusedChecks)
       .filter((node) => !leftOut.includes(node) && (this.#isNew || drifted.has(node)))
       .sort((a, b) => Number(this.#present.has(b)) - Number(this.#present.has(a)));
   }
@@ -198,7 +196,7 @@ export class ScheduleStep {
       else if (stage && this.state === "unsent") await this.store();
       this.#staged = new Set(this.#resumed);
       this.#passedStage = 0;
-      this.#excusedChecks = new Map(running.judge.excusedChecks);
+      this.#failing.noteBaselines(this.#present, running.judge.excusedChecks);
       if (order.length > 1) await this.#failing.read(this.#present, this.preview.steps);
     }
     this.#postponed.clear();
