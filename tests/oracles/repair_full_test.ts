@@ -250,7 +250,8 @@ containerTest(
         ...pick({}, { group: pick("root", "adm") }, { gid: pick(0, 4242) }),
       });
       const role = Object.fromEntries(slots.flatMap((slot) => {
-        const id = 2000 + 100 * seed + slot;
+        // An account without an id takes the one after the highest, so leave gaps.
+        const id = 2000 + 200 * seed + 20 * slot;
         const keys = [sshKey(1), sshKey(2, "é ' $(x)"), `restrict,command="a \\" b" ${sshKey(3)}`];
         const members = some("games", "man", "mail");
         const text = pick("a b", "-rf", "it's", "é");
