@@ -36,6 +36,13 @@ function taken(node: GossipcheckNode, batch: Pick<Batch, "id">): Promise<LogLine
   );
 }
 
+function finished(node: GossipcheckNode, batch: Pick<Batch, "id">): Promise<LogLine> {
+  return node.events.wait(
+    ({ event, fields }) => event === "batch_done" && String(fields["message"]).includes(batch.id),
+    { what: `end of ${batch.id} at ${node.name}`, timeoutMs: PATIENCE_MS },
+  );
+}
+
 Deno.test("gcheck: what a trusted key signed runs everywhere, and nothing else is even sent", async () => {
   await using cluster = new SignedCluster();
   for (const name of ["n1", "n2", "n3"]) await cluster.add(name, { flags: cluster.trusting });
@@ -89,11 +96,7 @@ Deno.test("a stolen node starts nothing on nodes that trust keys", async () => {
     batchRunning(cluster.stamp, { origin }),
   );
   thief.send(alices);
-  await taken(trusting, alices);
-  await cluster.origin.events.wait(
-    ({ event, fields }) => event === "batch_done" && String(fields["message"]).includes(alices.id),
-    { what: "end of alice's batch", timeoutMs: PATIENCE_MS },
-  );
+  await finished(trusting, alices);
   assertEquals(cluster.stamps().filter((name) => name === "trusting"), ["trusting"]);
 });
 
@@ -149,7 +152,7 @@ Deno.test("a signed batch that is sent again runs no second time", async () => {
     batchRunning(cluster.stamp, { origin: first.origin }),
   );
   first.send(batch);
-  await taken(node, batch);
+  await finished(node, batch);
   const sendAgain = async (victim: GossipcheckNode, thief: StolenNode) => {
     if (thief.batch(batch.id) === undefined) thief.send(batch);
     for (let round = 0; round < 3; round++) {
@@ -157,7 +160,7 @@ Deno.test("a signed batch that is sent again runs no second time", async () => {
       // What comes behind it on the same way tells that the copy was there.
       const next = signedBy(cluster.alice, batchRunning(":", { origin: thief.origin }));
       thief.send(next);
-      await taken(victim, next);
+      await finished(victim, next);
     }
   };
   await sendAgain(node, first);
