@@ -232,11 +232,16 @@ export async function withCluster(
   try {
     await test(cluster);
   } catch (error) {
-    const logs = cluster.nodes.map((node) => {
-      const lines = node.events.all.slice(-8).map(({ fields }) => JSON.stringify(fields));
-      return `${node.name}:\n  ${lines.join("\n  ")}`;
-    });
-    const message = error instanceof Error ? error.message : String(error);
-    throw new Error(`${message}\n${logs.join("\n")}`, { cause: error });
+    throw addLogs(error, cluster, 8);
   }
+}
+
+/** The error of a test, followed by the last `count` log lines of each daemon. */
+export function addLogs(error: unknown, cluster: TestCluster, count: number): Error {
+  const logs = cluster.nodes.map((node) => {
+    const lines = node.events.all.slice(-count).map(({ fields }) => JSON.stringify(fields));
+    return `${node.name}:\n  ${lines.join("\n  ")}`;
+  });
+  const message = error instanceof Error ? error.message : String(error);
+  return new Error(`${message}\n${logs.join("\n")}`, { cause: error });
 }

@@ -3,7 +3,7 @@
  * @module
  */
 import { assertEquals } from "@std/assert";
-import { PATIENCE_MS, TestCluster } from "../support/cluster.ts";
+import { addLogs, PATIENCE_MS, TestCluster } from "../support/cluster.ts";
 import type { FakeClock } from "../support/faults/fake_clock.ts";
 import type { GossipcheckNode } from "../support/gossipcheck_node.ts";
 import {
@@ -174,9 +174,13 @@ export class Fleet implements AsyncDisposable {
 
   /** Waits until a node has results of a batch as `outcomesOf` gives them. */
   async results(name: string, id: string, expected: Record<string, string>): Promise<void> {
-    await eventually(async () => {
-      assertEquals(outcomesOf(await this.json(name, ["results", id])), expected);
-    });
+    try {
+      await eventually(async () => {
+        assertEquals(outcomesOf(await this.json(name, ["results", id])), expected);
+      });
+    } catch (error) {
+      throw addLogs(error, this.#cluster, 40);
+    }
   }
 
   /** Writes a check file and returns the flag that names it. */
