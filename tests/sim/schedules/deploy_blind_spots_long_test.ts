@@ -1,5 +1,6 @@
 /** What `deploy` does about checks and members that cannot verify a change. */
 import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
+import { Inspector } from "../../../lib/deployments/member/inspector.ts";
 import { check, repaired } from "../simulator/daemons.ts";
 import { managed, startLab } from "./deploy_lab.ts";
 
@@ -28,6 +29,27 @@ Deno.test("a member with a further, unreported failure in another schedule follo
   for (const daemon of lab.world.daemons) daemon.break("disk");
   lab.world.daemons.find(({ name }) => name === first).break("answers");
   assertEquals(listStages(await deploy(lab, "two")), [second, first, last]);
+});
+
+Deno.test("a member that does not count its old failures is not taken for a healthy canary", async () => {
+  using lab = await startLab(3);
+  lab.files["proxy.json"] = { ...check("disk"), ...check("answers") };
+  await lab.run("schedule add proxy -file proxy.json -nodes n* -every 24h");
+  const [first, second, last] = listStages(await deploy(lab, "one"));
+  for (const daemon of lab.world.daemons) daemon.break("disk");
+  lab.world.daemons.find(({ name }) => name === last).break("answers");
+  await lab.run("schedule run proxy");
+  await lab.world.pass(5_000);
+
+  // The member with both failures reports no number, as one of 0.8.0 does.
+  const { countExcused } = Inspector.prototype;
+  using cleanup = new DisposableStack();
+  cleanup.defer(() => Object.assign(Inspector.prototype, { countExcused }));
+  Inspector.prototype.countExcused = function () {
+    const count = countExcused.call(this);
+    return count === 2 ? undefined : count;
+  };
+  assertEquals(listStages(await deploy(lab, "two")), [first, last, second]);
 });
 
 Deno.test("the last lines name an old failure, and the health check that it blocks", async () => {

@@ -43,9 +43,15 @@ export class FailingMembers {
     }
   }
 
-  /** Keeps the `excusedChecks` of members as they are before the first stage. */
+  /**
+   * Keeps the `excusedChecks` of members as they are before the first stage. A member of 0.8.0 reports none, so
+   * the failures that `read` has found count for it.
+   */
   noteBaselines(nodes: ReadonlySet<string>, excusedChecks: ReadonlyMap<string, number>): void {
-    for (const node of nodes) this.excusedChecks.set(node, excusedChecks.get(node) ?? 0);
+    for (const node of nodes) {
+      const knownFailures = this.#failures.get(node)?.size ?? 0;
+      this.excusedChecks.set(node, excusedChecks.get(node) ?? knownFailures);
+    }
   }
 
   /** Adds the failures of this schedule to those of a plan, which runs no check that depends on a change. */

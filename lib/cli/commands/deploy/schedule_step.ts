@@ -196,8 +196,8 @@ export class ScheduleStep {
       else if (stage && this.state === "unsent") await this.store();
       this.#staged = new Set(this.#resumed);
       this.#passedStage = 0;
-      this.#failing.noteBaselines(this.#present, running.judge.excusedChecks);
       if (order.length > 1) await this.#failing.read(this.#present, this.preview.steps);
+      this.#failing.noteBaselines(this.#present, running.judge.excusedChecks);
     }
     this.#postponed.clear();
     this.#isDeferred = false;
