@@ -90,6 +90,8 @@ testRelease(
     const { manage, texts, deploy, run, upgrade } = operate(fleet);
     assertStringIncludes(await run(deploy("good 1"), 3), "older than 0.8.0: b");
     assertStringIncludes(await run(deploy("bad").with(0, "plan")), "older than 0.8.0: b");
+    const plan = await fleet.json("a", deploy("bad").with(0, "plan"));
+    assertEquals(plan.schedules[0].too_old, ["b"]);
     await run([...deploy("bad"), "-batch-size=100%"], 1);
     await eventually(() => assertEquals(texts(), ["good 1", "good 1"]));
     const advice = "too old, upgrade to 0.8.0 or later";

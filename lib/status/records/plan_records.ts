@@ -43,6 +43,8 @@ export interface PlannedScheduleRecord {
   readonly unreached: readonly string[];
   /** The targeted members whose repairs a silence blocks. */
   readonly silenced: readonly string[];
+  /** The targeted members whose release is too old to take part in the stages. Absent if there are none. */
+  readonly too_old?: readonly string[];
   /** Present if the schedule cannot repair on any member, because it is in this state. */
   readonly state?: "paused" | "halted" | "blocked";
 }

@@ -3,8 +3,6 @@
  * @module
  */
 import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
-import { isTooOld } from "../../../base/features.ts";
-import { runsAtOnce } from "../../../schedules/timing.ts";
 import { describeNames } from "../../../status/name_list.ts";
 import type { PlanRecord } from "../../../status/records/plan_records.ts";
 import { printOutput } from "../../output.ts";
@@ -20,7 +18,6 @@ import {
   warnOfMistakes,
 } from "./file_comparison.ts";
 import { describeOldMembers } from "./deploy_output.ts";
-import { hasNewDefinition } from "./planned_versions.ts";
 import { planRecord, planText } from "./plan_output.ts";
 import { warn } from "../../safety_checks.ts";
 import { findRefusal } from "./refusals.ts";
@@ -50,7 +47,7 @@ export function planPreview(
         document: record,
       });
       warnOfMistakes(context, compared);
-      warnOfOldMembers(context, compared);
+      warnOfOldMembers(context, record);
       warnOfRefusal(context, compared, previews);
       return findExitStatus(record, {
         isStrict: context.settings.strict ?? false,
@@ -60,11 +57,8 @@ export function planPreview(
   };
 }
 
-function warnOfOldMembers(context: CommandContext, { edits, facts }: FileComparison): void {
-  const staged = edits.filter(({ plan, draft }) => hasNewDefinition(plan) && runsAtOnce(draft));
-  const targeted = new Set(staged.flatMap(({ plan }) => plan.change.runsOn ?? []));
-  const tooOld = facts.members.filter(isTooOld).map(({ name }) => name);
-  const names = tooOld.filter((name) => targeted.has(name));
+function warnOfOldMembers(context: CommandContext, { schedules }: PlanRecord): void {
+  const names = [...new Set(schedules.flatMap((schedule) => schedule.too_old ?? []))];
   if (names.length === 0) return;
   warn(context, describeOldMembers(describeNames(names, { maxColumns: 200 })));
 }

@@ -2,7 +2,9 @@
  * A plan as JSON and as text.
  * @module
  */
+import { isTooOld } from "../../../base/features.ts";
 import { printable } from "../../../base/printable.ts";
+import { runsAtOnce } from "../../../schedules/timing.ts";
 import { describeNames, sortNames } from "../../../status/name_list.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 import type {
@@ -19,6 +21,7 @@ import { differenceText } from "../../schedule_output.ts";
 import { secretChangeRecord } from "../secrets/secret_output.ts";
 import { listPurgedByOthers, listUnmanaged } from "./dropped_subjects.ts";
 import type { FileComparison } from "./file_comparison.ts";
+import { hasNewDefinition } from "./planned_versions.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { isChange, type PlanStep } from "./steps.ts";
 import { timeText } from "../../../status/text/times.ts";
@@ -72,6 +75,7 @@ function scheduleRecord(
   members: readonly MemberInfo[],
 ): PlannedScheduleRecord {
   const { plan, targeted, unreached, silenced, state } = preview;
+  const tooOld = listTooOld(preview, members);
   return {
     schedule: plan.name,
     change: plan.change.change as PlannedScheduleRecord["change"],
@@ -81,8 +85,17 @@ function scheduleRecord(
     left_behind: listUnmanaged(preview, members),
     unreached,
     silenced,
+    ...tooOld.length > 0 && { too_old: tooOld },
     ...state && { state },
   };
+}
+
+/** The members that the stages of a new version would leave out because of their release. */
+function listTooOld({ plan, draft }: SchedulePreview, members: readonly MemberInfo[]): string[] {
+  if (!hasNewDefinition(plan) || !runsAtOnce(draft)) return [];
+  const targeted = new Set(plan.change.runsOn);
+  const tooOld = members.filter(isTooOld).map(({ name }) => name);
+  return sortNames(tooOld.filter((name) => targeted.has(name)));
 }
 
 /** Joins the steps that are equal on several members. */
