@@ -67,9 +67,20 @@ function* checkFiles({ after, old, commands }: Trace, records): Generator<string
   }
 }
 
+/** The lines of a command, without those about the end of another deployment that was unfinished. */
+function* listOwnLines({ output }, id: string): Generator<string> {
+  let isAboutOther = false;
+  for (const { text } of output) {
+    if (text.startsWith("ending the unfinished")) isAboutOther = !text.includes(id);
+    else isAboutOther &&= /^(rolling back|not recovered|not rolled back|gcheck: | )/.test(text);
+    if (!isAboutOther) yield text;
+  }
+}
+
 function* checkEnding({ commands: [command], before, after }: Trace, record): Generator<string> {
   const { outcome, ending } = record;
-  const hasPrinted = (pattern: RegExp) => command.output.some(({ text }) => pattern.test(text));
+  const lines = [...listOwnLines(command, record.id)];
+  const hasPrinted = (pattern: RegExp) => lines.some((line) => pattern.test(line));
   if (command.end!.code === 0 && outcome !== "deployed") {
     yield `it says ${outcome} after exit code 0`;
   }
