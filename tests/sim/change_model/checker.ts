@@ -367,7 +367,10 @@ class Checker {
   }
 
   #listDisturbances(kinds: readonly string[], fromMs: number, untilMs: number, node?: string) {
-    return this.select("disturbance", node)
+    // A partition between two members cuts off both alike.
+    const strikesAll = (kind: string) => kind === "partition" && this.nodes.length === 2;
+    return this.select("disturbance")
+      .filter((each) => node === undefined || each.node === node || strikesAll(each.kind))
       .filter(({ kind, atMs, endMs }) =>
         kinds.includes(kind) && atMs <= untilMs && fromMs <= endMs
       );
