@@ -308,7 +308,8 @@ class AlertAudit {
               (ms, it) => it.fromMs <= deadline(ms) ? Math.max(ms, it.untilMs) : ms,
               each.atMs,
             );
-            return freeMs < atMs && atMs <= deadline(freeMs) &&
+            const dueMs = this.#findRepairDeadline(this.#windows, line, freeMs);
+            return freeMs < atMs && atMs <= Math.max(dueMs, deadline(freeMs)) &&
               !line.during(each.atMs, atMs).every(isOver);
           });
         if (earlier.length <= index) {
@@ -354,7 +355,6 @@ class AlertAudit {
    * seen it, it is told also if its check is removed.
    */
   *#expectRepair(node: string, line: Timeline, atMs: number): Iterable<Finding> {
-    const [{ waitMs }, { isAlertmanager }] = [this.#story, this.#course.receiver];
     const windows = this.#findOwnWindows(node);
     const wasSeen = line.spans(isDue).some(({ fromMs, untilMs }) =>
       fromMs <= atMs && untilMs > windows.deadline(atMs, -ROUNDS_MS / 2)
@@ -364,14 +364,7 @@ class AlertAudit {
       const fromMs = Math.max(span.fromMs, atMs);
       const isDropped = line.during(atMs, fromMs).some((it) => isOver(it) && !isOwed(it));
       if (fromMs - atMs > REPAIR_NEWS_MS / 2 || isDropped) return;
-      const openedMs = windows.deadline(fromMs, waitMs);
-      const last = this.#messages.findLast((each) => each.atMs <= openedMs);
-      const pacedMs = last === undefined || isAlertmanager
-        ? openedMs
-        : Math.max(openedMs, windows.deadline(last.atMs, UPDATE_WAITS * waitMs));
-      const dueMs = line.during(fromMs, pacedMs).some(isOver)
-        ? windows.deadline(pacedMs, SETTLE_MS)
-        : pacedMs;
+      const dueMs = this.#findRepairDeadline(windows, line, fromMs);
       if (dueMs >= Math.min(span.untilMs, this.#trace.endMs)) continue;
       const isTold = this.#messages.some((it) =>
         names(it, node) && it.atMs > atMs && it.atMs <= dueMs &&
@@ -380,6 +373,19 @@ class AlertAudit {
       if (!isTold) yield [dueMs, "a repair is not told", node];
       return;
     }
+  }
+
+  /** By when a repair is told. If its check is removed, its record first settles, and then waits for the pace. */
+  #findRepairDeadline(windows: Windows, line: Timeline, fromMs: number): number {
+    const { waitMs } = this.#story;
+    const pace = (readyMs: number) => {
+      const last = this.#messages.findLast((each) => each.atMs <= readyMs);
+      if (last === undefined || this.#course.receiver.isAlertmanager) return readyMs;
+      return Math.max(readyMs, windows.deadline(last.atMs, UPDATE_WAITS * waitMs));
+    };
+    const openedMs = windows.deadline(fromMs, waitMs);
+    const isRemoved = line.during(fromMs, pace(openedMs)).some(isOver);
+    return pace(isRemoved ? windows.deadline(openedMs, SETTLE_MS) : openedMs);
   }
 
   /** A message names the members that have the problem, with their worst severity, and no others. */

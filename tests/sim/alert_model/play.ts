@@ -63,7 +63,7 @@ class Player implements Disposable {
   readonly #restedMs = new Map<string, number>();
   /** By member: how long each check of a file takes. */
   readonly #slowMs = new Map<string, number>();
-  /** By `NODE SCHEDULE`: the start of the run since which a repair is under way. */
+  /** By `NODE SCHEDULE`: the start of the run since which a repair is due or under way. */
   readonly #pendingSinceMs = new Map<string, number>();
   /** By member: the `match` that it has got while it was down, and reads at its boot. */
   readonly #unread = new Map<string, Match>();
@@ -397,7 +397,7 @@ class Player implements Disposable {
     const startMs = this.#world.nowMs - durationMs;
     const key = `${member.name} ${schedule}`;
     const pendingSinceMs = this.#pendingSinceMs.get(key) ?? startMs;
-    if (pending?.size) this.#pendingSinceMs.set(key, pendingSinceMs);
+    if (pending?.size || due?.size) this.#pendingSinceMs.set(key, pendingSinceMs);
     else this.#pendingSinceMs.delete(key);
     const times = { startMs, pendingSinceMs, ...slow };
     this.#note({ type: "run", node: member.name, schedule, outcomes, ...times });
