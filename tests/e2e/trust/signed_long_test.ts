@@ -18,29 +18,18 @@ import { referenceOf, StolenNode } from "../../support/faults/stolen_node.ts";
 
 const NO_HOOK = missingForHook() !== undefined;
 
+/** Waits until a node has logged an event of a batch. */
+function logged(node: GossipcheckNode, name: string, batch: Pick<Batch, "id">): Promise<LogLine> {
+  return node.events.wait(
+    ({ event, fields }) => event === name && String(fields["message"]).includes(batch.id),
+    { what: `${name} of ${batch.id} at ${node.name}`, timeoutMs: PATIENCE_MS },
+  );
+}
+
 /** The next refusal at a node of the batch of that id. */
 async function refusalOf(node: GossipcheckNode, batch: Pick<Batch, "id">): Promise<string> {
-  const line = await node.events.wait(
-    ({ event, fields }) =>
-      event === "batch_refused" && String(fields["message"]).includes(batch.id),
-    { what: `refusal of ${batch.id} at ${node.name}`, timeoutMs: PATIENCE_MS },
-  );
+  const line = await logged(node, "batch_refused", batch);
   return String(line.fields["message"]);
-}
-
-function taken(node: GossipcheckNode, batch: Pick<Batch, "id">): Promise<LogLine> {
-  return node.events.wait(
-    ({ event, fields }) =>
-      event === "batch_accepted" && String(fields["message"]).includes(batch.id),
-    { what: `acceptance of ${batch.id} at ${node.name}`, timeoutMs: PATIENCE_MS },
-  );
-}
-
-function finished(node: GossipcheckNode, batch: Pick<Batch, "id">): Promise<LogLine> {
-  return node.events.wait(
-    ({ event, fields }) => event === "batch_done" && String(fields["message"]).includes(batch.id),
-    { what: `end of ${batch.id} at ${node.name}`, timeoutMs: PATIENCE_MS },
-  );
 }
 
 Deno.test("gcheck: what a trusted key signed runs everywhere, and nothing else is even sent", async () => {
@@ -84,11 +73,11 @@ Deno.test("a stolen node starts nothing on nodes that trust keys", async () => {
   const unsigned = { ...batchRunning(cluster.stamp, { origin }), signature: new Uint8Array() };
   thief.send(unsigned);
   assertMatch(await refusalOf(trusting, unsigned), /it is not signed/);
-  await taken(trustful, unsigned);
+  await logged(trustful, "batch_accepted", unsigned);
   const strangers = signedBy(cluster.bob, batchRunning(cluster.stamp, { origin }));
   thief.send(strangers);
   assertMatch(await refusalOf(trusting, strangers), /its signer, SHA256:/);
-  await taken(trustful, strangers);
+  await logged(trustful, "batch_accepted", strangers);
 
   // The way is open: what alice signed does run, on both.
   const alices = signedBy(
@@ -96,7 +85,7 @@ Deno.test("a stolen node starts nothing on nodes that trust keys", async () => {
     batchRunning(cluster.stamp, { origin }),
   );
   thief.send(alices);
-  await finished(trusting, alices);
+  await logged(trusting, "batch_done", alices);
   assertEquals(cluster.stamps().filter((name) => name === "trusting"), ["trusting"]);
 });
 
@@ -138,7 +127,7 @@ Deno.test("no field of a signed batch can be changed on its way", async () => {
   }
   const untouched = signed();
   thief.send(untouched);
-  await taken(node, untouched);
+  await logged(node, "batch_accepted", untouched);
   assertEquals(cluster.stamps(), []);
 });
 
@@ -152,7 +141,7 @@ Deno.test("a signed batch that is sent again runs no second time", async () => {
     batchRunning(cluster.stamp, { origin: first.origin }),
   );
   first.send(batch);
-  await finished(node, batch);
+  await logged(node, "batch_done", batch);
   const sendAgain = async (victim: GossipcheckNode, thief: StolenNode) => {
     if (thief.batch(batch.id) === undefined) thief.send(batch);
     for (let round = 0; round < 3; round++) {
@@ -160,7 +149,7 @@ Deno.test("a signed batch that is sent again runs no second time", async () => {
       // What comes behind it on the same way tells that the copy was there.
       const next = signedBy(cluster.alice, batchRunning(":", { origin: thief.origin }));
       thief.send(next);
-      await finished(victim, next);
+      await logged(victim, "batch_done", next);
     }
   };
   await sendAgain(node, first);
@@ -192,7 +181,7 @@ Deno.test("a stolen node cannot confirm a result that its origin has not got", a
   const flags = [`-file=${file}`, `-sign=${cluster.alice.keyFile}`, "-nodes=runner", "-no-wait"];
   const { stdout } = await origin.gcheck([...flags, "check"]);
   const [batchId = ""] = /[0-9A-Z]{26}/.exec(stdout) ?? [];
-  await taken(runner, { id: batchId });
+  await logged(runner, "batch_accepted", { id: batchId });
   await origin.kill();
   Deno.writeTextFileSync(cluster.path("down"), "");
   await runner.events.wait(({ event }) => event === "batch_done", {
@@ -204,7 +193,7 @@ Deno.test("a stolen node cannot confirm a result that its origin has not got", a
   // What comes behind it on the same way tells that it was there.
   const next = signedBy(cluster.alice, batchRunning(":", { origin: thief.origin }));
   thief.send(next);
-  await taken(runner, next);
+  await logged(runner, "batch_accepted", next);
   await cluster.restart(0);
   const { states } = await cluster.results(batchId, ({ states }) => assert(states["done"]));
   assertEquals(states, { done: ["runner"] });
