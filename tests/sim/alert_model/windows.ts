@@ -45,6 +45,8 @@ export class Windows {
   /** The setting `notify-wait`. */
   readonly waitMs: number;
   readonly #facts: Trace["facts"];
+  /** The schedule of the subject, if it has one. */
+  readonly #schedule: string | undefined;
   /** The times in which a sender takes over, or waits for a collector that has crashed. */
   readonly #delays: readonly Span[];
   readonly #isolations: readonly Isolation[];
@@ -56,6 +58,7 @@ export class Windows {
   ) {
     this.waitMs = waitMs;
     this.#facts = facts;
+    this.#schedule = subject.split(/[ /]/)[1];
     this.#isolations = listIsolations(facts);
     this.#delays = (allowsTakeover ? facts : []).flatMap((fact) => {
       if (fact.type !== "stopped" && fact.type !== "started" || fact.atMs < 5_000) return [];
@@ -103,9 +106,11 @@ export class Windows {
 
   /** When the runs began that are under way at a time, or end then. Slow checks, a drain and a repair all take time. */
   findRunStart(atMs: number): number {
-    const starts = this.#facts.flatMap((it) =>
-      it.type === "run" && it.atMs >= atMs ? it.pendingSinceMs ?? it.startMs : []
-    );
+    const starts = this.#facts.flatMap((it) => {
+      if (it.type !== "run" || it.atMs < atMs) return [];
+      // A repair that waits in another schedule explains no earlier start.
+      return it.schedule === this.#schedule ? it.pendingSinceMs ?? it.startMs : it.startMs;
+    });
     return Math.min(atMs, ...starts);
   }
 
