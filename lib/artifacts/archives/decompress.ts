@@ -7,6 +7,7 @@ import { pipeline, Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { bytesText } from "../../base/byte_size.ts";
 import { HostError } from "../../base/errors.ts";
+import { decodeLatin1 } from "../../base/latin1.ts";
 import type { SizedFile } from "../../runtime/url_files.ts";
 import { XzReadableStream } from "../../std/xz.ts";
 import { ZstdDecoder } from "../../std/zstd.ts";
@@ -91,7 +92,7 @@ function listXzStreams(file: SizedFile): { start: number; end: number }[] {
       end -= 4;
       continue;
     }
-    if (footer.toString("latin1", 10) !== "YZ") throw new Error("its xz footer is missing");
+    if (decodeLatin1(footer.subarray(10)) !== "YZ") throw new Error("its xz footer is missing");
     const indexBytes = 4 * (footer.readUInt32LE(4) + 1);
     let start = end - XZ_FOOTER_BYTES - indexBytes;
     const [, count = 0, ...sizes] = readVarints(read(start, indexBytes));

@@ -5,6 +5,7 @@
 import { Buffer } from "node:buffer";
 import { concat } from "@std/bytes";
 import { HostError } from "../../base/errors.ts";
+import { decodeLatin1 } from "../../base/latin1.ts";
 import type { PackageIdentity } from "../../checks/check_type.ts";
 import type { ScratchFile, SizedFile } from "../../runtime/url_files.ts";
 import { unpackArchive } from "./unpack.ts";
@@ -27,7 +28,7 @@ export async function identifyPackage(
     if (bytes.length !== length) throw new HostError("it is not a complete .deb or .rpm package");
     return Buffer.from(bytes.buffer, bytes.byteOffset, length);
   };
-  const magic = read(0, AR_MAGIC.length).toString("latin1");
+  const magic = decodeLatin1(read(0, AR_MAGIC.length));
   const { name, version } = magic === AR_MAGIC
     ? await readDeb(read)
     : magic.startsWith("\xed\xab\xee\xdb")

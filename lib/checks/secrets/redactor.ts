@@ -9,6 +9,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
+import { decodeLatin1 } from "../../base/latin1.ts";
 import { PART_LEAST_LENGTH } from "./parts.ts";
 
 /** What follows a text that was cut: an ellipsis, or what is left of half a character. */
@@ -191,7 +192,7 @@ export class RedactedStream {
   /** Takes the next bytes. */
   write(chunk: Uint8Array): void {
     if (this.#values.length === 0) return this.#write(chunk);
-    const taken = Buffer.from(chunk).toString("latin1");
+    const taken = decodeLatin1(chunk);
     const text = this.#held + taken;
     this.#last = (this.#last + taken).slice(-32);
     // Many lines end with a letter that could begin a secret in base64. Live output must not wait for them.
@@ -358,7 +359,7 @@ function base64Forms(value: string): string[] {
 }
 
 function bytesOf(text: string): string {
-  return Buffer.from(text).toString("latin1");
+  return decodeLatin1(Buffer.from(text));
 }
 
 /**

@@ -5,6 +5,7 @@
 import { Buffer, isUtf8 } from "node:buffer";
 import { concat } from "@std/bytes";
 import { HostError } from "../../../base/errors.ts";
+import { decodeLatin1 } from "../../../base/latin1.ts";
 import { wideEncodingOf } from "../../../base/text_encoding.ts";
 import { encodeUtf8 } from "../../../base/utf8.ts";
 
@@ -25,10 +26,9 @@ const NOT_ASCII =
  */
 export function decodeUtf8OrLatin1(bytes: Uint8Array): string {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  // Decode ASCII as UTF-8 too: Deno 2.6.8 decodes Latin-1 300 times more slowly.
   if (isUtf8(buffer)) return buffer.toString();
   const latin1 = new TextDecoder("latin1").decode(Uint8Array.from({ length: 256 }, (_, at) => at));
-  return buffer.toString("latin1").replace(
+  return decodeLatin1(bytes).replace(
     NOT_ASCII,
     (byte, utf8?: string) =>
       utf8 === undefined ? latin1[byte.charCodeAt(0)]! : Buffer.from(utf8, "latin1").toString(),

@@ -3,6 +3,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
+import { decodeLatin1 } from "../../../base/latin1.ts";
 import { decodeUtf8 } from "../../../base/utf8.ts";
 import {
   BLANK_OR_COMMENT,
@@ -402,7 +403,7 @@ class Editor {
   }
 
   #make(text: string): Line {
-    return { bytes: Buffer.from(text).toString("latin1"), text, end: this.#end };
+    return { bytes: decodeLatin1(Buffer.from(text)), text, end: this.#end };
   }
 }
 

@@ -8,6 +8,7 @@
  */
 import { Buffer } from "node:buffer";
 import { HostError } from "../../../base/errors.ts";
+import { decodeLatin1 } from "../../../base/latin1.ts";
 import type { FileStatus } from "../../../runtime/host.ts";
 import { type CheckType, optional, required, withDefault } from "../../check_type.ts";
 import { matchLines } from "../../probes/text/line_matches.ts";
@@ -124,7 +125,7 @@ export const FILE_LINES: CheckType = defineRepairedType({
       throw new HostError(`${path} has NUL bytes, as binary data or UTF-16; expected a text file`);
     }
     // Latin-1 maps each byte to one character and back, so untouched lines keep their bytes in any encoding.
-    const bytes = Buffer.from(content).toString("latin1");
+    const bytes = decodeLatin1(content);
     // Matching is asynchronous, and `edit` is not. So match all lines that it can meet now, old and new.
     const texts = [
       ...splitLines(bytes).map(({ text }) => text),

@@ -3,6 +3,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
+import { decodeLatin1 } from "../../../base/latin1.ts";
 import { quote } from "../../../base/quote.ts";
 import type { ProbeContext } from "../../check_type.ts";
 import { sha256Of } from "../../probes/command_input.ts";
@@ -15,7 +16,7 @@ import { FSTAB, type FstabEntry, type FstabLine, withEntry } from "./fstab.ts";
 /** The raw bytes of /etc/fstab as a Latin-1 string; undefined if the file does not exist. */
 export async function readFstab(context: ProbeContext): Promise<string | undefined> {
   return await context.host.fileStatus(FSTAB, context) &&
-    Buffer.from(await smallFile(FSTAB, context)).toString("latin1");
+    decodeLatin1(await smallFile(FSTAB, context));
 }
 
 /** How the present lines differ from the one wanted entry; undefined if they do not. */

@@ -4,6 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { resolve } from "@std/path";
+import { decodeLatin1 } from "../../../base/latin1.ts";
 import { type Mount, optionsInForce, optionsOf, unescaped } from "../../../base/mount_table.ts";
 
 /** The file that says what a boot mounts. */
@@ -91,7 +92,7 @@ export function withEntry(
     // `mount -a` mounts in file order, so a new entry goes before any mount point below it.
     const below = listLines(kept.join("\n")).find((line) => line.path?.startsWith(`${path}/`));
     const place = (present ?? below)?.index ?? kept.length;
-    kept.splice(place, 0, `${Buffer.from(fields.join(" ")).toString("latin1")} ${rest}`);
+    kept.splice(place, 0, `${decodeLatin1(Buffer.from(fields.join(" ")))} ${rest}`);
   }
   return kept.map((line) => `${line}\n`).join("");
 }

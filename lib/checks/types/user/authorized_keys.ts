@@ -6,6 +6,7 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { ipToBytes, isIp } from "../../../base/address.ts";
 import { HostError, UsageError } from "../../../base/errors.ts";
+import { decodeLatin1 } from "../../../base/latin1.ts";
 import { quote } from "../../../base/quote.ts";
 import type { User } from "../../../runtime/accounts.ts";
 import type { FileStatus } from "../../../runtime/host.ts";
@@ -143,7 +144,7 @@ function parseKey(text: string): AuthorizedKey | undefined {
   let parts = 0;
   for (; at + 4 <= bytes.length; parts++) at += 4 + bytes.readUInt32BE(at);
   if (at !== bytes.length || parts !== PARTS[type]) return undefined;
-  if (bytes.toString("latin1", 4, 4 + bytes.readUInt32BE(0)) !== type) return undefined;
+  if (decodeLatin1(bytes.subarray(4, 4 + bytes.readUInt32BE(0))) !== type) return undefined;
   const digest = createHash("sha256").update(bytes).digest("base64").replace(/=+$/, "");
   return { line, options, fingerprint: `SHA256:${digest}`, comment };
 }
@@ -176,7 +177,7 @@ export async function compareKeys(
   for (const name of await exists(".ssh") ? names : []) {
     if (!await exists(`.ssh/${name}`)) continue;
     const bytes = await smallFile(`${home}/.ssh/${name}`, { ...context, isReal: true });
-    for (const [index, line] of Buffer.from(bytes).toString("latin1").split("\n").entries()) {
+    for (const [index, line] of decodeLatin1(bytes).split("\n").entries()) {
       if (!isEntry(line)) continue;
       const text = Buffer.from(line, "latin1").toString();
       const key = parseKey(text.replace(/^[ \t]+|(?<![ \t\r])[ \t\r]+$/g, ""));

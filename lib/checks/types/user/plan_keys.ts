@@ -2,6 +2,7 @@
  * The operations of the repair of `user` that change its `authorized_keys`.
  * @module
  */
+import { decodeLatin1 } from "../../../base/latin1.ts";
 import { andMore } from "../../../base/lists.ts";
 import { Buffer } from "node:buffer";
 import { quote } from "../../../base/quote.ts";
@@ -44,7 +45,7 @@ export function planKeys(
   const edit = (file: string, added: readonly string[]): Operation => ({
     kind: "write",
     ...inHome(`.ssh/${file}`),
-    content: { dropped, added: added.map((line) => Buffer.from(line).toString("latin1")) },
+    content: { dropped, added: added.map((line) => decodeLatin1(Buffer.from(line))) },
     [unusable.includes(`.ssh/${file}`) ? "set" : "ifNew"]: owned(0o600),
   });
   const others = andMore(changes.length - NAMED_KEYS_MAX);
