@@ -6,23 +6,10 @@ import { EXIT_STATUS, GossipcheckError } from "../base/errors.ts";
 import { inFlag } from "../base/flag_errors.ts";
 import { quoteWord } from "../base/quote.ts";
 import { mustCompile } from "../model/target.ts";
-import { type CommandName, DEFINITIONS, takesFlag } from "./definitions/groups.ts";
-import type { CommandContext, ContextOf } from "./commands/context.ts";
+import { type CodeLoaders, COMMAND_CODE } from "./command_code.ts";
+import { type CommandName, takesFlag } from "./definitions/groups.ts";
+import type { CommandContext } from "./commands/context.ts";
 import { Interrupted } from "./commands/interrupted.ts";
-import type { ChangePlanner, PlannedChange } from "./commands/planned_change.ts";
-
-/** The code of a command, as functions of the context `C`. */
-interface Code<C> {
-  readonly run?: () => Promise<(context: C) => number | Promise<number>>;
-  readonly plan?: () => Promise<(context: C) => Promise<PlannedChange>>;
-  readonly clusters?: () => Promise<
-    (context: C, planner: ChangePlanner) => Promise<number>
-  >;
-}
-
-/** Compiles only if the code of each command needs no more than the settings of that command. */
-const CHECKED: { readonly [Name in CommandName]: { readonly load: Code<ContextOf<Name>> } } =
-  DEFINITIONS;
 
 /** Runs the command that the settings name. Returns the exit code; raises `GossipcheckError`. */
 export async function dispatchCommand(context: CommandContext): Promise<number> {
@@ -39,7 +26,7 @@ export async function dispatchCommand(context: CommandContext): Promise<number> 
 
 async function loadAndRun(context: CommandContext): Promise<number> {
   // The parser has filled the settings from the flags of this very command.
-  const load = CHECKED[context.settings.command as CommandName].load as Code<CommandContext>;
+  const load = COMMAND_CODE[context.settings.command as CommandName] as CodeLoaders<CommandContext>;
   const planner = await load.plan?.();
   if (context.clusters) {
     const { readingOnce } = await import("./clusters/each_cluster.ts");

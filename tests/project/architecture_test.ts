@@ -73,17 +73,9 @@ Deno.test("the table of ARCHITECTURE.md lists the modules, and what each imports
   assertEquals(Object.fromEntries(listed), Object.fromEntries(found));
 });
 
-/** Whether a command's definition loads its code, which takes its types from that definition. */
-function loadsCommand({ from, to, isDynamic }: Import): boolean {
-  return isDynamic && from.startsWith("lib/cli/definitions/") && to.startsWith("lib/cli/");
-}
-
 /** A cycle of imports between the groups of files that `groupOf` makes; empty if there is none. */
 function findCycle(groupOf: (path: string) => string): string[] {
-  const edges = Map.groupBy(
-    IMPORTS.filter((each) => !loadsCommand(each)),
-    ({ from }) => groupOf(from),
-  );
+  const edges = Map.groupBy(IMPORTS, ({ from }) => groupOf(from));
   const visited = new Set<string>();
   const search = (group: string, path: string[]): string[] => {
     if (path.includes(group)) return [...path.slice(path.indexOf(group)), group];

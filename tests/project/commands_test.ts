@@ -1,9 +1,9 @@
-/** The definitions of the commands of `gcheck`, compared with the code that they load. */
+/** The definitions of the commands of `gcheck`, compared with their code. */
 import { assertEquals } from "@std/assert";
+import { COMMAND_CODE } from "../../lib/cli/command_code.ts";
 import { COMMANDS } from "../../lib/cli/definitions/groups.ts";
 
 const CLI = new URL("../../lib/cli/", import.meta.url);
-const DEFINITIONS = new URL("definitions/", CLI);
 /** The files that declare flags, and so name every field. */
 const DECLARING = /\/cli\/(definitions\/|client_\w+\.ts$)/;
 /** The fields that the parser combines into others. */
@@ -28,8 +28,9 @@ function readWithImports(urls: readonly string[]): string {
 
 Deno.test("the code that a command loads names the field of each of its flags", () => {
   const setup = Deno.readTextFileSync(new URL("run_client.ts", CLI));
-  const unread = Object.entries(COMMANDS).flatMap(([name, { flags, load }]) => {
-    const code = setup + readWithImports(listImports(String(load.run ?? load.plan), DEFINITIONS));
+  const unread = Object.entries(COMMANDS).flatMap(([name, { flags }]) => {
+    const load = COMMAND_CODE[name];
+    const code = setup + readWithImports(listImports(String(load.run ?? load.plan), CLI));
     return Object.entries(flags)
       .filter(([, { field, ignoredElsewhere }]) => !ignoredElsewhere && !COMBINED.includes(field))
       .filter(([, { field }]) => !new RegExp(`\\b${field}\\b`).test(code))
@@ -39,7 +40,8 @@ Deno.test("the code that a command loads names the field of each of its flags", 
 });
 
 Deno.test("a command loads one function to run, and another if it takes several clusters", () => {
-  for (const [name, { load, onClusters, steps = {} }] of Object.entries(COMMANDS)) {
+  for (const [name, { onClusters, steps = {} }] of Object.entries(COMMANDS)) {
+    const load = COMMAND_CODE[name];
     assertEquals([load.run, load.plan].filter(Boolean).length, name === "version" ? 0 : 1, name);
     const takesClusters = Boolean(onClusters) ||
       Object.values(steps).some((step) => step.onClusters);

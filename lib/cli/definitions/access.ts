@@ -82,7 +82,6 @@ export const ACCESS_COMMANDS = {
         );
       }
     },
-    load: { run: async () => (await import("../commands/token.ts")).token },
   }),
   keys: defineCommand({
     brief: "rotate the cluster key",
@@ -132,7 +131,6 @@ export const ACCESS_COMMANDS = {
       ...ASKING,
       timeout: { ...SHARED_FLAGS.timeout, meaning: "How long to wait for results." },
     },
-    load: { run: async () => (await import("../commands/keys.ts")).keys },
   }),
   keygen: defineCommand({
     brief: "generate a key",
@@ -173,7 +171,6 @@ export const ACCESS_COMMANDS = {
         throw new UsageError("flag -name needs -sign: a cluster key has no name");
       }
     },
-    load: { run: async () => (await import("../commands/keygen.ts")).keygen },
   }),
   completion: defineCommand({
     brief: "set up tab completion",
@@ -191,7 +188,6 @@ export const ACCESS_COMMANDS = {
     examples: ["completion bash", "completion fish | source"],
     argument: "bash|zsh|fish",
     flags: {},
-    load: { run: async () => (await import("../completion/scripts.ts")).completion },
   }),
   help: defineCommand({
     brief: "explain a command",
@@ -205,7 +201,6 @@ export const ACCESS_COMMANDS = {
     examples: ["help check", "help schedule add", "help disk", "help targets"],
     argument: "[COMMAND|TYPE|TOPIC]",
     flags: {},
-    load: { run: async () => (await import("../commands/help.ts")).help },
   }),
   version: defineCommand({
     brief: "show the version",
@@ -214,7 +209,5 @@ export const ACCESS_COMMANDS = {
       "`commit`.",
     examples: ["version", "version -o json"],
     flags: OUTPUT,
-    // The parser answers, so that nothing more is loaded.
-    load: {},
   }),
 };

@@ -185,10 +185,6 @@ export const BATCH_COMMANDS = {
         'flag -diff needs -dry-run: give both; "gcheck history -diff" shows what has changed',
       );
     },
-    load: {
-      plan: async () => (await import("../commands/check_file.ts")).planCheck,
-      clusters: async () => (await import("../clusters/batches.ts")).sendToClusters,
-    },
   }),
   run: defineCommand({
     brief: "run a shell command",
@@ -278,10 +274,6 @@ export const BATCH_COMMANDS = {
       checkSending(line);
       if (!detaches || !(follows || isPlugin)) return;
       throw new UsageError(`flag -detach cannot be given with ${follows ? "-follow" : "-plugin"}`);
-    },
-    load: {
-      plan: async () => (await import("../commands/batches/run.ts")).planRun,
-      clusters: async () => (await import("../clusters/batches.ts")).sendToClusters,
     },
   }),
   copy: defineCommand({
@@ -402,10 +394,6 @@ export const BATCH_COMMANDS = {
         throw new UsageError("the source and -sign both read stdin: give one of them a file");
       }
     },
-    load: {
-      plan: async () => (await import("../commands/batches/copy.ts")).planCopy,
-      clusters: async () => (await import("../clusters/batches.ts")).sendToClusters,
-    },
   }),
   fetch: defineCommand({
     brief: "fetch files from members",
@@ -463,10 +451,6 @@ export const BATCH_COMMANDS = {
           "longer than this, as long as it makes progress.",
       },
     },
-    load: {
-      plan: async () => (await import("../commands/fetch.ts")).planFetch,
-      clusters: async () => (await import("../clusters/fetch.ts")).fetchFromClusters,
-    },
   }),
   reboot: defineCommand({
     brief: "do a rolling reboot",
@@ -507,10 +491,6 @@ export const BATCH_COMMANDS = {
       ...ONE_BY_ONE,
     },
     validate: checkSending,
-    load: {
-      plan: async () => (await import("../commands/batches/reboot.ts")).planReboot,
-      clusters: async () => (await import("../clusters/batches.ts")).sendToClusters,
-    },
   }),
   patch: defineCommand({
     brief: "install package updates",
@@ -611,10 +591,6 @@ export const BATCH_COMMANDS = {
       checkNeededFlag(given, "boot-timeout", "reboot");
       checkNeededFlag(given, "command", "reboot");
     },
-    load: {
-      plan: async () => (await import("../commands/batches/patch.ts")).planPatch,
-      clusters: async () => (await import("../clusters/batches.ts")).sendToClusters,
-    },
   }),
   results: defineCommand({
     brief: "show batches and results",
@@ -659,7 +635,6 @@ export const BATCH_COMMANDS = {
       }
       if (id === undefined) refuseReportFlags(settings, "give the id of a batch");
     },
-    load: { run: async () => (await import("../commands/batches/results.ts")).results },
   }),
   cancel: defineCommand({
     brief: "stop a batch",
@@ -679,7 +654,6 @@ export const BATCH_COMMANDS = {
     argument: "ID",
     completes: "batches",
     flags: ASKING,
-    load: { run: async () => (await import("../commands/batches/cancel.ts")).cancel },
   }),
   pause: defineCommand({
     brief: "pause a roll-out",
@@ -699,7 +673,6 @@ export const BATCH_COMMANDS = {
     argument: "ID",
     completes: "batches",
     flags: ASKING,
-    load: { run: async () => (await import("../commands/batches/pause.ts")).pause },
   }),
   resume: defineCommand({
     brief: "resume a roll-out",
@@ -719,6 +692,5 @@ export const BATCH_COMMANDS = {
     completes: "batches",
     flags: { ...shared("no-wait", "quiet", "v"), ...ASKING },
     validate: checkNoWait,
-    load: { run: async () => (await import("../commands/batches/results.ts")).resume },
   }),
 };

@@ -110,7 +110,6 @@ export const CHECK_FILE_COMMANDS = {
         throw new UsageError("flag -file: add writes to one file, or to stdout without the flag");
       }
     },
-    load: { run: async () => (await import("../commands/add.ts")).add },
   }),
   validate: defineCommand({
     brief: "check a file's syntax",
@@ -128,7 +127,6 @@ export const CHECK_FILE_COMMANDS = {
     completes: "files",
     flags: { ...READING, ...OUTPUT },
     validate: requireChecks,
-    load: { run: async () => (await import("../commands/validate.ts")).validate },
   }),
   "local-check": defineCommand({
     brief: "run checks on this host",
@@ -176,7 +174,6 @@ export const CHECK_FILE_COMMANDS = {
       checkNeededFlag(line.given, "sleep", "retry-timeout");
       requireChecks(line);
     },
-    load: { run: async () => (await import("../commands/local_check.ts")).localCheck },
   }),
   render: defineCommand({
     brief: "render a template",
@@ -197,7 +194,6 @@ export const CHECK_FILE_COMMANDS = {
     examples: ["render -nodes lb-1 lb/conf", "render -nodes web-1 -file web.yaml conf"],
     argument: "[SCHEDULE/]CHECK",
     flags: { ...READING, ...shared("nodes", "v"), ...ASKING },
-    load: { run: async () => (await import("../commands/render.ts")).render },
   }),
   convert: defineCommand({
     brief: "convert Goss files",
@@ -212,6 +208,5 @@ export const CHECK_FILE_COMMANDS = {
     examples: ["convert -file goss.yaml > web.yaml", "convert -file web.yaml -var port=8080"],
     flags: READING,
     validate: requireChecks,
-    load: { run: async () => (await import("../commands/check_file.ts")).convert },
   }),
 };

@@ -86,10 +86,6 @@ export const CLUSTER_COMMANDS = {
     hasRows: true,
     onClusters: "question",
     flags: { ...shared("target", "nodes", "v"), ...ASKING },
-    load: {
-      run: async () => (await import("../commands/members/list_members.ts")).listMembers,
-      clusters: async () => (await import("../clusters/lists.ts")).listClustersMembers,
-    },
   }),
   facts: defineCommand({
     brief: "show OS, memory and more",
@@ -126,10 +122,6 @@ export const CLUSTER_COMMANDS = {
       ...shared("target", "nodes", "sign", "v"),
       ...ASKING,
     },
-    load: {
-      run: async () => (await import("../commands/members/list_members.ts")).facts,
-      clusters: async () => (await import("../clusters/lists.ts")).showClustersFacts,
-    },
   }),
   tags: defineCommand({
     brief: "set or unset tags",
@@ -157,7 +149,6 @@ export const CLUSTER_COMMANDS = {
       ...ASKING,
       timeout: { ...SHARED_FLAGS.timeout, meaning: "How long to wait for results." },
     },
-    load: { run: async () => (await import("../commands/members/tags.ts")).tags },
   }),
   forget: defineCommand({
     brief: "remove down members",
@@ -178,7 +169,6 @@ export const CLUSTER_COMMANDS = {
     maxArguments: Infinity,
     completes: "absent members",
     flags: { ...shared("sign", "v"), ...ASKING },
-    load: { run: async () => (await import("../commands/members/forget.ts")).forget },
   }),
   init: defineCommand({
     brief: "start a new cluster",
@@ -219,7 +209,6 @@ export const CLUSTER_COMMANDS = {
       ...LOCAL_DAEMON,
     },
     permissions: { processes: true, files: true },
-    load: { run: async () => (await import("../commands/members/setup.ts")).init },
   }),
   "join-token": defineCommand({
     brief: "print a join token",
@@ -239,7 +228,6 @@ export const CLUSTER_COMMANDS = {
     ],
     flags: LOCAL_DAEMON,
     permissions: { processes: true, files: true },
-    load: { run: async () => (await import("../commands/members/setup.ts")).joinToken },
   }),
   join: defineCommand({
     brief: "join a cluster",
@@ -267,7 +255,6 @@ export const CLUSTER_COMMANDS = {
       },
     },
     permissions: { processes: true, files: true },
-    load: { run: async () => (await import("../commands/members/setup.ts")).join },
   }),
   leave: defineCommand({
     brief: "leave the cluster",
@@ -285,6 +272,5 @@ export const CLUSTER_COMMANDS = {
     examples: ["leave"],
     flags: { ...shared("sign"), ...LOCAL_DAEMON },
     permissions: { processes: true, files: true },
-    load: { run: async () => (await import("../commands/members/leave.ts")).leave },
   }),
 };

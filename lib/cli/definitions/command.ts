@@ -1,7 +1,7 @@
 /**
  * The definition of a command of `gcheck`. Parsing, help, completion, the manual page, the reference
  * and the permissions of the process follow from it, and so does the type of the settings. Its code
- * is in `../commands/`, and is loaded only when the command runs. That code takes a
+ * is in `../commands/`, and `../command_code.ts` joins the two. That code takes a
  * `ContextOf<"cancel">`, whose settings have only the common fields and those of its own flags.
  *
  * @example
@@ -25,7 +25,6 @@
  *     ...ASKING,
  *     timeout: { ...ASKING.timeout, meaning: "How long to wait for the members." },
  *   },
- *   load: { run: async () => (await import("../commands/batches/cancel.ts")).cancel },
  * }),
  * ```
  * @module
@@ -88,19 +87,6 @@ export interface Step {
   readonly flags?: ClientFlagTable;
 }
 
-/**
- * Imports the functions of a command, which has either `run` or `plan`. `../dispatch.ts` checks their
- * types. That cannot be done here, because the type of their parameter follows from the definition.
- */
-export interface CodeLoaders {
-  /** The function that runs the command, and returns its exit code. */
-  readonly run?: () => Promise<unknown>;
-  /** The function that plans a change, which is then sent (`../commands/planned_change.ts`). */
-  readonly plan?: () => Promise<unknown>;
-  /** The function that runs the command on several clusters. Required with `onClusters`. */
-  readonly clusters?: () => Promise<unknown>;
-}
-
 /** A command of `gcheck`. */
 export interface Command extends CommandText {
   /** For the overview of `gcheck help`: at most 24 characters. */
@@ -157,7 +143,6 @@ export interface Command extends CommandText {
    * checked.
    */
   readonly validate?: (line: TypedLine) => void;
-  readonly load: CodeLoaders;
 }
 
 /** Commands by name, in the order of help. */
@@ -169,26 +154,21 @@ type AllFlags<Flags, Steps> = Merged<
 >;
 
 /** The input of `defineCommand`. Here `flags` does not yet include the flags of the subcommands. */
-interface Definition<Flags, Steps, Load>
-  extends Omit<Command, "maxArguments" | "flags" | "steps" | "validate" | "load"> {
+interface Definition<Flags, Steps>
+  extends Omit<Command, "maxArguments" | "flags" | "steps" | "validate"> {
   readonly maxArguments?: number;
   readonly flags: Flags;
   readonly steps?: Steps;
-  readonly load: Load;
   readonly validate?: (line: TypedLine<AllFlags<Flags, Steps>>) => void;
 }
 
 /** Builds a command from its definition. Adds the subcommands to its usage, and their flags to its flags. */
 export function defineCommand<
   const Flags extends ClientFlagTable,
-  Load extends CodeLoaders,
   const Steps extends Readonly<Record<string, Step>> = Record<never, never>,
 >(
-  definition: Definition<Flags, Steps, Load>,
-): Omit<Command, "flags" | "load"> & {
-  readonly flags: AllFlags<Flags, Steps>;
-  readonly load: Load;
-};
+  definition: Definition<Flags, Steps>,
+): Omit<Command, "flags"> & { readonly flags: AllFlags<Flags, Steps> };
 export function defineCommand(command: Omit<Command, "maxArguments">): Command {
   const { steps, argument, flags } = command;
   if (steps === undefined) return { maxArguments: argument === undefined ? 0 : 1, ...command };

@@ -182,10 +182,6 @@ export const DEPLOY_COMMANDS = {
       ...shared("sign", "v"),
       ...ASKING,
     },
-    load: {
-      plan: async () => (await import("../commands/deploy/plan.ts")).planPlan,
-      clusters: async () => (await import("../clusters/apply.ts")).deployToClusters,
-    },
   }),
   deploy: defineCommand({
     brief: "roll out a role or fleet",
@@ -220,10 +216,6 @@ export const DEPLOY_COMMANDS = {
       ...shared("comment", "sign", "v"),
       ...ASKING,
     },
-    load: {
-      plan: async () => (await import("../commands/deploy/deploy.ts")).planDeploy,
-      clusters: async () => (await import("../clusters/apply.ts")).deployToClusters,
-    },
   }),
   deployments: defineCommand({
     brief: "list past deploys",
@@ -239,7 +231,6 @@ export const DEPLOY_COMMANDS = {
     examples: ["deployments", "deployments 4f9k2xq"],
     argument: "[ID]",
     flags: { ...shared("v"), ...ASKING },
-    load: { run: async () => (await import("../commands/deploy/deployments.ts")).deployments },
   }),
   rollback: defineCommand({
     brief: "deploy an older version",
@@ -281,6 +272,5 @@ export const DEPLOY_COMMANDS = {
       ...shared("comment", "sign", "v"),
       ...ASKING,
     },
-    load: { plan: async () => (await import("../commands/deploy/rollback.ts")).planRollback },
   }),
 };

@@ -1,6 +1,6 @@
 /**
- * The commands of `gcheck`, by group. To add one, add its definition to a group, and its code to
- * `../commands/`.
+ * The commands of `gcheck`, by group. To add one, add its definition to a group, its code to
+ * `../commands/`, and a row to `../command_code.ts`.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -29,8 +29,8 @@ export const COMMAND_GROUPS: Readonly<Record<string, Commands>> = {
   "Manage the cluster, and get help": MANAGING,
 };
 
-/** All commands, each with the exact types of its flags and its code. */
-export const DEFINITIONS = { ...CHANGING, ...WATCH_COMMANDS, ...MANAGING };
+/** All commands, each with the exact types of its flags. */
+const DEFINITIONS = { ...CHANGING, ...WATCH_COMMANDS, ...MANAGING };
 
 /** The same commands, for a lookup by any string. */
 export const COMMANDS: Commands = DEFINITIONS;

@@ -265,10 +265,6 @@ export const SCHEDULE_COMMANDS = {
         throw new UsageError("flags -retry and -no-repairs exclude each other: leave one out");
       }
     },
-    load: {
-      run: async () => (await import("../commands/schedules/schedule.ts")).schedule,
-      clusters: async () => (await import("../clusters/lists.ts")).listClustersSchedules,
-    },
   }),
   apply: defineCommand({
     brief: "sync schedules to a file",
@@ -334,10 +330,6 @@ export const SCHEDULE_COMMANDS = {
       checkWait(line.given);
       if (!strict || dryRun) return;
       throw new UsageError("flag -strict needs -dry-run: give both, or leave it out");
-    },
-    load: {
-      plan: async () => (await import("../commands/schedules/apply.ts")).planApply,
-      clusters: async () => (await import("../clusters/apply.ts")).applyToClusters,
     },
   }),
 };

@@ -97,6 +97,5 @@ export const SECRET_COMMANDS = {
         );
       }
     },
-    load: { run: async () => (await import("../commands/secrets/secret.ts")).secret },
   }),
 };

@@ -148,10 +148,6 @@ export const SILENCE_COMMANDS = {
       }
       if (!given.has("for")) throw new UsageError("silence add needs -for, such as -for 2h");
     },
-    load: {
-      run: async () => (await import("../commands/watch/silence.ts")).silence,
-      clusters: async () => (await import("../clusters/silences.ts")).silenceClusters,
-    },
   }),
   maintenance: defineCommand({
     brief: "drain members for work",
@@ -175,7 +171,6 @@ export const SILENCE_COMMANDS = {
     },
     defaultsToOwnNode: true,
     flags: { ...shared("v"), ...ASKING },
-    load: { run: async () => (await import("../commands/watch/silence.ts")).maintenance },
   }),
   ack: defineCommand({
     brief: "acknowledge a problem",
@@ -210,7 +205,6 @@ export const SILENCE_COMMANDS = {
       if (args.length > 0 || given.has("nodes") || given.has("target")) return;
       throw new UsageError("ack needs a NAME such as web/nginx, or -nodes");
     },
-    load: { run: async () => (await import("../commands/watch/silence.ts")).mark },
   }),
   accept: defineCommand({
     brief: "accept a known failure",
@@ -234,6 +228,5 @@ export const SILENCE_COMMANDS = {
       ...shared("v"),
       ...ASKING,
     },
-    load: { run: async () => (await import("../commands/watch/silence.ts")).mark },
   }),
 };

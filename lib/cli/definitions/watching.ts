@@ -55,10 +55,6 @@ export const WATCH_COMMANDS = {
         throw new UsageError("flag -watch shows every change: leave out -quiet");
       }
     },
-    load: {
-      run: async () => (await import("../commands/watch/status.ts")).status,
-      clusters: async () => (await import("../clusters/status.ts")).showClustersStatus,
-    },
   }),
   history: defineCommand({
     brief: "show past events",
@@ -106,10 +102,6 @@ export const WATCH_COMMANDS = {
       ...ASKING,
     },
     validate: requireTextForDiff,
-    load: {
-      run: async () => (await import("../commands/watch/status.ts")).history,
-      clusters: async () => (await import("../clusters/lists.ts")).showClustersHistory,
-    },
   }),
   ...SILENCE_COMMANDS,
   notify: defineCommand({
@@ -128,7 +120,6 @@ export const WATCH_COMMANDS = {
     argument: "[NAME]",
     steps: { test: { mayHaveArgument: true } },
     flags: ASKING,
-    load: { run: async () => (await import("../commands/watch/notify.ts")).notify },
   }),
   ui: defineCommand({
     brief: "log in to the web UI",
@@ -143,7 +134,6 @@ export const WATCH_COMMANDS = {
     },
     examples: ["ui", "ui -token-file view.token"],
     flags: ASKING,
-    load: { run: async () => (await import("../commands/watch/ui.ts")).ui },
   }),
   ...SCHEDULE_COMMANDS,
 };
