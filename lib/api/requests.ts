@@ -357,7 +357,6 @@ export const REQUESTS = {
    */
   confirm_entry: request({
     role: "admin",
-    since: "0.9.0",
     fields: { collection: ENTRY_NAME, key: ENTRY_NAME, hash: ENTRY_NAME },
     last: "entry_confirmed",
   }),

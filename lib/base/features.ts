@@ -20,7 +20,7 @@ export interface Requirement {
 }
 
 /** The oldest release whose members, daemons and clients work with this one: the previous release. */
-export const OLDEST_PEER = "0.8.0";
+export const OLDEST_PEER = "0.9.0";
 
 /** What is wrong with the members below `OLDEST_PEER`, and the remedy. */
 export const TOO_OLD = `too old, upgrade to ${OLDEST_PEER} or later`;
@@ -36,25 +36,12 @@ export function isTooOld(
 }
 
 /** The first release that has each feature. */
-export const FEATURES = {
-  /** Reports the entries of a folder and the target of a link to `gcheck add -repair`. */
-  path_details: "0.9.0",
-  /** Finds the members that have an entry from its hash, so that a client need not send it again. */
-  entry_confirmations: "0.9.0",
-  /** Restores the files that only a newer version has managed, when `gcheck rollback` asks for that. */
-  restorations: "0.9.0",
-} as const satisfies Record<string, Release>;
+export const FEATURES = {} as const satisfies Record<string, Release>;
 
 /** The name of a feature that not every release has. */
 export type Feature = keyof typeof FEATURES;
 
-/**
- * Whether a member's release has a feature. A member is anything with the `version` that it publishes.
- *
- * ```ts
- * supports({ version: "0.8.0" }, "restorations"); // false
- * ```
- */
+/** Whether a member's release has a feature. A member is anything with the `version` that it publishes. */
 export function supports(
   member: { readonly version?: string | undefined },
   feature: Feature,

@@ -1,5 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { isOlder, isTooOld, supports } from "./features.ts";
+import { FEATURES, isOlder, isTooOld, OLDEST_PEER, supports } from "./features.ts";
+import { VERSION } from "./version.ts";
+
+const MEMBERS = ["0.8.9", OLDEST_PEER, undefined, VERSION].map((version) => ({ version }));
 
 Deno.test("releases are ordered by their numbers", () => {
   assertEquals(isOlder("0.9.0", "0.10.0"), true);
@@ -11,13 +14,11 @@ Deno.test("releases are ordered by their numbers", () => {
 });
 
 Deno.test("a member supports the features of its release and of earlier ones", () => {
-  const members = ["0.7.9", "0.8.0", undefined, "0.9.0", "0.10.0"].map((version) => ({ version }));
-  assertEquals(members.map((each) => supports(each, "restorations")), [
-    false,
-    false,
-    false,
-    true,
-    true,
-  ]);
-  assertEquals(members.map(isTooOld), [true, false, false, false, false]);
+  for (const feature of Object.keys(FEATURES)) {
+    assertEquals(MEMBERS.map((each) => supports(each, feature)), [false, false, false, true]);
+  }
+});
+
+Deno.test("only a member below the oldest peer is too old", () => {
+  assertEquals(MEMBERS.map(isTooOld), [true, false, false, false]);
 });

@@ -125,8 +125,6 @@ export interface ProbeContext {
   readonly memory?: CheckMemory | undefined;
   /** Absent on a node without a state directory. */
   readonly artifacts?: ArtifactAccess | undefined;
-  /** The folder for the backups of `gcheck deploy`; absent without a state directory. */
-  readonly backups?: string | undefined;
   /** Whether a token with `check` permissions has sent the check. `host` then refuses some paths. */
   readonly isConfined?: boolean;
   /** The host without that confinement, for the directories above a path that the check may see. */

@@ -12,7 +12,6 @@ import { DATA_FILES } from "./types/data_file.ts";
 import { DISK } from "./types/disk.ts";
 import { DNS } from "./types/network/dns.ts";
 import { FAILED_UNITS } from "./types/failed_units.ts";
-import { FILE_BACKUP } from "./types/file_backup/type.ts";
 import { FILE_CONTAINS } from "./types/file_contains.ts";
 import { FILE_EQUALS } from "./types/file_equals.ts";
 import { FILE_EXISTS } from "./types/file_exists/type.ts";
@@ -96,7 +95,6 @@ export function checkType(name: string): CheckType | undefined {
  */
 export function findType(check: Probed): CheckType | undefined {
   if (check.type === REBOOT.name) return REBOOT;
-  if (check.type === FILE_BACKUP.name) return FILE_BACKUP;
   if (check.type === FILE_ORIGINAL.name) return FILE_ORIGINAL;
   return check.type === COPY.name && isCopy(check) ? COPY : checkType(check.type);
 }

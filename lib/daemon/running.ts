@@ -13,7 +13,6 @@ import { ReplacedFiles } from "../run/replaced_files.ts";
 import { Runner } from "../run/runner.ts";
 import { shareFiles } from "../runtime/file_shares.ts";
 import {
-  BACKUP_DIRECTORY,
   FINGERPRINT_DIRECTORY,
   PRIVATE_LOG_FILE,
   PURGED_DIRECTORY,
@@ -101,7 +100,6 @@ export function createRunner(core: Core, stores: Stores): Running {
       return { ...files, others: [...files.others ?? [], ...written] };
     },
     ownPaths: runtime.ownPaths,
-    backups: runtime.stateFile({ name, file: BACKUP_DIRECTORY }),
     policy: trust.policy,
     self: common.members.asTarget,
     purge: {

@@ -235,17 +235,10 @@ export class Arbiter {
     return { ...known, problem: truncateUtf8(error.message, REASON_MAX_BYTES).text };
   }
 
-  /**
-   * Whether the arbiters are changing, or differ from those that the caller knows. A caller that sends no
-   * roster is older than 0.3.0, and uses the arbiters named in the definition.
-   */
+  /** Whether the arbiters are changing, or differ from those that the caller knows. */
   #isChanging(schedule: Schedule, roster: string | undefined): boolean {
     const { rosters, seats } = this.#options;
-    const { id, seats: present } = rosters.current(schedule);
-    const { arbiters } = schedule.definition.brakes;
-    const isSame = roster === undefined
-      ? present.length === arbiters.length && present.every(({ name }) => arbiters.includes(name))
-      : roster === id;
+    const isSame = roster === rosters.current(schedule).id;
     return !isSame || seats.currentSeal(schedule) !== undefined;
   }
 

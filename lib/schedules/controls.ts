@@ -6,9 +6,6 @@
  * did not know of a pause. So controls have their own order, their _rank_, and a second map stores a copy of
  * the control with the highest rank, including its signature. Every node derives the same entry for that map
  * from a control, whichever release wrote the control.
- *
- * Members of release 0.2.0 know only the first map. For their sake, a client's pause overrules all concurrent
- * versions there, and a node rewrites an unsigned control that has lost there.
  * @module
  */
 import {
@@ -17,7 +14,6 @@ import {
   type Entry,
   entryOf,
   isNewer,
-  nextContent,
 } from "../cluster/replication/entry.ts";
 import {
   type ChangeListener,
@@ -66,7 +62,7 @@ export class Controls {
       this.#listener(control, false);
     });
     this.#written.onChange((control, isLocal, lost) => {
-      if (!this.#adopt(control)) this.#restore(control);
+      this.#adopt(control);
       this.#listener(control, isLocal, lost);
     });
   }
@@ -81,26 +77,16 @@ export class Controls {
     this.#listener = listener;
   }
 
-  /** Adopts a control unless a known one outranks it. Returns whether it is in effect now. */
-  #adopt(control: Entry | undefined): boolean {
-    if (control?.value === undefined || !isReadable(control)) return false;
+  /** Adopts a control unless a known one outranks it. */
+  #adopt(control: Entry | undefined): void {
+    if (control?.value === undefined || !isReadable(control)) return;
     const best = this.get(control.key);
-    if (best !== undefined && outranks(best, control)) return false;
+    if (best !== undefined && outranks(best, control)) return;
     this.#best.set(control.key, control);
     const copy = toRankedCopy(control);
     const held = this.#ranked.get(control.key);
     const isHigher = isNewer({ ...copy, hash: "" }, held);
     if (isHigher && this.#written.trusts(control)) void this.#ranked.merge(copy);
-    return true;
-  }
-
-  /** Rewrites an unsigned control that lost in the first map. All nodes derive the same entry. */
-  #restore(winner: Entry): void {
-    const { key, writer, value, signature } = this.get(winner.key) ?? winner;
-    if (value === undefined || signature.length > 0) return;
-    const content = nextContent(winner, { collection: CONTROLS, key, writer, value });
-    const entry = entryOf(encodeContent(content));
-    if (this.#written.trusts(entry)) void this.#written.merge(entry);
   }
 }
 

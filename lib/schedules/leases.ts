@@ -407,10 +407,7 @@ export class Leases {
     asked.forEach(async (arbiter) => {
       const answer = await this.#options.calls.call(arbiter, LEASE, request);
       open--;
-      // An arbiter before 0.3.0 knows no rosters, so its vote counts only in generation 0.
-      if (answer.ok && (answer.response.changing !== undefined || roster.generation === 0)) {
-        addVote(votes, arbiter, answer.response);
-      }
+      if (answer.ok) addVote(votes, arbiter, answer.response);
       if (votes.granted >= majority || votes.granted + open < majority) decided.resolve(votes);
     });
     return decided.promise;

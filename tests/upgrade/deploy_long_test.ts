@@ -3,7 +3,6 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { eventually, TestProcess } from "../support/process.ts";
 import { Fleet } from "./fleet.ts";
 import { CURRENT, testLastRelease, testRelease } from "./programs.ts";
-import { supports } from "../../lib/base/features.ts";
 
 const NAMES = ["a", "b"];
 
@@ -66,9 +65,7 @@ testLastRelease(
     }
     await run([...deploy("good last", { own: manage("own", "managed") }), "-batch-size=100%"]);
     const text = await run(["rollback", "app"], 0, CURRENT, "b");
-    const restores = supports(release, "restorations");
-    assertEquals(texts("own"), ["by hand", restores ? "by hand" : "managed"], text);
-    assertEquals(/not rolled back on b: .* older than 0\.9\.0/.test(text), !restores, text);
+    assertEquals(texts("own"), ["by hand", "by hand"], text);
     const before = texts();
     await run([...deploy("good mixed"), "-batch-size=100%"]);
     await upgrade("b");
@@ -88,13 +85,13 @@ testRelease(
     await fleet.add("b", release);
     await fleet.converged();
     const { manage, texts, deploy, run, upgrade } = operate(fleet);
-    assertStringIncludes(await run(deploy("good 1"), 3), "older than 0.8.0: b");
-    assertStringIncludes(await run(deploy("bad").with(0, "plan")), "older than 0.8.0: b");
+    assertStringIncludes(await run(deploy("good 1"), 3), "older than 0.9.0: b");
+    assertStringIncludes(await run(deploy("bad").with(0, "plan")), "older than 0.9.0: b");
     const plan = await fleet.json("a", deploy("bad").with(0, "plan"));
     assertEquals(plan.schedules[0].too_old, ["b"]);
     await run([...deploy("bad"), "-batch-size=100%"], 1);
     await eventually(() => assertEquals(texts(), ["good 1", "good 1"]));
-    const advice = "too old, upgrade to 0.8.0 or later";
+    const advice = "too old, upgrade to 0.9.0 or later";
     assertStringIncludes(await run(["list-members"]), `${advice}: b`);
     await eventually(async () => assertStringIncludes(await run(["status"]), `${advice} (1): b`));
     const marks = async (command: string) => {
@@ -104,7 +101,7 @@ testRelease(
     for (const command of ["list-members", "status"]) {
       assertEquals(await marks(command), [undefined, true]);
     }
-    assertStringIncludes(await run(["status"], 4, CURRENT, "b"), "needs 0.8.0 or later: upgrade");
+    assertStringIncludes(await run(["status"], 4, CURRENT, "b"), "needs 0.9.0 or later: upgrade");
 
     const large = "good".repeat(80_000);
     assertStringIncludes(await run(deploy(large), 2), "upgrade b");

@@ -1,14 +1,14 @@
 /**
  * `deno run -A tests/upgrade/record.ts [PATTERN]`
  *
- * Runs the releases before the last one from the git history, and writes
+ * Runs the releases from the git history, and writes
  * `tests/data/releases/`. A pattern such as `0.5.0` or `0.5.0/holds` selects records. It needs root:
  * namespaces keep the name, kernel, addresses and ids of the machine out of the records.
  * @module
  */
 import { PROJECT } from "../support/programs.ts";
 import { programsOf } from "./programs.ts";
-import { beforeLast, RELEASES } from "./releases.ts";
+import { RELEASES } from "./releases.ts";
 
 const ANONYMOUS = `set -e
   ip link set lo up
@@ -26,7 +26,7 @@ const ANONYMOUS = `set -e
 const [pattern = ""] = Deno.args;
 // The namespace has no network, so the libraries of the releases are downloaded first.
 const versions = new RegExp(`^${pattern.split("/")[0]}`);
-for (const { version } of beforeLast(RELEASES)) {
+for (const { version } of RELEASES) {
   if (versions.test(version)) await programsOf(version);
 }
 const { code } = await new Deno.Command("unshare", {

@@ -1,6 +1,6 @@
 /**
- * Tests against what releases have printed and stored. The last release runs for each test. Those
- * before it ran once, and `tests/data/releases/` has their records, which `record.ts` writes.
+ * Tests against what releases have printed and stored. The last release runs for each test. All
+ * releases ran once, and `tests/data/releases/` has their records, which `record.ts` writes.
  * @module
  */
 import { dirname, join } from "@std/path";
@@ -64,7 +64,7 @@ export function testRecordedOutput<Value>(
   test: OutputTest<Value>,
   { ignore = false } = {},
 ): void {
-  for (const { version } of beforeLast(releases)) {
+  for (const { version } of withRecords(releases)) {
     const file = `${version}/${id}.json`;
     registerRecording(file, async (path) => {
       const value = makePortable(await produce(await programsOf(version)));
@@ -109,10 +109,11 @@ export function testState<Notes>(
   const { id, releases = RELEASES, signed = false } = state;
   const missing = missingForClocks();
   const because = missing === undefined ? "" : ` (skipped: needs ${missing})`;
-  const recorded = beforeLast(releases);
+  const recorded = withRecords(releases);
   // Every run opens the batches of each release, and the oldest and newest record of the other kinds.
   const isEnd = (release: Release) => release === recorded[0] || release === recorded.at(-1);
-  for (const { version } of isFullRun() || id === "batches" ? recorded : recorded.filter(isEnd)) {
+  const usesAll = IS_RECORDING || isFullRun() || id === "batches";
+  for (const { version } of usesAll ? recorded : recorded.filter(isEnd)) {
     const file = `${version}/${id}.tar.gz`;
     registerRecording(file, (path) => recordState(state, version, path));
     Deno.test(
@@ -194,6 +195,11 @@ async function takePlace(id: keyof typeof FIRST_PORTS) {
   const clock = stack.use(new FakeClock());
   const held = stack.move();
   return { directory, port: FIRST_PORTS[id], clock, [Symbol.dispose]: () => held.dispose() };
+}
+
+/** The releases whose records are used. The last one runs live, so only a full run also reads its records. */
+function withRecords(releases: readonly Release[]): readonly Release[] {
+  return IS_RECORDING || isFullRun() ? releases : beforeLast(releases);
 }
 
 function pathOf(file: string): string {

@@ -1,6 +1,6 @@
 /**
  * The releases that this version must stay compatible with. A new release is one more line,
- * and a run of `record.ts` for the release before it.
+ * and a run of `record.ts`.
  * @module
  */
 
@@ -22,6 +22,7 @@ export const RELEASES: readonly Release[] = [
   { version: "0.6.0", commit: "9aa3faf19af9a61a54f3d4d86c9e16177361b60c" },
   { version: "0.7.0", commit: "2f71c1ba089c5ec02498cc8f51e4651f17f4672f" },
   { version: "0.8.0", commit: "3edf813711a1d78966a3eaf8fc890cc779315c02" },
+  { version: "0.9.0", commit: "013b91454f00f55e6121b4c7cc95eaa7c109df4a" },
 ];
 
 /** Those of the releases that must work in one cluster with this version: the last one. */
@@ -29,7 +30,7 @@ export function inMixedClusters(releases: readonly Release[]): readonly Release[
   return releases.filter((release) => release === RELEASES.at(-1));
 }
 
-/** Those of the releases that have records (`records.ts`): all but the last one. */
+/** Those of the releases that are tested only by their records (`records.ts`): all but the last one. */
 export function beforeLast(releases: readonly Release[]): readonly Release[] {
   return releases.filter((release) => release !== RELEASES.at(-1));
 }

@@ -81,7 +81,6 @@ export const PROCESS_RUNNING: CheckType = defineCheckType({
       default: "all",
     }),
   },
-  addedFields: { "0.9.0": ["exact"] },
   conflictIn({ exact, path = "" }) {
     const isWhole = typeof path !== "string" || /^(?:\/|\{\{).*[^/]$/s.test(path);
     if (exact !== true || isWhole) return undefined;

@@ -4,7 +4,7 @@
  */
 import { ApiClient } from "../../api/api_client.ts";
 import type { RequestSource } from "../../api/client.ts";
-import type { Reply, Request } from "../../api/protocol.ts";
+import type { Reply } from "../../api/protocol.ts";
 import { formatAddress } from "../../base/address.ts";
 import { formatDuration } from "../../base/duration.ts";
 import { ERROR_KINDS, UnreachableError, UsageError } from "../../base/errors.ts";
@@ -63,22 +63,6 @@ export async function repliesTo(context: CommandContext, request: RequestSource)
   const replies: Reply[] = [];
   if (await follow(context, request, (reply) => replies.push(reply))) return replies;
   throw makeTimeoutError(context);
-}
-
-/**
- * Like `repliesTo`, for a read-only request. Undefined if the daemon's release does not support the
- * request.
- */
-export async function repliesIfKnown(
-  context: CommandContext,
-  request: Request,
-): Promise<Reply[] | undefined> {
-  try {
-    return await repliesTo(context, request);
-  } catch (error) {
-    if (error instanceof UnreachableError && error.reason === "version") return undefined;
-    throw error;
-  }
 }
 
 /** The typed client of the daemon. Its requests raise as `repliesTo` does. */

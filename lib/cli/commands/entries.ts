@@ -9,7 +9,7 @@ import type { Entry } from "../../cluster/replication/entry.ts";
 import { readBatchSignature } from "../../trust/batch_signature.ts";
 import type { Signer } from "../signed_submission.ts";
 import type { CommandContext, ContextWith } from "./context.ts";
-import { apiOf, repliesIfKnown } from "./daemon_replies.ts";
+import { apiOf, repliesTo } from "./daemon_replies.ts";
 import type { Author } from "../../model/sender.ts";
 import type { MemberReceipt } from "../../api/message_parts.ts";
 
@@ -30,14 +30,14 @@ export function makeConfirmation({ collection, key, hash }: Entry): Request<"con
 
 /**
  * Finds out which members have an entry, without sending it to the daemon. Undefined if the daemon has
- * another version, or lacks `entry_confirmations`.
+ * another version.
  */
 export async function askReceipts(
   context: CommandContext,
   entry: Entry,
 ): Promise<readonly MemberReceipt[] | undefined> {
-  const replies = await repliesIfKnown(context, makeConfirmation(entry));
-  return replies?.find((reply) => reply.type === "entry_confirmed")?.receipts;
+  const replies = await repliesTo(context, makeConfirmation(entry));
+  return replies.find((reply) => reply.type === "entry_confirmed")?.receipts;
 }
 
 /** Removes an entry. If it is already removed, resends the removal to find out which members have it. */

@@ -1,4 +1,6 @@
 import { assertEquals, assertMatch } from "@std/assert";
+import { OLDEST_PEER } from "../../base/features.ts";
+import { VERSION } from "../../base/version.ts";
 import { checkType } from "../../checks/registry.ts";
 import { packTemplate } from "../../checks/templates/packed.ts";
 import { needsReview, reviewForMembers } from "./member_review.ts";
@@ -9,10 +11,11 @@ const onlyIf = (where) => ({ onlyIf: { type: "target", target: { where } } });
 
 Deno.test("a member that lacks a field is named with the release that it needs", async () => {
   const checks = [check("a", { type: "process_running", fields: { comm: "a", exact: true } })];
-  const members = [member("old", "0.8.0"), member("unknown"), member("new", "0.9.0")];
+  const checkType = () => ({ fields: {}, addedFields: { [VERSION]: ["exact"] } });
+  const members = [member("old", OLDEST_PEER), member("unknown"), member("new", VERSION)];
   assertEquals(needsReview(checks, checkType), true);
   assertEquals(await reviewForMembers(checks, {}, members, checkType), [
-    'check "a" has the field exact, which needs gossipcheckd 0.9.0 or later: upgrade old, unknown',
+    `check "a" has the field exact, which needs gossipcheckd ${VERSION} or later: upgrade old, unknown`,
   ]);
   assertEquals(await reviewForMembers(checks, { nodes: ["new"] }, members, checkType), []);
 });

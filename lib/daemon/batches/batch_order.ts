@@ -73,9 +73,7 @@ export function startBatchOrder(options: BatchOrderOptions): BatchOrder {
     batches,
     isUnderway: async ({ id, origin }) => {
       const result = await calls.call(origin.name, IS_UNDERWAY, id);
-      // An origin before 0.2.0 does not order batches. If its batch started on time, later batches may
-      // overlap it.
-      return result.ok ? result.response : result.failure === "unsupported";
+      return result.ok && result.response;
     },
     cutoff: saved && decodeMessage(saved[1], { codec: CUTOFF, what: "the order of batches" }),
     saveCutoff: (cutoff) => void records.put("cutoff", encodeMessage(CUTOFF, cutoff)),

@@ -41,7 +41,7 @@ Deno.test("a member that does not count its old failures is not taken for a heal
   await lab.run("schedule run proxy");
   await lab.world.pass(5_000);
 
-  // The member with both failures reports no number, as one of 0.8.0 does.
+  // The member with both failures reports no number.
   const { countExcused } = Inspector.prototype;
   using cleanup = new DisposableStack();
   cleanup.defer(() => Object.assign(Inspector.prototype, { countExcused }));

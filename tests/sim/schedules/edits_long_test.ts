@@ -10,14 +10,6 @@ import { check, DaemonWorld } from "../simulator/daemons.ts";
 
 const MINUTE = 60_000;
 const paused = (world) => world.running.map(({ daemon }) => daemon.schedules.list()[0].paused);
-/** What a member of release 0.2.0 would make of the entries that each node has. */
-const pausedFor020 = (world) =>
-  world.running.map(({ daemon: { replication } }) => {
-    const [definition, control] = [DEFINITIONS, CONTROLS].map((name) =>
-      replication.find(name).get("base")
-    );
-    return currentControl(definition, control).paused;
-  });
 const lostEdits = async (node) =>
   (await node.history({ edits: true })).events.filter(({ type }) => type === "edit_lost");
 
@@ -48,7 +40,7 @@ async function heal(world) {
 }
 
 for (const [name, client] of Object.entries({ newClient, oldClient })) {
-  Deno.test(`only resume ends the pause of the ${name}, also for members of 0.2.0`, async () => {
+  Deno.test(`only resume ends the pause of the ${name}`, async () => {
     using world = await divided();
     const [n0, n1, n2] = world.daemons;
     await client(world, n0, "pause");
@@ -59,11 +51,11 @@ for (const [name, client] of Object.entries({ newClient, oldClient })) {
     await n1.start();
     await world.add();
     await world.pass(MINUTE);
-    assertEquals([paused(world), pausedFor020(world)], Array(2).fill(Array(5).fill(true)));
+    assertEquals(paused(world), Array(5).fill(true));
     assertEquals(world.repairs, []);
     await client(world, n2, "resume");
     await world.pass(MINUTE);
-    assertEquals([paused(world), pausedFor020(world)], Array(2).fill(Array(5).fill(false)));
+    assertEquals(paused(world), Array(5).fill(false));
   });
 }
 
@@ -73,7 +65,7 @@ Deno.test("a run from a node that missed a resume does not bring the pause back"
   await newClient(world, n0, "resume");
   for (let runs = 0; runs < 3; runs++) await newClient(world, n2, "run");
   await heal(world);
-  assertEquals([paused(world), pausedFor020(world)], Array(2).fill(Array(4).fill(false)));
+  assertEquals(paused(world), Array(4).fill(false));
 });
 
 Deno.test("a resume that did not know of a pause loses, and the history says so", async () => {

@@ -590,7 +590,7 @@ export class WorldDaemon {
         remove: (name) => Promise.resolve(void this.secretFiles.delete(name)),
       }),
       untilAnswered: () => Promise.resolve(),
-      stateFile: ({ file }) => ({ backups: "/backups", purged: "/backups/purged" })[file] ?? file,
+      stateFile: ({ file }) => ({ purged: "/backups/purged" })[file] ?? file,
       openAppendFile: (path) => ({
         append: (line) => {
           if (path === "private.log") return (this.privateLog += line).length;

@@ -9,7 +9,7 @@ import { findUndecodablePaths } from "../../../base/undecodable_names.ts";
 import { utf8Length } from "../../../base/utf8.ts";
 import type { ProbeContext } from "../../check_type.ts";
 
-/** The details of a path. A member without `path_details` reports none. */
+/** The details of a path. */
 export interface PathDetails {
   /** Of a file. */
   readonly sizeBytes?: number;

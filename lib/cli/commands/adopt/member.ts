@@ -5,7 +5,7 @@
 import { createHash } from "node:crypto";
 import { roleRefusal } from "../../../access/caller.ts";
 import { HostError, UsageError } from "../../../base/errors.ts";
-import { isTooOld, supports } from "../../../base/features.ts";
+import { isTooOld } from "../../../base/features.ts";
 import type { FieldValues } from "../../../checks/check_type.ts";
 import { makeDescribingCheck, type NamedThing } from "../../../checks/present_state.ts";
 import type { PathDetails } from "../../../checks/types/file_exists/details.ts";
@@ -67,9 +67,7 @@ export async function describeThings(
 ): Promise<ThingDescription[]> {
   const named = things.map(makeDescribingCheck);
   const checks = named.map((check, at) =>
-    things[at]!.word === "file" && supports(info, "path_details")
-      ? { ...check, fields: { ...check.fields, follow: false } }
-      : check
+    things[at]!.word === "file" ? { ...check, fields: { ...check.fields, follow: false } } : check
   );
   const results = (await dryRunOn(context, { checks, nodes: [info.name], signer })).get(info.name);
   return named.map(({ name, type, fields }) => {

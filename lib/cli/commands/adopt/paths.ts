@@ -6,7 +6,6 @@
 import { join, resolve } from "@std/path";
 import { bytesText } from "../../../base/byte_size.ts";
 import { HostError, UsageError } from "../../../base/errors.ts";
-import { supports } from "../../../base/features.ts";
 import { CHECK_NAME_MAX_BYTES } from "../../../base/limits.ts";
 import { compileExclusions, findExclusionProblem } from "../../../base/path_patterns.ts";
 import { escapedPath, literalPath, unexpandedPart } from "../../../base/paths.ts";
@@ -50,11 +49,6 @@ export async function findEntries(
   named: readonly string[],
 ): Promise<{ entries: AdoptedPath[]; leftOut: Map<string, string> }> {
   const { addsRecursively, excluded = [] } = member.context.settings;
-  if (addsRecursively && !supports(member.info, "path_details")) {
-    throw new UsageError(
-      `flag -recursive: ${member.info.name} is too old for it: upgrade that member, or name each file`,
-    );
-  }
   const problem = findExclusionProblem(excluded, named.map(normalizePath));
   if (problem !== undefined) throw new UsageError(`flag -exclude: ${problem}`);
   const isExcluded = compileExclusions(excluded);

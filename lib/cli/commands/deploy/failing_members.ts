@@ -44,7 +44,7 @@ export class FailingMembers {
   }
 
   /**
-   * Keeps the `excusedChecks` of members as they are before the first stage. A member of 0.8.0 reports none, so
+   * Keeps the `excusedChecks` of members as they are before the first stage. If a member reports none,
    * the failures that `read` has found count for it.
    */
   noteBaselines(nodes: ReadonlySet<string>, excusedChecks: ReadonlyMap<string, number>): void {

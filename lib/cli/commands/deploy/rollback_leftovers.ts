@@ -2,7 +2,7 @@
  * Finds what stays on the members after a `rollback` that has succeeded.
  * @module
  */
-import { firstReleaseWith } from "../../../base/features.ts";
+import { OLDEST_PEER } from "../../../base/features.ts";
 import { listLastingEdits } from "../../../checks/repairs/restoring_checks.ts";
 import {
   isPurging,
@@ -78,8 +78,8 @@ function explainUnrestored(check: Check, results: ResultsByCheck | undefined): s
   const head = `${nameSubject(check)} is not restored`;
   if (results === undefined) return `${head} yet: the member does not answer`;
   const { outcome } = results.get(check.name) ?? {};
-  // Only a member that lacks the feature is not asked about the check.
-  if (!outcome) return `${head}: the member is older than ${firstReleaseWith("restorations")}`;
+  // Only a member that is too old is not asked about the check.
+  if (!outcome) return `${head}: the member is older than ${OLDEST_PEER}`;
   if (outcome.status === "pass") return undefined;
   return outcome.status === "fail" ? `${head} yet` : outcome.reason;
 }

@@ -69,7 +69,6 @@ import {
 } from "./origins.ts";
 import type { GivenVariables } from "../../../language/files/load.ts";
 import { hasFileContent } from "../../../schedules/file_difference.ts";
-import { supports } from "../../../base/features.ts";
 import { makeConfirmation } from "../entries.ts";
 
 /** A schedule of a fleet file, with its checks. */
@@ -234,7 +233,7 @@ export async function planApply(context: ContextOf<"apply">): Promise<PlannedCha
       // Upload even for an unchanged schedule, since the members may have lost its artifacts.
       if (!dryRun) await uploadArtifacts(context, wanted.flatMap(({ draft }) => draft.checks));
       await secrets?.set(steps.map(({ plan }) => plan));
-      const changes = await sendSteps(context, steps, signer, cluster);
+      const changes = await sendSteps(context, steps, signer);
       // A schedule that was rolled back may still use the secrets, so prune them only after a success.
       if (!changes.some(({ failures }) => failures)) await secrets?.prune();
       // Without a name, `apply` only keeps the origins of deployed schedules current.
@@ -303,9 +302,8 @@ async function sendSteps(
   context: ContextOf<"apply">,
   steps: readonly FleetStep[],
   signer: Signer | undefined,
-  cluster: ClusterFacts,
 ): Promise<ScheduleChange[]> {
-  const confirmed = await confirmUnchanged(context, steps, signer, cluster);
+  const confirmed = await confirmUnchanged(context, steps, signer);
   const changes: ScheduleChange[] = [];
   for (const step of steps) {
     const { name, plan, members } = step;
@@ -355,16 +353,11 @@ async function confirmUnchanged(
   context: ContextOf<"apply">,
   steps: readonly FleetStep[],
   signer: Signer | undefined,
-  { members }: ClusterFacts,
 ): Promise<Map<string, ScheduleChange>> {
-  const takesHash = members.some((each) => each.self && supports(each, "entry_confirmations"));
   const unchanged = context.settings.dryRun ? [] : steps.filter(isUnchanged);
   const { client } = sendAhead(
     context,
-    (api) =>
-      unchanged.map(({ plan }) => plan.current.entry!).map((entry) =>
-        api.ask(takesHash ? makeConfirmation(entry) : { type: "put_entry", entry, confirm: true })
-      ),
+    (api) => unchanged.map(({ plan }) => api.ask(makeConfirmation(plan.current.entry!))),
   );
   const confirmed = new Map<string, ScheduleChange>();
   for (const { name, plan } of unchanged) {
