@@ -16,12 +16,14 @@ import { TOKENS } from "../access/token_entry.ts";
 import { WireError } from "../base/errors.ts";
 import { OLDEST_PEER } from "../base/features.ts";
 import { DEPLOYMENTS } from "../deployments/record.ts";
+import { DEPLOYMENT_NOTES } from "../deployments/store.ts";
 import { type Batch, type BatchContent, decodeBatchContent } from "../model/batch.ts";
 import { readBody } from "../model/body.ts";
 import type { BatchId } from "../model/id.ts";
 import type { Order } from "../model/order.ts";
 import type { Sender } from "../model/sender.ts";
 import { SILENCE_COLLECTIONS } from "../silences/entry.ts";
+import { FAILED_CHANGES } from "../schedules/blocked_changes.ts";
 import { CONTROLS } from "../schedules/definition.ts";
 import { RUN_REQUESTS } from "../schedules/run_request.ts";
 import type { Request } from "./protocol.ts";
@@ -30,6 +32,15 @@ import { VERSIONS } from "../deployments/versions.ts";
 
 /** What the daemon knows of a batch; only its sender if the batch has expired. */
 export type KnownBatch = Partial<Pick<Batch, "sender" | "body">>;
+
+/** The collections that only `admin` may read. Their entries may quote files or the output of services. */
+const CONFIDENTIAL: readonly string[] = [
+  TOKENS,
+  DEPLOYMENTS,
+  DEPLOYMENT_NOTES,
+  VERSIONS,
+  FAILED_CHANGES,
+];
 
 /** The collections that the role `operator` may write. None of them contains a command. */
 const OPERATED: readonly string[] = [...SILENCE_COLLECTIONS, CONTROLS, RUN_REQUESTS];
@@ -69,7 +80,7 @@ export function denial(
 function neededRole(request: Request): NeededRole {
   if (request.type === "pause") return PAUSING;
   const isReserved = request.type === "entry"
-    ? [TOKENS, DEPLOYMENTS, VERSIONS].includes(request.collection)
+    ? CONFIDENTIAL.includes(request.collection)
     : request.type === "put_entry" && !OPERATED.includes(request.entry.collection);
   return isReserved ? "admin" : REQUESTS[request.type].role;
 }

@@ -8,8 +8,8 @@ import { equals } from "@std/bytes";
 import { BoundedMap } from "../base/bounded_map.ts";
 import { WireError } from "../base/errors.ts";
 import { encodeContent, entryOf, HASH_BYTES } from "../cluster/replication/entry.ts";
-import type { CommandOutput } from "../model/check.ts";
-import { type ActionTexts, withLineEnd } from "../model/excerpts.ts";
+import type { ActionResult, CommandOutput } from "../model/check.ts";
+import { readPublicOutput, withLineEnd } from "../model/excerpts.ts";
 import { withoutContent, withoutDifference } from "../model/reason_patterns.ts";
 import { checkForViewers } from "../checks/fields/private_fields.ts";
 import { HIDDEN, hiddenCommand } from "../model/passwords.ts";
@@ -79,7 +79,7 @@ export class ReplyFilter {
       return items.some((each, index) => each !== value[index]) ? items : value;
     }
     let result =
-      (shape === VISIBILITY.Action ? withoutExcerpts(value as ActionTexts) : value) as Fields;
+      (shape === VISIBILITY.Action ? withoutExcerpts(value as ActionResult) : value) as Fields;
     if (shape === VISIBILITY.Outcome) result = hidePrivateSpan(result);
     const change = (field: string, hide: (value: never) => unknown) => {
       if (result[field] === undefined) return;
@@ -115,11 +115,14 @@ export class ReplyFilter {
   }
 }
 
-function withoutExcerpts(action: ActionTexts): ActionTexts {
+function withoutExcerpts(action: ActionResult): ActionResult {
   const { excerpts, ...open } = action;
   if (excerpts === undefined) return action;
   const notices = [...new Set(excerpts.map(({ kind }) => NOTICES[kind]))];
-  const output = notices.reduce((text, notice) => withLineEnd(text) + notice, action.output);
+  const output = notices.reduce(
+    (text, notice) => withLineEnd(text) + notice,
+    readPublicOutput(action),
+  );
   return { ...open, output };
 }
 

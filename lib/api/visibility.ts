@@ -13,7 +13,7 @@ export type Hiding =
   | "notice"
   /** The command, with any recognizable passwords removed. */
   | "passwords"
-  /** The reason, without quoted file content and without file digests. */
+  /** The reason, without quoted file content, file digests and the output of services. */
   | "content"
   /** The text before a file's diff. */
   | "difference"
@@ -174,9 +174,9 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   Repair: { open: "schedule atMs deployment isRolledBack", parts: { result: "Result" } },
   Event: {
     open:
-      "type atMs node schedule reason change seenBy kind name version signer detail check nodes deployment isRolledBack",
+      "type atMs node schedule reason change seenBy kind name version signer check nodes deployment isRolledBack",
     parts: { result: "Result", author: "Author", silence: "SilenceEdit" },
-    admin: { id: "digest" },
+    admin: { id: "digest", detail: "content" },
   },
   SilenceEdit: { open: "kind subject recurrence fromMs untilMs" },
   AvailabilityRow: { open: "schedule check bar" },
@@ -214,7 +214,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   },
   Deployment: {
     open:
-      "id started_at ended_at user token source commit comment outcome ending cause rollback shortfall",
+      "id started_at ended_at user token source commit comment outcome ending rollback shortfall",
     parts: {
       schedules: "DeploymentSchedule",
       not_recovered: "DeploymentRemark",
@@ -222,7 +222,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
       failures: "DeploymentRemark",
       left_out: "DeploymentRemark",
     },
-    admin: { log: "all" },
+    admin: { cause: "content", error_line: "all", log: "all" },
   },
   DeploymentRemark: { open: "schedule check count nodes", admin: { reason: "all" } },
   DeploymentSchedule: {

@@ -1,13 +1,15 @@
 /**
- * The cause of an abort: the error of a repair or of a service, rather than its symptoms.
+ * The cause of an abort: the error of a repair or of a service, rather than its symptoms. Every token and
+ * receiver reads it, so the output of a service or of `validate` goes into separate fields for `admin`.
  * @module
  */
 import { truncateUtf8 } from "../base/utf8.ts";
 import { type CheckResult, isSuccess } from "../model/check.ts";
 import { readPublicReason } from "../model/private_span.ts";
 import { withoutContent } from "../model/reason_patterns.ts";
+import type { CrashLog } from "../run/change/service_log.ts";
 import { withCauseFirst, withPlainShellName } from "../status/cause.ts";
-import { describeActionError } from "../status/failure_text.ts";
+import { describeActionError, OUTPUT_HINT } from "../status/failure_text.ts";
 import type { DeployFailure } from "./next.ts";
 import { CAUSE_MAX_BYTES } from "./record.ts";
 import type { NewFailure } from "./report.ts";
@@ -15,11 +17,14 @@ import type { NewFailure } from "./report.ts";
 const LOG_LINES = 20;
 const LOG_LINE_BYTES = 300;
 
+/** The output of a failed service, which only `admin` may read. */
+export type ServiceQuotes = Pick<NewFailure, "errorLine" | "log">;
+
 /** What explains a failure. */
-export type FailureEvidence = Pick<NewFailure, "error" | "log">;
+export type FailureEvidence = Pick<NewFailure, "error"> & ServiceQuotes;
 
 /** The failure that explains the most. */
-export function findCulprit(failures: readonly DeployFailure[]): DeployFailure | undefined {
+function findCulprit(failures: readonly DeployFailure[]): DeployFailure | undefined {
   return failures.find(({ error, log }) => error ?? log) ?? failures[0];
 }
 
@@ -31,7 +36,15 @@ export function describeCause(failures: readonly DeployFailure[]): string {
   const head = check === undefined
     ? `${node} did not pass`
     : `${schedule}/${check} failed on ${node}`;
-  return truncateUtf8(error ? `${head}: ${error}` : head, CAUSE_MAX_BYTES).text;
+  // The error from a member of 0.9.0 may quote its service.
+  const cause = withoutContent(error ? `${head}: ${error}` : head);
+  return truncateUtf8(cause, CAUSE_MAX_BYTES).text;
+}
+
+/** The output of the culprit's service, for the record of a deployment. Only `admin` may read it. */
+export function quoteCulprit(failures: readonly DeployFailure[]): ServiceQuotes {
+  const { errorLine, log } = findCulprit(failures) ?? {};
+  return { errorLine, log };
 }
 
 /** Why a repair has failed. A later `result` has no output, so the last `repair` is preferred. */
@@ -40,27 +53,38 @@ export function explainRepair(
   repair: CheckResult | undefined,
 ): FailureEvidence {
   const failed = repair?.action && !isSuccess(repair.outcome) ? repair : result;
-  const { action, outcome, errorLine, isUndone, validateOutput } = failed;
-  const text = action?.excerpts?.find(({ kind }) => kind === "service_log")?.text;
-  // The reason of a service's change names the step that has failed, and not why the change began.
-  const isChange = isUndone || errorLine !== undefined || validateOutput !== undefined;
-  if (isChange) return explainByLog(readPublicReason(outcome), { text, errorLine });
-  const error = action?.end.type === "refused" ? undefined : describeActionError(failed);
+  const { action, errorLine, validateOutput } = failed;
+  const error = describeRepairError(failed);
   if (error === undefined) return {};
-  return explainByLog(`its repair ended with ${withoutContent(withPlainShellName(error))}`, {
-    text,
-  });
+  const text = action?.excerpts?.find(({ kind }) => kind === "service_log")?.text;
+  return makeEvidence([error, (text || validateOutput) && OUTPUT_HINT], { text, errorLine });
 }
 
-/** Adds the output of a service to a public `summary`. Only its `errorLine` is public too. */
-export function explainByLog(
-  summary: string,
-  { text = "", errorLine = "" }: { text?: string | undefined; errorLine?: string | undefined },
+/** Adds the end of a service to the public `summary` of a check that it has caused to fail. */
+export function explainCrash(summary: string, crash: CrashLog): FailureEvidence {
+  return makeEvidence([crash.exit, summary, `see "journalctl -u ${crash.unit}"`], crash);
+}
+
+function describeRepairError(failed: CheckResult): string | undefined {
+  const { action, outcome, isUndone, validateOutput } = failed;
+  const reason = readPublicReason(outcome);
+  // The reason of a service's change names the step that has failed, and not why the change began.
+  if (isUndone || validateOutput !== undefined) return reason;
+  const error = action?.end.type === "refused" ? undefined : describeActionError(failed);
+  if (error === undefined) return undefined;
+  const failure = `its repair failed (${withoutContent(withPlainShellName(error))})`;
+  // If the error is in the log of a service, the reason at least names that service.
+  return action?.excerpts ? `${failure}; ${reason}` : failure;
+}
+
+function makeEvidence(
+  publicParts: readonly (string | undefined)[],
+  { text = "", errorLine }: { text?: string | undefined; errorLine?: string | undefined },
 ): FailureEvidence {
-  const error = summary.includes(errorLine) ? summary : `${errorLine} (${summary})`;
   const lines = text.split("\n").filter(Boolean).slice(-LOG_LINES);
   return {
-    error: truncateUtf8(error, CAUSE_MAX_BYTES).text,
+    error: truncateUtf8(publicParts.filter(Boolean).join("; "), CAUSE_MAX_BYTES).text,
+    ...errorLine && { errorLine },
     ...lines.length > 0 && { log: lines.map((line) => truncateUtf8(line, LOG_LINE_BYTES).text) },
   };
 }

@@ -3,6 +3,7 @@
  * @module
  */
 import { truncateUtf8 } from "../base/utf8.ts";
+import { withoutContent } from "../model/reason_patterns.ts";
 import { listVersionChanges } from "../schedules/file_difference.ts";
 import { REPAIR_NEWS_MS } from "../status/fleet_model.ts";
 import type {
@@ -50,20 +51,21 @@ export function listHistory(host: Host, id: string | undefined): DeploymentRecor
 export function listEnds(host: Host): DeploymentEnd[] {
   return host.store.all().flatMap((deployment) => {
     // The time of the decision identifies the message, also for a sender of 0.8.0.
-    const { endedAtMs: atMs = 0, steps, rollbackEnd, commitEnd } = deployment;
+    const { endedAtMs: atMs = 0, steps, cause, errorLine, rollbackEnd, commitEnd } = deployment;
     if (host.clock.wallMs() - atMs > REPAIR_NEWS_MS) return [];
     // Its client is still making the final plan.
     if (deployment.state === "committed" && host.store.isLive(deployment.id)) return [];
     const [node] = steps.flatMap(({ stages }) => stages?.[0]?.nodes ?? []);
     const open = {
       ...deployment,
+      cause: cause && withoutContent(cause),
       rollbackEnd: rollbackEnd && withoutReasons(rollbackEnd),
       commitEnd: commitEnd && withoutReasons(commitEnd),
     };
     const record = describe(open, host);
     if (node === undefined || !hasDeploymentEnded(record)) return [];
     const isRoutine = labelDeployment(record).tone === "pass";
-    return { atMs, node, reason: summarizeDeployment(record), isRoutine };
+    return { atMs, node, reason: summarizeDeployment(record), isRoutine, errorLine };
   });
 }
 
@@ -79,6 +81,7 @@ function describe(deployment: Deployment, host: Host): DeploymentRecord {
     started_at: isoTime(atMs),
     ended_at: hasEnded && endedAtMs !== undefined ? isoTime(endedAtMs) : undefined,
     ...{ user, token, source, commit, comment, ...state, cause },
+    error_line: deployment.errorLine,
     not_recovered: rollbackEnd?.failures,
     not_rolled_back: (rollbackEnd ?? commitEnd)?.lasting,
     ...isRollback && { rollback: true },

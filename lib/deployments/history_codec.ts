@@ -36,6 +36,7 @@ export const DEPLOYMENT_RECORD: Codec<DeploymentRecord> = record<DeploymentRecor
     ]),
   ),
   cause: optional(TEXT),
+  error_line: optional(TEXT),
   log: optional(list(TEXT)),
   not_recovered: optional(DEPLOYMENT_REMARKS),
   not_rolled_back: optional(DEPLOYMENT_REMARKS),

@@ -103,12 +103,14 @@ export interface Deployment {
   readonly turn: number;
   /** `continued`: a later deployment has taken over all its stages. */
   readonly state: "running" | "committed" | "aborted" | "continued";
-  /** Why it was aborted. Like an alert, it quotes no content of files. */
+  /** Why it was aborted. One of 0.9.0 may quote a service, so publish it through `withoutContent`. */
   readonly cause?: string | undefined;
   /** The schedules that the abort has withdrawn, or has prevented from being sent. */
   readonly rolledBack: readonly string[];
   /** The last lines of the service that has caused the abort. Only for `admin`. */
   readonly log?: readonly string[] | undefined;
+  /** The error of that service or of its `validate`, as in `CheckResult`. */
+  readonly errorLine?: string | undefined;
   /** Present once the members have rolled back those schedules. */
   readonly rollbackEnd?: RollbackEnd | undefined;
   /** Present if it was committed, and has left something undone. */
@@ -156,6 +158,7 @@ export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
   cause: optional(text({ max: CAUSE_MAX_BYTES })),
   rolledBack: list(SCHEDULE_NAME),
   log: optional(list(text({ max: CAUSE_MAX_BYTES }))),
+  errorLine: optional(text({ max: CAUSE_MAX_BYTES })),
   rollbackEnd: optional(ROLLBACK_END),
   commitEnd: optional(COMMIT_END),
 });

@@ -46,6 +46,8 @@ export interface NewFailure {
   readonly summary?: string | undefined;
   /** The error of its repair or of its service, which every token may read. */
   readonly error?: string | undefined;
+  /** As in `CheckResult`. */
+  readonly errorLine?: string | undefined;
   /** The last lines of that service. */
   readonly log?: readonly string[] | undefined;
 }
@@ -148,6 +150,7 @@ const REGRESSIONS = list(record<NewFailure>({
   isFlaky: optional(boolean),
   summary: optional(TEXT),
   error: optional(TEXT),
+  errorLine: optional(TEXT),
   log: optional(list(TEXT)),
 }));
 

@@ -38,7 +38,7 @@ import { createHash } from "node:crypto";
 import { ROLLBACK_END, type RollbackEnd, withoutReasons } from "./recovery.ts";
 
 /** The collection of the notes. A lease has the key `ID`, an abort `ID/FIRST_SCHEDULE`, and its end `ID/`. */
-const NOTES = "deployment_notes";
+export const DEPLOYMENT_NOTES = "deployment_notes";
 /** This many of the newest records are always stored. */
 export const RECENT = 100;
 /** A note may arrive before its record, so it is stored for this long without one. */
@@ -79,7 +79,7 @@ export class DeploymentStore {
   constructor({ replication, clock }: { replication: Pick<Replication, "map">; clock: Clock }) {
     this.#clock = clock;
     this.#notes = replication.map({
-      name: NOTES,
+      name: DEPLOYMENT_NOTES,
       maxKeys: KEYS_MAX,
       refusal: (entry) => readNote(entry) ? undefined : "it is not the note of a deployment",
       isObsolete: (entry) =>

@@ -2,6 +2,7 @@
  * Finds the deployments that need an operator. `gcheck status` shows them, and they raise a warning.
  * @module
  */
+import { withoutContent } from "../model/reason_patterns.ts";
 import type { DeploymentWarning } from "../status/schedule_model.ts";
 import type { DeploymentHost } from "./member/host.ts";
 import type { Deployment } from "./record.ts";
@@ -33,7 +34,7 @@ export function findWarnings(
       warnings.set(staged, { nodes, reason: describeAbandoned(deployment, staged) });
     } else if (overruled && names.length > 0) {
       const reason = `${nameDeployment(deployment)} was completed while a member was rolling it ` +
-        `back, because ${overruled.cause}; all members have the new version`;
+        `back, because ${withoutContent(overruled.cause ?? "")}; all members have the new version`;
       warnings.set(names.at(-1)!, { nodes: [overruled.node], reason });
     }
   }
@@ -41,7 +42,8 @@ export function findWarnings(
 }
 
 function describeAbandoned(deployment: Deployment, schedule: string): string {
-  const { state, cause } = deployment;
+  const { state } = deployment;
+  const cause = withoutContent(deployment.cause ?? "");
   const end = `run "gcheck schedule rollback ${schedule}"`;
   return `${nameDeployment(deployment)} has lost its client` +
     (state === "aborted"

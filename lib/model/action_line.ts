@@ -6,7 +6,7 @@
 import { findErrorLine, namesError } from "../base/error_line.ts";
 import { truncateUtf8, utf8Length } from "../base/utf8.ts";
 import type { ActionResult } from "./check.ts";
-import { splitOutput, wholeOutput } from "./excerpts.ts";
+import { readPublicOutput, splitOutput, wholeOutput } from "./excerpts.ts";
 
 /** The line that replaces the dropped lines. */
 const GAP = "…\n";
@@ -20,7 +20,9 @@ const UNIT_ROUTINE = [
  * The line that represents the output of an action: the line with its error, or else the last line. A dry run
  * has none, because its output is a list that `words` already summarizes.
  */
-export function actionLine({ end, output }: ActionResult): string {
+export function actionLine(action: ActionResult): string {
+  const { end } = action;
+  const output = readPublicOutput(action);
   if (end.type === "would_run") return "";
   const hasRun = end.type === "exited" && end.code === 0;
   return hasRun ? lastLine(output) : failureLine(output);
@@ -28,7 +30,7 @@ export function actionLine({ end, output }: ActionResult): string {
 
 /** Like `actionLine`, for a client that shows a reply. The line may come from an excerpt. */
 export function shownActionLine(action: ActionResult): string {
-  return actionLine({ ...action, output: wholeOutput(action) });
+  return actionLine({ ...action, output: wholeOutput(action), excerpts: undefined });
 }
 
 /** The line that represents the output of a failed action. */

@@ -335,8 +335,8 @@ export interface CheckResult {
   /** Set if the check fails because the change of its service was rolled back, in this run or before. */
   readonly isUndone?: boolean;
   /**
-   * In a schedule: the line of `validateOutput`, or of the log of its service, that its alert quotes. Absent
-   * if a file of that service is confidential.
+   * In a schedule: the error in `validateOutput` or in the log of its service, for `admin` and for receivers
+   * with `error_line`. Absent if a file of that service is confidential.
    */
   readonly errorLine?: string;
   /** Set if the `copy` of a file has changed it, or would change it in a dry run. */

@@ -55,6 +55,19 @@ export function splitOutput(whole: string): ActionTexts {
   return { output: differenceAt === -1 ? before : before.slice(0, differenceAt), excerpts };
 }
 
+/**
+ * The output of an action for roles other than `admin`, and for alerts. After the failed start of a service,
+ * releases up to 0.9.0 have one line of its log there.
+ */
+export function readPublicOutput(action: ActionTexts & { readonly droppedBytes: number }): string {
+  const { output, excerpts, droppedBytes } = action;
+  const log = excerpts?.find(({ kind }) => kind === "service_log");
+  const line = output.trim();
+  if (log === undefined || line.includes("\n")) return output;
+  // A truncated log may have lost that line.
+  return droppedBytes > 0 || log.text.includes(line) ? "" : output;
+}
+
 /** Appends a newline to a string, unless it is empty or already ends with one. */
 export function withLineEnd(text: string): string {
   return text === "" || text.endsWith("\n") ? text : `${text}\n`;

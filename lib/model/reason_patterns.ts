@@ -155,6 +155,15 @@ const MATCHER_ERROR = /(?<=: content cannot be compared: ).*/s;
 /** The output of `validate` in the reason of an older result, which has no `validateOutput`. */
 const VALIDATE_WORDS = /(?<=not written: validate exited with \d+: ).*/s;
 /**
+ * Where releases up to 0.9.0 quote a journal or `validate`: in the cause of a deployment, and after a failed
+ * command of a change. They word the start of a service like any other repair.
+ */
+const SERVICE_WORDS = [
+  /( failed on [^\n]{1,255}?: \S{1,255} wrote: ).*/s,
+  /(: its repair ended with [^:]{1,40}: ).*/s,
+  /(\bthe (?:restart|reload|start|stop|repair)(?: of (?:"(?:[^"\\]|\\.){1,255}"|\S{1,255}))? (?:failed with|timed out)[^:;()]{0,40}: ).*/s,
+];
+/**
  * The error of a template, which may quote any of its values. Only the messages about a missing name and
  * about the list of members are known to quote none.
  */
@@ -170,11 +179,12 @@ const EMPTY_TARGET =
 const DIGEST = /(?<=\b(?:stdin|script|folder):)[0-9a-f]{16,64}/g;
 
 /**
- * Hides the content of a file, its digest and its values in a reason or in the command of a result. This
- * applies to every role except `admin`, and to notifications. It follows `hidePrivateSpan`, for the results
- * of older members and for plain strings (see `embedReason`).
+ * Hides the content of a file, its digest, its values and the output of a service in a reason or a command.
+ * This applies to every role except `admin`, and to notifications. It follows `hidePrivateSpan`, for the
+ * results of older members and for plain strings (see `embedReason`).
  */
-export function withoutContent(reason: string): string {
+export function withoutContent(whole: string): string {
+  const reason = SERVICE_WORDS.reduce((text, words) => text.replace(words, `$1${HIDDEN}`), whole);
   if (!/content |stdin:|script:|folder:|validate |template /.test(reason)) return reason;
   return withoutQuotedContent(reason)
     .replace(VALIDATE_WORDS, HIDDEN).replace(TEMPLATE_ERROR, HIDDEN)

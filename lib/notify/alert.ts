@@ -31,6 +31,10 @@ export interface Incident {
   readonly id: number;
   readonly node: string;
   readonly reason: string;
+  /** As in `CheckResult`. `selectIncidents` appends it to the reason if the receiver asks for it. */
+  readonly errorLine?: string | undefined;
+  /** Set if the reason ends with `errorLine`, which a message must not cut. */
+  readonly hasErrorLine?: true;
   /** The worst severity that has lasted long enough to alert. If none has, the severity of the last run. */
   readonly severity: Severity;
   /** The end of a repair, which distinguishes the repairs on one member. */

@@ -10,8 +10,8 @@
  *   missing.
  * - Each receiver has at most three senders, and other nodes do not read the status for it. During a
  *   partition, each side may have its own three. A node without receivers or a heartbeat sets no timer.
- * - Reasons lose their private spans, and so whatever they quote from managed files. An alert may
- *   still quote one line of a failed service's output (`errorLine`).
+ * - Reasons lose their private spans, and so whatever they quote from managed files. Only a receiver with
+ *   `error_line` gets a line of a failed service's output.
  * - The heartbeat is not called while the cluster cannot alert, for example because a receiver is down.
  * @module
  */

@@ -86,6 +86,8 @@ export type Receiver = Destination & {
   readonly perMember?: number;
   /** Whether it gets the outcome of a deployment in place of its repairs. */
   readonly summarizesDeploys?: boolean;
+  /** Whether reasons quote the error of a service or of its `validate`, which is otherwise only for `admin`. */
+  readonly getsErrorLines?: boolean;
   /** The maximum size of a text. */
   readonly textBytes?: number;
 };
@@ -154,7 +156,7 @@ function parseReceiver(item: Item): Receiver {
   if (kind === undefined || other !== undefined) {
     throw new UsageError(`expected exactly one of the keys ${RECEIVER_KINDS.join(", ")}`);
   }
-  const known = ["name", kind, "severity", "match", "deploys", ...KEYS[kind]];
+  const known = ["name", kind, "severity", "match", "deploys", "error_line", ...KEYS[kind]];
   const unknown = Object.keys(item).find((key) => !known.includes(key));
   if (unknown !== undefined) {
     const hint = nearWord(unknown, known) ?? known.join(", ");
@@ -165,7 +167,8 @@ function parseReceiver(item: Item): Receiver {
     ...("ca_file" in item && { caFile: field(item, "ca_file", parseCaFile) }),
     ...("match" in item && { match: withSource("match", () => parseMatch(item.match)) }),
     ...("deploys" in item && field(item, "deploys", isSummary) && { summarizesDeploys: true }),
-    ...("split" in item && { split: parseSplit(item.split) }),
+    ...("error_line" in item && { getsErrorLines: parseSwitch(item, "error_line") }),
+    ...("split" in item && { split: parseSwitch(item, "split") }),
     ...("per_member" in item && { perMember: parsePerMember(item), split: true }),
     ...("text_limit" in item && { textBytes: parseTextLimit(item.text_limit) }),
     ...("timeout" in item && { timeoutMs: field(item, "timeout", parseTimeout) }),
@@ -259,9 +262,10 @@ function parseHeaders(value: unknown): Record<string, string> {
   );
 }
 
-function parseSplit(value: unknown): boolean {
+function parseSwitch(item: Item, key: string): boolean {
+  const value = item[key];
   if (typeof value === "boolean") return value;
-  throw new UsageError(`split: bad value ${JSON.stringify(value)}: expected true or false`);
+  throw new UsageError(`${key}: bad value ${JSON.stringify(value)}: expected true or false`);
 }
 
 function isSummary(text: string): boolean {

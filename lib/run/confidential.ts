@@ -51,7 +51,7 @@ export function isConfidential(
  * Who may read the output of a service or of its `validate` command:
  * - `member`: the output stays in the member's private log.
  * - `admin`: the result contains it, but only the role `admin` sees it.
- * - `alerts`: as `admin`, and alerts also quote one line of it.
+ * - `alerts`: as `admin`, and a receiver with `error_line` gets one line of it.
  */
 export type Audience = "member" | "admin" | "alerts";
 

@@ -6,20 +6,18 @@
  */
 import {
   ACTION_OUTPUT_MAX_BYTES,
-  ERROR_LINE_MAX_BYTES,
   PERFORMANCE_MAX_BYTES,
   REASON_MAX_BYTES,
   VALIDATE_OUTPUT_MAX_BYTES,
 } from "../base/limits.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import { checkType } from "../checks/registry.ts";
-import { findManagedPath, findRepair, followingAction } from "../checks/repairs/traits.ts";
+import { findManagedPath, findRepair } from "../checks/repairs/traits.ts";
 import { redact, type Redacted } from "../checks/secrets/redactor.ts";
 import { listConfidentialLines, type Revealed } from "../checks/secrets/secrets.ts";
-import { failureLine, journalLine } from "../model/action_line.ts";
 import type { ActionEnd, ActionResult, Check, CheckResult } from "../model/check.ts";
 import { listAwaited } from "../model/dependencies.ts";
-import { splitOutput, wholeOutput } from "../model/excerpts.ts";
+import { SERVICE_LOG_HEAD, splitOutput, wholeOutput } from "../model/excerpts.ts";
 import { withoutStaleCodes } from "../model/outcome_code.ts";
 import { truncatePerformance } from "../model/performance.ts";
 import { withoutQuotedContent } from "../model/reason_patterns.ts";
@@ -35,25 +33,13 @@ import {
 } from "./confidential.ts";
 import { hasSucceeded } from "./ended_action.ts";
 import { type PrivateLog, UNKEPT_OUTPUT } from "./private_log.ts";
+import { ServiceOutput, type SortedOutput } from "./service_output.ts";
 import type { RunAudit, RunAuditEntry, RunContext } from "./types.ts";
 
 /** The part of a `Task` that the redaction needs. */
 interface RedactedTask extends JudgedTask {
   readonly pipeline: JudgedTask["pipeline"] & { readonly privateLog?: PrivateLog | undefined };
   readonly run: Pick<RunContext, "id" | "schedule">;
-}
-
-/** The output of a failed service, or of its `validate` command. */
-export interface ServiceOutput {
-  /** `validate`, or the name of the unit. */
-  readonly source: string;
-  readonly text: string;
-}
-
-/** The parts of a `ServiceOutput` that may leave the member: `text` for `admin`, and `errorLine` for alerts. */
-export interface SortedOutput {
-  readonly text: string;
-  readonly errorLine?: string;
 }
 
 /** Redacts a string, and truncates it to `maxBytes`. */
@@ -115,31 +101,24 @@ export class RunRedactor {
     return findAudience([...tasks, ...files]);
   }
 
-  /**
-   * Returns the parts of a service's output that a result may contain: `text` for the role `admin`, and in a
-   * schedule `errorLine` for alerts.
-   */
+  /** Returns the parts of a service's output that a result may contain. */
   serviceOutput(
     { pipeline: { privateLog }, run: { schedule, id }, check }: RedactedTask,
     audience: Audience,
-    { source, text: whole }: ServiceOutput,
+    output: ServiceOutput,
   ): SortedOutput {
-    const text = this.text(whole);
-    if (text.trim() === "") return { text };
-    if (audience === "member") {
-      const heading = `${schedule ?? id}/${check.name}, ${source}`;
-      return { text: `${privateLog?.keep(heading, text) ?? UNKEPT_OUTPUT}\n` };
-    }
-    if (audience === "admin" || schedule === undefined) return { text };
-    const cause = journalLine(text);
-    if (cause === "") return { text };
-    const line = `${this.text(source)} wrote: ${cause}`;
-    return { text, errorLine: truncateUtf8(line, ERROR_LINE_MAX_BYTES).text };
+    const heading = `${schedule ?? id}/${check.name}, ${output.source}`;
+    return output.sort({
+      // A batch raises no alert.
+      audience: audience === "alerts" && schedule === undefined ? "admin" : audience,
+      redact: (text) => this.text(text),
+      keep: (text) => privateLog?.keep(heading, text) ?? UNKEPT_OUTPUT,
+    });
   }
 
   /** Redacts the result of a check, so that it may be stored and sent. */
   result(task: RedactedTask, whole: CheckResult): CheckResult {
-    const result = this.#withServiceLog(task, withoutConfidentialText(task, whole));
+    const result = withoutConfidentialText(task, this.#withServiceLog(task, whole));
     const { outcome, action, output, performance, validateOutput } = result;
     const keepsUnasked = output && task.check.isOutputUnasked && outcome.status !== "pass";
     const values = action || keepsUnasked ? this.#listAll() : [...this.#secrets];
@@ -165,28 +144,30 @@ export class RunRedactor {
   }
 
   /**
-   * If the repair of a service fails, its output contains the service's log. Moves that log into an excerpt,
-   * which only `admin` sees. One line stays in the output for alerts, but not if the service depends on a
-   * confidential file.
+   * If the start of a service fails, its output ends with the service's log, which only `admin` sees. If the
+   * service depends on a confidential file, that applies to the whole output of its repair.
    */
   #withServiceLog(task: RedactedTask, result: CheckResult): CheckResult {
-    const { check } = task;
     const { action } = result;
-    const hasFailed = action && action.output !== "" && !action.excerpts && !hasSucceeded(action) &&
-      !result.isUndone;
-    if (!hasFailed || action.end.type === "would_run" || !findRepair(check)?.service) return result;
+    // A change has sorted its output already.
+    const isRaw = action && action.output !== "" && !action.excerpts && !result.isUndone;
+    const hasFailed = isRaw && !hasSucceeded(action) && action.end.type !== "would_run";
+    if (!hasFailed || !findRepair(task.check)?.service) return result;
     const audience = this.audience([task]);
-    const line = audience === "alerts" ? failureLine(action.output) : "";
-    // The output may also come from the check's own action.
-    if (line && (followingAction(check) || line === action.output.trim())) return result;
-    const written = { source: "its repair", text: action.output };
-    const { text } = this.serviceOutput(task, audience, written);
-    const texts = {
-      output: line && `${line}\n`,
-      excerpts: [{ kind: "service_log", text }],
-    } as const;
-    const droppedBytes = audience === "member" ? 0 : action.droppedBytes;
-    return { ...result, action: { ...action, ...texts, droppedBytes } };
+    const logAt = audience === "alerts" ? action.output.indexOf(SERVICE_LOG_HEAD) : 0;
+    if (logAt === -1) return result;
+    const log = new ServiceOutput("its repair", action.output.slice(logAt));
+    const { text, errorLine } = this.serviceOutput(task, audience, log);
+    return {
+      ...result,
+      ...errorLine && { errorLine },
+      action: {
+        ...action,
+        output: action.output.slice(0, logAt),
+        ...text && { excerpts: [{ kind: "service_log", text }] },
+        droppedBytes: audience === "member" ? 0 : action.droppedBytes,
+      },
+    };
   }
 
   #listConfidential(): readonly Check[] {

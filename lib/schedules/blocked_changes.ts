@@ -57,7 +57,8 @@ import { watchUnits } from "./late_failures.ts";
 import { hashCheck } from "./repair_log.ts";
 import type { ServingMemory } from "./serving_memory.ts";
 
-const MAP_NAME = "schedule_undone";
+/** The collection of the changes that were rolled back. */
+export const FAILED_CHANGES = "schedule_undone";
 /** How long a member waits for the arbiters to store an entry, or to send one. */
 const ARBITERS_WAIT_MS = 3_000;
 /** Maximum attempts of a change whose failures were all inconclusive, and the first delay, which doubles. */
@@ -180,7 +181,7 @@ export class BlockedChanges {
   constructor(options: BlockedChangesOptions) {
     this.#options = options;
     this.#map = options.replication.map({
-      name: MAP_NAME,
+      name: FAILED_CHANGES,
       maxKeys: KEYS_MAX,
       refusal: ({ value }) =>
         value && !tryDecode(FAILED_CHANGE, value) ? "its value is malformed" : undefined,
@@ -265,7 +266,7 @@ export class BlockedChanges {
   }
 
   async refresh(schedule: Schedule, change: ChangeSubject): Promise<void> {
-    const wanted = { name: MAP_NAME, key: makeKey(schedule, change) };
+    const wanted = { name: FAILED_CHANGES, key: makeKey(schedule, change) };
     await this.#askArbiters(schedule, (name) => this.#options.replication.pull(name, wanted));
     this.#foundWithLease.set(wanted.key, this.#map.get(wanted.key)?.hash);
   }

@@ -6,6 +6,9 @@ import { actionLine } from "../model/action_line.ts";
 import { type CheckResult, endText } from "../model/check.ts";
 import { embedReason } from "../model/private_span.ts";
 
+/** Follows a reason in place of the output of a service or of `validate`, which only `admin` may read. */
+export const OUTPUT_HINT = 'see "gcheck history -v"';
+
 /**
  * The reason of a failed check. If its action has failed too, the result starts with `describeActionError`.
  */

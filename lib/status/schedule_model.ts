@@ -103,6 +103,8 @@ export interface DeploymentEnd {
   readonly reason: string;
   /** Whether it has succeeded, and has left nothing to do. */
   readonly isRoutine: boolean;
+  /** As in `CheckResult`. */
+  readonly errorLine?: string | undefined;
 }
 
 /** Why a deployment needs an operator, and the members that it concerns. */

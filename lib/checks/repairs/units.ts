@@ -39,7 +39,7 @@ for retries in 2 1 0; do
   while [ "$(systemctl is-active -- "$2")" = deactivating ]; do sleep 1; done
 done
 journalctl --sync 2>/dev/null
-journalctl -q -o cat -n 20 --since "@$since" --unit="$2" 2>/dev/null
+journalctl -q -o cat --since "@$since" --unit="$2" 2>/dev/null | tail -n 20
 printf '%s\\n' "$problem" | head -n 1
 exit 1`,
 };

@@ -9,9 +9,9 @@ import { findWaiting } from "../../model/change_groups.ts";
 import type { Check, CheckResult } from "../../model/check.ts";
 import { embedReason } from "../../model/private_span.ts";
 import type { UnitState } from "../../checks/repairs/units.ts";
-import type { SortedOutput } from "../../run/redaction.ts";
+import type { CrashLog } from "../../run/change/service_log.ts";
 import type { Schedule } from "../../schedules/catalog.ts";
-import { explainByLog } from "../cause.ts";
+import { explainCrash } from "../cause.ts";
 import type { NewFailure } from "../report.ts";
 import type { DeploymentHost } from "./host.ts";
 
@@ -25,7 +25,7 @@ export class ServiceWatch {
   /** By check: systemd's id of the start that must last. Absent while another change may restart it. */
   #starts: Promise<Map<string, string>> | undefined;
   /** The journal of the first service that has crashed. */
-  #crashLog: SortedOutput | undefined;
+  #crashLog: CrashLog | undefined;
 
   /** By check: why it has failed since. */
   readonly relapses: Map<string, string> = new Map();
@@ -70,11 +70,11 @@ export class ServiceWatch {
     if (failure === undefined) return failures;
     this.#crashLog ??= await this.#readCrashLog();
     if (this.#crashLog === undefined) return failures;
-    const evidence = explainByLog(failure.summary ?? "", this.#crashLog);
+    const evidence = explainCrash(failure.summary ?? "", this.#crashLog);
     return failures.map((each) => each === failure ? { ...each, ...evidence } : each);
   }
 
-  async #readCrashLog(): Promise<SortedOutput | undefined> {
+  async #readCrashLog(): Promise<CrashLog | undefined> {
     const { runner, schedules, fill } = this.#host;
     const { name, definition: { checks, secrets } } = this.#schedule;
     for (const check of this.#services) {

@@ -9,7 +9,7 @@ import { withoutContent } from "../../model/reason_patterns.ts";
 import { findNews, hasLines } from "../../model/log_reason.ts";
 import { hidePrivateSpan } from "../../model/private_span.ts";
 import { findHold } from "../../silences/holds.ts";
-import { describeActionError, describeFailure } from "../../status/failure_text.ts";
+import { describeActionError, describeFailure, OUTPUT_HINT } from "../../status/failure_text.ts";
 import { describeRetry } from "../../status/fleet/due.ts";
 import {
   type FleetStatus,
@@ -371,6 +371,7 @@ function makeIncident(
     id,
     node,
     reason,
+    errorLine: isFlapping ? undefined : findErrorLine(info, found),
     severity,
     // The start is unknown for these: a `same` check may fail because other members changed, and a flapping
     // check may have passed.
@@ -403,6 +404,12 @@ function findLastRepair(
   )?.result;
 }
 
+function findErrorLine(info: ScheduleInfo, found: MemberFinding): string | undefined {
+  const { outcome, state } = found.finding;
+  if (isSuccess(outcome)) return undefined;
+  return state?.result.errorLine ?? findLastRepair(info, found)?.errorLine;
+}
+
 /**
  * The reason of a check, with the error of its last repair if that failed. The error is included because a
  * job has no repair alerts, and a receiver for critical alerts does not get them.
@@ -417,8 +424,7 @@ function describeCause(
   if (state === undefined) return reason;
   // Look up the last repair, because the runs after it are blocked by the back-off and have no action output.
   const repair = findLastRepair(info, found);
-  const line = !isSuccess(outcome) && (state.result.errorLine ?? repair?.errorLine);
-  if (line) return `${reason}; ${line}`;
+  if (findErrorLine(info, found)) return `${reason}; ${OUTPUT_HINT}`;
   if (info.job && state.result.action) return describeFailure(state.result);
   const error = repair && !isSuccess(outcome) && describeActionError(repair);
   if (!error) return reason;

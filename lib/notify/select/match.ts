@@ -13,6 +13,7 @@ import { allChecks, type ScheduleInfo } from "../../status/schedule_model.ts";
 import { type Alert, type AlertSubject, narrowAlert } from "../alert.ts";
 import { findRules } from "../kinds.ts";
 import type { Observation } from "../observe/observation.ts";
+import { withErrorLine } from "../text/wording.ts";
 
 /** Maximum patterns of one key. */
 export const PATTERNS_MAX = 100;
@@ -74,14 +75,16 @@ function matchesCheck(match: Match, schedule: string, check: string): boolean {
  */
 export function selectIncidents(
   whole: Observation,
-  { match, severity, summarizesDeploys }: {
+  { match, severity, summarizesDeploys, getsErrorLines }: {
     readonly match?: Match | undefined;
     readonly severity: Severity;
     readonly summarizesDeploys?: boolean | undefined;
+    readonly getsErrorLines?: boolean | undefined;
   },
   targeted: (name: string) => TargetedMember | undefined,
 ): Observation {
-  const observed = selectDeployNews(whole, { isSummary: summarizesDeploys === true });
+  const worded = getsErrorLines ? { ...whole, alerts: whole.alerts.map(withErrorLines) } : whole;
+  const observed = selectDeployNews(worded, { isSummary: summarizesDeploys === true });
   const graded = severity === "warning" ? observed : {
     ...observed,
     alerts: observed.alerts.flatMap(withoutWarnings),
@@ -129,6 +132,12 @@ export function selectIncidents(
  */
 function withoutWarnings(alert: Alert): Alert[] {
   return narrowAlert(alert, ({ severity }) => severity === "critical");
+}
+
+function withErrorLines(alert: Alert): Alert {
+  // Later steps cache by object identity.
+  if (!alert.incidents.some(({ errorLine }) => errorLine)) return alert;
+  return { ...alert, incidents: alert.incidents.map(withErrorLine) };
 }
 
 /** A receiver hears either of the repairs of a deployment, or of its outcome. */

@@ -45,7 +45,17 @@ export const END_TEXTS: Readonly<Record<Resolution, string | undefined>> = {
 };
 
 /** A member with its problem. */
-export type Named = Pick<Incident, "node" | "reason" | "severity" | "news" | "hasStoredLines">;
+export type Named = Pick<
+  Incident,
+  "node" | "reason" | "severity" | "news" | "hasStoredLines" | "hasErrorLine"
+>;
+
+/** Appends the error of a service or of its `validate` to the reason of an incident. */
+export function withErrorLine(incident: Incident): Incident {
+  if (!incident.errorLine) return incident;
+  const reason = `${truncateUtf8(incident.reason, REASON_BYTES).text}; ${incident.errorLine}`;
+  return { ...incident, reason, hasErrorLine: true };
+}
 
 /** Groups members by their reason. Critical ones come first, so that warnings do not crowd them out. */
 export function groupReasons(incidents: readonly Named[]): ReasonGroup[] {
@@ -61,7 +71,7 @@ export function groupReasons(incidents: readonly Named[]): ReasonGroup[] {
       return {
         // Do not truncate new content, such as log lines with a new wording. The member has already limited
         // its size.
-        reason: group[0]!.news !== undefined || group[0]!.hasStoredLines
+        reason: group[0]!.news !== undefined || group[0]!.hasStoredLines || group[0]!.hasErrorLine
           ? reason
           : truncateUtf8(reason, REASON_BYTES).text,
         count: names.size,

@@ -8,6 +8,7 @@ import { environmentOf } from "../../checks/environment.ts";
 import { type RepairCall, runCall } from "../../checks/repairs/calls.ts";
 import { endText } from "../../model/check.ts";
 import { hasSucceeded, resultOfAction } from "../ended_action.ts";
+import { ServiceOutput } from "../service_output.ts";
 import { makeProbe, type Task } from "../task.ts";
 import { findServiceTraits } from "../../checks/repairs/restarts.ts";
 
@@ -16,8 +17,10 @@ export type ChangeStep = "repair" | "validate" | "restart" | "verify";
 
 /** The failure of a step. Any other error during a change counts as a fault of the host. */
 export class StepError extends HostError {
-  /** The redacted output of the command that failed. */
+  /** The redacted output of the command that failed, unless that is `quoted`. */
   output = "";
+  /** The output of `validate`, or of a command that prints the journal of a service. */
+  quoted: ServiceOutput | undefined;
   /** Set if a `validate` command has refused the files. */
   isRefusal = false;
   /** The name of the check that failed, or of the check whose service failed. */
@@ -38,6 +41,8 @@ export interface ChangeCommand {
   readonly name: string;
   /** The command as the audit log shows it. */
   readonly line: string;
+  /** Set if the output of a failure is a `ServiceOutput`: its source. */
+  readonly source?: string | undefined;
   /** The id of the change. */
   readonly id: string;
   readonly timeoutMs: number;
@@ -48,7 +53,7 @@ export interface ChangeCommand {
 /** Runs a command, and audits its end. Resolves with its output. Rejects with `StepError` if it fails. */
 export async function runCommand(task: Task, command: ChangeCommand): Promise<string> {
   const { pipeline, run, check, variables, redactor } = task;
-  const { call, name, line, id, timeoutMs, message } = command;
+  const { call, name, line, source, id, timeoutMs, message } = command;
   using slot = pipeline.checkSlots.slot(run.schedule);
   const { options } = makeProbe(task, slot);
   const ended = await runCall(pipeline, call, {
@@ -70,9 +75,12 @@ export async function runCommand(task: Task, command: ChangeCommand): Promise<st
   if (hasSucceeded({ end })) return output;
   const { refusal } = ended.answer ?? {};
   const how = `${end.type === "timed_out" ? "" : "failed with "}${endText(end)}`;
-  if (refusal === undefined) throw StepError.with(`${name} ${how}`, { output });
-  const words = redactor.text(refusal.output);
-  throw StepError.with(`${name} ${how}: ${refusal.reason}`, { output: words, isRefusal: true });
+  if (refusal !== undefined) {
+    const quoted = new ServiceOutput("validate", refusal.output);
+    throw StepError.with(`${name} ${how} (${refusal.reason})`, { quoted, isRefusal: true });
+  }
+  const written = source ? { quoted: new ServiceOutput(source, output) } : { output };
+  throw StepError.with(`${name} ${how}`, written);
 }
 
 /** Runs the `validate` of a service, if it has one. Rejects with `StepError` if it refuses the files. */
@@ -84,7 +92,8 @@ export async function validateService(
   const [line, shell] = [check, revealed.real].map((each) => findServiceTraits(each)?.validate);
   if (line === undefined || shell === undefined) return;
   run.audit?.before({ event: "action_started", check: check.name, command: line });
-  await runCommand(task, { ...limits, call: { shell }, name: "validate", line }).catch((error) => {
+  const command = { ...limits, call: { shell }, name: "validate", source: "validate", line };
+  await runCommand(task, command).catch((error) => {
     throw error instanceof StepError ? Object.assign(error, { isRefusal: true }) : error;
   });
 }

@@ -6,7 +6,7 @@
  */
 import { quote } from "../../base/quote.ts";
 import { messageOf } from "../../checks/outcomes.ts";
-import { planCall, type RepairCall } from "../../checks/repairs/calls.ts";
+import { planCall } from "../../checks/repairs/calls.ts";
 import { programShell } from "../../checks/repairs/plan_text.ts";
 import type { Operation } from "../../checks/repairs/repair.ts";
 import { actionText, findRepair, followingAction } from "../../checks/repairs/traits.ts";
@@ -20,14 +20,21 @@ import { auditStart, makeCall } from "../acting.ts";
 import type { Audience } from "../confidential.ts";
 import { probeUntilRepaired } from "../judging.ts";
 import { hashSubject } from "../owed.ts";
+import { ServiceOutput } from "../service_output.ts";
 import { type FailedResult, hashFingerprint, makeProbe, type Task } from "../task.ts";
 import type { ChangeFault } from "../types.ts";
 import { findFault } from "./blame.ts";
 import type { Change } from "./changes.ts";
-import { type ChangeStep, runCommand, StepError, validateService } from "./commands.ts";
+import {
+  type ChangeCommand,
+  type ChangeStep,
+  runCommand,
+  StepError,
+  validateService,
+} from "./commands.ts";
 import { planAgain } from "./preparing.ts";
 import type { EditReview } from "./rollback.ts";
-import { readServiceLog } from "./service_log.ts";
+import { readServiceLog, type ServiceLog } from "./service_log.ts";
 import { type ChangedService, chooseVerb, isRunOnce, recordService } from "./services.ts";
 import { type ChangeRecord, hasCrashedSince, type RecordedService } from "./states.ts";
 import { type RunUnitCommand, SETTLE_MS, sortForRestart } from "./units.ts";
@@ -96,6 +103,11 @@ export interface ChangeResult {
   readonly affected: readonly ChangedService[];
   readonly failure?: ChangeFailure;
 }
+
+type StepCommand = Pick<ChangeCommand, "call" | "name" | "line" | "source">;
+type Explanation =
+  & Pick<ChangeFailure, "validateOutput" | "serviceLog" | "errorLine">
+  & Partial<Pick<ServiceLog, "exit">>;
 
 /** The driver of one change. */
 export class ChangeSteps {
@@ -353,28 +365,34 @@ export class ChangeSteps {
       await changes.fail(change, { type: "kept" });
       end = { state: "left", fault: { of: "host" } };
     }
-    return { ...failed, ...end, ...error && await this.#explain(error, step, period) };
+    if (error === undefined) return { ...failed, ...end };
+    const { exit, ...texts } = await this.#explain(error, step, period);
+    return { ...failed, ...end, ...texts, ...exit && { cause: `${cause}; ${exit}` } };
   }
 
   /** Collects the output of `validate` or of the service that explains a failure. */
   async #explain(
-    { isRefusal, output, check }: StepError,
+    { isRefusal, output, quoted, check }: StepError,
     step: ChangeStep,
     period: Parameters<typeof readServiceLog>[1],
-  ): Promise<Pick<ChangeFailure, "validateOutput" | "serviceLog" | "errorLine">> {
+  ): Promise<Explanation> {
     const service = this.#listAffected().find(({ task }) => task.check.name === check);
     const task = service?.task ?? this.#first;
-    const sort = (source: string, text: string) =>
-      task.redactor.serviceOutput(task, this.#findAudience(), { source, text });
-    if (isRefusal) {
-      const { text, errorLine } = sort("validate", output);
+    const sort = (written: ServiceOutput) =>
+      task.redactor.serviceOutput(task, this.#findAudience(), written);
+    if (isRefusal && quoted) {
+      const { text, errorLine } = sort(quoted);
       return { validateOutput: text, errorLine };
     }
+    const log = service && await readServiceLog(service, period);
+    const written = step === "verify" ? log?.output : quoted;
+    if (written) {
+      const { text, errorLine } = sort(written);
+      return { serviceLog: text, errorLine, exit: log?.exit };
+    }
     if (step === "repair") return {};
-    // The cause of a failed command already quotes a line of its output, so no `errorLine` is needed.
-    if (step !== "verify" || !service) return { serviceLog: sort(`the ${step}`, output).text };
-    const { text, errorLine } = sort(service.unit, await readServiceLog(service, period));
-    return { serviceLog: text, errorLine };
+    // The cause already quotes the error of an action, so no `errorLine` is needed.
+    return { serviceLog: sort(new ServiceOutput(`the ${step}`, output)).text };
   }
 
   #findAudience(): Audience {
@@ -411,7 +429,12 @@ export class ChangeSteps {
     });
     const words = (operation: Operation) => revealed.reason(operation.words ?? "") || [];
     this.#lasting.push(...operations.filter(isLasting).flatMap(words));
-    await this.#run(task, call, `the repair of ${quote(check.name)}`);
+    await this.#run(task, {
+      call,
+      name: `the repair of ${quote(check.name)}`,
+      line: actionText(check) ?? "",
+      source: findServiceTraits(check)?.name,
+    });
     const done = operations.flatMap((each) =>
       each.done ?? ("path" in each ? `wrote ${each.path}` : [])
     );
@@ -422,7 +445,7 @@ export class ChangeSteps {
     const name = `the action of ${quote(task.check.name)}`;
     await announceAction(task);
     this.#lasting.push(name);
-    await this.#run(task, makeCall(task, undefined), name, task.check.action);
+    await this.#run(task, { call: makeCall(task, undefined), name, line: task.check.action! });
     await task.pipeline.owed.settle(task.check);
     this.#done.push(`ran ${name}`);
   }
@@ -439,45 +462,38 @@ export class ChangeSteps {
 
   #reloadUnits(): Promise<void> {
     const call = { shell: programShell(RELOAD_UNITS) };
-    return this.#runAudited(
-      this.#first,
-      call,
-      "systemctl daemon-reload",
-      "systemctl daemon-reload",
-    );
+    const line = "systemctl daemon-reload";
+    return this.#runAudited(this.#first, { call, name: line, line });
   }
 
   #runFor({ task, unit: own }: ChangedService): RunUnitCommand {
     return (command, unit) => {
       const call = { shell: programShell(unitProgram(command, unit)) };
       const name = unit === own ? `the ${command}` : `the ${command} of ${unit}`;
-      return this.#runAudited(task, call, name, `systemctl ${command} ${unit}`);
+      const line = `systemctl ${command} ${unit}`;
+      return this.#runAudited(task, { call, name, line, source: unit });
     };
   }
 
-  async #runAudited(task: Task, call: RepairCall, name: string, command: string): Promise<void> {
-    task.run.audit?.before({ event: "action_started", check: task.check.name, command });
-    await this.#run(task, call, name, command);
+  async #runAudited(task: Task, command: StepCommand): Promise<void> {
+    const { run, check } = task;
+    run.audit?.before({ event: "action_started", check: check.name, command: command.line });
+    await this.#run(task, command);
   }
 
-  /** Runs a command of the change. Rejects with a `StepError` whose message begins with `name`. */
-  async #run(
-    task: Task,
-    call: RepairCall,
-    name: string,
-    line: string = actionText(task.check) ?? "",
-  ): Promise<void> {
+  /** Runs a command of the change. Rejects with a `StepError` whose message begins with its name. */
+  async #run(task: Task, command: StepCommand): Promise<void> {
     const changed = this.#changed.get(task.check.name);
     const message = changed?.found.outcome.reason;
     try {
-      const output = await runCommand(task, { ...this.#limits(), call, name, line, message });
+      const output = await runCommand(task, { ...this.#limits(), ...command, message });
       if (changed) changed.output += output;
     } catch (error) {
-      if (!(error instanceof StepError) || error.isRefusal) throw error;
+      if (!(error instanceof StepError) || error.quoted) throw error;
       if (changed && this.#step === "repair") changed.output += error.output;
-      // The output of a service may quote its files, so add it only if none of them is confidential.
+      // An action may quote the files of the service, so add its error only if none of them is confidential.
       const words = this.#findAudience() === "alerts" ? failureLine(error.output) : "";
-      error.message += words && `: ${words}`;
+      error.message += words && ` (${words})`;
       throw error;
     }
   }

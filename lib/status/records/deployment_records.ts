@@ -51,6 +51,8 @@ export interface DeploymentRecord {
     | "interrupted";
   /** Why it was aborted. */
   readonly cause?: string;
+  /** The error that the service or its `validate` has written, unless it has a confidential file. Only for `admin`. */
+  readonly error_line?: string;
   /** The last lines of the service that has failed. Only in the record of a single deployment, for `admin`. */
   readonly log?: readonly string[];
   /** The first ten checks that still failed after the rollback. */

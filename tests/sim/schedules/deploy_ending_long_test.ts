@@ -70,7 +70,7 @@ Deno.test("an abandoned deployment ends when apply replaces its stage", async ()
   await site.world.pass(1_000);
   assertMatch(await show(site), /: abandoned\n[^]*repeat the command/);
   await site.install({ app: app("three") });
-  assertMatch(await show(site), /: continued \(replaced\)\n/);
+  assertMatch(await show(site), /: continued\n[^]*ending: replaced\n/);
 });
 
 Deno.test("a commit is not called deployed while a new member would get the old version", async () => {
@@ -99,7 +99,10 @@ for (const moment of ["at once", "later"]) {
       const print = (text) => text.includes("watching") && service.stop();
       await lab.run("deploy fleet.json", 1, { context: { print } });
       const assertShown = secret ? assertNotMatch : assertMatch;
-      assertShown((await newest(lab)).cause, /shop.service wrote: fatal: no table/);
+      const { cause, error_line: errorLine = "" } = await newest(lab);
+      assertShown(errorLine, /shop.service wrote: fatal: no table/);
+      assertNotMatch(cause, /no table/);
+      assertMatch(cause, /; see "(gcheck history -v|journalctl -u shop.service)"$/);
       assertShown(await show(lab), /\| booting\n/);
       assertNotMatch(await show(lab), /action: :|templates|\(hidden\)/);
     });
@@ -134,7 +137,7 @@ Deno.test("the cause of a failed migration is its error", async () => {
   await (await site.deploy({ app: { ...app("two"), ...repaired("migrated") } })).end(1);
   assertEquals(
     (await newest(site)).cause,
-    "app/migrated failed on n1: its repair ended with exit 3: error near TABEL",
+    "app/migrated failed on n1: its repair failed (exit 3: error near TABEL)",
   );
 });
 
@@ -160,7 +163,7 @@ Deno.test("the routine lines of systemd are no cause", async () => {
   lab.files["shop.json"] = shopRole({ a: "two", b: "one" });
   const print = (text) => text.includes("watching") && service.stop();
   await lab.run("deploy fleet.json", 1, { context: { print } });
-  assertNotMatch((await newest(lab)).cause, /wrote/);
+  assertEquals((await newest(lab)).error_line, undefined);
   assertMatch(await show(lab), /\| Started shop/);
 });
 

@@ -46,7 +46,7 @@ Deno.test("a good change restarts each service once, in turns, and pages nobody"
 
 for (
   const [word, cause] of Object.entries({
-    dies: /the restart failed with exit 1: error: shop died/,
+    dies: /the restart failed with exit 1; see "gcheck history -v"/,
     sick: /afterwards "answers" failed/,
     deaf: /no other member could open a connection/,
   })
@@ -147,7 +147,7 @@ Deno.test("a refused change restarts nothing, is tried again each hour, and page
   assertEquals(pages.length, 1, pages.join("\n"));
   assertMatch(
     pages[0],
-    /was undone: validate failed with exit 1; validate wrote: error: unknown word/,
+    /was undone: validate failed with exit 1; see "gcheck history -v"/,
   );
 });
 

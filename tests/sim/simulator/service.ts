@@ -2,6 +2,7 @@
  * A service of a simulated machine, which reads the files of its folder when it starts or reloads.
  * @module
  */
+import { SERVICE_LOG_HEAD } from "../../../lib/model/excerpts.ts";
 import type { Inspection, ShellResult } from "../../../lib/runtime/host.ts";
 import { check, type DaemonWorld, type WorldDaemon } from "./daemons.ts";
 
@@ -40,7 +41,7 @@ export class WorldService {
   validations = 0;
   /** Is called when a program begins: `write`, `validate`, `restart`, `start`, `restore` or `discard`. */
   onStep: (step: string) => void = () => {};
-  /** Answers for `journalctl`. */
+  /** The lines of its journal, the oldest first. */
   readJournal = (): Promise<Inspection> =>
     Promise.resolve({ code: 0, output: `starting\nfatal: read ${this.starts.at(-2)}\n` });
   readonly member: WorldDaemon;
@@ -61,7 +62,7 @@ export class WorldService {
       endRepairs(ids);
     };
     machine.inspect = (script, call) => {
-      if (call?.args?.includes("--unit=shop.service")) return this.readJournal();
+      if (call?.args?.includes("--unit=shop.service")) return this.readJournal().then(asEntries);
       const state = `ActiveState=${this.loaded === undefined ? "failed" : "active"}`;
       const output = call?.args?.includes("shop.service")
         ? `Id=shop.service\nLoadState=loaded\nUnitFileState=enabled\n${state}\n`
@@ -89,7 +90,9 @@ export class WorldService {
       running.set(
         options.id,
         world.network.schedule.after(STEP_MS, () => {
-          if (step !== "validate") return exit(this.start() ? undefined : "error: shop died\n");
+          const head = command.includes(SERVICE_LOG_HEAD.trim()) ? SERVICE_LOG_HEAD : "";
+          const log = `${head}error: shop died\n`;
+          if (step !== "validate") return exit(this.start() ? undefined : log);
           this.validations++;
           exit(this.files.includes("refused") ? "error: unknown word\n" : undefined);
         }),
@@ -126,4 +129,10 @@ export class WorldService {
     const isDeaf = texts?.includes("deaf");
     this.member.callsPass = ({ method }) => !isDeaf || method !== "members.connect_back";
   }
+}
+
+/** Lines as `journalctl --output=json --reverse` prints them. */
+function asEntries({ code, output }: Inspection): Inspection {
+  const entries = output.trimEnd().split("\n").map((MESSAGE) => `${JSON.stringify({ MESSAGE })}\n`);
+  return { code, output: entries.reverse().join("") };
 }

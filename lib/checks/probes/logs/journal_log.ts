@@ -212,19 +212,19 @@ async function readEntries(
   const entries = await context.host.pace(() =>
     stdout.split("\n").slice(0, -1).map((line) => {
       const entry = JSON.parse(line);
-      const name = textOf(entry.SYSLOG_IDENTIFIER ?? entry._COMM).replace(/\s/g, "_");
+      const name = decodeJournalField(entry.SYSLOG_IDENTIFIER ?? entry._COMM).replace(/\s/g, "_");
       const sender = entry._PID ? `${name}[${entry._PID}]` : name;
-      return { cursor: entry.__CURSOR, sender, message: textOf(entry.MESSAGE) };
+      return { cursor: entry.__CURSOR, sender, message: decodeJournalField(entry.MESSAGE) };
     })
   );
   return { entries, isCut: encodeUtf8(stdout).length >= maxBytes };
 }
 
 /** Decodes a journal field: a string, a byte array (if it has control characters), or a list of values. */
-function textOf(field: unknown): string {
+export function decodeJournalField(field: unknown): string {
   if (!Array.isArray(field)) return String(field ?? "");
   if (typeof field[0] === "number") return decodeUtf8OrLatin1(Uint8Array.from(field));
-  return field.map(textOf).join(" ");
+  return field.map(decodeJournalField).join(" ");
 }
 
 async function firstCursor(

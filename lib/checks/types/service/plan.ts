@@ -22,6 +22,7 @@ import {
 import { type Operation, RepairRefusal, type RepairType } from "../../repairs/repair.ts";
 import { wording } from "../../repairs/steps.ts";
 import { isOwnUnit, isPlainOneshot } from "../../repairs/units.ts";
+import { SERVICE_LOG_HEAD } from "../../../model/excerpts.ts";
 import { unrepairable } from "../../repairs/wanted.ts";
 
 /**
@@ -35,8 +36,10 @@ const START = {
 ! systemctl -q is-failed -- "$1" || systemctl reset-failed -- "$1"
 since=$(date +%s)
 problem=$(systemctl --no-ask-password start -- "$1" 2>&1) && exec sleep 3
-journalctl -q -o cat -n 10 --since "@$since" --unit="$1" 2>/dev/null
 printf '%s\\n' "$problem" | head -n 1
+echo '${SERVICE_LOG_HEAD.trim()}'
+journalctl --sync 2>/dev/null
+journalctl -q -o cat --since "@$since" --unit="$1" 2>/dev/null | tail -n 10
 exit 1`,
 };
 

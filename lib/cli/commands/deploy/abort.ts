@@ -2,7 +2,7 @@
  * Aborts the deployment that this client runs.
  * @module
  */
-import { findCulprit } from "../../../deployments/cause.ts";
+import { quoteCulprit } from "../../../deployments/cause.ts";
 import type { DeployFailure } from "../../../deployments/next.ts";
 import { promotesSecret } from "../../../deployments/record.ts";
 import type { Recovery } from "../../../deployments/recovery.ts";
@@ -58,9 +58,9 @@ async function rollBack(
 ): Promise<Map<string, Recovery>> {
   const { session, steps, turn } = transaction;
   const reach = { step: turn, changed: steps.flatMap(({ record }) => record.reached) };
-  const log = findCulprit(failures)?.log;
-  for (const line of log ?? []) printProgress(session.context, `  | ${line}`);
-  const recoveries = await abortDeployment(session, { from, cause, log });
+  const quotes = quoteCulprit(failures);
+  for (const line of quotes.log ?? []) printProgress(session.context, `  | ${line}`);
+  const recoveries = await abortDeployment(session, { from, cause, quotes });
   const unrecovered = await findUnrecovered(transaction, recoveries, reach);
   // If the rollback has not ended the failure of another schedule, an earlier step has caused it.
   const blamesEarlier = unrecovered.some(({ schedule = "" }) =>

@@ -47,13 +47,13 @@ export async function deployments(context: ContextOf<"deployments">): Promise<nu
 
 function listText(all: readonly DeploymentRecord[], options: TextOptions): string {
   if (all.length === 0) return 'there is no deployment yet: "gcheck deploy FILE" makes one\n';
-  const rows = all.map((each) => [
-    ...[each.id, timeText(Date.parse(each.started_at)), nameAuthor(each), nameSource(each)].map((
-      text,
-    ) => ({ text: printable(text) })),
-    describeState(each, options),
-    { text: printable([each.comment, each.cause].filter(Boolean).join("; ")) },
-  ]);
+  const rows = all.map((each) => {
+    const { id, started_at: start, comment, cause, error_line: errorLine } = each;
+    const { ending, ...state } = describeState(each, options);
+    const first = [id, timeText(Date.parse(start)), nameAuthor(each), nameSource(each)];
+    const last = [comment, errorLine, cause, ending].filter(Boolean).join("; ");
+    return [...first.map((text) => ({ text: printable(text) })), state, { text: printable(last) }];
+  });
   return table(COLUMNS, { ...options, rows });
 }
 
@@ -68,7 +68,9 @@ function detailText(record: DeploymentRecord, options: TextOptions): string {
     comment,
     started,
     ended,
+    ending: state.ending,
     cause,
+    error: record.error_line,
   };
   const line = (text: string, style: Style = "plain") =>
     `${paint(printable(text), { style, color })}\n`;
@@ -92,14 +94,14 @@ function describeStages({ stages = [] }: DeploymentScheduleRecord): string[] {
   return stages.map((stage, index) => `stage ${index + 1}: ${nameNotedMembers(stage)}`);
 }
 
-/** Piped output begins with the `outcome`, for scripts. */
+/** In a pipe, the state is the `outcome` of the JSON, and a label that says more becomes the `ending`. */
 function describeState(
   record: DeploymentRecord,
   { terminal }: TextOptions,
-): { text: string; style: Style } {
+): { text: string; style: Style; ending?: string } {
   const { label, tone } = labelDeployment(record);
-  const text = record.ending && !terminal ? `${record.outcome} (${label})` : label;
-  return { text, style: STYLES[tone] ?? "plain" };
+  const text = terminal ? label : record.outcome;
+  return { text, style: STYLES[tone] ?? "plain", ...text !== label && { ending: label } };
 }
 
 function nameAuthor({ user = "", token }: DeploymentRecord): string {

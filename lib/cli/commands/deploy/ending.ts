@@ -19,6 +19,7 @@ import { printProgress } from "./deploy_output.ts";
 import { assignPart, awaitEach } from "./member_poll.ts";
 import type { DeploymentSession } from "./session.ts";
 import { truncateUtf8 } from "../../../base/utf8.ts";
+import type { ServiceQuotes } from "../../../deployments/cause.ts";
 import { warn } from "../../safety_checks.ts";
 
 /** The most paths in one line. */
@@ -30,17 +31,19 @@ const PATHS_MAX = 10;
  */
 export async function abortDeployment(
   session: DeploymentSession,
-  { from, cause, log }: { from: number; cause: string; log?: readonly string[] | undefined },
+  { from, cause, quotes }: { from: number; cause: string; quotes?: ServiceQuotes },
   known: ReadonlyMap<string, Recovery> = new Map(),
 ): Promise<Map<string, Recovery>> {
   const { deployment } = await session.read();
   const rolledBack = listRolledBack(deployment, from);
   const staged = await readStaged(session, rolledBack.filter((name) => !known.has(name)));
   const isRepeated = rolledBack.length === deployment.rolledBack.length;
+  const { log, errorLine } = deployment.cause === undefined && quotes ? quotes : deployment;
   await session.write({
     state: "aborted",
     cause: truncateUtf8(deployment.cause ?? cause, CAUSE_MAX_BYTES).text,
-    log: deployment.cause === undefined ? log : deployment.log,
+    log,
+    errorLine,
     rolledBack,
     rollbackEnd: isRepeated ? deployment.rollbackEnd : undefined,
   });

@@ -67,6 +67,7 @@ export function DeploymentView({ id }: { id: string }): VNode {
               <Card title="Cause">
                 <div class="lines padded">
                   <p>{record.cause}</p>
+                  {record.error_line && <p>{record.error_line}</p>}
                   {record.log && <pre tabIndex={0}>{record.log.join("\n")}</pre>}
                 </div>
               </Card>

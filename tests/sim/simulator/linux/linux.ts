@@ -180,6 +180,7 @@ function listPrograms(linux: SimulatedLinux): Record<string, Program> {
     date: printing(() => `${Math.floor(linux.wallMs() / 1_000)}\n`),
     cat: printing(({ args, input }) => args.map((path) => linux.read(path)).join("") || input),
     head: printing(({ args, input }) => splitLines(input).slice(0, Number(args[1])).join("")),
+    tail: printing(({ args, input }) => splitLines(input).slice(-Number(args[1])).join("")),
     rm: ({ args }) => Number(!args.every((path) => linux.folders.entries.delete(path))),
     ln({ args: [, linkTarget, path] }) {
       linux.folders.put(path!, { type: "symlink", mode: 0o777, linkTarget });

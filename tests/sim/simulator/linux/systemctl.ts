@@ -73,7 +73,7 @@ export async function systemctl(systemd: Systemd, call: ProgramCall): Promise<nu
 /** Runs `journalctl`. Of systemd's own messages it has only those about automatic restarts. */
 export function journalctl({ journal }: Systemd, { args, print }: ProgramCall): number {
   const flags = parseArgs([...args], {
-    boolean: ["quiet", "sync"],
+    boolean: ["quiet", "sync", "reverse"],
     string: ["output", "unit", "since", "until"],
     alias: { q: "quiet", o: "output", n: "lines", u: "unit" },
   });
@@ -86,7 +86,8 @@ export function journalctl({ journal }: Systemd, { args, print }: ProgramCall): 
     line.unit === unit && sinceMs <= line.wallMs && line.wallMs <= untilMs &&
     (ids.length === 0 || ids.includes(line.messageId))
   );
-  for (const { text, wallMs, messageId } of lines.slice(-(flags.lines ?? Infinity))) {
+  const newest = lines.slice(-(flags.lines ?? Infinity));
+  for (const { text, wallMs, messageId } of flags.reverse ? newest.reverse() : newest) {
     const time = String(Math.floor(1_000 * wallMs));
     const entry = { MESSAGE: text, MESSAGE_ID: messageId, __REALTIME_TIMESTAMP: time };
     print(`${flags.output === "json" ? JSON.stringify(entry) : text}\n`);
