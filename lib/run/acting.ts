@@ -22,6 +22,7 @@ import {
   findRepair,
   followingAction,
   hasSecretCommand,
+  loadsUnits,
   withActionUser,
 } from "../checks/repairs/traits.ts";
 import { describeRefusal, withRefusedFile } from "../checks/repairs/validation.ts";
@@ -185,7 +186,14 @@ export function makeCall(
   if (plan === undefined) return { shell: withForcedReboot(check, real.action!) };
   const after = followingAction(real);
   const undoes = findRepair(check)?.undoes;
-  return planCall(plan, { after, undoes, hasRun, sentAtMs, retainAs: task.retainAs });
+  return planCall(plan, {
+    after,
+    undoes,
+    loadsUnits: loadsUnits(check),
+    hasRun,
+    sentAtMs,
+    retainAs: task.retainAs,
+  });
 }
 
 async function runDetached(task: Task, { options }: Probe, { found, plan, environment }: Start) {

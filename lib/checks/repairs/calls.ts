@@ -13,7 +13,7 @@ import type { WriterAnswer } from "../../runtime/writer.ts";
 import type { OrderStep, WriterFolders, WriterOrder } from "../../writer/operations.ts";
 import { programShell } from "./plan_text.ts";
 import { isProgram, type Operation, type RepairPlan } from "./repair.ts";
-import { changesUnits, RELOAD_UNITS } from "./unit_reload.ts";
+import { changesUnits, RELOAD_UNITS, RELOAD_UNITS_IF_ALLOWED } from "./unit_reload.ts";
 
 /** What the writers of a daemon need to know. */
 export interface WriterAccess extends WriterFolders {
@@ -36,6 +36,8 @@ export interface PlanCallOptions {
   readonly after: string | undefined;
   /** Whether the written files are rolled back if that action fails. */
   readonly undoes?: boolean | undefined;
+  /** Whether systemd loads changed unit files even if there is no action. */
+  readonly loadsUnits?: boolean;
   /** Whether the operations have already run, in a call that was shared with other checks. */
   readonly hasRun?: boolean;
   readonly sentAtMs?: number | undefined;
@@ -68,6 +70,10 @@ export function planCall({ operations }: RepairPlan, options: PlanCallOptions): 
     const afterUndo = changesUnits(operations) ? programShell(RELOAD_UNITS) : undefined;
     const command = `${afterUndo ? `${afterUndo} && ` : ""}/bin/sh -c ${quoteWord(after)} 6<&-`;
     steps.push({ kind: "shell", command, undoes, afterUndo });
+  } else if (options.loadsUnits && changesUnits(operations)) {
+    // A failed reload rolls the file back, or else the next run would pass.
+    const command = programShell(RELOAD_UNITS_IF_ALLOWED);
+    steps.push({ kind: "shell", command, undoes: options.undoes === true, afterUndo: command });
   }
   const done = operations.flatMap(({ done }) => done ?? []);
   if (done.length > (after === undefined ? 1 : 0)) {

@@ -10,7 +10,7 @@ const UNIT_FOLDER =
   /^(?:\/etc|\/run|(?:\/usr(?:\/local)?)?\/lib)\/systemd(?:\/?$|\/system(?:\/|$))/;
 /** A unit or a drop-in in any folder, as for `systemctl link`, and the sources of Podman's units. */
 const UNIT_SOURCE =
-  /\.(?:service|socket|timer|mount|target)(?:\.d(?:\/[^/]+\.conf)?)?$|\/containers\/systemd(?:\/|$)/;
+  /\.(?:service|socket|timer|path|slice|mount|automount|target)(?:\.d(?:\/[^/]+\.conf)?)?$|\/containers\/systemd(?:\/|$)/;
 
 /** Reloads the units, unless systemd does not run. */
 export const RELOAD_UNITS: ProgramOperation = {
@@ -20,6 +20,18 @@ export const RELOAD_UNITS: ProgramOperation = {
     name: "reload-units",
     text: `${TOOL_ENVIRONMENT}
 [ ! -d /run/systemd/system ] || exec systemctl --no-ask-password daemon-reload`,
+  },
+};
+
+/**
+ * Reloads the units after a write that no restart and no action follows. An unprivileged daemon may not do that, and
+ * its write must still succeed.
+ */
+export const RELOAD_UNITS_IF_ALLOWED: ProgramOperation = {
+  ...RELOAD_UNITS,
+  script: {
+    name: "reload-units",
+    text: `[ -w /run/systemd/system ] || exit 0\n${RELOAD_UNITS.script!.text}`,
   },
 };
 
