@@ -90,6 +90,23 @@ export interface PurgeScope {
   readonly archive: string | undefined;
 }
 
+/** The packages that one check of a schedule wants installed. */
+export interface PackageRequirement {
+  readonly schedule: string;
+  /** The fields of the check. */
+  readonly name: FieldValue;
+  readonly version: FieldValue | undefined;
+  /** Whether the state of the host may cause the check to be skipped. */
+  readonly isConditional: boolean;
+}
+
+/** What the schedules of this member require. */
+export interface RequiredPackages {
+  readonly found: readonly PackageRequirement[];
+  /** Why the list may be incomplete. */
+  readonly doubt: string | undefined;
+}
+
 /** Arguments of a probe beside the fields of the check. */
 export interface ProbeContext {
   readonly host: Host;
@@ -152,6 +169,8 @@ export interface ProbeContext {
   readonly findPathHistory?: ((schedule: string) => PathHistory) | undefined;
   /** For `purge`; absent without a daemon. */
   readonly findPurgeScope?: (() => PurgeScope) | undefined;
+  /** For an upgrade; absent without a daemon. */
+  readonly findRequiredPackages?: (() => RequiredPackages) | undefined;
   /** For the plan of a repair: the fields of the checks of the same file that want packages absent. */
   unwantedPackages?(): Promise<readonly Readonly<Record<string, FieldValue>>[]>;
   /**

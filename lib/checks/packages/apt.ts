@@ -3,10 +3,17 @@
  * @module
  */
 import type { ProbeContext } from "../check_type.ts";
-import { nonBlankLines } from "../probes/programs.ts";
+import { nonBlankLines, runScript } from "../probes/programs.ts";
 import { APT_CHANGES, APT_SCOPE, KEEP_NEEDED, KERNELS } from "./apt_changes.ts";
 import { listFiles, repositoryOf } from "./lists.ts";
-import { ask, captures, inScope, type PackageManager, type UpdateScope } from "./manager.ts";
+import {
+  ask,
+  captures,
+  inScope,
+  type PackageManager,
+  readHolds,
+  type UpdateScope,
+} from "./manager.ts";
 
 /** Marks an index file that its repository offers, but that was not downloaded. */
 const ABSENT = " (absent)";
@@ -103,6 +110,8 @@ export const APT: PackageManager = {
     const script = `${APT_SCOPE} ${KEEP_NEEDED} keep_needed && apt-get $scope -s autoremove`;
     return captures(await ask("apt", ...inScope(script, scope), context), /^Remv (\S+)/gm);
   },
+
+  holds: async (context) => readHolds("apt", await runScript("apt-mark showhold", [], context)),
 
   kernels: {
     list: async (context) =>

@@ -121,6 +121,15 @@ export const APT_CHANGES: string = `
   dependents() {
     step dpkg --no-act --remove $removals || sed -n -E 's/^ ([^ ]+) (pre-)?depends on .*/\\1/p' "$work/step"
   }
+  held() { apt-mark showhold; }
+  can_hold() { :; }
+  hold() { step apt-mark hold "$@"; }
+  unhold() { step apt-mark unhold "$@"; }
+  ignore_holds() {
+    awk -v names=" $* " '$1 == "Package:" { isNamed = index(names, " " $2 " ") || index(names, " " $2 ":") }
+      isNamed { sub(/^Status: hold/, "Status: install") } 1' /var/lib/dpkg/status >"$work/status"
+    scope="$scope -o Dir::State::status=$work/status -o Dir::Cache::pkgcache="
+  }
   mark() { step apt-mark manual "$@"; }
   transact() { change && { [ -z "$purges" ] || step dpkg --purge $purges; }; }
   autoremove() { keep_needed && apt_get -o APT::Get::AutomaticRemove=true autoremove; }

@@ -3,9 +3,16 @@
  * @module
  */
 import type { ProbeContext } from "../check_type.ts";
-import { nonBlankLines } from "../probes/programs.ts";
+import { nonBlankLines, runScript } from "../probes/programs.ts";
 import { listFiles, repositoryOf } from "./lists.ts";
-import { ask, captures, inScope, type PackageManager, type Repository } from "./manager.ts";
+import {
+  ask,
+  captures,
+  inScope,
+  type PackageManager,
+  readHolds,
+  type Repository,
+} from "./manager.ts";
 import { listKernels, REMOVABLE, RPM_CHANGES, SYSTEM_PACKAGES } from "./rpm.ts";
 
 /** Where dnf 4, dnf 5 and yum cache their package indexes. */
@@ -20,6 +27,19 @@ const WITH_HELD = ["--setopt=disable_excludes=all,*", "--disableplugin=versionlo
 
 const UNNEEDED = `
   unneeded() { dnf -q -C --disablerepo='*' repoquery --unneeded --qf '%{name}\\n' >"$work/names" && sed '/^$/d' "$work/names"; }
+`;
+
+/** dnf 4 prints `NAME-EPOCH:VERSION-RELEASE.*`, and has no locks without its plugin. dnf 5 prints paragraphs. */
+const HELD = `
+  held() {
+    if ! locks=$(dnf -C --disablerepo='*' versionlock list 2>&1); then
+      case $locks in *'No such command'*) return 0 ;; esac
+      echo "$locks" >&2
+      return 1
+    fi
+    echo "$locks" | sed -n -E 's/^([^! ]+)-([^ -]+-[^ -]+)[.][^. ]+$/\\1 \\2/p'
+    echo "$locks" | awk '/^Package name: / { name = $3 } /^evr = / { print name, $3 }'
+  }
 `;
 
 /**
@@ -63,7 +83,8 @@ const TABLE = `
 const CHANGES = `
   ${RPM_CHANGES}
   ${UNNEEDED}
-  scope= proxy_setting='proxy in /etc/dnf/dnf.conf'
+  ${HELD}
+  unlocked= scope= proxy_setting='proxy in /etc/dnf/dnf.conf'
   for pattern in $exclude; do scope="$scope --exclude=$pattern"; done
   for name in $unavailable; do scope="$scope --disablerepo=$name"; done
   refresh() { step dnf -y --refresh --setopt='*.skip_if_unavailable=0' "$@" makecache; }
@@ -76,7 +97,19 @@ const CHANGES = `
     [ -z "$(dnf -q -C --disablerepo='*' repoquery --duplicates 2>/dev/null)" ] ||
       step dnf -y $scope remove --duplicates
   }
-  upgrade() { step dnf -y $scope --setopt=best=0 upgrade "$@"; }
+  upgrade() {
+    [ -z "$keep" ] || exclude_successors "$@" || return
+    step dnf -y $scope --setopt=best=0 upgrade "$@"
+  }
+  exclude_successors() {
+    step dnf --assumeno $scope --setopt=best=0 upgrade "$@"
+    read_plan
+    for name in $(find_replaced); do
+      step dnf -q -C $scope repoquery --whatobsoletes "$name" --qf 'by %{name}-%{version}-%{release}\\n' || return
+      scope="$scope $(sed -n 's/^by /--exclude=/p' "$work/step")"
+      note_replaced "$name"
+    done
+  }
   upgrade_security() { upgrade --security; }
   change() {
     if [ -z "$installs" ]; then
@@ -84,7 +117,7 @@ const CHANGES = `
       return
     fi
     for each in $omitted; do set -- "$@" "--exclude=$each"; done
-    step dnf "$@" \${dry:+-C} --setopt=allow_downgrade=$((\${#downgrades} > 0)) --setopt=clean_requirements_on_remove=0 \\
+    step dnf "$@" $unlocked \${dry:+-C} --setopt=allow_downgrade=$((\${#downgrades} > 0)) --setopt=clean_requirements_on_remove=0 \\
       \${recommends:+--setopt=install_weak_deps=$recommends} install \${removals:+--allowerasing} \\
       \${package_file:-$(echo "$installs" | tr = -)}
   }
@@ -99,6 +132,7 @@ const CHANGES = `
         sed -n "s, \\$, $needed,p"
     done
   }
+  read_plan() { awk '${TABLE}' "$work/step" >"$work/plan"; }
   resolve() {
     if ! change --assumeno && ! grep -q '^Operation aborted' "$work/step"; then
       sed -n -E 's/^ *(Problem[ 0-9]*:|- )//p; /^(No match for argument|All matches were filtered)/p' "$work/step" |
@@ -106,7 +140,7 @@ const CHANGES = `
       refuse_with
       return
     fi
-    awk '${TABLE}' "$work/step" >"$work/plan"
+    read_plan
     [ -n "$installs" ] && [ -n "$removals" ] || return 0
     # dnf removes only what is in the way. The rest can go if the new packages provide what it did.
     { needs; new_needs; } >"$work/needs"
@@ -117,6 +151,13 @@ const CHANGES = `
     rpm -q --qf 'remove %{NAME} %{ARCH} %{VERSION}-%{RELEASE}\\n' $removals | grep '^remove ' >>"$work/plan"
     refuse_needed
   }
+  can_hold() {
+    step dnf -C --disablerepo='*' versionlock list ||
+      refuse "dnf cannot hold packages without its plugin; install python3-dnf-plugin-versionlock first"
+  }
+  hold() { step dnf -y --disablerepo='*' versionlock add "$@"; }
+  unhold() { step dnf -y --disablerepo='*' versionlock delete "$@"; }
+  ignore_holds() { unlocked='${WITH_HELD.join(" ")}'; }
   # dnf 4 calls the mark "install".
   mark() { step dnf -y --disablerepo='*' mark user "$@" || step dnf -y --disablerepo='*' mark install "$@"; }
   transact() { purging apply; }
@@ -168,6 +209,7 @@ export const YUM: PackageManager = dnfOrYum("yum");
 export const DNF: PackageManager = {
   ...dnfOrYum("dnf"),
   changes: CHANGES,
+  holds: async (context) => readHolds("dnf", await runScript(`${HELD} held`, [], context)),
   kernels: { list: listKernels, advice: "installonly_limit in /etc/dnf/dnf.conf limits them" },
 
   // rpm installs all new versions before it removes the old ones.

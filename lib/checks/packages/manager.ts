@@ -10,10 +10,11 @@
  *   that no check names. A dry run uses the same resolver.
  * - Configuration files that the administrator has edited are kept, except by `purge`.
  * - `exclude` is applied through options and temporary files, never through holds that could be left behind.
+ * - Only a check with the field `hold` changes the hold of a package.
  * @module
  */
 import type { ProbeContext } from "../check_type.ts";
-import { programError, runScript } from "../probes/programs.ts";
+import { nonBlankLines, programError, type ProgramOutput, runScript } from "../probes/programs.ts";
 
 /** An enabled repository of packages. */
 export interface Repository {
@@ -49,6 +50,8 @@ export interface PackageManager {
   unfinished?(context: ProbeContext): Promise<readonly string[]>;
   /** The packages that the operation `autoremove` would remove; absent without `changes`. */
   unneeded?(scope: UpdateScope, context: ProbeContext): Promise<readonly string[]>;
+  /** The lines of the shell function `held`; absent without `changes`. */
+  holds?(context: ProbeContext): Promise<readonly string[]>;
   /** Lists the installed kernels, and says how to remove the old ones; absent without `changes`. */
   readonly kernels?: {
     list(context: ProbeContext): Promise<readonly string[]>;
@@ -68,13 +71,16 @@ export interface PackageManager {
    * - `refresh`: renews all lists.
    * - `find_unavailable`: after a failed `refresh`, renews what it can and prints the other repositories.
    * - `finish`: finishes an interrupted installation, as far as it can.
-   * - `upgrade`, and `upgrade_security NAME…` with the answer of `security`.
+   * - `upgrade`, and `upgrade_security NAME…` with the answer of `security`. They remove no package of `$keep`.
    * - `resolve`: writes to `$work/plan` what `transact` would do, as `install|downgrade|remove NAME
    *   ARCHITECTURE VERSION`. It ends with `refuse_with` (see `RESOLVER`) if there is no solution.
    *   Both leave out the packages of `$omitted`, if the manager can.
    * - `dependents`: prints the packages that need one of `$removals`.
    * - `transact`: installs `$installs`, removes `$removals`, and purges `$purges`, which are among them.
    * - `mark NAME…`: marks packages as manually installed.
+   * - `held`: prints each package that is on hold, followed by a version if the hold names one.
+   * - `hold NAME…` and `unhold NAME…`. `ignore_holds NAME…` acts like `unhold`, but only for this script.
+   * - `can_hold`: refuses if the manager lacks a plugin for that.
    * - `autoremove`: removes the packages of `unneeded`.
    * - `installed`: prints the name and version of each package.
    */
@@ -114,6 +120,12 @@ export async function ask(
   const output = await runScript(script, args, context);
   if (output.code === 0) return output.stdout;
   throw programError(`${manager} cannot list the pending updates`, output);
+}
+
+/** The lines that the shell function `held` has printed. Raises `HostError` if it has failed. */
+export function readHolds(manager: string, output: ProgramOutput): string[] {
+  if (output.code === 0) return nonBlankLines(output.stdout);
+  throw programError(`${manager} cannot list the packages on hold`, output);
 }
 
 /** The first group of each match of a global expression, without repetitions. */

@@ -61,6 +61,12 @@ export const RPM_CHANGES: string = `
       [ -e "$file" ] || step rm -f "$file.rpmsave" || return
     done <"$work/configuration"
   }
+  # Prints the packages of $keep that $work/plan removes, because other packages obsolete them.
+  find_replaced() {
+    awk -v keep="$keep " '$1 != "remove" { stays[$2]; next } index(keep, " " $2 " ") { goes[$2] }
+      END { for (name in goes) if (!(name in stays)) print name }' "$work/plan"
+  }
+  note_replaced() { note "warning: kept $*, which a schedule requires, although another package replaces it"; }
   dependents() { needs | cut -d ' ' -f 1; }
   autoremove() {
     step unneeded_into "$work/unneeded" && step removable_from "$work/unneeded" || return

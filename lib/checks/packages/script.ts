@@ -30,12 +30,16 @@ const CHANGING = MANAGERS.filter(({ changes }) => changes !== undefined);
  * A script for `/bin/sh`. Its arguments are an operation, options, and operands:
  *
  * - `refresh` renews the lists of packages.
- * - `all` and `security` install these updates. With `--autoremove`, unneeded packages go too.
+ * - `all` and `security` install these updates. With `--autoremove`, unneeded packages go too. A package
+ *   of `--keep=NAME` is upgraded, but never removed.
  * - `install NAME[=VERSION]…` installs or upgrades packages. `--recommends=0` or `=1` overrides the host,
  *   and `--manual=NAME` marks an installed package as wanted. No package that matches
  *   `--without=PATTERN[=VERSION]` comes with them. With `--file=PATH`, the one package comes from that
  *   file, which is deleted afterwards. `--downgrade=NAME` allows an older version of that package.
  * - `remove NAME…` removes only these, and `purge NAME…` also their configuration.
+ *
+ * `--unhold=NAME` ends the hold of a package before the transaction. `--hold=NAME` does so too, and puts the package
+ * on hold afterwards, even if the transaction has failed.
  *
  * `--and` joins the last three into one transaction. That is refused if the resolver would remove or
  * downgrade another package. With `--dry-run`, the script only prints what would change.
@@ -53,12 +57,13 @@ ${LOCK_HOLDER}
 export LC_ALL=C PATH="$PATH:/usr/sbin:/usr/bin:/sbin:/bin" ZYPP_LOCK_TIMEOUT=-1
 export DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none UCF_FORCE_CONFFOLD=1
 umask 022
-operation=$1 exclude= unavailable= skips= removes=
+operation=$1 exclude= keep= holds= unholds= unavailable= skips= removes=
 installs= removals= purges= marks= recommends= dry= forbidden= omitted= package_file= downgrades=
 shift
 while :; do
   case \${1-} in
   --exclude=*) exclude="$exclude \${1#*=}" ;;
+  --keep=*) keep="$keep \${1#*=}" ;;
   --skip-unavailable) skips=1 ;;
   --autoremove) removes=1 ;;
   *) break ;;
@@ -70,6 +75,8 @@ for each; do
   case $verb:$each in
   *:--recommends=*) recommends=\${each#*=} ;;
   *:--manual=*) marks="$marks \${each#*=}" ;;
+  *:--hold=*) holds="$holds \${each#*=}" ;;
+  *:--unhold=*) unholds="$unholds \${each#*=}" ;;
   *:--without=*) forbidden="$forbidden \${each#*=}" ;;
   *:--downgrade=*) downgrades="$downgrades \${each#*=}" ;;
   *:--file=*) package_file=\${each#*=} ;;
@@ -133,6 +140,39 @@ keep_edited_files() {
   sed -n "s/^Configuration file '\\(.*\\)'\\$/\\1/p" "$work/log"
 }
 
+# Selects the names that are in the first column of stdin, with or without an architecture.
+select_listed() {
+  awk -v names="$*" '{ sub(/:.*/, "", $1); listed[$1] }
+    END { for (n = split(names, all, " "); n > 0; n--) { split(all[n], part, ":"); if (part[1] in listed) print all[n] } }'
+}
+# Calls unhold or ignore_holds.
+lift_holds() {
+  [ -n "$holds$unholds" ] || return 0
+  step held || return
+  lifted=$(select_listed $holds $unholds <"$work/step")
+  [ -z "$lifted" ] || "$1" $lifted
+}
+set_holds() {
+  [ -n "$holds" ] || return 0
+  set -- $(installed | select_listed $holds)
+  [ $# = 0 ] || hold "$@"
+}
+change_packages() {
+  [ -z "$holds" ] || can_hold || return
+  trap 'set_holds; exit 143' HUP INT TERM
+  lift_holds unhold && { [ -z "$installs$removals" ] || { preview_changes && transact; }; } &&
+    { [ -z "$marks" ] || mark $marks; }
+  result=$?
+  [ $result != 0 ] || { set_holds; return; }
+  # The report needs the output of the step that has failed.
+  cp "$work/step" "$work/failed"; set_holds; mv "$work/failed" "$work/step"
+  return $result
+}
+remove_unneeded() (
+  exclude="$exclude $keep"
+  [ -z "$removes" ] || autoremove
+)
+
 case $manager in
 ${CHANGING.map(({ name, changes }) => `${name}) ${changes} ;;`).join("\n")}
 *) echo "expected apt, dnf or zypper, but this host has \${manager:-no package manager}"; exit 1 ;;
@@ -162,21 +202,19 @@ fi
 installed | sort -u >"$work/before"
 if [ -n "$dry" ]; then
   [ -n "$installs$removals" ] || exit 0
-  preview_changes || fail $?
+  { lift_holds ignore_holds && preview_changes; } || fail $?
   sort -u "$work/preview"
   exit
 fi
 # If this fails, a later version of the package may still help.
 finish
 # A full /boot would fail the upgrade, so old kernels go first.
-[ -z "$removes" ] || autoremove
+remove_unneeded
 case $operation in
 all) upgrade ;;
 security) upgrade_security $${PACKAGES_VARIABLE} ;;
-*)
-  [ -z "$installs$removals" ] || { preview_changes && transact; } && { [ -z "$marks" ] || mark $marks; }
-  ;;
-esac && { [ -z "$removes" ] || autoremove; }
+*) change_packages ;;
+esac && remove_unneeded
 result=$?
 installed | sort -u >"$work/after"
 comm -3 "$work/before" "$work/after" | awk '

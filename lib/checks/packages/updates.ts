@@ -6,6 +6,7 @@ import { HostError } from "../../base/errors.ts";
 import type { ProbeContext } from "../check_type.ts";
 import type { PackageManager, UpdateScope } from "./manager.ts";
 import { isExcluded } from "./exclusion.ts";
+import { listKeptPackages } from "./required.ts";
 import { PACKAGES_VARIABLE } from "./script.ts";
 
 /** The packages whose update commonly requires a reboot, by their names in the distributions. */
@@ -39,6 +40,13 @@ export class Updates {
       due: this.due.map((name) => versions?.has(name) ? `${name} ${versions.get(name)}` : name),
       notes: causes.length > 0 ? [`may require a reboot: ${causes.join(", ")}`] : [],
     };
+  }
+
+  /** By package of `due`, the version that a repair would install, if the manager names it. */
+  async nextVersions(): Promise<Map<string, string>> {
+    const versions = await this.#manager.versions?.(this.#scope, this.#context) ?? [];
+    const due = [...versions].filter(([name]) => this.#due.has(name));
+    return new Map(due.map(([name, change]) => [name, change.replace(/.*-> /, "")]));
   }
 
   /** The updates that the queries so far have left out because of `exclude`. */
@@ -78,7 +86,9 @@ export class Updates {
   async unneeded(): Promise<readonly string[]> {
     const { name, unneeded } = this.#manager;
     if (unneeded === undefined) throw new HostError(`autoremove does not work with ${name}`);
-    const names = await unneeded(this.#scope, this.#context);
+    const kept = await listKeptPackages({ autoremoves: true }, this.#context);
+    const exclude = [...this.#scope.exclude, ...kept];
+    const names = await unneeded({ ...this.#scope, exclude }, this.#context);
     for (const each of names) this.#due.add(`${each} (unneeded)`);
     return names;
   }

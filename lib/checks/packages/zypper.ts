@@ -6,9 +6,10 @@ import { CHECK_TIMEOUT_MS } from "../../base/limits.ts";
 import type { ProbeContext } from "../check_type.ts";
 import { nonBlankLines, programError, type ProgramOutput, runScript } from "../probes/programs.ts";
 import { listFiles, repositoryOf } from "./lists.ts";
-import { captures, inScope, type PackageManager, type Repository } from "./manager.ts";
+import { captures, inScope, type PackageManager, readHolds, type Repository } from "./manager.ts";
 import { listKernels, REMOVABLE, RPM_CHANGES, SYSTEM_PACKAGES } from "./rpm.ts";
 import { isExcluded } from "./exclusion.ts";
+import { HELD, TEMPORARY_LOCKS } from "./zypper_locks.ts";
 
 const ZYPPER_SCRIPT = 'zypper --xmlout --non-interactive --no-refresh "$@"';
 /** A patch conflicts with the old versions of its packages: `openssl.x86_64 < 3.1-2`. */
@@ -22,18 +23,6 @@ const LOCK_ATTEMPT_MS = 3_000;
 /** States of a patch that is not applied; a locked one is unwanted. */
 const MISSING_PATCH = ["needed", "unwanted"];
 
-/** Locks the excluded packages, in a copy of the host's locks. */
-const LOCKS = `
-  if [ -n "$exclude" ]; then
-    {
-      cat /etc/zypp/locks 2>/dev/null
-      printf '\\ntype: package\\nmatch_type: glob\\ncase_sensitive: on\\nsolvable_name: %s\\n' $exclude
-    } >"$work/locks"
-    { cat /etc/zypp/zypp.conf 2>/dev/null; printf '\\n[main]\\nlocksfile.path = %s\\n' "$work/locks"; } >"$work/zypp.conf"
-    export ZYPP_CONF="$work/zypp.conf"
-  fi
-`;
-
 /** A locked package has an `l` in the first column. */
 const UNNEEDED = `
   unneeded() {
@@ -45,7 +34,9 @@ const UNNEEDED = `
 const CHANGES = `
   ${RPM_CHANGES}
   ${UNNEEDED}
-  ${LOCKS}
+  ${HELD}
+  ${TEMPORARY_LOCKS}
+  [ -z "$exclude" ] || lock $exclude
   proxy_setting='HTTP_PROXY in /etc/sysconfig/proxy'
   enabled() {
     zypper --xmlout --non-interactive repos | sed -n 's/^<repo alias="\\([^"]*\\)".* enabled="1".*/\\1/p'
@@ -67,6 +58,11 @@ const CHANGES = `
     [ -z "$unavailable" ] || while read -r name; do set -- "--repo=$name" "$@"; done <<END
 $(enabled | grep -vxF "$unavailable")
 END
+    if [ -n "$keep" ]; then
+      transaction --xmlout $command --dry-run --auto-agree-with-licenses "$@"
+      read_plan
+      for name in $(find_replaced); do lock "$name"; note_replaced "$name"; done
+    fi
     transaction $command --auto-agree-with-licenses "$@"
   }
   upgrade() { update update --with-interactive; }
@@ -97,6 +93,9 @@ END
       refuse_with
       return
     fi
+    read_plan
+  }
+  read_plan() {
     awk 'function value(key) { return match($0, " " key "=.[^ ]*") ? substr($0, RSTART + length(key) + 3, RLENGTH - length(key) - 4) : "-" }
       /^<to-/ { verb = /remove/ ? "remove" : /downgrade/ ? "downgrade" : "install" }
       /^<solvable (type|kind)="package"/ {
@@ -104,6 +103,10 @@ END
         print verb, value("name"), value("arch"), version
       }' "$work/step" >"$work/plan"
   }
+  can_hold() { :; }
+  hold() { step zypper --non-interactive addlock "$@"; }
+  unhold() { step zypper --non-interactive removelock "$@"; }
+  ignore_holds() { copy_locks && unhold "$@"; }
   # zypper has no command for this; libzypp reads the file at each start.
   mark() { step unlist "$@"; }
   unlist() {
@@ -186,6 +189,7 @@ export const ZYPPER: PackageManager = {
 
   kernels: { list: listKernels, advice: '"zypper purge-kernels" removes the old ones' },
   changes: CHANGES,
+  holds: async (context) => readHolds("zypper", await queryZypper(`${HELD} held`, [], context)),
 };
 
 type Attributes = Readonly<Record<string, string>>;

@@ -32,7 +32,8 @@ const RPMS = `${USE_RPM} echo '%_pkgverify_level digest' >/etc/rpm/macros.verify
   }
 `;
 
-const MANAGERS = {
+/** By tool: shell commands that define `make NAME VERSION [LINE]`, `install_now NAME` and `finish`. */
+export const MANAGERS = {
   "apt-get": `${MAKE_DEBS}
     make() {
       set -- $1 $2 "$(echo "\${3-}" | sed s/^Requires/Depends/)" "\${4-}"

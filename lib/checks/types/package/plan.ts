@@ -5,6 +5,7 @@
 import { HostError } from "../../../base/errors.ts";
 import type { FieldValue } from "../../../model/check.ts";
 import type { FieldValues, ProbeContext } from "../../check_type.ts";
+import { findHeld } from "../../packages/holds.ts";
 import { findUpdates } from "../../packages/latest.ts";
 import { findAutomatic } from "../../packages/marks.ts";
 import { CATALOGS, type PackageCatalog, type PackageOffer } from "../../packages/offers.ts";
@@ -56,6 +57,8 @@ export interface SeenPackage {
   readonly leftovers?: readonly PackageOffer[];
   /** With `manual`: those that were installed only as dependencies. */
   readonly automatic?: readonly PackageOffer[];
+  /** With `hold`: those that are on hold. */
+  readonly held?: readonly PackageOffer[];
   /** Present if a version has to be installed. */
   readonly choice?: {
     readonly offers: readonly PackageOffer[];
@@ -82,7 +85,16 @@ export interface SeenPackages {
 
 /** What happens to one name. */
 interface PackageStep {
-  readonly verb: "install" | "upgrade" | "downgrade" | "finish" | "mark" | "remove" | "purge";
+  readonly verb:
+    | "install"
+    | "upgrade"
+    | "downgrade"
+    | "finish"
+    | "mark"
+    | "remove"
+    | "purge"
+    | "hold"
+    | "release";
   /** The text after the verb. Once the repair has run, `doneObject` is used instead if it is set. */
   readonly object: string;
   readonly doneObject?: string;
@@ -119,15 +131,25 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
       version ? await withVersion(all, version, manager, context) : all;
     const updates = fields.latest === true ? await findUpdates(context) : undefined;
     const marked = fields.manual === true ? await findAutomatic(packages, context) : [];
+    const held = fields.hold === undefined ? [] : await findHeld(packages, context);
     const found = await Promise.all(
       PACKAGE_NAMES.read(fields.name!).map(async (name) => {
         const named = (all: readonly PackageOffer[]) =>
           all.filter((each) => name.matches(each, manager));
         const installed = named(packages);
-        const next = installed.map((each) => updates?.find(each)).find(Boolean);
+        // The pending updates leave out a package whose hold this repair ends.
+        const next = updates && named(held).length > 0
+          ? await findNewer(
+            installed,
+            named(await catalog.offers([name.text], context)),
+            manager,
+            context,
+          )
+          : installed.map((each) => updates?.find(each)).find(Boolean);
         const right = next ? [] : await suitable(installed);
         const purged = fields.purge === true && { leftovers: await suitable(named(leftovers)) };
-        const seen = { name: name.text, installed, right, automatic: named(marked), ...purged };
+        const marks = { automatic: named(marked), held: named(held) };
+        const seen = { name: name.text, installed, right, ...marks, ...purged };
         return { named, next, seen };
       }),
     );
@@ -165,7 +187,11 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
     const { tool, packages, hasNewLists, unwanted = [] } = seen;
     if (fields.absent === true) {
       const verb = fields.purge === true ? "purge" : "remove";
-      return planOf([verb], packages.flatMap((each) => planRemoval(each, verb, tool)));
+      const present = packages.filter(({ right }) => right.length > 0);
+      return planOf([verb], [
+        ...present.flatMap((each) => planHold(each, fields, tool)),
+        ...packages.flatMap((each) => planRemoval(each, verb, tool)),
+      ]);
     }
     const unknown = packages.filter(({ choice }) => choice && !choice.chosen);
     const explain = (some: readonly SeenPackage[]) =>
@@ -174,10 +200,10 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
     const refusal = explain(unknown.filter(({ choice }) => choice!.providers?.length));
     const { recommends } = fields;
     const options = recommends === undefined ? [] : [`--recommends=${Number(recommends)}`];
-    const steps = [
-      ...packages.flatMap((each) => planInstallation(each, fields, tool)),
-      ...packages.flatMap(planMark),
-    ];
+    const marking = packages.flatMap((
+      each,
+    ) => [...planMark(each), ...planHold(each, fields, tool)]);
+    const steps = [...packages.flatMap((each) => planInstallation(each, fields, tool)), ...marking];
     // An outdated package index may name a file that the repository no longer has.
     const needsNewLists = !hasNewLists && packages.some(({ choice }) => choice);
     const notInLists = unknown.length > 0 && { notInLists: { refusal } };
@@ -190,7 +216,7 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
     const plan = planOf(["install", ...options], steps, rules);
     if (seen.file === undefined) return { ...plan, needsNewLists, ...notInLists };
     const { words, done } = plan.operations[0]!;
-    const marks = packages.flatMap(planMark).flatMap(({ operands }) => operands);
+    const marks = marking.flatMap(({ operands }) => operands);
     const call = { words, done, options: [...options, ...marks, ...rules] };
     return { operations: planPackageFile(fields, seen.file, call), needsNewLists };
   },
@@ -316,6 +342,22 @@ function planMark({ name, automatic = [] }: SeenPackage): PackageStep[] {
     : [{ verb: "mark", object: `${name} as manually installed`, operands }];
 }
 
+/** A package that gets another version needs its hold again. */
+function planHold(
+  { name, installed, held = [], choice }: SeenPackage,
+  { hold }: FieldValues,
+  tool: string,
+): PackageStep[] {
+  // Only apt has a separate hold for each architecture.
+  const operand = tool === "apt" ? name : (installed[0] ?? choice?.chosen)?.name ?? name;
+  const isChanged = choice !== undefined || installed.some(({ unfinished }) => unfinished);
+  if (hold === true && (isChanged || held.length < installed.length)) {
+    return [{ verb: "hold", object: name, operands: [`--hold=${operand}`] }];
+  }
+  if (hold !== false || held.length === 0) return [];
+  return [{ verb: "release", object: `the hold on ${name}`, operands: [`--unhold=${operand}`] }];
+}
+
 function describeWanted(name: string, { version }: FieldValues): string {
   return version === undefined ? name : `${name} ${version}`;
 }
@@ -356,6 +398,18 @@ function planOf(
       operands: [...new Set(steps.flatMap(({ operands }) => operands)), ...more],
     }],
   };
+}
+
+/** The version of the offer that an upgrade would take; undefined if it is not newer than the installed ones. */
+async function findNewer(
+  installed: readonly PackageOffer[],
+  offers: readonly PackageOffer[],
+  manager: string,
+  context: ProbeContext,
+): Promise<string | undefined> {
+  const candidates = offers.filter(({ isCandidate }) => isCandidate !== false);
+  const best = await newest([...installed, ...candidates], manager, context);
+  return best && candidates.includes(best) ? best.version : undefined;
 }
 
 /** The package with the newest version; the first one if there is a tie. */

@@ -17,6 +17,7 @@ import { compare } from "../../matching/comparison.ts";
 import { BOOLEAN, MATCHER } from "../../fields/kinds.ts";
 import type { Matcher } from "../../matching/matcher.ts";
 import { judge } from "../../matching/observed.ts";
+import { findHeld } from "../../packages/holds.ts";
 import { findUpdates } from "../../packages/latest.ts";
 import { findAutomatic } from "../../packages/marks.ts";
 import {
@@ -67,6 +68,13 @@ export const PACKAGE: CheckType = defineCheckType({
         "does not remove it. Requires apt, dnf or zypper.",
       default: false,
     }),
+    hold: optional(
+      BOOLEAN,
+      "Whether the package must be [on hold](types/package.md#hold-a-package), so that neither " +
+        "`gcheck patch` nor the package manager upgrades it. The repair can still move it to " +
+        "another `version`. If you omit this field, holds are neither checked nor changed. " +
+        "Requires apt, dnf or zypper.",
+    ),
     same: sameField("installed version"),
     absent: withDefault(BOOLEAN, {
       summary: "If true, the check passes if the package is not installed. If you also give " +
@@ -109,6 +117,7 @@ export const PACKAGE: CheckType = defineCheckType({
         "The default `action_timeout` is 1h.",
     }),
   },
+  addedFields: { "0.10.0": ["hold"] },
   readsFiles: () => false,
   needsProcesses: true,
   addition: {
@@ -127,6 +136,7 @@ export const PACKAGE: CheckType = defineCheckType({
     ],
   },
   excludesPackages: ({ absent }) => absent === true,
+  requiresPackages: ({ absent }) => absent !== true,
   repair: PACKAGE_REPAIR,
   example: { name: "openssl", version: ">=3.0.11" },
   source: "file",
@@ -145,6 +155,10 @@ export const PACKAGE: CheckType = defineCheckType({
     if (latest === true && other) {
       return { field: "latest", message: `cannot be given with ${other}; remove one of them` };
     }
+    if (fields.hold === true && (latest === true || absent === true)) {
+      const field = latest === true ? "latest" : "absent";
+      return { field: "hold", message: `cannot be true with ${field}; set it to false` };
+    }
     if (fields.allow_downgrade === true && (absent === true || !isExactVersion(version))) {
       return {
         field: "allow_downgrade",
@@ -157,7 +171,7 @@ export const PACKAGE: CheckType = defineCheckType({
   // `version` still has an effect with `absent`: it says which version must not be installed.
   whyIgnored: (field, { absent }) =>
     ["manual", "recommends"].includes(field) && absent === true ? 'with "absent"' : undefined,
-  async probe({ name: names, latest, manual, same, ...wanted }, context) {
+  async probe({ name: names, latest, manual, hold, same, ...wanted }, context) {
     const host = await installedPackages(context);
     context.keepSeen?.(host);
     const findNamed = (name: PackageName) =>
@@ -179,6 +193,13 @@ export const PACKAGE: CheckType = defineCheckType({
     if (manual && !wanted.absent) {
       for (const { name } of await findAutomatic(names.flatMap(findNamed), context)) {
         reasons.push(`package ${quote(name)} is installed only as a dependency`);
+      }
+    }
+    if (hold !== undefined && !wanted.absent) {
+      const installed = names.flatMap(findNamed);
+      const held = await findHeld(installed, context);
+      for (const { name } of installed.filter((each) => held.includes(each) !== hold)) {
+        reasons.push(`package ${quote(name)} is ${hold ? "not on hold" : "on hold"}`);
       }
     }
     if (latest && reasons.length === 0 && names.length > 0) {

@@ -5,11 +5,12 @@
 import { formatDuration } from "../../../base/duration.ts";
 import { ACTION_TIMEOUT_MAX_MS } from "../../../base/limits.ts";
 import type { CheckResult } from "../../../model/check.ts";
+import { listKeptPackages } from "../../packages/required.ts";
 import { PACKAGE_SCRIPT } from "../../packages/script.ts";
 import type { RepairType } from "../../repairs/repair.ts";
 
 /** The repair of `updates`. */
-export const UPDATE_REPAIR: RepairType<void> = {
+export const UPDATE_REPAIR: RepairType<readonly string[]> = {
   upgradeStep: "install",
   defaults: { action_timeout: formatDuration(ACTION_TIMEOUT_MAX_MS) },
   detach: "always",
@@ -22,14 +23,16 @@ export const UPDATE_REPAIR: RepairType<void> = {
   subject: () => "updates",
   manages: () => undefined,
   owes: false,
-  probe: () => Promise.resolve(),
-  plan(fields) {
+  probe: ({ autoremove }, context) =>
+    listKeptPackages({ autoremoves: autoremove === true }, context),
+  plan(fields, kept) {
     const kind = "pending" in fields ? "all" : "security";
     const script = { name: "patch", text: PACKAGE_SCRIPT };
     const removes = fields.autoremove === true;
     const command = [
       kind,
       ...[fields.exclude ?? []].flat().map((pattern) => `--exclude=${pattern}`),
+      ...kept.map((name) => `--keep=${name}`),
       ...fields.skip_unavailable === true ? ["--skip-unavailable"] : [],
       ...removes ? ["--autoremove"] : [],
     ];

@@ -17,6 +17,7 @@ import { LIST_MAX_AGE_MS } from "../../packages/lists.ts";
 import type { PackageManager } from "../../packages/manager.ts";
 import { findNotes } from "../../packages/notes.ts";
 import { packageManager } from "../../packages/registry.ts";
+import { warnOfInstalledVersions, warnOfPendingVersions } from "../../packages/required.ts";
 import { findUnavailable, PACKAGE_PATTERN } from "../../packages/scope.ts";
 import { Updates } from "../../packages/updates.ts";
 import { packageLockHolder } from "../../probes/package_lock.ts";
@@ -81,7 +82,7 @@ export const UPDATES: CheckType = defineCheckType({
       default: false,
       summary: "If true, the check also fails while apt, dnf or zypper reports packages as no " +
         "longer needed, and `repair` removes them. The running kernel and the newest one are " +
-        "always kept.",
+        "always kept, and so are the packages that a schedule requires on the member.",
     }),
     preview: withDefault(BOOLEAN, {
       default: false,
@@ -160,6 +161,7 @@ export const UPDATES: CheckType = defineCheckType({
       const listed = fields.preview
         ? await updates.preview()
         : { due: repair ? updates.due : [], notes: [] };
+      if (repair) notes.push(...await warnOfPendingVersions(() => updates.nextVersions(), context));
       return withLines(outcome, [
         firstOf(listed.due, fields.preview ? PREVIEWED_MAX : LISTED_MAX, "\n"),
         ...listed.notes,
@@ -178,6 +180,7 @@ export const UPDATES: CheckType = defineCheckType({
       );
     }
     await updates.refuseUnseen({ onlySecurity: pending === undefined });
+    if (repair) notes.push(...await warnOfInstalledVersions(context));
     if (repair) notes.push(...await findNotes(manager, context));
     const skipped = [...unavailable, ...missing, ...outdated.map((each) => each.name)];
     if (skipped.length === 0 || outcome.status !== "pass") return withLines(outcome, notes);
