@@ -10,7 +10,7 @@ import { PACKAGE_SCRIPT } from "../../packages/script.ts";
 import type { RepairType } from "../../repairs/repair.ts";
 
 /** The repair of `updates`. */
-export const UPDATE_REPAIR: RepairType<readonly string[]> = {
+export const UPDATE_REPAIR: RepairType<{ readonly kept: readonly string[] }> = {
   upgradeStep: "install",
   defaults: { action_timeout: formatDuration(ACTION_TIMEOUT_MAX_MS) },
   detach: "always",
@@ -23,9 +23,10 @@ export const UPDATE_REPAIR: RepairType<readonly string[]> = {
   subject: () => "updates",
   manages: () => undefined,
   owes: false,
-  probe: ({ autoremove }, context) =>
-    listKeptPackages({ autoremoves: autoremove === true }, context),
-  plan(fields, kept) {
+  async probe({ autoremove }, context) {
+    return { kept: await listKeptPackages({ autoremoves: autoremove === true }, context) };
+  },
+  plan(fields, { kept }) {
     const kind = "pending" in fields ? "all" : "security";
     const script = { name: "patch", text: PACKAGE_SCRIPT };
     const removes = fields.autoremove === true;

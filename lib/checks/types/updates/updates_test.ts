@@ -79,7 +79,7 @@ Deno.test("updates: exclude refuses a regular expression", () =>
     'is "pg-.+", which looks like a regular expression; expected wildcards, such as "pg-*"',
   ]]));
 
-table("updates", {}, {}, [
+table("updates", {}, { kept: [] }, [
   [{ security: 0 }, {}, ["patch security"]],
   [{ pending: 0, exclude: "a*", autoremove: true }, {}, ["patch all --exclude=a* --autoremove"]],
 ]);

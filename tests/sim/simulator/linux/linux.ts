@@ -198,6 +198,8 @@ function isTrue(linux: SimulatedLinux, args: readonly string[]): boolean {
   if (first === "-z" || first === "-n") return (second === "") === (first === "-z");
   if (first === "-L") return linux.follow(second) !== second;
   const type = linux.folders.status(linux.follow(second))?.type;
+  // The simulated daemon is root.
+  if (first === "-w") return type !== undefined;
   const result = { "-e": !!type, "-d": type === "directory", "-f": type === "file" }[first];
   if (result === undefined) throw new Error(`test ${args.join(" ")} is not simulated`);
   return result;
