@@ -1,12 +1,19 @@
 import { assertEquals } from "@std/assert";
-import { next, NO_TRANSITION } from "./next.ts";
+import { next } from "./next.ts";
 
 const step = (schedule, isChanged) => ({ schedule, isChanged, secrets: [] });
 const DEPLOYMENT = {
   steps: [step("app", true), step("proxy", true), step("lb", false)],
   observers: [{ schedule: "lb", nodes: ["x", "y", "z"] }],
   judgesAll: false,
+  turn: 0,
+  rolledBack: [],
 };
+
+/** The step `proxy`, which plans repairs on these members. */
+const proxy = (nodes, more = {}) => (
+  { index: 1, members: new Set(nodes), repaired: new Set(nodes), handled: new Set(), ...more }
+);
 
 /** A member that has ended its inspection, with a failing check in each of the schedules `failing`. */
 function member(node, part, failing = [], more = {}) {
@@ -22,7 +29,6 @@ function decide(members, situation = {}, deployment = {}) {
     ends: "step",
     round: 1,
     thresholds: new Map(),
-    transition: NO_TRANSITION,
   };
   return next({ ...DEPLOYMENT, ...deployment }, { members, ...usual, ...situation });
 }
@@ -34,23 +40,42 @@ Deno.test("a deployment waits for every report, and not for a lost observer", ()
   assertEquals(decide([member("a", "changed")], { ends: "deployment" }).type, "commit");
 });
 
-Deno.test("on unchanged members, a check counts if it fails on half of them and is not flaky", () => {
+Deno.test("on unchanged members, a check counts if it fails on half of them, and a flaky one once it lasts", () => {
   const observe = (count, more = {}) =>
     decide(
       ["x", "y", "z"].map((node, at) => member(node, "observer", at < count ? ["lb"] : [], more)),
     );
   assertEquals([observe(1).doubtful.length, observe(2).type], [1, "abort"]);
   assertEquals(observe(3, { isFlaky: true }).doubtful.length, 3);
+  assertEquals(observe(2, { isFlaky: true, isLasting: true }).type, "abort");
 });
 
-Deno.test("a schedule may fail until its turn, and then takes back the step at which it began", () => {
+Deno.test("a failure waits for a later step that repairs its member, and then rolls both back", () => {
   const members = [member("a", "stage", ["proxy"])];
-  const { type, transition } = decide(members);
-  assertEquals([type, decide(members, { ends: "abandoned" }).type], ["advance", "abort"]);
-  assertEquals([decide(members, { step: 1, transition }).from, decide(members, { step: 1 }).from], [
-    0,
-    1,
-  ]);
+  const { type, open, deferred } = decide(members, { later: [proxy(["a"])] });
+  assertEquals([type, deferred.length], ["advance", 1]);
+  assertEquals(decide(members, { later: [proxy([])] }).type, "abort");
+  assertEquals(decide(members, { ends: "abandoned" }, { open }).type, "abort");
+  assertEquals(decide(members, { step: 1 }, { open }).from, 0);
+  assertEquals(decide(members, { step: 1 }).from, 1);
+});
+
+Deno.test("the last observer of a schedule is waited for, and its loss leaves the change unverified", () => {
+  const down = (absentMs, more) => ({
+    node: "x",
+    part: "observer",
+    lost: "down",
+    absentMs,
+    ...more,
+  });
+  const rows = [
+    [[down(119_000)], "wait"],
+    [[down(120_000)], "unverified"],
+    [[down(120_000, { excuse: "upkeep" })], "wait"],
+    [[down(0, { excuse: "gone" })], "advance"],
+    [[down(0), member("y", "observer")], "advance"],
+  ];
+  for (const [members, type] of rows) assertEquals(decide(members).type, type);
 });
 
 Deno.test("a schedule outside the file counts only with judgesAll", () => {
@@ -94,7 +119,9 @@ Deno.test("a failure waits for a slow schedule only if that one is still to be c
   const judge = (slow) => {
     const each = member("a", "stage", ["lb"]);
     const unfinished = { round: 1, schedules: [slow] };
-    return decide([{ ...each, report: { ...each.report, round: undefined, unfinished } }]).type;
+    return decide([{ ...each, report: { ...each.report, round: undefined, unfinished } }], {
+      later: [proxy([])],
+    }).type;
   };
   assertEquals([judge("audit"), judge("proxy")], ["abort", "wait"]);
 });
@@ -110,7 +137,7 @@ Deno.test("during a stage, an earlier one is judged only by checks that cannot s
   assertEquals([judge("c"), judge()], ["abort", "wait"]);
 });
 
-Deno.test("a failure waits for a later step only after an irreversible one, and if that step targets its member", () => {
+Deno.test("an irreversible step is tried as a fix only after another one, and only on a failing member", () => {
   const rows = [
     [true, "x", [], "advance"],
     [false, "x", [], "abort"],
@@ -121,6 +148,7 @@ Deno.test("a failure waits for a later step only after an irreversible one, and 
     const canary = member("a", "stage", own);
     canary.report.schedules[0].isIrreversible = isIrreversible;
     const members = [canary, member("x", "observer", ["lb"])];
-    assertEquals(decide(members, { targets: [["a"], [target]] }).type, type);
+    const later = [proxy([target], { isIrreversible: true })];
+    assertEquals(decide(members, { later }).type, type);
   }
 });

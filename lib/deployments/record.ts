@@ -29,6 +29,7 @@ import { ENTRY_NAME } from "../cluster/replication/entry.ts";
 import type { DeploymentStageRecord } from "../status/records/deployment_records.ts";
 import { COMMIT_END, type CommitEnd } from "./commit_end.ts";
 import { ROLLBACK_END, type RollbackEnd } from "./recovery.ts";
+import { OPEN_FAILURE, type OpenFailure, spansStep } from "./open_failure.ts";
 
 /** The collection of the records, by id. */
 export const DEPLOYMENTS = "deployments";
@@ -64,6 +65,8 @@ export interface DeploymentStep {
   readonly restoredKey?: string | undefined;
   /** If it has taken over a stage whose members have no baseline: the checks that fail without that stage. */
   readonly oldFailures?: readonly string[] | undefined;
+  /** The first of the checks that it adds or changes. A retry is recognized by them. Absent in 0.9.0. */
+  readonly changedChecks?: readonly string[] | undefined;
 }
 
 /** The members that run a schedule's checks of other hosts for a deployment, even if it does not change them. */
@@ -101,6 +104,8 @@ export interface Deployment {
   readonly continues: readonly string[];
   /** The index of the first step that has not passed yet. */
   readonly turn: number;
+  /** Absent in 0.9.0. */
+  readonly open?: readonly OpenFailure[] | undefined;
   /** `continued`: a later deployment has taken over all its stages. */
   readonly state: "running" | "committed" | "aborted" | "continued";
   /** Why it was aborted. One of 0.9.0 may quote a service, so publish it through `withoutContent`. */
@@ -146,6 +151,7 @@ export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
     stageDelayMs: optional(count()),
     restoredKey: optional(ENTRY_NAME),
     oldFailures: trailing(list(text({ max: CHECK_NAME_MAX_BYTES }))),
+    changedChecks: trailing(list(text({ max: CHECK_NAME_MAX_BYTES }))),
   })),
   secrets: NAMED_VERSIONS,
   observers: list(row<Observers>({ schedule: SCHEDULE_NAME, nodes: list(MEMBER) })),
@@ -161,6 +167,7 @@ export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
   errorLine: optional(text({ max: CAUSE_MAX_BYTES })),
   rollbackEnd: optional(ROLLBACK_END),
   commitEnd: optional(COMMIT_END),
+  open: optional(list(OPEN_FAILURE)),
 });
 
 const DIGESTS = new WeakMap<Definition, string>();
@@ -192,6 +199,17 @@ export function isDeployed(deployment: Deployment, schedule: string): boolean {
     findStepIndex(deployment, schedule) >= 0;
 }
 
+/** Whether it has failed, and stays unfinished so that the members that it has mended keep their version. */
+export function isStopped({ state, cause }: Deployment): boolean {
+  return state === "running" && cause !== undefined;
+}
+
+/** Whether the failures of a schedule can stop a deployment. */
+export function isJudged(deployment: Deployment, schedule: string): boolean {
+  const { judgesAll, siblings = [] } = deployment;
+  return judgesAll || findStepIndex(deployment, schedule) >= 0 || siblings.includes(schedule);
+}
+
 /** Whether `-ignore` excuses a check. */
 export function isIgnored(
   { ignored = [] }: Partial<Pick<Deployment, "ignored">>,
@@ -203,16 +221,23 @@ export function isIgnored(
 
 /**
  * The schedules that an abort from the step `from` on rolls back, in the order of the file. They include all
- * that have not passed, and all that share a new secret with one of them: a database and its clients must end
- * with the same password.
+ * that have not passed, and all that share a new secret or an open failure with one of them: a database and its
+ * clients must end with the same password and the same port.
  */
-export function listRolledBack({ steps, turn, rolledBack }: Deployment, from: number): string[] {
+export function listRolledBack(
+  { steps, turn, rolledBack, open = [] }: Deployment,
+  from: number,
+): string[] {
   const undone = new Set(
     steps.filter(({ schedule }, at) => at >= Math.min(from, turn) || rolledBack.includes(schedule)),
   );
   // The loop also visits the steps that it adds.
-  for (const { secrets } of undone) {
-    for (const step of steps) if (step.secrets.some((it) => secrets.includes(it))) undone.add(step);
+  for (const each of undone) {
+    const spans = open.filter((span) => spansStep(span, steps.indexOf(each)));
+    for (const [index, step] of steps.entries()) {
+      const sharesSecret = step.secrets.some((name) => each.secrets.includes(name));
+      if (sharesSecret || spans.some((span) => spansStep(span, index))) undone.add(step);
+    }
   }
   return steps.filter((step) => undone.has(step)).map(({ schedule }) => schedule);
 }

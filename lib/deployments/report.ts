@@ -17,6 +17,7 @@ import type { Method } from "../cluster/transport/peer_calls.ts";
 import { MEMBER, SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
 import type { CheckRemark, SavedOriginals, StageRollback } from "./undo/staged_changes.ts";
 import { DEPLOYMENT, type Deployment } from "./record.ts";
+import type { ScheduleCheck } from "./open_failure.ts";
 
 /** A question to a member. The member answers at once, so the caller repeats it until the answer is final. */
 export interface ReportQuery {
@@ -42,6 +43,8 @@ export interface NewFailure {
   readonly isNew?: boolean | undefined;
   /** Whether it has also failed in the hour before the deployment. */
   readonly isFlaky?: boolean | undefined;
+  /** Whether it has failed without a break for `LASTING_MS`. Absent in 0.9.0. */
+  readonly isLasting?: boolean | undefined;
   /** What every token may read of the reason. */
   readonly summary?: string | undefined;
   /** The error of its repair or of its service, which every token may read. */
@@ -50,6 +53,12 @@ export interface NewFailure {
   readonly errorLine?: string | undefined;
   /** The last lines of that service. */
   readonly log?: readonly string[] | undefined;
+}
+
+/** A check that fails in a member's baseline. */
+export interface OldFailure extends ScheduleCheck {
+  /** Whether it asks a service, rather than the host. */
+  readonly isOfService: boolean;
 }
 
 /** How far a member is with its version of one schedule. */
@@ -74,10 +83,12 @@ export interface ScheduleProgress {
   /** The number of checks that it has begun to repair for the deployment. */
   readonly repairs: number;
   readonly isRepairing: boolean;
-  /** Whether it has started, restarted or reloaded a service. */
+  /** Whether it has started, restarted or reloaded a service, or has run the action of a file. */
   readonly hasRestarted: boolean;
   /** Whether it has made a change that a rollback leaves in place, such as a migration. */
   readonly isIrreversible?: boolean | undefined;
+  /** The old failures that have ended with this version, as `SCHEDULE/CHECK`. Absent in 0.9.0. */
+  readonly mended?: readonly string[] | undefined;
   /** As in `StagedChanges`. */
   readonly originals?: SavedOriginals | undefined;
   /** The failures that no further run can end, such as a repair that has failed or was refused. */
@@ -104,6 +115,8 @@ export interface DeploymentReport {
   readonly storeError?: string | undefined;
   /** The number of checks that cannot detect a bad change, because they fail in the baseline. Absent in 0.8.0. */
   readonly excusedChecks?: number | undefined;
+  /** In the answer to `prepares`: the first of those checks. Absent in 0.9.0. */
+  readonly oldFailures?: readonly OldFailure[] | undefined;
 }
 
 /**
@@ -152,6 +165,7 @@ const REGRESSIONS = list(record<NewFailure>({
   error: optional(TEXT),
   errorLine: optional(TEXT),
   log: optional(list(TEXT)),
+  isLasting: optional(boolean),
 }));
 
 const REPORT = record<DeploymentReport>({
@@ -178,6 +192,7 @@ const REPORT = record<DeploymentReport>({
       lasting: REMARKS,
       failures: REMARKS,
     })),
+    mended: optional(list(TEXT)),
   })),
   round: optional(count()),
   unfinished: optional(record({ round: count(), schedules: list(SCHEDULE_NAME) })),
@@ -185,6 +200,9 @@ const REPORT = record<DeploymentReport>({
   warnings: optional(REGRESSIONS),
   storeError: optional(TEXT),
   excusedChecks: optional(count()),
+  oldFailures: optional(
+    list(record<OldFailure>({ schedule: SCHEDULE_NAME, check: TEXT, isOfService: boolean })),
+  ),
 });
 
 /** A query in a request and in a call. */

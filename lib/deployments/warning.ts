@@ -5,7 +5,7 @@
 import { withoutContent } from "../model/reason_patterns.ts";
 import type { DeploymentWarning } from "../status/schedule_model.ts";
 import type { DeploymentHost } from "./member/host.ts";
-import type { Deployment } from "./record.ts";
+import { type Deployment, isStopped } from "./record.ts";
 
 /** The time in which an operator who has lost a connection can repeat the command without a warning. */
 const GRACE_MS = 60_000;
@@ -26,7 +26,7 @@ export function findWarnings(
     if (deployment.state === "committed") { for (const name of names) warnings.delete(name); }
     const staged = names.findLast((name) => catalog.findStage(name)?.deployment === id);
     const overruled = store.silentForMs(id) < OVERRULED_MS && store.findOverruledAbort(id);
-    const isDue = deployment.state === "aborted"
+    const isDue = deployment.state === "aborted" || isStopped(deployment)
       ? !store.isLive(id)
       : store.silentForMs(id) > GRACE_MS;
     if (staged !== undefined && isDue) {
@@ -44,6 +44,10 @@ export function findWarnings(
 function describeAbandoned(deployment: Deployment, schedule: string): string {
   const { state } = deployment;
   const cause = withoutContent(deployment.cause ?? "");
+  if (isStopped(deployment)) {
+    return `${nameDeployment(deployment)} has stopped because ${cause}; the members that it has ` +
+      "fixed keep the new version: remove the cause, and repeat the command";
+  }
   const end = `run "gcheck schedule rollback ${schedule}"`;
   return `${nameDeployment(deployment)} has lost its client` +
     (state === "aborted"

@@ -328,6 +328,8 @@ export interface CheckResult {
   readonly compared?: string;
   /** The names of the things that its outcome is about, such as the full disks. They are not sent. */
   readonly parts?: readonly string[];
+  /** Set if it has needed more than one attempt of its `retry`. It is not sent. */
+  readonly isRetried?: true;
   /** In the status, the file that `same` compares. It is not sent. */
   readonly comparedPath?: string | undefined;
   /** Set if `validate` has refused the check's file: the output of that command, which may quote the file. */
@@ -655,7 +657,7 @@ function markOlderBlock(end: ActionEnd): ActionEnd {
 
 /** One check's result as it travels in a report. */
 export const CHECK_RESULT: Codec<CheckResult> = row<
-  Omit<CheckResult, "compared" | "comparedPath" | "parts">
+  Omit<CheckResult, "compared" | "comparedPath" | "parts" | "isRetried">
 >({
   check: checkName,
   outcome: OUTCOME,

@@ -7,7 +7,7 @@ import { findManagedPath } from "../../checks/repairs/traits.ts";
 import { checkType } from "../../checks/registry.ts";
 import { CHECK_NAME_MAX_BYTES } from "../../base/limits.ts";
 import { boolean, type Codec, list, optional, row, text } from "../../base/msgpack_codec.ts";
-import { type Check, type CheckResult, isAtMostWarning } from "../../model/check.ts";
+import { type Check, type CheckResult, isAtMostWarning, isSuccess } from "../../model/check.ts";
 import { sameOf } from "../../model/same.ts";
 import { SCHEDULE_NAME } from "../../model/schedule_codec.ts";
 import type { Schedule } from "../../schedules/catalog.ts";
@@ -29,6 +29,15 @@ export interface ScheduleBaseline {
   readonly withWarnings?: boolean | undefined;
   /** The checks that did not run, such as for their `only_if`. Absent in a baseline of 0.8.0. */
   readonly skipped?: readonly string[] | undefined;
+  /** Absent in a baseline of 0.9.0. */
+  readonly mended?: readonly MendedCheck[] | undefined;
+}
+
+/** A lasting failure that has ended after a change. */
+export interface MendedCheck {
+  readonly check: string;
+  /** The schedule of that change. Absent once the check has failed again, since the pass was luck. */
+  readonly by?: string | undefined;
 }
 
 const NAMES = list(text({ max: CHECK_NAME_MAX_BYTES }));
@@ -43,6 +52,11 @@ export const BASELINES: Codec<readonly ScheduleBaseline[]> = list(row<ScheduleBa
   warned: optional(NAMES),
   withWarnings: optional(boolean),
   skipped: optional(NAMES),
+  mended: optional(
+    list(
+      row<MendedCheck>({ check: text({ max: CHECK_NAME_MAX_BYTES }), by: optional(SCHEDULE_NAME) }),
+    ),
+  ),
 }));
 
 /** Whether a check repairs a path. Its failure is drift, which says nothing about the health of a service. */
@@ -78,12 +92,13 @@ export function makeBaseline(
     failedLast.has(check) || status === "error" ||
     status === "fail" && (!repairable.has(check) || last === undefined)
   );
+  const retried = probed.results.filter(({ isRetried }) => isRetried).map(({ check }) => check);
   return {
     schedule,
     isWhole: probed.isWhole,
     failing: failing.map(({ check }) => check),
     lasting: lasting.map(({ check }) => check),
-    flaky: [...failedAtMs.keys()],
+    flaky: [...new Set([...failedAtMs.keys(), ...retried])],
     warned: listWarned(probed.results),
     withWarnings: probed.withWarnings,
     skipped: probed.results.filter((it) => it.outcome.status === "skipped").map((it) => it.check),
@@ -107,6 +122,25 @@ export function withPasses(
     flaky: [...new Set([...flaky, ...lasting.filter((check) => passed.has(check))])],
     warned: warned?.filter(isOpen),
   };
+}
+
+/** The baseline after an inspection of a member whose last change was that of the schedule `by`. */
+export function withMended(
+  baseline: ScheduleBaseline,
+  results: readonly CheckResult[],
+  by: string,
+): ScheduleBaseline {
+  const mended = new Map(baseline.mended?.map((each) => [each.check, each]));
+  let isChanged = false;
+  for (const { check, outcome } of results) {
+    const known = mended.get(check);
+    const hasEnded = !known && isSuccess(outcome) && baseline.lasting.includes(check);
+    const hasRelapsed = known?.by === by && !isAtMostWarning(outcome);
+    if (!hasEnded && !hasRelapsed) continue;
+    mended.set(check, hasEnded ? { check, by } : { check });
+    isChanged = true;
+  }
+  return isChanged ? { ...baseline, mended: [...mended.values()] } : baseline;
 }
 
 /** The names of the checks that have a warning. */

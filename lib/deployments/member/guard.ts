@@ -6,8 +6,8 @@
  */
 import { resolveAmount } from "../../model/amount.ts";
 import { matchesTarget } from "../../model/target.ts";
-import { next, NO_TRANSITION, type Participant } from "../next.ts";
-import { type Deployment, DEPLOYMENT_LEASE_MS, listRolledBack } from "../record.ts";
+import { next, type Participant } from "../next.ts";
+import { type Deployment, DEPLOYMENT_LEASE_MS, isStopped, listRolledBack } from "../record.ts";
 import type { DeploymentReport, MemberAnswer, ReportQuery } from "../report.ts";
 import type { DeploymentHost } from "./host.ts";
 import type { Reporter } from "./reporter.ts";
@@ -80,7 +80,7 @@ export class UnattendedGuard {
     const { store, clock, replication, log } = this.#host;
     const id = this.#id;
     const deployment = store.get(id);
-    if (deployment === undefined) return;
+    if (deployment === undefined || isStopped(deployment)) return;
     const { step, changed } = this.#findStages(deployment);
     if (step < 0) return;
     const absent = this.#listAbsent(deployment);
@@ -95,10 +95,10 @@ export class UnattendedGuard {
       ...absent.filter((each) => isWatcher || !isLoss(each)),
     ];
     const decision = next(deployment, {
-      ...{ members, step, round, ends: "abandoned", transition: NO_TRANSITION },
+      ...{ members, step, round, ends: "abandoned" },
       thresholds: this.#findThresholds(deployment),
     });
-    if (decision.type !== "abort") return;
+    if (decision.type !== "abort" || decision.mended) return;
     await replication.refresh();
     // A renewal, a commit or another member's abort replaces the object.
     if (store.get(id) !== deployment || this.#host.schedules.isStopping) return;

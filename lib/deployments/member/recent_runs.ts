@@ -77,7 +77,8 @@ export class RecentRuns {
     for (const [check, atMs] of memory.failedAtMs) {
       if (nowMs - atMs > FLAKY_MS) memory.failedAtMs.delete(check);
     }
-    const failed = results.filter(({ check, outcome }) =>
+    const retried = ran.results.filter(({ isRetried }) => isRetried);
+    const failed = [...results, ...retried].filter(({ check, outcome }) =>
       outcome.status !== "skipped" && !ran.pending?.has(check)
     );
     if (failed.length === 0 || isDeploying()) return;

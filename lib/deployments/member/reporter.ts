@@ -27,6 +27,11 @@ import { findExcuse } from "./excuses.ts";
 import { findLostPorts } from "./listeners.ts";
 import { InspectionRounds } from "./rounds.ts";
 import { explainRepair } from "../cause.ts";
+import { followingAction } from "../../checks/repairs/traits.ts";
+import { managesPath } from "./baseline.ts";
+
+/** A report names this many old failures. */
+const OLD_FAILURES_MAX = 100;
 
 type Outcome = Pick<ScheduleProgress, "phase" | "activity" | "isLastServer" | "failures">;
 
@@ -61,7 +66,7 @@ export class Reporter {
   }
 
   /** The report as it is now. */
-  async report(query: Pick<ReportQuery, "schedule">): Promise<DeploymentReport> {
+  async report(query: Pick<ReportQuery, "schedule" | "prepares">): Promise<DeploymentReport> {
     const { store, catalog, members } = this.#host;
     const { steps = [] } = store.get(this.#id) ?? {};
     const names = steps.map(({ schedule }) => schedule).filter((name) => {
@@ -69,12 +74,15 @@ export class Reporter {
       return name === query.schedule || this.#findChanges(name)?.rollback?.state === "pending" ||
         deployment === this.#id && nodes!.includes(members.self);
     });
+    const oldFailures = this.#inspector.listOldFailures();
+    const unaccepted = oldFailures.filter((it) => !this.#host.isAccepted(it.schedule, it.check));
     return {
       isLive: store.isLive(this.#id),
       ...this.#rounds.state,
       schedules: await Promise.all(names.map((name) => this.#readProgress(name))),
       storeError: this.#inspector.storeError,
-      excusedChecks: this.#inspector.countExcused(),
+      excusedChecks: oldFailures.length,
+      ...query.prepares && { oldFailures: unaccepted.slice(0, OLD_FAILURES_MAX) },
     };
   }
 
@@ -155,7 +163,8 @@ export class Reporter {
       runs,
       repairs: repaired.size,
       isRepairing: repairing.size > 0,
-      hasRestarted: services.length > 0 || changed.some(hasRestartAction),
+      hasRestarted: services.length > 0 || changed.some(mayLoadChange),
+      mended: this.#inspector.listMended(name),
       isIrreversible: changed.some((it) =>
         isIrreversible(it, schedule?.versions.present?.checks ?? [])
       ),
@@ -260,6 +269,11 @@ export class Reporter {
       formatDuration(guard.timeoutMs)
     } (-healthy-timeout) ${why}`;
   }
+}
+
+/** The action of a file may start anything, as `docker compose up` does. */
+function mayLoadChange(check: Check): boolean {
+  return managesPath(check) ? !!followingAction(check) : hasRestartAction(check);
 }
 
 /** Whether a failing check of a drained member counts at once. Otherwise it has `-healthy-timeout` to pass. */

@@ -4,7 +4,7 @@
  * @module
  */
 import { AbsenceTimer, describeLoss } from "../absences.ts";
-import { type DeployFailure, next, NO_TRANSITION, type Participant } from "../next.ts";
+import { type DeployFailure, next, type Participant } from "../next.ts";
 import { isRollingBack } from "../outcome.ts";
 import type { Deployment } from "../record.ts";
 import { type Recovery, summarizeRecoveries } from "../recovery.ts";
@@ -107,7 +107,6 @@ export class RollbackRecorder {
       step: turn,
       ends: "rollback",
       thresholds: new Map(),
-      transition: NO_TRANSITION,
     });
     if (decision.type === "abort") return decision.failures;
     if (decision.type !== "wait") return [];

@@ -11,14 +11,14 @@ function deploy(lab, word, more) {
 
 const listStages = (output) => output.match(/(?<=^(?:canary|stage \d) of app: ).*/gm);
 
-Deno.test("a failing member is not the canary, but follows it", async () => {
+Deno.test("a member whose health check fails comes first, and a healthy canary follows", async () => {
   using lab = await startLab(3);
   const answers = check("answers", { depends_on: "conf" });
   const [first, second, last] = listStages(await deploy(lab, "one", answers));
-  lab.world.daemons.find(({ name }) => name === first).break("answers");
+  lab.world.daemons.find(({ name }) => name === last).break("answers");
   await lab.run("schedule run app");
   await lab.world.pass(5_000);
-  assertEquals(listStages(await deploy(lab, "two", answers)), [second, first, last]);
+  assertEquals(listStages(await deploy(lab, "two", answers)), [last, first, second]);
 });
 
 Deno.test("a member with a further, unreported failure in another schedule follows the canary", async () => {

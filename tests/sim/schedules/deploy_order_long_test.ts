@@ -48,7 +48,7 @@ for (const [size, keys] of [[1, {}], [3, { every: "2s" }], [2, { drain: "2s" }]]
   });
 }
 
-Deno.test("deploy says once why it waits for a drained canary", async () => {
+Deno.test("deploy says each minute why it waits for a drained canary", async () => {
   using lab = await startLab(2);
   const { files, run, world } = lab;
   files["fleet.json"] = fleetOf({ app: { drain: "2s", "healthy-timeout": "1m" } });
@@ -57,7 +57,7 @@ Deno.test("deploy says once why it waits for a drained canary", async () => {
   const text = await run("deploy fleet.json", 1);
   const waits =
     /^ {2}waiting for n\d: it stays drained for up to 1m \(-healthy-timeout\) while check answers fails: /gm;
-  assertEquals(text.match(waits)?.length, 1, text);
+  assertEquals(text.match(waits)?.length, 2, text);
 });
 
 Deno.test("a variable of a shared file is unused only if no schedule uses it", async () => {

@@ -72,8 +72,8 @@ Deno.test("a migration that breaks a check is rolled back at once if no release 
   assertEquals(listStages(await (await site.rename("name")).end(1)), "canary of schema");
 });
 
-Deno.test("a step that can be undone is rolled back at once, although a release follows", async () => {
-  using site = await startSite(1);
+Deno.test("a step that can be undone is rolled back once the canary of the next one has not helped", async () => {
+  using site = await startSite(2);
   site.programs.page = () => site.read(site.world.daemons[0], "db") !== "two";
   const roles = (text) => ({
     db: { conf: managed("/srv/db", text) },
@@ -81,7 +81,11 @@ Deno.test("a step that can be undone is rolled back at once, although a release 
     web: { page: ask("page") },
   });
   await site.install(roles("one"));
-  assertEquals(listStages(await (await site.deploy(roles("two"))).end(1)), "canary of db");
+  assertEquals(
+    listStages(await (await site.deploy(roles("two"))).end(1)),
+    "canary of db, canary of app",
+  );
+  assertEquals([site.read(site.world.daemons[0], "db"), site.versions()], ["one", "one one"]);
 });
 
 /** One of two members has the version `two`, which adds a file. The check `old` has always failed. */

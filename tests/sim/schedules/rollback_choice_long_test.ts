@@ -89,17 +89,18 @@ for (const schedule of ["app", "watch"]) {
       const failing = listStages(await lab.run("deploy app.json")).slice(2);
       const members = lab.world.daemons.filter(({ name }) => failing.includes(name));
       for (const member of members) {
-        member.break("copes");
-        member.machine.folders.beforeChange = () => {
-          if (recovers) member.mend("copes");
-        };
+        const { broken, folders } = member.machine;
+        const isBad = () => !recovers || folders.text("/srv/app") === "bad";
+        broken.has = (name) => name === "copes" && isBad();
       }
       await lab.run(`schedule run ${schedule}`);
       await lab.world.pass(5_000);
       const stages = listStages(await lab.run("rollback app -batch-size 1,3 -stage-delay 5s"));
       const expected = recovers ? [...failing, "watching"] : [failing[0], "watching"];
-      assertEquals(stages.slice(0, -1), expected);
+      assertEquals(stages.slice(0, expected.length), expected);
+      if (recovers) assertMatch(stages.slice(3).join(), /^n\d,watching,n\d$/, "a healthy canary");
       assertEquals(lab.running(), "good,good,good,good");
+      for (const { machine } of members) delete machine.broken.has;
     }
   });
 }

@@ -4,7 +4,14 @@
  */
 import type { DeploymentView, MemberAnswer, ReportQuery } from "../../../lib/deployments/report.ts";
 
-const FAILURES = [{ schedule: "app", check: "answers", reason: "no", isNew: false, isFlaky: true }];
+const FAILURES = [{
+  schedule: "app",
+  check: "answers",
+  reason: "no",
+  isNew: false,
+  isFlaky: true,
+  isLasting: true,
+}];
 const REMARKS = [{ check: "conf", reason: "the disk is full" }];
 
 /** One sample of each. */
@@ -34,6 +41,7 @@ export const DEPLOYMENT_SAMPLES: {
         to: "b",
         isChanged: true,
         secrets: ["db"],
+        changedChecks: ["conf"],
       }],
       secrets: [{ name: "db", version: 2 }],
       observers: [{ schedule: "app", nodes: ["b"] }],
@@ -41,6 +49,16 @@ export const DEPLOYMENT_SAMPLES: {
       judgesAll: false,
       continues: ["d0"],
       turn: 0,
+      open: [{
+        schedule: "app",
+        check: "answers",
+        nodes: ["b"],
+        since: 0,
+        until: 0,
+        isShared: false,
+        isIrreversible: true,
+        isFixProven: true,
+      }],
       state: "aborted",
       cause: "app/answers failed on a",
       rolledBack: ["app"],
@@ -60,6 +78,7 @@ export const DEPLOYMENT_SAMPLES: {
       warnings: FAILURES,
       storeError: "the disk is full",
       excusedChecks: 2,
+      oldFailures: [{ schedule: "app", check: "disk", isOfService: false }],
       schedules: [{
         schedule: "app",
         entry: "ab",
@@ -71,6 +90,7 @@ export const DEPLOYMENT_SAMPLES: {
         repairs: 1,
         isRepairing: true,
         hasRestarted: true,
+        mended: ["app/answers"],
         isIrreversible: true,
         failures: FAILURES,
         rollback: {

@@ -66,9 +66,13 @@ async function rollBack(
   const blamesEarlier = unrecovered.some(({ schedule = "" }) =>
     !recoveries.has(schedule) && failures.some((each) => each.schedule === schedule)
   );
-  const hasEarlier = listKept(transaction).some(({ state }) => state === "staged");
+  // A step that has mended a member stays, with those before it.
+  const first = steps.findLastIndex((step) => step.hasMended) + 1;
+  const hasEarlier = listKept(transaction).some((it) =>
+    it.state === "staged" && steps.indexOf(it) >= first
+  );
   if (!blamesEarlier || !hasEarlier) return withUnrecovered(recoveries, unrecovered);
-  const all = await abortDeployment(session, { from: 0, cause }, recoveries);
+  const all = await abortDeployment(session, { from: first, cause }, recoveries);
   return withUnrecovered(all, await findUnrecovered(transaction, all, reach));
 }
 

@@ -134,9 +134,10 @@ function withStageAsPresent(
   return { present: stage!.definition, previous, previousNumber: presentNumber };
 }
 
-async function awaitRollback(
+/** Waits until the members of a withdrawn stage have rolled back. */
+export async function awaitRollback(
   session: DeploymentSession,
-  { name: schedule, versions: { present, stage } }: Stored,
+  { name: schedule, versions: { present, stage } }: Pick<Stored, "name" | "versions">,
 ): Promise<Recovery> {
   const { context } = session;
   session.announce(`rolling back schedule ${schedule}`);

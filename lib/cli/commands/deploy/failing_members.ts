@@ -1,110 +1,175 @@
 /**
- * The members that fail before a schedule changes. The change may be their fix, so they follow the canary of a
- * deploy, and come first in a rollback. Once a rollback has fixed a check on one of them, those on which it still
- * fails do not wait for a watch.
+ * The members that fail before a schedule changes, and their place in its stages.
+ *
+ * A member is _broken_ if it is out of service, or fails a check that the change can mend. One broken member comes
+ * first, and the others follow without a watch once it has recovered. A broken member cannot show what a change
+ * breaks, so the first healthy one is a canary too.
  * @module
  */
-import { UnreachableError } from "../../../base/errors.ts";
+import { nameCheck, type OpenFailure, spansStep } from "../../../deployments/open_failure.ts";
+import { findStepIndex, isJudged } from "../../../deployments/record.ts";
+import { findProgress, type OldFailure } from "../../../deployments/report.ts";
+import { findWaiting } from "../../../model/change_groups.ts";
 import { isAtMostWarning } from "../../../model/check.ts";
 import type { MemberStatus } from "../../../status/fleet_model.ts";
-import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
-import type { ChecksByMember } from "./canary.ts";
-import { untilAnswered } from "./session.ts";
-import type { PlanStep } from "./steps.ts";
+import { findOldFailures, orderMembers } from "./canary.ts";
+import type { DeploymentJudge, PassedStage } from "./judge.ts";
+import { OBSERVERS_MAX } from "./new_record.ts";
+import type { SchedulePreview } from "./preview.ts";
+import { type DeploymentSession, untilAnswered } from "./session.ts";
+import { isChange } from "./steps.ts";
 
-/** The failures of the members of one schedule. Any schedule may show them, so a check is `SCHEDULE/CHECK`. */
+/** Why a member is broken, the most urgent first. A drained one may hold the lease that the others need. */
+const CONDITIONS = ["drained", "damaged", "out of service", "failing", "healthy"] as const;
+type Condition = typeof CONDITIONS[number];
+
+/** What the order of one step depends on. */
+export interface StepFacts {
+  readonly session: DeploymentSession;
+  readonly judge: DeploymentJudge;
+  readonly index: number;
+  readonly preview: SchedulePreview;
+  /** As `listHitMembers` returns them. */
+  readonly hit: readonly string[];
+}
+
+/** The members of one step. Checks are named `SCHEDULE/CHECK`, since any schedule may show a failure. */
 export class FailingMembers {
-  readonly #context: CommandContext;
-  readonly #schedule: string;
-  #members: readonly MemberStatus[] = [];
-  /** By member: the checks that failed before the change. */
-  readonly #failures = new Map<string, Set<string>>();
-  /** The checks that the rollback has fixed on some member. */
+  readonly #facts: StepFacts;
+  readonly #statuses: ReadonlyMap<string, MemberStatus>;
+  /** The members on which the step plans a repair. */
+  readonly #changing: ReadonlySet<string>;
+  /** The checks of the schedule that the step repairs, and those that wait for them. */
+  readonly #affected: ReadonlySet<string>;
+  /** The checks that the step has mended on some member. */
   readonly #fixed = new Set<string>();
+  #hasBegun = false;
 
-  /** By member: how many checks fail in its baseline. The status may not show these yet. */
-  readonly excusedChecks: Map<string, number> = new Map();
-
-  constructor(context: CommandContext, schedule: string) {
-    this.#context = context;
-    this.#schedule = schedule;
+  /** Reads the status, which has the drains, and the failures of members of 0.9.0. */
+  static async read(facts: StepFacts): Promise<FailingMembers> {
+    const { context } = facts.session;
+    if (facts.preview.targeted.length < 2) return new FailingMembers(facts, []);
+    const status = await untilAnswered(context, () => apiOf(context).status());
+    return new FailingMembers(facts, status.members);
   }
 
-  /** Reads the failures of members from the status, and from the `steps` of the plan, which may be newer. */
-  async read(nodes: ReadonlySet<string>, steps: readonly PlanStep[]): Promise<void> {
-    const status = await untilAnswered(this.#context, () => apiOf(this.#context).status());
-    this.#members = status.members.filter(({ name }) => nodes.has(name));
-    for (const member of this.#members) {
-      this.#failures.set(member.name, listChecks(member, { passing: false }));
-    }
-    for (const { node, check, kind } of steps) {
-      if (kind === "failing") this.#failures.get(node)?.add(`${this.#schedule}/${check}`);
-    }
+  constructor(facts: StepFacts, statuses: readonly MemberStatus[]) {
+    const changes = facts.preview.steps.filter(isChange);
+    const repaired = changes.map(({ check }) => check);
+    const waiting = findWaiting(facts.preview.draft!.checks, repaired).keys();
+    this.#facts = facts;
+    this.#statuses = new Map(statuses.map((member) => [member.name, member]));
+    this.#changing = new Set(changes.map(({ node }) => node));
+    this.#affected = new Set([...repaired, ...waiting]);
+  }
+
+  /** Whether a member has recovered with the step. */
+  get hasMended(): boolean {
+    return this.#fixed.size > 0;
+  }
+
+  /** Whether a member was broken before its change. */
+  isBroken(node: string): boolean {
+    return this.#readCondition(node) !== "healthy";
+  }
+
+  /** Whether an earlier step, or an earlier try, has broken a member. */
+  isDamaged(node: string): boolean {
+    const { index, hit } = this.#facts;
+    return this.#listOpen(node).some(({ since }) => since < index || hit.includes(node));
+  }
+
+  /** Whether a member fails in a way that the step has mended elsewhere. */
+  hasProvenFix(node: string): boolean {
+    const failures = [...this.#listOld(node), ...this.#listOpen(node)];
+    return failures.some((failure) => this.#fixed.has(nameCheck(failure)));
+  }
+
+  /** Whether a member comes before the healthy ones. One that still serves waits if the change was no fix. */
+  isUrgent(node: string): boolean {
+    const condition = this.#readCondition(node);
+    if (condition !== "failing") return condition !== "healthy";
+    return !this.#hasBegun || this.hasProvenFix(node) ||
+      !!this.#facts.session.deployment.isRollback;
   }
 
   /**
-   * Keeps the `excusedChecks` of members as they are before the first stage. If a member reports none,
-   * the failures that `read` has found count for it.
+   * Sorts members for the next stage. After the urgent ones comes the canary, if possible one that a failed try has
+   * reached. After the canary come the members with other failures, since the change may be their fix. A
+   * rollback is meant as a fix, so it begins with those.
    */
-  noteBaselines(nodes: ReadonlySet<string>, excusedChecks: ReadonlyMap<string, number>): void {
-    for (const node of nodes) {
-      const knownFailures = this.#failures.get(node)?.size ?? 0;
-      this.excusedChecks.set(node, excusedChecks.get(node) ?? knownFailures);
-    }
-  }
-
-  /** Adds the failures of this schedule to those of a plan, which runs no check that depends on a change. */
-  addTo(planned: ChecksByMember): ChecksByMember {
-    return new Map(
-      Array.from(planned, ([node, checks]) => [node, new Set([...checks, ...this.#listOwn(node)])]),
+  sort(nodes: readonly string[], { needsCanary }: { readonly needsCanary: boolean }): string[] {
+    const { preview, judge, hit, session: { deployment: { isRollback } } } = this.#facts;
+    const counts = new Map(
+      nodes.map((
+        node,
+      ) => [node, judge.baselines.get(node)?.excusedChecks ?? this.#listOld(node).length]),
     );
+    const usual = orderMembers(preview, findOldFailures(preview), counts);
+    const ranks = new Map(nodes.map((node) => [node, [
+      CONDITIONS.indexOf(this.isUrgent(node) ? this.#readCondition(node) : "healthy"),
+      // A member that has missed the plan takes its baseline late, which excuses what earlier steps have broken.
+      Number(!judge.baselines.has(node)),
+      Number(needsCanary && this.isBroken(node)),
+      hit.includes(node) && this.#changing.has(node) ? hit.indexOf(node) : hit.length,
+      needsCanary && !isRollback ? 0 : -counts.get(node)!,
+    ]]));
+    const compare = (a: string, b: string) =>
+      ranks.get(a)!.map((rank, at) => rank - ranks.get(b)![at]!).find(Boolean) ?? 0;
+    return usual.filter((node) => ranks.has(node)).sort(compare);
   }
 
-  /** Sorts members: those that fail in this schedule, those that fail in another one, and the healthy ones. */
-  sort(nodes: readonly string[]): string[] {
-    const ranks = new Map(nodes.map((node) => [node, this.#rank(node)]));
-    const excused = (node: string) => this.excusedChecks.get(node) ?? 0;
-    return nodes.toSorted((a, b) => ranks.get(a)! - ranks.get(b)! || excused(b) - excused(a));
+  /** Notes which checks an inspection has found mended. */
+  noteRecoveries({ members, open }: PassedStage): void {
+    const { index, preview: { plan: { name } } } = this.#facts;
+    const mended = members.flatMap((member) => findProgress(member, name)?.mended ?? []);
+    const ended = open.filter((it) => it.isFixProven && it.until === index).map(nameCheck);
+    for (const check of [...mended, ...ended]) this.#fixed.add(check);
+    this.#hasBegun = true;
   }
 
-  /** Whether a member fails in a way that the rollback has fixed elsewhere. */
-  isUrgent(node: string): boolean {
-    return this.#failures.get(node)?.isDisjointFrom(this.#fixed) === false;
+  #readCondition(node: string): Condition {
+    const { name, guard } = this.#facts.preview.draft!;
+    const { drain } = this.#statuses.get(node) ?? {};
+    const failures = this.#listOld(node);
+    if (drain?.schedule === name) return "drained";
+    if (this.isDamaged(node)) return "damaged";
+    if (!this.#changing.has(node)) return "healthy";
+    const health = guard?.schedule.split(",") ?? [];
+    if (failures.some(({ schedule }) => health.includes(schedule))) return "out of service";
+    return failures.some((failure) => this.#canMend(failure)) ? "failing" : "healthy";
   }
 
-  /** Asks members that have been rolled back and inspected which of their checks have recovered. */
-  async noteRecoveries(nodes: readonly string[]): Promise<void> {
-    const api = apiOf(this.#context);
-    for (const member of this.#members.filter(({ name }) => nodes.includes(name))) {
-      const failures = this.#failures.get(member.name)!;
-      if (failures.size === 0 || this.isUrgent(member.name)) continue;
-      const now = await api.withDetails(member, (error) => error instanceof UnreachableError);
-      if (now.stale) continue;
-      const failing = listChecks(now, { passing: false });
-      const passing = listChecks(now, { passing: true });
-      // A check that only the bad version had is gone, which proves nothing while others fail.
-      const fixed = failing.size === 0 ? failures : failures.intersection(passing);
-      for (const check of fixed) this.#fixed.add(check);
-    }
+  /** A full disk is no reason to come first, and neither is a service that the file sets up before this one. */
+  #canMend(failure: OldFailure): boolean {
+    const { session: { deployment }, index } = this.#facts;
+    const place = findStepIndex(deployment, failure.schedule);
+    const isSibling = place < 0 && isJudged(deployment, failure.schedule);
+    if (this.#fixed.has(nameCheck(failure))) return true;
+    if (place === index && this.#affected.has(failure.check)) return true;
+    return failure.isOfService && (place >= index || isSibling || !!deployment.isRollback);
   }
 
-  #rank(node: string): number {
-    if (this.#listOwn(node).length > 0) return 1;
-    return this.#failures.get(node)?.size ? 2 : 3;
+  #listOld(node: string): readonly OldFailure[] {
+    const reported = this.#facts.judge.baselines.get(node)?.oldFailures;
+    const { runs = [] } = this.#statuses.get(node) ?? {};
+    return reported ??
+      runs.flatMap(({ schedule, checks }) =>
+        checks.filter(({ result }) => !isAtMostWarning(result.outcome))
+          .map(({ result }) => ({ schedule, check: result.check, isOfService: true }))
+      );
   }
 
-  #listOwn(node: string): string[] {
-    const prefix = `${this.#schedule}/`;
-    const own = [...this.#failures.get(node) ?? []].filter((check) => check.startsWith(prefix));
-    return own.map((check) => check.slice(prefix.length));
+  /** The open failures that a member has, or may cause. */
+  #listOpen(node: string): OpenFailure[] {
+    const { session: { deployment: { open = [], observers } }, index, hit } = this.#facts;
+    return open.filter((failure) => {
+      const { nodes: sample = [] } = observers.find((it) => it.schedule === failure.schedule) ?? {};
+      const failing = sample.filter((it) => failure.nodes.includes(it) && this.#changing.has(it));
+      // If a whole sample of the step's members fails, the others presumably do.
+      const isHit = failure.nodes.includes(node) || failing.length === OBSERVERS_MAX;
+      return spansStep(failure, index) && (isHit || (failure.isIrreversible && hit.includes(node)));
+    });
   }
-}
-
-function listChecks({ runs }: MemberStatus, { passing }: { passing: boolean }): Set<string> {
-  const names = runs.flatMap(({ schedule, checks }) =>
-    checks.filter(({ result }) => isAtMostWarning(result.outcome) === passing)
-      .map(({ result }) => `${schedule}/${result.check}`)
-  );
-  return new Set(names);
 }

@@ -65,12 +65,14 @@ export function withFinalPlan(
   const isLate = (node: string) =>
     record.left_out.includes(node) || !before.targeted.includes(node);
   const late = open.map(({ node }) => node).filter(isLate);
-  const failures = open.filter(({ node }) => !isLate(node)).map((
+  const unmended = new Set(record.failures.map(({ node }) => node));
+  const differences = open.filter(({ node }) => !isLate(node) && !unmended.has(node)).map((
     { node, check, kind, description },
   ) => (
     { node, check, reason: isChange({ kind }) ? `it would still ${description}` : description }
   ));
-  printFailures(context, `schedule ${name} still differs`, failures);
+  printFailures(context, `schedule ${name} still differs`, differences);
+  const failures = [...record.failures, ...differences];
   const leftOut = new Set([...record.left_out, ...unreached, ...silenced, ...late]);
   const isDeployed = record.result === "deployed" && failures.length === 0 && !state;
   const notPassing = isDeployed

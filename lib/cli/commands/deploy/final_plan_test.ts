@@ -12,7 +12,10 @@ Deno.test("a deploy is complete only if the final plan finds nothing to do on an
     [{ unreached: ["a"] }, [], "incomplete"],
     [{ ...differs("conf"), state: "paused" }, [], "incomplete"],
   ];
-  const step = { record: { result: "deployed", left_out: [] }, preview: { targeted: ["a"] } };
+  const step = {
+    record: { result: "deployed", left_out: [], failures: [] },
+    preview: { targeted: ["a"] },
+  };
   const draft = { checks: [{ name: "conf", isFollowed: true }, { name: "motd" }] };
   for (const [found, ignored, result] of rows) {
     const plan = { name: "app", context: { settings: { ignored } } };

@@ -5,13 +5,17 @@
 import {
   type DeployDecision,
   type DeployFailure,
-  findLastSharer,
+  type LaterStep,
+  type MendedMembers,
   next,
-  NO_TRANSITION,
   type Participant,
   type Situation,
 } from "../../../deployments/next.ts";
-import type { DeploymentView } from "../../../deployments/report.ts";
+import {
+  type DeploymentReport,
+  type DeploymentView,
+  findProgress,
+} from "../../../deployments/report.ts";
 import type { Definition } from "../../../schedules/definition.ts";
 import { Interrupted } from "../interrupted.ts";
 import { assignPart, awaitEach, pollMembers, type PollOrder } from "./member_poll.ts";
@@ -19,27 +23,38 @@ import { type DeploymentSession, EndedElsewhere, Overtaken } from "./session.ts"
 import { checkType } from "../../../checks/registry.ts";
 import { describeAbsence } from "../../../deployments/absences.ts";
 import { INSPECTION_INTERVAL_MS } from "../../../deployments/member/rounds.ts";
-import { within } from "../../../runtime/on_abort.ts";
+import { pause, within } from "../../../runtime/on_abort.ts";
 import type { ChecksByMember } from "./canary.ts";
 import { DeployNotices } from "./notices.ts";
+import { findSecretSpan } from "../../../deployments/judge/open_failures.ts";
+import { type OpenFailure, spansStep } from "../../../deployments/open_failure.ts";
 
 /** An inspection starts again at most this often, so that it ends even if members keep coming and going. */
 const RETURNS_MAX = 5;
+/** How long the system has to recover after a fix or a rollback, for example until a load balancer has noticed. */
+export const RECOVERY_MS = 15_000;
+/** The pause between the inspections of that time. */
+export const RETRY_MS = 1_000;
 
 /** The deployment has failed, and must be rolled back from the step `from` on. */
 export class DeploymentFailed extends Error {
   readonly failures: readonly DeployFailure[];
   readonly from: number;
+  readonly mended?: MendedMembers | undefined;
 
-  constructor({ failures, from }: Pick<DeploymentFailed, "failures" | "from">) {
+  constructor({ failures, from, mended }: Pick<DeploymentFailed, "failures" | "from" | "mended">) {
     super("the deployment has failed");
     this.failures = failures;
     this.from = from;
+    this.mended = mended;
   }
 }
 
+/** No check has failed, but the members that could verify the change are lost. */
+export class DeploymentUnverified extends DeploymentFailed {}
+
 /** A stage to judge. */
-export interface JudgedStage extends Pick<Situation, "step" | "ends"> {
+export interface JudgedStage extends Pick<Situation, "step" | "ends" | "pending"> {
   readonly nodes: readonly string[];
   readonly definition?: Definition;
 }
@@ -54,14 +69,15 @@ export type PassedStage = Extract<DeployDecision, { readonly untried: unknown }>
 interface Inquiry extends Omit<PollOrder, "definition">, Pick<Situation, "awaited"> {
   /** Ends the poll without a decision. */
   isOver?(members: readonly Participant[]): boolean;
+  /** Whether a failure that may recover ends the poll without a decision too. */
+  isPatient?(): boolean;
 }
 
 /** The judge of one deployment. Its methods reject with `DeploymentFailed`, `Overtaken` and `EndedElsewhere`. */
 export class DeploymentJudge {
   readonly #session: DeploymentSession;
   readonly #notices: DeployNotices;
-  readonly #targets: Situation["targets"];
-  #transition = NO_TRANSITION;
+  readonly #listSteps: () => readonly LaterStep[];
   #round: number;
   /** Whether the last inspection has covered only the schedule of its stage. */
   #isPartial = false;
@@ -72,36 +88,47 @@ export class DeploymentJudge {
   readonly changed: Map<string, number> = new Map();
   /** By schedule with an adopted stage that has no baseline: the old failures of its members. */
   readonly inherited: Map<string, ChecksByMember> = new Map();
-  /** By member that is to be changed: as in `DeploymentReport`, after its last `prepare`. */
-  readonly excusedChecks: Map<string, number> = new Map();
+  /** By member that is to be changed: its report after its last `prepare`. */
+  readonly baselines: Map<string, DeploymentReport> = new Map();
+  /** As in `Situation`. */
+  readonly broken: Set<string> = new Set();
+  /** As in the last decision to go on. */
+  unmended: readonly DeployFailure[] = [];
   /** By schedule: the hash that its entry must keep. */
   readonly entries: Map<string, string> = new Map();
   /** As in `Situation`. */
   readonly thresholds: Map<string, number> = new Map();
 
-  /** `targets` are as in `Situation`. */
-  constructor(session: DeploymentSession, targets: Situation["targets"]) {
+  /** `listSteps` returns the steps that have work left. */
+  constructor(session: DeploymentSession, listSteps: () => readonly LaterStep[] = () => []) {
     this.#notices = new DeployNotices(session.context);
-    this.#targets = targets;
+    this.#listSteps = listSteps;
     this.#session = session;
     this.#round = Math.floor(session.context.clock.wallMs());
   }
 
-  /** Whether a failure is still excused, and must be judged before the commit. */
-  get isInTransition(): boolean {
-    return this.#transition.since.size > 0 || this.#isPartial;
+  /** Whether a failure or a warning may have been put off, and must be judged before the commit. */
+  get needsLastInspection(): boolean {
+    return this.#open.length > 0 || this.#isPartial;
   }
 
-  /** The step after which no failure is excused any more. */
-  get excusesUntil(): number {
-    return this.#transition.until;
+  /** The last step that a failure or a new secret of `step` waits for; `step` itself if there is none. */
+  findAwaitedStep(step: number): number {
+    const { until = step } = findSecretSpan(this.#session.deployment, step) ?? {};
+    return Math.max(until, ...this.#open.filter((it) => spansStep(it, step)).map((it) => it.until));
   }
 
-  /** The first step that has not passed when `step` begins. A step whose failures are still excused has not. */
+  /** Whether the stage that a step has adopted has mended one of its members. */
+  hasFix(step: number, nodes: readonly string[]): boolean {
+    const { schedule } = this.#session.deployment.steps[step]!;
+    const reports = nodes.map((node) => ({ report: this.baselines.get(node) }));
+    return reports.some((member) => findProgress(member, schedule)?.mended?.length) ||
+      this.#open.some((it) => it.until === step && it.isIrreversible && it.isFixProven);
+  }
+
+  /** The first step that has not passed when `step` begins. A step whose failure is open has not. */
   findTurn(step: number): number {
-    const { since, until } = this.#transition;
-    const excused = this.#session.deployment.steps.flatMap((it) => since.get(it.schedule) ?? []);
-    return until < step ? step : Math.min(step, ...excused);
+    return Math.min(step, ...this.#open.filter((it) => spansStep(it, step)).map((it) => it.since));
   }
 
   /**
@@ -113,6 +140,7 @@ export class DeploymentJudge {
     { withWarnings = false } = {},
   ): Promise<Map<string, string>> {
     if (nodes.length === 0) return new Map();
+    const isFirst = this.baselines.size === 0;
     const round = ++this.#round;
     const unchanged = [...this.#observers].filter(([node]) => !this.changed.has(node));
     const parts = new Map([...unchanged, ...assignPart(nodes, "changed")]);
@@ -123,8 +151,9 @@ export class DeploymentJudge {
     );
     const prepared = members.filter(({ part }) => part !== "observer");
     for (const { node, report } of prepared) {
-      if (report?.excusedChecks !== undefined) this.excusedChecks.set(node, report.excusedChecks);
+      if (report) this.baselines.set(node, report);
     }
+    if (isFirst) await this.#dropObservers(members.filter(({ lost }) => lost));
     return new Map(
       prepared.flatMap((member) => {
         const { node, lost, report: { storeError } = {} } = member;
@@ -155,7 +184,8 @@ export class DeploymentJudge {
     earlier: Iterable<string>,
   ): Promise<PassedStage> {
     const local = stage.definition?.checks.filter(({ type }) => !checkType(type)?.seesOtherHosts);
-    return (await this.#decide(stage, {
+    const pending = [...stage.nodes, ...stage.pending ?? []];
+    return (await this.#decide({ ...stage, pending }, {
       parts: new Map([...assignPart(earlier, "changed"), ...assignPart(stage.nodes, "stage")]),
       query: { schedule: this.#session.deployment.steps[stage.step]!.schedule },
       earlierRound: this.#last?.round,
@@ -210,6 +240,20 @@ export class DeploymentJudge {
     }
   }
 
+  get #open(): readonly OpenFailure[] {
+    return this.#session.deployment.open ?? [];
+  }
+
+  /** A member that is down from the start has no baseline, so nothing waits for it. */
+  async #dropObservers(lost: readonly Participant[]): Promise<void> {
+    const names = new Set(lost.map(({ node }) => node));
+    if (names.isDisjointFrom(this.#observers)) return;
+    const observers = this.#session.deployment.observers.map(({ schedule, nodes }) => (
+      { schedule, nodes: nodes.filter((node) => !names.has(node)) }
+    ));
+    await this.#session.write({ observers });
+  }
+
   get #observers(): Map<string, Participant["part"]> {
     return assignPart(this.#session.deployment.observers.flatMap(({ nodes }) => nodes), "observer");
   }
@@ -221,8 +265,9 @@ export class DeploymentJudge {
   ): Promise<PassedStage | undefined> {
     const { deployment, context: { clock } } = this.#session;
     // Until all have the new secret, the other schedules may fail. Running them would only prolong that.
+    const { until = stage.step } = findSecretSpan(deployment, stage.step) ?? {};
     this.#isPartial = (stage.ends === "stage" || stage.ends === "step") &&
-      findLastSharer(deployment, stage.step) > stage.step;
+      until > stage.step && deployment.steps[stage.step]!.secrets.length > 0;
     const schedule = this.#isPartial ? deployment.steps[stage.step]!.schedule : undefined;
     const parts = new Map([
       ...this.#isPartial ? [] : this.#observers,
@@ -230,6 +275,11 @@ export class DeploymentJudge {
       ...assignPart(stage.nodes, "stage"),
     ]);
     const startMs = clock.nowMs();
+    let failedAtMs: number | undefined;
+    const isPatient = () => {
+      failedAtMs ??= clock.nowMs();
+      return stage.ends !== "rollback" && clock.nowMs() - failedAtMs < RECOVERY_MS;
+    };
     for (let returns = 0; !answered?.aborted; returns++) {
       const round = ++this.#round;
       const waitedMs = returns > 0 ? clock.nowMs() - startMs : 0;
@@ -242,12 +292,17 @@ export class DeploymentJudge {
         return hasReturned || !!answered?.aborted;
       };
       const query = { schedule, round, withWarnings };
-      const passed = await this.#decide(stage, { parts, query, isOver, isQuiet: !!answered });
+      const passed = await this.#decide(stage, {
+        parts,
+        query,
+        isOver,
+        isPatient,
+        isQuiet: !!answered,
+      });
       if (passed === undefined) continue;
-      const { transition } = passed;
-      this.#transition = this.#isPartial
-        ? { ...this.#transition, until: transition.until }
-        : transition;
+      const { open, unmended } = passed;
+      if (JSON.stringify(open) !== JSON.stringify(this.#open)) await this.#session.write({ open });
+      this.unmended = unmended;
       this.#last = { stage, round, atMs: clock.nowMs() };
       return { ...passed, absentMs: waitedMs + passed.absentMs };
     }
@@ -255,18 +310,20 @@ export class DeploymentJudge {
   }
 
   async #decide(
-    { step, ends, definition }: JudgedStage,
-    { awaited, isOver, ...inquiry }: Inquiry,
+    { step, ends, definition, pending }: JudgedStage,
+    { awaited, isOver, isPatient, ...inquiry }: Inquiry,
   ): Promise<PassedStage | undefined> {
-    const { clock } = this.#session.context;
+    const { clock, timers, interrupted } = this.#session.context;
+    const goesOn = ends === "stage" || ends === "step";
     const situation: Omit<Situation, "members"> = {
       step,
       ends,
       awaited,
       round: inquiry.query.round,
       thresholds: this.thresholds,
-      transition: this.#transition,
-      targets: this.#targets,
+      pending,
+      later: goesOn ? this.#listSteps().filter(({ index }) => index > step) : [],
+      broken: ends === "rollback" ? undefined : this.broken,
       isInherited: (node, it) => !!this.inherited.get(it.schedule)?.get(node)?.has(it.check),
     };
     const order = { ...inquiry, definition, needsChanged: ends !== "rollback" };
@@ -281,8 +338,12 @@ export class DeploymentJudge {
       );
       return { ...next(view.deployment, { ...situation, members }), members, absentMs };
     });
-    if (decision.type === "abort") throw new DeploymentFailed(decision);
-    return decision.type === "over" ? undefined : decision;
+    if (decision.type === "over") return undefined;
+    if (decision.type === "unverified") throw new DeploymentUnverified({ ...decision, from: step });
+    if (decision.type !== "abort") return decision;
+    if (!decision.mayRecover || !isPatient?.()) throw new DeploymentFailed(decision);
+    await pause(RETRY_MS, timers, interrupted);
+    return undefined;
   }
 }
 

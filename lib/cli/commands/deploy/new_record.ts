@@ -25,9 +25,13 @@ import { isSilenced } from "./steps.ts";
 import { findKey } from "./stored_versions.ts";
 import { findRecordedOrigin } from "../schedules/origins.ts";
 import { isTooOld } from "../../../base/features.ts";
+import { inheritFailures } from "../../../deployments/failed_tries.ts";
+import { hashCheck } from "../../../schedules/repair_log.ts";
 
 /** The most unchanged members that run the checks of one schedule for the judge. */
-const OBSERVERS_MAX = 3;
+export const OBSERVERS_MAX = 3;
+/** A step names this many of its changed checks. */
+const CHANGED_CHECKS_MAX = 50;
 
 /** Raises `UsageError` if a value of `-ignore` names nothing, since it would then excuse nothing. */
 export function checkIgnored(
@@ -49,7 +53,7 @@ export function checkIgnored(
   );
 }
 
-/** The record for `plans`, which will change the members `changing`. `known` are the open deployments. */
+/** The record for `plans`, which will change the members `changing`. `known` are all deployments. */
 export function makeDeployment(
   context: ContextWith<"ignored" | "judgesAll">,
   compared: FileComparison,
@@ -61,9 +65,10 @@ export function makeDeployment(
 ): Deployment {
   const { random, settings: { argument = "", ignored = [], judgesAll = false } } = context;
   const author = authorOf(context);
-  const continued = known.map(({ deployment }) => deployment)
+  const all = known.map(({ deployment }) => deployment);
+  const continued = all
     .filter(({ id }) => plans.some(({ versions }) => versions.stage?.deployment === id));
-  return {
+  const deployment: Deployment = {
     id: newBatchId({ wallMs: author.atMs, random }),
     number: (known[0]?.deployment.number ?? 0) + 1,
     author: { ...author, token: compared.caller.token },
@@ -72,7 +77,7 @@ export function makeDeployment(
     isRollback: compared.file.rollback !== undefined,
     steps: plans.map((plan) => makeStep(plan, compared)),
     secrets: compared.secrets?.toStage ?? [],
-    observers: chooseObservers(compared, changing),
+    observers: [],
     ignored,
     siblings: listSiblings(compared),
     judgesAll,
@@ -81,12 +86,17 @@ export function makeDeployment(
     state: "running",
     rolledBack: [],
   };
+  const open = inheritFailures(all, deployment);
+  const damaged = new Set(open.flatMap(({ nodes }) => nodes));
+  return { ...deployment, open, observers: chooseObservers(compared, { changing, damaged }) };
 }
 
 function makeStep(plan: Plan, { secrets, file }: FileComparison): DeploymentStep {
   const { name, current, versions: { present: old }, next: { present } } = plan;
   const { rollout, watchMs } = plan.context.settings;
   const staged = secrets?.toStage.map((it) => it.name) ?? [];
+  const oldHashes = new Set(old?.checks.map(hashCheck));
+  const changed = present?.checks.filter((check) => !oldHashes.has(hashCheck(check))) ?? [];
   return {
     schedule: name,
     counter: current.entry?.counter ?? 0,
@@ -99,6 +109,7 @@ function makeStep(plan: Plan, { secrets, file }: FileComparison): DeploymentStep
     batchSizes: rollout && [...rollout.firstSizes ?? [], rollout.size],
     stageDelayMs: watchMs && Math.ceil(watchMs),
     restoredKey: file.wanted.find(({ draft }) => draft.name === name)?.restoredKey,
+    changedChecks: changed.slice(0, CHANGED_CHECKS_MAX).map((check) => check.name),
   };
 }
 
@@ -112,7 +123,10 @@ function listSiblings(
   );
 }
 
-function chooseObservers({ facts }: FileComparison, changing: ReadonlySet<string>): Observers[] {
+function chooseObservers(
+  { facts }: FileComparison,
+  { changing, damaged }: Record<"changing" | "damaged", ReadonlySet<string>>,
+): Observers[] {
   return facts.schedules.filter((each) =>
     runsAtOnce(each) && !each.paused && each.checks.some((it) => checkType(it.type)?.seesOtherHosts)
   ).map(({ name: schedule, target }) => {
@@ -120,7 +134,8 @@ function chooseObservers({ facts }: FileComparison, changing: ReadonlySet<string
       !isTooOld(member)
     ).map(({ name }) => name);
     const rank = (node: string) =>
-      2 * Number(isSilenced(facts.silences, { node, schedule })) + Number(changing.has(node));
+      4 * Number(!damaged.has(node)) + 2 * Number(isSilenced(facts.silences, { node, schedule })) +
+      Number(changing.has(node));
     const nodes = rendezvous(schedule, up).sort((a, b) => rank(a) - rank(b));
     return { schedule, nodes: nodes.slice(0, OBSERVERS_MAX) };
   });

@@ -19,7 +19,7 @@ import { failureText } from "./deploy_output.ts";
 import { abortDeployment, closeSecrets, closeStages, listStagedMembers } from "./ending.ts";
 import { DeploymentSession, readOpenDeployments, untilAnswered } from "./session.ts";
 import type { Recovery } from "../../../deployments/recovery.ts";
-import { DeploymentJudge } from "./judge.ts";
+import { DeploymentJudge, RECOVERY_MS } from "./judge.ts";
 import {
   findUnrecovered,
   recordRecovery,
@@ -98,8 +98,11 @@ export async function endUnfinished(
   const reported = isCompleted
     ? new Map<string, Recovery>()
     : await abortDeployment(session, { from, cause });
-  // A corrected version must not wait for the inspection of a rollback that nobody has asked for now.
-  const recoveries = withdrawn.length > 0 ? await verifyRollback(session, reported) : reported;
+  // A retry must know the damage, but a corrected version must not wait for a recovery.
+  const isAsked = withdrawn.length > 0;
+  const recoveries = isAsked || session.deployment.rollbackEnd === undefined
+    ? await verifyRollback(session, reported, isAsked ? RECOVERY_MS : 0)
+    : reported;
   const written = await closeStages(session);
   await closeSecrets(session);
   const print = context.settings.output === "text" ? context.print : context.printError;
@@ -127,9 +130,14 @@ function hasFinalSecret({ deployment, entries }: DeploymentView, from: number): 
 async function verifyRollback(
   session: DeploymentSession,
   reported: Recoveries,
+  timeoutMs: number,
 ): Promise<Recoveries> {
-  const judge = new DeploymentJudge(session, []);
-  const reach = { step: session.deployment.turn, changed: await listStagedMembers(session) };
+  const judge = new DeploymentJudge(session);
+  const reach = {
+    step: session.deployment.turn,
+    changed: await listStagedMembers(session),
+    timeoutMs,
+  };
   const unrecovered = await findUnrecovered({ session, judge }, reported, reach);
   const recoveries = withUnrecovered(reported, unrecovered);
   await recordRecovery(session, recoveries);

@@ -31,7 +31,7 @@ import {
 } from "../schedules/schedule_plan.ts";
 import { listRefusals, withStage } from "../schedules/schedule_rollout.ts";
 import { type MemberStage, runStages } from "../schedules/stage_loop.ts";
-import { findOldFailures, orderMembers } from "./canary.ts";
+import { findOldFailures } from "./canary.ts";
 import { printOriginals, printProgress } from "./deploy_output.ts";
 import {
   DeploymentFailed,
@@ -51,22 +51,23 @@ import { isTooOld } from "../../../base/features.ts";
 import { describeAbsence } from "../../../deployments/absences.ts";
 import type { DeployFailure } from "../../../deployments/next.ts";
 import { chooseWatchMs, listJudged, watchStage } from "./stage_watch.ts";
+import { listHitMembers } from "../../../deployments/failed_tries.ts";
+import type { Deployment } from "../../../deployments/record.ts";
 
 /** A deployment in progress. */
 export interface RunningDeployment {
   readonly session: DeploymentSession;
   readonly judge: DeploymentJudge;
   readonly steps: readonly ScheduleStep[];
+  /** The earlier deployments, the newest first. */
+  readonly history: readonly Deployment[];
 }
 
 /** The step of one schedule. Its methods reject as those of `DeploymentJudge` do. */
 export class ScheduleStep {
   readonly #index: number;
   readonly #signer: Signer | undefined;
-  /**
-   * The members that have answered the first plan. Others come last: their baselines are taken late, and
-   * excuse what an earlier step has broken.
-   */
+  /** The members that have answered the first plan. */
   readonly #present: ReadonlySet<string>;
   /** The entry as this client has last seen or written it. */
   #current: Plan["current"];
@@ -79,7 +80,7 @@ export class ScheduleStep {
   readonly #tooOld = new Set<string>();
   /** The members that get the change in a further `run`, after a later step has had its turn. */
   readonly #postponed = new Set<string>();
-  /** Whether this `run` must change no further member, because of a failure that only a later step can end. */
+  /** Whether this `run` must change no further healthy member, because of a failure that only a later step can end. */
   #isDeferred = false;
   /** The number of the last stage that has passed. */
   #passedStage = 0;
@@ -88,7 +89,12 @@ export class ScheduleStep {
    * further member gets the schedule meanwhile.
    */
   #openWatch: { readonly nodes: readonly string[]; readonly endMs: number } | undefined;
-  readonly #failing: FailingMembers;
+  /** Present from the first `run` on. */
+  #failing: FailingMembers | undefined;
+  /** Whether no healthy member has been watched to the end yet. */
+  #needsCanary = true;
+  /** Whether the members of an adopted stage fail with the version before it. */
+  #replacesFix = false;
   /** The length of a watch that was put off for the sake of failing members. */
   #owedWatchMs = 0;
 
@@ -109,7 +115,6 @@ export class ScheduleStep {
     this.#current = preview.plan.current;
     this.plan = preview.steps.some(isChange) ? withStagedMark(preview.plan) : preview.plan;
     this.preview = preview;
-    this.#failing = new FailingMembers(this.plan.context, this.plan.name);
   }
 
   /** What it has done so far. A stage is followed by one more version, which ends it. */
@@ -135,15 +140,18 @@ export class ScheduleStep {
     return this.#current.entry?.hash !== this.plan.current.entry?.hash;
   }
 
-  /** The members that it is going to change, in the order of their stages. */
-  get order(): string[] {
+  /** The members that it is going to change. */
+  get members(): string[] {
     const { preview, record: { left_out: leftOut } } = this;
     if (!runsAtOnce(preview.draft) || preview.state !== undefined) return [];
     const drifted = new Set(preview.steps.filter(isChange).map(({ node }) => node));
-    const oldFailures = this.#failing.addTo(findOldFailures(preview));
-    return orderMembers(preview, oldFailures, this.#failing.excusedChecks)
-      .filter((node) => !leftOut.includes(node) && (this.#isNew || drifted.has(node)))
-      .sort((a, b) => Number(this.#present.has(b)) - Number(this.#present.has(a)));
+    return preview.targeted
+      .filter((node) => !leftOut.includes(node) && (this.#isNew || drifted.has(node)));
+  }
+
+  /** Whether a member has recovered with it. */
+  get hasMended(): boolean {
+    return this.#failing?.hasMended ?? false;
   }
 
   get #isNew(): boolean {
@@ -155,10 +163,11 @@ export class ScheduleStep {
     return this.#postponed.size > 0;
   }
 
-  /** The members that have this very version from an interrupted command. */
+  /** The members that have this very version from an interrupted command, or must not lose its fix. */
   get #resumed(): readonly string[] {
     const { stage } = this.plan.versions;
     if (stage === undefined || !this.#isNew) return [];
+    if (this.#replacesFix) return stage.nodes;
     return diffDefinitions(stage.definition, this.#definition).length === 0 ? stage.nodes : [];
   }
 
@@ -183,9 +192,12 @@ export class ScheduleStep {
 
   /** Runs the stages, or those that were postponed. Resolves with whether a member has passed. */
   async run(running: RunningDeployment): Promise<boolean> {
-    const { plan, order, plan: { context, name, versions: { stage }, next: { present } } } = this;
+    const {
+      plan,
+      members: order,
+      plan: { context, name, versions: { stage }, next: { present } },
+    } = this;
     const due = new Set(this.isPostponed ? this.#postponed : order);
-    const { isRollback } = running.session.deployment;
     if (order.length === 0) return false;
     if (this.isPostponed) await this.finishWatch(running, { step: this.#index, ends: "stage" });
     else {
@@ -194,23 +206,27 @@ export class ScheduleStep {
       if (this.#isNew) warnOfForeignVersion(plan, this.#signer);
       // The file has the version from before an interrupted roll-out, whose members must first return to it.
       else if (stage && this.state === "unsent") await this.store();
+      this.#replacesFix = running.judge.hasFix(this.#index, stage?.nodes ?? []);
       this.#staged = new Set(this.#resumed);
       this.#passedStage = 0;
-      if (order.length > 1) await this.#failing.read(this.#present, this.preview.steps);
-      this.#failing.noteBaselines(this.#present, running.judge.excusedChecks);
+      this.#needsCanary = true;
+      const [index, preview] = [this.#index, this.preview];
+      const hit = listHitMembers(running.history, running.session.deployment.steps[index]!);
+      this.#failing = await FailingMembers.read({ ...running, index, preview, hit });
     }
     this.#postponed.clear();
     this.#isDeferred = false;
+    const failing = this.#failing!;
     await runStages({
-      // The canary of a new version must be healthy to prove anything. An old version has been proven.
-      order: isRollback ? this.#failing.sort(order) : this.order,
-      isUrgent: (node) => this.#failing.isUrgent(node),
+      order,
+      isUrgent: (node) => failing.isUrgent(node),
+      isCanary: (node) => this.#isCanary(node),
       sizes: context.settings.rollout ?? DEPLOY_STAGES,
       resumed: this.#resumed,
       passed: this.#passedStage,
       select: async (queue) => {
         const able = await this.#selectAble(running, queue.filter((node) => due.has(node)));
-        return this.#passedStage > 0 ? this.#failing.sort(able) : able;
+        return failing.sort(able, { needsCanary: this.#needsCanary });
       },
       run: (each) => this.#runStage(running, { ...each, isLast: each.isLast && !this.isPostponed }),
     });
@@ -226,7 +242,21 @@ export class ScheduleStep {
     const { nodes, endMs } = this.#openWatch;
     this.#openWatch = undefined;
     const seconds = Math.ceil((endMs - this.plan.context.clock.nowMs()) / 1_000);
-    await watchStage(running, { ...now, nodes }, seconds * 1_000);
+    const stage = { ...now, nodes, pending: [...this.#postponed] };
+    const passed = await watchStage(running, stage, seconds * 1_000);
+    if (passed && listJudged(stage, passed).length === 0) this.#needsCanary = true;
+  }
+
+  /** Takes its version from the members that have it. Resolves with those members as a stage, if there are any. */
+  async withdraw(
+    running: RunningDeployment,
+    { except }: { readonly except: readonly string[] },
+  ): Promise<StagedVersion | undefined> {
+    const nodes = [...this.#staged.difference(new Set(except))];
+    if (this.state !== "staged" || nodes.length === 0) return undefined;
+    for (const node of nodes) this.#staged.delete(node);
+    await this.#start(running, [], false);
+    return { definition: this.#definition, nodes };
   }
 
   /** Leaves out those of its members that have the change, and cannot be judged. */
@@ -267,24 +297,40 @@ export class ScheduleStep {
     return withPlaceholders(this.plan, this.preview).next.present!;
   }
 
+  #isCanary(node: string): boolean {
+    return this.#needsCanary && !this.#failing!.isBroken(node);
+  }
+
   async #runStage(
     running: RunningDeployment,
-    { number, added, isFirst, isLast, waiting }: MemberStage,
+    { number, added, isLast, waiting }: MemberStage,
   ): Promise<"passed" | "untried"> {
     const [{ judge }, { context, name }] = [running, this.plan];
+    const isFirst = this.#passedStage === 0 || added.some((node) => this.#isCanary(node));
     for (const [node, why] of await judge.prepare(added, { withWarnings: isFirst })) {
       this.#leaveOut(node, why);
     }
     const able = added.filter((node) => !this.#leftOut.has(node));
     if (able.length === 0) return "untried";
     await judge.awaitChanged(this.#index);
+    const pending = [...waiting, ...this.#postponed];
+    for (const node of [...able, ...pending]) {
+      if (this.#failing!.isBroken(node)) judge.broken.add(node);
+      else if (!judge.unmended.some((it) => it.node === node)) judge.broken.delete(node);
+    }
     const title = isFirst && able.length === 1 ? "canary" : `stage ${number}`;
     running.session.announce(`${title} of ${name}: ${listNames(able, context)}`);
     await running.session.noteStage(this.#index, able);
     for (const node of able) this.#reached.add(node);
     const runsBefore = await this.#start(running, able, isLast);
     const ends = isLast ? "step" : "stage";
-    const stage = { step: this.#index, nodes: able, definition: this.#definition, ends } as const;
+    const stage = {
+      step: this.#index,
+      nodes: able,
+      definition: this.#definition,
+      ends,
+      pending,
+    } as const;
     const awaited = { entry: this.#current.entry!.hash, runsBefore };
     const { untried, members } = await judge.awaitRepairs(stage, awaited, this.#reached);
     for (const member of members.filter(({ node }) => untried.includes(node))) {
@@ -305,8 +351,10 @@ export class ScheduleStep {
     const changed = { ...stage, nodes };
     const passed = await this.#judgeStage(running, changed, { isFirst, watchMs, waiting });
     this.leaveOutUnjudged(passed.unjudged);
-    if (listJudged(changed, passed).length === 0) return "untried";
-    if (passed.deferred.length > 0) this.#defer(running, passed);
+    if (passed.deferred.length > 0 && !this.#isDeferred) this.#defer(running, passed);
+    const judged = listJudged(changed, passed);
+    if (judged.length === 0) return "untried";
+    if (isFirst && judged.some((node) => this.#isCanary(node))) this.#needsCanary = false;
     this.#passedStage = number;
     return "passed";
   }
@@ -323,14 +371,30 @@ export class ScheduleStep {
     const { context, name } = this.plan;
     let passed = await judge.inspect(stage, { withWarnings: isFirst });
     if (listJudged(stage, passed).length === 0) return passed;
-    if (running.session.deployment.isRollback) await this.#failing.noteRecoveries(stage.nodes);
-    const watchMs = this.#planWatch(running, ownMs, waiting);
+    const failing = this.#failing!;
+    const listUrgent = () => waiting.filter((node) => failing.hasProvenFix(node));
+    const isCutShort = (last: PassedStage) => {
+      failing.noteRecoveries(last);
+      const unmended = new Set(last.unmended.map(({ node }) => node));
+      const isFutile = waiting.length > 0 && stage.nodes.every((node) => unmended.has(node));
+      return isFutile || listUrgent().length > 0;
+    };
+    const watchMs = Math.max(ownMs, this.#owedWatchMs);
     const watch = { nodes: stage.nodes, endMs: context.clock.nowMs() + watchMs };
-    const awaitsLaterStep = stage.ends === "step" && judge.isInTransition;
-    if (!awaitsLaterStep && passed.deferred.length === 0) {
-      passed = await watchStage(running, stage, watchMs) ?? passed;
+    // While the system is down for a later step, the watch goes on beside that step.
+    const awaitsLaterStep = (last: PassedStage) =>
+      last.deferred.length > 0 ||
+      (stage.ends === "step" && judge.findAwaitedStep(stage.step) > stage.step);
+    const isOver = (last: PassedStage) => isCutShort(last) || awaitsLaterStep(last);
+    if (!isOver(passed)) passed = await watchStage(running, stage, watchMs, isOver) ?? passed;
+    if (awaitsLaterStep(passed) && watchMs > 0) this.#openWatch = watch;
+    this.#owedWatchMs = isCutShort(passed) ? watchMs : 0;
+    if (watchMs > 0 && listUrgent().length > 0) {
+      const names = listNames(listUrgent(), context);
+      running.session.announce(
+        `  recovered; going on at once, because the failure lasts on ${names}`,
+      );
     }
-    if (awaitsLaterStep || passed.deferred.length > 0) this.#openWatch = watch;
     const judged = listJudged(stage, passed);
     if (!isFirst || !context.settings.confirmsCanary || judged.length === 0) return passed;
     const names = printable(listNames(judged, context));
@@ -344,26 +408,12 @@ export class ScheduleStep {
     );
   }
 
-  /** How long to watch now. While members wait for a proven fix, the watch moves to a later stage. */
-  #planWatch({ session }: RunningDeployment, ownMs: number, waiting: readonly string[]): number {
-    const watchMs = Math.max(ownMs, this.#owedWatchMs);
-    const urgent = waiting.filter((node) => this.#failing.isUrgent(node));
-    if (urgent.length === 0 || watchMs === 0) {
-      this.#owedWatchMs = 0;
-      return watchMs;
-    }
-    const names = listNames(urgent, this.plan.context);
-    session.announce(`  recovered; going on at once, because the failure lasts on ${names}`);
-    this.#owedWatchMs = watchMs;
-    return 0;
-  }
-
-  #defer({ session, steps }: RunningDeployment, { deferred, transition }: PassedStage): void {
+  #defer({ session, judge, steps }: RunningDeployment, { deferred }: PassedStage): void {
     const { node, schedule, check } = deferred[0]!;
+    const { name } = steps[judge.findAwaitedStep(this.#index)]!.plan;
     this.#isDeferred = true;
     session.announce(
-      `  ${schedule}/${check} fails on ${node}, and a rollback would not undo ${this.plan.name}: ` +
-        `going on to ${steps[transition.until]!.plan.name}`,
+      `  ${schedule}/${check} fails on ${node}, and a later step may fix it: going on to ${name}`,
     );
   }
 
@@ -410,7 +460,8 @@ export class ScheduleStep {
         this.#tooOld.add(node);
         this.#leaveOut(node, describeAbsence({ excuse: "unsupported", isUp: true }));
       } else if (
-        this.#isDeferred || steps.slice(0, this.#index).some((step) => step.#postponed.has(node))
+        (this.#isDeferred && !this.#failing!.isDamaged(node)) ||
+        steps.slice(0, this.#index).some((step) => step.#postponed.has(node))
       ) {
         this.#postponed.add(node);
       } else if (missed) this.#leaveOut(node, `it must first get schedule ${missed.plan.name}`);

@@ -10,6 +10,8 @@ import { showProgress } from "./deploy_output.ts";
 import type { DeploymentJudge, JudgedStage, PassedStage } from "./judge.ts";
 import { listNames } from "./plan_output.ts";
 import type { DeploymentSession } from "./session.ts";
+import { REPEAT_MS } from "./member_poll.ts";
+import { printable } from "../../../base/printable.ts";
 
 /** How long a stage is watched. `delayMs` is `-stage-delay`, if that is given. */
 export function chooseWatchMs(
@@ -30,12 +32,14 @@ export function listJudged({ nodes }: JudgedStage, { unjudged }: PassedStage): s
 
 /**
  * Inspects again and again. The wait for an absent member does not count as watching. Ends early if the step must
- * wait for a later one, or if no member of the stage is left. Resolves with the last inspection, if there was one.
+ * wait for a later one, if no member of the stage is left, or if `isCutShort`.
+ * Resolves with the last inspection, if there was one.
  */
 export async function watchStage(
   { judge, session }: { readonly judge: DeploymentJudge; readonly session: DeploymentSession },
   stage: JudgedStage,
   durationMs: number,
+  isCutShort?: (passed: PassedStage) => boolean,
 ): Promise<PassedStage | undefined> {
   if (durationMs <= 0) return undefined;
   const { context, context: { clock, timers, interrupted } } = session;
@@ -44,7 +48,15 @@ export async function watchStage(
   );
   let endMs = clock.nowMs() + durationMs;
   const leftMs = () => Math.max(0, endMs - clock.nowMs());
+  let saidAtMs = clock.nowMs();
   while (true) {
+    if (!context.live && clock.nowMs() - saidAtMs >= REPEAT_MS && durationMs > CANARY_WATCH_MS) {
+      saidAtMs = clock.nowMs();
+      const left = formatDuration(Math.ceil(leftMs() / 1_000) * 1_000);
+      context.printError(
+        `  still watching ${printable(listNames(stage.nodes, context))} for ${left}\n`,
+      );
+    }
     {
       using _line = showProgress(
         context,
@@ -56,6 +68,6 @@ export async function watchStage(
     const passed = await judge.inspect(stage);
     endMs += passed.absentMs;
     const isMoot = passed.deferred.length > 0 || listJudged(stage, passed).length === 0;
-    if (leftMs() === 0 || isMoot) return passed;
+    if (isCutShort?.(passed) || leftMs() === 0 || isMoot) return passed;
   }
 }

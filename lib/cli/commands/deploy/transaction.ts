@@ -4,7 +4,7 @@
  * Invariants:
  * - The record is stored, and the members have their baselines, before any schedule or secret changes.
  * - Schedules get their stages in the order of the file. After a failure, no later schedule is sent.
- *   If an irreversible step needs a later one, the two take turns, and each member still gets them in order.
+ *   If a step needs a later one, the two take turns, and each member still gets them in order.
  * - The record says how the deployment ends before any stage is closed, so any client can finish the job.
  * - A secret's new value becomes current only if all schedules of the file that use it stay deployed. If no
  *   member can compare the value with the current one, it is set at once.
@@ -25,7 +25,7 @@ import { describeResult, printFailures, printProgress } from "./deploy_output.ts
 import { awaitFinalRun } from "./ending.ts";
 import { type FileComparison, previewAgain } from "./file_comparison.ts";
 import { findResult, hasFilesToPurge, makeFinalPlan, withFinalPlan } from "./final_plan.ts";
-import { DeploymentFailed, DeploymentJudge } from "./judge.ts";
+import { DeploymentFailed, DeploymentJudge, DeploymentUnverified } from "./judge.ts";
 import { makeDeployment } from "./new_record.ts";
 import { findRunning } from "./other_deployments.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
@@ -43,6 +43,9 @@ import { storeVersions } from "./stored_versions.ts";
 import { withSecretsAsStage } from "./adoption.ts";
 import { type AbortOrder, abortTransaction } from "./abort.ts";
 import { toFailureRecords } from "./verified_rollback.ts";
+import { describeLaterStep } from "./later_step.ts";
+import { stopTransaction } from "./stop.ts";
+import type { DeployFailure, LaterStep } from "../../../deployments/next.ts";
 
 type Result = DeployRecord["result"];
 
@@ -93,13 +96,20 @@ export class DeployTransaction {
   async run(): Promise<Result> {
     const [context, steps, { signer, secrets }] = [this.#context, this.#steps, this.#compared];
     if (!steps.some(hasWork) && secrets?.isUnchanged !== false) return await this.#resend();
-    const changing = new Set(steps.flatMap(({ order }) => order));
-    const [plans, known] = [steps.map(({ plan }) => plan), await readOpenDeployments(context)];
+    const changing = new Set(steps.flatMap(({ members }) => members));
+    const [plans, known] = [
+      steps.map(({ plan }) => plan),
+      await readOpenDeployments(context, { all: true }),
+    ];
     const deployment = makeDeployment(context, this.#compared, { plans, changing, known });
     await using session = new DeploymentSession(context, signer, deployment);
     this.#session = session;
-    const targets = steps.map(({ plan, order }) => hasNewDefinition(plan) ? order : []);
-    const running = { session, steps, judge: new DeploymentJudge(session, targets) };
+    const planned = steps.flatMap(({ plan, preview }, index): LaterStep[] =>
+      hasNewDefinition(plan) && runsAtOnce(preview.draft) ? [describeLaterStep(index, preview)] : []
+    );
+    const listSteps = () => planned.filter(({ index }) => !this.#isDone(steps[index]!));
+    const judge = new DeploymentJudge(session, listSteps);
+    const running = { session, steps, judge, history: known.map((view) => view.deployment) };
     await this.#begin(session);
     await storeVersions(session, plans, known[0]?.deployment);
     try {
@@ -114,8 +124,9 @@ export class DeployTransaction {
       await session.write({ state: "committed", turn: steps.length });
     } catch (error) {
       await this.#fail(running, error);
-      return "failed";
+      return error instanceof DeploymentUnverified ? "incomplete" : "failed";
     }
+    this.#noteUnmended(judge.unmended);
     const result = await this.#commit(running).catch((error) => this.#report(error));
     const commitEnd = summarizeCommit(result, this.records);
     if (commitEnd) await session.write({ commitEnd });
@@ -171,18 +182,33 @@ export class DeployTransaction {
     const { judge } = running;
     for (let index = 0; index < steps.length;) {
       const step = steps[index]!;
-      const isDone = this.#begun.has(step) && !step.isPostponed;
-      if (!isDone && !await this.#runStep(running, index)) return false;
+      if (!this.#isDone(step) && !await this.#runStep(running, index)) return false;
       const postponed = steps.findIndex(({ isPostponed }) => isPostponed);
-      index = postponed >= 0 && index >= judge.excusesUntil ? postponed : index + 1;
+      index = postponed >= 0 && index >= judge.findAwaitedStep(index) ? postponed : index + 1;
     }
     this.#turn = Math.max(0, steps.findLastIndex(({ record }) => record.reached.length > 0));
     const end = { step: this.#turn, ends: "deployment" } as const;
-    if (judge.isInTransition) await judge.inspect({ ...end, nodes: [] }, { withWarnings: true });
+    if (judge.needsLastInspection) {
+      await judge.inspect({ ...end, nodes: [] }, { withWarnings: true });
+    }
     for (const step of steps) await step.finishWatch(running, end);
     const unjudged = await judge.awaitChanged(this.#turn);
     for (const step of steps) step.leaveOutUnjudged(unjudged);
     return true;
+  }
+
+  #isDone(step: ScheduleStep): boolean {
+    return this.#begun.has(step) && !step.isPostponed;
+  }
+
+  /** Records the members that a rollback has gone past. */
+  #noteUnmended(failures: readonly DeployFailure[]): void {
+    const findStep = ({ schedule }: DeployFailure) =>
+      this.#steps.find(({ plan }) => plan.name === schedule) ?? this.#steps[this.#turn]!;
+    for (const [step, own] of Map.groupBy(failures, findStep)) {
+      step.outcome = { ...step.outcome, failures: toFailureRecords(own, step.plan.name) };
+      printFailures(this.#context, "not recovered", step.outcome.failures);
+    }
   }
 
   /** As `#runSteps`, for one step. */
@@ -301,7 +327,9 @@ export class DeployTransaction {
   async #fail(running: RunningDeployment, error: unknown): Promise<void> {
     if (error instanceof DeploymentFailed) {
       this.#report(error);
-      return await this.#abort(running, { ...error, cause: describeCause(error.failures) });
+      const order = { ...error, cause: describeCause(error.failures) };
+      if (error.mended && await stopTransaction(running, order, error.mended)) return;
+      return await this.#abort(running, order);
     }
     if (!(error instanceof EndedElsewhere || error instanceof Overtaken && !error.isPaused)) {
       throw error;

@@ -7,12 +7,8 @@ import type { DeployFailure } from "../../../deployments/next.ts";
 import { type Recovery, summarizeRecoveries } from "../../../deployments/recovery.ts";
 import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
 import { pollUntil } from "../../poll.ts";
-import { DeploymentFailed, type DeploymentJudge } from "./judge.ts";
+import { DeploymentFailed, type DeploymentJudge, RECOVERY_MS, RETRY_MS } from "./judge.ts";
 import type { DeploymentSession } from "./session.ts";
-
-/** How long the system has to recover after a rollback, for example until a load balancer has noticed. */
-const RECOVERY_MS = 15_000;
-const RETRY_MS = 1_000;
 
 /** By schedule. */
 export type Recoveries = ReadonlyMap<string, Recovery>;
@@ -24,7 +20,11 @@ export type Recoveries = ReadonlyMap<string, Recovery>;
 export async function findUnrecovered(
   { session, judge }: { readonly session: DeploymentSession; readonly judge: DeploymentJudge },
   recoveries: Recoveries,
-  { step, changed }: { readonly step: number; readonly changed: readonly string[] },
+  { step, changed, timeoutMs = RECOVERY_MS }: {
+    readonly step: number;
+    readonly changed: readonly string[];
+    readonly timeoutMs?: number;
+  },
 ): Promise<readonly DeployFailure[]> {
   const hasFailed = recoveries.values().some(({ failures }) => failures.length > 0);
   if (recoveries.size === 0 || hasFailed) return [];
@@ -32,7 +32,7 @@ export async function findUnrecovered(
   return await pollUntil(session.context, {
     read: () => inspect(judge, step),
     isDone: (failures) => failures.length === 0,
-    timeoutMs: RECOVERY_MS,
+    timeoutMs,
     intervalMs: RETRY_MS,
     explain: (failures) => {
       const { node, schedule, check } = failures[0]!;

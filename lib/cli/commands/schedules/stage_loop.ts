@@ -29,13 +29,15 @@ export interface StageLoop {
   select?(queue: readonly string[]): Promise<readonly string[]>;
   /** Whether a member needs the version at once. A stage with such members has no others. */
   isUrgent?(node: string): boolean;
+  /** Whether the stage that begins with this member has the size of the first one. */
+  isCanary?(node: string): boolean;
   /** `untried`: no member could try the version, so the next stage has the same size. */
   run(stage: MemberStage): Promise<"passed" | "untried" | "failed">;
 }
 
 /** Runs the stages, up to the first that fails. */
 export async function runStages(
-  { order, sizes, resumed, select, isUrgent, run, passed = 0 }: StageLoop,
+  { order, sizes, resumed, select, isUrgent, isCanary, run, passed = 0 }: StageLoop,
 ): Promise<void> {
   const rollout = resolveRollout(sizes, order.length);
   let queue = order;
@@ -46,6 +48,7 @@ export async function runStages(
     while (size < earlier.length) size += sizeOfStage(rollout, ++number);
     const urgent = queue.filter((node) => isUrgent?.(node));
     const next = urgent.length > 0 ? urgent : queue;
+    if (isCanary?.(next[0]!)) size = sizeOfStage(rollout, 1);
     const added = earlier.length > 0 ? earlier : next.slice(0, size);
     queue = [...new Set(queue).difference(new Set(added))];
     const isLast = queue.length === 0;

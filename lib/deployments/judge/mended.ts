@@ -1,0 +1,52 @@
+/**
+ * Finds the members that a failed deployment must not roll back, because their old version is known to fail.
+ * @module
+ */
+import { selectOpen } from "../open_failure.ts";
+import { type Deployment, listRolledBack } from "../record.ts";
+import { findProgress } from "../report.ts";
+import { hasVersion } from "./findings.ts";
+import { hasRecovered } from "./open_failures.ts";
+import type { DeployFailure, MendedMembers, Participant, Situation } from "./situation.ts";
+
+/** Whether a rollback can end a failure: the check has passed before, and nothing irreversible has broken it. */
+export function isReversibleHarm(failure: DeployFailure, deployment: Deployment): boolean {
+  return !failure.isNew && !selectOpen(deployment, failure).some((it) => it.isIrreversible);
+}
+
+/** The working members of the last step that has mended any, among the steps that an abort would withdraw. */
+export function findMended(
+  deployment: Deployment,
+  { members, round }: Situation,
+  { failures, from }: { readonly failures: readonly DeployFailure[]; readonly from: number },
+): MendedMembers | undefined {
+  const names = deployment.steps.map(({ schedule }) => schedule);
+  const harms = failures.filter((failure) => isReversibleHarm(failure, deployment));
+  const harmed = new Set(harms.map(({ node }) => node));
+  for (const schedule of listRolledBack(deployment, from).toReversed()) {
+    const step = names.indexOf(schedule);
+    const mended = new Set(
+      members.filter((it) => !harmed.has(it.node) && isMended(it, deployment, { step, round })),
+    );
+    if (mended.size === 0) continue;
+    const hasOtherSuspect = members.some((it) => it.part !== "observer" && !mended.has(it));
+    // Otherwise the mended members themselves cause what the observers see.
+    if (harms.length > 0 && !hasOtherSuspect) return undefined;
+    return { step, nodes: Array.from(mended, ({ node }) => node) };
+  }
+  return undefined;
+}
+
+function isMended(
+  member: Participant,
+  { steps, open = [] }: Deployment,
+  { step, round }: Pick<Situation, "step" | "round">,
+): boolean {
+  const { schedule } = steps[step]!;
+  if (!hasVersion(member, schedule)) return false;
+  const { repairs, mended = [] } = findProgress(member, schedule)!;
+  if (repairs === 0) return false;
+  const lasting = open.filter((it) => it.isIrreversible && it.since < step && step <= it.until);
+  return mended.length > 0 ||
+    lasting.some((it) => it.isFixProven || hasRecovered(member, it, round));
+}

@@ -1,0 +1,132 @@
+/**
+ * Keeps the list of open failures: finds the later step that can end a new failure, and notes when it has.
+ * @module
+ */
+import { type FailureSpan, nameCheck, type OpenFailure, spansStep } from "../open_failure.ts";
+import { type Deployment, isJudged } from "../record.ts";
+import { findProgress } from "../report.ts";
+import { hasVersion, weigh } from "./findings.ts";
+import type { LaterStep, Participant, ReportedFailure, Situation } from "./situation.ts";
+
+/** An open failure names this many members. */
+const NODES_MAX = 100;
+
+/**
+ * The open failures after an inspection. The failures of one moment share one span, since one cause has many
+ * symptoms. None is ever dropped or dated anew: a request through a load balancer may pass by luck.
+ */
+export function trackOpenFailures(
+  deployment: Deployment,
+  situation: Situation,
+  found: readonly ReportedFailure[],
+): readonly OpenFailure[] {
+  const { step, round, ends } = situation;
+  const open = [...deployment.open ?? []];
+  if (round === undefined || (ends !== "stage" && ends !== "step")) return open;
+  const findIndex = (failure: ReportedFailure) =>
+    open.findIndex((each) => nameCheck(each) === nameCheck(failure) && step <= each.until);
+  const caused = found.filter((failure) => {
+    const known = open[findIndex(failure)];
+    // A step must pass its own checks.
+    return known ? known.since === step : failure.schedule !== deployment.steps[step]?.schedule;
+  });
+  const span = findSpan(deployment, situation, caused);
+  for (const same of Map.groupBy(found, nameCheck).values()) {
+    const failure = same[0]!;
+    const { schedule, check } = failure;
+    const index = findIndex(failure);
+    const known = open[index];
+    const all = new Set([...known?.nodes ?? [], ...same.map(({ node }) => node)]);
+    const nodes = [...all].slice(-NODES_MAX);
+    if (span && caused.includes(failure)) {
+      open[known ? index : open.length] = { schedule, check, nodes, ...span };
+    } else if (known) open[index] = { ...known, nodes };
+  }
+  const { schedule } = deployment.steps[step] ?? {};
+  const fixed = situation.members.filter((member) => hasVersion(member, schedule));
+  return open.map((each) => {
+    const hasEnded = spansStep(each, step) && fixed.some((it) => hasRecovered(it, each, round));
+    return hasEnded && step === each.until ? { ...each, isFixProven: true } : each;
+  });
+}
+
+/** Whether an open failure was seen on a member, and is absent from its inspection `round`. */
+export function hasRecovered(
+  { node, report }: Participant,
+  failure: OpenFailure,
+  round: number | undefined,
+): boolean {
+  if (round === undefined || report?.round !== round) return false;
+  const failing = [...report.regressions, ...report.schedules.flatMap((it) => it.failures)];
+  return failure.nodes.includes(node) && !failing.map(nameCheck).includes(nameCheck(failure));
+}
+
+/** From the first to the last step that share a new secret, if `step` is among or between them. */
+export function findSecretSpan({ steps }: Deployment, step: number): FailureSpan | undefined {
+  const spans = [...new Set(steps.flatMap(({ secrets }) => secrets))].map((name) => ({
+    since: steps.findIndex(({ secrets }) => secrets.includes(name)),
+    until: steps.findLastIndex(({ secrets }) => secrets.includes(name)),
+    isShared: true,
+  }));
+  return joinSpans(spans.filter((span) => span.since < span.until && spansStep(span, step)));
+}
+
+/** The later steps whose repairs are worth a try for the failure of another schedule than their own. */
+export function listPossibleFixes(deployment: Deployment, situation: Situation): LaterStep[] {
+  const repairing = situation.later?.filter(({ repaired }) => repaired.size > 0) ?? [];
+  if (isIrreversible(deployment, situation)) return repairing;
+  // A rollback would end the failure, so the try must be short and must leave that way open.
+  return repairing.slice(0, 1).filter((step) => !step.isIrreversible);
+}
+
+function findSpan(
+  deployment: Deployment,
+  situation: Situation,
+  caused: readonly ReportedFailure[],
+): FailureSpan | undefined {
+  const { step } = situation;
+  const { certain } = weigh(caused, deployment, situation);
+  const fixes = listPossibleFixes(deployment, situation);
+  const own = certain.filter(({ schedule }) => isJudged(deployment, schedule))
+    .flatMap((failure) => listRemedies(failure, fixes, deployment, situation));
+  // What a fix breaks is its own fault, unless it works only once all its members have it.
+  const running = deployment.open?.filter((it) =>
+    spansStep(it, step) && (step < it.until || it.isShared)
+  );
+  const secret = findSecretSpan(deployment, step);
+  const span = joinSpans([...own, ...running ?? [], ...secret ? [secret] : []]);
+  return span &&
+    { ...span, isIrreversible: span.isIrreversible || isIrreversible(deployment, situation) };
+}
+
+/** A span for each later step that may end a failure. */
+function listRemedies(
+  { node, member, schedule, check }: ReportedFailure,
+  fixes: readonly LaterStep[],
+  { steps }: Deployment,
+  { step: since, later = [], pending = [], members }: Situation,
+): FailureSpan[] {
+  const spans = fixes.filter(({ repaired }) => repaired.has(node))
+    .map(({ index }) => ({ since, until: index }));
+  const own = later.find(({ index }) => steps[index]!.schedule === schedule);
+  if (!own?.repaired.has(node) && !own?.handled.has(check)) return spans;
+  // The check sees the changed members from outside, so its step cannot follow them one by one.
+  const isOutside = !hasVersion(member, steps[since]!.schedule) &&
+    members.some((each) => each.part === "stage" && !own.members.has(each.node));
+  return [...spans, { since, until: own.index, isShared: isOutside && pending.length > 0 }];
+}
+
+function isIrreversible({ steps, open = [] }: Deployment, { members, step }: Situation): boolean {
+  return open.some((each) => each.since === step && each.isIrreversible) ||
+    members.some((member) => findProgress(member, steps[step]?.schedule)?.isIrreversible);
+}
+
+function joinSpans(spans: readonly FailureSpan[]): FailureSpan | undefined {
+  if (spans.length === 0) return undefined;
+  return {
+    since: Math.min(...new Set(spans.map(({ since }) => since))),
+    until: Math.max(...new Set(spans.map(({ until }) => until))),
+    isShared: spans.some(({ isShared }) => isShared),
+    isIrreversible: spans.some(({ isIrreversible }) => isIrreversible),
+  };
+}

@@ -1,0 +1,78 @@
+/**
+ * What one failure means for a deployment. `readFacts` classifies it, and `judgeFailure` is the table.
+ * @module
+ */
+import { nameCheck, selectOpen } from "../open_failure.ts";
+import { type Deployment, findStepIndex } from "../record.ts";
+import { findProgress } from "../report.ts";
+import { hasVersion } from "./findings.ts";
+import type { ReportedFailure, Situation } from "./situation.ts";
+
+/** Only `counts` can stop a deployment. */
+export type FailureVerdict =
+  | "old version"
+  | "awaits step"
+  | "awaits members"
+  | "unmended"
+  | "counts";
+
+/** What is known of one failure. */
+export interface FailureFacts {
+  /** The member still runs a version of the check that the deployment has replaced elsewhere. */
+  readonly isOfOldVersion: boolean;
+  /** It is open, and a step that may end it is still to come. */
+  readonly hasLaterStep: boolean;
+  /** It is open, the step in progress must end it, and members that may cause it still lack that step. */
+  readonly hasUnfixedMembers: boolean;
+  /** Its member has the fix, and no open failure has ended anywhere. */
+  readonly refutesFix: boolean;
+  /** Its member was broken, and the failure may have a local cause. */
+  readonly mayBeLocal: boolean;
+  /** The deployment goes on past such a member. */
+  readonly goesForward: boolean;
+}
+
+/** The verdict on a failure. */
+export function judgeFailure(facts: FailureFacts): FailureVerdict {
+  if (facts.isOfOldVersion) return "old version";
+  if (facts.hasLaterStep) return "awaits step";
+  if (facts.hasUnfixedMembers && !facts.refutesFix) return "awaits members";
+  if (facts.mayBeLocal && facts.goesForward) return "unmended";
+  return "counts";
+}
+
+/** Returns the function that classifies the failures of one moment. */
+export function readFacts(
+  deployment: Deployment,
+  { step, ends, members, awaited, later = [], pending = [], broken = new Set() }: Situation,
+): (failure: ReportedFailure) => FailureFacts {
+  const { steps, open = [], isRollback = false } = deployment;
+  const schedule = steps[step]?.schedule;
+  const due = open.filter(({ until }) => until === step);
+  const hit = new Set(due.flatMap(({ nodes }) => nodes));
+  const hasBrokenLeft = pending.some((node) => broken.has(node) || hit.has(node));
+  const isFixProven = due.some((each) => each.isFixProven);
+  const hasMended = members.some((member) => findProgress(member, schedule)?.mended?.length);
+  // Only the inspection after a stage shows which of its members are mended.
+  const goesForward = isRollback || awaited !== undefined || (hasMended && hasBrokenLeft);
+  const regressed = members.filter(({ report }) => report?.regressions.some((it) => !it.isNew));
+  // One member does not refute a fix that other broken members wait for.
+  const trustsFix = hasMended || (regressed.length <= 1 && hasBrokenLeft);
+  return (failure) => {
+    const { node, member, isNew } = failure;
+    const index = findStepIndex(deployment, failure.schedule);
+    const entry = selectOpen(deployment, failure).find(({ until }) => step <= until);
+    const isReplaced = ends !== "rollback" && index <= step && !!steps[index]?.isChanged;
+    const needsAll = !!entry?.isShared && index !== step;
+    const hasRegressed = !isNew &&
+      member.report!.regressions.map(nameCheck).includes(nameCheck(failure));
+    return {
+      isOfOldVersion: isReplaced && !hasVersion(member, failure.schedule),
+      hasLaterStep: entry !== undefined && later.some((each) => each.index <= entry.until),
+      hasUnfixedMembers: entry?.until === step && (needsAll ? pending.length > 0 : hasBrokenLeft),
+      refutesFix: hasVersion(member, schedule) && !isFixProven && !needsAll,
+      mayBeLocal: broken.has(node) && member.part !== "observer" && (trustsFix || !hasRegressed),
+      goesForward,
+    };
+  };
+}

@@ -1,0 +1,18 @@
+import { assertEquals } from "@std/assert";
+import { judgeFailure } from "./verdict.ts";
+
+Deno.test("a failure counts unless a whole reason excuses it", () => {
+  const rows = [
+    [[], "counts"],
+    [["isOfOldVersion"], "old version"],
+    [["hasLaterStep", "refutesFix"], "awaits step"],
+    [["hasUnfixedMembers"], "awaits members"],
+    [["hasUnfixedMembers", "refutesFix"], "counts"],
+    [["mayBeLocal"], "counts"],
+    [["goesForward"], "counts"],
+    [["mayBeLocal", "goesForward"], "unmended"],
+  ];
+  for (const [facts, verdict] of rows) {
+    assertEquals(judgeFailure(Object.fromEntries(facts.map((fact) => [fact, true]))), verdict);
+  }
+});

@@ -1,0 +1,130 @@
+/** `deploy` and `rollback` during an outage, and when they are repeated. */
+import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { managed } from "./deploy_lab.ts";
+import { app, ask, startSite } from "./deploy_site.ts";
+
+const listStages = (text) =>
+  text.match(/(?<=^(?:canary|stage \d) of app: ).*|watching/gm).join(" ");
+
+/** `fails` has the versions with which each member fails. `stuck` members cannot load a version. */
+async function startOutage(size, versions, keys = {}) {
+  const site = await startSite(size);
+  const [fails, stuck] = [{}, new Set()];
+  site.programs.health = (member) => !fails[member.name]?.includes(site.read(member));
+  const loaded = {};
+  site.programs.loaded = (member) => loaded[member.name] === site.read(member);
+  site.programs.load = (member) =>
+    !stuck.has(member.name) && (loaded[member.name] = site.read(member));
+  const begin = (text, flags = "-stage-delay 2s") => {
+    const loads = ask("loaded", { action: "load", depends_on: "conf", recheck: "1s" });
+    site.write({ app: { ...app(text), loads } }, { app: keys });
+    return site.begin(`deploy fleet.json ${flags}`);
+  };
+  const release = async (text, code, flags) => await (await begin(text, flags)).end(code);
+  for (const text of versions) await release(text, 0, "-stage-delay 0s");
+  const running = () => site.webs.map((web) => site.read(web)).join(" ");
+  return Object.assign(site, { fails, stuck, beginRelease: begin, release, running });
+}
+
+Deno.test("broken members get a fix first and at once, and the last healthy one is drained after them", async () => {
+  using site = await startOutage(3, ["one"], { drain: "1s", "max-repairing": 1 });
+  Object.assign(site.fails, { n1: ["one"], n3: ["one"] });
+  assertMatch(listStages(await site.release("fix", 0)), /^n[13] n[13] watching n2 watching$/);
+});
+
+Deno.test("a fix that breaks a healthy member stays on the mended one, also when it is repeated", async () => {
+  using site = await startOutage(3, ["one"]);
+  Object.assign(site.fails, { n1: ["one"], n2: ["fix"], n3: ["fix"] });
+  const first = await site.release("fix", 1);
+  assertMatch(first, /stays on n1, where the one before it fails/);
+  await site.world.pass(60_000);
+  assertEquals(site.running(), "fix one one");
+  assertEquals(listStages(await site.release("fix", 1)), listStages(first));
+  assertEquals(site.running(), "fix one one");
+  await site.release("better", 0);
+  assertEquals(site.running(), "better better better");
+});
+
+for (const sick of ["n1", "n2", "n3"]) {
+  Deno.test(`a rollback goes past ${sick}, which it cannot mend`, async () => {
+    using site = await startOutage(3, ["one", "two"]);
+    for (const { name } of site.webs) site.fails[name] = ["two"];
+    site.stuck.add(sick);
+    site.fails[sick].push("one");
+    assertMatch(await site.run("rollback app", 1), new RegExp(`not recovered on ${sick}`));
+    assertEquals(site.running(), "one one one");
+  });
+}
+
+Deno.test("a rollback to a version that breaks healthy members stops at the first", async () => {
+  using site = await startOutage(3, ["one", "two"]);
+  Object.assign(site.fails, { n1: ["one", "two"], n2: ["one"], n3: ["one"] });
+  assertMatch(listStages(await site.run("rollback app", 1)), /^n1 n[23]$/);
+  assertEquals(site.running(), "two two two");
+});
+
+Deno.test("each retry fails on the member that the first try has broken, and other changes deploy", async () => {
+  using site = await startSite(2);
+  site.programs.page = (member) => !site.read(member, "extra")?.startsWith("bad");
+  const deploy = async (more, code) =>
+    await (await site.deploy({ app: { ...app("one"), ...more }, web: { page: ask("page") } })).end(
+      code,
+    );
+  await deploy({}, 0);
+  for (const text of ["bad", "bad", "bad too"]) {
+    await deploy({ extra: managed("/srv/extra", text) }, 1);
+    assertEquals(site.versions("extra").trim(), "bad");
+  }
+  await deploy({ key: managed("/srv/key", "revoked") }, 0);
+  await deploy({ extra: managed("/srv/extra", "bad") }, 1);
+  await deploy({ extra: managed("/srv/extra", "good") }, 0);
+  assertEquals(site.versions("extra"), "good good");
+});
+
+/** The page works only if the release names the column. Requests to the balancer reach each server in turn. */
+async function startShop() {
+  const site = await startSite(3);
+  let [column, requests] = ["name", 0];
+  const page = (member) => site.read(member) === column && site.programs.health(member);
+  Object.assign(site.programs, {
+    page,
+    balanced: () => page(site.webs[requests++ % 3]),
+    migrated: (_, wanted) => [wanted, "title"].includes(column),
+    migrate: (_, wanted) => column = wanted,
+  });
+  const roles = (wanted, release) => ({
+    db: { migrated: ask(`migrated ${wanted}`, { action: `migrate ${wanted}` }) },
+    app: { conf: managed("/srv/app", release), page: ask("page", { depends_on: "conf" }) },
+    outside: { page: ask("balanced") },
+  });
+  await (await site.deploy(roles("name", "name"))).end(0);
+  const rename = (release) => site.deploy(roles("title", release), "-stage-delay 5s");
+  return Object.assign(site, { rename });
+}
+
+Deno.test("a migration alone fails each time, and its release then mends the site", async () => {
+  using site = await startShop();
+  for (const _ of [1, 2]) await (await site.rename("name")).end(1);
+  assertNotMatch(await (await site.rename("title")).end(0), /canary of app.*\n +watching/);
+  assertEquals(site.versions(), "title title title");
+});
+
+Deno.test("the release of a migration stays where it works, if it fails on another member", async () => {
+  using site = await startShop();
+  const client = await site.rename("title");
+  const canary = await client.printed(/canary of app: (n\d)/);
+  site.webs.find((web) => web !== canary).break("health");
+  await client.end(1);
+  await site.world.pass(60_000);
+  assertEquals(site.webs.filter(site.programs.page).length, 2);
+});
+
+Deno.test("without a client, the release of a migration stays on its canary", async () => {
+  using site = await startShop();
+  const client = await site.rename("title");
+  await site.world.passUntil(() => site.versions().includes("title"), 60_000);
+  client.interrupt();
+  await site.world.pass(90_000);
+  assertEquals(site.versions(), "name name title");
+  await (await site.rename("title")).end(0);
+});
