@@ -40,8 +40,13 @@ export class ApiClient {
 
   /** All members, in no order. */
   async members(): Promise<MemberInfo[]> {
-    const replies = await this.replies({ type: "members" });
-    return ofType(replies, "members").flatMap(({ members }) => members);
+    return (await this.membersAndExpired()).members;
+  }
+
+  /** The members, and the names of those that were forgotten only because they stayed down. */
+  async membersAndExpired(): Promise<{ members: MemberInfo[]; expired: readonly string[] }> {
+    const pages = ofType(await this.replies({ type: "members" }), "members");
+    return { members: pages.flatMap(({ members }) => members), expired: pages[0]?.expired ?? [] };
   }
 
   /** All schedules, in the order of their names. */
@@ -116,7 +121,7 @@ export class ApiClient {
 /** The status in the replies to the request `status`. */
 export function statusIn(replies: readonly Reply[]): FleetStatus {
   const pages = ofType(replies, "status");
-  const { collectors = [], unjoinedPeers, secretGaps } = pages[0] ?? {};
+  const { collectors = [], unjoinedPeers, secretGaps, expired } = pages[0] ?? {};
   const silences = silencesIn(replies);
   const counts = pages.flatMap(({ passing }) => passing ?? []);
   const sum = (name: keyof PassingMembers) => counts.reduce((sum, each) => sum + each[name], 0);
@@ -127,6 +132,7 @@ export function statusIn(replies: readonly Reply[]): FleetStatus {
     collectors,
     ...(unjoinedPeers && { unjoinedPeers }),
     ...(secretGaps && { secretGaps }),
+    ...(expired && { expired }),
     ...(silences.length > 0 && { silences }),
     ...(counts.length > 0 && { passing }),
   };

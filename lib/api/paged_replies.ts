@@ -20,14 +20,22 @@ const CHECKS_PER_REPLY = 1_000;
 const FILES_PER_REPLY = 8;
 
 /** The member table in pages. */
-export function memberPages(members: Members, peers: MembershipPeers): ReplyOf<"members">[] {
+export function memberPages(
+  members: Members,
+  peers: MembershipPeers,
+  expired: readonly string[] = [],
+): ReplyOf<"members">[] {
   return pages(listMembers(members, peers), MEMBERS_PER_REPLY)
-    .map((members) => ({ type: "members", members }));
+    .map((members, page) => ({
+      type: "members",
+      members,
+      ...(expired.length > 0 && page === 0 && { expired }),
+    }));
 }
 
 /** The members of a status in at least one page. */
 export function statusPages(
-  { members, collectors, unjoinedPeers, passing, secretGaps = [] }: FleetStatus,
+  { members, collectors, unjoinedPeers, passing, secretGaps = [], expired = [] }: FleetStatus,
 ): ReplyOf<"status">[] {
   const all: MemberStatus[][] = [[]];
   let checks = 0;
@@ -46,6 +54,7 @@ export function statusPages(
     unjoinedPeers,
     ...(passing && page === 0 && { passing }),
     ...(secretGaps.length > 0 && page === 0 && { secretGaps }),
+    ...(expired.length > 0 && page === 0 && { expired }),
   }));
 }
 

@@ -103,6 +103,8 @@ export interface RequestHandlerOptions extends BatchIssuerOptions, BatchResultsO
   readonly artifacts?: ArtifactService;
   readonly replacedFiles: (query: HistoryQuery, signal: AbortSignal) => Promise<GatheredFiles>;
   readonly secrets: SecretService;
+  /** The members that were forgotten only because they stayed down. */
+  readonly listExpired?: (target?: Request<"status">["target"]) => readonly string[];
   /** The members that operators have retired. */
   readonly listForgotten?: () => readonly string[];
   readonly deployments: Pick<Deployments, "list" | "describe" | "find" | "renew" | "ask">;
@@ -138,7 +140,10 @@ export class RequestHandler implements ClientService {
 
   readonly #handlers: { readonly [T in Request["type"]]: Handler<T> } = {
     check: (request, signal, caller) => this.#check(request, signal, caller),
-    members: () => [...memberPages(this.#options.members, this.#options.peers), SETTLED],
+    members: () => {
+      const { members, peers, listExpired } = this.#options;
+      return [...memberPages(members, peers, listExpired?.()), SETTLED];
+    },
     batches: (request) => this.#results.list(request),
     results: (request, signal) => this.#results.of(this.#withWholeId(request), signal),
     cancel: ({ batchId }) => this.#cancel(batchId),
@@ -194,7 +199,8 @@ export class RequestHandler implements ClientService {
       );
       const gaps = this.#options.secrets.survey.findGaps(target);
       const found = await fleet.detailed(await fleet.status(target));
-      const status = { ...found, secretGaps: await gaps };
+      const expired = this.#options.listExpired?.(target);
+      const status = { ...found, expired, secretGaps: await gaps };
       return [
         ...silences,
         ...this.#scheduleReplies(status.schedules),

@@ -527,7 +527,11 @@ export const REPLIES = {
     more: optional(boolean),
   },
   /** One page of the member list, in no order. */
-  members: { members: list(MEMBER_INFO) },
+  members: {
+    members: list(MEMBER_INFO),
+    /** On the first page: the members that were forgotten only because they stayed down. */
+    expired: optional(list(FREE_TEXT)),
+  },
   /** One schedule: its settings, its state, and its checks in short. */
   schedule: { schedule: SCHEDULE_INFO },
   /** One page of the status. */
@@ -545,6 +549,8 @@ export const REPLIES = {
     passing: optional(PASSING_MEMBERS),
     /** On the first page: one line for each group of members that lack a secret for the same reason. */
     secretGaps: optional(list(FREE_TEXT)),
+    /** On the first page: the members that were forgotten only because they stayed down. */
+    expired: optional(list(FREE_TEXT)),
   },
   /** The state of one schedule on a member. */
   run: { run: RUN_STATE },

@@ -66,10 +66,10 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   "settled reply": {},
   "precedence reply": { admin: { precedence: "all" } },
   "batches reply": { open: "more", parts: { batches: "BatchInfo" } },
-  "members reply": { parts: { members: "MemberInfo" } },
+  "members reply": { open: "expired", parts: { members: "MemberInfo" } },
   "schedule reply": { parts: { schedule: "ScheduleInfo" } },
   "status reply": {
-    open: "collectors unjoinedPeers secretGaps",
+    open: "collectors unjoinedPeers secretGaps expired",
     parts: { members: "MemberStatus", passing: "PassingMembers" },
   },
   "run reply": { parts: { run: "RunState" } },

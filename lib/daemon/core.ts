@@ -10,6 +10,9 @@ import { LAN_SETTINGS } from "../cluster/swim/config.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { LocalState } from "../journal/node_state.ts";
 import { ClusterIdentity, type ClusterMove } from "../members/cluster_identity.ts";
+import { isActive } from "../cluster/swim/members.ts";
+import { ExpiredMembers } from "../members/expired.ts";
+import { RenamedMembers } from "../members/renamed.ts";
 import { ForgottenMembers } from "../members/forgotten.ts";
 import { MissedForgetting } from "../members/missed_forgetting.ts";
 import { CLUSTER_RECORDS, OwnClaim } from "../members/own_claim.ts";
@@ -82,6 +85,8 @@ export class Core {
   readonly node: Node;
   readonly common: Common;
   readonly forgotten: ForgottenMembers;
+  readonly renamed: RenamedMembers;
+  readonly expired: ExpiredMembers;
   /** How long this node lists a member that is down. */
   readonly forgetAfterMs: number;
 
@@ -127,7 +132,8 @@ export class Core {
         facts: facts.facts,
         http: resources.http?.endpoint(),
         admit: (batch) => this.#admit(batch),
-        onMemberChange: (name) => {
+        onMemberChange: (name, removed) => {
+          if (removed && !isActive(removed.state)) this.expired.add(removed);
           awaited.notice(name);
           events.publish({ type: "member_changed", name });
         },
@@ -175,6 +181,16 @@ export class Core {
       membership,
       onForget: (entry, { user }) => trust.memberForgotten(entry, user),
     });
+    const { formerNames } = state;
+    const renamed = this.renamed = new RenamedMembers({ ...this.common, membership, formerNames });
+    const expired = this.expired = new ExpiredMembers({
+      ...common,
+      isAccountedFor: (name, address) =>
+        membership.member(name) !== undefined || forgotten.isForgotten(name) ||
+        renamed.isFormer(name, address),
+    });
+    // The membership has not restored the members whose time had run out.
+    for (const member of known?.former() ?? []) expired.add(member);
     const cluster = this.cluster = new ClusterIdentity({
       name: settings.clusterName,
       own: claim,
@@ -186,6 +202,9 @@ export class Core {
     });
     events.on("member_changed", ({ name }) => cluster.memberChanged(name));
     events.on("member_changed", ({ name }) => forgotten.memberChanged(name));
+    events.on("member_changed", ({ name }) => renamed.memberChanged(name));
+    events.on("member_changed", ({ name }) => expired.review(name));
+    events.on("caught_up", () => renamed.review());
     events.on("keys_changed", () => cluster.keysChanged(readKeysAndLabel(envelope)));
     events.on("operator_entry", () => cluster.entryAdded());
   }
@@ -210,6 +229,7 @@ export class Core {
   close(): void {
     this.#isStopping = true;
     this.forgotten.close();
+    this.renamed.close();
     this.cluster.close();
     this.common.replication.close();
     this.#missed.close();

@@ -215,7 +215,7 @@ export class Daemon {
       schedules,
       silences: () => holds.list(),
       deploymentEnds: () => deployments.listEnds(),
-      forgotten: () => core.forgotten.names,
+      forgotten: () => [...core.forgotten.names, ...core.renamed.names],
       forgetAfterMs: core.forgetAfterMs,
     });
     this.notifier = notifier;

@@ -33,7 +33,8 @@ export const MAP_ORDER: readonly string[] = [
   "deployments",
   "deployment_notes",
   "schedules",
-  // This comes last. A node then has every schedule before it is asked to run one, and has all other entries
+  // These come last. A node then has every schedule before it is asked to run one, and has all other entries
   // of a peer before it stops waiting for a forgotten member.
+  "renamed",
   "forgotten",
 ];

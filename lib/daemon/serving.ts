@@ -91,6 +91,7 @@ export class Serving {
       tokens,
       audit: (change) => trust.changeRequested(change),
       fleet: served.deployments.markRollbacks(judgedView(fleet, schedules, silences)),
+      listExpired: (target) => core.expired.list(target),
       listForgotten: () => core.forgotten.names,
       schedules,
       members: node.membership,

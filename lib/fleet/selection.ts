@@ -46,6 +46,7 @@ export function statusOfSchedule(status: FleetStatus, name: string): FleetStatus
     ...status,
     schedules: [schedule],
     secretGaps: undefined,
+    expired: undefined,
     members: status.members.map((member) => narrowed(member, schedule)).filter(isWatched),
     silences: status.silences?.filter((silence) => matchesPattern(silence.schedule ?? "*", name)),
   };

@@ -147,7 +147,7 @@ export class ForgottenMembers {
     const digests = `${this.#forgotten.digest} ${this.#returned.digest}`;
     if (digests !== this.#names.digests) {
       const keys = this.#forgotten.entries().map(({ key }) => key);
-      this.#names = { digests, names: keys.filter((key) => this.#isForgotten(key)) };
+      this.#names = { digests, names: keys.filter((key) => this.isForgotten(key)) };
     }
     return this.#names.names;
   }
@@ -155,13 +155,13 @@ export class ForgottenMembers {
   /** To be called when a member has changed in any way. */
   memberChanged(name: string): void {
     // Deferred, because the membership is in the middle of a change when it emits an event.
-    if (this.#isForgotten(name)) this.#timers.after(0, () => this.#apply(name));
+    if (this.isForgotten(name)) this.#timers.after(0, () => this.#apply(name));
     this.#keepSweeping();
   }
 
   /** Whether a member has asked to be forgotten, and has not returned. */
   hasRetired(name: string): boolean {
-    return this.#isForgotten(name) &&
+    return this.isForgotten(name) &&
       decodeValue(this.#forgotten.get(name), FORGET_RECORD)?.leaving === true;
   }
 
@@ -189,7 +189,8 @@ export class ForgottenMembers {
       .sort((a, b) => b - a)[FORGOTTEN_KEPT - 1]!;
   }
 
-  #isForgotten(name: string): boolean {
+  /** Whether an operator has forgotten a member, and it has not returned. */
+  isForgotten(name: string): boolean {
     const entry = this.#forgotten.get(name);
     return entry !== undefined &&
       entry.counter > (decodeValue(this.#returned.get(name), RETURN_RECORD)?.counter ?? 0);
@@ -200,7 +201,7 @@ export class ForgottenMembers {
     const member = membership.member(name);
     const sinceMs = this.#upSinceMs.get(name) ?? clock.nowMs();
     this.#upSinceMs.delete(name);
-    if (member === undefined || !this.#isForgotten(name)) return;
+    if (member === undefined || !this.isForgotten(name)) return;
     this.#neverSeenAlive.delete(name);
     // Only the member itself knows that it has started again, and is back among the others.
     const isBack = name === membership.self().name && !this.#isLeaving && membership.size > 1;
@@ -224,7 +225,7 @@ export class ForgottenMembers {
 
   #restore(name: string): void {
     const member = this.#neverSeenAlive.get(name);
-    if (member === undefined || this.#isForgotten(name)) return;
+    if (member === undefined || this.isForgotten(name)) return;
     this.#neverSeenAlive.delete(name);
     this.#options.membership.restore([{ ...member, goneMs: 0 }]);
   }

@@ -1,6 +1,6 @@
 /**
- * Removes the former name of a renamed machine from the cluster. Otherwise that name would be listed as
- * failed for a day.
+ * Declares that the former name of a renamed machine has left, so that it is never suspected.
+ * `lib/members/renamed.ts` then removes it.
  * @module
  */
 import { splitHostPort } from "../base/address.ts";

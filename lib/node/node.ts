@@ -29,7 +29,7 @@ import type { WithheldMembers } from "../cluster/swim/local_node.ts";
 import { Membership } from "../cluster/swim/membership.ts";
 import { decodeMeta, encodeMeta, type Presence } from "../cluster/swim/meta.ts";
 import { isSerfMessage } from "../cluster/swim/serf.ts";
-import type { StreamSender, SwimEvent } from "../cluster/swim/types.ts";
+import type { Member, StreamSender, SwimEvent } from "../cluster/swim/types.ts";
 import type { Envelope } from "../cluster/wire/envelope.ts";
 import type { StreamMessage } from "../cluster/wire/messages.ts";
 import type { BatchStore } from "../journal/batch_store.ts";
@@ -100,8 +100,8 @@ export interface NodeOptions {
   readonly admit: (batch: Batch) => Refusal | undefined;
   /** Handles the events of dissemination. */
   readonly onGossipEvent: (event: GossipEvent) => void;
-  /** Called after a member has changed in any way, or was removed. */
-  readonly onMemberChange?: (name: string) => void;
+  /** Called after a member has changed in any way, or was removed: then with its last state. */
+  readonly onMemberChange?: (name: string, removed?: Member) => void;
 }
 
 /** Membership and dissemination of one node, from `run` to `close`. */
@@ -480,7 +480,7 @@ export class Node {
         this.#options.onMemberChange?.(event.member.name);
         return this.dissemination.memberChanged(event.member.name);
       case "member_forgotten":
-        this.#options.onMemberChange?.(event.name);
+        this.#options.onMemberChange?.(event.name, event.last);
         return this.dissemination.memberChanged(event.name);
       case "dropped":
         return this.drops.add({ ...event, from: formatAddress(event.from) });

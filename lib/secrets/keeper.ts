@@ -73,7 +73,7 @@ export const NEEDS_CLUSTER_KEY =
 
 export interface KeeperOptions extends Runtime, Pick<PullerOptions, "calls"> {
   readonly map: ReplicatedMap;
-  readonly replication: Pick<Replication, "synced">;
+  readonly replication: Pick<Replication, "isCurrent">;
   readonly members: PullerOptions["members"] & { readonly asTarget: () => TargetedMember };
   readonly records: OpenRecords;
   /** Undefined without a state directory. */
@@ -370,14 +370,14 @@ export class SecretKeeper {
   /** Answers a pull. Returns the value only for the newest version, and only to a member of its target. */
   #handOn({ key, hash }: Version, slot: LackingValue["slot"], to: string): SaltedValue | undefined {
     const { map, trust, members, replication, isEncrypted, log } = this.#options;
-    // A node that has just started may have missed a narrower target.
-    if (!trust.handsOnSecrets || !isEncrypted() || !replication.synced) return undefined;
+    if (!trust.handsOnSecrets || !isEncrypted()) return undefined;
     const entry = map.get(key);
     const held = this.#findCommitted(entry, slot);
     const member = members.member(to);
     const target = readSecretDefinition(entry)?.target;
     if (entry?.hash !== hash || !held || !target || !member) return undefined;
-    if (!matchesTarget(target, member)) return undefined;
+    // A node that has just started may have missed a narrower target.
+    if (!replication.isCurrent(entry) || !matchesTarget(target, member)) return undefined;
     try {
       trust.secretMoving({ event: "secret_given", secret: key, version: held.counter, to });
       return { salt: held.salt, value: held.value };

@@ -264,6 +264,8 @@ export interface FleetStatus {
   readonly collectors: readonly string[];
   /** The peers of `-peers` that the node has not reached, if it is not in its cluster. */
   readonly unjoinedPeers?: readonly string[];
+  /** The members that were forgotten only because they stayed down. They do not affect the verdict. */
+  readonly expired?: readonly string[] | undefined;
   /** Lines about the members that lack a secret; the API adds them if there are any. */
   readonly secretGaps?: readonly string[] | undefined;
 }

@@ -17,13 +17,13 @@ import { WireError } from "../../lib/base/errors.ts";
 /** The kinds that the last release never reads, and why that does no harm. Review them with each release. */
 const UNREAD = {
   "fleet.test_writes": "no version reads it",
-  "run.originals": "it restores no originals; the copies stay in the folder of purged files",
-  "schedules.restored": "it ignores the restoration of a schedule",
 };
 
 /** The kinds that the story does not store, and why the last release cannot misread them. */
 const UNSAMPLED = {
   "replica.notify_ledgers": "it is written only for senders that are older than the last release",
+  "replica.renamed": "the last release does not open it",
+  "members.expired": "the last release does not open it",
   "fetch.served": "it is a set of ids without values",
   "orphaned_rollouts": "it is a set of ids without values",
   "queued_runs": "it is a set of ids without values",
@@ -31,9 +31,7 @@ const UNSAMPLED = {
 };
 
 /** The fields of the views that this version derives differently, and how. */
-const CORRECTED = {
-  ended_at: "an aborted deployment ends when its members have rolled back",
-};
+const CORRECTED = {};
 
 /** What an operator sees of the state. */
 const VIEWS = [

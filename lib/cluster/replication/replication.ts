@@ -12,6 +12,7 @@
  * - After a start, the maps may be out of date until `catch_up.ts` finds them current.
  * @module
  */
+import { BoundedMap } from "../../base/bounded_map.ts";
 import { MEMBER_RECORDS_MAX } from "../../base/cluster_size.ts";
 import { withJitter } from "../../runtime/backoff.ts";
 import { askThroughDelegates, serveAsDelegate } from "../transport/delegated_calls.ts";
@@ -85,6 +86,8 @@ export class Replication {
   readonly #catchUp: CatchUp;
   /** The hashes of the large entries that this node has sent down the tree, until they should have arrived. */
   readonly #pushing = new Set<string>();
+  /** The hashes of the entries that were written since this node's start, until it has caught up. */
+  readonly #fresh = new BoundedMap<string, true>({ max: KEYS_MAX });
   #hasFetched = false;
 
   constructor(options: ReplicationOptions) {
@@ -108,6 +111,8 @@ export class Replication {
     calls.serve(DIFFERENCES, (request) => listDifferences(entries(request.name), request));
     calls.serve(FETCH, ({ name, key }) => this.#maps.get(name)?.get(key));
     calls.serve(PUSH, async ({ entry, last }) => {
+      // Only a new entry travels down the tree. Anti-entropy sends no `last`.
+      if (last !== undefined) this.#noteFresh(entry);
       const holds = await this.#maps.get(entry.collection)?.merge(entry) ?? false;
       if (holds && last !== undefined && last > self) {
         this.#push(entry, this.#peers().filter((name) => name > self && name <= last));
@@ -129,6 +134,11 @@ export class Replication {
     return this.#catchUp.isCurrent;
   }
 
+  /** Whether an entry cannot have been replaced while this node was down: it is newer, or the node is `synced`. */
+  isCurrent(entry: Entry): boolean {
+    return this.synced || this.#fresh.get(entry.hash) === true;
+  }
+
   /** Whether this node holds any entry of an operator, which may be a removal. */
   get hasOperatorEntries(): boolean {
     return this.#maps.values().some((map) => map.byOperators && map.size > 0);
@@ -141,6 +151,7 @@ export class Replication {
     const host = { self, log, spread, distrust, records: records(`replica.${rules.name}`) };
     const map = new ReplicatedMap(rules, host);
     if (rules.byOperators) map.onChange(() => this.#options.onOperatorEntry?.());
+    map.onChange((entry, isLocal) => isLocal && this.#noteFresh(entry));
     this.#maps.set(rules.name, map);
     return map;
   }
@@ -161,7 +172,9 @@ export class Replication {
     const pausesMs = this.#pushing.has(entry.hash) ? PUSH_PAUSES_MS : [];
     const receipt = await this.#askReceipt(member, version, pausesMs);
     if (receipt?.state !== "missing") return receipt;
-    await this.#options.calls.call(member, PUSH, { entry });
+    // A new entry goes to the member as to a leaf of the tree.
+    const leaf = this.#fresh.get(entry.hash) && { last: member };
+    await this.#options.calls.call(member, PUSH, { entry, ...leaf });
     return await this.#askReceipt(member, version, []);
   }
 
@@ -240,6 +253,11 @@ export class Replication {
     if (asked.response.state !== "missing" || pauseMs === undefined) return asked.response;
     await new Promise<void>((resolve) => timers.after(pauseMs, resolve));
     return await this.#askReceipt(member, version, laterMs);
+  }
+
+  #noteFresh({ collection, hash }: Entry): void {
+    if (this.synced) this.#fresh.clear();
+    else if (this.#maps.get(collection)?.byOperators) this.#fresh.set(hash, true);
   }
 
   #peers(): string[] {

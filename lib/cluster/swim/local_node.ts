@@ -169,7 +169,7 @@ export class LocalNode {
     this.table.remove(record);
     this.introductions.remove(record);
     this.broadcasts.membership.remove(name);
-    this.emit({ type: "member_forgotten", name });
+    this.emit({ type: "member_forgotten", name, last: record.member });
   }
 
   /** Creates an exchange with a new id. */

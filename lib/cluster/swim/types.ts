@@ -108,7 +108,7 @@ export type SwimEvent =
   | { readonly type: "member_trusted"; readonly member: Member }
   | { readonly type: "member_failed"; readonly member: Member; readonly by: string }
   | { readonly type: "member_left"; readonly member: Member }
-  | { readonly type: "member_forgotten"; readonly name: string }
+  | { readonly type: "member_forgotten"; readonly name: string; readonly last: Member }
   | { readonly type: "member_degraded"; readonly member: Member; readonly was?: Member["degraded"] }
   /** No member reaches this node at its address although it reaches them, or one does again. */
   | {

@@ -23,6 +23,7 @@ import {
 } from "../fleet_model.ts";
 import { labelMemberState } from "../view/labels.ts";
 import { describeJobs, dueCount } from "./due.ts";
+import { describeExpired } from "../view/expired.ts";
 import { foldNames } from "../name_list.ts";
 import type { AnsweredNode } from "../node_results.ts";
 import { type Finding, findingsOf } from "../outcomes.ts";
@@ -106,6 +107,7 @@ export function fleetReport(status: FleetStatus, style: NoteStyle = DATES): Batc
   const verdict = gaps.size + problems.length > 0 ? "incomplete" : report.verdict;
   const notes = [
     ...notesOf(status, style),
+    ...describeExpired(status.expired),
     ...describeJobs(status, style.future),
     ...problems.map((each) => each === NO_SCHEDULE.problem ? NO_SCHEDULE.note : each),
   ].map(

@@ -130,6 +130,8 @@ export interface StatusRecord {
   readonly summary: Readonly<Record<string, Integer>>;
   /** Why the status as a whole is incomplete. */
   readonly problems: readonly string[];
+  /** The members that were forgotten in the last 30 days only because they stayed down. */
+  readonly expired_members?: readonly string[];
   /** The collectors that responded. A collector is a member that gathers the results of the others. */
   readonly collectors: readonly string[];
   readonly schedules: readonly ScheduleRecord[];
@@ -232,6 +234,7 @@ export function statusHead(status: FleetStatus): Omit<StatusRecord, "nodes"> {
     exit_status: report.exitStatus,
     summary: { ...reportRecord({ ...report, nodes: [] }).summary, ...acceptedCount(status) },
     problems: report.fleet?.problems ?? [],
+    ...(status.expired?.length ? { expired_members: status.expired } : {}),
     collectors: status.collectors,
     schedules: status.schedules.map(scheduleRecord),
     silences: status.silences?.map(silenceRecord),

@@ -37,7 +37,7 @@ for (const how of ["left", "killed"] as const) {
       await eventually(async () =>
         assertEquals((await renamed.members()).get("n00")?.state, "alive")
       );
-      await sees(cluster.origin, { n00: "alive", n01: "alive", n02: "left", renamed: "alive" });
+      await sees(cluster.origin, { n00: "alive", n01: "alive", renamed: "alive" });
       await afterAnotherBatch(cluster);
       assertEquals(cluster.stamps(), ["n00", "n01", "n02"]);
       const directories = [...Deno.readDirSync(cluster.path("state"))].map(({ name }) => name);

@@ -19,7 +19,7 @@ import type { DaemonOptions, DaemonRuntime } from "../../../lib/daemon/settings.
 import { HostError, UsageError } from "../../../lib/base/errors.ts";
 import { parseReceivers } from "../../../lib/notify/receiver_settings.ts";
 import type { DetachedActions, Host } from "../../../lib/runtime/host.ts";
-import type { Clock, LogFields, Timers } from "../../../lib/runtime/runtime.ts";
+import type { Clock, LogFields, NodeDirectories, Timers } from "../../../lib/runtime/runtime.ts";
 import type { FleetStatus, History, HistoryQuery } from "../../../lib/status/fleet_model.ts";
 import type { ScheduleRan } from "../../../lib/status/schedule_model.ts";
 import { parseToken } from "../../../lib/trust/token.ts";
@@ -218,6 +218,8 @@ export class WorldDaemon {
   #answerHttp: ((request: Request) => Promise<Response>) | undefined;
   /** The state that it has left under an earlier name. */
   #abandoned: AbandonedState | undefined;
+  /** The directory of its state. Without one, a new name is not noticed as a renaming. */
+  directory: NodeDirectories | undefined;
   #starts = 0;
   #commands = 0;
 
@@ -612,7 +614,7 @@ export class WorldDaemon {
         return { connect: absent, close: () => Promise.resolve() };
       },
       detachedActions: () => this.#detachedOf(process),
-      nodeDirectories: this.#abandoned,
+      nodeDirectories: this.#abandoned ?? this.directory,
       openStore: ({ name, schema }) =>
         (name === this.#abandoned?.name ? this.#abandoned.disk : this.disk).open(schema, process),
     };

@@ -30,10 +30,16 @@ export async function forget(context: ContextOf<"forget">): Promise<number> {
   const patterns = (context.settings.words ?? []).flatMap(parseNodePatterns);
   const signer = await signerOf(context);
   const api = apiOf(context);
-  const [schedules, members] = await Promise.all([api.schedules(), api.members()]);
-  const names = sortNames(new Set(patterns.flatMap((pattern) => expandPattern(pattern, members))));
+  const [schedules, { members, expired }] = await Promise.all([
+    api.schedules(),
+    api.membersAndExpired(),
+  ]);
+  const candidates = [...members, ...expired.map((name) => ({ name, state: "failed" as const }))];
+  const names = sortNames(
+    new Set(patterns.flatMap((pattern) => expandPattern(pattern, candidates))),
+  );
   const ahead = sendAhead(context, (api) => names.map((name) => api.entry(FORGOTTEN, name)));
-  const known = new Set(members.map(({ name }) => name));
+  const known = new Set(candidates.map(({ name }) => name));
   // Await all reads first. Otherwise the first write would queue behind them, and might exceed its -timeout.
   for (const name of names) {
     const current = await apiOf(ahead).entry(FORGOTTEN, name);
@@ -80,7 +86,10 @@ export async function forget(context: ContextOf<"forget">): Promise<number> {
 }
 
 /** Expands a pattern to the failed and left members that match it. A plain name is returned as it is. */
-function expandPattern(pattern: string, members: readonly MemberInfo[]): string[] {
+function expandPattern(
+  pattern: string,
+  members: readonly Pick<MemberInfo, "name" | "state">[],
+): string[] {
   const matched = members.filter(({ name }) => matchesPattern(pattern, name));
   const down = matched.filter(({ state }) => state === "failed" || state === "left");
   if (down.length > 0) return down.map(({ name }) => name);

@@ -15,6 +15,7 @@ import { href, type Route } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
 import { useStatus } from "../data/status.tsx";
 import { flappingTexts, type Section, sectionsOf } from "../model/overview.ts";
+import { describeExpired } from "../../../status/view/expired.ts";
 import { absences, type FailingCheck, openAbsences } from "../model/problems.ts";
 import { finds, foundMembers } from "../model/search.ts";
 import { memberLabel, memberTone, type Tone, TONES } from "../model/tones.ts";
@@ -80,6 +81,9 @@ export function Overview({ route }: { route: Route }): VNode {
               {schedules.length === 0
                 ? <FirstSchedule />
                 : problems.map((line) => <Caution key={line}>Incomplete: {line}.</Caution>)}
+              {describeExpired(status.expired_members).map((line) => (
+                <Caution key={line}>Members {line}.</Caution>
+              ))}
               <div class="columns">
                 <Sections status={status} text={route.query.text} past={past} />
                 <div class="stack">
