@@ -39,12 +39,17 @@ import { join, resolve } from "@std/path";
 import { DenoFolderThread } from "../deno/host/folder_thread.ts";
 import { readSmallFilesBy } from "../deno/storage/small_files.ts";
 import { openChunkFiles } from "../deno/storage/chunk_files.ts";
+import type { Log } from "../runtime/runtime.ts";
 import { CHUNK_DIRECTORY } from "../runtime/folders.ts";
 import { READ_FILES, SERVE_WRITES, WRITE_FILES } from "../base/called_program.ts";
 import { ownCommand } from "../deno/startup/own_program.ts";
 import { openSecretStore } from "../deno/storage/secret_store.ts";
 import { SECRET_STORE_DIRECTORY } from "../runtime/secret_store.ts";
-import { canKeepState, STATE_NOT_KEPT } from "../deno/startup/state_permission.ts";
+import {
+  canKeepState,
+  COVERED_WARNINGS,
+  STATE_NOT_KEPT,
+} from "../deno/startup/state_permission.ts";
 import { readHostName, readUserId, readVariable } from "../deno/startup/own_process.ts";
 
 /** The directory of the state of all nodes; undefined if the state is kept in memory only. */
@@ -61,6 +66,15 @@ export function chooseStateRoot(settings: DaemonSettings, log: StderrLog): strin
   if (canKeepState(root, needs)) return root;
   log.write("warn", "state_not_kept", STATE_NOT_KEPT);
   return undefined;
+}
+
+/** `chooseStateRoot` has said it all in one warning. The others would cite a flag that nobody has given. */
+function withoutCoveredWarnings(log: Log): Log {
+  return {
+    write(level, event, ...rest) {
+      if (!COVERED_WARNINGS.includes(event)) log.write(level, event, ...rest);
+    },
+  };
 }
 
 /** What actions get of the daemon's environment; warns of what they do not get. */
@@ -90,9 +104,10 @@ export function createRuntime(
   const timers = new DenoTimers();
   const credentials = readVariable("CREDENTIALS_DIRECTORY");
   const secrets = secretDirectories(settings.secretsDirectory, credentials);
+  const isTrial = root === undefined && settings.stateDirectory !== "none";
   return {
     clock: new DenoClock(),
-    log,
+    log: isTrial ? withoutCoveredWarnings(log) : log,
     random: new DenoRandom(),
     timers,
     network: new DenoNetwork(),

@@ -1,12 +1,14 @@
 /**
  * Runs `Deno.serve` on a Unix socket that only the daemon's user can reach. `Deno.serve` can neither limit
- * its connections nor close a single one, so it does not listen on the public address.
+ * its connections nor close a single one, so it does not listen on the public address. A daemon that may not
+ * write files cannot make such a socket, and uses a port on loopback.
  * @module
  */
 import { dirname, join } from "@std/path";
 import { errorText, HostError, StreamError } from "../../base/errors.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import type { HttpEngine, HttpEngineOptions } from "../../runtime/http_engine.ts";
+import { isGranted, readVariable } from "../startup/own_process.ts";
 import { sendAll } from "./service_socket.ts";
 
 /** The room for a path in the address of a Unix socket, on Linux and the BSDs. */
@@ -17,6 +19,8 @@ const SOCKET_PATH_MAX_BYTES = 103;
  * next connection makes a new one in `TMPDIR`. Raises `HostError`.
  */
 export function startHttpEngine(options: HttpEngineOptions): HttpEngine {
+  const path = options.socketPath ?? (readVariable("TMPDIR") || "/tmp");
+  if (!isGranted({ name: "write", path })) return listenOnLoopback(options);
   /** The last one is in use. The earlier ones still serve their open connections. */
   const servers = [listen(options)];
   let isClosed = false;
@@ -49,7 +53,7 @@ function listen({ socketPath, answer }: HttpEngineOptions): HttpEngine {
     const server = Deno.serve({ path, onListen: () => {} }, (request) => answer(request));
     Deno.chmodSync(path, 0o600);
     return {
-      connect: () => connect(path),
+      connect: () => connect(path, Deno.connect({ transport: "unix", path })),
       async close() {
         await server.shutdown();
         remove(fits ? path : dirname(path));
@@ -63,6 +67,20 @@ function listen({ socketPath, answer }: HttpEngineOptions): HttpEngine {
   }
 }
 
+/** Local users can reach this port past the limits on connections, but not past the authentication. */
+function listenOnLoopback({ answer }: HttpEngineOptions): HttpEngine {
+  const hostname = "127.0.0.1";
+  const server = Deno.serve(
+    { hostname, port: 0, onListen: () => {} },
+    (request) => answer(request),
+  );
+  const { port } = server.addr;
+  return {
+    connect: () => connect(`${hostname}:${port}`, Deno.connect({ hostname, port })),
+    close: () => server.shutdown(),
+  };
+}
+
 function remove(path: string): void {
   try {
     Deno.removeSync(path, { recursive: true });
@@ -71,11 +89,14 @@ function remove(path: string): void {
   }
 }
 
-async function connect(path: string): ReturnType<HttpEngine["connect"]> {
+async function connect(
+  socket: string,
+  opening: Promise<Deno.Conn>,
+): ReturnType<HttpEngine["connect"]> {
   const fail = (cause: unknown): never => {
-    throw new StreamError(`cannot use the socket ${path}: ${errorText(cause)}`, { cause });
+    throw new StreamError(`cannot use the socket ${socket}: ${errorText(cause)}`, { cause });
   };
-  const connection = await Deno.connect({ transport: "unix", path }).catch(fail);
+  const connection = await opening.catch(fail);
   return {
     read: async (buffer) => await connection.read(buffer).catch(fail) ?? undefined,
     write: (bytes) => sendAll(connection, bytes).catch(fail),

@@ -18,8 +18,15 @@ export interface StateNeeds {
 
 /** The warning of a daemon for which `canKeepState` is false. */
 export const STATE_NOT_KEPT =
-  "without --allow-write, this daemon remembers nothing when it stops, " +
-  "and every local user can run commands through it";
+  "this daemon has no permission to write files: it remembers nothing when it stops, keeps no audit " +
+  "log, and every local user can run commands through it";
+
+/** The warnings of a daemon without state that `STATE_NOT_KEPT` replaces. */
+export const COVERED_WARNINGS: readonly string[] = [
+  "state_not_kept",
+  "audit_not_kept",
+  "clients_unchecked",
+];
 
 /**
  * Whether the daemon may write below `root`. Only a trial on one machine goes on without that permission:
