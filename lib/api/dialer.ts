@@ -4,6 +4,7 @@
  * @module
  */
 import { type NamedToken, tokenProof, verifierOf } from "../access/named_token.ts";
+import { DEFAULT_CLIENT_PORT } from "../base/limits.ts";
 import { isOlder, OLDEST_PEER } from "../base/features.ts";
 import type { Address, ByteStream, Network, Random, Timers } from "../runtime/runtime.ts";
 import { formatAddress, type HostPort } from "../base/address.ts";
@@ -103,8 +104,7 @@ export class Dialer {
       try {
         return await this.#dialOnce(signal);
       } catch (error) {
-        const isLost = error instanceof UnreachableError && error.reason === "lost";
-        if (!isLost || signal.aborted || attempt === DIAL_ATTEMPTS) throw error;
+        if (!isLost(error) || signal.aborted || attempt === DIAL_ATTEMPTS) throw error;
       }
     }
   }
@@ -127,7 +127,9 @@ export class Dialer {
       if (timedOut) throw this.#silent(error);
       throw error instanceof WireError ? this.#notGossipcheckd(error) : this.lost(error);
     };
-    const { node, release, secrets } = await this.#greet(stream).catch(fail);
+    const { node, release, secrets } = await this.#greet(stream).catch(fail).catch((error) => {
+      throw isLost(error) ? this.#notGreeted(error) : error;
+    });
     const grant = this.#welcome(stream, secrets).finally(cancel).catch(fail);
     if (release === undefined) {
       // Its welcome has the release, which the error should name.
@@ -371,6 +373,16 @@ export class Dialer {
     );
   }
 
+  /** The gossip port closes the connection of a client just as a daemon that is full does. */
+  #notGreeted(cause: unknown): UnreachableError {
+    return new UnreachableError(
+      `what listens at ${this.#where} closed the connection without a greeting: expected the port of ` +
+        `-cli-bind (default ${DEFAULT_CLIENT_PORT}), not that of -bind; if the port is right, the daemon ` +
+        "has stopped or is full; try again",
+      { reason: "lost", cause },
+    );
+  }
+
   /** The error for a connection that has ended too early. */
   lost(cause?: unknown): UnreachableError {
     return new UnreachableError(
@@ -378,6 +390,10 @@ export class Dialer {
       { reason: "lost", cause },
     );
   }
+}
+
+function isLost(error: unknown): boolean {
+  return error instanceof UnreachableError && error.reason === "lost";
 }
 
 /** The key of a connection, the daemon's proof of it, and the name or path that the proof covers. */

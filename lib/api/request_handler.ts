@@ -28,7 +28,7 @@ import type { GatheredFiles } from "../fleet/replaced_files.ts";
 import type { FleetView, HistoryQuery } from "../status/fleet_model.ts";
 import type { ScheduleInfo, ScheduleView, UnmatchedAlerts } from "../status/schedule_model.ts";
 import type { Order } from "../model/order.ts";
-import { mistypedCondition } from "../status/mistyped_condition.ts";
+import { explainEmptyTarget, mistypedCondition } from "../status/mistyped_condition.ts";
 import { isUp } from "../status/read_model.ts";
 import { denial, withSender } from "./authorization.ts";
 import type { BatchLookup } from "./batch_catalog.ts";
@@ -372,7 +372,11 @@ export class RequestHandler implements ClientService {
       return yield { type: "error", code: "bad_request", message: `${mistyped}; nothing was sent` };
     }
     const batch = this.#issuer.submit({ ...request, order: withSender(request.order, caller) });
-    if ("code" in batch) return yield batch;
+    if ("code" in batch) {
+      const hint = batch.code === "bad_request" &&
+        this.#findMistyped(request.order, explainEmptyTarget);
+      return yield hint ? { ...batch, message: `${hint}; nothing was sent` } : batch;
+    }
     const untilIssued = () => this.#issuer.untilIssued(batch.id);
     for await (const reply of this.#results.ofNew(batch.id, request, untilIssued, signal)) {
       if (reply.type !== "accepted") {
@@ -392,11 +396,14 @@ export class RequestHandler implements ClientService {
     return [`${TOO_OLD}: ${describeNames(tooOld, { maxColumns: 60 })}`];
   }
 
-  #findMistyped(order: Order): string | undefined {
+  #findMistyped(
+    order: Order,
+    find: typeof explainEmptyTarget = mistypedCondition,
+  ): string | undefined {
     const where = order.type === "unsigned" ? order.target.where : undefined;
     const { members, peers } = this.#options;
     if (where === undefined) return undefined;
-    return mistypedCondition(where, memberPages(members, peers).flatMap((page) => page.members));
+    return find(where, memberPages(members, peers).flatMap((page) => page.members));
   }
 
   #withWholeId(request: Request<"results">): Request<"results"> {

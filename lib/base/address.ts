@@ -131,6 +131,9 @@ export function splitHostPort(text: string, options: { defaultPort?: number } = 
     }
     return { hostname: canonical(text), port: defaultPort };
   }
+  if (defaultPort === undefined && /^\d{1,5}$/.test(text)) {
+    throw badAddress(text, `the host is missing; expected host:port, such as 127.0.0.1:${text}`);
+  }
   const host = colon < 0 ? text : text.slice(0, colon);
   const port = portOf(text, colon < 0 ? defaultPort : text.slice(colon + 1));
   if (host === "" ? colon < 0 : !/^[^\s\/\[\]@?#,%:]{1,253}$/.test(host)) {

@@ -114,7 +114,7 @@ function exceptionsText(name: string, usual: Flag): string {
   }).join("");
 }
 
-/** `gcheck -h` and `-help`: one line for each command, and for each basic flag. */
+/** `gcheck -h` and `-help`: one line for each command, in groups, and for each basic flag. */
 export function usageHelp(): string {
   const flags: FlagTable = CLIENT_FLAGS;
   return [
@@ -122,9 +122,13 @@ export function usageHelp(): string {
     "",
     `Usage: ${USAGE}`,
     "",
-    "Commands:",
-    ...definitionList(Object.entries(COMMANDS).map(([head, { brief }]) => ({ head, body: brief }))),
-    "",
+    ...Object.entries(COMMAND_GROUPS).flatMap(([heading, commands]) => [
+      `${heading}:`,
+      ...Object.entries(commands).map(([name, { brief }]) =>
+        `  ${name.padEnd(NAME_WIDTH)}${brief}`
+      ),
+      "",
+    ]),
     "Basic flags (-name and --name mean the same):",
     ...Object.entries(BASIC_FLAGS).map(([name, brief]) => briefFlagLine(name, flags[name]!, brief)),
     "",

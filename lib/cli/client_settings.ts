@@ -53,6 +53,11 @@ export function parseClientArguments(words: readonly string[]): ClientSettings |
     if (word === undefined) return { help: usageHelp() };
     return helpOn(parsed.positional, { isFull: !words.includes("-h") });
   }
+  if (word === undefined && parsed.given.has("file")) {
+    throw new UsageError(
+      'no command given: add "check" to run the file on the members, or "local-check" to run it here',
+    );
+  }
   const name = readCommand(word);
   const command = COMMANDS[name]!;
   const { maxArguments, steps } = command;

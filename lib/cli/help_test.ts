@@ -21,11 +21,13 @@ Deno.test("every usual spelling of the help and version flags works", () => {
     assert(asked.help.split("\n").every((line) => line.length <= 80), "wider than 80 columns");
     assertEquals(asked.help.split("\n\n")[2].match(/(?<=^ {2}-)\S+/gm), [
       "bind",
-      "peers",
       "cli-bind",
-      "no-cli",
       "gossip-group",
+      "no-cli",
+      "peers",
     ]);
+    const indented = asked.help.match(/^ .*[^…\n]$/gm);
+    assertEquals(indented.length === Object.keys(DAEMON_SETTINGS).length, args.includes("-h"));
   }
   for (const args of [["-h"], ["-help"], ["--help"]]) {
     const asked = parseClientArguments(args);

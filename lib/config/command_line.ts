@@ -188,6 +188,7 @@ function isKnown(name: string, flags: FlagTable): boolean {
 export function findNearFlag(name: string, flags: FlagTable): string | undefined {
   // The user may have typed a value instead of its flag (`-csv`), or joined to its flag (`-ojson`).
   for (const [known, flag] of Object.entries(flags).reverse()) {
+    if (flag.knownAs?.includes(name)) return `write -${known}`;
     const choices = "value" in flag ? flag.value.choices : undefined;
     const value = choices?.find((choice) => name === choice || name === known + choice);
     if (value) return `write -${known} ${value}`;

@@ -122,7 +122,10 @@ export async function parseDocument(path: string, source: SourceText): Promise<S
 }
 
 function unknownSetting(name: string, { table, areFlags }: SettingsFile): string {
-  const nearest = nearWord(name.toLowerCase().replaceAll("_", "-"), Object.keys(table));
+  const typed = name.toLowerCase().replaceAll("_", "-");
+  const names = Object.keys(table);
+  const nearest = names.find((each) => table[each]!.knownAs?.includes(typed)) ??
+    nearWord(typed, names);
   const all = Object.keys(table).length > LISTED_KEYS_MAX && !areFlags
     ? "gossipcheckd -help shows all"
     : `expected ${Object.keys(table).join(", ")}`;

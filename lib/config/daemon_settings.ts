@@ -1,14 +1,15 @@
 /**
- * The settings of `gossipcheckd`, the rules between them, and its help.
+ * The settings of `gossipcheckd`, and the rules between them.
  * @module
  */
 import { UsageError } from "../base/errors.ts";
 import { DEFAULT_NODE_PORT } from "../base/limits.ts";
 import { checkAccessSettings } from "./access_settings.ts";
+import { briefDaemonHelp, daemonHelp } from "./daemon_help.ts";
 import { DAEMON_SETTINGS } from "./settings_table.ts";
 import { resolveSettings, type SettingsOf } from "./flag_table.ts";
 import { parseFlags } from "./command_line.ts";
-import { type HelpRequest, programHelp, versionText } from "./help.ts";
+import { type HelpRequest, versionText } from "./help.ts";
 import { fromFlags, type Given } from "./sources.ts";
 
 /** The settings of `gossipcheckd`: each field comes from an entry of `DAEMON_SETTINGS`. */
@@ -23,7 +24,8 @@ export function defaultName(hostname: string, port: number): string {
 export function readDaemonFlags(args: readonly string[]): Given[] | HelpRequest {
   const line = parseFlags(args, DAEMON_SETTINGS);
   if (line.request !== undefined) {
-    return { help: line.request === "help" ? daemonHelp() : versionText("gossipcheckd") };
+    if (line.request === "version") return { help: versionText("gossipcheckd") };
+    return { help: args.includes("-h") ? briefDaemonHelp() : daemonHelp() };
   }
   const [stray] = line.positional;
   if (stray !== undefined) {
@@ -64,19 +66,4 @@ export function resolveDaemonSettings(given: readonly Given[]): DaemonSettings {
     );
   }
   return settings;
-}
-
-/** The help of `gossipcheckd`, as `-help` prints it. */
-export function daemonHelp(): string {
-  return programHelp(DAEMON_SETTINGS, {
-    summary: "The daemon that runs on every server of a cluster, and runs checks and repairs.",
-    usage: "gossipcheckd [flags]",
-    basicFlags: {
-      "bind": "address for other members",
-      "peers": "members to contact in order to join their cluster",
-      "cli-bind": "address for gcheck",
-      "no-cli": "do not listen for gcheck",
-      "gossip-group": "number of peers to forward a batch to",
-    },
-  });
 }

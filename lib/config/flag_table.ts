@@ -61,6 +61,8 @@ export interface FlagText {
   readonly meaning: string;
   /** Another name on the command line, which stands for this flag with a fixed value. */
   readonly shorthand?: { readonly name: string; readonly text: string };
+  /** Its names in other tools, such as Serf. They are not accepted, but the error names this flag. */
+  readonly knownAs?: readonly string[];
   /** What a higher and a lower value cost. */
   readonly tradeOff?: string;
   /** Sentences that follow the default in help, each after a space. */

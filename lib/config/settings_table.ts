@@ -85,6 +85,7 @@ export const DAEMON_SETTINGS = {
   },
   bind: {
     field: "bind",
+    knownAs: ["listen", "port"],
     value: LISTEN_ADDRESS,
     default: `:${DEFAULT_NODE_PORT}`,
     meaning: "The address on which to listen for other members. UDP and TCP use the same port. " +
@@ -105,6 +106,7 @@ export const DAEMON_SETTINGS = {
   },
   "cli-bind": {
     field: "clientBind",
+    knownAs: ["rpc-addr", "client"],
     value: LISTEN_ADDRESS,
     default: `127.0.0.1:${DEFAULT_CLIENT_PORT}`,
     meaning: "The TCP address on which to listen for gcheck.",
@@ -116,6 +118,7 @@ export const DAEMON_SETTINGS = {
   },
   "gossip-group": {
     field: "gossipGroup",
+    knownAs: ["fanout"],
     value: integerBetween({ least: 1, most: GOSSIP_GROUP_MAX }),
     default: String(GOSSIP_GROUP_DEFAULT),
     meaning: "Fan-out: the number of peers to which a member forwards a batch.",
@@ -125,6 +128,7 @@ export const DAEMON_SETTINGS = {
   },
   peers: {
     field: "peers",
+    knownAs: ["join", "retry-join", "seed", "seeds"],
     value: PEER_LIST,
     default: "",
     meaning: "Existing members to contact in order to join the cluster, separated by commas. The " +
@@ -137,6 +141,7 @@ export const DAEMON_SETTINGS = {
   },
   name: {
     field: "name",
+    knownAs: ["node", "node-name"],
     value: NODE_NAME_SETTING,
     unset: `the host name, followed by :PORT if the port is not ${DEFAULT_NODE_PORT}`,
     meaning: "Name of this member, unique in the cluster.",
@@ -188,6 +193,7 @@ export const DAEMON_SETTINGS = {
   },
   "keyring-file": {
     field: "keyringFile",
+    knownAs: ["key"],
     value: FILE,
     unset: "none",
     meaning: "The file with the cluster keys. It contains either the output of `gcheck keygen`, " +
@@ -231,6 +237,7 @@ export const DAEMON_SETTINGS = {
   },
   "state-dir": {
     field: "stateDirectory",
+    knownAs: ["data-dir"],
     value: DIRECTORY_OR_NONE,
     unset: "`/var/lib/gossipcheck` for root. For other users, `$XDG_STATE_HOME/gossipcheck`, or " +
       "`~/.local/state/gossipcheck` if that variable is not set",

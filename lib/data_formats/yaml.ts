@@ -45,10 +45,11 @@ export function parseYamlData(source: SourceText): readonly SourceNode[] {
   return new Reader(source, { isData: true, isPrivate: false }).documents();
 }
 
+const UNQUOTED_VARIABLE = 'has a value that begins with "{{"; put the whole value in quotes';
 const NOT_INDENTED =
   "is not YAML: a bracket or quote is still open at this line; close it before, or indent the line further than its key";
 /** Matches a line whose value needs quotes to be read as a string: `free: >10%`, `command: echo a: b`. */
-const NEEDS_QUOTES = /^\s*(?:-|[\w -]+:)\s+([>|]\S*[^\s+-]|[@%`*!].*|\w.*:\s.*)/;
+const NEEDS_QUOTES = /^\s*(?:-|[\w -]+:)\s+([>|]\S*[^\s+-]|[@%`*!].*|\{\{.*|\w.*:\s.*)/;
 
 /** The types that are tried, in this order, for a scalar without quotes and without a tag. */
 const PLAIN = [nullCoreTag, boolCoreTag, intCoreTag, floatCoreTag, strTag];
@@ -221,7 +222,12 @@ class Reader {
       return getScalarValue(this.#source.text, event);
     }
     if (!this.#isData) {
-      throw this.#source.refusal("has a key that is not a string; write it in quotes", offset);
+      // YAML reads `{{name}}` as a map whose key is a map.
+      const isVariable = this.#source.text.startsWith("{{", offset - 1);
+      const message = isVariable
+        ? UNQUOTED_VARIABLE
+        : "has a key that is not a string; write it in quotes";
+      throw this.#source.refusal(message, offset);
     }
     const key = valueOf(this.#value(offset));
     return typeof key === "string" ? key : JSON.stringify(key);

@@ -3,6 +3,7 @@
  * @module
  */
 import { GossipcheckError } from "../base/errors.ts";
+import { DEFAULT_CLIENT_PORT, DEFAULT_NODE_PORT } from "../base/limits.ts";
 import type { Address, DatagramSocket, Network, Timers } from "../runtime/runtime.ts";
 import type { Exchange, SwimEffects, SwimEvent, SwimTimer } from "../cluster/swim/types.ts";
 import type { Envelope } from "../cluster/wire/envelope.ts";
@@ -105,12 +106,20 @@ export class SwimHost implements SwimEffects {
         const reply = await readMessage(stream, {
           reader: new StreamReader({ envelope, reply: true }),
         });
-        return reply ?? "the other end closed the connection without an answer: it probably has " +
-            "another cluster key or label";
+        return reply ?? explainNoAnswer(to);
       });
     } catch (error) {
       if (error instanceof GossipcheckError) return error.message;
       throw error;
     }
   }
+}
+
+/** A daemon says nothing to a stranger on any of its ports, so only the port's number hints at the cause. */
+function explainNoAnswer({ port }: Address): string {
+  const head = "the other end closed the connection without an answer";
+  const wrongPort = "this is its port for gcheck, and -peers needs that of its -bind";
+  if (port === DEFAULT_CLIENT_PORT) return `${head}: ${wrongPort} (default ${DEFAULT_NODE_PORT})`;
+  const wrongKey = `${head}: it probably has another cluster key or label`;
+  return port === DEFAULT_NODE_PORT ? wrongKey : `${wrongKey}; or ${wrongPort}`;
 }

@@ -9,6 +9,7 @@ import {
 } from "../model/target_expression.ts";
 import { findFact } from "../model/facts.ts";
 import { nearWord } from "../base/near_word.ts";
+import { isTargeted } from "./member_selection.ts";
 import type { MemberInfo } from "./read_model.ts";
 
 /** Characters that suggest a wildcard, alternatives, a second condition or a comment. */
@@ -109,6 +110,19 @@ export function findNearMiss(
       JSON.stringify(nearest);
   }
   return undefined;
+}
+
+/**
+ * If conditions select no member, names a value that resembles theirs, such as `web` for `role=wbe`. This is only
+ * a hint: such a member may still join.
+ */
+export function explainEmptyTarget(
+  where: string,
+  members: readonly MemberInfo[],
+): string | undefined {
+  if (members.some((member) => isTargeted(member, { where }))) return undefined;
+  const nearMiss = findNearMiss(where, members);
+  return nearMiss && `flag -target: ${nearMiss}`;
 }
 
 /** The most similar known value. Values that differ only in digits, such as eu-3 and eu-1, are not typos. */

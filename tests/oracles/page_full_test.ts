@@ -68,7 +68,7 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
     await audit(page);
     const link = await newLink();
     await page.goto(link);
-    await see(page, "Nothing is checked yet");
+    await see(page, "No checks are scheduled yet");
     assertEquals(page.url(), `${origin}#/`);
     await page.locator("header").getByText("staging").waitFor();
     await eventually(async () => assertStringIncludes(await page.title(), "staging · "));

@@ -174,7 +174,13 @@ export async function helpOf(
   args: readonly string[] = ["-help"],
 ): Promise<Help> {
   const { stdout } = await runCommand(programs.command(program, args));
-  const section = stdout.match(/^Commands:\n((?: .*\n)+)/m)?.[1] ?? "";
+  const hasCommands = program === "gcheck" && args[0] === "-help";
+  // The commands come first, under one heading or in groups, and then the flags.
+  const section = hasCommands
+    ? stdout.match(/^[A-Z].*:\n(?: .*\n)+/gm)!.filter((list) =>
+      /:\n {2}(?!gcheck )[a-z]/.test(list)
+    ).join("")
+    : "";
   // Up to 0.7.0, `gcheck -help` lists all flags itself.
   const all = section !== "" && stdout.includes("gcheck help flags")
     ? await mustRun(programs.command(program, ["help", "flags"]))

@@ -133,7 +133,7 @@ const REBOOTING = {
 /** The commands of this group, in the order in which help lists them. */
 export const BATCH_COMMANDS = {
   check: defineCommand({
-    brief: "apply a check file once",
+    brief: "run a check file once",
     summary: "run checks and their repairs once on the members, and show the results that do not " +
       "pass",
     details: "The command sends the check file to the members as one batch. By default, it goes " +

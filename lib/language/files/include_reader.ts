@@ -28,6 +28,10 @@ import { type FileAccess, filesMatching } from "./paths.ts";
 import { type SourceNode, SourceText } from "../../data_formats/source.ts";
 import type { Translator } from "./translator.ts";
 
+/** The extensions of programs. Such a file is still accepted if its content is data. */
+const PROGRAM_FILE = /\.([cm]?[jt]s|py|rb|sh|go|pl|lua)$/i;
+const NOT_DATA = "is a program, which gcheck does not run; expected checks in YAML, JSON or TOML";
+
 /** One use of a file. */
 export interface FileUse {
   readonly path: string;
@@ -226,7 +230,12 @@ export class IncludeReader {
         return void this.#files.set(path, { ...read, names: new Set() });
       }
       const found = named ?? formatOfPath(path) ?? formatOfText(positions.text);
-      const root = await parseSource(positions, found === "goss" ? "yaml" : found);
+      const root = await parseSource(positions, found === "goss" ? "yaml" : found).catch(
+        (error) => {
+          const isProgram = error instanceof CheckFileError && !named && PROGRAM_FILE.test(path);
+          throw isProgram ? positions.refusal(NOT_DATA) : error;
+        },
+      );
       const names = new Set(positions.text.matchAll(/\bvars\.([\w-]+)/g).map(([, name]) => name!));
       this.#files.set(path, { ...read, names, parts: splitFile(root) });
     });

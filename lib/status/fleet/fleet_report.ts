@@ -299,7 +299,8 @@ function sum(runs: readonly RunState[], status: keyof RunState["counts"]): numbe
 /** Scripts may compare the `problem` in JSON, so it keeps its words. People read the `note`. */
 const NO_SCHEDULE = {
   problem: 'there is no schedule: "gcheck schedule add" makes one',
-  note: 'there is no schedule: "gcheck deploy FILE" makes one',
+  note:
+    'there is no schedule: "gcheck deploy FILE" makes one; for checks that fail now, use "gcheck schedule add"',
 };
 
 /** Why the status as a whole is incomplete. */

@@ -79,7 +79,7 @@ export function statusHeadline(
     return { tone, text: [...texts, ...jobs, ...rest].join("; ") };
   }
   if (nodes.length === 0) return { tone: "unknown", text: "No member is selected" };
-  if (schedules.length === 0) return { tone: "unknown", text: "Nothing is checked yet" };
+  if (schedules.length === 0) return { tone: "unknown", text: "No checks are scheduled yet" };
   if (exit_status !== 0) return { tone: "unknown", text: "The status is incomplete" };
   return { tone: "pass", text: `All checks pass on ${watched}` };
 }

@@ -65,8 +65,13 @@ Deno.test("what goes wrong is one line on stderr and an exit status", async () =
     [["-file", "lib", "check"], 2, /^gcheck: lib: the directory has no check file/],
     [["-fil", "x", "check"], 2, /^gcheck: unknown flag -fil: the nearest known one is -file/],
     [["-timeout", "soon", "results"], 2, /^gcheck: flag -timeout: bad duration "soon"/],
-    [["-server", "5924", "results"], 2, /^gcheck: flag -server: bad address "5924"/],
+    [
+      ["-server", "5924", "results"],
+      2,
+      /^gcheck: flag -server: bad address "5924": the host is missing/,
+    ],
     [["check", "-file"], 2, /^gcheck: flag -file needs a value/],
+    [["-file", "ok.json"], 2, /^gcheck: no command given: add "check"/],
     [["-v"], 2, /^gcheck: no command given/],
   ];
   for (const [args, code, message] of cases) {

@@ -12,6 +12,7 @@ import { compareNames } from "../../../status/name_list.ts";
 import { factsText } from "../../../status/text/facts.ts";
 import { membersText } from "../../../status/text/members.ts";
 import { type Output, printOutput } from "../../output.ts";
+import { explainEmptyTarget } from "../../../status/mistyped_condition.ts";
 import { mistypedCondition, warn } from "../../safety_checks.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
@@ -57,7 +58,8 @@ async function selectMembers(context: CommandContext): Promise<MemberInfo[]> {
   const all = await apiOf(context).members();
   const { target } = context.settings;
   requireKnownNames(target, all);
-  const mistyped = target.where && mistypedCondition(target.where, all);
+  const mistyped = target.where &&
+    (mistypedCondition(target.where, all) ?? explainEmptyTarget(target.where, all));
   if (mistyped) warn(context, mistyped);
   return all
     .filter((member) => isTargeted(member, target))

@@ -2,6 +2,7 @@
  * The command `schedule add`: adds a schedule or replaces it, and shows the difference.
  * @module
  */
+import { explainEmptyTarget } from "../../../status/mistyped_condition.ts";
 import { SCHEDULE_COUNT_MAX } from "../../../base/limits.ts";
 import { checkType } from "../../../checks/registry.ts";
 import type { Check } from "../../../model/check.ts";
@@ -176,7 +177,8 @@ export function checkTarget(
   head = "",
 ): void {
   const { target } = context.settings;
-  const mistyped = target.where && mistypedCondition(target.where, members);
+  const mistyped = target.where &&
+    (mistypedCondition(target.where, members) ?? explainEmptyTarget(target.where, members));
   if (!members.some((member) => isTargeted(member, target))) {
     warn(context, head + (mistyped || "the target selects none of the present members"));
   } else if (mistyped) refuseOrWarn(context, head + mistyped);

@@ -22,6 +22,7 @@ import { pause } from "../../../runtime/on_abort.ts";
 import { utf8Length } from "../../../base/utf8.ts";
 import { formatOutput, printOutput } from "../../output.ts";
 import { periodOf } from "../../../status/since.ts";
+import { explainEmptyTarget } from "../../../status/mistyped_condition.ts";
 import { mistypedCondition, warn } from "../../safety_checks.ts";
 import type { CommandContext, ContextOf, ContextWith } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
@@ -248,6 +249,7 @@ async function checkTarget(context: CommandContext): Promise<void> {
   if (target.nodes === undefined && target.where === undefined) return;
   const members = await apiOf(context).members();
   requireKnownNames(target, members);
-  const mistyped = target.where && mistypedCondition(target.where, members);
+  const mistyped = target.where &&
+    (mistypedCondition(target.where, members) ?? explainEmptyTarget(target.where, members));
   if (mistyped) warn(context, mistyped);
 }

@@ -144,7 +144,7 @@ Deno.test("the page's headline is good only if the exit status of the status is 
       "down",
       "n0 stays drained",
     ],
-    [statusOf([unwatched], []), "unknown", "Nothing is checked yet"],
+    [statusOf([unwatched], []), "unknown", "No checks are scheduled yet"],
     [statusOf([unwatched]), "unknown", "The status is incomplete"],
     [statusOf([]), "unknown", "No member is selected"],
   ];
