@@ -42,6 +42,11 @@ export function parsePerformance(text: string): readonly PerformanceValue[] {
   });
 }
 
+/** Whether a text has measured values, and no other words. */
+export function isPerformanceData(text: string): boolean {
+  return parsePerformance(text).length > 0 && text.replace(ITEM, "").trim() === "";
+}
+
 /** The base unit of each unit of performance data, and the factor that converts to it. */
 const BASE_UNITS: ReadonlyMap<string, readonly [string, number]> = new Map<
   string,

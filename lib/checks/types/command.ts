@@ -3,7 +3,7 @@
  * @module
  */
 import { quote } from "../../base/quote.ts";
-import { truncatePerformance } from "../../model/performance.ts";
+import { isPerformanceData, truncatePerformance } from "../../model/performance.ts";
 import { HostError } from "../../base/errors.ts";
 import { COMMAND_OUTPUT_MAX_BYTES, PERFORMANCE_MAX_BYTES } from "../../base/limits.ts";
 import type { OutputStream } from "../../runtime/host.ts";
@@ -286,14 +286,18 @@ const PLUGIN_STATUSES = ["pass", "warning", "fail"] as const;
 
 /**
  * Parses the output of a plugin (Monitoring Plugins Development Guidelines, section 2). The first line up to
- * a `|` is the message, and the text after a `|` is performance data.
+ * a `|` is the message, and the text after a `|` is performance data. A message may quote a log line
+ * with bars, so it reaches up to the last part of the first line that has other words.
  */
 function verdictOf({ status: code, stdout, stderr }: CommandEnd, isSecret: boolean): ProbeOutcome {
   const [first = "", ...further] = stdout.split("\n");
-  const [line = "", ...data] = first.split("|");
+  const [start = "", ...data] = first.split("|");
+  const isText = (part: string) =>
+    part.trim() !== "" && !isPerformanceData(truncatePerformance(part, PERFORMANCE_MAX_BYTES));
+  const line = [start, ...data.slice(0, data.findLastIndex(isText) + 1)].join("|");
   const [, ...more] = further.join("\n").split("|");
   const performance = truncatePerformance(
-    [...data, ...more].join(" ").replace(/\s+/g, " ").trim(),
+    [...data, ...more].filter((part) => part.includes("=")).join(" ").replace(/\s+/g, " ").trim(),
     PERFORMANCE_MAX_BYTES,
   );
   const reason = line.trim() || stderr.split("\n")[0]?.trim() ||

@@ -1,5 +1,7 @@
 import { assertEquals, assertObjectMatch, assertRejects } from "@std/assert";
 import { probeHere, problemOf } from "../../../tests/support/hosts/service_servers.ts";
+import { DenoHost } from "../../deno/host/host.ts";
+import { checkType } from "../registry.ts";
 import type { FieldValues } from "../check_type.ts";
 
 Deno.test("command refuses bad values", () => {
@@ -66,4 +68,24 @@ Deno.test("command compares the number that it prints, and nothing else", async 
     status: "warning",
     reason: "the command: value is not as expected",
   });
+});
+
+Deno.test("the message of a plugin keeps what is no performance data", async () => {
+  const rows = [
+    ["DOWN: 09:15|billing|no card | n=1", "DOWN: 09:15|billing|no card", "n=1"],
+    ["DOWN: a || b", "DOWN: a || b"],
+    ["DOWN|code=5 no card", "DOWN|code=5 no card", "code=5 no card"],
+    ["DOWN | 'a b'=1s;2;3 c=U | d=1|", "DOWN", "'a b'=1s;2;3 c=U d=1"],
+  ];
+  for (const [text, reason, performance] of rows) {
+    const context = {
+      host: new DenoHost({ environment: {} }),
+      signal: new AbortController().signal,
+    };
+    const found = await checkType("command")!.probe(
+      { plugin: true, command: ["echo", text] },
+      context,
+    );
+    assertEquals([found.reason, found.performance], [reason, performance]);
+  }
 });
