@@ -103,7 +103,7 @@ class GossLoader {
     const included: Resource[] = [];
     for (const resource of resources) {
       if (resource.type === "gossfile") included.push(resource);
-      else this.#found.set(`${resource.type} ${resource.id.value}`, { resource, file });
+      else this.#add({ resource, file });
     }
     for (const resource of included.toSorted(byKey)) {
       try {
@@ -113,6 +113,19 @@ class GossLoader {
         this.#problems.push(located(file, problemOf(error, { name, resource, file })));
       }
     }
+  }
+
+  #add({ resource, file }: Found): void {
+    const key = `${resource.type} ${resource.id.value}`;
+    const earlier = this.#found.get(key)?.file;
+    // A file that is included twice replaces its resources with themselves.
+    if (earlier !== undefined && earlier.path !== file.path) {
+      const message = `replaces the resource of that name in ${
+        shownPath(earlier.path)
+      }, which is not checked; merge the two, or rename one`;
+      this.#warn(file, { check: key, message, offset: resource.id.offset });
+    }
+    this.#found.set(key, { resource, file });
   }
 
   /** Rejects with `AttributeError`. `includedBy` ends with the file of the resource. */

@@ -388,3 +388,15 @@ Deno.test("a Goss file is told from a check file", () => {
   ];
   for (const [text, expected] of cases) assertEquals(isGossFile(text), expected, text);
 });
+
+Deno.test("a resource that replaces one of another file warns", async () => {
+  const warnings = new Set();
+  await load({
+    "goss.yaml": "gossfile: { a.yaml: {}, b.yaml: {}, c: { file: b.yaml } }",
+    "a.yaml": 'file: { /x: { exists: true, mode: "0600" } }',
+    "b.yaml": "file: { /x: { exists: true }, /y: { exists: true } }",
+  }, {
+    warn: ({ file, check, message }) => warnings.add(`${file} ${check} ${message.split(",")[0]}`),
+  });
+  assertEquals([...warnings], ["b.yaml file /x replaces the resource of that name in a.yaml"]);
+});
