@@ -7,13 +7,15 @@ import { HostError } from "../../base/errors.ts";
 import { runHelper } from "../host/helper.ts";
 import { isWithin } from "../../base/paths.ts";
 
-/** git reads only a checkout of this user, or of the one who has called sudo. It writes nothing. */
-const SCRIPT = `export GIT_OPTIONAL_LOCKS=0 SUDO_UID="$2"; cd "$1" || exit
+/** git reads only a checkout of this user, of the one who has called sudo, or in `safe.directory`. It writes nothing. */
+const SCRIPT = `export GIT_OPTIONAL_LOCKS=0; cd "$1" || exit
 git rev-parse --show-toplevel --show-prefix --short HEAD || exit
-git cat-file -e "HEAD:./$3" 2>/dev/null || echo untracked
+git cat-file -e "HEAD:./$2" 2>/dev/null || echo untracked
 git -c core.fsmonitor= status --porcelain --untracked-files=no | head -n 1
 printf '\\0'
 git -c core.fsmonitor= ls-files -z --full-name --recurse-submodules -- :/`;
+/** The variables by which git finds its user and the configuration. Others may select another repository. */
+const GIT_VARIABLE = /^(?:SUDO_UID|HOME|XDG_CONFIG_HOME|GIT_CONFIG_\w+)$/;
 /** Enough for the names of a million files. */
 const OUTPUT_MAX_BYTES = 128 * 1024 * 1024;
 
@@ -32,13 +34,17 @@ export interface UsedFiles {
 export async function locateFile(
   typed: string,
   { read = [], listed = [] }: UsedFiles = {},
-  sudoUserId = "",
+  environment: Readonly<Record<string, string | undefined>> = {},
 ): Promise<{ path: string; commit?: string }> {
   if (typed === "-") return { path: "stdin" };
   const path = resolve(typed);
+  const variables = Object.entries(environment).filter(([name]) => GIT_VARIABLE.test(name)).map((
+    [name, value = ""],
+  ) => [name, value]);
   try {
     const { code, stdout } = await runHelper(SCRIPT, {
-      args: [dirname(path), sudoUserId, basename(path)],
+      args: [dirname(path), basename(path)],
+      variables: Object.fromEntries(variables),
       outputLimitBytes: OUTPUT_MAX_BYTES,
     });
     const [head = "", ...names] = new TextDecoder().decode(stdout).split("\0");
