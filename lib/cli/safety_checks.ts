@@ -60,3 +60,22 @@ export function shutdownWarning(words: readonly string[]): string | undefined {
   return "run does not wait for a host that goes down, so all members may be down at once, also " +
     'with -batch-size: "gcheck reboot" waits until each is back';
 }
+
+/** Matches `pgrep` or `pkill` with its arguments. */
+const PROCESS_SEARCH = /(?<![\w.-])(pgrep|pkill)((?:[ \t]+(?:'[^']*'|"[^"]*"|[^\s'"|&;<>)`])+)+)/g;
+
+/**
+ * The warning about a command of `run` whose search in command lines finds `gcheck`, which has the pattern
+ * among its own arguments. Undefined for any other.
+ */
+export function selfMatchWarning(words: readonly string[]): string | undefined {
+  for (const [, program, rest = ""] of words.join(" ").matchAll(PROCESS_SEARCH)) {
+    const isFull = /\s(?:-[a-z]*f[a-z]*|--full)(?!\S)/.test(rest);
+    const isExact = /\s(?:-[a-z]*x[a-z]*|--exact)(?!\S)/.test(rest);
+    // A pattern with an anchor, a class or an escape does not match its own text.
+    if (!isFull || isExact || /[[^\\]/.test(rest)) continue;
+    return `${program} -f also matches this gcheck if it runs on a member, because its arguments ` +
+      "contain the pattern: put one letter in brackets, as in '[w]orker'";
+  }
+  return undefined;
+}

@@ -1,5 +1,10 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { misplacedFlags, mistypedCondition, shutdownWarning } from "./safety_checks.ts";
+import {
+  misplacedFlags,
+  mistypedCondition,
+  selfMatchWarning,
+  shutdownWarning,
+} from "./safety_checks.ts";
 
 Deno.test("flags for targets, stages and dry runs are found in each of their spellings", () => {
   for (const word of ["-nodes", "--nodes", "-target=a=b", "--dry-run", "-batch-size=1", "-limit"]) {
@@ -65,4 +70,17 @@ Deno.test("a command that takes its host down is told from one that only has the
     ...["systemctl status reboot.target", "grep -c reboot /var/log/syslog"],
   ];
   for (const line of harmless) assertEquals(shutdownWarning([line]), undefined, line);
+});
+
+Deno.test("a search for processes that would find gcheck itself warns", () => {
+  const finding = [
+    "pgrep -f 'a b' || [ -e x ]",
+    "/bin/pkill -9 -f a",
+    "kill $(pgrep -af a)",
+    "pgrep a --full",
+  ];
+  for (const line of finding) assertMatch(selfMatchWarning([line]) ?? "", /brackets/, line);
+  assertMatch(selfMatchWarning(["pkill", "-f", "a"]), /^pkill/);
+  const harmless = ["pgrep a; rm -f b", "pgrep -f '[w]orker'", "pkill -f ^/bin/a", "pgrep -xf a"];
+  for (const line of harmless) assertEquals(selfMatchWarning([line]), undefined, line);
 });

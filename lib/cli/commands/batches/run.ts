@@ -16,7 +16,13 @@ import {
 import { passwordWarnings } from "../../../model/passwords.ts";
 import { decodeUtf8 } from "../../../base/utf8.ts";
 import type { SettingsWith } from "../../client_flags.ts";
-import { misplacedFlags, refuseOrWarn, shutdownWarning, warn } from "../../safety_checks.ts";
+import {
+  misplacedFlags,
+  refuseOrWarn,
+  selfMatchWarning,
+  shutdownWarning,
+  warn,
+} from "../../safety_checks.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
 import type { PlannedChange } from "../planned_change.ts";
 import { apiOf } from "../daemon_replies.ts";
@@ -44,6 +50,8 @@ export async function planRun(context: ContextOf<"run">): Promise<PlannedChange>
   await refuseMemberAsProgram(context);
   const shutdown = scriptFile === undefined ? shutdownWarning(words) : undefined;
   if (shutdown !== undefined) warn(context, shutdown);
+  const selfMatch = scriptFile === undefined ? selfMatchWarning(words) : undefined;
+  if (selfMatch !== undefined) warn(context, selfMatch);
   if (!sendsStdin && scriptFile !== "-" && settings.signKeyFile !== "-" && context.stdinIsFile()) {
     warn(context, "stdin is a file, but the command does not get it: give -stdin, or -script FILE");
   }
