@@ -10,6 +10,7 @@ import { FIND_LINES } from "./probes/text/text_search.ts";
 import { RENDER_FILE } from "./templates/computation.ts";
 import { COUNT_LINES } from "./probes/logs/matching_lines.ts";
 import { MATCH_VERSIONS } from "./probes/package_versions.ts";
+import { EDIT_JSON } from "./types/data_file/json_edit.ts";
 
 /** All computations that are passed to `Host.compute`. */
 export const COMPUTATIONS: readonly Computation<never, unknown>[] = [
@@ -20,5 +21,6 @@ export const COMPUTATIONS: readonly Computation<never, unknown>[] = [
   MATCH_LINES,
   COUNT_LINES,
   JUDGE_DATA,
+  EDIT_JSON,
   RENDER_FILE,
 ];

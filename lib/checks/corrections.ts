@@ -9,7 +9,8 @@
  * or `depends_on` then stay skipped until the schedule is sent again.
  *
  * To correct a type, set `correctedIn` on the outcome, but only if the earlier release had a different
- * verdict. To correct a fact, add a row to `FACT_CORRECTIONS` in `probes/facts.ts`.
+ * verdict. To correct a fact, add a row to `FACT_CORRECTIONS` in `probes/facts.ts`. If only the repair was refused
+ * before, the check must keep failing: ask `isSentBefore` in the probe, and refuse in the plan.
  * @module
  */
 import { isOlder, type Release } from "../base/features.ts";

@@ -132,6 +132,10 @@ export interface ProbeContext {
   hasSecret?(field: string, key?: string): boolean;
   /** As in `Check`. */
   readonly isOutputUnasked?: boolean | undefined;
+  /** Whether the check's schedule was last sent with an earlier release. See `corrections.ts`. */
+  isSentBefore?(release: Release): boolean;
+  /** Whether files must be read even if their timestamps are unchanged. */
+  readonly readsContents?: boolean | undefined;
   /** The timeout of the check. */
   readonly timeoutMs?: number;
   /** The `GOSSIPCHECK_*` variables for the commands of the check. */

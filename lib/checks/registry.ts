@@ -8,7 +8,7 @@ import { COPY_TRAITS, isCopy } from "./repairs/copy.ts";
 import { CERT_FILE } from "./types/network/cert_file.ts";
 import { CLOCK } from "./types/network/clock.ts";
 import { COMMAND_TYPE } from "./types/command.ts";
-import { DATA_FILES } from "./types/data_file.ts";
+import { DATA_FILES } from "./types/data_file/types.ts";
 import { DISK } from "./types/disk.ts";
 import { DNS } from "./types/network/dns.ts";
 import { FAILED_UNITS } from "./types/failed_units.ts";

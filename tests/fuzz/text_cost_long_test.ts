@@ -106,6 +106,21 @@ for (
   }
 }
 
+for (
+  const [format, unit] of [["ini", "[s]\nk = @ \\\n  b\n"], ["indented", "s @\n  k = 1\n"], [
+    "braces",
+    "s {\nk @\n  b;\n}\n",
+  ]]
+) {
+  SUBJECTS[`file_lines in the format ${format}`] = (n) => {
+    const bytes = repeat(n, unit);
+    const matches = new Map([["k", new Set(bytes.match(/.*k.*/g))]]);
+    edit([{ line: "k 2;", replaces: "k", section: "s", each: true }], { bytes, matches }, {
+      format,
+    });
+  };
+}
+
 /** Also counts the elements that built-in searches and copies of arrays visit, which are no blocks. */
 async function countSteps(run) {
   const { indexOf, includes, slice } = Array.prototype;

@@ -1,6 +1,7 @@
 /** Random edits of generated INI files by `file_lines`, judged by Python's configparser. */
 import { assert, assertEquals } from "@std/assert";
-import { edit, splitLines } from "../../lib/checks/types/file_lines/edit.ts";
+import { edit } from "../../lib/checks/types/file_lines/edit.ts";
+import { splitLines } from "../../lib/checks/types/file_lines/lines.ts";
 import { SeededRandom } from "../sim/simulator/time.ts";
 import { hasPrograms } from "../support/hosts/service_servers.ts";
 import { mustRun } from "../support/process.ts";
@@ -14,7 +15,7 @@ def parse(text):
 json.dump([[parse(text) for text in pair] for pair in json.load(sys.stdin)], sys.stdout)`;
 const [SECTIONS, KEYS] = [["s", "t", "u"], ["a", "b", "c", "d"]];
 const FOLLOWING = ["  10.0.0.0/8", "      mail", "\tban[a=1]", "  b = 1", "", "#a = 0", "  ; note"];
-const SEEDS = 2_000;
+const SEEDS = 4_000;
 
 function makeEdit(seed: number) {
   const random = new SeededRandom(seed);
@@ -25,12 +26,15 @@ function makeEdit(seed: number) {
   ];
   const before = some(() => [`[${random.pick(SECTIONS)}]`, ...some(setting)]).join("\n");
   const [section, key] = [random.pick(SECTIONS), random.pick(KEYS)];
+  const format = random.pick([undefined, "ini", "indented"]);
   const pattern = `^#?${key} *[=:]`;
   const rule = random.pick([{ line: `${key} = new`, replaces: pattern }, { absent: pattern }]);
   const texts = [...splitLines(before).map(({ text }) => text), `${key} = new`];
   const matches = new Map([[pattern, new Set(texts.filter((text) => text.match(pattern)))]]);
-  const { bytes: after, obstacle } = edit([{ section, ...rule }], { bytes: before, matches });
-  return { seed, before, after, obstacle, section, key, rule };
+  const { bytes: after, obstacle } = edit([{ section, ...rule }], { bytes: before, matches }, {
+    format,
+  });
+  return { seed, format, before, after, obstacle, section, key, rule };
 }
 
 const ignore = !hasPrograms("python3");

@@ -110,6 +110,8 @@ export interface ManagedPath {
   readonly path: string;
   /** How much of the path the check manages. */
   readonly extent: "file" | "folder" | "lines" | "attributes" | "absence";
+  /** For a data file: maps each place that the check manages to its desired state. */
+  readonly settings?: ReadonlyMap<string, string>;
   /** If `path` is a directory, the file has this name in it. */
   readonly nameInside?: string | undefined;
   /** Whether the check removes extra files from its directory. */

@@ -74,7 +74,10 @@ export function listLastingEdits(old: readonly Check[], newer: readonly Check[])
 }
 
 /** Items with the same `replaces` or `marker` edit the same place, whatever they write there. */
-function listEditedPlaces({ fields }: Check): string[] {
+function listEditedPlaces(check: Check): string[] {
+  const { fields } = check;
+  const settings = findManaged(check)?.settings;
+  if (settings !== undefined) return [...settings.keys()];
   return [fields.lines ?? fields].flat().map((item) => {
     if (!isObject(item)) return JSON.stringify(item);
     const { replaces, marker, section } = item;
@@ -89,9 +92,13 @@ function groupByPath(checks: readonly Check[]): Map<string, Check[]> {
 }
 
 function findExtent(check: Check): ManagedPath["extent"] | undefined {
+  return findManaged(check)?.extent;
+}
+
+function findManaged(check: Check): ManagedPath | undefined {
   if (check.skip || findNamedPath(check) === undefined) return undefined;
   // The real path may begin with a variable.
-  return findManagedPath({ ...check, fields: { ...check.fields, path: "/" } })?.extent;
+  return findManagedPath({ ...check, fields: { ...check.fields, path: "/" } });
 }
 
 function setsContent(check: Check): boolean {

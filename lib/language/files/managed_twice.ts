@@ -23,7 +23,7 @@ export interface Conflict<T> {
 /**
  * Finds each check that writes the same path as an earlier check. There is no conflict if:
  * - both manage the same link;
- * - both manage only lines, and no block with the same marker;
+ * - both manage only a part, with no marker in common, and no setting with different values;
  * - they have different `only_if`, and so are assumed to run on different members;
  * - `shareMembers` returns false.
  */
@@ -40,6 +40,7 @@ export function managedTwice<T extends { readonly check: Check }>(
     same.flatMap(({ item: second, managed }, index) => {
       const first = same.slice(0, index).find((each) =>
         (each.managed.extent !== "lines" || managed.extent !== "lines" ||
+          disagree(each.managed, managed) ||
           !listMarkers(each.item.check).isDisjointFrom(listMarkers(second.check))) &&
         !isSameLink(each.item.check, second.check) &&
         !areAlternatives(each.item.check, second.check) && shareMembers(each.item, second)
@@ -103,6 +104,11 @@ function listWriters<T extends { readonly check: Check }>(
     const managed = item.check.skip ? undefined : findManagedPath(item.check);
     return managed ? { item, managed: { ...managed, path: join(managed.path, ".") } } : [];
   });
+}
+
+/** Whether two checks want different values at one place of a data file. */
+function disagree({ settings = new Map() }: ManagedPath, other: ManagedPath): boolean {
+  return [...settings].some(([place, state]) => (other.settings?.get(place) ?? state) !== state);
 }
 
 /** The markers of the blocks that a check manages in a file. */

@@ -37,6 +37,7 @@ function everyField(url: string): Record<string, unknown> {
       // The client refuses these without a repair, or without the name of a check.
       !/^(system|create_home|end_processes|recommends|(reload|restart)_after)$/.test(name) &&
       name !== "allow_downgrade" &&
+      !(type === "json" && /^(mode|owner|group)$/.test(name)) &&
       !(type === "package" && name === "content") &&
       !(type === "directory_equals" && /^(content|exclude|(file|directory)_mode)$/.test(name))
     );

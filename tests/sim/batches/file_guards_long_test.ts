@@ -119,3 +119,35 @@ testWithFile("a link is replaced only with replace_link", "old\n", async (member
     ["new\n", 0o640, "old\n"],
   );
 });
+
+const OLD_JSON = '{\n  "password": "old-word"\n}\n';
+const VALUES = { type: "json", path: PATH, values: { password: 'new"-word' }, repair: true };
+
+testWithFile("json shows a diff, but no secret value", OLD_JSON, async (member) => {
+  member.ownSecrets.set("db", 'other"-word');
+  assertMatch((await send(member, VALUES, "-dry-run -diff")).stdout, /- +"password": "old-word"/);
+  const hidden = [{ secret: true }, { values: { password: "{{secrets.db}}" } }];
+  for (const fields of hidden) {
+    for (const flags of ["-dry-run -diff", "-dry-run -diff -output json", "-output json"]) {
+      const { stdout } = await send(member, { ...VALUES, ...fields }, flags);
+      assertMatch(stdout, /1 value/);
+      assertNotMatch(stdout, /-word/);
+    }
+  }
+  assertEquals(JSON.parse(member.machine.folders.text(PATH)), { password: 'other"-word' });
+});
+
+testWithFile(
+  "json writes nothing that validate refuses, and creates only if asked",
+  OLD_JSON,
+  async (member) => {
+    const { machine } = member;
+    machine.writerPrograms.ask = () => Promise.resolve({ status: 1, output: "" });
+    const refused = await send(member, { ...VALUES, validate: 'check "$GOSSIPCHECK_FILE"' });
+    assertEquals([refused.status, machine.folders.text(PATH)], [1, OLD_JSON]);
+    const missing = { ...VALUES, path: `${PATH}2`, mode: "0600" };
+    assertMatch((await send(member, missing)).stdout, /add create: true/);
+    assertEquals((await send(member, { ...missing, create: true })).status, 0);
+    assertEquals(machine.folders.status(missing.path).mode, 0o600);
+  },
+);

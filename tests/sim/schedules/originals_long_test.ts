@@ -183,3 +183,13 @@ Deno.test("rollback restores extended attributes, and the mode of a directory", 
   assertEquals(folders.status("/srv/a").extended, extended);
   assertEquals(folders.status("/srv/data").mode, 0o750);
 });
+
+Deno.test("rollback restores a JSON file that two checks have edited", async () => {
+  using lab = await start(1);
+  const json = (values) => ({ type: "json", path: "/srv/a", values, repair: true });
+  lab.put("/srv/a", '{"a": 1.0}');
+  assertNotMatch(await lab.deploy({ a: json({ a: 2 }), b: json({ b: 3 }) }), /warning/);
+  assertEquals(lab.texts("/srv/a"), ['{"a": 2, "b": 3}']);
+  await lab.run("rollback app -stage-delay 0s");
+  assertEquals(lab.texts("/srv/a"), ['{"a": 1.0}']);
+});

@@ -30,9 +30,9 @@ export interface DataCheck {
 /** Parses a data file and compares its values. */
 export const JUDGE_DATA: Computation<DataCheck, Outcome> = {
   name: "judge_data",
-  async prepare({ path, format, text, wanted, secret }) {
-    const file = { path, format, secret: secret || wanted.some(({ isHidden }) => isHidden) };
-    const documents = await parse(text.replaceAll("\r\n", "\n"), file);
+  async prepare(check) {
+    const { path, wanted, secret } = check;
+    const documents = await parseDocuments(check);
     return () =>
       outcomeOf(path, wanted.map((each) => differenceAt(documents, each, { file: path, secret })));
   },
@@ -47,9 +47,7 @@ function differenceAt(
   try {
     const value = findInDocuments(documents, { path, find: compileJsonPath(path) });
     if (value === undefined ? expected === undefined : expected?.matches(value)) return undefined;
-    if (secret) return `${path} is not as expected`;
-    const actual = value === undefined ? "missing" : isHidden ? HIDDEN : shown(value);
-    return `${path} is ${actual}, expected ${expected?.expected ?? "no value"}`;
+    return describeValue(value, { path, notation, isHidden }, secret);
   } catch (error) {
     if (secret || isHidden) return new HostError(`${file}: ${path} cannot be compared`);
     if (error instanceof HostError) return error;
@@ -57,12 +55,24 @@ function differenceAt(
   }
 }
 
-async function parse(
-  text: string,
-  { path, format, secret }: Pick<DataCheck, "path" | "format" | "secret">,
-): Promise<readonly FieldValue[]> {
+/** Describes a value that is not as a check expects it. */
+export function describeValue(
+  value: FieldValue | undefined,
+  { path, notation, isHidden }: DataCheck["wanted"][number],
+  secret: boolean,
+): string {
+  if (secret) return `${path} is not as expected`;
+  const actual = value === undefined ? "missing" : isHidden ? HIDDEN : shown(value);
+  const expected = notation === undefined ? "no value" : MATCHER.read(notation).expected;
+  return `${path} is ${actual}, expected ${expected}`;
+}
+
+/** Parses the file of a check. Rejects with `HostError`. */
+export async function parseDocuments(check: DataCheck): Promise<readonly FieldValue[]> {
+  const { path, format, text, wanted } = check;
+  const secret = check.secret || wanted.some(({ isHidden }) => isHidden);
   try {
-    const documents = await parseData(text, format);
+    const documents = await parseData(text.replaceAll("\r\n", "\n"), format);
     // Almost any text file is valid YAML, as one string. Reject that, so that results cannot reveal such
     // files.
     if (documents.some((each) => typeof each !== "string")) return documents;

@@ -48,6 +48,13 @@ export function compileJsonPath(path: string): JsonPath {
   );
 }
 
+/** The keys of a path that names one place; undefined if it has a wildcard, a query or a modifier. */
+export function splitPlainPath(path: string): string[] | undefined {
+  const steps = partsOf(path);
+  const isSpecial = (step: string) => /^(?:#$|#\(|@)|[*?]/.test(step.replaceAll(/\\./gs, "_"));
+  return steps.some(isSpecial) ? undefined : steps.map((step) => step.replaceAll(/\\(.)/gs, "$1"));
+}
+
 /** Splits a path at each dot or bar that is not escaped or inside parentheses. */
 function partsOf(path: string): string[] {
   const parts = [""];

@@ -7,7 +7,7 @@ import { NAMED_MAX } from "../../../base/limits.ts";
 import { andMore, listSome } from "../../../base/lists.ts";
 import { printable } from "../../../base/printable.ts";
 import { quote } from "../../../base/quote.ts";
-import type { LineChange } from "./edit.ts";
+import type { LineChange } from "./lines.ts";
 
 /** The maximum number of differences that a dry run shows. */
 const SHOWN_MAX = 200;

@@ -62,7 +62,7 @@ export function readIniLayout<T extends { readonly text: string }>(
       continue;
     }
     const last = gap.find(({ text }) => !text.trim()) ?? open?.continuations.at(-1) ?? open?.first;
-    const role = open && classify(line.text, open.first.text, last!.text, keyIndents);
+    const role = open && classifyIniLine(line.text, open.first.text, last!.text, keyIndents);
     if (open === undefined || role === "setting") open = { first: line, continuations: [] };
     else {
       open.continuations.push(line);
@@ -76,7 +76,7 @@ export function readIniLayout<T extends { readonly text: string }>(
 }
 
 /** Lists the indentations that keys have for certain: the first line of a section continues nothing. */
-function listKeyIndents(texts: readonly string[]): Set<number> {
+export function listKeyIndents(texts: readonly string[]): Set<number> {
   return new Set(
     texts.filter((text) => !BLANK_OR_COMMENT.test(text))
       .filter((_, at, all) => at === 0 || HEADER.test(all[at - 1]!)).map(measureIndent),
@@ -84,7 +84,7 @@ function listKeyIndents(texts: readonly string[]): Set<number> {
 }
 
 /** Decides whether a line continues the setting whose lines so far range from `first` to `last`. */
-function classify(
+export function classifyIniLine(
   text: string,
   first: string,
   last: string,

@@ -13,7 +13,7 @@ import { everyLineProblem, lineProblem, lineWarning } from "../../probes/text/li
 const KEYS = ["line", "replaces", "before", "absent", "section", "block", "marker"] as const;
 /** The forms of an item: each main key, with the other keys that may accompany it. */
 const FORMS: Readonly<Record<string, readonly string[]>> = {
-  line: ["replaces", "before", "section"],
+  line: ["replaces", "each", "before", "section"],
   absent: ["before", "section"],
   block: ["marker", "before", "section"],
 };
@@ -24,7 +24,10 @@ const MARK = "{mark}";
 const EXPECTED = 'expected a string, or an object with "line", "absent" or "block"';
 
 /** One item of `lines`. */
-export type LineRule = { readonly [key in typeof KEYS[number]]?: string };
+export type LineRule = { readonly [key in typeof KEYS[number]]?: string } & {
+  /** Whether every match of `replaces` becomes `line`, where it stands. */
+  readonly each?: boolean;
+};
 
 const RULE: Kind<LineRule> = {
   name: "line",
@@ -32,10 +35,13 @@ const RULE: Kind<LineRule> = {
   schema: {
     anyOf: [{ type: "string" }, {
       type: "object",
-      properties: Object.fromEntries(KEYS.map((key) => [
-        key,
-        { type: "string", ...!MAY_BE_EMPTY.includes(key) && { minLength: 1 } },
-      ])),
+      properties: {
+        ...Object.fromEntries(KEYS.map((key) => [
+          key,
+          { type: "string", ...!MAY_BE_EMPTY.includes(key) && { minLength: 1 } },
+        ])),
+        each: { type: "boolean" },
+      },
       additionalProperties: false,
     }],
   },
@@ -139,9 +145,18 @@ function warnOfPlainText(expression: string): string | undefined {
 /** Raises `UsageError`. */
 function readRule(value: FieldValue): LineRule {
   if (!isObject(value)) throw new UsageError(`has ${describe(value)} as an item; ${EXPECTED}`);
-  for (const [key, text] of Object.entries(value)) {
+  const { each = false, ...texts } = value;
+  if (typeof each !== "boolean") {
+    throw new UsageError(`has ${describe(each)} as "each"; expected true or false`);
+  }
+  if (each && !("replaces" in texts)) {
+    throw new UsageError(
+      'has an item with "each" and without "replaces"; add that, or remove "each"',
+    );
+  }
+  for (const [key, text] of Object.entries(texts)) {
     if (!KEYS.some((known) => known === key)) {
-      throw new UsageError(`has an item with ${quote(key)}; expected ${KEYS.join(", ")}`);
+      throw new UsageError(`has an item with ${quote(key)}; expected ${KEYS.join(", ")}, each`);
     }
     if (typeof text !== "string" || text === "" && !MAY_BE_EMPTY.includes(key)) {
       throw new UsageError(

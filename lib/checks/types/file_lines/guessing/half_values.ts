@@ -1,42 +1,22 @@
 /**
- * Finds what an edit of `file_lines` does beyond its intent: it replaces another setting, or leaves a part
- * of a value that spans several lines. The format of the file is unknown, so only clear cases count.
+ * Finds the values of several lines of which an edit leaves a part. The format of the file is unknown, so
+ * only clear cases count.
  * @module
  */
-import { BLANK_OR_COMMENT, findIniKey, HEADER, measureIndent, readIniLayout } from "./ini.ts";
+import { ASSIGNMENT, findOpener, listEnclosed } from "../enclosed.ts";
+import { BLANK_OR_COMMENT, findIniKey, HEADER, measureIndent, readIniLayout } from "../ini.ts";
+import type { TextLine } from "../lines.ts";
 
-/** Matches `key = ` or `key: `. */
-const ASSIGNMENT = /^[ \t]*(?:export +)?["'$]?[\w.-]+["']?[ \t]*(?:=|:(?!\S))[ \t]*/;
+/** Matches the first line of a service in master.cf. */
+const POSTFIX_SERVICE = /^[^\s#]+\s+(?:inet|unix|unix-dgram|fifo|pass)(?:\s+[yn-]){3}\s/;
+/** Matches the head of a section of HAProxy or ifupdown, which may be the only one in its file. */
+const SECTION_HEAD = /^(?:global|defaults|frontend|backend|listen|iface)(?:\s+[a-z_]|\s*$)/i;
+/** Matches a key of YAML with only an anchor, a tag or a comment behind it. */
+const ANNOTATED_PARENT = /^[^:]+:(?: +[&!]\S+)*(?: +[|>][\d+-]*)?(?: +#.*)?$/;
 /** Matches a key of YAML whose value is in the lines below it. */
 const YAML_PARENT = /:(?: +[|>][+-]?)? *$/;
 /** Matches the last line of a directive in the syntax of nginx or BIND. */
 const DIRECTIVE_END = /;\s*(?:#[^;]*)?$/;
-const CLOSERS: Readonly<Record<string, string>> = { "[": "]", "{": "}", "(": ")" };
-
-interface TextLine {
-  readonly text: string;
-}
-
-/**
- * Selects the replaced lines that set another key than `line`. A single other key counts only if it contains
- * the new one, since an item may rename a setting.
- */
-export function selectOtherKeys<T extends TextLine>(replaced: readonly T[], line: string): T[] {
-  const wanted = findKey(line);
-  if (wanted === undefined) return [];
-  const keys = new Set(replaced.flatMap(({ text }) => findKey(text) ?? []));
-  return replaced.filter(({ text }) => {
-    const key = BLANK_OR_COMMENT.test(text) ? undefined : findKey(text);
-    return key !== undefined && key !== wanted && (keys.size > 1 || key.includes(wanted));
-  });
-}
-
-/** The normalized key of `key = value`, `key[name] = value` or `key value`, also in a comment. */
-function findKey(text: string): string | undefined {
-  const setting = text.replace(/^[\s#;]+/, "");
-  const key = findIniKey(setting) ?? /^[a-z_][\w.-]*(?:\[[^\]]*\])*/i.exec(setting)?.[0];
-  return key?.toLowerCase().replace(/[\s_-]+/g, "_");
-}
 
 /** The lines of a file before and after all items. */
 export interface LineEdit<T> {
@@ -48,10 +28,45 @@ export interface LineEdit<T> {
   readonly wanted: ReadonlySet<string>;
 }
 
-/** Finds a line that stays although the start or the end of its value is gone. */
-export function findHalfValue<T extends TextLine>(edit: LineEdit<T>): T | undefined {
-  if (edit.changed.size === 0) return undefined;
-  return findLeftRest(edit) ?? findLeftStart(edit) ?? findHalfDirective(edit);
+/** A line that stays although the start or the end of its value seems to be gone. */
+export interface HalfValue<T> {
+  readonly line: T;
+  /** Whether the context shows that the value is whole after all. Release 0.9.0 refused these edits too. */
+  readonly isWhole?: boolean;
+}
+
+/** Lists the values of which an edit seems to change only a part. */
+export function listHalfValues<T extends TextLine>(edit: LineEdit<T>): HalfValue<T>[] {
+  const start = findLeftStart(edit);
+  return [...listLeftRests(edit), ...start ? [{ line: start }] : [], ...listHalfDirectives(edit)];
+}
+
+/** Finds an indented line that stays of a parameter or a service of Postfix. */
+export function findPostfixRest<T extends TextLine>(
+  edit: LineEdit<T>,
+  path: string,
+): T | undefined {
+  const { before, changed } = edit;
+  if (before.some(({ text }) => HEADER.test(text))) return undefined;
+  for (const [at, first] of before.entries()) {
+    if (!changed.has(first)) continue;
+    const text = changed.get(first) ?? "";
+    // A service may get a new first line, and keep its options.
+    const losesService = POSTFIX_SERVICE.test(first.text) && BLANK_OR_COMMENT.test(text);
+    const losesValue = /^\w+ *=/.test(first.text) && !isOpen(text, first.text);
+    if (!losesService && !losesValue) continue;
+    const left = listIndented(before, at).find((line) => isLeftOver(line, edit));
+    if (left === undefined) continue;
+    // In other files, an indented line may be a setting.
+    const isList = / = *$/.test(first.text) && !/^\s*\w+ *=|^\s*[\w. -]+ =/.test(left.text);
+    if (losesService || isList || path.endsWith("/main.cf")) return left;
+  }
+  return undefined;
+}
+
+/** Whether a line sets something, and no item changes it or asks for it. */
+export function isLeftOver<T extends TextLine>(line: T, { changed, wanted }: LineEdit<T>): boolean {
+  return !changed.has(line) && !wanted.has(line.text) && !BLANK_OR_COMMENT.test(line.text);
 }
 
 /** Lists the lines inside strings in triple quotes, as TOML and Python have them. */
@@ -64,10 +79,10 @@ export function listQuotedLines<T extends TextLine>(lines: readonly T[]): Set<T>
   return quoted;
 }
 
-/** Finds a line that stays of a directive that loses its name or its semicolon. */
-function findHalfDirective<T extends TextLine>(
+/** Lists a line that stays of each directive that loses its name or its semicolon. */
+function* listHalfDirectives<T extends TextLine>(
   { before, changed, wanted }: LineEdit<T>,
-): T | undefined {
+): Generator<HalfValue<T>> {
   const readNew = (line: T): string | undefined =>
     changed.has(line) ? changed.get(line) : line.text;
   for (const [at, first] of before.entries()) {
@@ -76,10 +91,28 @@ function findHalfDirective<T extends TextLine>(
     const start = readNew(first);
     if (start === undefined || DIRECTIVE_END.test(start)) {
       const left = rest.find((line) => !changed.has(line) && !wanted.has(line.text));
-      if (left !== undefined) return left;
-    } else if (!rest.some((line) => DIRECTIVE_END.test(readNew(line) ?? ""))) return first;
+      if (left !== undefined) yield { line: left };
+    } else if (!rest.some((line) => DIRECTIVE_END.test(readNew(line) ?? ""))) {
+      yield { line: first, isWhole: isSectionHead(before, at) };
+    }
   }
-  return undefined;
+}
+
+/**
+ * Whether the lines indented below a line are whole, and the semicolon of the last one is only text. If
+ * semicolons ended the directives of the file, the neighbours of that line would have one too.
+ */
+function isSectionHead(lines: readonly TextLine[], at: number): boolean {
+  if (SECTION_HEAD.test(lines[at]!.text)) return true;
+  const isUnended = ({ text }: TextLine) => BLANK_OR_COMMENT.test(text) || !/[;{}]/.test(text);
+  let above = at - 1;
+  while (above >= 0 && /^\s*(?:[#;*]|\/[/*]|$)|\*\/\s*$/.test(lines[above]!.text)) above--;
+  if (above >= 0 && isUnended(lines[above]!)) return true;
+  const below = at + 1 + listIndented(lines, at).length;
+  if (!/^\s*[a-z]/i.test(lines[below]?.text ?? "")) return false;
+  const neighbour = [lines[below]!, ...listIndented(lines, below)];
+  const opensBlock = /^\s*\{/.test(lines[below + neighbour.length]?.text ?? "");
+  return neighbour.every(isUnended) && !opensBlock;
 }
 
 /** The indented lines up to the semicolon that ends a directive. Empty if no such directive begins here. */
@@ -94,10 +127,9 @@ function listDirectiveRest<T extends TextLine>(lines: readonly T[], at: number):
   return last && last === indented.at(-1) && DIRECTIVE_END.test(last.text) ? indented : [];
 }
 
-function findLeftRest<T extends TextLine>({ before, changed, wanted }: LineEdit<T>): T | undefined {
+function* listLeftRests<T extends TextLine>(edit: LineEdit<T>): Generator<HalfValue<T>> {
+  const { before, changed } = edit;
   const { entries } = readIniLayout(before);
-  const stays = (line: T) =>
-    !changed.has(line) && !wanted.has(line.text) && !BLANK_OR_COMMENT.test(line.text);
   const listRest = (first: T, at: number): readonly T[] => {
     if (isContinued(first) && !isContinued(before[at - 1])) return listAfterBackslash(before, at);
     if (!ASSIGNMENT.test(first.text)) return [];
@@ -110,11 +142,11 @@ function findLeftRest<T extends TextLine>({ before, changed, wanted }: LineEdit<
     const first = before[at]!;
     if (!changed.has(first) || isOpen(changed.get(first) ?? "", first.text)) continue;
     const rest = listRest(first, at);
-    const left = rest.find(stays);
-    if (left !== undefined) return left;
-    at += rest.length;
+    const left = rest.find((line) => isLeftOver(line, edit));
+    const isWhole = YAML_PARENT.test(first.text) && ANNOTATED_PARENT.test(changed.get(first) ?? "");
+    if (left !== undefined) yield { line: left, isWhole };
+    if (!isWhole) at += rest.length;
   }
-  return undefined;
 }
 
 /** Finds a line whose backslash would join it with a line that was no part of its value. */
@@ -131,7 +163,7 @@ function findLeftStart<T extends TextLine>({ before, after }: LineEdit<T>): T | 
 }
 
 /** Whether a new line is only the start of a value, so that the rest of the old value is meant to stay. */
-function isOpen(text: string, old: string): boolean {
+export function isOpen(text: string, old: string): boolean {
   if (text.endsWith(",")) return !/[[{(]$/.test(old) || findOpener(text) !== undefined;
   return /[\\[{(]$/.test(text) || text.endsWith("=") && old.endsWith("=") ||
     YAML_PARENT.test(text) || findOpener(text) !== undefined;
@@ -161,41 +193,4 @@ function listIndented<T extends TextLine>(lines: readonly T[], at: number): T[] 
   let end = at + 1;
   while (end < lines.length && belongs(lines[end]!)) end++;
   return lines.slice(at + 1, end);
-}
-
-/** The quote or bracket that begins the value of a setting, if the line does not close it. */
-function findOpener(text: string): string | undefined {
-  const start = ASSIGNMENT.exec(text)?.[0].length;
-  const value = start === undefined ? "" : text.slice(start);
-  const opener = /^(?:"""|'''|["'[{(])/.exec(value)?.[0];
-  if (opener === undefined) return undefined;
-  const isUnclosed = opener in CLOSERS ? countOpen(value, opener) > 0 : count(value, opener) === 1;
-  return isUnclosed ? opener : undefined;
-}
-
-/** The lines up to the closing quote or bracket. Empty if there is none: the line is then only malformed. */
-function listEnclosed<T extends TextLine>(lines: readonly T[], at: number): T[] {
-  const first = lines[at]!.text;
-  const opener = findOpener(first)!;
-  const indent = measureIndent(first);
-  let depth = opener in CLOSERS ? countOpen(first, opener) : 1;
-  for (let end = at + 1; end < lines.length; end++) {
-    const { text } = lines[end]!;
-    if (opener in CLOSERS) {
-      if (ASSIGNMENT.test(text) && measureIndent(text) <= indent) break;
-      depth += countOpen(text, opener);
-    } else if (count(text, opener) > 1) break;
-    else depth -= count(text, opener);
-    if (depth <= 0) return lines.slice(at + 1, end + 1);
-  }
-  return [];
-}
-
-function countOpen(text: string, bracket: string): number {
-  return count(text, bracket) - count(text, CLOSERS[bracket]!);
-}
-
-/** Counts the occurrences that no backslash escapes. */
-function count(text: string, mark: string): number {
-  return text.replace(/\\./g, "").split(mark).length - 1;
 }

@@ -1,7 +1,7 @@
 /** The check types `json`, `yaml`, `toml` and `matching`. */
 import { assertEquals } from "@std/assert";
-import { assertOutcomes, assertRefused } from "../../../tests/support/samples/check_cases.ts";
-import { FakeHost } from "../../../tests/support/fakes/fake_host.ts";
+import { assertOutcomes, assertRefused } from "../../../../tests/support/samples/check_cases.ts";
+import { FakeHost } from "../../../../tests/support/fakes/fake_host.ts";
 
 Deno.test("bad values of their fields are refused", () => {
   const noMatcher = 'a matcher needs exactly one name, such as {"not": 5}; this has 0 of them';

@@ -1,0 +1,161 @@
+/**
+ * Reads and writes a text file of which a check manages only a part. `file_lines` and `json` share this.
+ * @module
+ */
+import { Buffer } from "node:buffer";
+import { HostError } from "../../base/errors.ts";
+import { decodeLatin1 } from "../../base/latin1.ts";
+import type { FieldValue } from "../../model/check.ts";
+import type { FileStatus } from "../../runtime/host.ts";
+import {
+  type FieldProblem,
+  type FieldValues,
+  optional,
+  type ProbeContext,
+  withDefault,
+} from "../check_type.ts";
+import { ACCOUNT, FILE_MODE } from "../fields/file_kinds.ts";
+import { BOOLEAN } from "../fields/kinds.ts";
+import { sha256Of } from "../probes/command_input.ts";
+import { smallFile } from "../probes/small_file.ts";
+import { type Operation, RepairRefusal, type RepairTraits } from "./repair.ts";
+import { wording } from "./steps.ts";
+import { VALIDATE_COMMAND } from "./validation.ts";
+import { OWES_AFTER_CHANGE } from "./wanted.ts";
+import {
+  compareAccounts,
+  describeAttributes,
+  findLinkEnd,
+  type ManagedFile,
+  type OtherAccounts,
+} from "./whole_file.ts";
+
+/** Matches the start of `{{ secrets.NAME }}`. */
+const SECRET_REFERENCE = /\{\{-? *secrets\./;
+
+/** The fields that say how the file is written. */
+export const EDIT_FIELDS = {
+  create: withDefault(BOOLEAN, {
+    default: false,
+    summary: "With `repair`: whether a missing file is created.",
+  }),
+  mode: optional(
+    FILE_MODE,
+    "Permissions in octal. Default: the file keeps its permissions, and a new file gets " +
+      '"0644".',
+  ),
+  owner: optional(ACCOUNT, "Name or id of the user that owns the file."),
+  group: optional(ACCOUNT, "Name or id of the group that owns the file."),
+  validate: optional(
+    VALIDATE_COMMAND,
+    "With `repair`: a shell command that tests the edited file before it is installed. " +
+      "The path of the edited file is in $GOSSIPCHECK_FILE. If the command fails, nothing " +
+      "is changed.",
+  ),
+} as const;
+
+/** The traits of a repair that edits a file. */
+export const EDIT_TRAITS: Pick<RepairTraits, "detach" | "undoes" | "subject" | "owes"> = {
+  // The action may restart the daemon, so it is detached even if the check has no `detach: true`.
+  detach: "unasked",
+  // If the action fails, the old file is restored.
+  undoes: true,
+  subject: ({ path }) => String(path),
+  // The check fails until its action has succeeded. Other checks may manage other lines of the same file,
+  // so `isPartial` tracks that pending action for each check, and not for the whole file.
+  owes: (fields) => ({ ...OWES_AFTER_CHANGE(fields), isPartial: true }),
+};
+
+/** A file before its edit. */
+export interface EditableFile {
+  readonly file: FileStatus | undefined;
+  /** For a symbolic link: its final target. */
+  readonly linkEnd?: string | undefined;
+  /** The raw bytes as a Latin-1 string; empty unless it is a regular file. */
+  readonly bytes: string;
+  /** The file's owner and group, if they differ from the check's. */
+  readonly otherAccounts: OtherAccounts;
+}
+
+/** Reads a file without following a link. Rejects with `HostError`. */
+export async function readEditable(
+  wanted: ManagedFile,
+  maxMiB: number,
+  context: ProbeContext,
+): Promise<EditableFile> {
+  const { path } = wanted;
+  const file = await context.host.fileStatus(path, { ...context, follow: false });
+  const isFile = file?.type === "file";
+  const content = isFile ? await smallFile(path, context, maxMiB) : new Uint8Array();
+  if (content.includes(0)) {
+    throw new HostError(`${path} has NUL bytes, as binary data or UTF-16; expected a text file`);
+  }
+  // Latin-1 maps each byte to one character and back, so untouched lines keep their bytes in any encoding.
+  const bytes = decodeLatin1(content);
+  return {
+    file,
+    linkEnd: await findLinkEnd(path, file, context),
+    bytes,
+    otherAccounts: isFile ? await compareAccounts(file, wanted, context) : {},
+  };
+}
+
+/** Plans the write of `content`, in which `count` lines or values differ. Raises `RepairRefusal`. */
+export function planEdit(
+  wanted: ManagedFile & { readonly create: boolean },
+  seen: EditableFile,
+  { content, count, unit }: {
+    readonly content: Uint8Array;
+    readonly count: number;
+    readonly unit: "line" | "value";
+  },
+): Operation[] {
+  const { path, mode, owner, group, create, validate, secret } = wanted;
+  const { file } = seen;
+  if (file && file.type !== "file") throw new RepairRefusal(describeNonFile(path, seen));
+  const needsAttributes = !file ||
+    describeAttributes(wanted, file, seen.otherAccounts).some(Boolean);
+  if (count === 0 && !needsAttributes) return [];
+  const amount = `${count} ${unit}${count === 1 ? "" : "s"}`;
+  let summary = wording("edit", `${amount} of ${path}`);
+  if (file && count === 0) summary = wording("set", `mode and owner of ${path}`);
+  if (!file && create) summary = wording("create", `${path} with ${amount}`);
+  // Without `create`, a missing file is a prerequisite of the write, and not yet a refusal: in a dry run,
+  // an earlier repair may create it.
+  const refusal = `${path} does not exist; add create: true`;
+  const lacks = [{ kind: "path", name: path, refusal }] as const;
+  return [{
+    kind: "write",
+    words: summary.words,
+    report: summary.done,
+    path,
+    content: { base64: content.toBase64() },
+    // The digest of what the probe has read. The writer does not replace a file that has changed since.
+    edited: file ? sha256Of(Buffer.from(seen.bytes, "latin1")) : "",
+    set: { mode: mode === undefined ? undefined : parseInt(mode, 8), owner, group },
+    ...validate !== undefined && { validate, isSecret: secret },
+    ...!file && !create && { lacks },
+  }];
+}
+
+/** Warns if a check would create a file with a secret and the default mode. */
+export function warnOfReadableSecret(
+  { repair, create, mode, secret }: FieldValues,
+  written: FieldValue = null,
+): Required<FieldProblem>[] {
+  const hasSecret = secret === true || SECRET_REFERENCE.test(JSON.stringify(written));
+  if (repair !== true || create !== true || mode !== undefined || !hasSecret) return [];
+  const message = 'makes a file with a secret that every user can read; add mode: "0600"';
+  return [{ field: "create", message }];
+}
+
+/** Describes a path that is missing, or is not a regular file. */
+export function describeNonFile(
+  path: string,
+  { file, linkEnd = file?.linkTarget }: EditableFile,
+): string {
+  if (file === undefined) return `${path} does not exist`;
+  return file.type === "symlink"
+    ? `${path} is a symbolic link to ${linkEnd}: name that file`
+    : `${path} is a ${file.type}, expected a file`;
+}

@@ -1,0 +1,114 @@
+/**
+ * The fields and the probe that `json`, `yaml` and `toml` share.
+ * @module
+ */
+import type { FieldValue } from "../../../model/check.ts";
+import { bytesText } from "../../../base/byte_size.ts";
+import { UsageError } from "../../../base/errors.ts";
+import {
+  type FieldValues,
+  optional,
+  type ProbeContext,
+  type ReadFields,
+  required,
+  type TypeDefinition,
+  withDefault,
+} from "../../check_type.ts";
+import { comparisonSteps } from "../../matching/comparison.ts";
+import { type DataCheck, JUDGE_DATA } from "../../probes/text/data_values.ts";
+import { compileJsonPath } from "../../probes/text/json_path.ts";
+import { BOOLEAN, type Kind, listOf, mapOf, MATCHER, PATH, TEXT } from "../../fields/kinds.ts";
+import { readText } from "../../probes/text/read_text.ts";
+
+const LOCATION: Kind<string> = {
+  name: "path in the file",
+  syntax: "path in a file",
+  schema: TEXT.schema,
+  read(value) {
+    const path = TEXT.read(value);
+    compileJsonPath(path);
+    return path;
+  },
+};
+
+const VALUES_BY_PATH = mapOf(MATCHER);
+
+const VALUES: Kind<readonly { readonly path: string; readonly notation: FieldValue }[]> = {
+  ...VALUES_BY_PATH,
+  schema: { ...VALUES_BY_PATH.schema, minProperties: 1 },
+  read(value) {
+    VALUES_BY_PATH.read(value);
+    const values = Object.entries(value as FieldValues);
+    if (values.length === 0) throw new UsageError("must not be empty");
+    return values.map(([path, notation]) => ({ path: LOCATION.read(path), notation }));
+  },
+};
+
+/** A format of data files, and its check type. */
+export interface DataFileFormat {
+  readonly name: "json" | "yaml" | "toml";
+  readonly title: string;
+  readonly maxBytes: number;
+  readonly example: FieldValues;
+}
+
+/** The fields of all three types. */
+export const DATA_FIELDS = {
+  path: required(PATH, "Absolute path of the file."),
+  values: optional(
+    VALUES,
+    "Expected values. Each key is a path in gjson syntax, such as server.port, " +
+      'users.0.name, users.# (the length of a list) or users.#(name=="eve").id. If a name ' +
+      "contains a dot, write a backslash before that dot.",
+  ),
+  secret: withDefault(BOOLEAN, {
+    default: false,
+    summary: "If true, results show neither the values nor any other part of the file.",
+  }),
+  absent: optional(
+    listOf(LOCATION),
+    "Paths, in the same syntax, that must not exist in the file.",
+  ),
+} as const;
+
+/** Defines the type that reads a format. */
+export function defineDataFile(format: DataFileFormat): TypeDefinition<typeof DATA_FIELDS> {
+  return {
+    name: format.name,
+    summary: `Passes if a ${format.title} file has the given values. The outcome is error if the ` +
+      `file is invalid, or larger than ${bytesText(format.maxBytes)}. It may be in UTF-8, ` +
+      "UTF-16, UTF-32 or Latin-1.",
+    fields: DATA_FIELDS,
+    readsFiles: () => false,
+    inputs: () => ["files"],
+    atLeastOneOf: ["values", "absent"],
+    example: format.example,
+    async probe(fields, context) {
+      const { path, values = [], secret } = fields;
+      const text = await readText(path, { maxBytes: format.maxBytes, context });
+      if (text === undefined) return { status: "fail", reason: `${path} does not exist` };
+      const wanted = listWanted(fields, context);
+      const steps = values.reduce(
+        (sum, { notation }) => sum + comparisonSteps(notation, text.length),
+        text.length * (PARSE_STEPS + wanted.length),
+      );
+      const input = { path, format: format.name, text, wanted, secret };
+      return await context.host.compute(JUDGE_DATA, input, steps, context);
+    },
+  };
+}
+
+/** What a check expects at each path. */
+export function listWanted(
+  { values = [], absent = [] }: ReadFields<typeof DATA_FIELDS>,
+  context: ProbeContext,
+): DataCheck["wanted"] {
+  const compared = values.map((each) => ({
+    ...each,
+    isHidden: context.hasSecret?.("values", each.path),
+  }));
+  return [...compared, ...absent.map((path) => ({ path }))];
+}
+
+/** The estimated cost of parsing one character, in the steps of `Host.compute`. */
+export const PARSE_STEPS = 100;

@@ -1,0 +1,22 @@
+/**
+ * The values of the field `format` of `file_lines`.
+ * @module
+ */
+import type { Line } from "../lines.ts";
+import { readBraces } from "./braces.ts";
+import type { Outline } from "./outline.ts";
+import { readIndented, readIni, readPlain } from "./sections.ts";
+
+/** The names of the formats. */
+export const FORMAT_NAMES = ["plain", "ini", "indented", "braces"] as const;
+
+/** The name of a format. */
+export type LineFormat = typeof FORMAT_NAMES[number];
+
+/** The reader of each format. */
+export const READERS: Readonly<Record<LineFormat, (lines: readonly Line[]) => Outline>> = {
+  plain: readPlain,
+  ini: readIni,
+  indented: readIndented,
+  braces: readBraces,
+};

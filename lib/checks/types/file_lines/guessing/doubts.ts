@@ -1,0 +1,123 @@
+/**
+ * Warnings about edits without `format` that are right in some syntaxes, and harmful in others.
+ * @module
+ */
+import { ASSIGNMENT } from "../enclosed.ts";
+import { BLANK_OR_COMMENT, HEADER, measureIndent } from "../ini.ts";
+import { type Line, nameLine } from "../lines.ts";
+import type { LineRule } from "../rules.ts";
+import { isLeftOver, isOpen, type LineEdit } from "./half_values.ts";
+
+/** The advice of each message about a guess. */
+export const SET_FORMAT = 'set "format" to plain, ini, indented or braces';
+
+/** Matches the head of a block of OpenSSH, whose lines need no indentation. */
+const SSH_BLOCK = /^(?:Match|Host)\s+[^\s=]/;
+
+/** Warns if `replaces` removes a setting from another block than that of its first match. */
+export function describeOtherBlock(
+  lines: readonly Line[],
+  matches: readonly Line[],
+): string | undefined {
+  const heads = guessBlockHeads(lines);
+  const first = matches[0]!;
+  const other = matches.find((line) =>
+    !BLANK_OR_COMMENT.test(line.text) && heads.get(line) !== heads.get(first)
+  );
+  return other &&
+    `"replaces" removes ${nameLine(other)}, which seems to be in another block than ${
+        nameLine(first)
+      }; ` +
+      `give the item "section", "before" or "each: true", and ${SET_FORMAT}`;
+}
+
+/** Warns if a setting is added at the end of a file with blocks, where it may have another meaning. */
+export function describeAppended(lines: readonly Line[], rule: LineRule): string | undefined {
+  const { line = "", section, before, replaces } = rule;
+  if (section) return describeFirstHeader(lines);
+  if (section !== undefined || before !== undefined) return undefined;
+  if (BLANK_OR_COMMENT.test(line) || isHeader(line)) return undefined;
+  const advice = `give the item "section" or "before", and ${SET_FORMAT}`;
+  const settings = lines.filter(({ text }) => !BLANK_OR_COMMENT.test(text));
+  const header = settings.findLast(({ text }) => isHeader(text));
+  // A file that is one block leaves no choice, and a header that an item has added is meant.
+  if (header?.number !== undefined && header !== settings[0]) {
+    return `a line is added to the block that begins in ${nameLine(header)}; ${advice}`;
+  }
+  const isIndented = measureIndent(line) > 0;
+  const last = settings.findLast(({ text }) => measureIndent(text) === 0);
+  if (last?.number === undefined) return undefined;
+  if (last.text.startsWith("}") && (isIndented || replaces !== undefined)) {
+    return `a line is added outside of all braces; ${advice}`;
+  }
+  if (!isIndented || last === settings[0]) return undefined;
+  return `an indented line is added below ${nameLine(last)}; ${advice}`;
+}
+
+/** Warns if `section` adds a header to a file whose blocks have another syntax. */
+function describeFirstHeader(lines: readonly Line[]): string | undefined {
+  const settings = lines.filter(({ text }) => !BLANK_OR_COMMENT.test(text));
+  if (settings.some(({ text }) => HEADER.test(text))) return undefined;
+  if (settings.every(({ text }) => measureIndent(text) === 0)) return undefined;
+  return `"section" adds a header in brackets to a file that has none; ${SET_FORMAT}`;
+}
+
+/** Warns if a line stays whose block or value seems to lose its first line, or to get another one. */
+export function describeOrphans(edit: LineEdit<Line>): string | undefined {
+  const { before, changed } = edit;
+  const heads = guessBlockHeads(before);
+  let activated: Line | undefined;
+  for (const line of before) {
+    if (BLANK_OR_COMMENT.test(line.text)) {
+      if (/^[^\s#;]/.test(changed.get(line) ?? "")) activated = line;
+      continue;
+    }
+    if (measureIndent(line.text) === 0) activated = undefined;
+    const head = heads.get(line);
+    if (head === undefined || !isLeftOver(line, edit)) continue;
+    const isSplit = activated !== undefined && ASSIGNMENT.test(head.text);
+    const isCutOff = changed.has(head) && endsBlock(changed.get(head) ?? "", head.text);
+    if (!isSplit && !isCutOff) continue;
+    return `the edit separates ${nameLine(line)} from ${
+      nameLine(head)
+    }, to which it seems to belong; ${SET_FORMAT}`;
+  }
+  return undefined;
+}
+
+/** Whether the new text of a head, which is empty for a removed one, leaves no room for the lines below it. */
+function endsBlock(text: string, old: string): boolean {
+  if (BLANK_OR_COMMENT.test(text)) return true;
+  if (old.trimEnd().endsWith("{")) return !text.includes("{");
+  return ASSIGNMENT.test(old) && !isOpen(text, old);
+}
+
+/** Maps each line to the nearest line above it that is indented less, or else to its open brace or header. */
+function guessBlockHeads(lines: readonly Line[]): Map<Line, Line | undefined> {
+  const heads = new Map<Line, Line | undefined>();
+  const outer: Line[] = [];
+  const braces: Line[] = [];
+  let header: Line | undefined;
+  for (const line of lines) {
+    const { text } = line;
+    if (BLANK_OR_COMMENT.test(text)) {
+      const indent = measureIndent(text.replace(/^[#;](?: (?! ))?/, ""));
+      const head = outer.findLast((each) => measureIndent(each.text) < indent);
+      heads.set(line, head ?? braces.at(-1) ?? header);
+      continue;
+    }
+    while (outer.length > 0 && measureIndent(outer.at(-1)!.text) >= measureIndent(text)) {
+      outer.pop();
+    }
+    if (isHeader(text)) header = line;
+    else heads.set(line, outer.at(-1) ?? braces.at(-1) ?? header);
+    outer.push(line);
+    if (text.trimStart().startsWith("}")) braces.pop();
+    if (text.trimEnd().endsWith("{")) braces.push(line);
+  }
+  return heads;
+}
+
+function isHeader(text: string): boolean {
+  return HEADER.test(text) || SSH_BLOCK.test(text);
+}

@@ -1,0 +1,59 @@
+/**
+ * Runs the probe and the plan of a type that edits a file, on a fake host.
+ * @module
+ */
+import { assertEquals, assertMatch } from "@std/assert";
+import { Prober } from "../../lib/checks/probe.ts";
+import { checkType } from "../../lib/checks/registry.ts";
+import { RepairRefusal } from "../../lib/checks/repairs/repair.ts";
+import { FakeHost } from "./fakes/fake_host.ts";
+
+/** The outcome, and the file after the repair. Texts have one character for each byte. */
+export async function editFile(name: string, given: object, before?: string, sentWith?: object) {
+  const type = checkType(name)!;
+  const fields = { path: "/a", repair: true, ...given };
+  const host = new FakeHost();
+  if (before !== undefined) {
+    host.files.set(
+      fields.path,
+      Uint8Array.from(before, (each) => each.charCodeAt(0)),
+    );
+  }
+  let seen;
+  const outcome = await new Prober({ host, timers: { after: () => () => {} } }).outcome({
+    check: { name, type: name, fields, action: ":", sentWith },
+    type,
+    stopping: new AbortController().signal,
+    options: { node: "a", batchId: "1", keepSeen: (each) => seen = each },
+  });
+  if (outcome.status === "error" && seen === undefined) {
+    return { outcome, after: before, refusal: outcome.reason };
+  }
+  try {
+    const [write] = type.repair!.plan(fields, seen).operations;
+    assertEquals(outcome.status === "pass", write === undefined);
+    return { outcome, after: write ? atob(write.content.base64) : before };
+  } catch (error) {
+    if (!(error instanceof RepairRefusal)) throw error;
+    return { outcome, after: before, refusal: error.message };
+  }
+}
+
+/** Each row has a file, the fields, and either the repaired file, which must pass, or the refusal. */
+export function testEdits(
+  name: string,
+  type: string,
+  rows: [string | undefined, object, string | RegExp][],
+) {
+  Deno.test(name, async () => {
+    for (const [before, fields, expected] of rows) {
+      const label = JSON.stringify([before, fields]);
+      const { after, refusal } = await editFile(type, fields, before);
+      if (expected instanceof RegExp) assertMatch(refusal ?? `wrote ${after}`, expected, label);
+      else {
+        assertEquals(refusal ?? after, expected, label);
+        assertEquals((await editFile(type, fields, after)).outcome, { status: "pass" }, label);
+      }
+    }
+  });
+}
