@@ -59,6 +59,23 @@ Deno.test("nothing is guessed in silence", async (test) => {
     assertMatch(printed, /secret set \w+_store_2 -target '?role=web/);
   });
 
+  await test.step("of -plain and -secret, the longer path counts", async () => {
+    await sh("mkdir etc; echo marked-key >etc/key; echo marked-rest >etc/rest");
+    const choices = {
+      rest: "-plain @etc -secret @etc/key",
+      key: "-secret @etc -plain @etc/key",
+    };
+    for (const [tracked, flags] of Object.entries(choices)) {
+      await gcheck(
+        `add -repair -nodes web -file @with-${tracked}/a.yaml -recursive ${flags} file @etc`,
+      );
+      const found = await sh(
+        `cd with-${tracked}; git init -q; git add .; git grep -ho 'marked-[a-z]*'`,
+      );
+      assertEquals(found, `marked-${tracked}`);
+    }
+  });
+
   await test.step("copy warns of a -max-size that cannot apply", async () => {
     assertMatch(await gcheck("copy -max-size 65G @app/word @copy"), /65G; maximum 64G/);
   });
