@@ -22,6 +22,7 @@ import { readBody } from "../model/body.ts";
 import type { BatchId } from "../model/id.ts";
 import type { Order } from "../model/order.ts";
 import type { Sender } from "../model/sender.ts";
+import { NOTIFY_LEDGERS, NOTIFY_LOGS } from "../notify/log/collections.ts";
 import { SILENCE_COLLECTIONS } from "../silences/entry.ts";
 import { FAILED_CHANGES } from "../schedules/blocked_changes.ts";
 import { CONTROLS } from "../schedules/definition.ts";
@@ -40,6 +41,8 @@ const CONFIDENTIAL: readonly string[] = [
   DEPLOYMENT_NOTES,
   VERSIONS,
   FAILED_CHANGES,
+  NOTIFY_LOGS,
+  NOTIFY_LEDGERS,
 ];
 
 /** The collections that the role `operator` may write. None of them contains a command. */

@@ -41,7 +41,7 @@ Deno.test("every field of a reply is declared as open or as for admin only", () 
 const DIGEST = "ab".repeat(32);
 const DIFFERENCE = "would change: content\n--- old\n+++ new\n@@ -1 +1 @@\n-hunter2\n+hunter3";
 
-/** Results as release 0.3.0 stores them, and what other roles get in their place. */
+/** Results as earlier releases store them, and what other roles get in their place. */
 const RESULTS = [
   [
     { output: { text: DIFFERENCE, end: "+hunter4", droppedBytes: 9, digest: DIGEST, status: 0 } },
@@ -58,6 +58,13 @@ const RESULTS = [
       '/f: content cannot be compared: "hunter2" is not valid JSON',
       "/f: content cannot be compared: (hidden)",
     ],
+    ...[
+      'the change of "a" was undone: the restart failed with exit 1: ',
+      'on n1 the change of "a" was undone: the start of b.service timed out: ',
+      'its service has not started with it: the repair of "it: runs" failed with exit 1: ',
+      "app/runs failed on n1: its repair ended with exit 1: ",
+      "app/a failed on n1: validate wrote: ",
+    ].map((start) => [`${start}hunter2 (a); b`, `${start}(hidden)`]),
   ].map((reasons) => reasons.map((reason) => ({ outcome: { status: "fail", reason } }))),
   [`stdin:${DIGEST} copy`, "stdin:(hidden) copy"].map((command) => ({
     action: { end: { type: "would_run", command }, output: "", droppedBytes: 0, durationMs: 0 },
@@ -84,6 +91,15 @@ Deno.test("no reply with a result has the content, the difference or the digest 
   const output = { text: "up 3 days", droppedBytes: 0 };
   const open = { type: "history", events: [{ result: { ...RESULTS[0][0], output } }] };
   assertStrictEquals(filter.apply(open), open);
+});
+
+Deno.test("the line of a journal that 0.9.0 has copied into the output of a repair is hidden", () => {
+  const excerpts = [{ kind: "service_log", text: "starting\nerror: hunter2\n" }];
+  const events = [{
+    result: { action: { output: "error: hunter2\n", excerpts, droppedBytes: 0 } },
+  }];
+  const { action } = new ReplyFilter().apply({ type: "history", events }).events[0].result;
+  assertEquals(action.output, "log of the service: (hidden); a token of the role admin shows it\n");
 });
 
 Deno.test("the hashes of versions can be compared, and are no digest of the schedule", () => {

@@ -33,10 +33,13 @@ export function shownActionLine(action: ActionResult): string {
   return actionLine({ ...action, output: wholeOutput(action), excerpts: undefined });
 }
 
-/** The line that represents the output of a failed action. */
+/** The line that represents the output of a failed action. If the log of a service follows, its error counts. */
 export function failureLine(output: string): string {
+  const { output: own, excerpts } = splitOutput(output);
+  const logged = findErrorLine(excerpts?.find(({ kind }) => kind === "service_log")?.text ?? "");
+  if (namesError(logged)) return logged;
   if (endsWithCause(output)) return lastLine(output);
-  const error = findErrorLine(splitOutput(output).output);
+  const error = findErrorLine(own);
   return namesError(error) ? error : lastLine(output);
 }
 

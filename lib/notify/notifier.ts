@@ -36,6 +36,7 @@ import { explainIdleMatch, findUnmatched } from "./select/coverage.ts";
 import { Dispatcher } from "./send/dispatcher.ts";
 import { Isolation } from "./observe/isolation.ts";
 import { decodeLog } from "./log/log_codec.ts";
+import { NOTIFY_LEDGERS, NOTIFY_LOGS } from "./log/collections.ts";
 import { selectIncidents } from "./select/match.ts";
 import { decodeVersion, ReceiverVersions } from "./select/versions.ts";
 import { EMPTY_LOG } from "./log/notification_log.ts";
@@ -145,7 +146,7 @@ export class Notifier {
   constructor(options: NotifierOptions) {
     const { replication, members, calls, clock, timers, host, fleet, records } = options;
     this.#options = options;
-    const ledgers = openMap(replication, "notify_ledgers", decodeLedger);
+    const ledgers = openMap(replication, NOTIFY_LEDGERS, decodeLedger);
     const turns = new Turns({ calls, clock, first: (key) => this.#senders.first(key) });
     this.#senders = new Senders(replication, members, clock);
     const stored = records("notify.logs");
@@ -168,7 +169,7 @@ export class Notifier {
       ...options,
       self: members.self,
       stored,
-      published: openMap(replication, "notify_logs", decodeLog),
+      published: openMap(replication, NOTIFY_LOGS, decodeLog),
       otherSenders: (receiver, which) => this.#senders.others(receiver, which),
       ledgers,
       turns,

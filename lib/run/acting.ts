@@ -143,7 +143,7 @@ export async function runDetachedCommand(
   if ("status" in start) return notRun(start);
   const detached = { check, index, found: commandResult(revealed, INTERRUPTED) };
   try {
-    await run.journal?.actionStarting(check, detached.found);
+    await run.journal?.actionStarting(check, task.redactor.result(task, detached.found));
     if (stopping.aborted) return notRun({ status: "skipped", reason: abortReason(stopping) });
     await runner.start(probe.options.batchId, detached, start);
   } catch (error) {
@@ -166,7 +166,7 @@ export function auditStart({ run, check, revealed }: Task, plan: RepairPlan | un
 
 async function recordStart(task: Task, { found, plan }: Intent): Promise<void> {
   auditStart(task, plan);
-  await task.run.journal?.actionStarting(task.check, found);
+  await task.run.journal?.actionStarting(task.check, task.redactor.result(task, found));
   await announceRepair(task, plan?.operations ?? []);
   await task.pipeline.owed.starting(task.check);
 }

@@ -1,7 +1,7 @@
 /**
  * Redacts every result and audit entry of a run before it is stored or leaves the member. The redactor knows
- * the secrets and confidential files of all checks in the run. A probe that quotes a log or a program also
- * gets these, because it must redact what it reads before it truncates or stores it.
+ * the secrets, passwords and confidential files of all checks in the run. A probe that quotes a log or a program
+ * also gets these, because it must redact what it reads before it truncates or stores it.
  * @module
  */
 import {
@@ -13,9 +13,20 @@ import {
 import { truncateUtf8 } from "../base/utf8.ts";
 import { checkType } from "../checks/registry.ts";
 import { findManagedPath, findRepair } from "../checks/repairs/traits.ts";
-import { redact, type Redacted } from "../checks/secrets/redactor.ts";
-import { listConfidentialLines, type Revealed } from "../checks/secrets/secrets.ts";
-import type { ActionEnd, ActionResult, Check, CheckResult } from "../model/check.ts";
+import { type KnownValues, redactText, type TextKind } from "../checks/secrets/redact_text.ts";
+import type { Redacted } from "../checks/secrets/redactor.ts";
+import {
+  listConfidentialLines,
+  listSharedPasswords,
+  type Revealed,
+} from "../checks/secrets/secrets.ts";
+import {
+  type ActionEnd,
+  type ActionResult,
+  type Check,
+  type CheckResult,
+  resultOf,
+} from "../model/check.ts";
 import { listAwaited } from "../model/dependencies.ts";
 import { SERVICE_LOG_HEAD, splitOutput, wholeOutput } from "../model/excerpts.ts";
 import { withoutStaleCodes } from "../model/outcome_code.ts";
@@ -34,7 +45,7 @@ import {
 import { hasSucceeded } from "./ended_action.ts";
 import { type PrivateLog, UNKEPT_OUTPUT } from "./private_log.ts";
 import { ServiceOutput, type SortedOutput } from "./service_output.ts";
-import type { RunAudit, RunAuditEntry, RunContext } from "./types.ts";
+import type { RedactedResult, RunAudit, RunAuditEntry, RunContext } from "./types.ts";
 
 /** The part of a `Task` that the redaction needs. */
 interface RedactedTask extends JudgedTask {
@@ -43,12 +54,17 @@ interface RedactedTask extends JudgedTask {
 }
 
 /** Redacts a string, and truncates it to `maxBytes`. */
-type Redact = (text: string, maxBytes: number) => string;
+type Redact = (text: string, kind: TextKind, maxBytes?: number) => string;
 
 /** Whether the reason of a check may quote what other programs have written. */
 export function quotesPrograms({ type, fields }: Check): boolean {
   const { commandOf, readsFiles } = checkType(type) ?? {};
   return commandOf !== undefined || readsFiles?.(fields) === true;
+}
+
+/** The result of a check that has passed without any text, so that there is nothing to redact. */
+export function makePlainPass(check: Check, durationMs: number): RedactedResult {
+  return resultOf(check, { outcome: { status: "pass" }, durationMs }) as RedactedResult;
 }
 
 /** Redacts the strings of one run. */
@@ -58,7 +74,14 @@ export class RunRedactor {
   readonly #listChecks: () => readonly Check[];
   /** The checks with `secret: true`, including those that have not started or are not in this run. */
   #confidential: readonly Check[] | undefined;
+  readonly #startedConfidential: Check[] = [];
   readonly #lines = new Map<Check, readonly Redacted[]>();
+  #passwords: readonly Redacted[] | undefined;
+  readonly #known: KnownValues = {
+    secrets: () => [...this.#secrets],
+    lines: () => this.#listLines(),
+    passwords: () => this.#passwords ??= this.#listChecks().flatMap(listSharedPasswords),
+  };
 
   /** `listChecks` gives all checks of the schedule or the batch. */
   constructor(listChecks: () => readonly Check[]) {
@@ -68,20 +91,21 @@ export class RunRedactor {
   /** To be called for each check of the run, before it starts. */
   add(revealed: Revealed): void {
     this.#checks.push(revealed);
+    if (isWhollySecret(revealed)) this.#startedConfidential.push(revealed.check);
     for (const each of revealed.secrets) this.#secrets.add(each);
-    if (quotesPrograms(revealed.check)) revealed.alsoRedact(() => this.#listAll());
+    if (quotesPrograms(revealed.check)) revealed.alsoRedact(this.#known);
   }
 
-  /** Removes secrets and the lines of confidential files from the output of a tool. */
+  /** Redacts a message, or the output of a tool. */
   text(text: string): string {
-    return redact(text, this.#listAll());
+    return redactText(text, "message", this.#known);
   }
 
   /** Wraps an audit log so that its entries are redacted. */
   audit(audit: RunAudit): RunAudit {
     const redacted = (entry: RunAuditEntry): RunAuditEntry => ({
       ...entry,
-      command: redact(entry.command, [...this.#secrets]),
+      command: redactText(entry.command, "requested", this.#known),
       ..."outcome" in entry && { outcome: this.text(entry.outcome) },
     });
     return {
@@ -117,30 +141,34 @@ export class RunRedactor {
   }
 
   /** Redacts the result of a check, so that it may be stored and sent. */
-  result(task: RedactedTask, whole: CheckResult): CheckResult {
+  result(task: RedactedTask, whole: CheckResult): RedactedResult {
     const result = withoutConfidentialText(task, this.#withServiceLog(task, whole));
     const { outcome, action, output, performance, validateOutput } = result;
-    const keepsUnasked = output && task.check.isOutputUnasked && outcome.status !== "pass";
-    const values = action || keepsUnasked ? this.#listAll() : [...this.#secrets];
-    if (values.length === 0) return result;
     const openText = () => task.revealed.openText;
-    const clean: Redact = (text, maxBytes) =>
-      truncateUtf8(redact(text, values, { openText }), maxBytes).text;
-    return {
+    const clean: Redact = (text, kind, maxBytes = Infinity) =>
+      truncateUtf8(redactText(text, kind, this.#known, { openText }), maxBytes).text;
+    const keepsUnasked = task.check.isOutputUnasked && outcome.status !== "pass";
+    const dataKind = action || keepsUnasked ? "content" : "requested";
+    const outputKind = keepsUnasked ? "message" : dataKind;
+    const redacted: CheckResult = {
       ...result,
-      outcome: withoutStaleCodes(editReason(outcome, (text) => clean(text, REASON_MAX_BYTES))),
+      outcome: withoutStaleCodes(
+        editReason(outcome, (text) => clean(text, "message", REASON_MAX_BYTES)),
+      ),
       ...action && { action: redactAction(action, clean) },
       ...output && {
         output: {
           ...output,
-          text: clean(output.text, Infinity),
-          ...output.end && { end: clean(output.end, Infinity) },
+          text: clean(output.text, outputKind),
+          ...output.end && { end: clean(output.end, outputKind) },
         },
       },
       ...performance &&
-        { performance: truncatePerformance(clean(performance, Infinity), PERFORMANCE_MAX_BYTES) },
-      ...validateOutput && { validateOutput: clean(validateOutput, VALIDATE_OUTPUT_MAX_BYTES) },
+        { performance: truncatePerformance(clean(performance, dataKind), PERFORMANCE_MAX_BYTES) },
+      ...validateOutput &&
+        { validateOutput: clean(validateOutput, "message", VALIDATE_OUTPUT_MAX_BYTES) },
     };
+    return redacted as RedactedResult;
   }
 
   /**
@@ -174,17 +202,15 @@ export class RunRedactor {
     return this.#confidential ??= this.#listChecks().filter((check) => isWhollySecret({ check }));
   }
 
-  #listAll(): Redacted[] {
-    const started = this.#checks.filter(isWhollySecret).map(({ check }) => check);
+  #listLines(): Redacted[] {
     // Prefer a check that has started, because its template is rendered.
     const checks = new Map(
-      [...this.#listConfidential(), ...started].map((each) => [each.name, each]),
+      [...this.#listConfidential(), ...this.#startedConfidential].map((each) => [each.name, each]),
     );
-    const lines = [...checks.values()].flatMap((check) => {
+    return [...checks.values()].flatMap((check) => {
       if (!this.#lines.has(check)) this.#lines.set(check, listConfidentialLines(check));
       return this.#lines.get(check)!;
     });
-    return [...this.#secrets, ...lines];
   }
 }
 
@@ -224,12 +250,12 @@ function redactAction(action: ActionResult, clean: Redact): ActionResult {
   const { end, output, excerpts } = action;
   return {
     ...action,
-    end: redactEnd(end, (text) => clean(text, REASON_MAX_BYTES)),
-    output: clean(output, ACTION_OUTPUT_MAX_BYTES),
+    end: redactEnd(end, (text) => clean(text, "message", REASON_MAX_BYTES)),
+    output: clean(output, "message", ACTION_OUTPUT_MAX_BYTES),
     ...excerpts && {
       excerpts: excerpts.map(({ kind, text }) => ({
         kind,
-        text: clean(text, ACTION_OUTPUT_MAX_BYTES),
+        text: clean(text, kind === "difference" ? "content" : "message", ACTION_OUTPUT_MAX_BYTES),
       })),
     },
   };

@@ -35,20 +35,25 @@ export interface RunAudit {
   after(entry: RunAuditEntry): void;
 }
 
+declare const REDACTED: unique symbol;
+
+/** A result that may be stored and sent. Only `redaction.ts` creates one, so raw output cannot take its place. */
+export type RedactedResult = CheckResult & { readonly [REDACTED]: true };
+
 /** The durable record of one run, from which the node reports after a crash. */
 export interface RunJournal {
   /**
    * Records that the action of a check starts, with what the check found. Resolves when the record
    * is durable; if it rejects, the action is refused.
    */
-  actionStarting(check: Check, found: CheckResult): Promise<void>;
+  actionStarting(check: Check, found: RedactedResult): Promise<void>;
   /** Records the result to report if the node goes down now. Replaces the check's earlier result. */
   keep(result: CheckResult): void;
   /**
    * Records the end of an attached action, so that the next session can run its check again. Absent if the
    * journal does not outlive the session.
    */
-  actionEnded?(check: Check, acted: CheckResult): void;
+  actionEnded?(check: Check, acted: RedactedResult): void;
   /**
    * Whether a stop of the daemon leaves an unrepaired check to the next session, even if its action failed.
    */

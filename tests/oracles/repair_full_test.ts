@@ -107,7 +107,7 @@ containerTest("repairs set up a host, mend it, and then change nothing", async (
     octal: { type: "kernel_param", name: "net.ipv4.tcp_keepalive_probes", value: "0100" },
   }, {
     edited: "repaired: reloaded the units of systemd, started edited",
-    broken: /^fail: Job for broken.service failed/,
+    broken: /^fail: .*broken.service/,
     dies: "fail: started dies",
     masked: /^refused: masked.service is masked/,
     own: "refused: a repair never stops or disables gossipcheck",

@@ -28,7 +28,7 @@ import {
   type Outcome,
   type Probed,
 } from "../../model/check.ts";
-import { HIDDEN, hiddenUrls } from "../../model/passwords.ts";
+import { HIDDEN } from "../../model/passwords.ts";
 import type { NamedVersion } from "../../model/secret_versions.ts";
 import { INPUT } from "../probes/command_input.ts";
 import { isObject } from "../../data_formats/json_values.ts";
@@ -39,7 +39,8 @@ import { expressionIn } from "../probes/text/line_patterns.ts";
 import { fillChecks } from "../variables/node.ts";
 import { grouped } from "../variables/secret_text.ts";
 import { findSettingValues, listPrintableParts } from "./parts.ts";
-import { redact, Redacted, type RedactedOptions, RedactedStream } from "./redactor.ts";
+import { type KnownValues, redactText, selectValues } from "./redact_text.ts";
+import { Redacted, type RedactedOptions, RedactedStream } from "./redactor.ts";
 import { withoutStaleCodes } from "../../model/outcome_code.ts";
 import { editReason } from "../../model/private_span.ts";
 
@@ -81,11 +82,6 @@ export class Secrets {
     options: { readonly acts: boolean; readonly versions?: readonly NamedVersion[] | undefined },
   ): Promise<Revealed> {
     return (await this.#current(secretNames(check), options.versions)).reveal(check, options);
-  }
-
-  /** Redacts all secrets in a text that belongs to no particular check. Never rejects. */
-  async redact(text: string): Promise<string> {
-    return redact(text, (await this.#current([])).all);
   }
 
   #current(
@@ -251,8 +247,8 @@ export class Revealed {
   readonly secrets: readonly Redacted[];
   readonly #note: string | undefined;
   readonly #digest: SecretFiles["digest"];
-  #allValues: readonly Redacted[] | undefined;
-  #listOthers: (() => readonly Redacted[]) | undefined;
+  #passwords: readonly Redacted[] | undefined;
+  #run: KnownValues | undefined;
   #openText: string | undefined;
 
   /** `note` is a likely cause of a failure, and follows its reason. */
@@ -279,9 +275,9 @@ export class Revealed {
     return this.#openText ??= JSON.stringify(probedValues(checkForViewers(this.check)));
   }
 
-  /** Registers further values for `output` to redact, before the probe truncates or stores a text. */
-  alsoRedact(list: () => readonly Redacted[]): void {
-    this.#listOthers = list;
+  /** Registers the values of its run, which are then redacted before the probe truncates or stores a text. */
+  alsoRedact(run: KnownValues): void {
+    this.#run = run;
   }
 
   /** A value that can be stored to detect a change of the fields. With secrets, it is a keyed hash. */
@@ -304,13 +300,13 @@ export class Revealed {
     return JSON.stringify(value).includes("{{secrets.");
   }
 
-  /** Redacts a reason, hides the query strings of its URLs, and limits it to `REASON_MAX_BYTES`. */
+  /** Redacts a reason, and limits it to `REASON_MAX_BYTES`. */
   reason(reason: string): string {
     const short = truncateUtf8(reason, REASON_MAX_BYTES).text;
     const isCut = utf8Length(short) > REASON_MAX_BYTES - 4;
     const openText = () => this.openText;
-    const redacted = redact(short, this.#all(), { isCut, openText });
-    return truncateUtf8(hiddenUrls(redacted), REASON_MAX_BYTES).text;
+    const redacted = redactText(short, "message", this.#known(), { isCut, openText });
+    return truncateUtf8(redacted, REASON_MAX_BYTES).text;
   }
 
   /** Redacts the reason of an outcome, and appends the note to a failure. */
@@ -327,7 +323,7 @@ export class Revealed {
   /** The result of the action, redacted. */
   action(action: ActionResult): ActionResult {
     const { end } = action;
-    const redacted = redact(action.output, this.#all(), { isCut: true });
+    const redacted = redactText(action.output, "message", this.#known(), { isCut: true });
     const { text, droppedBytes } = truncateUtf8(redacted, ACTION_OUTPUT_MAX_BYTES);
     return {
       ...action,
@@ -341,9 +337,7 @@ export class Revealed {
 
   /** The output of a command or a line of a log, without secrets. */
   output(text: string): string {
-    if (text === "") return text;
-    const values = new Set([...this.secrets, ...this.#listOthers?.() ?? []]);
-    return redact(text, [...values], { isCut: true });
+    return redactText(text, "content", this.#known(), { isCut: true });
   }
 
   /**
@@ -351,13 +345,36 @@ export class Revealed {
    * too.
    */
   stream(write: (chunk: Uint8Array) => void): RedactedStream {
-    return new RedactedStream(this.check.isOutputUnasked ? this.#all() : this.secrets, write);
+    const kind = this.check.isOutputUnasked ? "message" : "requested";
+    // Most commands pass, so the values of the run are applied only to the output that a result keeps.
+    return new RedactedStream(selectValues(kind, this.#knownWith(undefined)), write);
   }
 
-  /** The secrets, the values of `{{env.NAME}}`, and the private values of the check. */
-  #all(): readonly Redacted[] {
-    return this.#allValues ??= [...this.secrets, ...variablesOf(this.check), ...own(this.check)];
+  #known(): KnownValues {
+    return this.#knownWith(this.#run);
   }
+
+  #knownWith(run: KnownValues | undefined): KnownValues {
+    return {
+      secrets: () => [...this.secrets, ...run?.secrets() ?? []],
+      lines: () => run?.lines() ?? [],
+      passwords: () => {
+        this.#passwords ??= listOwnValues(this.check);
+        return [...this.#passwords, ...run?.passwords() ?? []];
+      },
+    };
+  }
+}
+
+/** The `{{env.NAME}}` values and the passwords of a check, as the other checks of its run hide them. */
+export function listSharedPasswords(check: Check): Redacted[] {
+  const passwords = privateValues(check).filter(({ isPassword }) => isPassword)
+    .flatMap(({ text }) => listPrintedForms(text)).map((text) => ({ text, placeholder: HIDDEN }));
+  return [...listVariables(check), ...passwords]
+    .filter(({ text }) => text.length >= OTHER_LEAST_LENGTH)
+    .map(({ text, placeholder }) =>
+      new Redacted(text, placeholder, OTHER_LEAST_LENGTH, { isUnrelated: true })
+    );
 }
 
 /** The lines of the file of a check with `secret: true`, which a service or another check may quote. */
@@ -462,26 +479,30 @@ function urlForms(value: string): string[] {
     .filter(({ length }) => length >= NAMED_LEAST_LENGTH);
 }
 
-function variablesOf({ source }: Check): Redacted[] {
-  return (source === undefined ? [] : listReferencedNames(source.check, "env")).flatMap((name) => {
-    const value = source?.values.env?.get(name) ?? "";
-    if (value.length < NAMED_LEAST_LENGTH) return [];
-    return new Redacted(value, `{{env.${name}}}`, NAMED_LEAST_LENGTH);
+/** The `{{env.NAME}}` values and all private values of a check, as it hides them itself. */
+function listOwnValues(check: Check): Redacted[] {
+  const variables = listVariables(check).map((each) => ({ ...each, least: NAMED_LEAST_LENGTH }));
+  const written = privateValues(check).flatMap(({ text: value, isPassword }) => {
+    const least = isPassword ? NAMED_LEAST_LENGTH : OTHER_LEAST_LENGTH;
+    return listPrintedForms(value).map((text) => ({ text, placeholder: HIDDEN, least }));
   });
+  return [...variables, ...written].filter(({ text, least }) => text.length >= least)
+    .map(({ text, placeholder, least }) => new Redacted(text, placeholder, least));
+}
+
+function listVariables({ source }: Check): { text: string; placeholder: string }[] {
+  if (source === undefined) return [];
+  return listReferencedNames(source.check, "env")
+    .map((name) => ({ text: source.values.env?.get(name) ?? "", placeholder: `{{env.${name}}}` }));
 }
 
 /** A value that is only a placeholder need not be redacted. */
 const ONLY_PLACEHOLDER = /^\s*\{\{(?:secrets|env)\.[^\s}]+\}\}\s*$/;
 
-function own(check: Check): Redacted[] {
-  return privateValues(check).flatMap(({ text, isPassword }) => {
-    if (ONLY_PLACEHOLDER.test(text)) return [];
-    const least = isPassword ? NAMED_LEAST_LENGTH : OTHER_LEAST_LENGTH;
-    // A server or a program repeats a password without its quotes, scheme or encoding.
-    const bare = text.replace(/^(?:Bearer|Basic) +|^(['"])([^]*)\1$/i, "$2");
-    const decoded = new URLSearchParams(`a=${text}`).get("a")!;
-    return [...new Set([text, bare, decoded])]
-      .filter(({ length }) => length >= least && length <= PRIVATE_MAX_LENGTH)
-      .map((each) => new Redacted(each, HIDDEN, least));
-  });
+/** A server or a program repeats a password without its quotes, scheme or encoding. */
+function listPrintedForms(text: string): string[] {
+  if (ONLY_PLACEHOLDER.test(text)) return [];
+  const bare = text.replace(/^(?:Bearer|Basic) +|^(['"])([^]*)\1$/i, "$2");
+  const decoded = new URLSearchParams(`a=${text}`).get("a")!;
+  return [...new Set([text, bare, decoded])].filter(({ length }) => length <= PRIVATE_MAX_LENGTH);
 }

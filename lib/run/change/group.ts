@@ -312,7 +312,7 @@ class GroupChange {
     ], subject.digest());
     const services = await Promise.all(planned.map((each) => this.#readAgain(each)));
     if (isStopped()) return;
-    await run.journal?.actionStarting(whole, found);
+    await run.journal?.actionStarting(whole, first.redactor.result(first, found));
     const startMs = clock.nowMs();
     const hasWorked = this.#hasWorked(services, subject);
     const result = await new ChangeSteps({

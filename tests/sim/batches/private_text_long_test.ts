@@ -188,7 +188,7 @@ const AUDIENCES = [
 for (const [word, written] of Object.entries(FAILURES)) {
   Deno.test(`the output about a change that ${word} reaches only those who may read it`, async () => {
     for (const [fields, expected] of AUDIENCES) {
-      using world = await DaemonWorld.of(2, { settings: notifying() });
+      using world = await DaemonWorld.of(2, { settings: notifying({ error_line: true }) });
       const [outsider, member] = world.daemons;
       member.ownSecrets.set("db", OLD);
       new WorldService(member, world, { a: "one", b: fields.content ? OLD : "one" });

@@ -8,12 +8,15 @@
 export class Offsets {
   readonly #last: number;
   readonly #length: number;
+  /** How many of the last offsets are consecutive, as in a text without escapes. */
+  readonly #consecutive: number;
   readonly #previous: Offsets;
   readonly #jump: Offsets;
 
   constructor(last: number, previous?: Offsets) {
     this.#last = last;
     this.#length = previous ? previous.#length + 1 : 1;
+    this.#consecutive = previous && previous.#last === last - 1 ? previous.#consecutive + 1 : 1;
     this.#previous = previous ?? this;
     this.#jump = previous ? previous.#findNextJump() : this;
   }
@@ -28,7 +31,7 @@ export class Offsets {
 
   /** The offset at which the last `count` characters begin. */
   fromEnd(count: number): number {
-    if (count === 1) return this.#last;
+    if (count <= this.#consecutive) return this.#last - count + 1;
     const distance = this.#length - this.#jump.#length;
     return distance < count
       ? this.#jump.fromEnd(count - distance)
