@@ -223,7 +223,8 @@ comm -3 "$work/before" "$work/after" | awk '
   END {
     for (name in new) print name, (name in old ? old[name] " -> " new[name] : new[name] " (new)")
     for (name in old) if (!(name in new)) print name, old[name], "(removed)"
-  }' | sort | tee "$work/changed"
+  }' | sort >"$work/changed"
+cat "$work/changed"
 keep_edited_files | sort -u | sed 's/^/kept the edited file /'
 [ $result = 0 ] || fail $result
 count=$(grep -c . "$work/changed")

@@ -43,11 +43,26 @@ const SHELL_NAME = "gossipcheck-detached";
 /** Id of a detached action: a batch's id and a number. It is the name of its folder. */
 const ID = /^[0-9A-Z]{26}-\d{1,4}$/;
 
+/** The output file grows to between this size and twice as much. That is more than the part that is kept. */
+const OUTPUT_KIB = 128;
+
 /**
- * The limit of the output file, in the 512-byte blocks of `ulimit -f`. It is larger than the part that is
- * kept.
+ * Reads all of stdin, even if the disk is full. Writes its start to `output` as it arrives, its end to `last`, and the
+ * number of bytes that `output` lacks to `rest`. It uses `dd`, which writes all that it reads: a `cat` that hits a
+ * limit loses its buffer, and the `tee` of uutils 0.8 ends after a short read.
  */
-const OUTPUT_MAX_BLOCKS = 256;
+const SAVE_OUTPUT = `
+size=0
+while [ "$size" -lt ${
+  OUTPUT_KIB * 1024
+} ] && dd bs=1024 count=${OUTPUT_KIB} >>output 2>/dev/null; do
+  before=$size size=$(wc -c <output)
+  [ "$size" -gt "$before" ] || break
+done
+{ cat output; LC_ALL=C dd bs=4096 2>copied || cat; } | { tail -c ${LAST_OUTPUT_BYTES} >last || cat >/dev/null; }
+sed -n 's/ byte.*//p' copied >rest.new
+mv rest.new rest
+`;
 
 /**
  * Runs a detached action. `$1` is this script, `$2` the folder, `$3` the script that runs the command, and
@@ -85,11 +100,7 @@ ln process.new process || exit
 } | {
   exec 3<&0
   { trap "" HUP INT TERM XFSZ
-    { tee /dev/fd/4 2>/dev/null | {
-      (ulimit -f ${OUTPUT_MAX_BLOCKS}; exec cat >output 2>/dev/null)
-      wc -c >rest.new
-    }; } 4>&1 | { tail -c ${LAST_OUTPUT_BYTES} >last || cat >/dev/null; }
-    mv rest.new rest
+    ${SAVE_OUTPUT}
   } <&3 3<&- &
 }
 `;

@@ -68,9 +68,9 @@ Deno.test("a detached action ends with its exit status, its output in order and 
 
 Deno.test("its output is kept up to a limit, and the rest is counted", async () => {
   await withActions(async ({ start, wait }) => {
-    await start("head -c 70000 /dev/zero | tr '\\0' x");
+    await start("printf x; sleep 0.1; head -c 699999 /dev/zero | tr '\\0' x");
     const exited = { type: "exited", code: 0 } as const;
-    assertEquals(shown(await wait({ outputLimitBytes: 5 })), [exited, "xxxxx", 69_995]);
+    assertEquals(shown(await wait({ outputLimitBytes: 5 })), [exited, "xxxxx", 699_995]);
   });
 });
 
