@@ -31,7 +31,7 @@ const UNIT_SCRIPT = `
   done | xargs -r ls -l 2>/dev/null | sed -n 's/.* -> socket:.\\([0-9]*\\).$/\\1/p'
 `;
 
-/** Ports that are listened on, such as `443/tcp`. */
+/** Ports that are listened on, such as `443/tcp`. Each is listed again with its family, as `443/tcp4` or `443/tcp6`. */
 export interface UnitPorts {
   /** Those of one unit, on an address other than loopback. */
   readonly own: readonly string[];
@@ -51,9 +51,12 @@ export async function readUnitPorts(unit: string, context: ProbeContext): Promis
   const lines = stdout.matchAll(/^(tcp|udp)\d ([0-9A-F]+):([0-9A-F]+) (\d+)$/gm);
   for (const [, protocol, address = "", digits = "", inode = ""] of lines) {
     const port = `${parseInt(digits, 16)}/${protocol}`;
-    const isOutside = !isLoopback(parseKernelAddress(address));
-    (isOutside ? outside : loopback).add(port);
-    if (isOutside && inodes.has(inode)) own.add(port);
+    const ip = parseKernelAddress(address);
+    const isOutside = !isLoopback(ip);
+    for (const name of [port, `${port}${ip.includes(":") ? 6 : 4}`]) {
+      (isOutside ? outside : loopback).add(name);
+      if (isOutside && inodes.has(inode)) own.add(name);
+    }
   }
   return { own: [...own], outside: [...outside], loopback: [...loopback] };
 }

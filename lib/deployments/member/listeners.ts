@@ -14,6 +14,7 @@ import type { ServicePorts } from "../undo/staged_changes.ts";
 const FIRST_DYNAMIC_PORT = 32_768;
 /** The most ports that a warning names. */
 const NAMED_MAX = 10;
+const FAMILY = /[46]$/;
 
 /** The services that a repair restarts or reloads: those that subscribe to it, and those in its action. */
 export function listRestartedUnits({ check, services }: StartingRepair): string[] {
@@ -31,11 +32,11 @@ export function describeLostPorts(
   { unit, ports }: ServicePorts,
   now: UnitPorts,
 ): string | undefined {
-  const lost = ports.filter((port) => !now.outside.includes(port));
+  const lost = ports.filter((port) => isLost(port, ports, now));
   const local = lost.filter((port) => now.loopback.includes(port));
   // A program that lets the kernel choose has another port after each start. UDP clients do so all the time.
   const hasChosenAgain = now.own.some((port) => isDynamic(port) && !ports.includes(port));
-  const isRandom = (port: string) => isDynamic(port) && (hasChosenAgain || port.endsWith("udp"));
+  const isRandom = (port: string) => isDynamic(port) && (hasChosenAgain || port.includes("udp"));
   const closed = lost.filter((port) => !local.includes(port) && !isRandom(port));
   const parts = [];
   if (local.length > 0) parts.push(`now listens on ${namePorts(local)} only on loopback`);
@@ -57,11 +58,22 @@ export async function findLostPorts(
   return found;
 }
 
+/** A port that is lost for both families counts once, without a family. */
+function isLost(port: string, before: readonly string[], now: UnitPorts): boolean {
+  if (now.outside.includes(port)) return false;
+  const plain = port.replace(FAMILY, "");
+  if (plain === port) return true;
+  if (!now.outside.includes(plain)) return false;
+  // An IPv6 socket usually accepts IPv4 too, and procfs does not say. One beside an IPv4 socket does not.
+  return before.includes(`${plain}6`) || now.loopback.includes(port);
+}
+
 function isDynamic(port: string): boolean {
   return parseInt(port) >= FIRST_DYNAMIC_PORT;
 }
 
 function namePorts(ports: readonly string[]): string {
   const more = ports.length > NAMED_MAX ? " and more" : "";
-  return `port ${ports.slice(0, NAMED_MAX).join(", ")}${more}`;
+  const names = ports.slice(0, NAMED_MAX).map((port) => port.replace(FAMILY, " (IPv$&)"));
+  return `port ${names.join(", ")}${more}`;
 }

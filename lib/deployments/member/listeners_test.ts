@@ -23,3 +23,19 @@ Deno.test("a repair restarts its subscribers, and the services in its action", (
     "nginx.service",
   ]);
 });
+
+Deno.test("a port is also lost for one family, unless a dual-stack socket has taken it over", () => {
+  const over = (families) => families ? ["", ...families].map((each) => `80/tcp${each}`) : [];
+  const rows = [
+    ["46", "6", "4", "s now listens on port 80/tcp (IPv4) only on loopback"],
+    ["4", "6", "4", "s now listens on port 80/tcp (IPv4) only on loopback"],
+    ["46", "6", "", "s no longer listens on port 80/tcp (IPv4)"],
+    ["46", "4", "", "s no longer listens on port 80/tcp (IPv6)"],
+    ["46", "", "46", "s now listens on port 80/tcp only on loopback"],
+    ["4", "6", "", undefined],
+  ];
+  for (const [before, outside, loopback, expected] of rows) {
+    const now = { own: over(outside), outside: over(outside), loopback: over(loopback) };
+    assertEquals(describeLostPorts({ unit: "s", ports: over(before) }, now), expected);
+  }
+});
