@@ -5,35 +5,42 @@
  */
 import { runHelper } from "./helper.ts";
 
-/**
- * By source in nsswitch.conf: the files of which one shows that the host uses it. Distributions list sources
- * that nobody has set up, and those are always unavailable.
- */
-const CONFIGURATIONS: ReadonlyMap<string, readonly string[]> = new Map([
-  ["ldap", ["/etc/nslcd.conf", "/etc/libnss-ldap.conf", "/etc/ldap.conf"]],
-  ["sss", ["/etc/sssd/sssd.conf"]],
-]);
-
 /** The second lookup reaches the local root only if the source has not answered "not found". */
-const SCRIPT = `database=$1 source=$2; shift 2
-for file; do
-  [ -e "$file" ] || continue
+const FUNCTIONS = `database=$1 source=$2
+reports_outage() {
   ! getent -s "$source" "$database" root &&
     getent -s "$source [NOTFOUND=return] files" "$database" root
-  exit
-done
-exit 1`;
+}`;
 
-/** The first of these sources that is set up, and reports that it is unavailable. Rejects with `HostError`. */
+const LDAP_SCRIPT = `${FUNCTIONS}
+[ -e /etc/nslcd.conf ] || [ -e /etc/libnss-ldap.conf ] || [ -e /etc/ldap.conf ] || exit 1
+reports_outage`;
+
+/** The module of Red Hat and Fedora answers "not found" while SSSD is stopped. SSSD then has no open socket. */
+const SSSD_SCRIPT = `${FUNCTIONS}
+if grep -qs '^[[:space:]]*[[]domain/' /etc/sssd/sssd.conf /etc/sssd/conf.d/*.conf; then
+  grep -qs /sss/pipes/ /proc/net/unix
+  [ $? = 1 ] || reports_outage
+else
+  [ -e /etc/sssd/sssd.conf ] && reports_outage
+fi`;
+
+/**
+ * By source in nsswitch.conf: a script that exits with 0 if the source is set up, but down. Distributions list
+ * sources that nobody has set up, and those are always unavailable.
+ */
+const SCRIPTS: ReadonlyMap<string, string> = new Map([["ldap", LDAP_SCRIPT], ["sss", SSSD_SCRIPT]]);
+
+/** The first of these sources that is set up, but unavailable. Rejects with `HostError`. */
 export async function findUnavailableSource(
   database: "passwd" | "group",
   sources: readonly string[],
 ): Promise<string | undefined> {
   for (const source of sources) {
-    const files = CONFIGURATIONS.get(source);
-    if (files === undefined) continue;
-    const args = [database, source, ...files];
-    const { code } = await runHelper(SCRIPT, { args, outputLimitBytes: 64 * 1024 });
+    const script = SCRIPTS.get(source);
+    if (script === undefined) continue;
+    const args = [database, source];
+    const { code } = await runHelper(script, { args, outputLimitBytes: 64 * 1024 });
     if (code === 0) return source;
   }
   return undefined;
