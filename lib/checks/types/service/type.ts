@@ -40,7 +40,7 @@ import {
   type UnitProperties,
   uptimeMs,
 } from "../../probes/unit_history.ts";
-import { describeTriggers } from "../../probes/unit_relations.ts";
+import { describeTriggers, listSockets } from "../../probes/unit_relations.ts";
 import { formatTimeSpan, type Quantity } from "../../fields/quantity.ts";
 import { isHealthyOneshot, SERVICE_REPAIR } from "./plan.ts";
 
@@ -238,7 +238,7 @@ async function observeRunning(
   const mustRun = expected?.matches(false) === false;
   const loops = mustRun && unit !== undefined && !allowsRestarts && isActive(status) &&
     await isInCrashLoop(unit, context);
-  const idle = mustRun ? describeIdle(status) : undefined;
+  const idle = mustRun ? await describeIdle(status, context) : undefined;
   // A unit that is waiting for an automatic restart does not count as stopped.
   const isReturning = mustStop && status.state === "activating";
   const state = loops ? `crash loop, ${unit.NRestarts} restarts` : idle ?? `${status.state}`;
@@ -307,8 +307,13 @@ function observeMask({ name, status }: ProbedService, wanted: boolean | undefine
   }];
 }
 
-/** Why a unit that systemd calls active does no work; `undefined` if it does. */
-function describeIdle({ downInstance, isElapsed }: ServiceStatus): string | undefined {
+/** Why a unit does no work, if its state alone does not say so. */
+async function describeIdle(
+  { downInstance, isElapsed, state, unit }: ServiceStatus,
+  context: ProbeContext,
+): Promise<string | undefined> {
+  const [socket] = unit && state === "inactive" ? await listSockets(unit, context) : [];
+  if (socket !== undefined) return `inactive until ${socket} gets a connection`;
   if (isElapsed) return "elapsed, and will not start again";
   return downInstance && `${downInstance.name} is ${downInstance.state}`;
 }
