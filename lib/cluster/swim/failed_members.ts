@@ -40,15 +40,17 @@ export function addFormerMembers(node: LocalNode, former: readonly FormerMember[
 }
 
 /**
- * Takes the tags of a member that is down from a node that has known it alive, if this node knows it only
- * from before its restart: the member may have changed them meanwhile, and cannot say so itself.
+ * Takes the tags of a member that is down from a node that has known a later incarnation of it. The
+ * member may have changed them while this node was down or cut off, and cannot say so itself.
  */
 export function refreshFormerMember(node: LocalNode, remote: PushPullNode): void {
   const record = node.table.get(remote.name);
   if (record === undefined || isActive(record.member.state)) return;
-  if (record.member.incarnation !== 0 || remote.incarnation === 0) return;
+  if (remote.incarnation <= (record.metaIncarnation ?? record.member.incarnation)) return;
   const listTags = (meta: Uint8Array) => JSON.stringify([...decodeMeta(meta).tags].sort());
   if (listTags(record.member.meta) === listTags(remote.meta)) return;
+  // Not set for equal tags, since the other node may have missed the change too.
+  record.metaIncarnation = remote.incarnation;
   node.table.update(record, { ...record.member, meta: remote.meta.slice() });
   node.emit({ type: "member_updated", member: record.member });
 }

@@ -8,6 +8,7 @@ import {
   Recorder,
 } from "../../../tests/sim/simulator/recorder.ts";
 import type { PushPullNode } from "../wire/messages.ts";
+import { decodeMeta, encodeMeta } from "./meta.ts";
 
 function former(index: number, goneMs: number) {
   const { name, address, meta } = nodeOf(index);
@@ -102,4 +103,21 @@ Deno.test("a new node is told of members that have failed or left, also at secon
   // Later it learns of no failed member that it has not known.
   fresh.stream(1, pushPullOf([nodeOf(1), nodeOf(5, dead)]));
   assertEquals(fresh.machine.member("peer-5"), undefined);
+});
+
+Deno.test("a node learns the last tags of a member that has left, also if gossip of that came first", () => {
+  const withRole = (role: string) => ({ meta: encodeMeta(new Map([["role", role]])) });
+  for (const hasRestarted of [true, false]) {
+    const me = new Recorder({});
+    if (hasRestarted) me.machine.restore([{ ...former(2, 0), ...withRole("web") }]);
+    me.machine.start();
+    if (!hasRestarted) me.hear(1, aliveOf(2, withRole("web")));
+    me.hear(1, { type: "dead", name: "peer-2", incarnation: 5, from: "peer-2" });
+    // The first and the last of these nodes have missed the change too.
+    for (const role of ["web", "db", "web"]) {
+      const left = nodeOf(2, { state: "left", incarnation: 5, ...withRole(role) });
+      me.stream(1, pushPullOf([nodeOf(1), left]));
+    }
+    assertEquals(decodeMeta(me.machine.member("peer-2")!.meta).tags.get("role"), "db");
+  }
 });

@@ -35,6 +35,11 @@ export interface TrackedMember {
   accusedMs: number;
   /** Time at which a conflict over its name was last reported. */
   conflictMs: number;
+  /**
+   * The incarnation that its metadata belongs to, if that may differ from the member's: suspect and dead messages
+   * raise the incarnation, but carry no metadata.
+   */
+  metaIncarnation?: number | undefined;
   /** Present while the member is suspect. */
   suspicion?: Suspicion | undefined;
   /** Present in the last interval of a suspicion. */

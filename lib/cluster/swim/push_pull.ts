@@ -120,7 +120,10 @@ export class StateExchange {
     const suppressAlive = source.answerTo !== undefined && this.#isNewNode;
     const messageSource = { ...source, suppressAlive, rebroadcasts: REBROADCASTS_MAX };
     const before = node.clusterSize;
-    for (const remote of message.nodes) this.#mergeNode(remote, messageSource);
+    for (const remote of message.nodes) {
+      this.#mergeNode(remote, messageSource);
+      if (remote.state !== "alive") refreshFormerMember(node, remote);
+    }
     this.#sizeWhenExchanged = node.clusterSize;
     // Only for push/pulls that this node opened: else each of many joins would cause one here.
     if (source.answerTo !== undefined) {
@@ -173,7 +176,6 @@ export class StateExchange {
   #mergeNode(remote: PushPullNode, source: MessageSource): void {
     const { stateMessages, probeSoon } = this.#options;
     const { name, incarnation } = remote;
-    if (remote.state !== "alive") refreshFormerMember(this.#node, remote);
     switch (remote.state) {
       case "alive":
         return stateMessages.alive({ ...remote, type: "alive" }, source);

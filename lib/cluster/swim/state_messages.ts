@@ -275,6 +275,8 @@ export class StateMessages {
 
   #update(record: TrackedMember, changes: Partial<Member>): void {
     const before = record.member;
+    if (changes.meta === undefined) record.metaIncarnation ??= before.incarnation;
+    else record.metaIncarnation = undefined;
     const changed = changes.state !== undefined && changes.state !== before.state;
     const stateSinceMs = changed ? this.#node.nowMs() : before.stateSinceMs;
     this.#node.table.update(record, { ...before, ...changes, stateSinceMs });
