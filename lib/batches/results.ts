@@ -36,6 +36,8 @@ export interface CollectedBatch extends RestoredCollection {
   expired: boolean;
   /** Until when members that run a detached action are waited for although they are away. */
   readonly awayUntilMs: Map<string, number>;
+  /** With `-stage-delay`: the members whose stage has come. The others may be down until then. */
+  readonly due: Set<string>;
   /** The reports that are not durable yet, by member, and whether the journal is writing them now. */
   readonly unsaved: Map<string, { readonly progress: DoneProgress; saving: boolean }>;
 }
@@ -104,6 +106,7 @@ export class Results {
       expired: false,
       unsaved: new Map(),
       awayUntilMs: new Map(),
+      due: new Set(),
     };
     for (const [node, progress] of collected.members) {
       this.#setAway(collected, { node, progress });
@@ -264,6 +267,21 @@ export class Results {
     });
   }
 
+  /**
+   * Call this when the delay before these members is over. Those that are down now become `unreached`. Returns
+   * whether there were any.
+   */
+  markDue(collected: CollectedBatch, nodes: readonly string[]): boolean {
+    const { peers } = this.#context;
+    const fresh = nodes.filter((node) => awaitsStage(collected, node));
+    for (const node of fresh) collected.due.add(node);
+    const down = fresh.filter((node) =>
+      isGone(peers.peer(node)) && !mayJoinSoon(this.#context, peers.peer(node))
+    );
+    this.#setAll(collected, down, (node) => this.#afterChange(collected, node)!);
+    return down.length > 0;
+  }
+
   #setAll(
     collected: CollectedBatch,
     nodes: readonly string[],
@@ -342,6 +360,7 @@ export class Results {
     const peer = this.#context.peers.peer(name);
     if (peer === undefined || isGone(peer)) {
       if (before === undefined || isSettled(before)) return undefined;
+      if (awaitsStage(collected, name)) return undefined;
       const awayUntilMs = collected.awayUntilMs.get(name) ?? -Infinity;
       if (awayUntilMs > this.#context.clock.nowMs()) return undefined;
       return { state: "unreached", memberState: peer?.state ?? "dead" };
@@ -411,6 +430,10 @@ export class Results {
       this.#forgotten++;
     }
   }
+}
+
+function awaitsStage({ rollout, members, due }: CollectedBatch, name: string): boolean {
+  return !!rollout?.delayMs && members.get(name)?.state === "pending" && !due.has(name);
 }
 
 function openCount(progress: MemberProgress | undefined): number {

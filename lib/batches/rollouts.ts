@@ -97,7 +97,10 @@ export class Rollouts {
       rollout.cancelDelay?.();
       return void this.#active.delete(collected);
     }
-    if (isPaused || this.#isDelayed(collected, rollout) || this.#asks(collected, rollout)) return;
+    if (isPaused || this.#isDelayed(collected, rollout)) return;
+    // If that changes any progress, it calls this method again.
+    if (this.#parts.results.markDue(collected, state.open)) return;
+    if (this.#asks(collected, rollout)) return;
     const self = this.#context.peers.self.name;
     for (const name of state.open) {
       if (name === self || rollout.starts.has(name)) continue;

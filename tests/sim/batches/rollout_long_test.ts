@@ -108,3 +108,23 @@ Deno.test("a cancellation during a delay starts no further member", async () => 
   await world.pass(60_000);
   assertEquals(startTimes(world).length, 1);
 });
+
+for (const returns of [true, false]) {
+  const title = returns
+    ? "goes on after all members have restarted"
+    : "stops at a member that is still down";
+  Deno.test(`a roll-out that waits in its delay ${title}`, async () => {
+    using world = await OrderWorld.named(5, NAMES.slice(0, 4));
+    const batchId = await start(world, "fix 100", { size: ONE, maxFailures: 0, delayMs: 60_000 });
+    await world.pass(5_000);
+    for (const daemon of world.daemons.slice(returns ? 0 : 1).reverse()) {
+      await world.until(daemon.stop({ graceMs: 0 }), 20_000);
+      await world.pass(3_000);
+      if (returns) await daemon.start();
+      await world.pass(3_000);
+    }
+    await world.pass(200_000);
+    assertEquals((await standing(world, batchId)).failures, returns ? 0 : 1);
+    if (returns) assertEquals(startTimes(world).length, 4);
+  });
+}
