@@ -83,9 +83,10 @@ export class Haproxy implements AsyncDisposable {
    * Sends one request through it, and returns the status of the answer. Only with `retries` does it try
    * another server if one fails, so that a test sees each request that is lost.
    */
-  async request({ retries = false } = {}): Promise<number> {
+  async request({ retries = false, cookie = "" } = {}): Promise<number> {
     const socket = retries ? "retrying" : "web";
-    return Number((await this.#exchange(socket, "GET / HTTP/1.0\r\n\r\n")).split(" ")[1]);
+    const request = `GET / HTTP/1.0\r\n${cookie && `Cookie: ${cookie}\r\n`}\r\n`;
+    return Number((await this.#exchange(socket, request)).split(" ")[1]);
   }
 
   async #exchange(socket: string, request: string): Promise<string> {
