@@ -56,3 +56,9 @@ Deno.test("the audit log gets no line of a confidential file in an outcome", () 
   });
   assertEquals(outcomes, ["fail: (hidden)"]);
 });
+
+Deno.test("each password in the values of a confidential JSON file is hidden by itself", () => {
+  const fields = { path: "/f", values: { port: 80, "db.password": "correct-horse" }, secret: true };
+  const redactor = new RunRedactor(() => [{ name: "a", type: "json", fields }]);
+  assertEquals(redactor.text("port 80: correct-horse is wrong"), "port 80: (hidden) is wrong");
+});

@@ -383,7 +383,9 @@ export function listConfidentialLines(check: Check): Redacted[] {
   const written = [check.fields.lines ?? []].flat()
     .flatMap((item) => isObject(item) ? [item.line, item.block] : [item])
     .filter((text) => typeof text === "string");
-  return [...privateValues(check).map(({ text }) => text), written.join("\n")]
+  // With one setting on each line, its value is also found alone.
+  const values = JSON.stringify(check.fields.values ?? {}, undefined, 1);
+  return [...privateValues(check).map(({ text }) => text), written.join("\n"), values]
     .filter(({ length }) => length >= OTHER_LEAST_LENGTH && length <= CONFIDENTIAL_MAX_LENGTH)
     .map((text) => new Redacted(text, HIDDEN, OTHER_LEAST_LENGTH, findParts(text)));
 }
