@@ -608,6 +608,7 @@ export class WorldDaemon {
         run: (job) =>
           Promise.try(() => runFolderJob(job, { reader: machine.folders, proceed() {} })),
       },
+      checkVariables: machine.variables,
       writerCommand: ["write-files"],
       startHttpEngine: ({ answer }) => {
         this.#answerHttp = answer;

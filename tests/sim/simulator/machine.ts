@@ -51,6 +51,8 @@ export interface Repair {
 export class WorldMachine extends FakeHost {
   /** The names of the checks that fail. */
   readonly broken = new Set<string>();
+  /** The variables of its daemon that checks may use as `{{env.NAME}}`. */
+  readonly variables = new Map<string, string>();
   /** Has `/srv`, and the store of chunks. */
   readonly folders = new MemoryFolders();
   readonly chunkFiles = new MemoryChunkFiles(this.folders);
