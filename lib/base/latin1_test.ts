@@ -7,5 +7,7 @@ Deno.test("Latin-1 keeps every byte, at any length and offset", () => {
   for (const length of [0, 1, 512, 8191, 8192, 8193, 299_997]) {
     const bytes = all.subarray(3, 3 + length);
     assertEquals(decodeLatin1(bytes), Buffer.from(bytes).toString("latin1"));
+    const ascii = bytes.map((byte) => byte & 0x7f);
+    assertEquals(decodeLatin1(ascii), Buffer.from(ascii).toString("latin1"));
   }
 });

@@ -169,6 +169,10 @@ export interface HostCall {
   stalled?(): void;
   /** The timeout of the check: no computation continues for longer. */
   readonly timeoutMs?: number;
+  /** Set if hundreds of checks examine files, so that the host may start a thread for them. */
+  readonly isBulk?: boolean | undefined;
+  /** If set, `openFile` rejects with `HostError` unless it can read the file in a batch with others. */
+  readonly refusesStreams?: boolean;
 }
 
 /** How a check looks at a file. */

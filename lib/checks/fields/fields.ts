@@ -196,7 +196,8 @@ export function fieldProblems(type: CheckType, fields: FieldValues): readonly Fi
 
 function problemsIn(type: CheckType, fields: FieldValues): FieldProblem[] {
   const problems: FieldProblem[] = [];
-  for (const [name, field] of Object.entries(type.fields)) {
+  for (const name in type.fields) {
+    const field = type.fields[name]!;
     const value = Object.hasOwn(fields, name) ? fields[name] : undefined;
     if (value === undefined) {
       if (field.required) {

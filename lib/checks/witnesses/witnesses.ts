@@ -98,7 +98,7 @@ export class Witnesses {
     const outcome = await type.probe(fields, { ...context, host, wholeHost: host });
     const inputs = recording.finish();
     if (outcome.status === "pass" && inputs !== undefined && this.#all.size < WITNESSES_MAX) {
-      const isPlain = Object.values(outcome).filter((it) => it !== undefined).length === 1;
+      const isPlain = isPlainPass(outcome);
       this.#all.set(key, { type: type.name, inputs, outcome, isPlain, isUsed: true });
     }
     return outcome;
@@ -113,6 +113,12 @@ export class Witnesses {
       witness.isUsed = false;
     }
   }
+}
+
+/** Whether an outcome is a pass with no reason and no data. */
+export function isPlainPass(outcome: ProbeOutcome): boolean {
+  const values = Object.values(outcome).filter((it) => it !== undefined);
+  return outcome.status === "pass" && values.length === 1;
 }
 
 function allowsWitness(context: ProbeContext): boolean {

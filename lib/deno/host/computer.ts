@@ -8,6 +8,7 @@ import type { Computation, HostCall } from "../../runtime/host.ts";
 import { CHECK_TIMEOUT_MS } from "../../base/limits.ts";
 import { startTimer } from "../runtime.ts";
 import { WorkerQueue } from "./worker_queue.ts";
+import type { WorkerReply, WorkerRequest } from "./worker_thread.ts";
 
 /**
  * The length of a time slice, after which paced work yields to the event loop. Serving a request takes
@@ -23,8 +24,8 @@ const QUICK_MAX_MS = 1_000;
 
 /** Implements `Host.compute` and `Host.pace`. A worker starts when it is needed, and ends when idle. */
 export class Computer {
-  readonly #quick = new WorkerQueue();
-  readonly #slow = new WorkerQueue();
+  readonly #quick = makeQueue();
+  readonly #slow = makeQueue();
   /** Paced work that waits for the next slice, in order. */
   readonly #waiting = new Set<() => void>();
   /** Absent if no work was paced since the last turn of the event loop. */
@@ -102,4 +103,9 @@ export class Computer {
       run();
     }
   }
+}
+
+function makeQueue(): WorkerQueue<WorkerRequest, WorkerReply> {
+  // An interrupted computation may have left the caches of a library half written.
+  return new WorkerQueue("worker", (reply: WorkerReply) => reply.type === "timed_out");
 }

@@ -45,3 +45,9 @@ export function fileStatusOf(
 export function typeOfMode(mode: number): FileType {
   return TYPES.get(mode & TYPE_BITS) ?? "file";
 }
+
+/** Whether an error of Deno means that a path does not exist, or that a parent of it is not a directory. */
+export function isMissingFile(error: unknown): boolean {
+  const code = error instanceof Error && "code" in error ? error.code : undefined;
+  return code === "ENOENT" || code === "ENOTDIR";
+}

@@ -1,35 +1,45 @@
 /**
- * A queue of computations for one worker thread, whose other end is `worker_thread.ts`.
+ * A queue of requests for one worker thread of `lib/workers`.
  * @module
  */
 import { errorText, HostError } from "../../base/errors.ts";
 import { onAbort } from "../../runtime/on_abort.ts";
 import { startTimer } from "../runtime.ts";
-import type { WorkerReply, WorkerRequest } from "./worker_thread.ts";
 
 /** A worker takes 15 MB or more, so it ends after this time without work. */
 const IDLE_MS = 2_000;
 /** An upper bound on the file descriptors that starting a worker needs. */
 const START_DESCRIPTORS = 16;
 
-interface Job extends PromiseWithResolvers<WorkerReply> {
-  readonly request: WorkerRequest;
+/** The name of a file in `lib/workers`. */
+export type WorkerName = "worker" | "folder_worker" | "path_worker";
+
+interface Job<Request, Reply> extends PromiseWithResolvers<Reply> {
+  readonly request: Request;
 }
 
 /** Runs requests one after another in a worker thread, which it starts when it needs one. */
-export class WorkerQueue {
-  readonly #waiting = new Set<Job>();
-  #running: Job | undefined;
+export class WorkerQueue<Request, Reply> {
+  readonly #name: WorkerName;
+  readonly #endsWorker: ((reply: Reply) => boolean) | undefined;
+  readonly #waiting = new Set<Job<Request, Reply>>();
+  #running: Job<Request, Reply> | undefined;
   #worker: Worker | undefined;
   #cancelIdleTimer = () => {};
+
+  /** After a reply that `endsWorker` accepts, the next request gets a new thread. */
+  constructor(name: WorkerName, endsWorker?: (reply: Reply) => boolean) {
+    this.#name = name;
+    this.#endsWorker = endsWorker;
+  }
 
   /**
    * Resolves with the worker's reply. Rejects with `HostError` if the worker fails or the signal
    * aborts. A request that has started then runs to its end or its time limit: `Worker.terminate` of
    * Deno 2.9 does not interrupt a running script, so a new worker would only add a busy thread.
    */
-  async run(request: WorkerRequest, signal: AbortSignal | undefined): Promise<WorkerReply> {
-    const job = { request, ...Promise.withResolvers<WorkerReply>() };
+  async run(request: Request, signal?: AbortSignal): Promise<Reply> {
+    const job = { request, ...Promise.withResolvers<Reply>() };
     const abort = () => {
       this.#waiting.delete(job);
       job.reject(new HostError("the check has ended"));
@@ -72,10 +82,9 @@ export class WorkerQueue {
   }
 
   #start(): Worker {
-    const worker = startWorker("worker");
-    worker.onmessage = ({ data: reply }: MessageEvent<WorkerReply>) => {
-      // An interrupted computation may have left the caches of a library half written.
-      if (reply.type === "timed_out") this.#stop();
+    const worker = startWorker(this.#name);
+    worker.onmessage = ({ data: reply }: MessageEvent<Reply>) => {
+      if (this.#endsWorker?.(reply)) this.#stop();
       this.#running?.resolve(reply);
       this.#next();
     };
@@ -93,7 +102,7 @@ export class WorkerQueue {
 }
 
 /** Starts a thread of `lib/workers`. Raises the errors of Deno. */
-export function startWorker(name: "worker" | "folder_worker"): Worker {
+export function startWorker(name: WorkerName): Worker {
   mustHaveFreeDescriptors();
   return new Worker(workerUrl(name), { type: "module", name });
 }
