@@ -1,7 +1,7 @@
 /** File systems that do not answer cost only the checks that name them. */
-import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
-import { eventually } from "../../support/process.ts";
+import { eventually, mustRun } from "../../support/process.ts";
 import { GossipcheckNode } from "../../support/gossipcheck_node.ts";
 import {
   LeasedFiles,
@@ -206,6 +206,40 @@ Deno.test({
         assertStringIncludes(outcome, UNANSWERED, name);
       }
       await assertAtWork(daemon, directory);
+      await daemon.leave();
+    }),
+});
+
+Deno.test({
+  name: "in a large run, a hung mount and a FIFO fail alone, and the database stays locked",
+  ignore: await missingForHungMount() !== undefined,
+  fn: () =>
+    inDirectory(async (directory) => {
+      const [hung, fifo, state] = ["hung", "fifo", "state"].map((name) => join(directory, name));
+      await Deno.mkdir(hung);
+      await mustRun({ program: "mkfifo", args: [fifo] });
+      await using daemon = await GossipcheckNode.start({
+        name: "one",
+        stateDirectory: state,
+        wrap: (line) => withHungMount(line, { directory: hung }),
+      });
+      const database = (await mustRun({ program: "find", args: [state, "-name", "state.db"] }))
+        .trim();
+      const checks: Record<string, Record<string, string>> = {};
+      for (let index = 0; index < 500; index++) {
+        const path = join(directory, `${index}`);
+        Deno.writeTextFileSync(path, "found");
+        checks[`c${index}`] = { type: "file_contains", path, check: "found" };
+      }
+      checks.c10 = { type: "file_contains", path: database, check: "SQLite" };
+      checks.c20.path = fifo;
+      checks.c300.path = join(hung, "x");
+      const { outcomes: { c20, c300, ...others } } = await check(daemon, checks);
+      assertStringIncludes(c20, "is a pipe; expected a regular file");
+      assertStringIncludes(c300, UNANSWERED);
+      assertEquals(Object.values(others), new Array(498).fill("pass"));
+      const lock = new RegExp(`POSIX .* ${daemon.pid} \\S+:${Deno.statSync(database).ino} `);
+      assertMatch(Deno.readTextFileSync("/proc/locks"), lock);
       await daemon.leave();
     }),
 });
