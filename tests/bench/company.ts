@@ -7,6 +7,7 @@ import { assertEquals } from "@std/assert";
 import { TestCluster } from "../support/cluster.ts";
 import { pause } from "../support/faults/soak_batches.ts";
 import { writeCompany, writeRole } from "./company_files.ts";
+import { readChildrenCpuMs, readCpuMs } from "./cpu_time.ts";
 import type { Figure, Section } from "./figure.ts";
 import { memoryMb } from "./programs.ts";
 import { missingExecutables, ofRelease } from "./release.ts";
@@ -16,7 +17,6 @@ const MEMBERS = 4;
 const COMMAND_MAX_MS = 30 * 60_000;
 /** One interval of the schedules. A shorter time would have a random share of their runs. */
 const REST_MS = 5 * 60_000;
-const TICK_MS = 10;
 
 /** `release`: the folder with the executables of an earlier release, which is measured first. */
 export function company(
@@ -87,25 +87,6 @@ async function* measureCommand(
   });
   assertEquals(code, 0, stdout.slice(-1_000) + stderr);
   yield* read().map((figure, at) => ({ ...figure, value: figure.value - before[at].value }));
-}
-
-/** Of all daemons, with the processes that they have started and that have ended. */
-function readCpuMs({ nodes }: TestCluster): number {
-  return sumCpuMs(nodes.flatMap(({ pid }) => readTicks(pid)));
-}
-
-/** Of the children of this process that have ended. */
-function readChildrenCpuMs(): number {
-  return sumCpuMs(readTicks(Deno.pid).slice(2));
-}
-
-/** The user and system time of a process, and then those of its children. */
-function readTicks(pid: number): string[] {
-  return Deno.readTextFileSync(`/proc/${pid}/stat`).split(") ").at(-1)!.split(" ").slice(11, 15);
-}
-
-function sumCpuMs(ticks: readonly string[]): number {
-  return TICK_MS * ticks.reduce((sum, each) => sum + Number(each), 0);
 }
 
 function readLoopbackBytes(): number {
