@@ -3,6 +3,7 @@ import { assert, assertEquals, assertGreater } from "@std/assert";
 import { dirname, fromFileUrl, globToRegExp, join, relative, resolve } from "@std/path";
 import { EXIT_STATUS } from "../../lib/base/errors.ts";
 import { CHECK_TYPES } from "../../lib/checks/registry.ts";
+import { OMITTED_IMPORTS } from "../../scripts/build/small_client.ts";
 import { readDocuments, schemaTexts, withGeneratedParts } from "../../scripts/docs/main.ts";
 import { additionRows, quoted, table } from "./architecture_tables.ts";
 
@@ -28,6 +29,8 @@ const SOURCES = FILES.filter((path) => /\.tsx?$/.test(path) && !NO_PRODUCT.test(
 interface Import {
   readonly from: string;
   readonly to: string;
+  /** The path as it is written. */
+  readonly specifier: string;
   readonly typeOnly: boolean;
   readonly isDynamic: boolean;
 }
@@ -44,6 +47,7 @@ function importsOf(path: string): Import[] {
     found.push({
       from: path,
       to: target,
+      specifier,
       typeOnly: match[2] !== undefined,
       isDynamic: match[7] !== undefined,
     });
@@ -95,20 +99,21 @@ Deno.test("imports form no cycle, neither between files nor between modules", ()
   assertEquals(findCycle(moduleOf), []);
 });
 
-Deno.test("gcheck run and status load no check types, which would slow their start", () => {
-  const edges = Map.groupBy(
-    IMPORTS.filter(({ typeOnly, isDynamic }) => !typeOnly && !isDynamic),
-    ({ from }) => from,
-  );
-  const commands = ["lib/cli/commands/batches/run.ts", "lib/cli/commands/watch/status.ts"];
-  const loaded = new Set(["cli.ts", "lib/cli/run_client.ts", ...commands]);
-  for (const path of loaded) {
-    assert(edges.has(path) || !commands.includes(path), `${path} is not there`);
-    for (const { to } of edges.get(path) ?? []) {
+Deno.test("the small client lacks the check types, and no import that is not listed", () => {
+  const edges = Map.groupBy(IMPORTS.filter(({ typeOnly }) => !typeOnly), ({ from }) => from);
+  const omitted = Object.values(OMITTED_IMPORTS).flat();
+  const bundled = new Set(["cli.ts"]);
+  for (const path of bundled) {
+    for (const { to, specifier, isDynamic } of edges.get(path) ?? []) {
+      if (to.startsWith("lib/workers/")) continue;
+      if (isDynamic && OMITTED_IMPORTS[path]?.includes(specifier)) continue;
+      assert(!omitted.includes(specifier), `${path} needs ${to}, which the bundler leaves out`);
       assert(to !== "lib/checks/registry.ts", `${path} imports the registry`);
-      loaded.add(to);
+      bundled.add(to);
     }
   }
+  assert(bundled.has("lib/cli/commands/batches/run.ts"));
+  assert(bundled.has("lib/cli/commands/watch/status.ts"));
 });
 
 Deno.test("the name of an exported type or class has one meaning", () => {

@@ -12,6 +12,8 @@ import process from "node:process";
 import vm from "node:vm";
 import { readBundledFile } from "./bundled_files.ts";
 
+export { chooseClientScript } from "./client_script.ts";
+
 /**
  * The web timers that the sources expect. Deno 2.6 treats a script as Node code, and would give it Node's
  * timers, which are slower and return different values.

@@ -23,7 +23,7 @@ Deno.test({
       const { runBundledScript } = await import("${folder}bundled_script.js");
       const script = runBundledScript(new URL("${folder}" + Deno.args[0]));
       console.log(script.usesCache, script.libraries.size);`;
-    for (const script of ["main", "cli", ...LAZY_LIBRARIES]) {
+    for (const script of ["main", "cli", "small_cli", ...LAZY_LIBRARIES]) {
       const args = ["eval", ...engineFlags(), program, script];
       const printed = await mustRun({ program: Deno.execPath(), args, directory: PROJECT });
       assertEquals(printed, "true 0\n", script);
@@ -46,7 +46,7 @@ Deno.test({
   name: "the scripts of the programs are Latin-1, which V8 holds in half the memory",
   ignore: bundle === "",
   fn() {
-    for (const script of ["main", "cli"]) {
+    for (const script of ["main", "cli", "small_cli"]) {
       const text = Deno.readTextFileSync(resolve(PROJECT, bundle, `${script}.js`));
       // The bundler escapes such characters in strings, but not in regular expressions.
       assertEquals(/.{0,40}[\u0100-\uffff]/.exec(text)?.[0], undefined, script);
