@@ -55,6 +55,8 @@ export function wideEncodingOf(start: Uint8Array): WideEncoding | undefined {
   const marked = MARKS.find(([, mark]) => mark.every((byte, index) => start[index] === byte));
   if (marked !== undefined) return marked[0];
   if (start.length < 2 * SNIFFED_CHARACTERS) return undefined;
+  // An ASCII character in UTF-16 has a zero byte.
+  if (start[0] !== 0 && start[1] !== 0) return undefined;
   const units = new DataView(start.buffer, start.byteOffset);
   const isAscii = (littleEndian: boolean) =>
     Array.from({ length: SNIFFED_CHARACTERS }, (_, at) => units.getUint16(2 * at, littleEndian))

@@ -4,6 +4,7 @@
  * @module
  */
 import { WireError } from "../base/errors.ts";
+import { keepingLastResult } from "../base/last_result.ts";
 import { BATCH_BODY_MAX_BYTES, CHECKS_MAX, NAME_MAX_BYTES } from "../base/limits.ts";
 import {
   boolean,
@@ -162,13 +163,9 @@ export function encodeBody(body: BatchBody): Uint8Array<ArrayBuffer> {
  * Reads a body. Check types and fields that this version does not know are kept: running them yields
  * `error`. Raises `WireError`.
  */
-export function decodeBody(bytes: Uint8Array): BatchBody {
-  return decodeMessage(bytes, {
-    codec: BODY,
-    what: "a batch's body",
-    maxBytes: BATCH_BODY_MAX_BYTES,
-  });
-}
+export const decodeBody: (bytes: Uint8Array) => BatchBody = keepingLastResult((bytes) =>
+  decodeMessage(bytes, { codec: BODY, what: "a batch's body", maxBytes: BATCH_BODY_MAX_BYTES })
+);
 
 /** A summary of a body: the names of its checks, or the step of a key change. */
 export type BodySummary =
