@@ -248,9 +248,9 @@ export class RequestHandler implements ClientService {
     compare_secret: async ({ comparison }) => (
       { type: "secret_compared", isSame: await this.#options.secrets.survey.compare(comparison) }
     ),
-    deployments: ({ id }) => {
+    deployments: async ({ id }) => {
       try {
-        const records = this.#options.deployments.describe(id);
+        const records = await this.#options.deployments.describe(id);
         return [
           ...records.map((record) => ({ type: "deployment_record" as const, record })),
           SETTLED,

@@ -36,7 +36,12 @@ export function isTooOld(
 }
 
 /** The first release that has each feature. */
-export const FEATURES = {} as const satisfies Record<string, Release>;
+export const FEATURES = {
+  /** A member follows the commit in a deployment's record, and a stage without it starts no job there. */
+  recordedCommits: "0.10.0",
+  /** The members of a stage with `isFix` pass a halt, and borrow the leases of idle members. */
+  fixStages: "0.10.0",
+} as const satisfies Record<string, Release>;
 
 /** The name of a feature that not every release has. */
 export type Feature = keyof typeof FEATURES;

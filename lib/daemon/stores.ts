@@ -54,7 +54,7 @@ export class Stores {
     this.deployments = new DeploymentStore(common);
     this.originals = new Originals(common.records("run.originals"), common.clock);
     const restorations = new Restorations(common.records("schedules.restored"), this.originals);
-    this.catalog = new Catalog({ ...common, self: name, aborts: this.deployments, restorations });
+    this.catalog = new Catalog({ ...common, self: name, verdicts: this.deployments, restorations });
     this.history = {
       versions: openVersions(common.replication, this.deployments, this.catalog),
       origins: openOrigins(common.replication),

@@ -28,7 +28,7 @@ const STATUS_EVENTS = [
 export function startWatching(
   { node, events, common, forgotten, resources: { name, runtime, state, trust } }: Core,
   { silences, drains, catalog, boot, secrets, history, deployments: store }: Stores,
-  { runner, memories, detached, values }: Running,
+  { runner, memories, detached, values, spreading }: Running,
   service: ServiceLock,
 ): { readonly schedules: Schedules; readonly fleet: Fleet; readonly deployments: Deployments } {
   logRepairs(events, common.log);
@@ -98,6 +98,7 @@ export function startWatching(
   const deployments = new Deployments({
     ...common,
     ...history,
+    artifacts: spreading?.artifacts,
     store,
     catalog,
     schedules,

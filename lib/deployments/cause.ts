@@ -14,6 +14,8 @@ import type { DeployFailure } from "./next.ts";
 import { CAUSE_MAX_BYTES } from "./record.ts";
 import type { NewFailure } from "./report.ts";
 
+const FAILING_MAX = 10;
+
 const LOG_LINES = 20;
 const LOG_LINE_BYTES = 300;
 
@@ -87,4 +89,9 @@ function makeEvidence(
     ...errorLine && { errorLine },
     ...lines.length > 0 && { log: lines.map((line) => truncateUtf8(line, LOG_LINE_BYTES).text) },
   };
+}
+
+/** The members that the record of an abort names as failing. */
+export function listFailing(failures: readonly DeployFailure[]): string[] {
+  return [...new Set(failures.map(({ node }) => node))].slice(0, FAILING_MAX);
 }

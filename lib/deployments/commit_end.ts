@@ -24,6 +24,14 @@ export const COMMIT_END: Codec<CommitEnd> = record<CommitEnd>({
   lasting: DEPLOYMENT_REMARKS,
 });
 
+/** The end of a rollback from its commit to its final plan. If its client dies, a repeat goes no further back. */
+export const UNVERIFIED: CommitEnd = {
+  result: "incomplete",
+  failures: [],
+  leftOut: [],
+  lasting: [],
+};
+
 /** Condenses what the command reports; undefined if nothing is left undone. */
 export function summarizeCommit(
   result: DeployRecord["result"],

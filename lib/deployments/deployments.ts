@@ -116,7 +116,7 @@ export class Deployments {
   }
 
   /** As `listHistory`. */
-  describe(id: string | undefined): DeploymentRecord[] {
+  describe(id: string | undefined): Promise<DeploymentRecord[]> {
     return listHistory(this.#host, id);
   }
 

@@ -4,7 +4,7 @@
  */
 import { truncateUtf8 } from "../base/utf8.ts";
 import { withoutContent } from "../model/reason_patterns.ts";
-import { listVersionChanges } from "../schedules/file_difference.ts";
+import { type ComparedFile, listVersionChanges } from "../schedules/file_difference.ts";
 import { REPAIR_NEWS_MS } from "../status/fleet_model.ts";
 import type {
   DeploymentRecord,
@@ -16,7 +16,13 @@ import { isoTime } from "../status/text/times.ts";
 import type { CommitEnd } from "./commit_end.ts";
 import { findById } from "./lineage.ts";
 import type { DeploymentHost } from "./member/host.ts";
-import { type Deployment, type DeploymentStep, isDeployed, shortenId } from "./record.ts";
+import {
+  type Deployment,
+  type DeploymentStep,
+  isDeployed,
+  isStopped,
+  shortenId,
+} from "./record.ts";
 import { RECENT } from "./store.ts";
 import { decodeStoredVersion } from "./versions.ts";
 import {
@@ -26,24 +32,33 @@ import {
 } from "../status/deployment_story.ts";
 import { awaitsFinalEntry, findOutcome, type OutcomeHost } from "./outcome.ts";
 import { withoutReasons } from "./recovery.ts";
+import { ignoreHostError } from "../base/errors.ts";
+import { decodeList } from "../model/artifact.ts";
+import {
+  type ChangedFolder,
+  compareLists,
+  listChangedFolders,
+} from "../schedules/folder_difference.ts";
 
 /** The schedules of a deployment share this many lines of diffs. */
 const DIFF_LINES = 2_000;
 const LINE_BYTES = 300;
+/** How long a diff waits for the lists of files that only other members have. */
+const LISTS_MS = 3_000;
 
-type Host = OutcomeHost & Pick<DeploymentHost, "versions" | "clock">;
+type Host = OutcomeHost & Pick<DeploymentHost, "versions" | "clock" | "timers" | "artifacts">;
 
 /** The last deployments, or the one with this id and its details. Raises `UsageError`. */
-export function listHistory(host: Host, id: string | undefined): DeploymentRecord[] {
+export async function listHistory(host: Host, id: string | undefined): Promise<DeploymentRecord[]> {
   const all = host.store.all();
   if (id === undefined) return all.slice(0, RECENT).map((each) => describe(each, host));
   const deployment = findById(all, id);
   const summary = describe(deployment, host);
   const steps = listActive(deployment);
-  const schedules = summary.schedules.map((each, index) => {
-    const diff = readDiff(steps[index]!, host, Math.floor(DIFF_LINES / steps.length));
+  const schedules = await Promise.all(summary.schedules.map(async (each, index) => {
+    const diff = await readDiff(steps[index]!, host, Math.floor(DIFF_LINES / steps.length));
     return { ...each, stages: steps[index]!.stages ?? [], ...diff && { diff } };
-  });
+  }));
   return [{ ...summary, log: deployment.log, schedules }];
 }
 
@@ -63,7 +78,8 @@ export function listEnds(host: Host): DeploymentEnd[] {
       commitEnd: commitEnd && withoutReasons(commitEnd),
     };
     const record = describe(open, host);
-    if (node === undefined || !hasDeploymentEnded(record)) return [];
+    const hasStopped = isStopped(deployment) && record.outcome === "abandoned";
+    if (node === undefined || !(hasDeploymentEnded(record) || hasStopped)) return [];
     const isRoutine = labelDeployment(record).tone === "pass";
     return { atMs, node, reason: summarizeDeployment(record), isRoutine, errorLine };
   });
@@ -72,7 +88,9 @@ export function listEnds(host: Host): DeploymentEnd[] {
 function describe(deployment: Deployment, host: Host): DeploymentRecord {
   const { id, author: { atMs, user, token, comment }, source, commit, cause, rollbackEnd } =
     deployment;
-  const { commitEnd, isRollback } = deployment;
+  const { isRollback } = deployment;
+  // While its client makes the final plan, a rollback counts as incomplete.
+  const commitEnd = host.store.isLive(id) ? undefined : deployment.commitEnd;
   const state = findOutcome(deployment, host);
   const hasEnded = hasDeploymentEnded(state);
   const endedAtMs = rollbackEnd?.atMs ?? deployment.endedAtMs;
@@ -128,19 +146,43 @@ function findStepState(
   return hasEnded ? "skipped" : "waiting";
 }
 
-function readDiff(
+async function readDiff(
   { oldKey, newKey }: DeploymentStep,
-  { versions }: Host,
+  host: Host,
   maxLines: number,
-): string[] | undefined {
+): Promise<string[] | undefined> {
   const [before, after] = [oldKey, newKey].map((key = "") =>
-    decodeStoredVersion(versions.get(key))
+    decodeStoredVersion(host.versions.get(key))
   );
   if (after === undefined || oldKey !== undefined && before === undefined) return undefined;
-  const lines = listVersionChanges(before, after);
+  const folders = await compareFolders(
+    listChangedFolders(before?.checks ?? [], after.checks),
+    host,
+  );
+  const lines = listVersionChanges(before, after, folders);
   const more = lines.splice(maxLines).length;
   return [
     ...lines.map((line) => truncateUtf8(line, LINE_BYTES).text),
     ...more > 0 ? [` ${more} more lines`] : [],
   ];
+}
+
+/** By check: the changed paths of each folder, unless it is secret or has left the caches. */
+async function compareFolders(
+  folders: readonly ChangedFolder[],
+  { artifacts, timers }: Host,
+): Promise<Map<string, ComparedFile>> {
+  const compared = new Map<string, ComparedFile>();
+  if (artifacts === undefined) return compared;
+  const late = new AbortController();
+  const cancel = timers.after(LISTS_MS, () => late.abort());
+  const read = async (list: string | undefined) =>
+    list === undefined ? [] : [...decodeList(await artifacts.list({ list }, late.signal))];
+  for (const { check, head, from, to } of folders.filter(({ isSecret }) => !isSecret)) {
+    if (late.signal.aborted) break;
+    const lists = await ignoreHostError(Promise.all([read(from), read(to)]));
+    if (lists !== undefined) compared.set(check, { head, lines: compareLists(...lists) });
+  }
+  cancel();
+  return compared;
 }

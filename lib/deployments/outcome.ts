@@ -1,18 +1,19 @@
 /**
- * Decides the state of a deployment from its record and from the entries that it has written. The record alone
- * does not suffice: its client may have died before it has written them all.
+ * Decides the state of a deployment. Its record decides what is deployed, but its client may have died before it
+ * has promoted the secrets, or has written the entries that older members need.
  * @module
  */
 import type { DeploymentRecord } from "../status/records/deployment_records.ts";
 import type { DeploymentHost } from "./member/host.ts";
 import { type Deployment, type DeploymentStep, isDeployed } from "./record.ts";
 import type { DeployRecord } from "../status/records/plan_records.ts";
+import { supports } from "../base/features.ts";
 
 /** If nobody has recorded the end of a rollback this long after its client has gone, nobody will. */
 const UNRECORDED_MS = 50 * 60_000;
 
 /** What the state depends on. */
-export type OutcomeHost = Pick<DeploymentHost, "store" | "catalog" | "isSecretStaged">;
+export type OutcomeHost = Pick<DeploymentHost, "store" | "catalog" | "members" | "isSecretStaged">;
 
 /** The state of a deployment. */
 export function findOutcome(
@@ -61,14 +62,17 @@ export function isRollingBack(deployment: Deployment, host: OutcomeHost): boolea
     rolledBack.some((name) => hasStage(deployment, name, host));
 }
 
-/** Whether a new member would still get the version from before a step. */
+/** Whether some member would still get the version from before a step. */
 export function awaitsFinalEntry(
   deployment: Deployment,
   step: DeploymentStep,
   host: OutcomeHost,
 ): boolean {
-  return hasStage(deployment, step.schedule, host) ||
-    step.from !== step.to && isUntouched(step, host);
+  const { catalog, members } = host;
+  const stage = catalog.findStage(step.schedule);
+  if (stage?.deployment !== deployment.id) return step.from !== step.to && isUntouched(step, host);
+  const followsRecord = (name: string) => supports(members.member(name) ?? {}, "recordedCommits");
+  return !stage.isCommitted || !members.all().every(({ name }) => followsRecord(name));
 }
 
 function hasStage({ id }: Deployment, schedule: string, { catalog }: OutcomeHost): boolean {

@@ -112,6 +112,8 @@ export interface Deployment {
   readonly cause?: string | undefined;
   /** The schedules that the abort has withdrawn, or has prevented from being sent. */
   readonly rolledBack: readonly string[];
+  /** The first members whose failures have caused the abort. They roll back before the others. */
+  readonly failing?: readonly string[] | undefined;
   /** The last lines of the service that has caused the abort. Only for `admin`. */
   readonly log?: readonly string[] | undefined;
   /** The error of that service or of its `validate`, as in `CheckResult`. */
@@ -167,6 +169,7 @@ export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
   errorLine: optional(text({ max: CAUSE_MAX_BYTES })),
   rollbackEnd: optional(ROLLBACK_END),
   commitEnd: optional(COMMIT_END),
+  failing: optional(list(MEMBER)),
   open: optional(list(OPEN_FAILURE)),
 });
 
@@ -224,22 +227,29 @@ export function isIgnored(
  * that have not passed, and all that share a new secret or an open failure with one of them: a database and its
  * clients must end with the same password and the same port.
  */
-export function listRolledBack(
-  { steps, turn, rolledBack, open = [] }: Deployment,
-  from: number,
-): string[] {
+export function listRolledBack(deployment: Deployment, from: number): string[] {
+  const { steps, turn, rolledBack } = deployment;
   const undone = new Set(
     steps.filter(({ schedule }, at) => at >= Math.min(from, turn) || rolledBack.includes(schedule)),
   );
   // The loop also visits the steps that it adds.
-  for (const each of undone) {
-    const spans = open.filter((span) => spansStep(span, steps.indexOf(each)));
-    for (const [index, step] of steps.entries()) {
-      const sharesSecret = step.secrets.some((name) => each.secrets.includes(name));
-      if (sharesSecret || spans.some((span) => spansStep(span, index))) undone.add(step);
-    }
+  for (const { schedule } of undone) {
+    for (const step of listTiedSteps(deployment, schedule)) undone.add(step);
   }
   return steps.filter((step) => undone.has(step)).map(({ schedule }) => schedule);
+}
+
+/** The steps that share a new secret or an open failure with that of a schedule. */
+export function listTiedSteps(
+  { steps, open = [] }: Deployment,
+  schedule: string,
+): DeploymentStep[] {
+  const own = findStepIndex({ steps }, schedule);
+  const spans = open.filter((span) => spansStep(span, own));
+  return steps.filter((step, index) => {
+    const sharesSecret = step.secrets.some((name) => steps[own]?.secrets.includes(name));
+    return sharesSecret || spans.some((span) => spansStep(span, index));
+  });
 }
 
 /** Whether the staged value of a secret becomes current when a deployment has ended. */

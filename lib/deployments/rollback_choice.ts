@@ -25,6 +25,8 @@ export interface RollbackGoal {
   readonly version: Ancestor;
   /** The versions that it takes back, the current one last. Empty if it only withdraws a stage. */
   readonly later: readonly Ancestor[];
+  /** Whether the version is one that an earlier rollback has taken back. */
+  readonly isForward?: boolean;
 }
 
 /** What a rollback does. */
@@ -98,6 +100,17 @@ export function chooseDeployment(
   return { goals, stranded: [] };
 }
 
+/** The rollback that has restored this version of a schedule, if it has yet to reach or fix some member. */
+export function findUnfinishedRollback(
+  all: readonly Deployment[],
+  { schedule, key }: RunningVersions,
+): Deployment | undefined {
+  const last = all.find((each) => isChangeOf(each, schedule));
+  if (!last?.isRollback || findStep(last, schedule)!.newKey !== key) return undefined;
+  const { result = "deployed" } = last.commitEnd ?? {};
+  return result === "deployed" ? undefined : last;
+}
+
 /** A refusal of `rollback`. */
 export function refuse(message: string): UsageError {
   return new UsageError(`${message}; nothing was sent`);
@@ -114,6 +127,9 @@ function findLastChange(all: readonly Deployment[], running: RunningVersions): L
     // An interrupted rollback is continued. Any other stage is withdrawn.
     const step = staging?.isRollback ? findStep(staging, schedule) : undefined;
     return { ...change, goal: makeGoal(schedule, line, step?.restoredKey ?? step?.newKey ?? key) };
+  }
+  if (key !== undefined && findUnfinishedRollback(all, running)) {
+    return { schedule, deployment: last, goal: makeGoal(schedule, line, key) };
   }
   // A version that was restored with a later target may equal the one before it.
   const previous = line.findLast((each) => each.key !== key);
@@ -157,7 +173,7 @@ function listLine(all: readonly Deployment[], { schedule, key }: RunningVersions
 
 function makeGoal(schedule: string, line: readonly Ancestor[], key: string): RollbackGoal {
   const index = findAncestorIndex(line, key);
-  if (index < 0) return { schedule, version: { key }, later: line.slice(-1) };
+  if (index < 0) return { schedule, version: { key }, later: line.slice(-1), isForward: true };
   return { schedule, version: line[index]!, later: line.slice(index + 1) };
 }
 

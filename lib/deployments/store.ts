@@ -22,7 +22,7 @@ import {
 import type { Entry } from "../cluster/replication/entry.ts";
 import { KEYS_MAX, type ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
-import { SCHEDULE_NAME } from "../model/schedule_codec.ts";
+import { MEMBER, SCHEDULE_NAME } from "../model/schedule_codec.ts";
 import type { Clock } from "../runtime/runtime.ts";
 import {
   CAUSE_MAX_BYTES,
@@ -54,6 +54,7 @@ interface DeploymentNote {
   readonly cause?: string | undefined;
   readonly rolledBack?: readonly string[] | undefined;
   readonly rollbackEnd?: RollbackEnd | undefined;
+  readonly failing?: readonly string[] | undefined;
 }
 
 const NOTE = row<DeploymentNote>({
@@ -62,6 +63,7 @@ const NOTE = row<DeploymentNote>({
   cause: optional(text({ max: CAUSE_MAX_BYTES })),
   rolledBack: optional(list(SCHEDULE_NAME)),
   rollbackEnd: optional(ROLLBACK_END),
+  failing: optional(list(MEMBER)),
 });
 
 /** The deployments of one node. */
@@ -73,6 +75,8 @@ export class DeploymentStore {
   readonly #deployments = new Map<string, Deployment>();
   /** By id: when the lease was last renewed, by the monotonic clock, and the counter of the next renewal. */
   readonly #leases = new Map<string, { readonly renewedAtMs: number; readonly next: number }>();
+  /** By `SCHEDULE/COUNTER`: the answers of `findPruner`, until a record changes. */
+  #pruners: Map<string, string> | undefined;
   readonly #listeners: ((deployment: Deployment) => void)[] = [];
 
   /** Opens the maps. Raises `StoreError` and `WireError`. */
@@ -119,6 +123,28 @@ export class DeploymentStore {
     return this.get(id)?.rolledBack.includes(schedule) ?? false;
   }
 
+  /**
+   * Whether a deployment's version of a schedule is the current one for all members. An abort may spread to
+   * earlier steps until its rollback has ended, and a member's abort is not signed.
+   */
+  isFinal(id: string, schedule: string): boolean {
+    const deployment = this.get(id);
+    if (deployment === undefined || !isDeployed(deployment, schedule)) return false;
+    if (deployment.state === "committed") return true;
+    return deployment.rollbackEnd !== undefined && !this.isOpen(id);
+  }
+
+  /** The id of the committed deployment that removes this entry of a schedule. */
+  findPruner({ key, counter }: Entry): string | undefined {
+    this.#pruners ??= new Map(
+      this.all().filter(({ state }) => state === "committed").flatMap(({ id, steps }) =>
+        steps.filter(({ to }) => to === undefined)
+          .map((step) => [`${step.schedule}/${step.counter}`, id] as const)
+      ),
+    );
+    return this.#pruners.get(`${key}/${counter}`);
+  }
+
   /** A member's abort that has lost against the commit. */
   findOverruledAbort(id: string): { node: string; cause: string | undefined } | undefined {
     const { state, steps } = this.get(id)!;
@@ -148,7 +174,7 @@ export class DeploymentStore {
   }
 
   /** Withdraws the stages of these schedules on all members. */
-  abort(id: string, abort: Pick<Deployment, "cause" | "rolledBack">): Promise<void> {
+  abort(id: string, abort: Pick<Deployment, "cause" | "rolledBack" | "failing">): Promise<void> {
     return this.#announce(`${id}/${abort.rolledBack[0]}`, abort);
   }
 
@@ -191,6 +217,7 @@ export class DeploymentStore {
     }
     const deployment = this.#withRollbackEnd(this.#withAborts(signed));
     this.#deployments.set(id, deployment);
+    if (changed !== renewal) this.#pruners = undefined;
     for (const known of this.#leases.keys()) {
       if (this.get(known) === undefined) this.#leases.delete(known);
     }
@@ -213,6 +240,7 @@ export class DeploymentStore {
       ...signed,
       state: "aborted",
       cause: aborts.at(-1)!.cause,
+      failing: aborts.at(-1)!.failing,
       endedAtMs: aborts.at(-1)!.atMs,
       rolledBack,
     };

@@ -24,7 +24,8 @@ export function findWarnings(
     const { id, steps } = deployment;
     const names = steps.map(({ schedule }) => schedule).filter((name) => catalog.get(name));
     if (deployment.state === "committed") { for (const name of names) warnings.delete(name); }
-    const staged = names.findLast((name) => catalog.findStage(name)?.deployment === id);
+    const open = names.filter((name) => catalog.findStage(name)?.deployment === id);
+    const staged = open.findLast((name) => catalog.findStage(name)!.nodes.length > 0) ?? open[0];
     const overruled = store.silentForMs(id) < OVERRULED_MS && store.findOverruledAbort(id);
     const isDue = deployment.state === "aborted" || isStopped(deployment)
       ? !store.isLive(id)
@@ -47,6 +48,11 @@ function describeAbandoned(deployment: Deployment, schedule: string): string {
   if (isStopped(deployment)) {
     return `${nameDeployment(deployment)} has stopped because ${cause}; the members that it has ` +
       "fixed keep the new version: remove the cause, and repeat the command";
+  }
+  if (state === "committed") {
+    return `${
+      nameDeployment(deployment)
+    } has lost its client after its commit: repeat the command to close it`;
   }
   const end = `run "gcheck schedule rollback ${schedule}"`;
   return `${nameDeployment(deployment)} has lost its client` +

@@ -56,15 +56,18 @@ export class GuardedChange {
     this.#plan = plan;
   }
 
-  /** Drains this member, and waits for the `-drain` period. Resolves with the reason if the drain fails. */
-  async drain(): Promise<string | undefined> {
+  /**
+   * Drains this member, and waits for the `-drain` period, unless an earlier failure has kept it out of service
+   * (`isOut`). Resolves with the reason if the drain fails.
+   */
+  async drain({ isOut = false } = {}): Promise<string | undefined> {
     const { guard: { drainMs = 0 }, owner, logFields, enter } = this.#plan;
     const error = await this.#record({ type: "drain", limitMs: DRAIN_MARGIN_MS + drainMs });
     if (error !== undefined) return error;
     const message = `drained this node for a ${owner.schedule ? "repair" : "roll-out"}`;
     this.#host.log.write("info", "drain_started", message, logFields);
     enter?.("draining");
-    await this.#waitForBalancer();
+    if (!isOut) await this.#waitForBalancer();
     return undefined;
   }
 

@@ -47,6 +47,7 @@ import {
   type LeaseRequest,
   type LeaseResponse,
   LEASES_MAX,
+  LEND,
   SLOTS_MAX,
 } from "./lease_calls.ts";
 import { quorumSize, type Rosters } from "./rosters.ts";
@@ -62,6 +63,8 @@ const CLOCK_RATE_MARGIN = 1.1;
 const OVERDUE_MS = 45_000;
 /** How often expired leases are compared with the other arbiters. */
 const REVIEW_MS = 15_000;
+/** How long a request for a lease waits for the holders that may lend their slots. */
+const LEND_MS = 1_000;
 
 interface GrantedLease {
   readonly request: LeaseRequest;
@@ -140,7 +143,11 @@ export class Arbiter {
       this.#failures.set(key, decodeMessage(bytes, { codec: FAILURE, what: "a stored failure" }));
     }
     const { calls, catalog, seats } = options;
-    calls.serve(LEASE, (request, from) => this.#grant(request, from));
+    calls.serve(LEASE, async (request, from) => {
+      const lenders = this.#listLenders(request, from);
+      const lent = lenders.length > 0 ? await this.#borrow(lenders) : [];
+      return await this.#grant(request, from, lent);
+    });
     calls.serve(END, async (release, from) => {
       const failed = await this.#release(release, from);
       const schedule = release.roster && catalog.get(release.schedule);
@@ -199,7 +206,30 @@ export class Arbiter {
     return !(await Promise.all(stored)).some(Boolean) && await learned;
   }
 
-  async #grant(request: LeaseRequest, holder: string): Promise<LeaseResponse> {
+  /** The leases whose slot a member may borrow: to get a fix, or because it has shared the slot since one. */
+  #listLenders({ schedule: name, id, slot }: LeaseRequest, holder: string): HeldLease[] {
+    const { catalog, isUp } = this.#options;
+    const key = leaseKey({ holder, id });
+    const mayBorrow = this.#leases.has(key) || catalog.get(name)?.recovering.includes(holder);
+    if (!mayBorrow || slot === undefined) return [];
+    return this.#listLeases(name)
+      .filter((lease) => lease.key !== key && lease.request.slot === slot && isUp(lease.holder));
+  }
+
+  /** Resolves with the leases whose holders are idle. */
+  async #borrow(leases: readonly HeldLease[]): Promise<HeldLease[]> {
+    const answers = await Promise.all(leases.map(async (lease) => {
+      const answer = await this.#options.calls.call(lease.holder, LEND, lease.request.id, LEND_MS);
+      return answer.ok && answer.response ? [lease] : [];
+    }));
+    return answers.flat();
+  }
+
+  async #grant(
+    request: LeaseRequest,
+    holder: string,
+    lent: readonly HeldLease[],
+  ): Promise<LeaseResponse> {
     const { catalog, seats } = this.#options;
     const key = leaseKey({ holder, id: request.id });
     const schedule = catalog.get(request.schedule);
@@ -211,22 +241,25 @@ export class Arbiter {
     if (!seats.isVoter(schedule)) return refusal;
     this.#expireForgotten(schedule.name);
     void this.#dropReleased(schedule);
-    const all = this.#listLeases(schedule.name).filter((lease) => lease.key !== key);
+    // A lease that was granted again since its holder's promise is a new object, and so counts.
+    const all = this.#listLeases(schedule.name).filter((lease) =>
+      lease.key !== key && !lent.includes(lease)
+    );
     const others = all.filter(({ expired }) => !expired);
     const late = all.filter((lease) => lease.expired && this.#keepsSlot(lease));
     const slots = [...others, ...late].map((lease) => lease.request.slot);
     const { maxFailures = Infinity } = schedule.definition.brakes;
-    const holders = this.#countsFailures(request) ? others : [];
     const known = {
       ...refusal,
       taken: slots.filter((slot) => slot !== undefined).slice(0, SLOTS_MAX),
       failed: this.#failedOrExpired(request),
       reported: this.#reportedFailures(request),
-      holders: holders.slice(0, SCHEDULE_COUNT_MAX).map((lease) => lease.holder),
+      holders: others.slice(0, SCHEDULE_COUNT_MAX).map((lease) => lease.holder),
       late: late.slice(0, SCHEDULE_COUNT_MAX).map((lease) => lease.holder),
     };
     if (this.#released.has({ holder, id: request.id })) return { ...known, isReleased: true };
-    const mayGrant = known.failed.length < maxFailures &&
+    const isHalted = known.failed.length >= maxFailures && !schedule.recovering.includes(holder);
+    const mayGrant = !isHalted &&
       this.#isSlotFree(schedule, request.slot, slots) &&
       this.#leases.size < LEASES_MAX;
     if (!mayGrant) return known;

@@ -1,19 +1,24 @@
 /**
  * The schedules that a node stores: decodes their replicated maps, and joins them by name.
+ *
+ * The record of a deployment decides what its entries mean. A commit makes each stage the current version and
+ * removes the pruned schedules, and an abort withdraws stages, all at once and without new entries. The client
+ * writes the same result into the entries afterwards, since records expire.
  * @module
  */
 import { SCHEDULE_COUNT_MAX } from "../base/limits.ts";
 import type { Entry } from "../cluster/replication/entry.ts";
-import {
-  type ChangeListener,
-  KEYS_MAX,
-  type ReplicatedMap,
-} from "../cluster/replication/replicated_map.ts";
+import { KEYS_MAX, type ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
 import { GossipcheckError } from "../base/errors.ts";
 import type { Log } from "../runtime/runtime.ts";
 import { Controls } from "./controls.ts";
-import { type ScheduleRan, type ScheduleVersion, stagedVersion } from "../status/schedule_model.ts";
+import {
+  committedVersion,
+  type ScheduleRan,
+  type ScheduleVersion,
+  stagedVersion,
+} from "../status/schedule_model.ts";
 import { nameProblem } from "../model/schedule_codec.ts";
 import {
   type Control,
@@ -37,6 +42,7 @@ import {
   type DefinitionVersions,
   sharedDefinition,
   withoutStage,
+  withStageAsPresent,
 } from "./versions.ts";
 import { restoresOriginal } from "../checks/repairs/traits.ts";
 import { isSettled } from "../model/check.ts";
@@ -48,7 +54,7 @@ export interface Schedule {
   readonly name: string;
   /** The replicated entry of the definition. */
   readonly entry: Entry;
-  /** The versions in effect, without a stage that was withdrawn. */
+  /** The versions in effect, without a stage that was committed or withdrawn. */
   readonly versions: DefinitionVersions;
   /** The definition that this node runs if the schedule targets it. */
   readonly definition: Definition;
@@ -60,6 +66,10 @@ export interface Schedule {
   readonly isStaged: boolean;
   /** Whether the entry has a stage that an abort has withdrawn. */
   readonly isWithdrawn: boolean;
+  /** Whether the entry has a stage that a commit has made the current version. */
+  readonly isCommitted: boolean;
+  /** The members that are getting a fix: those of a stage with `isFix`, or of a withdrawn stage. */
+  readonly recovering: readonly string[];
   /** Whether this node cannot read the schedule, and runs a substitute that reports this. */
   readonly isUnreadable?: boolean;
   /** The version that this node reports with its runs. */
@@ -73,6 +83,12 @@ export interface Schedule {
   readonly haltedBy: readonly string[] | undefined;
 }
 
+/** The parts of a schedule that come from other entries than its definition. */
+type ScheduleState = Pick<
+  Schedule,
+  "control" | "controlEntry" | "epoch" | "haltedBy" | "sentRelease"
+>;
+
 /** A new entry of one of the maps, and the schedule before and after it. */
 export interface CatalogChange {
   readonly entry: Entry;
@@ -80,6 +96,8 @@ export interface CatalogChange {
   readonly isLocal: boolean;
   /** The concurrent entry that `entry` replaces. */
   readonly lost: Entry | undefined;
+  /** Whether the entry is not new, and a commit has changed its meaning. */
+  readonly isCommit: boolean;
   readonly before: Schedule | undefined;
   readonly after: Schedule | undefined;
 }
@@ -90,18 +108,22 @@ export interface StageAbort {
   readonly cause?: string | undefined;
 }
 
-/** The aborts of deployments. An abort withdraws a stage without a new entry, which a daemon could not sign. */
-export interface StageAborts {
+/** How deployments have ended, according to their records. */
+export interface DeploymentVerdicts {
   get(deployment: string): StageAbort | undefined;
   isRolledBack(deployment: string, schedule: string): boolean;
+  isFinal(deployment: string, schedule: string): boolean;
+  /** The id of the committed deployment that removes this entry. */
+  findPruner(entry: Entry): string | undefined;
   onChange(listener: () => void): void;
 }
 
-/** The stage of a deployment in a schedule's entry. */
+/** The stage of a deployment in a schedule's entry. A committed removal is a stage without members. */
 export interface DeploymentStage {
   readonly deployment: string;
   readonly nodes: readonly string[];
   readonly isWithdrawn: boolean;
+  readonly isCommitted: boolean;
 }
 
 /** The schedules of one node. */
@@ -114,22 +136,24 @@ export class Catalog {
   readonly #log: Log;
   readonly #self: string;
   readonly #schedules = new Map<string, Schedule>();
-  readonly #aborts: StageAborts | undefined;
+  readonly #verdicts: DeploymentVerdicts;
   readonly #restorations: Restorations;
   readonly #stages = new Map<string, DeploymentStage>();
+  /** The schedules that a commit has removed, until the entries of those removals arrive. */
+  readonly #pruned = new Map<string, Schedule>();
   readonly #listeners: ((change: CatalogChange) => void)[] = [];
 
   /** Opens the maps. Raises `StoreError` and `WireError`. */
   constructor(
-    { replication, log, self, aborts, restorations }: {
+    { replication, log, self, verdicts, restorations }: {
       restorations: Restorations;
       replication: Pick<Replication, "map">;
       log: Log;
       self: string;
-      aborts?: StageAborts;
+      verdicts: DeploymentVerdicts;
     },
   ) {
-    this.#aborts = aborts;
+    this.#verdicts = verdicts;
     this.#log = log;
     this.#restorations = restorations;
     this.#self = self;
@@ -156,28 +180,17 @@ export class Catalog {
       writeRefusal: (entry) => this.#limitRefusal(entry, SCHEDULES_MAX),
     });
     for (const { key } of this.#definitions.entries()) this.#rebuild(key);
-    const changed: ChangeListener = (entry, isLocal, lost) => {
-      const before = this.get(entry.key);
-      this.#rebuild(entry.key);
-      const change = { entry, isLocal, lost, before, after: this.get(entry.key) };
-      for (const listener of this.#listeners) listener(change);
-    };
     for (const map of [this.#halts, this.#controls, this.#renewals, this.#definitions]) {
-      map.onChange(changed);
+      map.onChange((entry, isLocal, lost) => this.#update({ entry, isLocal, lost }));
     }
-    aborts?.onChange(() => {
-      for (const name of [...this.#stages.keys()]) {
-        if (this.#hasNewAbort(name)) changed(this.entry(name)!, false);
+    verdicts.onChange(() => {
+      for (const entry of this.#definitions.entries()) {
+        if (this.#hasNewVerdict(entry)) this.#update({ entry, isLocal: false, lost: undefined });
       }
     });
   }
 
-  /** Whether an abort has withdrawn a deployment's version of a schedule. */
-  isRolledBack(deployment: string, name: string): boolean {
-    return this.#aborts?.isRolledBack(deployment, name) ?? false;
-  }
-
-  /** The stage that a deployment has written into the entry of a schedule, even if it is withdrawn. */
+  /** The stage that a deployment has written into the entry of a schedule, even if it has ended. */
   findStage(name: string): DeploymentStage | undefined {
     return this.#stages.get(name);
   }
@@ -185,7 +198,7 @@ export class Catalog {
   /** The abort that has withdrawn the stage of a schedule, if one has. */
   findAbort(name: string): StageAbort | undefined {
     const stage = this.#stages.get(name);
-    return stage?.isWithdrawn ? this.#aborts?.get(stage.deployment) : undefined;
+    return stage?.isWithdrawn ? this.#verdicts.get(stage.deployment) : undefined;
   }
 
   /** Calls back with each new entry of the maps, except for run requests. */
@@ -255,13 +268,33 @@ export class Catalog {
       "into one that exists";
   }
 
+  #update(cause: Pick<CatalogChange, "entry" | "isLocal" | "lost">): void {
+    const { key: name, hash, value } = cause.entry;
+    const before = this.get(name) ?? (value ? undefined : this.#pruned.get(name));
+    this.#rebuild(name);
+    const isCommit = hash === before?.entry.hash && !!this.#stages.get(name)?.isCommitted;
+    const change = { ...cause, isCommit, before, after: this.get(name) };
+    for (const listener of this.#listeners) listener(change);
+  }
+
   #rebuild(name: string): void {
+    this.#pruned.delete(name);
+    this.#decode(name);
+    const schedule = this.get(name);
+    const deployment = schedule && this.#verdicts.findPruner(schedule.entry);
+    if (schedule === undefined || deployment === undefined) return;
+    this.#schedules.delete(name);
+    this.#pruned.set(name, schedule);
+    this.#stages.set(name, { deployment, nodes: [], isWithdrawn: false, isCommitted: true });
+  }
+
+  #decode(name: string): void {
     const entry = this.#definitions.get(name);
     const before = this.get(name);
     this.#schedules.delete(name);
     const value = entry?.value;
     const isSame = before && !before.isUnreadable && before.entry.hash === entry?.hash &&
-      !this.#hasNewAbort(name);
+      !this.#hasNewVerdict(entry);
     if (!isSame) this.#stages.delete(name);
     if (entry === undefined || value === undefined) return;
     const problem = catchMessage(() => {
@@ -298,39 +331,55 @@ export class Catalog {
     });
   }
 
-  /** Whether a stage was withdrawn since the schedule was built, or a commit has overruled that. */
-  #hasNewAbort(name: string): boolean {
+  /** Whether a record has changed the meaning of an entry since its schedule was built. */
+  #hasNewVerdict(entry: Entry): boolean {
+    const { key: name } = entry;
+    if (this.#schedules.has(name) && this.#verdicts.findPruner(entry) !== undefined) return true;
     const stage = this.#stages.get(name);
-    return stage !== undefined && stage.isWithdrawn !== this.isRolledBack(stage.deployment, name);
+    if (stage === undefined) return false;
+    const now = this.#judgeStage(name, stage);
+    return now.isWithdrawn !== stage.isWithdrawn || now.isCommitted !== stage.isCommitted;
+  }
+
+  #judgeStage(
+    name: string,
+    { deployment, nodes }: Pick<DeploymentStage, "deployment" | "nodes">,
+  ): DeploymentStage {
+    const isWithdrawn = this.#verdicts.isRolledBack(deployment, name);
+    const isCommitted = this.#verdicts.isFinal(deployment, name);
+    return { deployment, nodes, isWithdrawn, isCommitted };
   }
 
   /** Undefined if the entry has only a withdrawn stage. */
   #localView(
     entry: Entry,
     stored: DefinitionVersions,
-  ):
-    | Pick<
-      Schedule,
-      "entry" | "versions" | "definition" | "isStaged" | "isWithdrawn" | "version" | "timetable"
-    >
-    | undefined {
+  ): Omit<Schedule, "name" | keyof ScheduleState> | undefined {
     const { key: name, counter, hash } = entry;
-    const { deployment, nodes = [] } = stored.stage ?? {};
-    const isWithdrawn = deployment !== undefined && this.isRolledBack(deployment, name);
-    if (deployment !== undefined) this.#stages.set(name, { deployment, nodes, isWithdrawn });
+    const { deployment, nodes = [], isFix } = stored.stage ?? {};
+    const stage = deployment === undefined
+      ? undefined
+      : this.#judgeStage(name, { deployment, nodes });
+    if (stage !== undefined) this.#stages.set(name, stage);
+    const { isWithdrawn = false, isCommitted = false } = stage ?? {};
     if (isWithdrawn && stored.present === undefined) return undefined;
-    const versions = isWithdrawn ? withoutStage(stored) : stored;
+    let versions = stored;
+    if (isWithdrawn) versions = withoutStage(stored);
+    if (isCommitted) versions = withStageAsPresent(stored);
     const sent = definitionForMember(versions, this.#self) ?? sharedDefinition(versions);
     const definition = this.#restorations.apply(name, sent);
     const isStaged = versions.stage?.nodes.includes(this.#self) ?? false;
-    const version = isStaged ? stagedVersion({ counter, hash }) : { counter, hash };
+    const shared = isCommitted ? committedVersion({ counter, hash }) : { counter, hash };
+    const version = isStaged ? stagedVersion(shared) : shared;
     return {
-      // Runs compare entries by identity, so a copy ends the runs of the withdrawn version.
-      entry: isWithdrawn ? { ...entry } : entry,
+      // Runs compare entries by identity, so a copy ends the runs of the version before the verdict.
+      entry: versions === stored ? entry : { ...entry },
       versions,
       definition,
       isStaged,
       isWithdrawn,
+      isCommitted,
+      recovering: isWithdrawn || (isFix && !isCommitted) ? nodes : [],
       version,
       timetable: makeTimetable(definition.timing),
     };

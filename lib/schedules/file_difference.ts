@@ -52,16 +52,25 @@ export function compareFiles(
   });
 }
 
-/** All changes of a schedule as the lines of one diff, for a reader who may not have its files. */
-export function listVersionChanges(before: Definition | undefined, after: Definition): string[] {
+/**
+ * All changes of a schedule as the lines of one diff, for a reader who may not have its files. `folders` has the
+ * changed paths of those folders whose lists are known, by check.
+ */
+export function listVersionChanges(
+  before: Definition | undefined,
+  after: Definition,
+  folders: ReadonlyMap<string, ComparedFile> = new Map(),
+): string[] {
   const files = new Set<string | undefined>(
-    after.checks.filter(hasFileContent).map((it) => it.name),
+    [...after.checks.filter(hasFileContent).map((it) => it.name), ...folders.keys()],
   );
   const fields = diffDefinitions(before, after)
     .filter(({ check, name }) => name !== "content" || !files.has(check));
   return [
     ...fields.map((change) => withArtifacts(change, before, after)).flatMap(describeField),
-    ...compareFiles(before?.checks ?? [], after.checks, isConfidential)
+    ...compareFiles(before?.checks ?? [], after.checks, isConfidential).concat([
+      ...folders.values(),
+    ])
       .flatMap(({ head, lines = [] }) => [` ${head}`, ...lines]),
   ];
 }

@@ -10,6 +10,10 @@
  * missed the release. Such a lease keeps its slot, and blocks further repairs as a failed repair does. It
  * halts the schedule only if a majority still has it (`arbiter.ts`). `succession.ts` explains how the
  * arbiters change.
+ *
+ * A member that stays out of service after a failed repair keeps its lease, so that the failure does not spread.
+ * A member that is getting a fix may _borrow_ that slot: each arbiter first asks the holder, which promises to
+ * start no repair without a new grant. A holder that does not answer may be repairing, and lends nothing.
  * @module
  */
 import { REASON_MAX_BYTES, SCHEDULE_COUNT_MAX } from "../base/limits.ts";
@@ -59,7 +63,7 @@ export interface LeaseResponse {
   readonly failed: readonly string[];
   /** The members in `failed` that have reported their failure. */
   readonly reported?: readonly string[];
-  /** The holders of other leases, if failures are counted. */
+  /** The holders of other leases that have not expired. */
   readonly holders?: readonly string[];
   /** Whether the arbiter refuses because the arbiters are changing, or it knows another roster. */
   readonly changing?: boolean;
@@ -122,6 +126,13 @@ export const LEASE: Method<LeaseRequest, LeaseResponse> = {
 /** Asks the holder of an expired lease whether it still has the lease with this id. */
 export const HAS_LEASE: Method<string, boolean> = {
   name: "repair.holds",
+  request: TOKEN,
+  response: boolean,
+};
+
+/** Asks the holder of the lease with this id to lend its slot. It agrees only if it is idle. */
+export const LEND: Method<string, boolean> = {
+  name: "repair.lend",
   request: TOKEN,
   response: boolean,
 };

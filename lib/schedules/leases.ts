@@ -28,6 +28,7 @@ import {
   LEASE_MAX_MS,
   type LeaseRelease,
   type LeaseResponse,
+  LEND,
   type ReleaseResponse,
   SLOTS_MAX,
 } from "./lease_calls.ts";
@@ -82,6 +83,8 @@ export interface Lease extends StoredLease {
   failed: boolean;
   /** The time until which a majority has granted the lease, by this node's monotonic clock. */
   untilMs: number;
+  /** Whether it is only kept after a failure, and no repair uses it or asks for it. */
+  isIdle?: () => boolean;
 }
 
 const STORED_LEASE = row<StoredLease>({
@@ -103,6 +106,8 @@ export interface LeasesOptions extends Runtime {
   readonly targeted: (schedule: Schedule) => number;
   /** Whether a member is alive or suspect. */
   readonly isUp: (name: string) => boolean;
+  /** Whether an arbiter is up, and has the feature `fixStages`. */
+  readonly grantsFixes: (name: string) => boolean;
   readonly calls: PeerCalls;
   readonly records: OpenRecords;
 }
@@ -124,8 +129,8 @@ interface Votes {
 export class Leases {
   readonly #options: LeasesOptions;
   readonly #records: Records;
-  /** The ids of the leases whose release has not begun. */
-  readonly #held = new Set<string>();
+  /** By id: the leases whose release has not begun. */
+  readonly #held = new Map<string, Lease>();
   /** The ids of the leases that have a slot according to the disk. */
   readonly #storedWithSlot = new Set<string>();
   /** By arbiter, from an unanswered release until the next answer. */
@@ -145,11 +150,20 @@ export class Leases {
       ...decodeMessage(bytes, { codec: STORED_LEASE, what: "a stored lease" }),
       untilMs: -Infinity,
     }));
-    for (const { id, slot } of this.restored) {
-      this.#held.add(id);
-      if (slot !== undefined) this.#storedWithSlot.add(id);
+    for (const lease of this.restored) {
+      this.#held.set(lease.id, lease);
+      if (lease.slot !== undefined) this.#storedWithSlot.add(lease.id);
     }
     options.calls.serve(HAS_LEASE, (id) => this.#held.has(id));
+    options.calls.serve(LEND, (id) => this.#lend(id));
+  }
+
+  #lend(id: string): boolean {
+    const lease = this.#held.get(id);
+    if (!lease?.isIdle?.()) return false;
+    // The next repair must ask the arbiters, which refuse while the borrower repairs.
+    lease.untilMs = -Infinity;
+    return true;
   }
 
   /**
@@ -202,7 +216,7 @@ export class Leases {
         failed: false,
         untilMs: -Infinity,
       };
-      this.#held.add(lease.id);
+      this.#held.set(lease.id, lease);
       this.#store(lease);
       const { block, votes } = await this.#request(schedule, lease, repairMs);
       if (block === undefined) {
@@ -210,7 +224,11 @@ export class Leases {
         return lease;
       }
       void this.release(lease);
-      free = free.filter((other) => other !== slot && !votes.taken.has(other));
+      // Only a request for a taken slot shows whether it can be borrowed.
+      const mayBorrow = schedule.recovering.includes(this.#options.self);
+      const untried = free.filter((other) => other !== slot);
+      const untaken = untried.filter((other) => !votes.taken.has(other));
+      free = mayBorrow && untaken.length === 0 ? untried : untaken;
       const mayFindSlot = block.why === "no_lease" && votes.taken.size > 0 && free.length > 0;
       if (!mayFindSlot || attempt === SLOT_ATTEMPTS) return block;
     }
@@ -228,7 +246,7 @@ export class Leases {
     // An earlier session has released this lease, but could not store that. Its id is never granted again.
     const ending = this.release({ ...lease });
     lease.id = this.#makeId();
-    this.#held.add(lease.id);
+    this.#held.set(lease.id, lease);
     this.#store(lease);
     await ending;
     return (await this.#request(schedule, lease, repairMs)).block;
@@ -342,7 +360,9 @@ export class Leases {
       const roster = rosters.current(schedule);
       const sentMs = clock.nowMs();
       const votes = await this.#collectVotes(schedule, roster, lease, durationMs);
-      const block = this.#failureBlock(schedule, lease, votes);
+      const block = this.#isExempt(schedule, roster)
+        ? undefined
+        : this.#failureBlock(schedule, lease, votes);
       if (block !== undefined) return { block, votes };
       if (votes.granted >= quorumSize(roster.seats)) {
         lease.untilMs = Math.max(lease.untilMs, sentMs + durationMs);
@@ -352,12 +372,28 @@ export class Leases {
         const isQueued = votes.taken.size > votes.late.size;
         return { block: { ...slotsKeptBlock(schedule, votes.late), isQueued }, votes };
       }
-      if (votes.taken.size > 0) return { block: slotsTakenBlock(), votes };
+      if (votes.taken.size > 0) return { block: this.#explainTaken(schedule, votes), votes };
       if (!votes.changing || clock.nowMs() >= deadlineMs) {
         return { block: noQuorumBlock(roster, votes.problem), votes };
       }
       await new Promise<void>((resolve) => timers.after(CHANGE_POLL_MS, resolve));
     }
+  }
+
+  /** Whether `-max-failures` does not apply, because this member is getting a fix. */
+  #isExempt({ recovering }: Schedule, { seats }: Roster): boolean {
+    const { self, grantsFixes } = this.#options;
+    const able = seats.filter(({ name }) => grantsFixes(name));
+    return recovering.includes(self) && able.length >= quorumSize(seats);
+  }
+
+  /** An operator who waits for a deployment must not learn of a dead holder only when its lease expires. */
+  #explainTaken({ isStaged, isWithdrawn }: Schedule, { holders }: Votes): RepairBlock {
+    const [down] = [...holders].filter((name) => !this.#options.isUp(name)).sort();
+    if (down === undefined || !(isStaged || isWithdrawn)) return slotsTakenBlock();
+    const reason = `${down} is down, and may still be repairing (-max-repairing); ` +
+      `if it is switched off, "gcheck forget ${down}" frees its lease`;
+    return { ...slotsTakenBlock(), reason };
   }
 
   /** Returns the block that `-max-failures` imposes, if any. */

@@ -27,6 +27,9 @@ import { changeMs } from "./timing.ts";
 /** The guard of a drain whose schedule was removed before this session. */
 const LOST_GUARD: Guard = { schedule: "", timeoutMs: 0 };
 
+/** A deployment has this long to stop after it has broken a member, before the rest of that stage may go on. */
+const VERDICT_MS = 30_000;
+
 /** What a `RepairDrain` needs of its node. */
 export interface DrainHost extends ChangeHost {
   /**
@@ -56,6 +59,8 @@ export class RepairDrain {
   /** Present while the member waits after the end of its drain. */
   #returning: Promise<void> | undefined;
   #isSettling = false;
+  /** When a repair last took this member from service to a failure, and the hash of the entry at that time. */
+  #harm: { readonly atMs: number; readonly entry: string | undefined } | undefined;
   /** The number of actions that have asked for the drain. */
   #asked = 0;
   /** The actions of this drain that may have changed the host. An earlier session counts as one. */
@@ -93,6 +98,13 @@ export class RepairDrain {
   /** Whether this node is drained for repairs of the schedule that have not been judged yet. */
   get isChanging(): boolean {
     return isUnderWay(this.#drain);
+  }
+
+  /** Whether this member stays drained after a failure, which the current stage has not caused just now. */
+  hasSettledFailure({ entry, isStaged }: Schedule): boolean {
+    if (this.#drain?.state !== "failed") return false;
+    if (!isStaged || this.#harm?.entry !== entry.hash) return true;
+    return this.#host.clock.nowMs() - this.#harm.atMs >= VERDICT_MS;
   }
 
   get #drain(): StoredDrain | undefined {
@@ -188,7 +200,7 @@ export class RepairDrain {
     const before = this.#kept;
     this.#kept = lease.keep();
     before?.end();
-    const error = await this.#change().drain();
+    const error = await this.#change().drain({ isOut: service.drain?.state === "failed" });
     if (error === undefined) return undefined;
     if (this.#drain === undefined) this.#releaseLease();
     return refuse(error);
@@ -229,7 +241,11 @@ export class RepairDrain {
   }
 
   async #end(found: string | undefined): Promise<void> {
+    const { active, clock } = this.#host;
     const change = this.#change();
+    if (found !== undefined && this.#drain?.failure === undefined) {
+      this.#harm = { atMs: clock.nowMs(), entry: active(this.#name)?.entry.hash };
+    }
     const { failure } = await change.end({ failure: found, isChanged: this.#changes > 0 });
     if (failure !== undefined) return;
     await change.awaitReturn();

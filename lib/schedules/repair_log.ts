@@ -195,6 +195,11 @@ export class RepairLog {
     return { why: "back_off", reason };
   }
 
+  /** Whether a deployment, or its rollback, has yet to make its first repair of a check. */
+  isRequested(schedule: Schedule, check: string): boolean {
+    return isRequested(schedule, this.#current(schedule, check));
+  }
+
   /** Whether a repair of a schedule has started and not ended. */
   isRunning(name: string): boolean {
     return this.#histories.values().some(({ schedule, running }) => schedule === name && running);

@@ -72,6 +72,8 @@ export class Runs {
   #keptResults: readonly CheckResult[] | undefined;
   #isRecovered = false;
   #last: RunProgress | undefined;
+  /** The entry of the last run that has ended. */
+  #triedEntry: Schedule["entry"] | undefined;
   /** The secrets of the last run. */
   #lastSecrets: RunSecrets | undefined;
   readonly #secretWait: SecretWait;
@@ -88,7 +90,7 @@ export class Runs {
     for (const { check, found } of interrupted) this.#undecided.acting.set(check.name, found);
     const rebooted = interrupted.find(({ check, hasRebooted }) => hasRebooted && check.recheckMs);
     const lease = host.leases.keep(name, rebooted?.check.name);
-    const shared = new SharedLease(host.leases);
+    const shared = this.#shareLease();
     this.#kept = lease && shared.keep(lease);
     this.#drain = new RepairDrain(name, host, () => this.#decided(), () => {
       const held = lease ??
@@ -143,7 +145,7 @@ export class Runs {
     const kept = this.#kept ?? this.#drain.kept;
     if (kept?.lease.epoch === schedule.epoch) return kept.shared.user(schedule);
     const of = `${schedule.entry.hash} ${schedule.epoch}`;
-    if (this.#lease?.of !== of) this.#lease = { of, shared: new SharedLease(this.#host.leases) };
+    if (this.#lease?.of !== of) this.#lease = { of, shared: this.#shareLease() };
     return this.#lease.shared.user(schedule);
   }
 
@@ -165,6 +167,20 @@ export class Runs {
     schedule: Schedule,
   ): Promise<Pick<RepairBlock, "isQueued" | "isLastServer"> | undefined> {
     return this.#drain.findRefusal(schedule);
+  }
+
+  #shareLease(): SharedLease {
+    return new SharedLease(this.#host.leases, () => this.#isIdle());
+  }
+
+  /** Whether this member has tried the current version, and only stays out of service after a failure. */
+  #isIdle(): boolean {
+    const schedule = this.#host.active(this.#name);
+    if (schedule === undefined || this.#triedEntry !== schedule.entry) return false;
+    if (!this.#isRecovered || this.#host.repairs.isRunning(this.#name)) return false;
+    if (this.#drain.kept !== undefined) return this.#drain.hasSettledFailure(schedule);
+    // The lease was kept across a reboot. In a stage, the services may still be starting.
+    return this.#keptResults !== undefined && !schedule.isStaged;
   }
 
   /** The newest results; undefined while a check or a repair is still running. */
@@ -200,6 +216,7 @@ export class Runs {
     });
     await this.#prepare(run, { ...options, secrets }, publication).run(signal);
     if (catalog.get(this.#name) === undefined) repairs.update(this.#name, undefined, []);
+    if (catalog.get(this.#name)?.entry === schedule.entry) this.#triedEntry = schedule.entry;
     publication.finish();
     const last = this.#last!;
     if (run.leavesChecks(last) || last.isEarly && rerunsAfterRepair(last.schedule)) {

@@ -10,11 +10,14 @@ import type { RepairBlock } from "./repair_log.ts";
 /** Acquires a lease for its first user, extends it for the others, and releases it after the last. */
 export class SharedLease {
   readonly #leases: Leases;
-  readonly #users = new Set<object>();
+  readonly #isIdle: () => boolean;
+  readonly #users = new Set<LeaseUser | RetainedLease>();
   #lease: Lease | undefined;
   #lastCall: Promise<RepairBlock | undefined> = Promise.resolve(undefined);
 
-  constructor(leases: Leases) {
+  /** `isIdle` says whether the member keeps its lease only because a repair has failed. */
+  constructor(leases: Leases, isIdle: () => boolean) {
+    this.#isIdle = isIdle;
     this.#leases = leases;
   }
 
@@ -39,10 +42,11 @@ export class SharedLease {
     const share: RetainedLease = { lease, shared: this, end: () => this.#end(share) };
     this.#lease = lease;
     this.#users.add(share);
+    lease.isIdle = () => this.#users.values().every((user) => "shared" in user) && this.#isIdle();
     return share;
   }
 
-  #end(user: object): void {
+  #end(user: LeaseUser | RetainedLease): void {
     if (!this.#users.delete(user) || this.#users.size > 0) return;
     if (this.#lease) void this.#leases.release(this.#lease);
     this.#lease = undefined;

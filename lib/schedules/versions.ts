@@ -18,6 +18,7 @@ import {
   mapped,
   optional,
   row,
+  trailing,
 } from "../base/msgpack_codec.ts";
 import { MEMBER, TOKEN } from "../model/schedule_codec.ts";
 import { withStagedSettings } from "../model/schedule_settings.ts";
@@ -37,6 +38,8 @@ export interface StagedVersion {
   readonly nodes: readonly string[];
   /** The id of the deployment that the stage belongs to. Its members can then undo their changes. */
   readonly deployment?: string | undefined;
+  /** Whether it replaces a version that has failed. Those failures then do not block its members' repairs. */
+  readonly isFix?: boolean | undefined;
 }
 
 /** The value of an entry in `DEFINITIONS`. It has `present`, `stage` or both. */
@@ -72,6 +75,7 @@ const EXTENSION = optional(row<Extension>({
     definition: mapped(ENCODED, { read: decodeDefinition, write: encodeDefinition }),
     nodes: list(MEMBER),
     deployment: optional(TOKEN),
+    isFix: trailing(boolean),
   })),
   isRollback: optional(boolean),
   isFirst: optional(boolean),
@@ -150,6 +154,14 @@ export function withoutStage(
   { present, previous, previousNumber }: DefinitionVersions,
 ): DefinitionVersions {
   return { present, previous, previousNumber, isRollback: true };
+}
+
+/** The versions after the commit of a stage. */
+export function withStageAsPresent(
+  { present, presentNumber, stage }: DefinitionVersions,
+): DefinitionVersions {
+  const previous = present && encodeDefinition(present);
+  return { present: stage!.definition, previous, previousNumber: presentNumber };
 }
 
 /** Encodes the versions, packed if they are large. Drops `previous` if it does not fit. Raises `UsageError`. */

@@ -57,11 +57,14 @@ const FAILED_ROLLBACKS: Readonly<Partial<Record<State, string>>> = {
 
 /** The state of a deployment. */
 export function labelDeployment(
-  record: Pick<DeploymentRecord, "outcome" | "ending" | "shortfall" | "rollback">,
+  record: Pick<DeploymentRecord, "outcome" | "ending" | "shortfall" | "rollback" | "cause">,
 ): DeploymentLabel {
   const { outcome, ending, shortfall, rollback } = record;
   if (outcome === "deployed" && shortfall) return SHORTFALLS[shortfall];
   const state = ending ?? outcome;
+  if (state === "abandoned" && record.cause !== undefined) {
+    return { label: "stopped", tone: "fail" };
+  }
   const label = rollback ? FAILED_ROLLBACKS[state] : undefined;
   return label ? { label, tone: "fail" } : LABELS[state];
 }
@@ -93,6 +96,11 @@ export function hasDeploymentEnded(
 export function listAftermath(record: DeploymentRecord): string[] {
   const { outcome, ending, not_recovered = [], not_rolled_back = [], schedules } = record;
   if (outcome === "abandoned" && ending === undefined) {
+    if (record.cause !== undefined) {
+      return [
+        "the members that it has fixed keep its version: remove the cause, and repeat the command",
+      ];
+    }
     return ["its client is gone, and not all members get its changes: repeat the command"];
   }
   const kept = schedules.filter(({ state }) => state === "deployed" || state === "staged");

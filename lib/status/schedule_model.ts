@@ -123,6 +123,16 @@ export function stagedVersion({ counter, hash }: ScheduleVersion): ScheduleVersi
   return { counter, hash: hash + STAGED_MARK };
 }
 
+/** The version that all members run from the commit of a stage until the entry that follows it. */
+export function committedVersion({ counter, hash }: ScheduleVersion): ScheduleVersion {
+  return { counter, hash: `${hash}=` };
+}
+
+/** Whether a version is a `committedVersion`. */
+export function isCommittedVersion({ hash }: ScheduleVersion): boolean {
+  return hash.endsWith("=");
+}
+
 /** Whether a run was of a version that was being rolled out. */
 export function isStagedVersion({ hash }: ScheduleVersion): boolean {
   return hash.endsWith(STAGED_MARK);

@@ -15,7 +15,7 @@ import { within } from "../../runtime/on_abort.ts";
 import { AbsenceTimer, describeLoss } from "../absences.ts";
 import { findExcuse } from "./excuses.ts";
 import { INSPECTION_INTERVAL_MS } from "./rounds.ts";
-import { describeCause } from "../cause.ts";
+import { describeCause, listFailing } from "../cause.ts";
 
 /** How long the members judge after the last change. */
 export const UNATTENDED_MS: number = 10 * 60_000;
@@ -106,7 +106,11 @@ export class UnattendedGuard {
     log.write("warn", "deployment_aborted", `rolling back an abandoned deployment: ${cause}`, {
       id,
     });
-    await store.abort(id, { cause, rolledBack: listRolledBack(deployment, decision.from) });
+    await store.abort(id, {
+      failing: listFailing(decision.failures),
+      cause,
+      rolledBack: listRolledBack(deployment, decision.from),
+    });
   }
 
   /** The report of this member; undefined if it is neither changed nor an observer. */

@@ -24,6 +24,10 @@ export interface DeploymentHost extends Pick<Runtime, "clock" | "timers" | "rand
   readonly catalog: Catalog;
   readonly versions: Pick<ReplicatedMap, "get">;
   readonly origins: Pick<ReplicatedMap, "get">;
+  /** Reads the encoded list of an artifact's files. Absent without a state directory. */
+  readonly artifacts:
+    | { list(artifact: { list: string }, signal: AbortSignal): Promise<Uint8Array> }
+    | undefined;
   readonly schedules: Pick<
     Schedules,
     | "findActive"

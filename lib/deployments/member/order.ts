@@ -2,7 +2,8 @@
  * Keeps the order of a deployment's file where no client enforces it:
  * - A member that was down or is new gets all versions at once. It applies each after the earlier ones.
  * - An abort withdraws all stages at once. A rollback waits for the rollbacks of the earlier schedules, also
- *   on other members, so that a database has its old password before its clients restart.
+ *   on other members, so that a database has its old password before its clients restart. Members that take
+ *   turns also wait for the failing ones.
  * - A schedule that the deployment is going to remove must not revert what its successor writes.
  * @module
  */
@@ -18,6 +19,7 @@ import { type Deployment, type DeploymentStep, digestVersion, findStepIndex } fr
 import type { GuardParts } from "./guard.ts";
 import { type DeploymentHost, sleep } from "./host.ts";
 import type { RecentRuns } from "./recent_runs.ts";
+import { sortByFile } from "../rollback_order.ts";
 
 /** The longest wait of a rollback for the earlier ones. One of them may itself need this one. */
 const ROLLBACK_WAIT_MS = 30_000;
@@ -108,7 +110,7 @@ export class StepOrder {
     const listing = this.#host.store.all().flatMap((deployment) => {
       const index = findStepIndex(deployment, name);
       const isSent = index >= 0 && !deployment.rolledBack.includes(name);
-      return isSent ? { deployment, index, step: deployment.steps[index]! } : [];
+      return isSent ? { deployment, step: deployment.steps[index]! } : [];
     });
     const isReplaced = listing.some(({ deployment, step }) =>
       step.to === undefined && step.counter === entry.counter && this.#isStagedHere(deployment)
@@ -116,19 +118,29 @@ export class StepOrder {
     if (isReplaced) return "an unfinished deployment is going to remove the schedule";
     const digest = digestVersion(definition);
     if (this.#applied.get(name) === digest || !runsAtOnce(definition)) return undefined;
-    const { deployment, index } =
+    const { deployment } =
       listing.find(({ deployment: { state }, step }) =>
         step.to === digest && (state === "committed" || state === "aborted")
       ) ?? {};
     // A repeated deploy of the same files lists every step as unchanged, also for a member that missed both.
     const changing = listing.find(({ step }) => step.to === digest && step.isChanged)?.deployment;
     const changedWith = changing?.steps.filter(({ isChanged }) => isChanged) ?? [];
-    const awaited = deployment?.steps.slice(0, index).find((step) => {
+    if (deployment === undefined) return undefined;
+    const steps = this.#orderSteps(deployment);
+    const awaited = steps.slice(0, findStepIndex({ steps }, name)).find((step) => {
       const hasNewVersion = step.isChanged ||
         changedWith.some((it) => it.schedule === step.schedule && it.to === step.to);
       return this.#isDue(deployment, step, hasNewVersion);
     });
     return awaited && `it waits for schedule ${awaited.schedule}, which was deployed before it`;
+  }
+
+  /** The reverse order of a rollback suits only a member that has something to take back. */
+  #orderSteps({ steps, isRollback }: Deployment): readonly DeploymentStep[] {
+    const { schedules, store } = this.#host;
+    const isNew = ({ schedule }: DeploymentStep) =>
+      runsAtOnce(schedules.findActive(schedule)?.definition) && !this.#applied.has(schedule);
+    return isRollback && steps.some(isNew) ? sortByFile(store.all(), steps) : steps;
   }
 
   #isStagedHere({ id, steps }: Deployment): boolean {
@@ -145,7 +157,7 @@ export class StepOrder {
     if (to === undefined || rolledBack.includes(name)) return false;
     const schedule = schedules.findActive(name);
     const isInTransit = (catalog.entry(name)?.counter ?? 0) < counter + Number(isChanged) ||
-      catalog.findStage(name)?.deployment === id && !schedule?.isStaged;
+      (catalog.get(name)?.versions.stage?.deployment === id && !schedule?.isStaged);
     if (isInTransit) return this.#host.store.silentForMs(id) < TRANSIT_MS;
     if (!schedule || !runsAtOnce(schedule.definition) || schedule.control.paused) return false;
     const state = this.#runs.readPhase(schedule);
@@ -161,20 +173,32 @@ export class StepOrder {
     );
   }
 
-  /** Resolves when the schedules before this one are rolled back, or have had their time. */
+  /** Resolves when the rollbacks that come before this one have ended, or have had their time. */
   async awaitEarlierRollbacks(id: string, name: string): Promise<void> {
-    const { catalog, store, clock, members } = this.#host;
-    const { rolledBack = [] } = store.get(id) ?? {};
+    const { catalog, store, members, schedules } = this.#host;
+    const { rolledBack = [], failing = [] } = store.get(id) ?? {};
+    const listStaged = (schedule: string) => catalog.findStage(schedule)?.nodes ?? [];
     const earlier = rolledBack.slice(0, Math.max(0, rolledBack.indexOf(name)));
-    if (earlier.length === 0) return;
-    const others = earlier.flatMap((other) =>
-      catalog.findStage(other)?.nodes.slice(0, ASKED_MAX) ?? []
-    );
-    const nodes = [...new Set([members.self, ...others])];
+    const others = earlier.flatMap((other) => listStaged(other).slice(0, ASKED_MAX));
+    await this.#awaitRollbacks(id, earlier, [...new Set([members.self, ...others])]);
+    const takesTurns = catalog.get(name)?.definition.brakes.maxRepairing !== undefined;
+    const isServing = !failing.includes(members.self) && schedules.findDrain(name) === undefined;
+    if (!takesTurns || !isServing) return;
+    const urgent = failing.filter((node) => listStaged(name).includes(node));
+    await this.#awaitRollbacks(id, [name], urgent.slice(0, ASKED_MAX));
+  }
+
+  async #awaitRollbacks(
+    id: string,
+    names: readonly string[],
+    nodes: readonly string[],
+  ): Promise<void> {
+    const { clock } = this.#host;
+    if (names.length === 0) return;
     for (const deadlineMs = clock.nowMs() + ROLLBACK_WAIT_MS; clock.nowMs() < deadlineMs;) {
       const answers = await this.#ask(nodes, { id, isChanged: true });
       const isOpen = answers.flatMap(({ report }) => report?.schedules ?? []).some((each) =>
-        earlier.includes(each.schedule) && (each.isStaged || each.rollback?.state === "pending")
+        names.includes(each.schedule) && (each.isStaged || each.rollback?.state === "pending")
       );
       if (!isOpen) return;
       await sleep(this.#host, POLL_MS);

@@ -35,7 +35,7 @@ import {
   INSPECT,
   SEAL,
 } from "../../../lib/schedules/arbiter_calls.ts";
-import { END, HAS_LEASE, LEASE } from "../../../lib/schedules/lease_calls.ts";
+import { END, HAS_LEASE, LEASE, LEND } from "../../../lib/schedules/lease_calls.ts";
 import { FAILED_CHANGE } from "../../../lib/schedules/blocked_changes.ts";
 import { STORED_ROSTER } from "../../../lib/schedules/rosters.ts";
 import { makeTimetable } from "../../../lib/schedules/timing.ts";
@@ -171,6 +171,7 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
     (undone) => encodeMessage(FAILED_CHANGE, undone),
   ),
   call(HAS_LEASE, "5f0c2a91", true),
+  call(LEND, "5f0c2a91", true),
   call(AGES, ["5f0c2a91"], [{ id: "5f0c2a91", ageMs: 9, isExact: true }]),
   call(PUBLISH, publication, true),
   call(RELAY, { collector: "a", member: "b", publication }, true),

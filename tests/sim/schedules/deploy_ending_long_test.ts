@@ -73,20 +73,6 @@ Deno.test("an abandoned deployment ends when apply replaces its stage", async ()
   assertMatch(await show(site), /: continued\n[^]*ending: replaced\n/);
 });
 
-Deno.test("a commit is not called deployed while a new member would get the old version", async () => {
-  using site = await installed();
-  const deploy = await site.deploy({ app: app("two") }, "-stage-delay 5s");
-  await deploy.printed(/deployed to|watching/);
-  const { replication } = site.world.daemons[0].daemon;
-  const isCommit = ({ value }) => new TextDecoder().decode(value).includes("committed");
-  replication.find("deployments").onChange((entry) => isCommit(entry) && deploy.interrupt());
-  await site.world.pass(50_000);
-  const { outcome, schedules: [{ state }], id } = await newest(site);
-  assertEquals([outcome, state, site.summaries()], ["abandoned", "staged", []]);
-  await site.run("deploy fleet.json");
-  assertMatch(await site.run(`deployments ${id}`), /^deployment \w+: deployed/);
-});
-
 for (const moment of ["at once", "later"]) {
   for (const secret of [false, true]) {
     Deno.test(`the cause of a crash ${moment}, with secret: ${secret}`, async () => {

@@ -17,7 +17,7 @@ Deno.test("a change that fails at once touches only the canary, and stops the la
   assertMatch(text, /\nnot rolled back on n\d: check migration: run: repair migration\n/);
   assertStringIncludes(
     text,
-    "these schedules stay deployed: base\nnot deployed: last\nDeploy failed.\n",
+    "these schedules stay deployed: base\nnot deployed: last\nnext: correct the cause, and repeat the command\nDeploy failed.\n",
   );
   assertEquals(states(lab), Array(3).fill("one one/one one"));
   assertEquals([touched(lab).length, lab.texts("/srv/other")], [1, Array(3).fill(undefined)]);
@@ -139,7 +139,7 @@ Deno.test("each schedule ends before the next begins, and a cron schedule is onl
   for (const name of ["db", "app", "night"]) files[`${name}.json`] = repaired(name);
   for (const member of world.daemons) member.break("db", "app", "night");
   world.daemons[0].machine.repairMs = () => 20_000;
-  assertStringIncludes(await run("deploy fleet.json"), "schedule night stored, version 1");
+  assertStringIncludes(await run("deploy fleet.json"), "schedule night stored, version 2");
   assertEquals([world.repairs.map(({ check }) => check), mostAtOnce(world.repairs)], [
     ["db", "app"],
     1,

@@ -8,6 +8,7 @@ import {
 } from "@std/assert";
 import { fleetOf, managed, startHosts, withSecret } from "./deploy_lab.ts";
 import { check } from "../simulator/daemons.ts";
+import { decodeVersions } from "../../../lib/schedules/versions.ts";
 
 const TERMINAL = { context: { interactive: true, confirm: () => Promise.resolve(true) } };
 
@@ -121,7 +122,7 @@ Deno.test("a rollback in the middle of a commit leaves one password in use", asy
   lab.files.password = "second-password";
   const interruption = new AbortController();
   const findStage = (name) =>
-    lab.world.daemons[0].daemon.schedules.list().find((each) => each.name === name).stage;
+    decodeVersions(lab.world.daemons[0].daemon.replication.find("schedules").get(name).value).stage;
   await lab.start("deploy fleet.json", { context: { interrupted: interruption.signal } });
   for (let ms = 0; ms < 10_000 && (findStage("db") || !findStage("app")); ms += 2) {
     await lab.world.pass(2);

@@ -2,7 +2,7 @@
  * Aborts the deployment that this client runs.
  * @module
  */
-import { quoteCulprit } from "../../../deployments/cause.ts";
+import { listFailing, quoteCulprit } from "../../../deployments/cause.ts";
 import type { DeployFailure } from "../../../deployments/next.ts";
 import { promotesSecret } from "../../../deployments/record.ts";
 import type { Recovery } from "../../../deployments/recovery.ts";
@@ -60,7 +60,12 @@ async function rollBack(
   const reach = { step: turn, changed: steps.flatMap(({ record }) => record.reached) };
   const quotes = quoteCulprit(failures);
   for (const line of quotes.log ?? []) printProgress(session.context, `  | ${line}`);
-  const recoveries = await abortDeployment(session, { from, cause, quotes });
+  const recoveries = await abortDeployment(session, {
+    from,
+    cause,
+    quotes,
+    failing: listFailing(failures),
+  });
   const unrecovered = await findUnrecovered(transaction, recoveries, reach);
   // If the rollback has not ended the failure of another schedule, an earlier step has caused it.
   const blamesEarlier = unrecovered.some(({ schedule = "" }) =>

@@ -34,6 +34,7 @@ import { recordOrigins } from "../schedules/origins.ts";
 import { explainSlowRequests } from "./slow_requests.ts";
 import { judgeRollback } from "../../../deployments/outcome.ts";
 import { shortenId } from "../../../deployments/record.ts";
+import { completeRollbacks } from "./rollback_repeat.ts";
 
 /** Two clients that have begun at once try again within this time. */
 const COLLISION_MS = 5_000;
@@ -74,9 +75,8 @@ async function deploy(context: CommandContext, first: FileComparison): Promise<n
     if (await awaitOtherClients(context, names)) continue;
     try {
       const record = await planAndRun(context, compared);
-      const rollback = compared.file.rollback !== undefined;
       printOutput(context, {
-        text: (options) => endText(record, options, { rollback }),
+        text: (options) => endText(record, options, compared.file),
         document: record,
       });
       return EXIT_STATUSES[record.result];
@@ -119,6 +119,7 @@ async function planAndRun(context: CommandContext, shown: FileComparison): Promi
     cluster: compared.facts,
     signer: compared.signer,
   });
+  if (result === "deployed") await completeRollbacks(context, compared);
   const { deployment: stored } = deployment;
   return {
     result,
@@ -137,12 +138,14 @@ async function endLeftovers(
   context: CommandContext,
   { edits, signer }: FileComparison,
 ): Promise<DeployedScheduleRecord[]> {
-  const staged = edits.map(({ plan }) => plan).filter(({ versions }) => versions.stage?.deployment);
+  const plans = edits.map(({ plan }) => plan);
   const records: DeployedScheduleRecord[] = [];
-  for (
-    const { deployment, isLive } of staged.length > 0 ? await readOpenDeployments(context) : []
-  ) {
-    const own = staged.filter(({ versions }) => versions.stage!.deployment === deployment.id);
+  for (const { deployment, isLive, entries } of await readOpenDeployments(context)) {
+    const staged = entries.filter(({ hasStage }) => hasStage).map(({ schedule }) => schedule);
+    // A commit may have left only a removal, whose schedule is in no plan.
+    const isCommitted = deployment.state === "committed" && staged.length > 0;
+    const names = isCommitted ? entries.map(({ schedule }) => schedule) : staged;
+    const own = plans.filter(({ name }) => names.includes(name));
     const withdrawn = own.filter((plan) => !hasNewDefinition(plan)).map(({ name }) => name);
     if (own.length > 0 && isLive) throw new DeploymentCollision();
     if (own.length === 0 || withdrawn.length === 0 && deployment.state === "running") continue;

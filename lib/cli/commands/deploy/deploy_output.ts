@@ -21,6 +21,7 @@ import { findProgress, type MemberAnswer } from "../../../deployments/report.ts"
 import { describeNames } from "../../../status/name_list.ts";
 import { KEPT_DAYS } from "../../../checks/repairs/archive.ts";
 import { describeFailedRollback, labelDeployment } from "../../../status/deployment_story.ts";
+import type { FleetFile } from "../schedules/apply.ts";
 
 /** Without `-v`, a line names at most this many things that stay on a member. */
 const SUBJECTS_MAX = 10;
@@ -72,11 +73,14 @@ export function failureText(
 
 /** The final text of `deploy`: rollbacks, skipped members and schedules, and the summary line. */
 export function endText(
-  { result, deployment, ending, plan, schedules }: DeployRecord,
+  record: DeployRecord,
   options: TextOptions,
-  { rollback }: { readonly rollback: boolean },
+  file: FleetFile,
 ): string {
-  if (result === "refused" || result === "deployed" && plan.empty) return "";
+  const { result, deployment, ending, plan, schedules } = record;
+  const rollback = file.rollback !== undefined;
+  const isIdle = result === "deployed" && plan.empty && !file.repeats?.length;
+  if (result === "refused" || isIdle) return "";
   const rollbacks = schedules.map((each, index) => {
     const { schedule, rollback_failures: failures = [], not_rolled_back: lasting = [] } = each;
     if (each.result !== "rolled_back") return failureText("not rolled back", lasting, options);
@@ -133,14 +137,37 @@ export function endText(
     ...schedules.flatMap((each, at) => describeLeavers(each, plan.schedules[at]!, options) ?? []),
     ...result === "deployed" ? [] : list("these schedules stay deployed", select("deployed")),
     ...list("not deployed", select("skipped")),
+    ...result === "deployed" ? [] : [adviseNext(record, file)],
   ];
+  const command = rollback ? "Rollback" : "Deploy";
   const [summary, style] = result === "deployed"
-    ? ["Deploy complete.", "green"] as const
+    ? [`${command} complete.`, "green"] as const
     : result === "failed"
-    ? ["Deploy failed.", "red"] as const
-    : ["Deploy incomplete.", "yellow"] as const;
+    ? [`${command} failed.`, "red"] as const
+    : [`${command} incomplete.`, "yellow"] as const;
   return rollbacks.join("") + linesText(notes, options) +
     `${paint(summary, { style, color: options.color })}\n`;
+}
+
+/** The next command after a deployment that has failed, or is incomplete. */
+function adviseNext({ result, ending, plan, schedules }: DeployRecord, file: FleetFile): string {
+  if (file.rollback !== undefined) {
+    return 'next: remove the cause and repeat the command; to go further back, give -to ID from "gcheck deployments"';
+  }
+  if (ending === "not_recovered") {
+    return 'next: see what still fails with "gcheck status", and deploy a fix';
+  }
+  if (result === "incomplete") {
+    return 'next: see what is missing with "gcheck status", and then repeat the command';
+  }
+  const index = schedules.findIndex(({ failures }) => failures.length > 0);
+  const { schedule, change } = plan.schedules[index] ?? {};
+  const { checks = [] } = file.wanted.find(({ draft }) => draft.name === schedule)?.draft ?? {};
+  if (change === "added" && checks.every(({ action }) => action === undefined)) {
+    return "deploy keeps only checks that pass: to monitor ones that fail, use " +
+      `"gcheck schedule add ${schedule} -file FILE -every 5m"`;
+  }
+  return "next: correct the cause, and repeat the command";
 }
 
 function describeNotPassing(

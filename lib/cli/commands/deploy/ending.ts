@@ -6,11 +6,20 @@
 import { UsageError } from "../../../base/errors.ts";
 import type { Recovery } from "../../../deployments/recovery.ts";
 import { describeRollbackWait, readRecovery } from "../../../deployments/rollback_reports.ts";
-import { CAUSE_MAX_BYTES, listRolledBack, promotesSecret } from "../../../deployments/record.ts";
+import {
+  CAUSE_MAX_BYTES,
+  type Deployment,
+  listRolledBack,
+  promotesSecret,
+} from "../../../deployments/record.ts";
 import { findProgress } from "../../../deployments/report.ts";
-import { encodeDefinition } from "../../../schedules/definition.ts";
+import { findStep } from "../../../deployments/lineage.ts";
 import { runsAtOnce } from "../../../schedules/timing.ts";
-import { type DefinitionVersions, withoutStage } from "../../../schedules/versions.ts";
+import {
+  type DefinitionVersions,
+  withoutStage,
+  withStageAsPresent,
+} from "../../../schedules/versions.ts";
 import type { WrittenEntry } from "../../../api/entry_changes.ts";
 import { writeVersions } from "../schedules/schedule_entry.ts";
 import { readStored, type Stored } from "../schedules/schedule_plan.ts";
@@ -31,7 +40,12 @@ const PATHS_MAX = 10;
  */
 export async function abortDeployment(
   session: DeploymentSession,
-  { from, cause, quotes }: { from: number; cause: string; quotes?: ServiceQuotes },
+  { from, cause, failing, quotes }: {
+    from: number;
+    cause: string;
+    failing?: readonly string[];
+    quotes?: ServiceQuotes;
+  },
   known: ReadonlyMap<string, Recovery> = new Map(),
 ): Promise<Map<string, Recovery>> {
   const { deployment } = await session.read();
@@ -44,6 +58,7 @@ export async function abortDeployment(
     cause: truncateUtf8(deployment.cause ?? cause, CAUSE_MAX_BYTES).text,
     log,
     errorLine,
+    failing: deployment.failing ?? failing,
     rolledBack,
     rollbackEnd: isRepeated ? deployment.rollbackEnd : undefined,
   });
@@ -57,11 +72,11 @@ export async function abortDeployment(
  * with those entries, by schedule.
  */
 export async function closeStages(session: DeploymentSession): Promise<Map<string, WrittenEntry>> {
-  const { context, signer, deployment: { steps, rolledBack } } = session;
+  const { context, signer, deployment, deployment: { steps } } = session;
   const written = new Map<string, WrittenEntry>();
   for (const stored of await readStaged(session, steps.map(({ schedule }) => schedule))) {
-    const { name, versions } = stored;
-    const next = rolledBack.includes(name) ? withoutStage(versions) : withStageAsPresent(versions);
+    const { name } = stored;
+    const next = applyVerdict(deployment, stored);
     try {
       written.set(name, await writeVersions(context, stored, next, signer));
     } catch (error) {
@@ -112,26 +127,26 @@ export async function awaitFinalRun(
 /** The members in the stages of the deployment, including withdrawn stages. */
 export async function listStagedMembers(session: DeploymentSession): Promise<string[]> {
   const staged = await readStaged(session, session.deployment.steps.map((it) => it.schedule));
-  return staged.flatMap(({ versions }) => versions.stage!.nodes);
+  return staged.flatMap(({ versions }) => versions.stage?.nodes ?? []);
 }
 
-/** The entries of those schedules that have a stage of the deployment. */
+/** The entries of those schedules that have a stage of the deployment, or that its commit has removed. */
 async function readStaged(session: DeploymentSession, names: readonly string[]): Promise<Stored[]> {
-  const { deployment: { id }, entries } = await session.read();
+  const { entries } = await session.read();
   const staged: Stored[] = [];
-  for (const { schedule, hasStage } of entries) {
-    if (hasStage && names.includes(schedule)) {
-      staged.push(await readStored(session.context, schedule));
-    }
+  for (const { schedule, hash, hasStage } of entries) {
+    if (!hasStage || !names.includes(schedule)) continue;
+    const stored = await readStored(session.context, schedule);
+    const isOwn = stored.versions.stage?.deployment === session.deployment.id;
+    if (isOwn || stored.current.entry?.hash === hash) staged.push(stored);
   }
-  return staged.filter(({ versions }) => versions.stage?.deployment === id);
+  return staged;
 }
 
-function withStageAsPresent(
-  { present, presentNumber, stage }: DefinitionVersions,
-): DefinitionVersions {
-  const previous = present && encodeDefinition(present);
-  return { present: stage!.definition, previous, previousNumber: presentNumber };
+/** The versions that the record of an ended deployment leaves of a schedule. */
+function applyVerdict(deployment: Deployment, { name, versions }: Stored): DefinitionVersions {
+  if (deployment.rolledBack.includes(name)) return withoutStage(versions);
+  return findStep(deployment, name)!.to === undefined ? {} : withStageAsPresent(versions);
 }
 
 /** Waits until the members of a withdrawn stage have rolled back. */

@@ -5,12 +5,7 @@
  */
 import type { WrittenEntry } from "../../../api/entry_changes.ts";
 import { printable } from "../../../base/printable.ts";
-import {
-  type Deployment,
-  findStepIndex,
-  listRolledBack,
-  shortenId,
-} from "../../../deployments/record.ts";
+import { type Deployment, findStepIndex, shortenId } from "../../../deployments/record.ts";
 import type { DeploymentView } from "../../../deployments/report.ts";
 import { pause } from "../../../runtime/on_abort.ts";
 import type { Signer } from "../../signed_submission.ts";
@@ -28,6 +23,8 @@ import {
 } from "./verified_rollback.ts";
 
 const POLL_MS = 1_000;
+/** A wait is explained again after this time, since a CI runner takes silence for a hang. */
+const REPEAT_MS = 55_000;
 
 /** What the end of an unfinished deployment has done, by schedule. */
 export interface EndedDeployment {
@@ -57,6 +54,7 @@ export async function awaitOtherClients(
   names: readonly string[],
 ): Promise<boolean> {
   let named: string | undefined;
+  let repeatAtMs = 0;
   while (true) {
     const other = findRunning(
       await untilAnswered(context, () => readOpenDeployments(context)),
@@ -65,7 +63,8 @@ export async function awaitOtherClients(
     if (other === undefined) return named !== undefined;
     const { id, source, author: { user = "another operator", token, comment } } = other;
     const who = `${user}${token ? ` with token ${token}` : ""}${comment ? ` (${comment})` : ""}`;
-    if (id !== named) {
+    if (id !== named || context.clock.nowMs() >= repeatAtMs) {
+      repeatAtMs = context.clock.nowMs() + REPEAT_MS;
       context.printError(`${printable(`waiting for the deploy of ${source} by ${who}`)}\n`);
     }
     named = id;
@@ -93,8 +92,7 @@ export async function endUnfinished(
   );
   const from = Math.min(...withdrawn.map((name) => findStepIndex(deployment, name)));
   const cause = `${context.user() ?? "an operator"} has rolled it back`;
-  const isCompleted = deployment.state === "committed" &&
-    (withdrawn.length === 0 || hasFinalSecret(await session.read(), from));
+  const isCompleted = deployment.state === "committed";
   const reported = isCompleted
     ? new Map<string, Recovery>()
     : await abortDeployment(session, { from, cause });
@@ -113,18 +111,6 @@ export async function endUnfinished(
     );
   }
   return { recoveries, written, isCompleted };
-}
-
-/**
- * Whether an abort would discard a new secret that an interrupted commit has made final in some schedule. A
- * database would then keep the new password, and its clients would get the old one.
- */
-function hasFinalSecret({ deployment, entries }: DeploymentView, from: number): boolean {
-  const undone = listRolledBack(deployment, from);
-  return deployment.steps.some(({ schedule, secrets, stages }, index) => {
-    const isFinal = stages !== undefined && !entries[index]!.hasStage;
-    return isFinal && secrets.length > 0 && undone.includes(schedule);
-  });
 }
 
 async function verifyRollback(

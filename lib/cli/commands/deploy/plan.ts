@@ -23,6 +23,8 @@ import { warn } from "../../safety_checks.ts";
 import { findRefusal } from "./refusals.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { printable } from "../../../base/printable.ts";
+import { shortenId } from "../../../deployments/record.ts";
+import { apiOf } from "../daemon_replies.ts";
 
 /** Plans the command `plan`. Its `send` only runs dry runs, and changes nothing. */
 export async function planPlan(given: ContextOf<"plan">): Promise<PlannedChange> {
@@ -46,6 +48,7 @@ export function planPreview(
         text: (options) => planText(compared, previews, options),
         document: record,
       });
+      await warnOfRunning(context, compared);
       warnOfMistakes(context, compared);
       warnOfOldMembers(context, record);
       warnOfRefusal(context, compared, previews);
@@ -55,6 +58,20 @@ export function planPreview(
       });
     },
   };
+}
+
+async function warnOfRunning(context: CommandContext, { edits }: FileComparison): Promise<void> {
+  const ids = edits.flatMap(({ plan }) => plan.versions.stage?.deployment ?? []).map(shortenId);
+  if (ids.length === 0) return;
+  for (const reply of await apiOf(context).replies({ type: "deployments" })) {
+    if (reply.type !== "deployment_record") continue;
+    const { id, outcome, user = "another operator" } = reply.record;
+    if (outcome !== "running" || !ids.includes(id)) continue;
+    warn(
+      context,
+      `deployment ${id} by ${printable(user)} is running: deploy would wait for it, and plan again`,
+    );
+  }
 }
 
 function warnOfOldMembers(context: CommandContext, { schedules }: PlanRecord): void {

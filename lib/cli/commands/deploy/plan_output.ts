@@ -44,7 +44,7 @@ const CHANGES: Readonly<Record<PlannedScheduleRecord["change"], string>> = {
   replaced: "will be changed",
   unchanged: "is unchanged",
   removed: "will be removed",
-  rolled_back: "will end its interrupted roll-out",
+  rolled_back: "will end its unfinished roll-out",
 };
 
 /** The most lines of schedules that a terminal gets in full. */
@@ -240,6 +240,9 @@ function scheduleText(
       : [],
     ...silenced.length > 0 ? [`silenced: ${names(silenced)}`] : [],
     ...state ? [describeState(schedule, state)] : [],
+    ...preview.isHalted && !state && change === "replaced" && runsAtOnce(draft)
+      ? ["its repairs are halted, and resume if this version passes"]
+      : [],
     ...change !== "unchanged" && draft?.timing.type === "cron"
       ? ["it is only stored now, and runs at its scheduled time"]
       : [],

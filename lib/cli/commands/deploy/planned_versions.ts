@@ -3,7 +3,7 @@
  * @module
  */
 import type { Plan } from "../schedules/schedule_plan.ts";
-import type { SchedulePreview } from "./preview.ts";
+import type { Check } from "../../../model/check.ts";
 
 /** Whether a change has a definition that no member has passed yet. */
 export function hasNewDefinition({ versions, next }: Plan): boolean {
@@ -29,7 +29,10 @@ export function withStagedMark(plan: Plan): Plan {
 }
 
 /** The plan with the placeholder checks of `moved_files.ts`. */
-export function withPlaceholders(plan: Plan, { placeholders }: SchedulePreview): Plan {
+export function withPlaceholders(
+  plan: Plan,
+  { placeholders }: { readonly placeholders: readonly Check[] },
+): Plan {
   if (placeholders.length === 0) return plan;
   const wanted = plan.next.present!;
   const present = { ...wanted, checks: [...wanted.checks, ...placeholders] };

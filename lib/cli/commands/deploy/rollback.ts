@@ -9,6 +9,7 @@ import {
   chooseDeployment,
   chooseForCluster,
   chooseForSchedule,
+  findUnfinishedRollback,
   refuse,
   type RollbackChoice,
   type RunningVersions,
@@ -19,7 +20,12 @@ import { warn } from "../../safety_checks.ts";
 import type { ContextOf } from "../context.ts";
 import type { PlannedChange } from "../planned_change.ts";
 import type { Wanted } from "../schedules/apply.ts";
-import { type ClusterFacts, readIfPossible, type Stored } from "../schedules/schedule_plan.ts";
+import {
+  type ClusterFacts,
+  findVersionsInEffect,
+  readIfPossible,
+  type Stored,
+} from "../schedules/schedule_plan.ts";
 import { planCompared } from "./deploy.ts";
 import { printProgress } from "./deploy_output.ts";
 import { compareInput } from "./file_comparison.ts";
@@ -30,6 +36,7 @@ import { readState } from "./role_file.ts";
 import { readOpenDeployments } from "./session.ts";
 import { explainSlowRequests } from "./slow_requests.ts";
 import { findKey } from "./stored_versions.ts";
+import { orderGoals } from "../../../deployments/rollback_order.ts";
 
 const SOURCE_BYTES = 200;
 
@@ -47,7 +54,10 @@ export async function planRollback(given: ContextOf<"rollback">): Promise<Planne
     throw unknownSchedule(name, cluster.schedules);
   }
   const stored = await Promise.all(
-    cluster.schedules.map((each) => readIfPossible(context, each.name, cluster)),
+    cluster.schedules.map(async (each) => {
+      const read = await readIfPossible(context, each.name, cluster);
+      return { ...read, versions: findVersionsInEffect(read, cluster) };
+    }),
   );
   const { goals, stranded } = choose(all, stored, { name, named });
   if (stranded.length > 0) {
@@ -58,10 +68,22 @@ export async function planRollback(given: ContextOf<"rollback">): Promise<Planne
     all.find((each) => goals.some(({ version }) => version.deployment === each));
   const rollback = describeRollback(name, restored);
   if (restored) printProgress(context, rollback);
+  const unfinished = goals.flatMap(({ schedule, version: { key } }) =>
+    findUnfinishedRollback(all, { schedule, key }) ?? []
+  );
+  const repeats = [...new Set(unfinished)];
+  for (const { id } of repeats) {
+    printProgress(
+      context,
+      `continuing the incomplete rollback ${shortenId(id)}; to go further back, give -to ID`,
+    );
+  }
   const wanted: Wanted[] = [];
-  for (const goal of goals) wanted.push(await restoreSchedule(context, goal, { cluster, all }));
+  for (const goal of orderGoals(all, goals)) {
+    wanted.push(await restoreSchedule(context, goal, { cluster, all }));
+  }
   if (!forces && !dryRun) requireNoNewConflict(wanted, stored, cluster);
-  const file = { wanted, listsAllSchedules: false, rollback };
+  const file = { wanted, listsAllSchedules: false, rollback, repeats };
   const compared = await compareInput(context, { ...state, file });
   return dryRun ? planPreview(context, compared) : planCompared(context, compared);
 }

@@ -5,7 +5,10 @@
 import { OLDEST_PEER } from "../../../base/features.ts";
 import { listLastingEdits } from "../../../checks/repairs/restoring_checks.ts";
 import {
+  findManagedPath,
+  findRepair,
   isPurging,
+  isUpgradeStep,
   keepsAbsent,
   listSubjects,
   restoresOriginal,
@@ -17,6 +20,7 @@ import { listLeftBehind } from "../../left_behind.ts";
 import type { ResultsByCheck } from "./ask_members.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
 import type { SchedulePreview } from "./preview.ts";
+import { findServiceTraits } from "../../../checks/repairs/restarts.ts";
 
 /** What stays, according to the plan that was made afterwards. Empty for any other deployment. */
 export function listRollbackLeftovers(preview: SchedulePreview): StageFailureRecord[] {
@@ -29,6 +33,7 @@ export function listRollbackLeftovers(preview: SchedulePreview): StageFailureRec
       { check, reason: `${subject} stays as it is` }
     )),
     ...listRemoved(draft.takenBack, managing),
+    ...listAltered(draft.takenBack, managing),
     ...listPurged(draft.takenBack, managing),
     ...listLastingEdits(draft.checks, draft.takenBack).map((check) => ({
       check: check.name,
@@ -57,6 +62,49 @@ function listRemoved(
     }
   }
   return removed;
+}
+
+/** The packages, accounts and the like that both versions manage, but the old one less strictly. */
+function listAltered(
+  newer: readonly Check[],
+  managing: readonly Check[],
+): Omit<StageFailureRecord, "node">[] {
+  const altered = new Map<string, string>();
+  for (const check of newer) {
+    if (check.skip || findManagedPath(check) || findServiceTraits(check) || keepsAbsent(check)) {
+      continue;
+    }
+    if (
+      isUpgradeStep(check) && !managing.some((old) => isUpgradeStep(old) && old.type === check.type)
+    ) {
+      altered.set("what it has upgraded or restarted stays as it is", check.name);
+    }
+    for (const subject of listSubjects(check)) {
+      const old = managing.filter((each) => listSubjects(each).includes(subject));
+      const fields = listUnrevertedFields(check, old).join(", ");
+      if (fields === "") continue;
+      const reason = `${
+        withoutMemberValues(subject)
+      } stays as it is: the old version does not revert ${fields}`;
+      altered.set(reason, check.name);
+    }
+  }
+  return Array.from(altered, ([reason, check]) => ({ check, reason }));
+}
+
+/** The fields of a check whose effect the `old` checks of the same subject accept. */
+function listUnrevertedFields(check: Check, old: readonly Check[]): string[] {
+  const { isExact } = findRepair(check)!;
+  if (old.length === 0 || old.some((each) => keepsAbsent(each) || isExact?.(each.fields))) {
+    return [];
+  }
+  return Object.entries(check.fields).filter(([field, value]) => {
+    const before = old.map(({ fields }) => fields[field]).filter((each) => each !== undefined);
+    const isSame = before.some((each) => JSON.stringify(each) === JSON.stringify(value));
+    if (field === "name" || isSame) return false;
+    // A range of versions still includes the newer one.
+    return before.length === 0 || isExact !== undefined;
+  }).map(([field]) => field);
 }
 
 function listPurged(

@@ -103,6 +103,8 @@ export class ScheduleStep {
   preview: SchedulePreview;
   /** `staged`: its entry has a stage of the deployment. `stored`: its final entry is written. */
   state: "unsent" | "staged" | "stored" = "unsent";
+  /** Whether its new version replaces one that has broken a member, or has halted the repairs. */
+  replacesFailure = false;
   outcome: Omit<DeployedScheduleRecord, "schedule" | "reached" | "left_out"> = {
     result: "skipped",
     failures: [],
@@ -213,6 +215,8 @@ export class ScheduleStep {
       const [index, preview] = [this.#index, this.preview];
       const hit = listHitMembers(running.history, running.session.deployment.steps[index]!);
       this.#failing = await FailingMembers.read({ ...running, index, preview, hit });
+      const hasBroken = order.some((node) => this.#failing!.isBroken(node));
+      this.replacesFailure = this.#isNew && (preview.isHalted || hasBroken);
     }
     this.#postponed.clear();
     this.#isDeferred = false;
@@ -264,6 +268,13 @@ export class ScheduleStep {
     for (const { node, reason } of unjudged) {
       if (this.#reached.has(node) && !this.#leftOut.has(node)) this.#leaveOut(node, reason);
     }
+  }
+
+  /** Stages the version for no further member, so that the record's commit gives it to all. */
+  async stageForCommit(running: RunningDeployment): Promise<void> {
+    await this.#writeStage(running, { definition: this.plan.next.present!, nodes: this.#resumed });
+    // A pause stops only a step that members must run.
+    running.judge.entries.delete(this.plan.name);
   }
 
   /** Gives the final version to all members. */
@@ -470,7 +481,7 @@ export class ScheduleStep {
   }
 
   #hasMissed(member: MemberInfo): boolean {
-    return this.state === "staged" && !this.#staged.has(member.name) &&
+    return this.#reached.size > 0 && this.state === "staged" && !this.#staged.has(member.name) &&
       isTargeted(member, this.#definition.target);
   }
 
@@ -481,8 +492,9 @@ export class ScheduleStep {
 
   async #writeStage({ session, judge }: RunningDeployment, stage: StagedVersion): Promise<void> {
     if (!this.hasWritten) await this.preview.recordOrigin?.();
-    const deployment = session.deployment.id;
-    const receipts = await this.#write(withStage(this.plan, { ...stage, deployment }));
+    const { id: deployment, isRollback } = session.deployment;
+    const isFix = this.replacesFailure || isRollback;
+    const receipts = await this.#write(withStage(this.plan, { ...stage, deployment, isFix }));
     this.state = "staged";
     judge.entries.set(this.plan.name, this.#current.entry!.hash);
     this.#failIfRefused(receipts);

@@ -131,7 +131,7 @@ export class DeploymentSession implements AsyncDisposable {
   async write(change: Partial<Deployment> = {}): Promise<void> {
     const { endedAtMs = change.state && Math.floor(this.context.clock.wallMs()) } =
       this.#deployment;
-    const deployment = { ...this.#deployment, ...change, endedAtMs };
+    const deployment = { ...this.#deployment, endedAtMs, ...change };
     await writeDeployment(this.context, deployment, this.signer);
     this.#deployment = deployment;
   }

@@ -35,7 +35,7 @@ export async function stopTransaction(
   const unrecovered = await findUnrecovered(running, recoveries, reach);
   const elsewhere = unrecovered.filter(({ node }) => !withdrawn.includes(node));
   if (elsewhere.some((failure) => isReversibleHarm(failure, session.deployment))) return false;
-  await session.write({ cause });
+  await session.write({ cause, endedAtMs: Math.floor(context.clock.wallMs()) });
   const ends = withUnrecovered(recoveries, unrecovered);
   for (const step of steps.filter((each) => each === fix || ends.has(each.plan.name))) {
     const { failures = [], lasting = [] } = ends.get(step.plan.name) ?? {};

@@ -14,7 +14,7 @@
  */
 import { printable } from "../../../base/printable.ts";
 import { describeCause } from "../../../deployments/cause.ts";
-import { summarizeCommit } from "../../../deployments/commit_end.ts";
+import { summarizeCommit, UNVERIFIED } from "../../../deployments/commit_end.ts";
 import { runsAtOnce } from "../../../schedules/timing.ts";
 import type { DeployedScheduleRecord, DeployRecord } from "../../../status/records/plan_records.ts";
 import type { ContextWith } from "../context.ts";
@@ -46,6 +46,10 @@ import { toFailureRecords } from "./verified_rollback.ts";
 import { describeLaterStep } from "./later_step.ts";
 import { stopTransaction } from "./stop.ts";
 import type { DeployFailure, LaterStep } from "../../../deployments/next.ts";
+import { isDeployed } from "../../../deployments/record.ts";
+import { resetFailures } from "./halts.ts";
+import { withUnmetGoals } from "./rollback_repeat.ts";
+import { canAwaitCommit, findFirstSuccessor } from "./untested_steps.ts";
 
 type Result = DeployRecord["result"];
 
@@ -121,7 +125,8 @@ export class DeployTransaction {
         return "incomplete";
       }
       running.judge.requireOwn(await session.read());
-      await session.write({ state: "committed", turn: steps.length });
+      const commitEnd = deployment.isRollback ? UNVERIFIED : undefined;
+      await session.write({ state: "committed", turn: steps.length, commitEnd });
     } catch (error) {
       await this.#fail(running, error);
       return error instanceof DeploymentUnverified ? "incomplete" : "failed";
@@ -129,7 +134,7 @@ export class DeployTransaction {
     this.#noteUnmended(judge.unmended);
     const result = await this.#commit(running).catch((error) => this.#report(error));
     const commitEnd = summarizeCommit(result, this.records);
-    if (commitEnd) await session.write({ commitEnd });
+    if (commitEnd || deployment.isRollback) await session.write({ commitEnd });
     return result;
   }
 
@@ -216,7 +221,6 @@ export class DeployTransaction {
     const context = this.#context;
     const steps = this.#steps;
     const step = steps[index]!;
-    const { session, judge } = running;
     this.#turn = index;
     if (hasWork(step) && !this.#begun.has(step)) await this.#beginStep(running, index);
     this.#begun.add(step);
@@ -228,16 +232,26 @@ export class DeployTransaction {
       printProgress(context, describeResult(step.record, step.preview)!);
       return false;
     }
-    // A removal, and a version that names a staged secret, wait for the commit unless a later step needs them.
-    const awaitsCommit = draft
-      ? session.deployment.steps[index]!.secrets.length > 0
-      : steps.slice(index).every(({ preview }) => !preview.draft);
-    if (step.state === "unsent" && !awaitsCommit) {
-      await step.store();
-      judge.entries.delete(step.plan.name);
-    }
+    if (step.state === "unsent") await this.#sendUntested(running, index);
+    // The stage that it has taken over may have another version.
+    else if (step.state === "staged" && !hasPassed) await step.stageForCommit(running);
     if (step.state !== "unsent") this.#pass(step);
     return true;
+  }
+
+  async #sendUntested(running: RunningDeployment, index: number): Promise<void> {
+    const step = this.#steps[index]!;
+    const later = this.#steps.slice(index + 1).map(({ preview }) => preview);
+    if (canAwaitCommit(step.preview, later, this.#compared.facts.members)) {
+      return await step.stageForCommit(running);
+    }
+    // A removal, and a version that names a staged secret, wait for the commit unless a later step needs them.
+    const awaitsCommit = step.preview.draft
+      ? running.session.deployment.steps[index]!.secrets.length > 0
+      : later.every(({ draft }) => !draft);
+    if (awaitsCommit) return;
+    await step.store();
+    running.judge.entries.delete(step.plan.name);
   }
 
   /** Plans a step again, since earlier changes may affect it, and records which steps have passed. */
@@ -250,7 +264,8 @@ export class DeployTransaction {
       const part = { ...this.#compared, edits: [this.#compared.edits[index]!] };
       step.preview = (await previewAgain(this.#context, part, { hasSecrets: false }))[0]!;
     }
-    const turn = judge.findTurn(index);
+    const successor = findFirstSuccessor(this.#steps.map(({ preview }) => preview));
+    const turn = Math.min(judge.findTurn(index), successor);
     if (session.deployment.turn >= turn || earlier.some(({ isPostponed }) => isPostponed)) return;
     judge.requireOwn(await session.read());
     await session.write({ turn });
@@ -272,6 +287,7 @@ export class DeployTransaction {
     const steps = this.#steps;
     const { secrets } = this.#compared;
     running.judge.entries.clear();
+    await this.#resetFailures(running.session);
     await this.#store(steps);
     await secrets?.promote();
     await secrets?.prune();
@@ -289,6 +305,14 @@ export class DeployTransaction {
       this.#pass(step);
     }
     return this.#conclude(await planAgain());
+  }
+
+  async #resetFailures(session: DeploymentSession): Promise<void> {
+    for (const { replacesFailure, plan, preview } of this.#steps) {
+      if (replacesFailure && isDeployed(session.deployment, plan.name)) {
+        await resetFailures(session, preview);
+      }
+    }
   }
 
   async #store(steps: readonly ScheduleStep[]): Promise<void> {
@@ -310,8 +334,9 @@ export class DeployTransaction {
     }
   }
 
-  #conclude(previews: readonly SchedulePreview[]): Result {
-    this.#finalRecords = this.#steps.map((step, at) => withFinalPlan(step, previews[at]!));
+  async #conclude(previews: readonly SchedulePreview[]): Promise<Result> {
+    const records = this.#steps.map((step, at) => withFinalPlan(step, previews[at]!));
+    this.#finalRecords = await withUnmetGoals(this.#context, this.#compared, { records, previews });
     return findResult(this.#finalRecords, this.#compared);
   }
 
@@ -343,6 +368,7 @@ export class DeployTransaction {
     const { secrets } = this.#compared;
     const store = (steps: readonly ScheduleStep[]) => this.#store(steps);
     await abortTransaction({ ...running, secrets, store, turn: this.#turn }, order);
+    await this.#resetFailures(running.session);
     await this.#awaitFinalRuns(running.session);
   }
 }

@@ -70,6 +70,7 @@ import {
 import type { GivenVariables } from "../../../language/files/load.ts";
 import { hasFileContent } from "../../../schedules/file_difference.ts";
 import { makeConfirmation } from "../entries.ts";
+import type { Deployment } from "../../../deployments/record.ts";
 
 /** A schedule of a fleet file, with its checks. */
 export interface Wanted {
@@ -107,6 +108,8 @@ export interface FleetFile {
   readonly omitted?: readonly Wanted[] | undefined;
   /** If the schedules are stored versions, and come from no file: the command that has chosen them. */
   readonly rollback?: string;
+  /** The incomplete rollbacks whose goal that command pursues. */
+  readonly repeats?: readonly Deployment[];
 }
 
 /** How a cluster is to change for a fleet file. */

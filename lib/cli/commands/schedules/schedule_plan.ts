@@ -33,11 +33,12 @@ import {
   sharedDefinition,
   tryDecodeVersions,
   withoutStage,
+  withStageAsPresent,
 } from "../../../schedules/versions.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 import { needsArbiters } from "../../../model/schedule_codec.ts";
 import type { ScheduleSettings } from "../../../model/schedule_settings.ts";
-import type { ScheduleInfo } from "../../../status/schedule_model.ts";
+import { isCommittedVersion, type ScheduleInfo } from "../../../status/schedule_model.ts";
 import { readBatchSignature } from "../../../trust/batch_signature.ts";
 import { verifySignature } from "../../../trust/signing.ts";
 import type { ScheduleChange } from "../../schedule_output.ts";
@@ -221,10 +222,11 @@ export function planOf(
   facts: ClusterFacts & Stored,
   hiddenChanges?: ReplyOf<"hidden_differences">["fields"],
 ): Plan {
-  const { members, current, versions } = facts;
+  const { members, current } = facts;
+  const versions = findVersionsInEffect(facts, facts);
   const { present, stage } = versions;
   const info = facts.schedules.find((each) => each.name === name);
-  const before = current.entry?.value && sharedDefinition(versions);
+  const before = present || stage ? sharedDefinition(versions) : undefined;
   const version = (current.entry?.counter ?? 0) + 1;
   const { arbiters, ...choice } = needsArbiters(draft.brakes)
     ? arbitersOf(context, { name, version, members, before, info })
@@ -256,7 +258,8 @@ export function planOf(
   const runsOn = members.filter((each) =>
     each.runsGossipcheck && each.state !== "left" && isTargeted(each, draft.target)
   ).map((each) => each.name);
-  if (found.length === 0) {
+  // A committed stage still needs its final entry.
+  if (found.length === 0 && versions === facts.versions) {
     const change = { schedule: name, version: version - 1, differences: found, runsOn };
     return {
       ...plan,
@@ -269,8 +272,8 @@ export function planOf(
   requireRoom(name, { present: definition }, members, present);
   const next = {
     present: definition,
-    previous: present && encodeDefinition(present),
-    previousNumber: findPresentNumber(facts),
+    previous: found.length === 0 ? versions.previous : present && encodeDefinition(present),
+    previousNumber: found.length === 0 ? versions.previousNumber : findPresentNumber(plan),
   };
   const [unable] = members.some(isTooOld) ? listUnableToRead(next, members, present) : [];
   if (unable !== undefined) {
@@ -295,6 +298,18 @@ export function planOf(
     ),
     next,
   };
+}
+
+/** The versions that the members run. They differ from those in the entry if a client has died in its commit. */
+export function findVersionsInEffect(
+  { name, current, versions }: Stored,
+  { schedules, entries }: ClusterFacts,
+): DefinitionVersions {
+  const info = schedules.find((each) => each.name === name);
+  const isPruned = info === undefined && versions.present && entries.get(name) === current;
+  if (isPruned) return {};
+  const isCommitted = info && versions.stage && isCommittedVersion(info.version);
+  return isCommitted ? withStageAsPresent(versions) : versions;
 }
 
 /** The version number under which all members last had the present definition, if that is known. */

@@ -25,16 +25,13 @@ import { DeploymentCard } from "./deployment_summary.tsx";
 const PAUSE_MS = 30_000;
 
 /**
- * A card for each running or failed deployment, or `only` for those of one schedule. Then a card for each schedule
+ * A card for each deployment that needs attention, or `only` for those of one schedule. Then a card for each schedule
  * that is being rolled out, which shows the result until the user leaves the view.
  */
 export function Deploys(
   { schedules, only }: { schedules: readonly ScheduleRecord[]; only?: string },
 ): VNode {
-  const { deployments = [] } = useResource<DeploymentsRecord>("deployments", ["schedules"]).data ??
-    {};
-  const shown = selectNoteworthy(deployments, useShell().connection.now())
-    .filter((record) => only === undefined || hasSchedule(record, only));
+  const shown = useNoteworthy(only);
   const seen = useRef(new Set<string>()).current;
   const running = new Map(
     schedules.flatMap((each) => each.staged_nodes ? [[each.name, each]] : []),
@@ -42,7 +39,9 @@ export function Deploys(
   for (const name of running.keys()) seen.add(name);
   return (
     <>
-      {shown.map((record) => <DeploymentCard key={record.id} record={record} />)}
+      {shown.filter((record) => !isPast(record)).map((record) => (
+        <DeploymentCard key={record.id} record={record} />
+      ))}
       {Array.from(seen, (name) => {
         const schedule = running.get(name);
         const record = shown.find((each) => hasSchedule(each, name));
@@ -51,6 +50,23 @@ export function Deploys(
       })}
     </>
   );
+}
+
+/** A card for each failed deployment whose members have recovered. These belong below the current failures. */
+export function PastDeploys({ only }: { only?: string }): VNode {
+  const shown = useNoteworthy(only).filter(isPast);
+  return <>{shown.map((record) => <DeploymentCard key={record.id} record={record} />)}</>;
+}
+
+function useNoteworthy(only: string | undefined): DeploymentRecord[] {
+  const { deployments = [] } = useResource<DeploymentsRecord>("deployments", ["schedules"]).data ??
+    {};
+  return selectNoteworthy(deployments, useShell().connection.now())
+    .filter((record) => only === undefined || hasSchedule(record, only));
+}
+
+function isPast({ ending, rollback }: DeploymentRecord): boolean {
+  return !rollback && (ending === "recovered" || ending === "changes_stay");
 }
 
 function hasSchedule({ schedules }: DeploymentRecord, name: string): boolean {

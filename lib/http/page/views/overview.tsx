@@ -22,7 +22,7 @@ import { memberLabel, memberTone, type Tone, TONES } from "../model/tones.ts";
 import { counted, groupsOf, timingText } from "../model/words.ts";
 import { Bar, Legend, useAvailability } from "../parts/availability.tsx";
 import { LatestChanges } from "../parts/changes.tsx";
-import { Deploys } from "../parts/deploys.tsx";
+import { Deploys, PastDeploys } from "../parts/deploys.tsx";
 import { Filter } from "../parts/controls.tsx";
 import { Range } from "../parts/history.tsx";
 import { JobRuns } from "../parts/jobs.tsx";
@@ -89,6 +89,7 @@ export function Overview({ route }: { route: Route }): VNode {
                 <div class="stack">
                   <Rollouts batches={batches} />
                   <Drained members={nodes} />
+                  <PastDeploys />
                   <LatestChanges
                     members={nodes}
                     batches={isFiltered ? [] : batches}

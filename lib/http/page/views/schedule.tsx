@@ -15,7 +15,7 @@ import { silencesOf } from "../model/silences.ts";
 import { counted, describeTarget, timingText } from "../model/words.ts";
 import { Action } from "../parts/actions.tsx";
 import { Bar, Legend, useAvailability } from "../parts/availability.tsx";
-import { Deploys } from "../parts/deploys.tsx";
+import { Deploys, PastDeploys } from "../parts/deploys.tsx";
 import { CheckHistory, Range } from "../parts/history.tsx";
 import { JobRuns } from "../parts/jobs.tsx";
 import { Card, CheckLink, Empty, Fields, Heading, Loaded, Some } from "../parts/layout.tsx";
@@ -73,6 +73,7 @@ export function ScheduleView({ name, route }: { name: string; route: Route }): V
                   </Card>
                 </div>
                 <div class="stack">
+                  <PastDeploys only={schedule.name} />
                   <Settings schedule={schedule} members={members} />
                   <Silences silences={silencesOf(silences, schedule, members)} />
                 </div>
