@@ -171,6 +171,10 @@ case $platform in
   *) fail "$server is $platform: expected Linux on x86_64 or aarch64" ;;
 esac
 [ -f "$archive" ] || fail "$server is $platform, which \"deno task build\" has left out: see its output"
+for tool in tar gzip; do
+  remote "command -v $tool" </dev/null >/dev/null ||
+    fail "$server has no $tool: install it with the package manager, as in \"dnf install $tool\", and repeat this command"
+done
 as_root "$INSTALL" <"$archive"
 if as_root "$IS_OUTDATED" </dev/null; then
   echo "the daemon on $server keeps its earlier build until \"systemctl restart gossipcheck\"" >&2

@@ -19,8 +19,8 @@
 # calls, so that a partial download of the script does nothing.
 set -eu
 
-# The version of Deno that builds the executable: the one that CI builds and tests it with.
-DENO_VERSION=2.6.8
+# The version of Deno that builds the executable: the one that the README names.
+DENO_VERSION=2.9.6
 # The tasks that build a release fill this in.
 RELEASE_URL=
 
@@ -239,7 +239,7 @@ build_from_git() {
   elif command -v npx >/dev/null 2>&1; then
     set -- npx -y "deno@$DENO_VERSION"
   elif command -v deno >/dev/null 2>&1; then
-    echo "install.sh: building with this host's Deno; only builds of $DENO_VERSION are tested" >&2
+    echo "install.sh: building with this host's Deno, not with $DENO_VERSION" >&2
     set -- deno
   else
     fail "neither deno nor npx was found: install Deno, or Node with npm"

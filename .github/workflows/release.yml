@@ -21,7 +21,7 @@ jobs:
         run: test "$GITHUB_REF_NAME" = "v$(jq -r .version deno.json)"
       - run: npx -y deno@2.9.6 task check
       - run: npx -y deno@2.9.6 task test
-      - run: npx -y deno@2.6.8 task release "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME"
+      - run: npx -y deno@2.9.6 task release "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME"
       - name: Publish the packages, with the notes of this version
         env:
           GH_TOKEN: ${{ github.token }}

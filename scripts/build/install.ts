@@ -8,6 +8,7 @@ import configuration from "../../deno.json" with { type: "json" };
 import { SCRIPT_FILES } from "./bundle.ts";
 import { BUNDLE, compile, EXECUTABLE, NoRuntimeError } from "./compile.ts";
 import { engineFlags } from "./engine_flags.ts";
+import { smokeTest } from "./smoke.ts";
 import { runTask } from "./steps.ts";
 import { printError } from "../print.ts";
 
@@ -29,7 +30,7 @@ exec "$folder/deno" run --quiet --no-prompt --no-lock --no-code-cache \\
   --config="$folder/deno.json" -P="$program" "$folder/$program.js" "$@"
 `;
 
-/** Writes a folder that runs the bundle and needs nothing else. */
+/** Writes a folder that runs the bundle and needs nothing else, and tries it. Raises `BuildError`. */
 export async function writeLaunched(folder: string): Promise<void> {
   await Deno.remove(folder, { recursive: true }).catch(() => {});
   await Deno.mkdir(folder);
@@ -44,6 +45,7 @@ export async function writeLaunched(folder: string): Promise<void> {
   const settings = { unstable, permissions: { gossipcheckd, gcheck } };
   await Deno.writeTextFile(join(folder, "deno.json"), JSON.stringify(settings, null, 2));
   await Deno.writeTextFile(join(folder, "launcher"), LAUNCHER, { mode: 0o755 });
+  await smokeTest(join(folder, "launcher"));
 }
 
 /** Builds the programs, and returns the path of the executable or of the folder with the launcher. */
