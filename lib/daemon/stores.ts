@@ -51,7 +51,7 @@ export class Stores {
     this.drains.onChange((member) => member === name && events.publish({ type: "holds_changed" }));
     this.tokens = openTokens(core);
     this.secrets = openSecrets(core);
-    this.deployments = new DeploymentStore(common);
+    this.deployments = new DeploymentStore({ ...common, self: name });
     this.originals = new Originals(common.records("run.originals"), common.clock);
     const restorations = new Restorations(common.records("schedules.restored"), this.originals);
     this.catalog = new Catalog({ ...common, self: name, verdicts: this.deployments, restorations });

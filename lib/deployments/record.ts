@@ -75,6 +75,12 @@ export interface Observers {
   readonly nodes: readonly string[];
 }
 
+/** A member's abort that concerns only some members, because the deployment has mended the others. */
+export interface PartialAbort {
+  readonly schedules: readonly string[];
+  readonly nodes: readonly string[];
+}
+
 /** One run of `gcheck deploy`. */
 export interface Deployment {
   readonly id: string;
@@ -112,6 +118,7 @@ export interface Deployment {
   readonly cause?: string | undefined;
   /** The schedules that the abort has withdrawn, or has prevented from being sent. */
   readonly rolledBack: readonly string[];
+  readonly partialAbort?: PartialAbort | undefined;
   /** The first members whose failures have caused the abort. They roll back before the others. */
   readonly failing?: readonly string[] | undefined;
   /** The last lines of the service that has caused the abort. Only for `admin`. */
@@ -171,6 +178,9 @@ export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
   commitEnd: optional(COMMIT_END),
   failing: optional(list(MEMBER)),
   open: optional(list(OPEN_FAILURE)),
+  partialAbort: optional(
+    row<PartialAbort>({ schedules: list(SCHEDULE_NAME), nodes: list(MEMBER) }),
+  ),
 });
 
 const DIGESTS = new WeakMap<Definition, string>();
@@ -205,6 +215,16 @@ export function isDeployed(deployment: Deployment, schedule: string): boolean {
 /** Whether it has failed, and stays unfinished so that the members that it has mended keep their version. */
 export function isStopped({ state, cause }: Deployment): boolean {
   return state === "running" && cause !== undefined;
+}
+
+/** Whether a partial abort has taken a deployment's version of a schedule from a member. */
+export function isWithdrawnFrom(
+  { partialAbort }: Deployment,
+  schedule: string,
+  node: string,
+): boolean {
+  const { schedules = [], nodes = [] } = partialAbort ?? {};
+  return schedules.includes(schedule) && nodes.includes(node);
 }
 
 /** Whether the failures of a schedule can stop a deployment. */

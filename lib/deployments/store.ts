@@ -32,12 +32,17 @@ import {
   DEPLOYMENTS,
   findStepIndex,
   isDeployed,
+  isWithdrawnFrom,
+  type PartialAbort,
   VERSIONS_STORED,
 } from "./record.ts";
 import { createHash } from "node:crypto";
 import { ROLLBACK_END, type RollbackEnd, withoutReasons } from "./recovery.ts";
 
-/** The collection of the notes. A lease has the key `ID`, an abort `ID/FIRST_SCHEDULE`, and its end `ID/`. */
+/**
+ * The collection of the notes. A lease has the key `ID`, an abort `ID/FIRST_SCHEDULE`, its end `ID/`, and a partial
+ * abort `ID//`.
+ */
 export const DEPLOYMENT_NOTES = "deployment_notes";
 /** This many of the newest records are always stored. */
 export const RECENT = 100;
@@ -69,6 +74,7 @@ const NOTE = row<DeploymentNote>({
 /** The deployments of one node. */
 export class DeploymentStore {
   readonly #clock: Clock;
+  readonly #self: string;
   readonly #records: ReplicatedMap;
   readonly #notes: ReplicatedMap;
   /** By id: the record, with the aborts of members applied. */
@@ -80,7 +86,14 @@ export class DeploymentStore {
   readonly #listeners: ((deployment: Deployment) => void)[] = [];
 
   /** Opens the maps. Raises `StoreError` and `WireError`. */
-  constructor({ replication, clock }: { replication: Pick<Replication, "map">; clock: Clock }) {
+  constructor(
+    { replication, clock, self }: {
+      replication: Pick<Replication, "map">;
+      clock: Clock;
+      self: string;
+    },
+  ) {
+    this.#self = self;
     this.#clock = clock;
     this.#notes = replication.map({
       name: DEPLOYMENT_NOTES,
@@ -118,9 +131,12 @@ export class DeploymentStore {
       .sort((a, b) => b.number - a.number || (a.id < b.id ? 1 : -1));
   }
 
-  /** Whether an abort has withdrawn a deployment's version of a schedule. */
+  /** Whether an abort has withdrawn a deployment's version of a schedule from this member. */
   isRolledBack(id: string, schedule: string): boolean {
-    return this.get(id)?.rolledBack.includes(schedule) ?? false;
+    const deployment = this.get(id);
+    if (deployment === undefined) return false;
+    return deployment.rolledBack.includes(schedule) ||
+      isWithdrawnFrom(deployment, schedule, this.#self);
   }
 
   /**
@@ -178,6 +194,11 @@ export class DeploymentStore {
     return this.#announce(`${id}/${abort.rolledBack[0]}`, abort);
   }
 
+  /** Stops a deployment, and withdraws its stages from some members. */
+  abortPartly(id: string, { schedules, nodes }: PartialAbort, cause: string): Promise<void> {
+    return this.#announce(`${id}//`, { cause, rolledBack: schedules, failing: nodes });
+  }
+
   /** Records how the rollback of the schedules that are withdrawn so far has ended. */
   endRollback({ id, rolledBack }: Deployment, end: RollbackEnd): Promise<void> {
     return this.#announce(`${id}/`, { rolledBack, rollbackEnd: withoutReasons(end) });
@@ -215,7 +236,7 @@ export class DeploymentStore {
       const renewedAtMs = this.#clock.nowMs() - (isOld ? ageMs : 0);
       this.#leases.set(id, { renewedAtMs, next: counter + 1 });
     }
-    const deployment = this.#withRollbackEnd(this.#withAborts(signed));
+    const deployment = this.#withRollbackEnd(this.#withAborts(this.#withPartialAbort(signed)));
     this.#deployments.set(id, deployment);
     if (changed !== renewal) this.#pruners = undefined;
     for (const known of this.#leases.keys()) {
@@ -228,6 +249,13 @@ export class DeploymentStore {
     const { rolledBack, rollbackEnd } = readNote(this.#notes.get(`${deployment.id}/`)) ?? {};
     const isCurrent = rolledBack?.join() === deployment.rolledBack.join();
     return isCurrent && !deployment.rollbackEnd ? { ...deployment, rollbackEnd } : deployment;
+  }
+
+  #withPartialAbort(signed: Deployment): Deployment {
+    const note = readNote(this.#notes.get(`${signed.id}//`));
+    if (note === undefined || signed.state !== "running") return signed;
+    const { cause, atMs, rolledBack: schedules = [], failing: nodes = [] } = note;
+    return { ...signed, cause, endedAtMs: atMs, partialAbort: { schedules, nodes } };
   }
 
   #withAborts(signed: Deployment): Deployment {

@@ -6,7 +6,7 @@
  */
 import { resolveAmount } from "../../model/amount.ts";
 import { matchesTarget } from "../../model/target.ts";
-import { next, type Participant } from "../next.ts";
+import { type DeployDecision, next, type Participant } from "../next.ts";
 import { type Deployment, DEPLOYMENT_LEASE_MS, isStopped, listRolledBack } from "../record.ts";
 import type { DeploymentReport, MemberAnswer, ReportQuery } from "../report.ts";
 import type { DeploymentHost } from "./host.ts";
@@ -44,6 +44,8 @@ export class UnattendedGuard {
   #rolledBack = 0;
   #quietUntilMs = -Infinity;
   #absences = new AbsenceTimer();
+  /** Since when it has seen failures that may still recover. */
+  #failingSinceMs: number | undefined;
   /** The round of its inspections. Absent if the earlier results are outdated. */
   #round: number | undefined;
 
@@ -66,7 +68,8 @@ export class UnattendedGuard {
     const lapsedMs = store.silentForMs(this.#id) - DEPLOYMENT_LEASE_MS;
     const idleMs = Math.min(lapsedMs, clock.nowMs() - this.#changingAtMs);
     if (!store.isOpen(this.#id) || idleMs > UNATTENDED_MS) return;
-    const { length } = store.get(this.#id)!.rolledBack;
+    const { rolledBack, partialAbort } = store.get(this.#id)!;
+    const length = rolledBack.length + (partialAbort?.nodes.length ?? 0);
     if (length > this.#rolledBack) this.#quietUntilMs = clock.nowMs() + RECOVERY_MS;
     this.#rolledBack = length;
     const waitMs = Math.max(delayMs, -lapsedMs, this.#quietUntilMs - clock.nowMs());
@@ -77,10 +80,11 @@ export class UnattendedGuard {
   }
 
   async #judge(): Promise<void> {
-    const { store, clock, replication, log } = this.#host;
+    const { store, clock } = this.#host;
     const id = this.#id;
     const deployment = store.get(id);
-    if (deployment === undefined || isStopped(deployment)) return;
+    // A client that stops a deployment has verified the result itself.
+    if (deployment === undefined || (isStopped(deployment) && !deployment.partialAbort)) return;
     const { step, changed } = this.#findStages(deployment);
     if (step < 0) return;
     const absent = this.#listAbsent(deployment);
@@ -93,24 +97,46 @@ export class UnattendedGuard {
     const members = [
       ...asked.filter(({ node }) => !absent.some((each) => each.node === node)),
       ...absent.filter((each) => isWatcher || !isLoss(each)),
-    ];
+    ].filter(({ node }) => !deployment.partialAbort?.nodes.includes(node));
     const decision = next(deployment, {
       ...{ members, step, round, ends: "abandoned" },
       thresholds: this.#findThresholds(deployment),
     });
-    if (decision.type !== "abort" || decision.mended) return;
+    if (decision.type !== "abort") return void (this.#failingSinceMs = undefined);
+    this.#failingSinceMs ??= clock.nowMs();
+    if (decision.mayRecover && clock.nowMs() - this.#failingSinceMs < INSPECTION_INTERVAL_MS) {
+      return;
+    }
+    await this.#abort(deployment, decision, members);
+  }
+
+  async #abort(
+    deployment: Deployment,
+    { failures, from, mended }: DeployDecision & { readonly type: "abort" },
+    members: readonly Participant[],
+  ): Promise<void> {
+    const { store, replication, log, schedules } = this.#host;
+    const { id, steps, partialAbort } = deployment;
+    const withdrawn = steps.slice(mended?.step).map(({ schedule }) => schedule);
+    const staged = new Set(
+      withdrawn.flatMap((name) => this.#host.catalog.findStage(name)?.nodes ?? []),
+    );
+    const unmended = members.map(({ node }) => node)
+      .filter((node) => staged.has(node) && !mended?.nodes.includes(node));
+    if (mended && unmended.length === 0) return;
     await replication.refresh();
     // A renewal, a commit or another member's abort replaces the object.
-    if (store.get(id) !== deployment || this.#host.schedules.isStopping) return;
-    const cause = describeCause(decision.failures);
+    if (store.get(id) !== deployment || schedules.isStopping) return;
+    const cause = describeCause(failures);
     log.write("warn", "deployment_aborted", `rolling back an abandoned deployment: ${cause}`, {
       id,
     });
-    await store.abort(id, {
-      failing: listFailing(decision.failures),
-      cause,
-      rolledBack: listRolledBack(deployment, decision.from),
-    });
+    if (mended) {
+      const nodes = [...partialAbort?.nodes ?? [], ...unmended];
+      return await store.abortPartly(id, { schedules: withdrawn, nodes }, cause);
+    }
+    const rolledBack = listRolledBack(deployment, from);
+    await store.abort(id, { failing: listFailing(failures), cause, rolledBack });
   }
 
   /** The report of this member; undefined if it is neither changed nor an observer. */
@@ -197,7 +223,10 @@ export class UnattendedGuard {
     const isCutOff = others.some(({ report }) => report?.isLive) ||
       !changed.includes(self) && others.every(({ report }) => report === undefined);
     const isBusy = others.some(({ report }) => report && isChanging(report));
-    if (isCutOff || isBusy && (rolledBack.length > 0 || !changed.includes(self))) return [];
+    // As with a client, a check may fail for a moment because another member is being changed.
+    const isOwn = failures.length > own.regressions.length || failures.some((it) => it.isLasting);
+    const mustWait = rolledBack.length > 0 || !changed.includes(self) || !isOwn;
+    if (isCutOff || (isBusy && mustWait)) return [];
     const all = [
       { node: self, isUp: true, excuse: findExcuse(this.#host, self), report: own },
       ...others,

@@ -45,6 +45,19 @@ Deno.test("a fix that breaks a healthy member stays on the mended one, also when
   assertEquals(site.running(), "better better better");
 });
 
+Deno.test("without a client, a fix is taken only from the member that it breaks", async () => {
+  using site = await startOutage(2, ["one"]);
+  site.fails.n1 = ["one"];
+  const client = await site.beginRelease("fix");
+  await client.printed(/watching n2/);
+  client.interrupt();
+  site.fails.n2 = ["fix"];
+  await site.world.pass(120_000);
+  assertEquals(site.running(), "fix one");
+  await site.release("better", 0);
+  assertEquals(site.running(), "better better");
+});
+
 for (const sick of ["n1", "n2", "n3"]) {
   Deno.test(`a rollback goes past ${sick}, which it cannot mend`, async () => {
     using site = await startOutage(3, ["one", "two"]);

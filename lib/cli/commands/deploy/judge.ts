@@ -28,6 +28,7 @@ import type { ChecksByMember } from "./canary.ts";
 import { DeployNotices } from "./notices.ts";
 import { findSecretSpan } from "../../../deployments/judge/open_failures.ts";
 import { type OpenFailure, spansStep } from "../../../deployments/open_failure.ts";
+import { isStopped } from "../../../deployments/record.ts";
 
 /** An inspection starts again at most this often, so that it ends even if members keep coming and going. */
 const RETURNS_MAX = 5;
@@ -118,12 +119,15 @@ export class DeploymentJudge {
     return Math.max(until, ...this.#open.filter((it) => spansStep(it, step)).map((it) => it.until));
   }
 
-  /** Whether the stage that a step has adopted has mended one of its members. */
-  hasFix(step: number, nodes: readonly string[]): boolean {
+  /** Those members of an adopted stage that fail with the version before it. */
+  listMended(step: number, nodes: readonly string[]): string[] {
     const { schedule } = this.#session.deployment.steps[step]!;
-    const reports = nodes.map((node) => ({ report: this.baselines.get(node) }));
-    return reports.some((member) => findProgress(member, schedule)?.mended?.length) ||
-      this.#open.some((it) => it.until === step && it.isIrreversible && it.isFixProven);
+    const isNeeded = this.#open.some((it) =>
+      it.until === step && it.isIrreversible && it.isFixProven
+    );
+    return nodes.filter((node) =>
+      isNeeded || findProgress({ report: this.baselines.get(node) }, schedule)?.mended?.length
+    );
   }
 
   /** The first step that has not passed when `step` begins. A step whose failure is open has not. */
@@ -232,7 +236,8 @@ export class DeploymentJudge {
 
   /** Raises an error unless the deployment is still this client's to continue. */
   requireOwn({ deployment, entries }: DeploymentView): void {
-    if (["aborted", "continued"].includes(deployment.state)) throw new EndedElsewhere(deployment);
+    const isEnded = ["aborted", "continued"].includes(deployment.state) || isStopped(deployment);
+    if (isEnded) throw new EndedElsewhere(deployment);
     for (const [index, { schedule, hash, isPaused }] of entries.entries()) {
       if (!this.entries.has(schedule)) continue;
       if (hash !== this.entries.get(schedule)) throw new Overtaken(schedule);

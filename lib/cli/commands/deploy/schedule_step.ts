@@ -52,7 +52,7 @@ import { describeAbsence } from "../../../deployments/absences.ts";
 import type { DeployFailure } from "../../../deployments/next.ts";
 import { chooseWatchMs, listJudged, watchStage } from "./stage_watch.ts";
 import { listHitMembers } from "../../../deployments/failed_tries.ts";
-import type { Deployment } from "../../../deployments/record.ts";
+import { type Deployment, isWithdrawnFrom } from "../../../deployments/record.ts";
 
 /** A deployment in progress. */
 export interface RunningDeployment {
@@ -93,8 +93,8 @@ export class ScheduleStep {
   #failing: FailingMembers | undefined;
   /** Whether no healthy member has been watched to the end yet. */
   #needsCanary = true;
-  /** Whether the members of an adopted stage fail with the version before it. */
-  #replacesFix = false;
+  /** The members of an adopted stage that fail with the version before it. */
+  #mendedEarlier: readonly string[] = [];
   /** The length of a watch that was put off for the sake of failing members. */
   #owedWatchMs = 0;
 
@@ -169,15 +169,17 @@ export class ScheduleStep {
   get #resumed(): readonly string[] {
     const { stage } = this.plan.versions;
     if (stage === undefined || !this.#isNew) return [];
-    if (this.#replacesFix) return stage.nodes;
-    return diffDefinitions(stage.definition, this.#definition).length === 0 ? stage.nodes : [];
+    const isSame = diffDefinitions(stage.definition, this.#definition).length === 0;
+    return isSame ? stage.nodes : this.#mendedEarlier;
   }
 
   /** Takes over the stage that an interrupted command has left, so that an abort withdraws it too. */
   async adopt(running: RunningDeployment): Promise<void> {
     const { name, versions: { stage } } = this.plan;
     if (stage === undefined || !this.#isNew) return;
-    await this.#writeStage(running, stage);
+    const earlier = running.history.find(({ id }) => id === stage.deployment);
+    const nodes = stage.nodes.filter((node) => !earlier || !isWithdrawnFrom(earlier, name, node));
+    await this.#writeStage(running, { ...stage, nodes });
     const { changed, inherited } = running.judge;
     // This version may be why one of its members is down. A corrected version must not wait for that member.
     const suspects = new Set(this.#resumed).intersection(new Set(this.preview.targeted));
@@ -208,7 +210,7 @@ export class ScheduleStep {
       if (this.#isNew) warnOfForeignVersion(plan, this.#signer);
       // The file has the version from before an interrupted roll-out, whose members must first return to it.
       else if (stage && this.state === "unsent") await this.store();
-      this.#replacesFix = running.judge.hasFix(this.#index, stage?.nodes ?? []);
+      this.#mendedEarlier = running.judge.listMended(this.#index, stage?.nodes ?? []);
       this.#staged = new Set(this.#resumed);
       this.#passedStage = 0;
       this.#needsCanary = true;

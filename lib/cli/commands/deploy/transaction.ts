@@ -46,7 +46,7 @@ import { toFailureRecords } from "./verified_rollback.ts";
 import { describeLaterStep } from "./later_step.ts";
 import { stopTransaction } from "./stop.ts";
 import type { DeployFailure, LaterStep } from "../../../deployments/next.ts";
-import { isDeployed } from "../../../deployments/record.ts";
+import { isDeployed, isStopped } from "../../../deployments/record.ts";
 import { resetFailures } from "./halts.ts";
 import { withUnmetGoals } from "./rollback_repeat.ts";
 import { canAwaitCommit, findFirstSuccessor } from "./untested_steps.ts";
@@ -360,7 +360,8 @@ export class DeployTransaction {
       throw error;
     }
     this.#context.printError(`gcheck: ${printable(error.message)}\n`);
-    if (running.session.deployment.state === "continued") return;
+    const { deployment } = running.session;
+    if (deployment.state === "continued" || isStopped(deployment)) return;
     await this.#abort(running, { from: this.#turn, cause: error.message });
   }
 
