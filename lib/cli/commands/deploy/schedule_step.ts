@@ -46,13 +46,13 @@ import type { SchedulePreview } from "./preview.ts";
 import { type DeploymentSession, Overtaken } from "./session.ts";
 import { isChange, isSilenced } from "./steps.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
-import { printable } from "../../../base/printable.ts";
 import { isTooOld } from "../../../base/features.ts";
 import { describeAbsence } from "../../../deployments/absences.ts";
 import type { DeployFailure } from "../../../deployments/next.ts";
-import { chooseWatchMs, listJudged, watchStage } from "./stage_watch.ts";
+import { chooseWatchMs, listJudged } from "./stage_watch.ts";
 import { listHitMembers } from "../../../deployments/failed_tries.ts";
 import { type Deployment, isWithdrawnFrom } from "../../../deployments/record.ts";
+import { StepWatch } from "./step_watch.ts";
 
 /** A deployment in progress. */
 export interface RunningDeployment {
@@ -84,19 +84,13 @@ export class ScheduleStep {
   #isDeferred = false;
   /** The number of the last stage that has passed. */
   #passedStage = 0;
-  /**
-   * A watch that goes on beside the later steps. The system may be down until those have run, and no
-   * further member gets the schedule meanwhile.
-   */
-  #openWatch: { readonly nodes: readonly string[]; readonly endMs: number } | undefined;
   /** Present from the first `run` on. */
   #failing: FailingMembers | undefined;
+  #watch: StepWatch | undefined;
   /** Whether no healthy member has been watched to the end yet. */
   #needsCanary = true;
   /** The members of an adopted stage that fail with the version before it. */
   #mendedEarlier: readonly string[] = [];
-  /** The length of a watch that was put off for the sake of failing members. */
-  #owedWatchMs = 0;
 
   readonly plan: Plan;
   /** The newest plan of what the step does to the members. */
@@ -203,7 +197,7 @@ export class ScheduleStep {
     } = this;
     const due = new Set(this.isPostponed ? this.#postponed : order);
     if (order.length === 0) return false;
-    if (this.isPostponed) await this.finishWatch(running, { step: this.#index, ends: "stage" });
+    if (this.isPostponed) await this.finishWatch({ step: this.#index, ends: "stage" });
     else {
       const { failWhen } = present!;
       if (failWhen) running.judge.thresholds.set(name, resolveAmount(failWhen, order.length));
@@ -217,6 +211,7 @@ export class ScheduleStep {
       const [index, preview] = [this.#index, this.preview];
       const hit = listHitMembers(running.history, running.session.deployment.steps[index]!);
       this.#failing = await FailingMembers.read({ ...running, index, preview, hit });
+      this.#watch = new StepWatch(running, plan, this.#failing);
       const hasBroken = order.some((node) => this.#failing!.isBroken(node));
       this.replacesFailure = this.#isNew && (preview.isHalted || hasBroken);
     }
@@ -239,18 +234,10 @@ export class ScheduleStep {
     return this.#passedStage > 0;
   }
 
-  /** Watches a stage for what is left of its time. */
-  async finishWatch(
-    running: RunningDeployment,
-    now: Pick<JudgedStage, "step" | "ends">,
-  ): Promise<void> {
-    if (this.#openWatch === undefined) return;
-    const { nodes, endMs } = this.#openWatch;
-    this.#openWatch = undefined;
-    const seconds = Math.ceil((endMs - this.plan.context.clock.nowMs()) / 1_000);
-    const stage = { ...now, nodes, pending: [...this.#postponed] };
-    const passed = await watchStage(running, stage, seconds * 1_000);
-    if (passed && listJudged(stage, passed).length === 0) this.#needsCanary = true;
+  /** As `StepWatch.finish`. */
+  async finishWatch(now: Pick<JudgedStage, "step" | "ends">): Promise<void> {
+    const isJudged = await this.#watch?.finish({ ...now, pending: [...this.#postponed] });
+    if (isJudged === false) this.#needsCanary = true;
   }
 
   /** Takes its version from the members that have it. Resolves with those members as a stage, if there are any. */
@@ -362,7 +349,7 @@ export class ScheduleStep {
     const hasRestarted = own.some((member) => findProgress(member, name)?.hasRestarted);
     const watchMs = chooseWatchMs({ isFirst, isLast, hasRestarted }, context.settings.watchMs);
     const changed = { ...stage, nodes };
-    const passed = await this.#judgeStage(running, changed, { isFirst, watchMs, waiting });
+    const passed = await this.#watch!.judge(changed, { isFirst, watchMs, waiting });
     this.leaveOutUnjudged(passed.unjudged);
     if (passed.deferred.length > 0 && !this.#isDeferred) this.#defer(running, passed);
     const judged = listJudged(changed, passed);
@@ -370,55 +357,6 @@ export class ScheduleStep {
     if (isFirst && judged.some((node) => this.#isCanary(node))) this.#needsCanary = false;
     this.#passedStage = number;
     return "passed";
-  }
-
-  /** Inspects and watches a stage, and asks about a canary. Resolves with the last inspection. */
-  async #judgeStage(
-    running: RunningDeployment,
-    stage: JudgedStage,
-    { isFirst, waiting, watchMs: ownMs }: Pick<MemberStage, "isFirst" | "waiting"> & {
-      readonly watchMs: number;
-    },
-  ): Promise<PassedStage> {
-    const { judge } = running;
-    const { context, name } = this.plan;
-    let passed = await judge.inspect(stage, { withWarnings: isFirst });
-    if (listJudged(stage, passed).length === 0) return passed;
-    const failing = this.#failing!;
-    const listUrgent = () => waiting.filter((node) => failing.hasProvenFix(node));
-    const isCutShort = (last: PassedStage) => {
-      failing.noteRecoveries(last);
-      const unmended = new Set(last.unmended.map(({ node }) => node));
-      const isFutile = waiting.length > 0 && stage.nodes.every((node) => unmended.has(node));
-      return isFutile || listUrgent().length > 0;
-    };
-    const watchMs = Math.max(ownMs, this.#owedWatchMs);
-    const watch = { nodes: stage.nodes, endMs: context.clock.nowMs() + watchMs };
-    // While the system is down for a later step, the watch goes on beside that step.
-    const awaitsLaterStep = (last: PassedStage) =>
-      last.deferred.length > 0 ||
-      (stage.ends === "step" && judge.findAwaitedStep(stage.step) > stage.step);
-    const isOver = (last: PassedStage) => isCutShort(last) || awaitsLaterStep(last);
-    if (!isOver(passed)) passed = await watchStage(running, stage, watchMs, isOver) ?? passed;
-    if (awaitsLaterStep(passed) && watchMs > 0) this.#openWatch = watch;
-    this.#owedWatchMs = isCutShort(passed) ? watchMs : 0;
-    if (watchMs > 0 && listUrgent().length > 0) {
-      const names = listNames(listUrgent(), context);
-      running.session.announce(
-        `  recovered; going on at once, because the failure lasts on ${names}`,
-      );
-    }
-    const judged = listJudged(stage, passed);
-    if (!isFirst || !context.settings.confirmsCanary || judged.length === 0) return passed;
-    const names = printable(listNames(judged, context));
-    const question =
-      `Schedule ${name} has passed on ${names}. Continue? Otherwise it is rolled back.`;
-    const reason = "the operator has rejected it";
-    return await judge.confirm(
-      question,
-      stage,
-      judged.map((node) => ({ node, reason, summary: reason })),
-    );
   }
 
   #defer({ session, judge, steps }: RunningDeployment, { deferred }: PassedStage): void {

@@ -196,7 +196,7 @@ export class DeployTransaction {
     if (judge.needsLastInspection) {
       await judge.inspect({ ...end, nodes: [] }, { withWarnings: true });
     }
-    for (const step of steps) await step.finishWatch(running, end);
+    for (const step of steps) await step.finishWatch(end);
     const unjudged = await judge.awaitChanged(this.#turn);
     for (const step of steps) step.leaveOutUnjudged(unjudged);
     return true;
