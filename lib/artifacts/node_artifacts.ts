@@ -103,11 +103,11 @@ export class NodeArtifacts implements ArtifactAccess {
 
   async compareFolder(request: FolderRequest, signal: AbortSignal): Promise<FolderFindings> {
     const { thread, readList, clock, fingerprints: cache } = this.#options;
-    const { content: artifact, isRepaired, path: key } = request;
+    const { content: artifact, isRepaired, readsContents, path: key } = request;
     const parts = await this.#pullLargeList(artifact, signal);
     const list = parts ? undefined : await readList(artifact, signal);
     const wanted = await admitDestination(request, this.#options, signal);
-    const common = { isRepaired, nowMs: clock.wallMs() };
+    const common = { isRepaired, readsContents, nowMs: clock.wallMs() };
     let result = parts && await this.#options.writer!.run({ ...common, wanted, parts }, signal);
     if (result === undefined) {
       const job: FolderJob = {

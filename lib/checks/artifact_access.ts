@@ -20,6 +20,8 @@ export interface FolderRequest {
   readonly owner: Ownership;
   /** Whether the findings are to have the `changes`. */
   readonly isRepaired: boolean;
+  /** Whether all files are read, whatever their fingerprints say. */
+  readonly readsContents?: boolean | undefined;
   /** Whether the check must see no file of the daemon. */
   readonly isConfined: boolean;
 }

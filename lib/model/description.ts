@@ -3,6 +3,7 @@
  * keeps much longer than the batch.
  * @module
  */
+import type { Check } from "./check.ts";
 import { SIGNATURE_MAX_BYTES } from "../base/limits.ts";
 import { boolean, bytes, type Codec, optional, record, text } from "../base/msgpack_codec.ts";
 import { literalPath } from "../base/paths.ts";
@@ -64,12 +65,19 @@ export function describeBatch(batch: Batch): BatchDescription {
 function commandOf(body: ReadBody): string | undefined {
   if (!("checks" in body) || body.checks.length !== 1) return undefined;
   const { name, type, fields } = body.checks[0]!;
-  const { command, output, secret, path, repair, delete: deletes } = fields;
-  if (name === "folder" && type === "directory_equals" && repair === true) {
+  const { command, output, secret, path, delete: deletes } = fields;
+  if (isFolderCopy(body.checks)) {
     return `copy ${deletes ? "-delete " : ""}(folder) ${quoted(literalPath(String(path)))}`;
   }
   if (name !== "command" || type !== "command" || output !== true || secret) return undefined;
   return Array.isArray(command) ? command.map(String).map(quoted).join(" ") : String(command);
+}
+
+/** Whether checks are those of `gcheck copy` of a folder. A sender that names a check file rules that out. */
+export function isFolderCopy(checks: readonly Check[], sender?: Sender): boolean {
+  if (checks.length !== 1 || sender?.file !== undefined) return false;
+  const { name, type, fields } = checks[0]!;
+  return name === "folder" && type === "directory_equals" && fields.repair === true;
 }
 
 function quoted(word: string): string {

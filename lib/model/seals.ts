@@ -23,6 +23,11 @@ export interface SealedFolder {
   readonly owner: Ownership;
 }
 
+/** Drops the seals of a folder, so that the next pass compares all its directories. */
+export function forgetSeals(path: string, cache: FolderCache): void {
+  if (cache.read(`seals ${path}`)) cache.write(`seals ${path}`, "");
+}
+
 /** The seals of one folder during one pass. Directories are named by their paths in the list. */
 export class Seals {
   readonly #wanted: SealedFolder;

@@ -5,6 +5,8 @@
 import { HostError, WireError } from "../../base/errors.ts";
 import type { FolderFindings } from "../../checks/artifact_access.ts";
 import { CHUNK_BYTES, joinEntryPath, listFileChunks } from "../../model/artifact.ts";
+import { forgetFingerprints } from "../../model/fingerprints.ts";
+import { forgetSeals } from "../../model/seals.ts";
 import {
   compareFolder,
   type CompareOptions,
@@ -20,6 +22,8 @@ export interface FolderJob {
   readonly wanted: WantedFolder;
   /** Whether the result must include `changes`, which a repair needs. */
   readonly isRepaired: boolean;
+  /** As in `FolderRequest`. */
+  readonly readsContents?: boolean | undefined;
   /** In Unix milliseconds. */
   readonly nowMs: number;
 }
@@ -35,6 +39,11 @@ export type FolderJobHost = Pick<CompareOptions, "reader" | "cache" | "survey" |
 
 /** Runs a job. Raises `HostError`. */
 export function runFolderJob(job: FolderJob, host: FolderJobHost): FolderJobResult {
+  if (job.readsContents && host.cache) {
+    // If they were only ignored, the next scheduled run would pass a difference that this one has found.
+    forgetFingerprints(job.wanted.path, host.cache);
+    forgetSeals(job.wanted.path, host.cache);
+  }
   const found = findDifferences(job, host);
   const summary = summarize(found);
   return {

@@ -65,7 +65,7 @@ export async function probeFolder(
   fields: SourcedFolder,
   context: ProbeContext,
 ): Promise<SeenFolder> {
-  const { host, isConfined = false, signal } = context;
+  const { host, isConfined = false, readsContents, signal } = context;
   const { content: artifact, exclude = [], delete: deletes, repair: isRepaired } = fields;
   if (artifact === undefined) throw new HostError("gcheck has not read the source of this check");
   // Reasons quote `fields.path` unchanged, because a shortened secret in it would not be redacted.
@@ -101,7 +101,10 @@ export async function probeFolder(
   const spared = deletes ? await findSpared([path, realPath], context) : [];
   const artifacts = requireArtifacts(context);
   const request = { content: artifact, path: realPath, exclude, deletes, spared, owner };
-  const found = await artifacts.compareFolder({ ...request, isRepaired, isConfined }, signal);
+  const found = await artifacts.compareFolder(
+    { ...request, isRepaired, isConfined, readsContents },
+    signal,
+  );
   return {
     realPath,
     found,

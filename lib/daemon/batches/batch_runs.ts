@@ -4,6 +4,7 @@
  */
 import { errorOutcome } from "../../checks/outcomes.ts";
 import type { Batch } from "../../model/batch.ts";
+import { isFolderCopy } from "../../model/description.ts";
 import { guardOf, type ReadBody, readBody } from "../../model/body.ts";
 import { type Check, type CheckResult, type Outcome, resultOf } from "../../model/check.ts";
 import { isDetached } from "../../checks/repairs/traits.ts";
@@ -346,7 +347,7 @@ export class BatchRuns {
           checks,
           mode,
           showsFiles,
-          usesWitnesses: isPlan,
+          usesWitnesses: isPlan || isFolderCopy(body.checks, batch.sender),
         } as const;
         const work = async (hooks?: Pick<Run, "beforeAction">): Promise<Report | undefined> => {
           const results = await runner.run({ ...run, ...hooks });
