@@ -124,10 +124,25 @@ function editValue(
   }
   const value = isObject(notation) ? notation.equal! : notation;
   if (missing.length > 0) return addValue(text, { node, missing }, value);
-  if (Array.isArray(notation) && node.type === "array") return text.append(node, notation[0]);
-  // Facts, tags and `-var` are strings, which must not change the type of a number in the file.
-  const keepsType = typeof notation === "string" && LITERALS[node.type]?.test(notation);
-  return keepsType ? text.replaceLiterally(node, notation) : text.replace(node, value);
+  if (isObject(notation) || node.type === "null") return text.replace(node, value);
+  if (!Array.isArray(notation)) return text.replace(node, withTypeOf(node, notation));
+  if (node.type === "array") {
+    return text.append(node, withTypeOf(node.children!.at(-1), notation[0]));
+  }
+  throw new JsonObstacle("its present value is not a list; to replace it, write { equal: LIST }");
+}
+
+/**
+ * Writes a number or boolean as the file does: in quotes, or without. The check accepts both, and facts, tags
+ * and `-var` are always strings.
+ */
+function withTypeOf(old: Node | undefined, value: FieldValue): FieldValue {
+  if (old?.type === "string") {
+    return typeof value === "number" && LITERALS.number!.test(old.value) ? String(value) : value;
+  }
+  const isLiteral = typeof value === "string" && old && LITERALS[old.type]?.test(value);
+  // Raw JSON keeps all digits of an integer beyond 2^53.
+  return isLiteral ? (JSON as JSON & { rawJSON(text: string): FieldValue }).rawJSON(value) : value;
 }
 
 function addValue(text: JsonText, { node, missing }: Location, value: FieldValue): string {

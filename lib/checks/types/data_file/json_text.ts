@@ -25,11 +25,7 @@ export class JsonText {
 
   replace(node: Node, value: FieldValue): string {
     const indent = this.#findIndent(node.parent?.type === "property" ? node.parent : node);
-    return this.replaceLiterally(node, this.#format(value, indent));
-  }
-
-  replaceLiterally(node: Node, json: string): string {
-    return this.#splice(node.offset, findEnd(node), json);
+    return this.#splice(node.offset, findEnd(node), this.#format(value, indent));
   }
 
   /** Adds a value at the end of a list, or with a key at the end of an object. */
@@ -57,7 +53,7 @@ export class JsonText {
     const next = object.children![at + 1];
     if (previous !== undefined) return this.#splice(findEnd(previous), findEnd(property), "");
     if (next !== undefined) return this.#splice(property.offset, next.offset, "");
-    return this.replaceLiterally(object, "{}");
+    return this.replace(object, {});
   }
 
   /** The indentation of a node; undefined if it does not begin its line. */

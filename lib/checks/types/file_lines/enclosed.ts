@@ -1,5 +1,5 @@
 /**
- * Finds the end of a value that begins with a quote or a bracket, and spans several lines.
+ * Recognizes the start of a value, and finds the end of one that begins with a quote or a bracket.
  * @module
  */
 import { measureIndent } from "./ini.ts";
@@ -7,6 +7,9 @@ import type { TextLine } from "./lines.ts";
 
 /** Matches `key = ` or `key: `. */
 export const ASSIGNMENT: RegExp = /^[ \t]*(?:export +)?["'$]?[\w.-]+["']?[ \t]*(?:=|:(?!\S))[ \t]*/;
+/** Matches the first line of a service in master.cf. */
+export const POSTFIX_SERVICE: RegExp =
+  /^[^\s#]+\s+(?:inet|unix|unix-dgram|fifo|pass)(?:\s+[yn-]){3}\s/;
 const CLOSERS: Readonly<Record<string, string>> = { "[": "]", "{": "}", "(": ")" };
 
 /** The quote or bracket that begins the value of a setting, if the line does not close it. */

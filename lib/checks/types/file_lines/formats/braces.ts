@@ -86,6 +86,8 @@ function measureShape(code: string): Shape {
 /** Selects the rows of those blocks whose last row ends with a semicolon, or with an inner block. */
 function selectSemicolonRows(rows: readonly Row[]): Set<Row> {
   const selected = new Set<Row>();
+  // In nftables, a line end separates statements as a semicolon does.
+  if (rows.some(({ code }) => /^table \w.*\{$/.test(code))) return selected;
   // From the end of the file upwards, the last row of each block comes first.
   const isEnded: (boolean | undefined)[] = [undefined];
   for (const row of rows.toReversed()) {

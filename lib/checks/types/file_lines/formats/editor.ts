@@ -8,7 +8,8 @@
  * @module
  */
 import type { LineDraft } from "../draft.ts";
-import { measureIndent } from "../ini.ts";
+import { ASSIGNMENT, POSTFIX_SERVICE } from "../enclosed.ts";
+import { findIniKey, measureIndent } from "../ini.ts";
 import { type EditedText, EditObstacle, type Line, nameLine } from "../lines.ts";
 import { selectOtherKeys } from "../other_keys.ts";
 import type { LineRule } from "../rules.ts";
@@ -111,7 +112,9 @@ export class FormatEditor {
   }
 
   #applyAbsent(item: Item): void {
-    for (const line of this.#findScopes(item).flatMap(({ lines }) => lines)) {
+    const scopes = this.#findScopes(item);
+    this.#requireNoNearMiss(item, scopes);
+    for (const line of scopes.flatMap(({ lines }) => lines)) {
       if (!this.#marked.has(line) && this.#draft.isMatch(item.absent, line)) this.#remove(line);
     }
   }
@@ -126,6 +129,7 @@ export class FormatEditor {
 
   #applyLine(item: Item): void {
     const scopes = this.#findScopes(item);
+    this.#requireNoNearMiss(item, scopes);
     const isSeparate = item.each && scopes.length > 1;
     for (const group of isSeparate ? scopes.map((scope) => [scope]) : [scopes]) {
       const matches = group.flatMap((scope) => this.#listMatches(item, scope));
@@ -133,6 +137,30 @@ export class FormatEditor {
       else if (item.replaces === undefined) this.#requireWholeValue(item, matches);
       else this.#replaceMatches(item, matches);
     }
+  }
+
+  /** Refuses to overlook a setting that an expression misses only because of its indentation. */
+  #requireNoNearMiss(item: Item, scopes: readonly ItemScope[]): void {
+    // Otherwise an expression may use the indentation to select a level.
+    const isOneLevel = this.#format === "ini" ||
+      (this.#format !== "plain" && item.section !== undefined);
+    if (!isOneLevel) return;
+    const expression = item.replaces ?? item.absent;
+    const isMatch = (line: Line) =>
+      this.#draft.isMatch(expression, line) ||
+      (item.line !== undefined && this.#isSame(line, item.line));
+    const missed = scopes
+      .flatMap(({ head, lines }) =>
+        lines.filter((line) => isEntry(head) || !this.#outline.findContinued(line))
+      )
+      .filter((line) => this.#outline.roles.has(line) && !this.#marked.has(line) && !isMatch(line))
+      .find((line) => isMatch({ ...line, text: line.text.trimStart() }));
+    if (missed === undefined) return;
+    throw new EditObstacle(
+      `item ${item.number} misses ${
+        nameLine(missed)
+      } only because that is indented; begin its expression with ^\\s*`,
+    );
   }
 
   /** The lines in whose place the item's line could stand. */
@@ -234,7 +262,15 @@ export class FormatEditor {
     const texts = others.flatMap((each) => each.texts);
     const isManaged = (line: Line) =>
       this.#marked.has(line) || texts.some((text) => this.#isSame(line, text));
-    return old.lines.filter((line) => line === first || !isManaged(line));
+    const taken = old.lines.filter((line) => line === first || !isManaged(line));
+    const isOnlyHead = wanted !== undefined && item.texts.length === 1 && taken.length > 1;
+    if (this.#format !== "indented" || !isOnlyHead || beginsValue(first.text)) return taken;
+    throw new EditObstacle(
+      `item ${item.number} would empty the block in ${
+        nameLine(first)
+      }; list its new lines after that ` +
+        'item, or set "format" to plain to change only this line',
+    );
   }
 
   #remove(line: Line, broadItem?: number): void {
@@ -291,6 +327,11 @@ export class FormatEditor {
   /** The lines that begin a missing section. Only the first words of other blocks are known. */
   #makeHeader({ section, number }: Item): string[] {
     if (this.#format === "braces" || hasEntries(this.#outline, this.#format)) {
+      if (findScopes(this.#original, this.#format, section).length > 0) {
+        throw new EditObstacle(
+          `the "section" of item ${number} would not match after the edit; select the block by what stays`,
+        );
+      }
       throw new EditObstacle(
         `the "section" of item ${number} matches no block; add that block first`,
       );
@@ -349,6 +390,12 @@ export class FormatEditor {
     this.#outline = READERS[this.#format](draft.lines);
     this.#marked = draft.listMarkedLines();
   }
+}
+
+/** Whether the lines indented below a line are its value, and not the content of a block. */
+function beginsValue(text: string): boolean {
+  if (ASSIGNMENT.test(text) || findIniKey(text) !== undefined) return true;
+  return POSTFIX_SERVICE.test(text) || text.endsWith(",");
 }
 
 function requireEditable(statement: Statement | undefined): void {

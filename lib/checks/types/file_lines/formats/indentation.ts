@@ -40,15 +40,17 @@ export function findIndentAt(old: Line, outline: Outline, format: LineFormat): s
   return format === "braces" ? readIndent(old.text) : "";
 }
 
-/** The new lines with the indentations that they may get, so that the expressions can be matched beforehand. */
+/** The further texts that an edit matches: new lines as they may be indented, and old lines unindented. */
 export function listIndentedForms(
   written: readonly string[],
   present: readonly string[],
 ): string[] {
   const indents = [...new Set(["", ...present.map(readIndent)])].slice(0, INDENTS_MAX);
-  return indents.flatMap((indent) =>
+  const indented = indents.flatMap((indent) =>
     written.flatMap((text) => [indent + text, indent + STEP + text])
   );
+  const unindented = present.filter(measureIndent).map((text) => text.trimStart());
+  return [...indented, ...unindented];
 }
 
 function readIndent(text: string): string {

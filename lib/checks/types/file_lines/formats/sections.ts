@@ -6,6 +6,7 @@ import { findOpener, listEnclosed } from "../enclosed.ts";
 import {
   BLANK_OR_COMMENT,
   classifyIniLine,
+  findIniKey,
   HEADER,
   listKeyIndents,
   LOOSE_HEADER,
@@ -40,8 +41,14 @@ export function readIni(lines: readonly Line[]): Outline {
   const keyIndents = listKeyIndents(lines.map(({ text }) => text));
   return readSections(lines, (statement, outline) => {
     const first = statement.lines[0]!.text;
-    const enclosed = findOpener(first) === undefined ? [] : listEnclosed(lines, statement.start);
+    const opener = findOpener(first);
+    const enclosed = opener === undefined ? [] : listEnclosed(lines, statement.start);
     for (const _line of enclosed) outline.extend(statement, statement.end + 1);
+    // Many dialects take a lone quote as text.
+    const stranger = opener?.length === 1
+      ? enclosed.find((line) => standsAlone(line, first))
+      : undefined;
+    statement.obstacle = stranger && describeDisputed(stranger);
     let last = lines[statement.end]!.text;
     for (let at = statement.end + 1; at < lines.length; at++) {
       const line = lines[at]!;
@@ -56,11 +63,26 @@ export function readIni(lines: readonly Line[]): Outline {
             `${nameLine(line)} is indented further than the key above it; set "format" ` +
             "to indented if it continues that value, or to plain if it is a setting";
         }
+      } else if (/[^\s,]\\$/.test(last) && standsAlone(line, first)) {
+        // PHP and MariaDB take the backslash as the end of a path.
+        statement.obstacle ??= describeDisputed(line);
       }
       outline.extend(statement, at);
       last = line.text;
     }
   });
+}
+
+/** Whether a line would be a header, or a setting beside `first`, if it continued nothing. */
+function standsAlone({ text }: Line, first: string): boolean {
+  const isSetting = findIniKey(text) !== undefined || HEADER.test(text);
+  return isSetting && measureIndent(text) <= measureIndent(first);
+}
+
+function describeDisputed(line: Line): string {
+  return `only some INI dialects continue a value in ${
+    nameLine(line)
+  }; to edit single lines, set "format" to plain`;
 }
 
 function readSections(lines: readonly Line[], readValue: ReadValue): Outline {

@@ -5,14 +5,15 @@
 import { ASSIGNMENT } from "../enclosed.ts";
 import { BLANK_OR_COMMENT, HEADER, measureIndent } from "../ini.ts";
 import { type Line, nameLine } from "../lines.ts";
-import type { LineRule } from "../rules.ts";
-import { isLeftOver, isOpen, type LineEdit } from "./half_values.ts";
+import { type LineRule, listWritten } from "../rules.ts";
+import { ANNOTATED_PARENT, isLeftOver, isOpen, type LineEdit } from "./half_values.ts";
 
 /** The advice of each message about a guess. */
 export const SET_FORMAT = 'set "format" to plain, ini, indented or braces';
 
 /** Matches the head of a block of OpenSSH, whose lines need no indentation. */
 const SSH_BLOCK = /^(?:Match|Host)\s+[^\s=]/;
+const SPACED_SETTING = /^\s*\w[\w. -]* = /;
 
 /** Warns if `replaces` removes a setting from another block than that of its first match. */
 export function describeOtherBlock(
@@ -62,6 +63,30 @@ function describeFirstHeader(lines: readonly Line[]): string | undefined {
   return `"section" adds a header in brackets to a file that has none; ${SET_FORMAT}`;
 }
 
+/** Warns if the line of an item with `replaces` seems to be only the start of the value in the file. */
+export function describeLongerValue(
+  lines: readonly Line[],
+  rules: readonly LineRule[],
+): string | undefined {
+  const wanted = new Set(rules.flatMap(listWritten));
+  const whole = new Set(
+    rules.filter(({ replaces, section }) => replaces && section === undefined).map(({ line }) =>
+      line
+    ),
+  );
+  const settings = lines.filter(({ text }) => !BLANK_OR_COMMENT.test(text));
+  for (const [at, next] of settings.entries()) {
+    const first = settings[at - 1];
+    if (first?.number === undefined || !whole.has(first.text) || wanted.has(next.text)) continue;
+    const isIndented = measureIndent(next.text) > measureIndent(first.text);
+    if (!isIndented || !endsBlock(first.text, first.text) || SPACED_SETTING.test(next.text)) {
+      continue;
+    }
+    return `${nameLine(next)} seems to continue the value in ${nameLine(first)}; ${SET_FORMAT}`;
+  }
+  return undefined;
+}
+
 /** Warns if a line stays whose block or value seems to lose its first line, or to get another one. */
 export function describeOrphans(edit: LineEdit<Line>): string | undefined {
   const { before, changed } = edit;
@@ -89,7 +114,7 @@ export function describeOrphans(edit: LineEdit<Line>): string | undefined {
 function endsBlock(text: string, old: string): boolean {
   if (BLANK_OR_COMMENT.test(text)) return true;
   if (old.trimEnd().endsWith("{")) return !text.includes("{");
-  return ASSIGNMENT.test(old) && !isOpen(text, old);
+  return ASSIGNMENT.test(old) && !isOpen(text, old) && !ANNOTATED_PARENT.test(text);
 }
 
 /** Maps each line to the nearest line above it that is indented less, or else to its open brace or header. */

@@ -16,7 +16,13 @@ import {
 import { type EditedText, EditObstacle, type Line, type LineChange, nameLine } from "../lines.ts";
 import { selectOtherKeys } from "../other_keys.ts";
 import { type LineRule, listWritten } from "../rules.ts";
-import { describeAppended, describeOrphans, describeOtherBlock, SET_FORMAT } from "./doubts.ts";
+import {
+  describeAppended,
+  describeLongerValue,
+  describeOrphans,
+  describeOtherBlock,
+  SET_FORMAT,
+} from "./doubts.ts";
 import { findPostfixRest, listHalfValues, listQuotedLines } from "./half_values.ts";
 
 /** Matches a line that is only the start of a value, so that the rest of the old value stays. */
@@ -58,6 +64,7 @@ export class GuessingEditor {
       if (old !== undefined && block === undefined) changed.set(old, line);
     }
     const hasSparedLines = this.#hasSparedLines;
+    this.#doubt ??= describeLongerValue(this.#draft.lines, this.#rules);
     if (changed.size === 0) return { hasSparedLines, doubt: this.#doubt };
     const wanted = new Set(this.#rules.flatMap(listWritten));
     const edit = { before: this.#draft.original, after: this.#draft.lines, changed, wanted };

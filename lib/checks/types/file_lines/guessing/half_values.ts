@@ -3,16 +3,14 @@
  * only clear cases count.
  * @module
  */
-import { ASSIGNMENT, findOpener, listEnclosed } from "../enclosed.ts";
+import { ASSIGNMENT, findOpener, listEnclosed, POSTFIX_SERVICE } from "../enclosed.ts";
 import { BLANK_OR_COMMENT, findIniKey, HEADER, measureIndent, readIniLayout } from "../ini.ts";
 import type { TextLine } from "../lines.ts";
 
-/** Matches the first line of a service in master.cf. */
-const POSTFIX_SERVICE = /^[^\s#]+\s+(?:inet|unix|unix-dgram|fifo|pass)(?:\s+[yn-]){3}\s/;
 /** Matches the head of a section of HAProxy or ifupdown, which may be the only one in its file. */
 const SECTION_HEAD = /^(?:global|defaults|frontend|backend|listen|iface)(?:\s+[a-z_]|\s*$)/i;
 /** Matches a key of YAML with only an anchor, a tag or a comment behind it. */
-const ANNOTATED_PARENT = /^[^:]+:(?: +[&!]\S+)*(?: +[|>][\d+-]*)?(?: +#.*)?$/;
+export const ANNOTATED_PARENT: RegExp = /^[^:]+:(?: +[&!]\S+)*(?: +[|>][\d+-]*)?(?: +#.*)?$/;
 /** Matches a key of YAML whose value is in the lines below it. */
 const YAML_PARENT = /:(?: +[|>][+-]?)? *$/;
 /** Matches the last line of a directive in the syntax of nginx or BIND. */
