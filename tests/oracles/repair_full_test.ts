@@ -250,8 +250,7 @@ containerTest(
         ...pick({}, { group: pick("root", "adm") }, { gid: pick(0, 4242) }),
       });
       const role = Object.fromEntries(slots.flatMap((slot) => {
-        // An account without an id takes the one after the highest, so leave gaps.
-        const id = 2000 + 200 * seed + 20 * slot;
+        const id = 2000 + 100 * seed + slot;
         const keys = [sshKey(1), sshKey(2, "é ' $(x)"), `restrict,command="a \\" b" ${sshKey(3)}`];
         const members = some("games", "man", "mail");
         const text = pick("a b", "-rf", "it's", "é");
@@ -355,3 +354,14 @@ containerTest(
     );
   },
 );
+
+containerTest("no account takes the id that another check names", async (container) => {
+  await startDaemon(container);
+  await assertRole(container, {
+    alpha: { type: "user", name: "alpha" },
+    team: { type: "group", name: "team" },
+    shop: { type: "user", name: "shop", uid: 1000 },
+    web: { type: "group", name: "web", gid: 1000 },
+  }, /^repaired/);
+  assertEquals(await container.sh("id -u shop; getent group web"), "1000\nweb:x:1000:");
+});

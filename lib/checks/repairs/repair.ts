@@ -142,6 +142,14 @@ export interface ServiceTraits {
   readonly allowsRestarts: boolean;
 }
 
+/** Which ids a new account takes: the `fixed` one of its check, or the next `free` one. */
+export interface AccountIds {
+  readonly uid?: "fixed" | "free";
+  readonly gid?: "fixed" | "free";
+  /** The users that must exist before it. */
+  readonly members?: readonly string[];
+}
+
 /** What the pipeline and the reader of check files need to know of a repair. */
 export interface RepairTraits {
   /** Common fields that a check gets unless it has them, such as `action_timeout`. */
@@ -166,6 +174,8 @@ export interface RepairTraits {
   service?(fields: FieldValues): ServiceTraits;
   /** Repairs with the same queue run one at a time on a node, and each reads the state again first. */
   readonly queue?: string;
+  /** Present if it creates accounts. The fields may be invalid. */
+  accountIds?(fields: FieldValues): AccountIds;
   /** Whether it waits for the lock of the package manager. */
   readonly usesPackageManager?: boolean;
   /** Whether the package index is refreshed before the check runs. A schedule does that once an hour. */

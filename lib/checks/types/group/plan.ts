@@ -39,6 +39,10 @@ export interface SeenGroup {
 /** The repair of `group`. */
 export const GROUP_REPAIR: RepairType<SeenGroup> = {
   queue: "accounts",
+  accountIds: ({ gid, members }) => ({
+    gid: gid === undefined ? "free" : "fixed",
+    members: wantedNames(exactMembers(members) ?? members),
+  }),
   ownFields: ["system"],
   problems: (fields, given) => [
     ...valueProblems(fields, {

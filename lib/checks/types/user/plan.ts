@@ -134,6 +134,11 @@ export interface SeenUser extends UserState, SeenRemoval {
 /** The repair of `user`. */
 export const USER_REPAIR: RepairType<SeenUser> = {
   queue: "accounts",
+  accountIds: ({ uid, gid, group }) => ({
+    uid: uid === undefined ? "free" : "fixed",
+    // Without a primary group, the user gets one of its own.
+    ...(gid ?? group) === undefined && { gid: "free" },
+  }),
   ownFields: ["system", "create_home", "end_processes"],
   problems: (fields, given) => [
     ...valueProblems(fields, {
