@@ -5,7 +5,13 @@ import { Leases } from "./leases.ts";
 
 Deno.test("after a reboot a member keeps its last lease, not one that a full disk has left", async () => {
   const brakes = { maxRepairing: { type: "count", count: 1 } };
-  const schedule = { name: "web", epoch: "e", entry: { hash: "h" }, definition: { brakes } };
+  const schedule = {
+    recovering: [],
+    name: "web",
+    epoch: "e",
+    entry: { hash: "h" },
+    definition: { brakes },
+  };
   const response = { granted: true, taken: [], failed: [], changing: false };
   const disk = memoryRecords()("leases");
   let isFull = false;
@@ -17,6 +23,7 @@ Deno.test("after a reboot a member keeps its last lease, not one that a full dis
     catalog: { get: () => schedule, haltIfFailed: () => false },
     rosters: { current: () => ({ id: "r", seats: [{ name: "a" }] }) },
     isUp: () => true,
+    grantsFixes: () => true,
     calls: { serve() {}, call: () => Promise.resolve({ ok: true, response }) },
     records: () => ({ ...disk, put }),
     clock: { nowMs: () => 0 },
