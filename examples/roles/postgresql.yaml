@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../../docs/checks.schema.json
 # Sets up PostgreSQL on Debian or Ubuntu, with a database and a login that owns it. Include this
-# role once for each database.
+# role once for each database. It manages the cluster "main", on whichever port that has.
 #
 # Required parameters:
 #   name                    The name of the database and of its login.
@@ -31,8 +31,10 @@ defaults:
     postgresql_version: 16
   target os_codename=trixie:
     postgresql_version: 17
+  target os_codename=resolute:
+    postgresql_version: 18
 
-# A second version would get another port, while the checks below would query the first.
+# A second version would get another port, while the clients would still use the first.
 postgresql has no other version:
   type: command
   command: [compare-version, "{{vars.postgresql_version}}"]
@@ -131,7 +133,7 @@ postgresql runs:
     systemctl -q is-active postgresql@{{vars.postgresql_version}}-main || exit 0
     [ -e /etc/postgresql/{{vars.postgresql_version}}/main/conf.d/tuning.conf ] || exit 0
     cd /
-    problems=$(runuser -u postgres -- psql -XAtc "
+    problems=$(runuser -u postgres -- psql --cluster {{vars.postgresql_version}}/main -XAtc "
       SELECT format('%s is overridden in %s, line %s', name, last.sourcefile, last.sourceline)
       FROM pg_file_settings own
       JOIN (SELECT DISTINCT ON (name) * FROM pg_file_settings ORDER BY name, seqno DESC) last USING (name)
@@ -144,7 +146,7 @@ postgresql runs:
 
 postgresql answers:
   type: command
-  command: [pg_isready, --host=127.0.0.1]
+  command: [pg_isready, --cluster, "{{vars.postgresql_version}}/main", --host=127.0.0.1]
   retry: { attempts: 5 }
   depends_on: postgresql runs
 
@@ -155,6 +157,8 @@ postgresql has accepted its settings:
   user: postgres
   command:
     - psql
+    - --cluster
+    - "{{vars.postgresql_version}}/main"
     - -XAtc
     - >-
         SELECT format('pg_hba.conf, line %s: %s', line_number, error) FROM pg_hba_file_rules
@@ -172,10 +176,18 @@ no file overrides the settings of postgresql:
 
 "{{vars.name}} can log in":
   type: command
-  command: [psql, -Xw, --host=127.0.0.1, "--username={{vars.name}}", --command=SELECT 1]
+  command:
+    - psql
+    - --cluster
+    - "{{vars.postgresql_version}}/main"
+    - -Xw
+    - --host=127.0.0.1
+    - --username={{vars.name}}
+    - --command=SELECT 1
   environment: { PGPASSWORD: "{{vars.password}}" }
   action_user: postgres
   action: |
+    export PGCLUSTER={{vars.postgresql_version}}/main
     NAME={{vars.name}} PASSWORD={{vars.password}} psql -Xq -v ON_ERROR_STOP=1 <<'SQL'
     \set name `printenv NAME`
     \set password `printenv PASSWORD`
@@ -200,6 +212,8 @@ no file overrides the settings of postgresql:
   environment: { PGDATABASE: "{{vars.name}}" }
   command:
     - psql
+    - --cluster
+    - "{{vars.postgresql_version}}/main"
     - -XAtc
     - >-
         SELECT format('run ALTER DATABASE %1$I OWNER TO %1$I', datname) FROM pg_database

@@ -8,17 +8,16 @@
 #   password  The password of the new login, as "{{secrets.NAME}}".
 "{{vars.name}} can log in":
   type: command
-  command:
-    - psql
-    - -XAtw
-    - --host=127.0.0.1
-    - --username={{vars.name}}
-    - --command=SELECT current_user
+  # The file tuning.conf marks the cluster that postgresql.yaml manages.
+  command: |
+    cluster=$(ls -v /etc/postgresql/*/main/conf.d/tuning.conf | tail -n 1 | cut -d / -f 4,5)
+    psql --cluster "$cluster" -XAtw --host=127.0.0.1 --username={{vars.name}} -c 'SELECT current_user'
   environment: { PGDATABASE: "{{vars.database}}", PGPASSWORD: "{{vars.password}}" }
   stdout: "{{vars.database}}"
   action_user: postgres
   action: |
-    export PGDATABASE=postgres
+    PGCLUSTER=$(ls -v /etc/postgresql/*/main/conf.d/tuning.conf | tail -n 1 | cut -d / -f 4,5)
+    export PGCLUSTER PGDATABASE=postgres
     NAME={{vars.name}} OWNER={{vars.database}} PASSWORD={{vars.password}} psql -Xq -v ON_ERROR_STOP=1 <<'SQL'
     \set name `printenv NAME`
     \set owner `printenv OWNER`
