@@ -22,3 +22,9 @@ tls conf:
   mode: "0644"
   repair: true
   depends_on: nginx
+# nginx also starts with an expired certificate. This check makes such a change fail and roll back.
+certificate_is_valid:
+  type: cert_file
+  path: /etc/nginx/shop.pem
+  warn: { days_left: ">=14" }
+  depends_on: runs
