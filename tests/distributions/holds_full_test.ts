@@ -34,21 +34,25 @@ for (const [tool, { make, install, holds, root }] of Object.entries(TOOLS)) {
   containerTest(`a role holds and moves a package with ${tool}`, async (host) => {
     await host.sh(`${make}
       make base 1; for version in 1 2 3; do make my-agent $version; done
-      make my-agent 2.5 'Requires: nothing'; finish; ${install} base`);
+      make my-agent 2.5 'Requires: base ${
+      tool.startsWith("apt") ? "(>= 2)" : ">= 2"
+    }'; finish; ${install} base; make base 2; finish`);
     const patch = await startDaemon(host);
     const agent = (fields, expected, ...flags) =>
       assertRole(host, { agent: named("my-agent", fields) }, expected, flags);
     const held = (version) => ({ version, hold: true });
     if (tool === "dnf 4") {
       await agent(held("1"), /install python3-dnf-plugin-versionlock/);
-      await host.sh(unpack("dnf-plugins-core"));
+      await host.sh(`${unpack("dnf-plugins-core")} rm /etc/dnf/plugins/local.conf`);
     }
 
     await agent(held("1"), "repaired: installed my-agent 1-1, held my-agent");
+    await assertRole(host, { base: named("base", { hold: true }) }, "repaired: held base");
     await patch("");
     await agent({ version: "2" }, /^(fail|refused)/);
     await agent(held("2"), "would upgrade my-agent from 1-1 to 2-1, hold my-agent", "-dry-run");
-    await agent(held("2.5"), /nothing/);
+    await agent(held("2.5"), /base is on hold/);
+    await agent({ version: "2.5", hold: false }, /refuses/);
     await agent(held("1"), "pass");
     await agent(held("2"), "repaired: upgraded my-agent from 1-1 to 2-1, held my-agent");
     assertMatch(await host.sh(holds), /my-agent/);

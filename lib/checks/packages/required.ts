@@ -56,7 +56,11 @@ export async function warnOfPendingVersions(
       if (version === undefined || await violates(each, match, context)) continue;
       if (!await violates({ ...each, version }, match, context)) continue;
       const change = `${each.name} would be upgraded to ${version}`;
-      warnings.add(`warning: ${change}, but ${describePin(match)}; to keep it, add "hold: true"`);
+      warnings.add(
+        `warning: ${change}, but ${
+          describePin(match)
+        }; to keep it, use "hold: true" with "repair: true"`,
+      );
     }
   }
   return [...warnings];

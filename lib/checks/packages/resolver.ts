@@ -63,6 +63,10 @@ refuse() { echo "$1" >"$work/refusal"; return ${REFUSED_STATUS}; }
 refuse_with() {
   problem=$(tr -s ' \\t\\n' ' ' <"$work/problem" | cut -c -600 | sed 's/^ //; s/ $//')
   [ -n "$problem" ] || return $((status == 0 ? 1 : status))
+  [ -z "$holds" ] || for each in $(held | cut -d ' ' -f 1); do
+    case "$holds " in *" $each "*) continue ;; esac
+    case $problem in *" $each "* | *" $each-"[0-9]*) problem="$problem; $each is on hold, so move both in one check" ;; esac
+  done
   refuse "$manager refuses: $problem"
 }
 refuse_needed() {

@@ -39,7 +39,7 @@ const CHANGING = MANAGERS.filter(({ changes }) => changes !== undefined);
  * - `remove NAME…` removes only these, and `purge NAME…` also their configuration.
  *
  * `--unhold=NAME` ends the hold of a package before the transaction. `--hold=NAME` does so too, and puts the package
- * on hold afterwards, even if the transaction has failed.
+ * on hold afterwards. After a failure, the earlier holds are restored.
  *
  * `--and` joins the last three into one transaction. That is refused if the resolver would remove or
  * downgrade another package. With `--dry-run`, the script only prints what would change.
@@ -57,7 +57,7 @@ ${LOCK_HOLDER}
 export LC_ALL=C PATH="$PATH:/usr/sbin:/usr/bin:/sbin:/bin" ZYPP_LOCK_TIMEOUT=-1
 export DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none UCF_FORCE_CONFFOLD=1
 umask 022
-operation=$1 exclude= keep= holds= unholds= unavailable= skips= removes=
+operation=$1 exclude= keep= holds= unholds= lifted= unavailable= skips= removes=
 installs= removals= purges= marks= recommends= dry= forbidden= omitted= package_file= downgrades=
 shift
 while :; do
@@ -153,19 +153,18 @@ lift_holds() {
   [ -z "$lifted" ] || "$1" $lifted
 }
 set_holds() {
-  [ -n "$holds" ] || return 0
-  set -- $(installed | select_listed $holds)
+  [ $# = 0 ] || set -- $(installed | select_listed "$@")
   [ $# = 0 ] || hold "$@"
 }
 change_packages() {
   [ -z "$holds" ] || can_hold || return
-  trap 'set_holds; exit 143' HUP INT TERM
+  trap 'set_holds $lifted; exit 143' HUP INT TERM
   lift_holds unhold && { [ -z "$installs$removals" ] || { preview_changes && transact; }; } &&
     { [ -z "$marks" ] || mark $marks; }
   result=$?
-  [ $result != 0 ] || { set_holds; return; }
+  [ $result != 0 ] || { set_holds $holds; return; }
   # The report needs the output of the step that has failed.
-  cp "$work/step" "$work/failed"; set_holds; mv "$work/failed" "$work/step"
+  cp "$work/step" "$work/failed"; set_holds $lifted; mv "$work/failed" "$work/step"
   return $result
 }
 remove_unneeded() (

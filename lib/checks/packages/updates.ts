@@ -89,7 +89,11 @@ export class Updates {
     const kept = await listKeptPackages({ autoremoves: true }, this.#context);
     const exclude = [...this.#scope.exclude, ...kept];
     const names = await unneeded({ ...this.#scope, exclude }, this.#context);
-    for (const each of names) this.#due.add(`${each} (unneeded)`);
+    for (const each of names) {
+      // It is removed before the upgrade.
+      this.#due.delete(each);
+      this.#due.add(`${each} (unneeded)`);
+    }
     return names;
   }
 

@@ -88,8 +88,12 @@ END
     else transaction --xmlout remove --dry-run --no-clean-deps --name $removals
     fi
     if [ $? != 0 ]; then
-      sed -n -E "s/&apos;|&quot;//g; s/&lt;/</g; s/&gt;/>/g; s,</.*,,; s/.*>Problem: ([0-9]+: )?//p" "$work/step" |
-        grep -v '^Detailed information' | uniq | sed '$!s/$/;/' >"$work/problem"
+      sed -E "s/&apos;|&quot;//g; s/&lt;/</g; s/&gt;/>/g; s,</.*,," "$work/step" >"$work/text"
+      # A current zypper has no summary, only a list of details.
+      {
+        sed -n -E 's/.*>Problem: ([0-9]+: )?//p' "$work/text" | grep -v '^Detailed information' ||
+          sed -n '/conflicting requests/d; s/^- //p' "$work/text"
+      } | uniq | sed '$!s/$/;/' >"$work/problem"
       refuse_with
       return
     fi
