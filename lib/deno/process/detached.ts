@@ -49,13 +49,14 @@ const OUTPUT_KIB = 128;
 /**
  * Reads all of stdin, even if the disk is full. Writes its start to `output` as it arrives, its end to `last`, and the
  * number of bytes that `output` lacks to `rest`. It uses `dd`, which writes all that it reads: a `cat` that hits a
- * limit loses its buffer, and the `tee` of uutils 0.8 ends after a short read.
+ * limit loses its buffer, and the `tee` of uutils 0.8 ends after a short read. The `dd` of uutils truncates a file
+ * that is its stdout, so it gets a pipe.
  */
 const SAVE_OUTPUT = `
 size=0
 while [ "$size" -lt ${
   OUTPUT_KIB * 1024
-} ] && dd bs=1024 count=${OUTPUT_KIB} >>output 2>/dev/null; do
+} ] && dd bs=1024 count=${OUTPUT_KIB} 2>/dev/null | cat >>output; do
   before=$size size=$(wc -c <output)
   [ "$size" -gt "$before" ] || break
 done
