@@ -3,7 +3,7 @@ import { assertEquals } from "@std/assert";
 import { SETTLED_MS } from "../../../lib/model/fingerprints.ts";
 import { withCluster } from "../../support/cluster.ts";
 import { hasPrograms } from "../../support/hosts/service_servers.ts";
-import { mustRun } from "../../support/process.ts";
+import { eventually, mustRun } from "../../support/process.ts";
 import { put } from "../../support/trees.ts";
 
 const EDIT = `import mmap, sys
@@ -37,7 +37,8 @@ Deno.test(
 
       assertEquals(await run("schedule", "add", "site", "-file", file, "-every", "1h", "-wait"), 0);
       await flip();
-      assertEquals(await run("schedule", "run", "site", "-wait"), 1);
+      await run("schedule", "run", "site");
+      await eventually(async () => assertEquals(await run("status"), 1));
       await flip();
       assertEquals(await run("check", file), 0);
       const before = Deno.statSync(edited).ctime;
