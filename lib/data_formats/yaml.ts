@@ -42,7 +42,7 @@ export function parseYaml(source: SourceText, { isPrivate = false } = {}): Sourc
  * Raises `CheckFileError`.
  */
 export function parseYamlData(source: SourceText): readonly SourceNode[] {
-  return new Reader(source, { isData: true, isPrivate: false }).documents();
+  return new Reader(source, { isData: true, isPrivate: true }).documents();
 }
 
 const UNQUOTED_VARIABLE = 'has a value that begins with "{{"; put the whole value in quotes';

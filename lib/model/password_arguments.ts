@@ -20,7 +20,7 @@ const OWN_FLAGS: readonly (readonly [RegExp, string])[] = [
   [/(?:^|\/)(?:ipmitool|sqlcmd|mosquitto_[ps]ub)$/, "-P"],
 ];
 /** The flags that take `user:password`. */
-const CREDENTIALS_FLAG = /^(?:-[uUa]|--(?:[a-z]+-)?(?:user|auth|authorization|credentials))$/;
+const CREDENTIALS_FLAG = /^(?:-[uUa]|-auth|--(?:[a-z]+-)?(?:user|auth|authorization|credentials))$/;
 const CREDENTIALS = /^(['"]?)([\w.@-]+):(.+)\1$/s;
 /** `user:password@host`, if it is not a URL, a mail address or a container image. */
 const DATA_SOURCE = /^(['"]?(?!mailto:|sip:)[\w.-]+:)([^\s/]+)(@(?!sha\d+:)[^@]+)$/;

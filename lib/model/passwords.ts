@@ -48,9 +48,18 @@ const IN_COMMAND = [
   String.raw`\bcurl [^\n;|]{0,200}?(?:-u|--user) *['"]?\w+:`,
   String.raw`\bcurl [^\n;|]{0,200}?(?:-b|--cookie) +(?=['"]?[\w-]+=[^$\x60])`,
   String.raw`\s${HEADER_FLAG}[ =]*${HEADER}|\bREDISCLI_AUTH=`,
+  String
+    .raw`\b(?:(?:create|alter) (?:user|role) [^\n;]{0,200}? password|identified by) +(?='[^$"])`,
 ].map((before) => new RegExp(`(${before})${WORD}`, "gi"))
   .concat(new RegExp(String.raw`(\b(?:mysql|mariadb)\w* (?:[^\n;|]{0,200}? )?-p)${WORD}`, "g"));
-const URL_PASSWORD = /(:\/\/[^\s/:@]{0,200}:)([^\s/]{1,2000})(?=@)/g;
+/** What comes before the password of a URL, and the password. */
+const IN_URL = [
+  /(:\/\/[^\s/:@]{0,200}:)([^\s/]{1,2000})(?=@)/g,
+  // A password in base64 often has a slash that nobody has escaped. A port with a path looks similar.
+  /(:\/\/[\w.%-]{0,200}:)(?!\d{1,5}\/)([\w+=.~%-]{0,200}\/[\w+=.~%/-]{0,200})(?=@)/g,
+  // Git hosts take a token as the user name.
+  /(\bhttps?:\/\/)(?=[\w-]{0,255}\d)([\w-]{12,255})(?=@)/g,
+];
 /** The query of a URL in free text. It ends before any punctuation that follows the URL. */
 const URL_QUERY = /(:\/\/[^\s?"']{1,2000}\?)([^\s"']+?)(?=[:;,)\\]{0,4}(?:[\s"']|$))/g;
 /** A value that each node fills in, or one that is hidden already. */
@@ -118,6 +127,12 @@ export function hiddenCommand(command: string): string {
 /** Hides the passwords and the query values of the URLs in a string. */
 export function hiddenUrls(text: string): string {
   return inUrls(text, unlessReference(() => HIDDEN));
+}
+
+/** The passwords of the URLs in a string. */
+export function listUrlPasswords(text: string): string[] {
+  if (!text.includes("://")) return [];
+  return IN_URL.flatMap((form) => Array.from(text.matchAll(form), (match) => match[2]!));
 }
 
 /** The check with each private value replaced. */
@@ -215,7 +230,7 @@ function mapField(field: string, value: FieldValue, replace: Replace, key = ""):
   }
   if (field === "url" || field === "proxy") {
     // A whole field may have blanks and quotes.
-    return value.replace(
+    return inUserInfo(value, replace).replace(
       /^([^/]*\/\/[^/:]*:)([^/]+)(?=@)/,
       (_, before, password) => before + replace(password, true),
     ).replace(/(?<=\?)[^]+/, (query) => inQuery(query, replace));
@@ -232,10 +247,19 @@ function inCommand(command: string, replace: Replace): string {
   return inShellArguments(named, (password) => replace(password, true));
 }
 
+function inUserInfo(text: string, replace: Replace): string {
+  return IN_URL.reduce(
+    (rest, form) => rest.replace(form, (_, before, password) => before + replace(password, true)),
+    text,
+  );
+}
+
 function inUrls(text: string, replace: Replace): string {
   if (!text.includes("://")) return text;
-  return text.replace(URL_PASSWORD, (_, before, password) => before + replace(password, true))
-    .replace(URL_QUERY, (_, before, query) => before + inQuery(query, replace));
+  return inUserInfo(text, replace).replace(
+    URL_QUERY,
+    (_, before, query) => before + inQuery(query, replace),
+  );
 }
 
 /** Replaces the values in a query, and keeps the names of the parameters. */

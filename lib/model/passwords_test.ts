@@ -29,6 +29,10 @@ Deno.test("the passwords of commands are hidden", () => {
       `curl -H "X-Api-Key: $K" -H "Cookie: s=$S" -H 'X-Token: {{secrets.a}}' -H 'X-Key: '"$K"`,
       "curl -H 'Accept: text/plain'; grep 'token: none' f; ls -a dir",
       "redis-cli -h db -a «pw» ping; REDISCLI_AUTH=«pw» redis-cli; ldapsearch -x -w «pw»",
+      "psql pg://me:«ab+c/d4=»@db/shop; git clone https://«ghp_0123456789»@h/a; x -auth me:«pw»",
+      "curl http://h:8080/@a/b http://[::1]:80/a@b http://h:$PORT/a@b https://administrator@h",
+      `psql -c "ALTER USER a WITH PASSWORD «'pw'»"; x "create user a identified by «'pw'»"`,
+      `psql -c "ALTER USER a PASSWORD '$PW'; ALTER USER a PASSWORD '{{secrets.a}}'"`,
       "grep PermitEmptyPasswords=no; mysql --port 1 -p",
     ]
   ) {

@@ -4,6 +4,7 @@
  * not one.
  * @module
  */
+import { listUrlPasswords } from "../../model/passwords.ts";
 
 /** A printable part of binary data, and a part that is cut off, need this many characters. */
 export const PART_LEAST_LENGTH = 8;
@@ -31,7 +32,8 @@ const IP_ADDRESS = /^\d{1,3}(?:\.\d{1,3}){3}(?:[:/]\d{1,5})?$/;
 /** Switches, and the paths and addresses that settings such as `ssl_key` and `proxy_pass` have. */
 const NO_PASSWORD = /^(?:(?:true|false|none|null|(?:en|dis)abled?)$|\/|\w+:\/\/)/i;
 const ORDINARY_WORD = /^(?:[A-Za-z\d]{0,3}|(?:[A-Z]?[a-z]{1,15}|[A-Z]{1,15})\d{0,2}|\d{1,10})$/;
-const URL_PASSWORD = /:\/\/[^\s/:@]{0,200}:([^\s/]{1,2000})@/;
+/** The characters at which a shell or the parser of a URL splits a password that is not escaped. */
+const SYNTAX = /[\s;&|<>()$'"`#/@?:]+/;
 
 /** The parts of a text that may be passwords. */
 export interface PasswordParts {
@@ -56,7 +58,7 @@ export function findSettingValues(text: string): PasswordParts {
   const parts = [] as string[];
   const words = [] as string[];
   for (const line of text.split("\n")) {
-    parts.push(...URL_PASSWORD.exec(line)?.slice(1) ?? []);
+    parts.push(...listUrlPasswords(line));
     const [, name = "", rest] = SETTING.exec(line.trim()) ?? [];
     for (const value of rest === undefined ? [] : listForms(rest.trim())) {
       if (isUnusual(value)) parts.push(value);
@@ -66,7 +68,20 @@ export function findSettingValues(text: string): PasswordParts {
       else if (value.length >= NEUTRAL_LEAST_LENGTH) words.push(value);
     }
   }
-  return { parts, words };
+  const isOnePassword = !text.trim().includes("\n");
+  const pieces = [...parts, ...isOnePassword ? [text] : []].flatMap(listPieces);
+  return { parts: [...parts, ...pieces], words };
+}
+
+/**
+ * The random pieces of a password that a program may split off, and quote in an error such as `a7Xk: not found`.
+ * The host and the path of a URL are no such pieces.
+ */
+export function listPieces(password: string): string[] {
+  const pieces = password.split(SYNTAX);
+  if (pieces.length === 1 || password.includes("://")) return [];
+  const isMixed = (piece: string) => [/[a-z]/, /[A-Z]/, /\d/].every((kind) => kind.test(piece));
+  return pieces.filter((piece) => isUnusual(piece) || isMixed(piece));
 }
 
 /** A value as it is written, and without its quotes and escapes, or without a comment after it. */

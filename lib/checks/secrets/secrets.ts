@@ -28,7 +28,7 @@ import {
   type Outcome,
   type Probed,
 } from "../../model/check.ts";
-import { HIDDEN } from "../../model/passwords.ts";
+import { HIDDEN, listUrlPasswords } from "../../model/passwords.ts";
 import type { NamedVersion } from "../../model/secret_versions.ts";
 import { INPUT } from "../probes/command_input.ts";
 import { isObject } from "../../data_formats/json_values.ts";
@@ -38,7 +38,7 @@ import type { NamedValue, ReadSecrets, SecretFiles } from "../../runtime/host.ts
 import { expressionIn } from "../probes/text/line_patterns.ts";
 import { fillChecks } from "../variables/node.ts";
 import { grouped } from "../variables/secret_text.ts";
-import { findSettingValues, listPrintableParts } from "./parts.ts";
+import { findSettingValues, listPieces, listPrintableParts } from "./parts.ts";
 import { type KnownValues, redactText, selectValues } from "./redact_text.ts";
 import { Redacted, type RedactedOptions, RedactedStream } from "./redactor.ts";
 import { withoutStaleCodes } from "../../model/outcome_code.ts";
@@ -373,7 +373,10 @@ export function listSharedPasswords(check: Check): Redacted[] {
   return [...listVariables(check), ...passwords]
     .filter(({ text }) => text.length >= OTHER_LEAST_LENGTH)
     .map(({ text, placeholder }) =>
-      new Redacted(text, placeholder, OTHER_LEAST_LENGTH, { isUnrelated: true })
+      new Redacted(text, placeholder, OTHER_LEAST_LENGTH, {
+        isUnrelated: true,
+        parts: listPasswordParts(text),
+      })
     );
 }
 
@@ -489,7 +492,15 @@ function listOwnValues(check: Check): Redacted[] {
     return listPrintedForms(value).map((text) => ({ text, placeholder: HIDDEN, least }));
   });
   return [...variables, ...written].filter(({ text, least }) => text.length >= least)
-    .map(({ text, placeholder, least }) => new Redacted(text, placeholder, least));
+    .map(({ text, placeholder, least }) => {
+      const parts = least === NAMED_LEAST_LENGTH ? listPasswordParts(text) : [];
+      return new Redacted(text, placeholder, least, { parts });
+    });
+}
+
+/** What a program may print of a password, or of a URL that has one. */
+function listPasswordParts(text: string): string[] {
+  return [text, ...listUrlPasswords(text)].flatMap((each) => [each, ...listPieces(each)]);
 }
 
 function listVariables({ source }: Check): { text: string; placeholder: string }[] {

@@ -348,3 +348,17 @@ Deno.test("the last 8 values of a secret are redacted, and no more are kept", ()
     );
   }
 });
+
+Deno.test("the random pieces of a password that a shell or a URL parser has split are redacted", () => {
+  for (
+    const value of [
+      "pg://me:Zq02S33+tb/e4=@db01.example/shop",
+      "a shop;Zq02S33+tb b",
+      "A=1\nPW=x&Zq02S33+tb",
+    ]
+  ) {
+    for (const revealed of listRedactors(value)) {
+      assertEquals(revealed.output('db01.example shop: "Zq02S33+tb"'), `db01.example shop: "${S}"`);
+    }
+  }
+});

@@ -14,6 +14,7 @@ import {
   listSubjects,
 } from "../../checks/repairs/traits.ts";
 import { findChangeGroups } from "../../model/change_groups.ts";
+import { hiddenCommand } from "../../model/passwords.ts";
 import type { Check } from "../../model/check.ts";
 import type { RecordedService } from "../../run/change/states.ts";
 import type { UndoEntry } from "./log.ts";
@@ -94,7 +95,7 @@ export function describeLasting(
   const { check, path, writes, lasting, action, restart } = entry;
   const isRedone = isReverted(entry, old) && (restart || listOldActions(entry, old).length > 0) ||
     repaired.some((each) => each.name === check && followingAction(each));
-  const run = action === undefined || isRedone ? "" : `run: ${action}`;
+  const run = action === undefined || isRedone ? "" : `run: ${hiddenCommand(action)}`;
   if (isReinstated(entry, repaired)) return run || undefined;
   const words = [hasFiles && writes, lasting, run].filter(Boolean).join(", ");
   if (words === "") return undefined;

@@ -162,3 +162,10 @@ Deno.test("matching compares what the check file says", () =>
       [{ content: "many", matches: { gt: 2 } }, 'error: cannot compare "many" with a number'],
     ],
   }));
+
+Deno.test("the error of a YAML file quotes no value that looks like an alias", async () => {
+  const host = new FakeHost();
+  host.files.set("/yaml", "password: *hunter2\n");
+  const reason = "error: /yaml:1:11: the file has no anchor before this alias";
+  await assertOutcomes("yaml", { host, cases: [[{ path: "/yaml", absent: ["a"] }, reason]] });
+});
