@@ -28,7 +28,9 @@ import { type KeyedEntry, KeyedQueues } from "./keyed_queues.ts";
 import { type PathLock, PathLocks, type PathLocksOptions } from "./path_locks.ts";
 import { rebootOptions } from "./reboots.ts";
 import { type RepairLock, RepairLocks } from "./repair_locks.ts";
-import type { RunContext } from "./types.ts";
+import type { RedactedResult, RunContext } from "./types.ts";
+
+type RedactResult = (result: CheckResult) => RedactedResult;
 
 /** The queue of the changes of services. */
 const SERVICE_CHANGES = "service changes";
@@ -73,6 +75,7 @@ export class TaskLocks implements Disposable {
   readonly #serialEntry: KeyedEntry | undefined;
   readonly #path: PathLock | undefined;
   #check: Check;
+  #redact!: RedactResult;
   #repair: RepairLock | undefined;
   #turn: HostTurn | undefined;
   readonly #inQueues: KeyedEntry[] = [];
@@ -98,10 +101,14 @@ export class TaskLocks implements Disposable {
 
   /**
    * Updates the check after its variables are filled in. `check` has placeholders for secrets, and `real` has
-   * their values.
+   * their values. `redact` prepares the provisional result of a wait. Call this before any wait.
    */
-  fill({ check, real }: { readonly check: Check; readonly real: Check }): void {
+  fill(
+    { check, real }: { readonly check: Check; readonly real: Check },
+    redact: RedactResult,
+  ): void {
     this.#check = check;
+    this.#redact = redact;
     const managed = this.#path && findManagedPath(real);
     if (managed) this.#path.moveTo(managed, findManagedPath(check));
   }
@@ -128,10 +135,10 @@ export class TaskLocks implements Disposable {
     const stopping = this.#stopping;
     if (this.#serialEntry?.isReady === false) {
       this.#wasQueued = true;
-      this.#run.journal?.keep({
+      this.#run.journal?.keep(this.#redact({
         ...found,
         action: refusedAction(this.notStarted("the node went down")),
-      });
+      }));
       if (!await this.#serialEntry.wait(stopping)) return this.notStarted();
     }
     const turn = this.#turn = this.newTurn(found);
@@ -259,7 +266,7 @@ export class TaskLocks implements Disposable {
       const result = found === undefined
         ? resultOf(check, { outcome, durationMs: 0 })
         : { ...found, action: refusedAction({ blockedBy: reason }) };
-      run.onWait?.(check, what, result);
+      run.onWait?.(check, what, this.#redact(result));
     };
     return {
       check,

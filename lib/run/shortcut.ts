@@ -20,10 +20,11 @@ import { findType } from "../checks/registry.ts";
 import { findRepair } from "../checks/repairs/traits.ts";
 import { hasFileTemplate } from "../checks/templates/packed.ts";
 import { isPlainPass } from "../checks/witnesses/witnesses.ts";
-import { type Check, type CheckResult, resultOf } from "../model/check.ts";
+import type { Check, CheckResult } from "../model/check.ts";
 import { listAwaited } from "../model/dependencies.ts";
 import { LinkedAbort, within } from "../runtime/on_abort.ts";
 import { isWhollySecret } from "./confidential.ts";
+import { makePlainPass } from "./redaction.ts";
 import { conditionCheck } from "./preconditions.ts";
 import type { RunnerParts } from "./task.ts";
 import type { Run } from "./types.ts";
@@ -81,7 +82,7 @@ export class Shortcut implements Disposable {
   async pass(check: Check): Promise<CheckResult | undefined> {
     const durationMs = await this.#attempts.get(check)?.promise;
     if (durationMs === undefined || this.#stopping.aborted) return undefined;
-    const result = resultOf(check, { outcome: { status: "pass" }, durationMs });
+    const result = makePlainPass(check, durationMs);
     this.#run.limits?.noteFingerprint(check.name, () => digestFields(check.fields));
     this.#run.journal?.keep(result);
     this.#run.onResult?.(result);

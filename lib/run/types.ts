@@ -48,7 +48,7 @@ export interface RunJournal {
    */
   actionStarting(check: Check, found: RedactedResult): Promise<void>;
   /** Records the result to report if the node goes down now. Replaces the check's earlier result. */
-  keep(result: CheckResult): void;
+  keep(result: RedactedResult): void;
   /**
    * Records the end of an attached action, so that the next session can run its check again. Absent if the
    * journal does not outlive the session.
@@ -99,9 +99,9 @@ export interface RunContext {
    * Called with what a check waits for on this host, such as `the change "a" of batch 01JG`, and with
    * `undefined` after the wait. `found` is the result to report if the check stopped waiting now.
    */
-  onWait?(check: Check, what: string | undefined, found: CheckResult): void;
+  onWait?(check: Check, what: string | undefined, found: RedactedResult): void;
   /** Called with each result as soon as it is final. */
-  onResult?(result: CheckResult): void;
+  onResult?(result: RedactedResult): void;
 }
 
 /** The change of a service and the checks that it subscribes to. */
