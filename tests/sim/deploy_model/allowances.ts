@@ -1,15 +1,17 @@
 /**
- * The accepted exceptions to the assertions of `checker.ts`. A run of seeds counts how often each was needed.
+ * The accepted exceptions to the rules of the model. A run of seeds counts how often each was needed.
  * @module
  */
 
 /** By name: what is accepted, and why. */
 export const ALLOWANCES = {
   "struck during its change":
-    "A good deploy fails, and names only members that had a fault after their own stage began. The change may " +
-    "have caused that fault.",
+    "A good deploy fails on a member that lost its daemon in the middle of a repair, lost its power or its disk " +
+    "space, or was away for two minutes after its change. The change may have caused that fault.",
+  "unlucky":
+    "A good deploy fails in a check through the balancer, which reaches a broken server that the change does not fix.",
   "last server":
-    "A good deploy fails after two minutes rather than drain the only web server that is up.",
+    "A good deploy fails after two minutes rather than drain the only web server that serves.",
   "locked out": "A new password is rolled back, because it breaks a member that cannot be changed.",
   "renamed column":
     "The return to the old files fails, because a migration has renamed a column that they need.",
@@ -22,17 +24,10 @@ export const ALLOWANCES = {
     "A member gets a change from another command than the one that planned it.",
   "plan of a struck member":
     "A member that is new, or had a fault or a job, departs from the plan.",
-  "down at the end": "After exit code 0, a member is booting, joining or being patched.",
+  "down at the end":
+    "After exit code 0, a member is joining or being patched, or has lost its power after its last report.",
   "not recovered":
-    "A member that had a fault, or the last server that waits to drain, is reported as not recovered.",
-  "no member to roll back": "Without a client, a member that had a fault stays broken.",
-  "hidden by a transition": "A bad port spreads, because the proxy may fail until its own turn.",
-  "another canary":
-    "A bad version reaches one more member, because a maintenance has taken its canary.",
-  "queued repair":
-    "A command that has named a queued repair, a drain or a colleague is then silent for up to 440 s.",
-  "lost in a job":
-    "A command that has named a job waits up to 15 minutes for a member that has gone down in it.",
+    "A member that was down, cut off or full during the rollback is reported as not recovered.",
 } as const;
 
 /** The name of an allowance. */

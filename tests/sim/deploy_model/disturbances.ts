@@ -16,6 +16,7 @@ export const DISTURBANCES: Readonly<
   "client dies": { begin: (_host, player) => player.client.kill() },
   "Ctrl-C": { begin: (_host, player) => player.client.interrupt() },
   "kill": { begin: ({ member }) => member.kill(), end: ({ member }) => member.start() },
+  "balancer lost": { begin: ({ member }) => member.kill(), end: ({ member }) => member.start() },
   "power cut": {
     begin({ member, linux }, { world }) {
       linux.folders.crash({ keepsNames: world.random.chance(0.5) });

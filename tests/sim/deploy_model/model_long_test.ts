@@ -1,7 +1,9 @@
 /** Written stories of the model of deployments, one for each way to go wrong, and some generated ones. */
+import { GUARANTEE_STORIES } from "./guarantee_stories.ts";
 import { STORED_STORIES } from "./stored_stories.ts";
 import { assertHolds } from "./main.ts";
-import { drawStory, type Round } from "./story.ts";
+import { drawStory } from "./generator.ts";
+import type { Round } from "./story.ts";
 import { fixedSeeds } from "../../support/seeds.ts";
 
 const dies = (skips = 0) => [{ kind: "client dies", at: "restart", skips }] as const;
@@ -89,4 +91,8 @@ Deno.test("generated stories hold", async (t) => {
 
 for (const [name, story] of Object.entries(STORED_STORIES)) {
   Deno.test(name, () => assertHolds(story));
+}
+
+for (const [name, story] of Object.entries(GUARANTEE_STORIES)) {
+  Deno.test(`guarantee ${name}`, () => assertHolds({ seed: 1, size: 2, ...story }));
 }

@@ -1,35 +1,40 @@
 /**
- * Assertion 6 of the model: a deploy does what its plan says, and nothing else.
+ * A part of guarantee 1: a deploy does what its plan says, and nothing else.
  * @module
  */
 import type { Violation } from "./checker.ts";
+import { NEW_NAME } from "./fleet.ts";
 import type { Trace } from "./trace.ts";
 
 /** Compares the first command of a round with its plan. */
 export function* checkPlan(
   { commands: [first, ...others], before, applied = before, facts }: Trace,
 ): Generator<Violation> {
-  const { output, end } = first!;
-  if (end === undefined) return;
+  const { record, end, startMs } = first!;
+  if (record === undefined) return;
   const [certain, possible] = [new Set<string>(), new Set<string>()];
-  let nodes: string[] = [];
-  for (const { text } of output) {
-    if (text.startsWith("  on ")) nodes = text.match(/n\d+/g)!;
-    const [, sign] = /^ {4}([~?]) /.exec(text) ?? [];
-    const subjects = sign &&
-      text.match(/\/srv\/\w+\/[^\s,]+|(?<=restart )\w+|(?<=migrate )schema/g);
-    for (const node of nodes) {
-      for (const it of subjects || []) (sign === "~" ? certain : possible).add(`${node} ${it}`);
+  for (const { schedule, steps } of record.plan.schedules) {
+    for (const { kind, check, nodes, restarts } of steps.filter((it) => it.kind !== "failing")) {
+      const subjects = [
+        ...restarts,
+        ...listSubjects(schedule === NEW_NAME ? "keys" : schedule, check),
+      ];
+      const planned = kind === "change" ? certain : possible;
+      for (const node of nodes) subjects.forEach((it) => planned.add(`${node} ${it}`));
     }
   }
   const done = new Set([
-    ...facts.filter(({ type, atMs }) => type === "start" && atMs <= end.atMs).map((
+    ...facts.filter(({ isChange, atMs }) => isChange && startMs <= atMs && atMs <= end.atMs).map((
       { node, schedule },
     ) => `${node} ${schedule}`),
     ...end.services.flatMap(({ node, schedule, files }, at) => {
       const old = applied.services[at]?.files ?? files;
-      return Object.keys({ ...old, ...files }).filter((name) => old[name] !== files[name])
-        .map((name) => `${node} /srv/${schedule}/${name}`);
+      const nameCheck = (name: string) =>
+        name.endsWith(".site") && !(name in files) ? "purge" : name;
+      return Object.keys({ ...old, ...files }).filter((name) =>
+        old[name] !== files[name] && !name.startsWith(".")
+      )
+        .map((name) => `${node} ${schedule}/${nameCheck(name)}`);
     }),
   ]);
   const excuse = (detail: string) => {
@@ -51,9 +56,16 @@ export function* checkPlan(
     return isOverlapped && "changed by a colleague";
   };
   for (const detail of done.difference(certain.union(possible))) {
-    yield { assertion: 6, rule: "does what it has not planned", detail, allowance: excuse(detail) };
+    yield { guarantee: 1, rule: "does what it has not planned", detail, allowance: excuse(detail) };
   }
   for (const detail of end.code === 0 ? certain.difference(done) : []) {
-    yield { assertion: 6, rule: "plans what it does not do", detail, allowance: excuse(detail) };
+    yield { guarantee: 1, rule: "plans what it does not do", detail, allowance: excuse(detail) };
   }
+}
+
+/** What the repair of a check changes: a file, and the service or action that has the name of the schedule. */
+function listSubjects(schedule: string, check: string): string[] {
+  if (check === "migrated") return [schedule];
+  const [, file] = /^file (.+)/.exec(check) ?? [];
+  return file ? [schedule, `${schedule}/${file}`] : [];
 }

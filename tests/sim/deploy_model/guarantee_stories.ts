@@ -1,0 +1,60 @@
+/**
+ * Short stories for each guarantee.
+ * @module
+ */
+import type { Outage, Round, Story } from "./story.ts";
+
+const RELEASE: Round = { edits: ["release"] };
+const ROLLBACK: Round = { edits: [], rollsBack: true };
+const ALL_SICK: Outage = { kind: "sick", nodes: ["n1", "n2"], ageMs: 2_000 };
+const ONE_SICK: Outage = { kind: "sick", nodes: ["n1"], ageMs: 70_000 };
+
+/** By the number of the guarantee, and what the story shows. Each has two web servers. */
+export const GUARANTEE_STORIES: Record<string, Omit<Story, "seed" | "size">> = {
+  "1: an outside check counts just after an outage": {
+    balancer: "each",
+    rounds: [{ edits: [], flaw: "loopback", outage: { ...ONE_SICK, kind: "over" } }],
+  },
+  "1: the only outside check is lost": {
+    balancer: "each",
+    rounds: [{ ...RELEASE, disturbances: [{ kind: "balancer lost", at: "restart" }] }],
+  },
+  "1: a retry hides every second failure": { rounds: [{ edits: ["wobble"] }] },
+  "2: a later step without repairs excuses nothing": {
+    rounds: [{ edits: ["interval"], flaw: "port alone" }],
+  },
+  "2: any action of a file is watched": {
+    hasPlainAction: true,
+    rounds: [{ edits: [], flaw: "late proxy", watches: true }],
+  },
+  "3: a release that its migration needs outlasts a bad proxy": {
+    rounds: [{ edits: ["rename"], flaw: "bad proxy" }],
+  },
+  "3: a rollback cannot fix one member": {
+    rounds: [RELEASE, { ...ROLLBACK, outage: { ...ALL_SICK, stuck: "n1" }, retries: 1 }],
+  },
+  "4: a fix does not begin on the last server": {
+    drains: true,
+    rounds: [{ ...RELEASE, outage: ONE_SICK }],
+  },
+  "4: a bad release has halted the repairs": {
+    limit: "max-failures",
+    rounds: [RELEASE, { ...ROLLBACK, outage: { ...ONE_SICK, kind: "crash" } }],
+  },
+  "4: a client is rolled back before its backend": { rounds: [{ edits: ["interface"] }, ROLLBACK] },
+  "5: a bad new file is deployed three times": {
+    hasPlainAction: true,
+    rounds: [{ edits: [], flaw: "new file", retries: 2 }],
+  },
+  "5: a migration is repeated, and then gets its release": {
+    rounds: [{ edits: [], flaw: "rename alone", retries: 1 }, { edits: ["migration"] }],
+  },
+  "6: the client dies in its commit, and a member joins": {
+    rounds: [{
+      edits: ["release", "new name", "job"],
+      disturbances: [{ kind: "client dies", at: "commit" }],
+      staysAway: true,
+      gainsMember: true,
+    }],
+  },
+};

@@ -1,0 +1,73 @@
+/**
+ * Guarantee 6: the judgement does not depend on the client, and a client says what happens.
+ * @module
+ */
+import type { Violation } from "../checker.ts";
+import { includes } from "../fleet.ts";
+import { findApply, isBad, listFailing, listFinished, listReverts } from "../queries.ts";
+import { MEMBER_FAULTS, TRANSITIONS } from "../story.ts";
+import { type Command, describeFact, describeState, type Snapshot, type Trace } from "../trace.ts";
+import { listLostFixes } from "./rollback.ts";
+
+/** A minute, and the timeout of one request. */
+const SILENT_MS = 65_000;
+
+/** Judges the output of the clients, and what the members do without one. */
+export function* checkClient(trace: Trace): Generator<Violation> {
+  const { commands, facts, unattended } = trace;
+  for (const command of commands) yield* checkWaits(command);
+  for (const { line, end, output } of listFinished(trace)) {
+    const last = output.filter(({ atMs }) => atMs === end!.atMs);
+    if (![1, 3].includes(end!.code) || last.some(({ text }) => /gcheck [a-z]/.test(text))) continue;
+    yield { guarantee: 6, rule: "a bad ending names no command", detail: line };
+  }
+  for (const start of facts.filter(({ schedule }) => schedule === "backup")) {
+    yield { guarantee: 6, rule: "starts a job", detail: describeFact(start) };
+  }
+  yield* checkReverts(trace);
+  if (!unattended) return;
+  yield* checkUnattended(trace, unattended);
+  for (const start of listLostFixes(trace, unattended)) {
+    yield { guarantee: 6, rule: "the members take a fix back", detail: describeFact(start) };
+  }
+}
+
+/** Without a client, the members end each failure, and complete a commit. */
+export function* checkUnattended(trace: Trace, snapshot: Snapshot): Generator<Violation> {
+  for (const state of listFailing(trace, snapshot)) {
+    yield { guarantee: 6, rule: "stays broken without a client", detail: describeState(state) };
+  }
+  for (const state of trace.commands[0]!.hasCommitted ? snapshot.services : []) {
+    if (includes(state.files, trace.wanted[state.schedule])) continue;
+    yield { guarantee: 6, rule: "a commit needs its client", detail: describeState(state) };
+  }
+}
+
+/** If nothing fails and nobody asks for it, no member returns to the old version, not even for a moment. */
+function* checkReverts(trace: Trace): Generator<Violation> {
+  const { round, facts, commands, wanted, old } = trace;
+  if (isBad(trace) || findApply(trace) || facts.some(({ kind }) => MEMBER_FAULTS.includes(kind))) {
+    return;
+  }
+  const isTransition = round.edits.some((it) => TRANSITIONS.includes(it)) ||
+    old.app.port !== wanted.app.port;
+  if (isTransition && !commands[0]!.hasCommitted) return;
+  const reason = commands.find(({ source, end }) =>
+    source !== wanted || [1, 3].includes(end!.code)
+  );
+  for (
+    const start of listReverts(trace).filter(({ atMs }) => atMs < (reason?.startMs ?? Infinity))
+  ) {
+    yield { guarantee: 6, rule: "a good version is taken back", detail: describeFact(start) };
+  }
+}
+
+function* checkWaits({ line, startMs, output, end }: Command): Generator<Violation> {
+  const lines = [{ atMs: startMs, text: line }, ...output];
+  for (const [index, { atMs, text }] of lines.entries()) {
+    const silentMs = (lines[index + 1] ?? end!).atMs - atMs;
+    if (silentMs <= SILENT_MS) continue;
+    const detail = `${Math.round(silentMs / 1_000)} s after: ${text}`;
+    yield { guarantee: 6, rule: "waits in silence", detail };
+  }
+}

@@ -1,0 +1,84 @@
+/**
+ * Guarantee 1: exit code 0 needs evidence.
+ * @module
+ */
+import type { Violation } from "../checker.ts";
+import { hasEffect, includes } from "../fleet.ts";
+import {
+  isBad,
+  isRepeated,
+  listApplied,
+  listFailing,
+  listFinished,
+  listStrikes,
+  listStruck,
+  listUpdates,
+} from "../queries.ts";
+import { type Command, describeState, type Trace } from "../trace.ts";
+
+/** A member that goes down this shortly before the end of a command may have sent its last report. */
+const LAST_REPORT_MS = 15_000;
+/** By the effect of a release: the check that must be named as a new warning. */
+const WARNINGS = { warns: "app/quiet", wobbles: "app/steady" };
+
+/** Judges the commands that have succeeded. */
+export function* checkEvidence(trace: Trace): Generator<Violation> {
+  for (const command of listFinished(trace)) {
+    if (command.end!.code !== 0 || command.line.startsWith("schedule")) continue;
+    yield* checkSuccess(trace, command);
+    yield* checkObserver(trace, command);
+  }
+  yield* checkWarnings(trace);
+}
+
+function* checkSuccess(trace: Trace, command: Command): Generator<Violation> {
+  const { end, source, line } = command;
+  const guarantee = isRepeated(trace, command) ? 5 : 1;
+  const applied = listApplied(trace);
+  if (isBad(trace) && source === trace.wanted) {
+    const allowance = applied.length > 0 && "overtaken by apply";
+    return yield { guarantee, rule: "a bad change succeeds", detail: line, allowance };
+  }
+  const failing = listFailing(trace, end!);
+  for (const it of end!.services) {
+    if (!failing.includes(it) && includes(it.files, source[it.schedule])) continue;
+    const subjects = it.schedule === "proxy" ? ["app", "proxy"] : [it.schedule];
+    const allowance = isAway(trace, command, it.node) && "down at the end" ||
+      subjects.some((name) => applied.includes(name)) && "overtaken by apply";
+    yield { guarantee, rule: "succeeds wrongly", detail: describeState(it), allowance };
+  }
+}
+
+/** Whether a member is out of service in a way that is no reason for exit code 3. */
+function isAway(trace: Trace, command: Command, node: string): boolean {
+  if (listStruck(trace, command, ["new member", "patch job"]).includes(node)) return true;
+  const isTargeted = command.record!.plan.schedules.some(({ change, targeted }) =>
+    change !== "unchanged" && targeted.includes(node)
+  );
+  return listStrikes(trace, command, ["power cut"]).some((it) =>
+    it.node === node && (!isTargeted || it.atMs > command.end!.atMs - LAST_REPORT_MS)
+  );
+}
+
+function* checkObserver(trace: Trace, command: Command): Generator<Violation> {
+  const [lost] = listStrikes(trace, command, ["balancer lost"]);
+  if (!lost || lost.atMs < command.startMs || lost.endMs < command.end!.atMs) return;
+  if (listUpdates(trace).some(({ atMs }) => atMs > lost.atMs)) {
+    yield { guarantee: 1, rule: "succeeds without its only outside check", detail: command.line };
+  }
+}
+
+/** A warning is named before the second member gets the release. A check that fails now and then may take longer. */
+function* checkWarnings(trace: Trace): Generator<Violation> {
+  const { old, wanted, commands: [first, ...others] } = trace;
+  const updates = listUpdates(trace, "app");
+  const isAlone = others.every(({ startMs }) => startMs >= first!.end!.atMs);
+  if (first!.end!.code !== 0 || !isAlone || updates.length < 2) return;
+  const warnings = first!.output.filter(({ isStderr }) => isStderr);
+  for (const [effect, check] of Object.entries(WARNINGS)) {
+    if (!hasEffect(wanted.app, effect) || hasEffect(old.app, effect)) continue;
+    const dueMs = effect === "warns" ? updates[1]!.atMs : Infinity;
+    if (warnings.some(({ text, atMs }) => text.includes(check) && atMs <= dueMs)) continue;
+    yield { guarantee: 1, rule: "a new warning is not named", detail: check };
+  }
+}

@@ -1,0 +1,31 @@
+/**
+ * Guarantee 2: harm does not spread.
+ * @module
+ */
+import type { Violation } from "../checker.ts";
+import { findApply, isBad, isDisturbed, isHarmful, listUpdates, listVictims } from "../queries.ts";
+import { describeFact, type Trace } from "../trace.ts";
+
+/** Judges which members get a version during the first command. */
+export function* checkSpread(trace: Trace): Generator<Violation> {
+  const { story, round, facts, commands: [first] } = trace;
+  for (const { node } of facts.filter(({ isEarly }) => isEarly)) {
+    yield { guarantee: 2, rule: "a release starts before its migration", detail: node };
+  }
+  // A request to a random backend can miss the canary.
+  const isVisible = round.flaw !== "loopback" || story.balancer === "each";
+  const [, second] = listVictims(trace);
+  if (isVisible && second?.atMs <= first!.end!.atMs) {
+    yield { guarantee: 2, rule: "a bad version spreads", detail: describeFact(second) };
+  }
+  if (!isBad(trace) && !round.ignores && !findApply(trace)) yield* checkTransition(trace);
+}
+
+/** A step that breaks its member until a later step reaches no healthy member while another one waits for that. */
+function* checkTransition(trace: Trace): Generator<Violation> {
+  const harmful = listUpdates(trace).filter((it) => isHarmful(it) && !isDisturbed(trace, it.node));
+  for (const [index, start] of harmful.entries()) {
+    if (harmful.slice(0, index).every(({ node }) => start.servingBefore.includes(node))) continue;
+    yield { guarantee: 2, rule: "an open failure spreads", detail: describeFact(start) };
+  }
+}
