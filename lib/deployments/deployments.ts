@@ -77,6 +77,7 @@ export class Deployments {
         return !!deployment && !!schedule && this.#reporter(deployment).tolerates(schedule, check);
       },
       ignores: (name, check) => isIgnored(this.#findChanger(name) ?? {}, name, check),
+      rollsBack: (name) => this.#findChanger(name)?.isRollback ?? false,
       findWarnings: () => findWarnings(host),
       findGate: (name) => this.#undo.findGate(name),
       retain: (schedule, repair) => this.#undo.retain(schedule, repair),

@@ -224,7 +224,11 @@ export class BlockedChanges {
     return this.#own.get(key)?.watched?.entry.cause || undefined;
   }
 
-  findBlock(schedule: Schedule, change: ChangeSubject): ChangeBlock | undefined {
+  findBlock(
+    schedule: Schedule,
+    change: ChangeSubject,
+    { isRollback = false } = {},
+  ): ChangeBlock | undefined {
     const { clock, self, serving } = this.#options;
     const key = makeKey(schedule, change);
     const nowMs = clock.wallMs();
@@ -234,8 +238,9 @@ export class BlockedChanges {
         : it;
     const own = blocks(this.#own.get(key)?.failed);
     // Ignore the failures of other members on a fresh host, which has no working service to lose, and for the
-    // repair of drift, which brings no new content.
-    const obeys = serving.hasPassed(schedule.name, change.service) && this.#isNew(schedule, change);
+    // repair of drift or a rollback, which bring no new content.
+    const obeys = !isRollback && serving.hasPassed(schedule.name, change.service) &&
+      this.#isNew(schedule, change);
     const shared = obeys ? blocks(this.#findEntry(schedule, change)) : undefined;
     const failed = own ?? shared;
     if (failed === undefined) return undefined;
