@@ -44,9 +44,14 @@ export function trackOpenFailures(
   }
   const { schedule } = deployment.steps[step] ?? {};
   const fixed = situation.members.filter((member) => hasVersion(member, schedule));
+  const running = open.filter((each) => spansStep(each, step));
+  const ended = running.filter((each) => fixed.some((it) => hasRecovered(it, each, round)));
+  // Several steps may have been worth a try. The first one after which nothing fails is the fix.
+  const isFix = !found.some((failure) => findIndex(failure) >= 0) &&
+    ended.length > 0 && running.every(({ since, isShared }) => since < step && !isShared);
   return open.map((each) => {
-    const hasEnded = spansStep(each, step) && fixed.some((it) => hasRecovered(it, each, round));
-    return hasEnded && step === each.until ? { ...each, isFixProven: true } : each;
+    const isProven = isFix ? running.includes(each) : ended.includes(each) && step === each.until;
+    return isProven ? { ...each, until: step, isFixProven: true } : each;
   });
 }
 
