@@ -2,6 +2,7 @@
  * What a deployment inherits from the failed tries of the same change, so that repeating a command is safe.
  * @module
  */
+import type { StageFailureRecord } from "../status/records/schedule_records.ts";
 import { findStep } from "./lineage.ts";
 import { nameCheck, type OpenFailure } from "./open_failure.ts";
 import { type Deployment, type DeploymentStep, findStepIndex, isDeployed } from "./record.ts";
@@ -29,6 +30,18 @@ export function listHitMembers(all: readonly Deployment[], step: DeploymentStep)
   const stages = listFailedTries(all, step)
     .flatMap((deployment) => findStep(deployment, step.schedule)!.stages!.toReversed());
   return [...new Set(stages.flatMap(({ nodes }) => nodes))];
+}
+
+/** The changes that the last failed try has left on the members. A retry does not make them again. */
+export function listLeftovers(
+  all: readonly Deployment[],
+  step: DeploymentStep,
+): StageFailureRecord[] {
+  const { lasting = [] } = listFailedTries(all, step)[0]?.rollbackEnd ?? {};
+  return lasting.filter(({ schedule }) => schedule === step.schedule)
+    .flatMap(({ nodes, check, reason = "an earlier try has changed it" }) =>
+      nodes.map((node) => ({ node, ...check && { check }, reason }))
+    );
 }
 
 /** The failures that a new deployment must end: the damage of its last try, and those of one that it continues. */

@@ -3,6 +3,7 @@
  * @module
  */
 import { listFailing, quoteCulprit } from "../../../deployments/cause.ts";
+import { listLeftovers } from "../../../deployments/failed_tries.ts";
 import type { DeployFailure } from "../../../deployments/next.ts";
 import { promotesSecret } from "../../../deployments/record.ts";
 import type { Recovery } from "../../../deployments/recovery.ts";
@@ -40,7 +41,8 @@ export async function abortTransaction(
   const kept = listKept(transaction);
   const undone = steps.filter((step) => !kept.includes(step) && hasNewDefinition(step.plan));
   for (const step of undone) {
-    const recovery = await completeRollback(step, recoveries.get(step.plan.name));
+    const own = await completeRollback(step, recoveries.get(step.plan.name));
+    const recovery = own && withLeftovers(transaction, step, own);
     if (recovery) recoveries.set(step.plan.name, recovery);
     step.outcome = describeOutcome(step, recovery);
   }
@@ -94,6 +96,19 @@ async function completeRollback(
   const recovery = isRestored ? { failures: [], lasting: [] } : reported;
   if (recovery === undefined) return undefined;
   return { ...recovery, lasting: [...recovery.lasting, ...listUnrestorable(step.plan.versions)] };
+}
+
+/** If members have not recovered, what an earlier try has left may be the reason. */
+function withLeftovers(
+  { session, steps, history }: RunningDeployment,
+  step: ScheduleStep,
+  recovery: Recovery,
+): Recovery {
+  const { failures, lasting } = recovery;
+  if (failures.length === 0) return recovery;
+  const earlier = listLeftovers(history, session.deployment.steps[steps.indexOf(step)]!)
+    .filter(({ node, check }) => !lasting.some((it) => it.node === node && it.check === check));
+  return { failures, lasting: [...lasting, ...earlier] };
 }
 
 function describeOutcome(
