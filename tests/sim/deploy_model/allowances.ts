@@ -10,6 +10,8 @@ export const ALLOWANCES = {
     "space, or was away for two minutes after its change. The change may have caused that fault.",
   "unlucky":
     "A good deploy fails in a check through the balancer, which reaches a broken server that the change does not fix.",
+  "unrepaired":
+    "An unrelated change is deployed, but the exit code says that another schedule cannot repair its service.",
   "last server":
     "A good deploy fails after two minutes rather than drain the only web server that serves.",
   "locked out": "A new password is rolled back, because it breaks a member that cannot be changed.",

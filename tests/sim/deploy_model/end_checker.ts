@@ -39,7 +39,9 @@ export function* checkEnd(trace: Trace, snapshot: Snapshot): Generator<Violation
 /** Whether a member may have another version than its schedule. The rules of guarantee 3 judge such a member. */
 export function mayDiffer(trace: Trace, { serving }: Snapshot, state: ServiceState): boolean {
   const { node, schedule, files } = state;
-  const keepsFix = failsWithOldRelease(trace, node) && serving.includes(node) &&
+  // A member that was down loses nothing by a version that only starts.
+  const wasDown = trace.round.outage?.kind === "crash" && trace.round.outage.nodes.includes(node);
+  const keepsFix = failsWithOldRelease(trace, node) && (serving.includes(node) || wasDown) &&
     includes(files, trace.wanted[schedule]);
   return keepsFix || keepsNewFile(state) || trace.round.outage?.stuck !== undefined;
 }

@@ -29,6 +29,14 @@ export function* checkGoodCommand(trace: Trace, command: Command): Generator<Vio
   if (code !== 2 && trace.round.outage?.stuck) return;
   // The end of the round shows whether there was really nothing to roll back.
   if (code === 2 && line.startsWith("rollback") && !isWanted) return;
+  if (isOnlyUnrepaired(trace, command)) {
+    return yield {
+      guarantee: 5,
+      rule: "a good command fails",
+      detail: line,
+      allowance: "unrepaired",
+    };
+  }
   const absent = listStruck(trace, command, [...MEMBER_FAULTS, "new member", "balancer lost"]);
   const allowance = code === 3 ? absent.length > 0 && "left out" : excuseCommand(trace, command);
   const detail = `${line}: exit code ${code}`;
@@ -38,6 +46,14 @@ export function* checkGoodCommand(trace: Trace, command: Command): Generator<Vio
     detail,
     allowance,
   };
+}
+
+/** Whether a command has deployed its changes, and the file also has a crashed release that it does not change. */
+function isOnlyUnrepaired(trace: Trace, { record }: Command): boolean {
+  if (trace.round.outage?.kind !== "crash" || isFix(trace) || !record) return false;
+  return record.plan.schedules.every(({ change }, index) =>
+    change === "unchanged" || record.schedules[index]!.result === "deployed"
+  );
 }
 
 function chooseGuarantee(trace: Trace, command: Command): Violation["guarantee"] {

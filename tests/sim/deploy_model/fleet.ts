@@ -149,12 +149,13 @@ function listSchedules({ keys, every }: Source, story: Story): object {
   return {
     ...involves(story, "job") &&
       { backup: { file: "backup.json", target: "role=db", cron: "0 12 * * *", job: true } },
-    ...involves(story, "revocation", "new name") &&
+    ...involves(story, "new name") &&
       { [hasEffect(keys, "moved") ? NEW_NAME : "keys"]: role("keys") },
     db: role("db", "role=db"),
     schema: { ...role("schema"), "max-repairs": 1 },
     app: { ...role("app"), ...threshold, ...limit, ...story.drains && { drain: "2s" } },
     proxy: { ...role("proxy"), ...threshold, every },
+    ...involves(story, "revocation") && { keys: role("keys") },
     ...hasSite && { site: { ...role("site"), ...threshold } },
     ...story.balancer &&
       { lb: role("lb", involves(story, "balancer lost") ? "role=lb" : "role=db") },

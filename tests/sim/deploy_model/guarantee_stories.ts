@@ -33,6 +33,9 @@ export const GUARANTEE_STORIES: Record<string, Omit<Story, "seed" | "size">> = {
   "3: a rollback cannot fix one member": {
     rounds: [RELEASE, { ...ROLLBACK, outage: { ...ALL_SICK, stuck: "n1" }, retries: 1 }],
   },
+  "3: a rollback goes on after its canary has undone it": {
+    rounds: [RELEASE, { ...ROLLBACK, outage: { ...ONE_SICK, ageMs: 2_000, stuck: "n1" } }],
+  },
   "4: a fix does not begin on the last server": {
     drains: true,
     rounds: [{ ...RELEASE, outage: ONE_SICK }],
@@ -48,6 +51,9 @@ export const GUARANTEE_STORIES: Record<string, Omit<Story, "seed" | "size">> = {
   },
   "5: a migration is repeated, and then gets its release": {
     rounds: [{ edits: [], flaw: "rename alone", retries: 1 }, { edits: ["migration"] }],
+  },
+  "5: a key is revoked while a service cannot start": {
+    rounds: [{ edits: ["revocation"], outage: { ...ONE_SICK, kind: "crash" } }],
   },
   "6: the client dies in its commit, and a member joins": {
     rounds: [{

@@ -127,7 +127,10 @@ export function listFailing(trace: Trace, snapshot: Snapshot): ServiceState[] {
   return snapshot.services.filter(({ node, schedule, files, loaded, answers }) => {
     const app = findService(snapshot, node, "app");
     const isUnfixed = app && includes(app.files, old.app);
-    if (node === round.outage?.stuck || isUnfixed && listBroken(trace).includes(node)) return false;
+    if (
+      node === round.outage?.stuck ||
+      (isUnfixed || isBad(trace)) && listBroken(trace).includes(node)
+    ) return false;
     if (listFiles(files) !== listFiles(loaded) || hasEffect(files, "late")) return true;
     if (round.ignores && (schedule === "proxy" || round.flaw === "no answer")) return false;
     const mustServe = schedule === "proxy" && !(isUnfixed && isRenamed(trace, node));

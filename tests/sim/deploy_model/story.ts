@@ -6,7 +6,7 @@
 /** The schedules of the fleet file, in its order. `db` runs on `n0`, and the others on the web servers. */
 export const SCHEDULES = ["db", "schema", "app", "proxy"] as const;
 
-/** One of `SCHEDULES`, or one that some stories have before them: a list of keys, and a cron job. */
+/** One of `SCHEDULES`, or one that some stories add: a list of keys, and a cron job. */
 export type ScheduleName = typeof SCHEDULES[number] | "keys" | "backup";
 
 /** A good edit of the fleet's files. `editSource` says what each one changes. */

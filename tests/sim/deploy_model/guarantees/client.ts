@@ -18,7 +18,9 @@ export function* checkClient(trace: Trace): Generator<Violation> {
   for (const command of commands) yield* checkWaits(command);
   for (const { line, end, output } of listFinished(trace)) {
     const last = output.filter(({ atMs }) => atMs === end!.atMs);
-    if (![1, 3].includes(end!.code) || last.some(({ text }) => /gcheck [a-z]/.test(text))) continue;
+    if (![1, 3].includes(end!.code) || last.some(({ text }) => /^next:|gcheck [a-z]/.test(text))) {
+      continue;
+    }
     yield { guarantee: 6, rule: "a bad ending names no command", detail: line };
   }
   for (const start of facts.filter(({ schedule }) => schedule === "backup")) {
