@@ -5,6 +5,7 @@
 import type { DetachedStart } from "../../../lib/runtime/host.ts";
 import type { DaemonWorld, WorldDaemon } from "../simulator/daemons.ts";
 import type { SimulatedLinux } from "../simulator/linux/linux.ts";
+import { isArchiving } from "../simulator/machine.ts";
 
 /** Makes a member carry out its detached repairs: the order for the writer, and then the rest of the script. */
 export function serveFileActions(
@@ -13,7 +14,8 @@ export function serveFileActions(
   world: DaemonWorld,
 ): void {
   // The simulated shell has no descriptors beyond 2.
-  const run = (script: string) => linux.run(script.replaceAll(" 6<&-", ""));
+  const run = (script: string) =>
+    isArchiving(script) ? 0 : linux.run(script.replaceAll(" 6<&-", ""));
   linux.programs["/bin/sh"] = linux.programs.sh!;
   machine.writerPrograms.run = async (script) => ({ status: await run(script), isStopped: false });
 

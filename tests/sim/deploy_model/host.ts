@@ -141,7 +141,12 @@ export class FleetHost {
 
   get #isDrained(): boolean {
     const { member } = this;
-    return member.host.running && member.daemon.drains.of(member.name) !== undefined;
+    try {
+      return member.daemon.drains.of(member.name) !== undefined;
+    } catch {
+      // Its daemon is down, or is still starting.
+      return false;
+    }
   }
 
   #equipMachine(): void {

@@ -365,7 +365,7 @@ export class Player implements Estate {
       type: "disturbance",
       node,
       kind,
-      isMidChange: host.isChanging,
+      isMidChange: this.trace.commands.length > 0 && host.isChanging,
       endMs: end ? Infinity : world.nowMs,
     });
     begin?.(host, this);
