@@ -135,7 +135,8 @@ export class FailingMembers {
     const failures = this.#listOld(node);
     if (drain?.schedule === name) return "drained";
     if (this.isDamaged(node)) return "damaged";
-    if (!this.#changing.has(node)) return "healthy";
+    // The failures of a member that has missed the baseline may be those of an earlier step.
+    if (!this.#changing.has(node) || !this.#facts.judge.baselines.has(node)) return "healthy";
     const health = guard?.schedule.split(",") ?? [];
     if (failures.some(({ schedule }) => health.includes(schedule))) return "out of service";
     return failures.some((failure) => this.#canMend(failure)) ? "failing" : "healthy";
