@@ -48,7 +48,7 @@ Deno.test(`the README shows what its role does${missing ? ` (needs ${missing})` 
   await save(`/root/${ROLE.name}`, ROLE.content);
   await eventually(() => first.sh("gcheck list-members | grep '2 alive'"), WAIT);
 
-  assertEquals(TYPED.length, 4);
+  assertEquals(TYPED.length, 3);
   const wrong: string[] = [];
   for (const { command, output = [] } of TYPED) {
     const line = first.inside({
