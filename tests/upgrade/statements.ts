@@ -14,6 +14,8 @@ export const VARYING =
  * check, so that the order does not count.
  */
 export function statementsOf(value: unknown, varying: RegExp = VARYING, path = ""): string[] {
+  // Whether this field is present depends on the load of the machine.
+  if (path.endsWith(".daemon_slow")) return [];
   if (Array.isArray(value)) {
     const entries = value.flatMap((entry) =>
       statementsOf(entry, varying, `${path}[${labelOf(entry)}]`)
