@@ -30,7 +30,10 @@ export function readDaemonFlags(args: readonly string[]): Given[] | HelpRequest 
   const [stray] = line.positional;
   if (stray !== undefined) {
     const shown = JSON.stringify(stray);
-    throw new UsageError(`unexpected argument ${shown}: gossipcheckd takes flags only`);
+    const hint = /\.(ya?ml|toml|jsonc?)$/.test(stray)
+      ? "; put -config before a configuration file"
+      : "";
+    throw new UsageError(`unexpected argument ${shown}: gossipcheckd takes flags only${hint}`);
   }
   return fromFlags(line.texts);
 }

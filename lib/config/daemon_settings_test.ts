@@ -197,6 +197,7 @@ const REFUSED: readonly [string[], string][] = [
   [["-plaintext=accept"], "flag -plaintext: accept needs a cluster key: give -keyring-file"],
   [["-plaintext=both", "-encrypt=k"], 'flag -plaintext: bad value "both"'],
   [["-no-actions", "-allow-actions=a"], "flags -no-actions and -allow-actions contradict"],
+  [["a.yaml"], 'unexpected argument "a.yaml": gossipcheckd takes flags only; put -config'],
   [["check"], 'unexpected argument "check"'],
   [["--", "-bind"], 'unexpected argument "-bind"'],
   [["-"], 'unexpected argument "-"'],
