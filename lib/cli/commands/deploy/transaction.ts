@@ -111,7 +111,9 @@ export class DeployTransaction {
     const planned = steps.flatMap(({ plan, preview }, index): LaterStep[] =>
       hasNewDefinition(plan) && runsAtOnce(preview.draft) ? [describeLaterStep(index, preview)] : []
     );
-    const listSteps = () => planned.filter(({ index }) => !this.#isDone(steps[index]!));
+    // Before its first stage, the step in progress is still to come for a repeated inspection of an earlier one.
+    const listSteps = () =>
+      planned.filter(({ index }) => index === this.#turn || !this.#isDone(steps[index]!));
     const judge = new DeploymentJudge(session, listSteps);
     const running = { session, steps, judge, history: known.map((view) => view.deployment) };
     await this.#begin(session);
