@@ -20,7 +20,7 @@ const IGNORED_RULES = {
 /** The variables that may be unquoted (SC2086): lists of words, and then numbers and fixed words. */
 const UNQUOTED = `
   automatic batch brought exclude GOSSIPCHECK_PACKAGES installs left level line marks old omitted
-  others package_file packages planned purges removals request scope stat
+  others package_file packages planned purges removals request scope stat holds lifted unholds unlocked
   command GOSSIPCHECK_FOLLOW marked native operation pid process signal status
 `.trim().split(/\s+/);
 
@@ -28,6 +28,7 @@ const UNQUOTED = `
 const INTENDED: readonly [number[], RegExp, string][] = [
   [[2010, 2012, 2013, 2231], /\/proc\/|\/var\/lib\/rpm/, "these names have no blanks"],
   [[2015], /\|\| (continue|\{ rm -rf "\$copies")/, "it handles either failure"],
+  [[2030, 2031], /\$exclude\b/, "only the subshell of autoremove adds the kept packages"],
   [[2030, 2031], /removals|purges/, "a subshell tries the resolver without them"],
   [
     [2034, 2154],
@@ -35,7 +36,7 @@ const INTENDED: readonly [number[], RegExp, string][] = [
     "`SCOPE` and a query are joined at run time",
   ],
   [[2154], /"\$(preferences|lists)"/, "the output of apt-config sets them"],
-  [[2046], /wc -c|\$work\/removable|Names=/, "a number, or a list of names"],
+  [[2046], /wc -c|\$work\/removable|Names=|select_listed/, "a number, or a list of names"],
   [[2094], /word<word/, "two placeholders"],
   [[2164], /cd "\$from"/, "an action also runs if the daemon's directory is gone"],
   [[2086], /set -- \$\{1##/, "it splits the fields of /proc/PID/stat"],
