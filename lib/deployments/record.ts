@@ -233,6 +233,15 @@ export function isJudged(deployment: Deployment, schedule: string): boolean {
   return judgesAll || findStepIndex(deployment, schedule) >= 0 || siblings.includes(schedule);
 }
 
+/**
+ * Whether a step may end a failure in a schedule. A file sets up first what the later schedules need. A rollback
+ * has another order, and the siblings have none.
+ */
+export function mayMend(deployment: Deployment, step: number, schedule: string): boolean {
+  const index = findStepIndex(deployment, schedule);
+  return index < 0 ? isJudged(deployment, schedule) : index >= step || !!deployment.isRollback;
+}
+
 /** Whether `-ignore` excuses a check. */
 export function isIgnored(
   { ignored = [] }: Partial<Pick<Deployment, "ignored">>,

@@ -45,6 +45,8 @@ export interface NewFailure {
   readonly isFlaky?: boolean | undefined;
   /** Whether it has failed without a break for `LASTING_MS`. Absent in 0.9.0. */
   readonly isLasting?: boolean | undefined;
+  /** Whether the check has a repair or an action. Absent in 0.9.0. */
+  readonly hasRepair?: boolean | undefined;
   /** What every token may read of the reason. */
   readonly summary?: string | undefined;
   /** The error of its repair or of its service, which every token may read. */
@@ -166,6 +168,7 @@ const REGRESSIONS = list(record<NewFailure>({
   errorLine: optional(TEXT),
   log: optional(list(TEXT)),
   isLasting: optional(boolean),
+  hasRepair: optional(boolean),
 }));
 
 const REPORT = record<DeploymentReport>({

@@ -3,7 +3,7 @@
  * @module
  */
 import { selectOpen } from "../open_failure.ts";
-import { type Deployment, listRolledBack } from "../record.ts";
+import { type Deployment, listRolledBack, mayMend } from "../record.ts";
 import { findProgress } from "../report.ts";
 import { hasVersion } from "./findings.ts";
 import { hasRecovered } from "./open_failures.ts";
@@ -39,14 +39,15 @@ export function findMended(
 
 function isMended(
   member: Participant,
-  { steps, open = [] }: Deployment,
+  deployment: Deployment,
   { step, round }: Pick<Situation, "step" | "round">,
 ): boolean {
+  const { steps, open = [] } = deployment;
   const { schedule } = steps[step]!;
   if (!hasVersion(member, schedule)) return false;
   const { repairs, mended = [] } = findProgress(member, schedule)!;
   if (repairs === 0) return false;
   const lasting = open.filter((it) => it.isIrreversible && it.since < step && step <= it.until);
-  return mended.length > 0 ||
+  return mended.some((name) => mayMend(deployment, step, name.split("/")[0]!)) ||
     lasting.some((it) => it.isFixProven || hasRecovered(member, it, round));
 }

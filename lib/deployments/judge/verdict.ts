@@ -66,12 +66,15 @@ export function readFacts(
     const needsAll = !!entry?.isShared && index !== step;
     const hasRegressed = !isNew &&
       member.report!.regressions.map(nameCheck).includes(nameCheck(failure));
+    // A health check that passed until the change is harm, also on a broken member.
+    const isUnfinishedFix = failure.hasRepair || entry !== undefined;
     return {
       isOfOldVersion: isReplaced && !hasVersion(member, failure.schedule),
       hasLaterStep: entry !== undefined && later.some((each) => each.index <= entry.until),
       hasUnfixedMembers: entry?.until === step && (needsAll ? pending.length > 0 : hasBrokenLeft),
       refutesFix: hasVersion(member, schedule) && !isFixProven && !needsAll,
-      mayBeLocal: broken.has(node) && member.part !== "observer" && (trustsFix || !hasRegressed),
+      mayBeLocal: broken.has(node) && member.part !== "observer" &&
+        (!hasRegressed || (trustsFix && isUnfinishedFix)),
       goesForward,
     };
   };

@@ -12,6 +12,7 @@ import { sameOf } from "../../model/same.ts";
 import { SCHEDULE_NAME } from "../../model/schedule_codec.ts";
 import type { Schedule } from "../../schedules/catalog.ts";
 import type { RunMemory } from "./recent_runs.ts";
+import { findWaiting } from "../../model/change_groups.ts";
 
 /** The baseline of one schedule. */
 export interface ScheduleBaseline {
@@ -128,14 +129,22 @@ export function withPasses(
 export function withMended(
   baseline: ScheduleBaseline,
   results: readonly CheckResult[],
-  by: string,
+  { by, checks }: { readonly by: string; readonly checks: readonly Check[] },
 ): ScheduleBaseline {
   const mended = new Map(baseline.mended?.map((each) => [each.check, each]));
+  const failing = new Set(
+    results.filter((it) => !isAtMostWarning(it.outcome)).map((it) => it.check),
+  );
+  // A service that runs again, and does not answer, is not mended.
+  const works = (check: string) =>
+    !failing.has(check) &&
+    failing.isDisjointFrom(findWaiting(checks, [check], { inGroups: false }));
   let isChanged = false;
   for (const { check, outcome } of results) {
     const known = mended.get(check);
-    const hasEnded = !known && isSuccess(outcome) && baseline.lasting.includes(check);
-    const hasRelapsed = known?.by === by && !isAtMostWarning(outcome);
+    const hasEnded = !known && isSuccess(outcome) && baseline.lasting.includes(check) &&
+      works(check);
+    const hasRelapsed = known?.by === by && !works(check);
     if (!hasEnded && !hasRelapsed) continue;
     mended.set(check, hasEnded ? { check, by } : { check });
     isChanged = true;

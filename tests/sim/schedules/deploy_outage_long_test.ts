@@ -58,6 +58,25 @@ Deno.test("without a client, a fix is taken only from the member that it breaks"
   assertEquals(site.running(), "better better");
 });
 
+Deno.test("a stopped fix is not rolled back unasked, and a version that loses it reaches no healthy member", async () => {
+  using site = await startOutage(2, ["one"]);
+  Object.assign(site.fails, { n1: ["one", "worse"], n2: ["fix", "worse"] });
+  await site.release("fix", 1);
+  assertMatch(await site.run("rollback app", 2), /or give -force/);
+  assertEquals(site.running(), "fix one");
+  assertEquals(listStages(await site.release("worse", 1)), "n1");
+});
+
+Deno.test("a failure outside the file neither excuses a member, nor proves a fix", async () => {
+  using site = await startOutage(3, ["one", "two"]);
+  site.programs.backup = (member) => site.read(member) === "three";
+  site.files["backup.json"] = { fresh: ask("backup") };
+  await site.run("schedule add backup -file backup.json -nodes n* -every 1h");
+  for (const { name } of site.webs) site.fails[name] = ["one"];
+  assertMatch(listStages(await site.run("rollback app", 1)), /^n\d$/);
+  assertMatch(listStages(await site.release("three", 0)), /^n\d watching n\d watching/);
+});
+
 for (const sick of ["n1", "n2", "n3"]) {
   Deno.test(`a rollback goes past ${sick}, which it cannot mend`, async () => {
     using site = await startOutage(3, ["one", "two"]);

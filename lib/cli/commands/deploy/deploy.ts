@@ -33,7 +33,7 @@ import { agreeOnPlan } from "./approval.ts";
 import { recordOrigins } from "../schedules/origins.ts";
 import { explainSlowRequests } from "./slow_requests.ts";
 import { judgeRollback } from "../../../deployments/outcome.ts";
-import { shortenId } from "../../../deployments/record.ts";
+import { isStopped, shortenId } from "../../../deployments/record.ts";
 import { completeRollbacks } from "./rollback_repeat.ts";
 
 /** Two clients that have begun at once try again within this time. */
@@ -135,7 +135,7 @@ async function planAndRun(context: CommandContext, shown: FileComparison): Promi
  * those whose old files are being deployed. Resolves with a record for each schedule that this has written.
  */
 async function endLeftovers(
-  context: CommandContext,
+  context: ContextWith<"forces">,
   { edits, signer }: FileComparison,
 ): Promise<DeployedScheduleRecord[]> {
   const plans = edits.map(({ plan }) => plan);
@@ -149,6 +149,14 @@ async function endLeftovers(
     const withdrawn = own.filter((plan) => !hasNewDefinition(plan)).map(({ name }) => name);
     if (own.length > 0 && isLive) throw new DeploymentCollision();
     if (own.length === 0 || withdrawn.length === 0 && deployment.state === "running") continue;
+    if (withdrawn.length > 0 && isStopped(deployment) && !context.settings.forces) {
+      throw new UsageError(
+        `the old version of ${withdrawn.join(", ")} fails on the members that deployment ` +
+          `${
+            shortenId(deployment.id)
+          } has fixed: deploy a corrected version, or give -force; nothing was sent`,
+      );
+    }
     const { written, recoveries } = await endUnfinished(context, deployment, { withdrawn, signer });
     for (const [schedule, { entry: { value, counter: version } }] of written) {
       const { failures = [] } = recoveries.get(schedule) ?? {};

@@ -7,7 +7,7 @@
  * @module
  */
 import { nameCheck, type OpenFailure, spansStep } from "../../../deployments/open_failure.ts";
-import { findStepIndex, isJudged } from "../../../deployments/record.ts";
+import { mayMend } from "../../../deployments/record.ts";
 import { findProgress, type OldFailure } from "../../../deployments/report.ts";
 import { findWaiting } from "../../../model/change_groups.ts";
 import { isAtMostWarning } from "../../../model/check.ts";
@@ -20,9 +20,8 @@ import type { SchedulePreview } from "./preview.ts";
 import { type DeploymentSession, untilAnswered } from "./session.ts";
 import { isChange } from "./steps.ts";
 
-/** Why a member is broken, the most urgent first. A drained one may hold the lease that the others need. */
-const CONDITIONS = ["drained", "damaged", "out of service", "failing", "healthy"] as const;
-type Condition = typeof CONDITIONS[number];
+/** Why a member is broken, if it is. */
+type Condition = "drained" | "damaged" | "out of service" | "failing" | "healthy";
 
 /** What the order of one step depends on. */
 export interface StepFacts {
@@ -88,9 +87,10 @@ export class FailingMembers {
 
   /** Whether a member comes before the healthy ones. One that still serves waits if the change was no fix. */
   isUrgent(node: string): boolean {
+    if (this.hasProvenFix(node)) return true;
     const condition = this.#readCondition(node);
     if (condition !== "failing") return condition !== "healthy";
-    return !this.#hasBegun || this.hasProvenFix(node) ||
+    return !this.#hasBegun ||
       !!this.#facts.session.deployment.isRollback;
   }
 
@@ -108,7 +108,7 @@ export class FailingMembers {
     );
     const usual = orderMembers(preview, findOldFailures(preview), counts);
     const ranks = new Map(nodes.map((node) => [node, [
-      CONDITIONS.indexOf(this.isUrgent(node) ? this.#readCondition(node) : "healthy"),
+      this.#rankUrgency(node),
       // A member that has missed the plan takes its baseline late, which excuses what earlier steps have broken.
       Number(!judge.baselines.has(node)),
       Number(needsCanary && this.isBroken(node)),
@@ -145,11 +145,23 @@ export class FailingMembers {
   /** A full disk is no reason to come first, and neither is a service that the file sets up before this one. */
   #canMend(failure: OldFailure): boolean {
     const { session: { deployment }, index } = this.#facts;
-    const place = findStepIndex(deployment, failure.schedule);
-    const isSibling = place < 0 && isJudged(deployment, failure.schedule);
-    if (this.#fixed.has(nameCheck(failure))) return true;
-    if (place === index && this.#affected.has(failure.check)) return true;
-    return failure.isOfService && (place >= index || isSibling || !!deployment.isRollback);
+    if (!mayMend(deployment, index, failure.schedule)) return false;
+    return failure.isOfService || this.#isAffected(failure) || this.#fixed.has(nameCheck(failure));
+  }
+
+  #isAffected({ schedule, check }: OldFailure): boolean {
+    return schedule === this.#facts.preview.plan.name && this.#affected.has(check);
+  }
+
+  /** A drained member may hold the lease that the others need. One that only sees others fail comes last. */
+  #rankUrgency(node: string): number {
+    if (!this.isUrgent(node)) return 5;
+    const condition = this.#readCondition(node);
+    if (condition === "drained") return 0;
+    if (condition === "damaged" && this.#facts.hit.includes(node)) return 1;
+    const isAffected = this.#listOld(node).some((failure) => this.#isAffected(failure));
+    if (condition === "out of service" || isAffected) return 2;
+    return condition === "damaged" ? 3 : 4;
   }
 
   #listOld(node: string): readonly OldFailure[] {

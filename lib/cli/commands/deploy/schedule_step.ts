@@ -298,7 +298,8 @@ export class ScheduleStep {
   }
 
   #isCanary(node: string): boolean {
-    return this.#needsCanary && !this.#failing!.isBroken(node);
+    return this.#needsCanary && !this.#failing!.isBroken(node) &&
+      !this.#failing!.hasProvenFix(node);
   }
 
   async #runStage(

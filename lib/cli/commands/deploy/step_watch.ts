@@ -85,7 +85,7 @@ export class StepWatch {
         context,
       );
       this.#running.session.announce(
-        `  recovered; going on at once, because the failure lasts on ${names}`,
+        `  the fix works; going on at once, because the failure lasts on ${names}`,
       );
     }
     return passed;
