@@ -365,3 +365,24 @@ containerTest("no account takes the id that another check names", async (contain
   }, /^repaired/);
   assertEquals(await container.sh("id -u shop; getent group web"), "1000\nweb:x:1000:");
 });
+
+containerTest(
+  "a service restarts after an edit of JSON, and one that breaks it is rolled back",
+  async (host) => {
+    await host.sh(`${UNIT}; echo '{ "port" : 1 }' >/etc/shop.json
+    unit shop "$(printf '%s\\n' 'ExecStartPre=grep -v bad /etc/shop.json' 'ExecStartPre=cp /etc/shop.json /loaded' 'ExecStart=sleep 600')"
+    systemctl start shop`);
+    await startDaemon(host);
+    for (const [port, outcome] of [[2, /^repaired/], ["bad", /^fail/]]) {
+      await assertRole(host, {
+        file: { type: "json", path: "/etc/shop.json", values: { port } },
+        runs: { type: "service", name: "shop", running: true, restart_after: "file" },
+      }, { file: outcome, runs: /./ });
+      assertEquals(
+        await host.sh("cmp /loaded /etc/shop.json; cat /loaded; systemctl is-active shop"),
+        '{ "port" : 2 }\nactive',
+      );
+    }
+  },
+  { boot: true },
+);
