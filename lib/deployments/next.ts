@@ -79,6 +79,8 @@ export function next(recorded: Deployment, situation: Situation): DeployDecision
   const finishesFirst = running.some(({ isShared }) => isShared);
   const deferred = (verdicts["awaits step"] ?? [])
     .filter((failure) => isInFile(failure) && selectOpen({ open: running }, failure).length > 0);
+  const isBetween = running.some(({ until }) => step < until) ||
+    found.some((failure) => selectOpen({ open: running }, failure).length > 0);
   const warnings = reporting.flatMap((member) => listWarnings(member, situation));
   return {
     type: ends === "deployment" ? "commit" : "advance",
@@ -86,7 +88,7 @@ export function next(recorded: Deployment, situation: Situation): DeployDecision
     unjudged: select("unjudged").map(describe),
     deferred: finishesFirst ? [] : deferred.map(withoutMember),
     // Between two states, a warning is to be expected. The last inspection names those that stay.
-    warnings: running.length > 0 && ends !== "deployment" ? [] : warnings.map(withoutMember),
+    warnings: isBetween && ends !== "deployment" ? [] : warnings.map(withoutMember),
     outside: certain.map(withoutMember),
     doubtful: doubtful.map(withoutMember),
     unmended: (verdicts.unmended ?? []).filter(isInFile).map(withoutMember),
