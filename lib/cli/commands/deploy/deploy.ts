@@ -27,7 +27,8 @@ import { pause } from "../../../runtime/on_abort.ts";
 import { checkIgnored } from "./new_record.ts";
 import { awaitOtherClients, endUnfinished } from "./other_deployments.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
-import { EndedElsewhere, Overtaken, readOpenDeployments } from "./session.ts";
+import { EndedElsewhere, Overtaken, readOpenDeployments, writeDeployment } from "./session.ts";
+import { summarizeCommit } from "../../../deployments/commit_end.ts";
 import { DeploymentCollision, DeployTransaction } from "./transaction.ts";
 import { agreeOnPlan } from "./approval.ts";
 import { recordOrigins } from "../schedules/origins.ts";
@@ -121,6 +122,10 @@ async function planAndRun(context: CommandContext, shown: FileComparison): Promi
   });
   if (result === "deployed") await completeRollbacks(context, compared);
   const { deployment: stored } = deployment;
+  if (isUnrecovered && stored?.state === "committed") {
+    const commitEnd = summarizeCommit(result, schedules);
+    await writeDeployment(context, { ...stored, commitEnd }, compared.signer);
+  }
   return {
     result,
     ...stored && { deployment: shortenId(stored.id), ending: judgeRollback(stored) },
