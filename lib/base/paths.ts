@@ -76,6 +76,24 @@ export function isWithin(path: string, directory: string): boolean {
   return directory === "/" || path === directory || path.startsWith(`${directory}/`);
 }
 
+/** Whether a path has `..`, or ends with `/` or `/.`. Simplifying its text may then change its meaning. */
+export function needsLookup(path: string): boolean {
+  return /\/\.\.(?:\/|$)|[^/]\/+\.?$/.test(path);
+}
+
+/** Splits a path at its last `..`: `/a/../b` gives `/a` and `/b`. Returns `undefined` if it has none. */
+export function splitAtLastParent(path: string): { before: string; after: string } | undefined {
+  const at = `${path}/`.lastIndexOf("/../");
+  return at === -1 ? undefined : { before: path.slice(0, at), after: path.slice(at + 3) };
+}
+
+/** Removes each `/` and `/.` from the end of a path. They require it to be a directory. */
+export function trimDirectorySuffix(path: string): string {
+  const names = path.split("/");
+  const last = names.findLastIndex((name) => name !== "" && name !== ".");
+  return last === -1 ? path : names.slice(0, last + 1).join("/");
+}
+
 /** The name of a file in messages, if `-` stands for stdin. */
 export function shownPath(path: string): string {
   return path === "-" ? "stdin" : path;

@@ -8,7 +8,7 @@
  * @module
  */
 import { DeniedError, HostError } from "../base/errors.ts";
-import { isWithin } from "../base/paths.ts";
+import { isWithin, trimDirectorySuffix } from "../base/paths.ts";
 import type { FileStatus, FileStatusCall, Host, HostCall, ProcessList } from "../runtime/host.ts";
 import type { Clock } from "../runtime/runtime.ts";
 import { RESOLV_CONF } from "./probes/dns_lookup.ts";
@@ -162,7 +162,11 @@ export class Confinement {
         own.paths.has(next.replace(/\.new$/, "")) || own.paths.has(next) || CLIENT_FILES.test(next)
       ) throw refused();
       const file = own.passed.get(next) ??
-        await this.#host.fileStatus(next || "/", { ...call, follow: false });
+        await this.#host.fileStatus(next || "/", {
+          ...call,
+          follow: false,
+          allowsLossyTarget: false,
+        });
       if (file === undefined) return { real: next };
       if (file.identity !== undefined && own.identities.has(file.identity)) throw refused();
       if (
@@ -171,6 +175,13 @@ export class Confinement {
         // Links in /proc lead to open files and other root directories, and cannot be resolved by their text.
         if (rest.includes("..") || !OPEN_IN_PROC.test(rest[0] ?? "")) throw refused();
         return { real: [next, ...rest].join("/") };
+      }
+      const needsDirectory = rest.length > 0
+        ? rest[0] === ".."
+        : trimDirectorySuffix(path) !== path;
+      if (needsDirectory && file.type !== "directory" && file.type !== "symlink") {
+        // The host finds nothing at this path.
+        return { real: `${next}/` };
       }
       if (file.linkTarget === undefined || (!follow && rest.length === 0)) {
         if (rest.length === 0) return { real: next || "/", status: file };

@@ -134,6 +134,8 @@ export interface ProbeContext {
   readonly isOutputUnasked?: boolean | undefined;
   /** Whether the check's schedule was last sent with an earlier release. See `corrections.ts`. */
   isSentBefore?(release: Release): boolean;
+  /** As in `HostCall`. See `corrected_reads.ts`. */
+  allowsNewRead?(): boolean;
   /** Whether files must be read even if their timestamps are unchanged. */
   readonly readsContents?: boolean | undefined;
   /** The timeout of the check. */

@@ -12,6 +12,7 @@ import { PRESENT, projectPlan, reduceToRevocation } from "../checks/repairs/proj
 import { describePlan } from "../checks/repairs/plan_text.ts";
 import { type RepairPlan, RepairRefusal } from "../checks/repairs/repair.ts";
 import { actionText, findRepair, shownAction } from "../checks/repairs/traits.ts";
+import { refuseUnreachablePath } from "../checks/repairs/unreachable_path.ts";
 import type { ActionResult, CheckResult } from "../model/check.ts";
 import { deriveReason, embedReason } from "../model/private_span.ts";
 import type { Task } from "./task.ts";
@@ -50,6 +51,8 @@ export async function makePlan(
         unwantedPackages,
       });
       plan = reduceToRevocation(repair.plan(fields, probed), before);
+      const managed = repair.manages(fields);
+      if (managed) await refuseUnreachablePath(managed.path, plan, context);
       const after = await projectPlan(plan, context, { before, isDryRun: !!projection });
       if (projection) task.projection = after;
       if (plan.operations.length > 0 || owed.has(check)) return { status: "pass" };

@@ -173,12 +173,16 @@ export interface HostCall {
   readonly isBulk?: boolean | undefined;
   /** If set, `openFile` rejects with `HostError` unless it can read the file in a batch with others. */
   readonly refusesStreams?: boolean;
+  /** Asked before a read that releases before 0.10.0 did not make. If it returns `false`, the read is left out. */
+  allowsNewRead?(): boolean;
 }
 
 /** How a check looks at a file. */
 export interface FileStatusCall extends HostCall {
   /** If `false`, a symbolic link at the end of the path is not followed. Default `true`. */
   readonly follow?: boolean;
+  /** If true, a link target that is not UTF-8 gets U+FFFD and causes no error. Only a message may use it. */
+  readonly allowsLossyTarget?: boolean;
 }
 
 /** How a check opens a file. */

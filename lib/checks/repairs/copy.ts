@@ -14,6 +14,7 @@ import { INPUT } from "../probes/command_input.ts";
 import { OutputCapture } from "../probes/output_capture.ts";
 import { PRESENT, projectPlan } from "./projection.ts";
 import { type RepairPlan, RepairRefusal } from "./repair.ts";
+import { refuseUnreachablePath } from "./unreachable_path.ts";
 import { listChanges, type ManagedFile, planFile, probeFile } from "./whole_file.ts";
 
 const FIELDS = ["command", "script", "stdin", "output"];
@@ -84,6 +85,7 @@ async function compare(fields: FieldValues, context: ProbeContext): Promise<Prob
   const passed = (text: string) =>
     endCopy(fields, { status: 0, text: context.redactor?.output(text) ?? text });
   if (plan.operations.length === 0) return passed(`${UNCHANGED}\n`);
+  await refuseUnreachablePath(path, plan, context);
   await projectPlan(plan, context, { before: PRESENT, isDryRun });
   context.keepSeen?.(plan);
   if (!isDryRun) return { status: "fail", reason: `${path} differs` };

@@ -190,8 +190,8 @@ Deno.test("a reason shows a pattern as it was written, whatever the secret begin
     for (const pattern of [S, `${S}.x`, `/${S}/`, `/^${S}?x/`]) {
       const { reason } = await outcomeWith(secret, "other", "file_exists", { content: [pattern] });
       const cut = secret.length > 80 ? reason.replaceAll(/[^}]*…/g, "") : undefined;
-      if (cut === undefined) assertStringIncludes(reason, `not as in "${pattern}"`);
-      else assertStringIncludes(cut, `not as in "${pattern.split(S)[0]}${S}`);
+      if (cut === undefined) assertStringIncludes(reason, `a mismatch for "${pattern}"`);
+      else assertStringIncludes(cut, `a mismatch for "${pattern.split(S)[0]}${S}`);
     }
   }
 });

@@ -66,7 +66,7 @@ const FILES: readonly (readonly [FieldValues, string])[] = [
   [{ path: "/lines", content: ["listen", "/^ *listen 80$/", "!debug", "!/^80/", ""] }, "pass"],
   [
     { path: "/lines", content: ["server", "!/80$/", "\\!x"] },
-    '/lines: content is not as in "!/80$/", "\\\\!x", expected lines with "server", "!/80$/", "\\\\!x"',
+    '/lines: content is a mismatch for "!/80$/", "\\\\!x", expected lines with "server", "!/80$/", "\\\\!x"',
   ],
   [{ path: "/lines", content: "server\n  listen 80" }, "pass"],
   [

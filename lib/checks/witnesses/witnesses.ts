@@ -14,6 +14,7 @@
  */
 import { HostError } from "../../base/errors.ts";
 import { CHECK_TIMEOUT_MS } from "../../base/limits.ts";
+import { needsLookup } from "../../base/paths.ts";
 import type { Check } from "../../model/check.ts";
 import type { Host, HostCall } from "../../runtime/host.ts";
 import type { Clock } from "../../runtime/runtime.ts";
@@ -82,6 +83,8 @@ export class Witnesses {
   ): Promise<ProbeOutcome> {
     const declared = type.inputs!(fields);
     if (declared === undefined || !allowsWitness(context)) return await type.probe(fields, context);
+    // The outcome for such a path depends on the release that sent the check (`corrected_reads.ts`).
+    if (needsLookup(String(fields.path))) return await type.probe(fields, context);
     this.#evictUnused();
     const key = digestFields(fields);
     const witness = this.#all.get(key);

@@ -21,6 +21,7 @@ import type { ProbeContext } from "../../check_type.ts";
 import { streamChunks } from "./file_chunks.ts";
 import type { SoughtLine } from "./line_patterns.ts";
 import {
+  BinaryDetector,
   decodeUtf8OrLatin1,
   LineBlocks,
   narrowed,
@@ -41,17 +42,41 @@ export async function searchFile(
   isDecided: (found: ReadonlySet<Sought>) => boolean,
   context: ProbeContext,
 ): Promise<ReadonlySet<Sought> | undefined> {
+  const search = { path, sought, isDecided, found: new Set<Sought>() };
+  const read = await searchOnce(search, context);
+  if (read === undefined) return undefined;
+  if (read.mayBeBinary && !isDecided(search.found) && context.allowsNewRead?.() !== false) {
+    if (await searchOnce({ ...search, isBinary: true }, context) === undefined) return undefined;
+  }
+  return search.found;
+}
+
+interface FileSearch {
+  readonly path: string;
+  readonly sought: readonly Sought[];
+  readonly isDecided: (found: ReadonlySet<Sought>) => boolean;
+  readonly found: Set<Sought>;
+  /** Whether to ignore that the file begins as UTF-16 does. */
+  readonly isBinary?: boolean;
+}
+
+/** Reads the file once, and adds to `found`. Resolves with `undefined` if it does not exist. */
+async function searchOnce(
+  { path, sought, isDecided, found, isBinary = false }: FileSearch,
+  context: ProbeContext,
+): Promise<{ readonly mayBeBinary: boolean } | undefined> {
   const { host, signal } = context;
   const file = await host.openFile(path, context);
   if (file === undefined) return undefined;
-  const found = new Set<Sought>();
+  const detector = new BinaryDetector();
   const texts = sought.filter((each) => "text" in each)
     .map((each) => ({ each, search: new TextSearch(each.text) }));
   let lines = sought.filter((each): each is SoughtLine => !("text" in each));
   const cleaner = texts.some(({ search }) => search.needsCleaning) ? new TextCleaner() : undefined;
   const blocks = new LineBlocks();
   const content = streamChunks(file, { signal, isQuick: cleaner === undefined });
-  for await (const piece of narrowed(content, path)) {
+  for await (const piece of narrowed(content, path, { isBinary })) {
+    detector.push(piece);
     const cleaned = cleaner && await host.pace(() => cleaner.push(piece));
     for (const { each, search } of texts) {
       if (!found.has(each) && await host.pace(() => search.push(piece, cleaned))) found.add(each);
@@ -65,7 +90,7 @@ export async function searchFile(
     lines = lines.filter((line) => !found.has(line));
     if (isDecided(found)) break;
   }
-  return found;
+  return detector;
 }
 
 function stepsOf(line: SoughtLine, bytes: number): number {

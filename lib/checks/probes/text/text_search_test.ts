@@ -78,3 +78,24 @@ Deno.test("a search of UTF-32 is an error that names the encoding", async () => 
   const search = () => statusOf("file_contains", bytes, { check: "a", absent: true });
   await assertRejects(search, HostError, "/file is in UTF-32LE");
 });
+
+Deno.test("lines are found in binary data that begins as UTF-16 does", async () => {
+  const starts = ["fffe010a", "fffe01020a", "feff010a", "fffe410000000a", "fffe410000dc0a"];
+  for (const start of starts) {
+    const bytes = Buffer.concat([Buffer.from(start, "hex"), Buffer.from("café=1\r\n")]);
+    for (const readBytes of [1, 100]) {
+      const statuses = [
+        await statusOf("file_contains", bytes, { regex: "^caf", absent: true }, readBytes),
+        await statusOf("file_exists", bytes, { content: ["café", "!tea"] }, readBytes),
+      ];
+      assertEquals(statuses, ["fail", "pass"], start);
+    }
+  }
+});
+
+Deno.test("a pattern does not match the raw bytes of UTF-16 text", async () => {
+  for (const text of ["\ufeffab\n", "\ufeffab", "\ufeff"]) {
+    const fields = { regex: "[^a-z]", absent: true };
+    assertEquals(await statusOf("file_contains", utf16(text), fields), "pass");
+  }
+});

@@ -45,15 +45,19 @@ export interface TextChunk {
   readonly isLast: boolean;
 }
 
-/** The pieces of the file at `path`; the last one may be empty. Raises `HostError` for UTF-32. */
+/**
+ * The pieces of the file at `path`; the last one may be empty. Raises `HostError` for UTF-32. With `isBinary`,
+ * nothing is decoded.
+ */
 export async function* narrowed(
   content: AsyncIterable<Uint8Array>,
   path: string,
+  { isBinary = false } = {},
 ): AsyncGenerator<TextChunk, void> {
   let head: Uint8Array | undefined = new Uint8Array();
   let decoder: TextDecoder | undefined;
   const pieceOf = (raw: Uint8Array, isLast: boolean): TextChunk => {
-    if (head !== undefined) decoder = wideDecoder(raw, path);
+    if (head !== undefined && !isBinary) decoder = wideDecoder(raw, path);
     head = undefined;
     const narrow = decoder ? encodeUtf8(decoder.decode(raw, { stream: !isLast })) : raw;
     return { raw, narrow, isLast };
@@ -72,6 +76,27 @@ function wideDecoder(head: Uint8Array, path: string): TextDecoder | undefined {
   throw new HostError(
     `${path} is in ${encoding}; expected UTF-8, UTF-16 or Latin-1: convert it with iconv`,
   );
+}
+
+/** Recognizes a file that begins as UTF-16 does, but may be binary data. */
+export class BinaryDetector {
+  #hasText = false;
+  #hasAscii = false;
+  #isBroken = false;
+
+  /** Whether the decoded text has an invalid unit or a NUL, or no ASCII character, not even a line end. */
+  get mayBeBinary(): boolean {
+    return this.#isBroken || this.#hasText && !this.#hasAscii;
+  }
+
+  /** Examines the next piece. */
+  push({ raw, narrow }: TextChunk): void {
+    if (narrow === raw || narrow.length === 0) return;
+    const text = Buffer.from(narrow.buffer, narrow.byteOffset, narrow.length).toString();
+    this.#hasText = true;
+    this.#hasAscii ||= /[\t\n\r -~]/.test(text);
+    this.#isBroken ||= text.includes("\0") || text.includes("\ufffd");
+  }
 }
 
 /** Converts pieces of UTF-8 or Latin-1 with any line ends to UTF-8 with LF. */

@@ -49,7 +49,7 @@ function withPatterns(patterns: readonly LinePattern[]): WantedText {
     expected,
     isHidden: false,
     read: () => wrongPatterns(path, patterns, context),
-    text: (wrong) => `not as in ${Array.isArray(wrong) ? wrong.map(shown).join(", ") : ""}`,
+    text: (wrong) => `a mismatch for ${Array.isArray(wrong) ? wrong.map(shown).join(", ") : ""}`,
   });
 }
 

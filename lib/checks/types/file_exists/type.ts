@@ -215,7 +215,8 @@ export const FILE_EXISTS: CheckType = defineCheckType({
       });
     }
     const { host } = context;
-    const own = await host.fileStatus(path, { ...context, follow: false });
+    const allowsLossyTarget = !fields.linked_to && !fields.same && !fields.repair;
+    const own = await host.fileStatus(path, { ...context, follow: false, allowsLossyTarget });
     context.keepSeen?.({ path, own } satisfies FoundPath);
     const isLink = own?.type === "symlink";
     const file = isLink && follow && !absent ? await host.fileStatus(path, context) : own;

@@ -1,0 +1,109 @@
+/**
+ * A check and its repair use the file that the kernel finds at a path. Deno simplifies paths only without
+ * `--allow-all`, so this needs the real program.
+ * @module
+ */
+import { assertEquals, assertMatch } from "@std/assert";
+import { Confinement } from "../../../lib/checks/confined_host.ts";
+import { checkType } from "../../../lib/checks/registry.ts";
+import { HostFiles } from "../../../lib/deno/host/files.ts";
+import { withCluster } from "../../support/cluster.ts";
+import { mustRun } from "../../support/process.ts";
+import { inTemporaryFolder } from "../../support/temporary_folder.ts";
+
+const TREE = String.raw`
+  cd "$0" && mkdir -p d/e && ln -s d/e link && ln -s loop loop
+  echo inner | tee d/both d/inner d/unwanted "$(printf '\377')"
+  echo outer | tee both outer unwanted
+  ln -s "$(printf '\377')" odd
+  printf '\377\376\001\ncafe=1\n' >binary
+`;
+
+const makeTree = (folder: string) => mustRun({ program: "/bin/sh", args: ["-c", TREE, folder] });
+
+Deno.test("checks and repairs resolve .. and a trailing slash as the kernel does", () =>
+  withCluster({ size: 1 }, async (cluster) => {
+    const folder = cluster.directory;
+    await makeTree(folder);
+    const write = { content: "new", mode: "0644", repair: true };
+    const cases = [
+      ["file_contains", "link/../both", { check: "inner", absent: true }, /^fail/],
+      ["file_contains", "link/../../link/..//both", { check: "inner" }, /^pass/],
+      ["file_contains", "both/", { check: "outer" }, /^fail/],
+      ["file_contains", "odd", { check: "inner" }, /^pass/],
+      ["file_contains", "loop/../x", { check: "a" }, /loop\/\.\.\/x cannot.* symbolic links$/],
+      ["file_exists", "odd", { content: ["inner"] }, /^pass/],
+      ["file_exists", "link/../e/", {}, /^pass/],
+      ["file_exists", "link/", { linked_to: "d/e" }, /^pass/],
+      ["file_exists", "both/", {}, /^fail/],
+      ["file_exists", "both/.", {}, /^fail/],
+      ["file_exists", "both/../both", {}, /^fail/],
+      ["file_exists", "link/../outer", { absent: true, repair: true }, /^pass/],
+      ["file_exists", "link/../unwanted", { absent: true, repair: true }, /^repaired/],
+      ["file_exists", "new/", { filetype: "directory", repair: true }, /^repaired/],
+      ["file_equals", "both/", write, /remove the trailing slash/],
+      ["file_equals", "missing/../d/both", write, /no directory before/],
+    ] as const;
+    const checks = cases.map(([type, path, fields], index) => [
+      `c${index}`,
+      { type, path: `${folder}/${path}`, ...fields },
+    ]);
+    const file = `${folder}/checks.json`;
+    Deno.writeTextFileSync(file, JSON.stringify(Object.fromEntries(checks)));
+    const { stdout } = await cluster.origin.gcheck([
+      `-file=${file}`,
+      "-output=jsonl",
+      "check",
+    ]);
+    const records = stdout.trim().split("\n").map((line) => JSON.parse(line));
+    for (const [index, [, , , expected]] of cases.entries()) {
+      const { status, reason, action } = records.find(({ check }) => check === `c${index}`);
+      assertMatch(`${status} ${action?.reason ?? reason}`, expected);
+    }
+    const read = (name: string) => Deno.readTextFile(`${folder}/${name}`).catch(() => "");
+    const texts = await Promise.all(["both", "d/both", "unwanted", "d/unwanted"].map(read));
+    assertEquals(texts, ["outer\n", "inner\n", "outer\n", ""]);
+  }));
+
+Deno.test("a confined check finds no directory at the path of a file", () =>
+  inTemporaryFolder(async (folder) => {
+    await makeTree(folder);
+    const files = new HostFiles();
+    const whole = { fileStatus: (path, call = {}) => files.status(path, call) };
+    const host = new Confinement(whole, () => []).hostFor(["/"]);
+    const findType = async (path: string) => (await host.fileStatus(`${folder}/${path}`))?.type;
+    const types = await Promise.all(["both/", "both/../d", "link/", "link/../inner"].map(findType));
+    assertEquals(types, [undefined, undefined, "directory", "file"]);
+  }));
+
+Deno.test("a verdict is marked as corrected only if release 0.9.0 had another", () =>
+  inTemporaryFolder(async (folder) => {
+    await makeTree(folder);
+    const files = new HostFiles();
+    const host = {
+      fileStatus: (path, call) => files.status(path, call),
+      openFile: (path, call) => files.open(path, call),
+      pace: (work) => work(),
+      compute: (computation, input) => computation.prepare(input)(),
+    };
+    const context = { host, signal: new AbortController().signal, isSentBefore: () => true };
+    const cases = [
+      ["file_exists", "link/../inner", { absent: true }, "fail 0.10.0"],
+      ["file_exists", "link/../inner", {}, "pass 0.10.0"],
+      ["file_exists", "link/../both", {}, "pass"],
+      ["file_exists", "link/../both", { absent: true }, "fail"],
+      // The repair would turn to another file.
+      ["file_exists", "link/../both", { absent: true, repair: true }, "fail 0.10.0"],
+      ["file_exists", "d/../both", { absent: true, repair: true }, "fail"],
+      ["file_exists", "both/", {}, "fail 0.10.0"],
+      ["file_exists", "new/", { filetype: "directory", repair: true }, "fail"],
+      ["file_exists", "binary", { content: ["cafe"] }, "pass 0.10.0"],
+      ["file_contains", "binary", { regex: "caf", absent: true }, "fail 0.10.0"],
+      ["file_contains", "binary", { regex: "tea" }, "fail"],
+      ["file_contains", "odd", { check: "tea" }, "fail 0.10.0"],
+    ] as const;
+    for (const [type, path, fields, expected] of cases) {
+      const found = await checkType(type)!.probe({ path: `${folder}/${path}`, ...fields }, context);
+      assertEquals([found.status, found.correctedIn].join(" ").trim(), expected, path);
+    }
+  }));
