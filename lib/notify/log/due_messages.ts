@@ -33,10 +33,32 @@ const LATE_INCIDENT_MS = 60_000;
 /** The longest time for which an unconfirmed incident delays the end of its alert. */
 const CONFIRMATION_MS = 60_000;
 
+/** Why an alert that the receiver may not know is sent. */
+type StartReason = "started" | "start_unconfirmed" | "check_flaps" | "keeps_returning";
+/** Why a firing alert is sent again. */
+type UpdateReason =
+  | "became_critical"
+  | "unsent_before_end"
+  | "new_incidents"
+  | "stopped_flapping"
+  | "repeat_elapsed";
+/** Why the end of an alert is sent. */
+type EndReason = "ended" | "ended_unconfirmed" | "ended_while_flapping";
+/** Why a receiver that gets each incident is notified. */
+type ChangeReason = "incidents_started" | "incidents_ended" | "severity_lowered";
+
+const END_DELAYS_MS: Readonly<Record<EndReason, number>> = {
+  ended: 0,
+  ended_unconfirmed: CONFIRMATION_MS,
+  ended_while_flapping: FLAP_WINDOW_MS,
+};
+
 /** One alert of a notification that is due. */
 export interface DueMessage {
   readonly compared: ComparedAlert;
   readonly state: AlertNews["state"];
+  /** The rule that has made it due. */
+  readonly reason: StartReason | UpdateReason | EndReason | ChangeReason;
   /** How long it must have been due before it is sent. */
   readonly delayMs: number;
   /** The record of the message, without the fields that are known only after sending. */
@@ -77,13 +99,15 @@ export function findDueMessages(
   context: MessageContext,
 ): DueMessage[] {
   return compared.flatMap((each) => {
-    if (!context.isCurrent && !each.groups.some(isPresent)) return [];
+    const maySend = context.isCurrent || each.groups.some(isPresent);
+    if (!maySend) return [];
     const unsent = each.groups.filter(isUnsent);
     const due = findMessage(each, unsent, context);
     if (due === undefined) return [];
     // An end has had its wait, so the new lines of another member do not delay it.
-    const mustWait = due.ended.length === 0 && hasOnlyNewLines(each, unsent, context);
-    return mustWait ? { ...due, delayMs: context.waitMs } : due;
+    if (due.ended.length > 0) return due;
+    if (hasOnlyNewLines(each, unsent, context)) return { ...due, delayMs: context.waitMs };
+    return due;
   });
 }
 
@@ -106,7 +130,10 @@ function findMessage(
   const due = isFiring(compared.message)
     ? findUpdate(compared, unsent, context)
     : findBeginning(compared, unsent, context);
-  return due ?? (unsent.length === 0 ? findEnd(compared, context) : undefined);
+  if (due !== undefined) return due;
+  // The receiver must get each incident before the end of the alert.
+  if (unsent.length > 0) return undefined;
+  return findEnd(compared, context);
 }
 
 /** The incidents that a message names as open. */
@@ -114,7 +141,7 @@ export function listOpen(
   { compared, reported }: Pick<DueMessage, "compared" | "reported">,
 ): IncidentGroup[] {
   return compared.groups.filter((each) =>
-    each.state === "shown" || each.state === "unknown" && reported.includes(each)
+    each.state === "shown" || (each.state === "unknown" && reported.includes(each))
   );
 }
 
@@ -142,7 +169,8 @@ function isUnsent({ record, state, isSettled }: IncidentGroup): boolean {
   // A record that has just arrived from another sender may already be over. Wait, so that it can be sent in
   // the past tense.
   if (state === "unknown") return isSettled && record.isTentative === undefined;
-  return state === "shown" || state === "closed" && !record.isTentative;
+  if (state === "closed") return !record.isTentative;
+  return state === "shown";
 }
 
 /** Whether a problem has become constant. In a flapping alert, that causes an update. */
@@ -157,22 +185,27 @@ function isLowered({ state, severity, record }: IncidentGroup): boolean {
   return state === "shown" && severity === "warning" && record.severity === "critical";
 }
 
-/**
- * Builds a message. Its severity is the worst of its open incidents, or of the reported incidents if none is
- * open.
- */
+/** The severity of a message: the worst of its open incidents, or of the reported ones if none is open. */
+function findSeverity(
+  compared: ComparedAlert,
+  reported: readonly IncidentGroup[],
+): MessageRecord["severity"] {
+  const open = listOpen({ compared, reported });
+  return findWorst(open.length > 0 ? open : reported);
+}
+
 function makeMessage(
   compared: ComparedAlert,
-  state: AlertNews["state"],
+  { state, reason }: Pick<DueMessage, "state" | "reason">,
   reported: readonly IncidentGroup[],
   record: Omit<DueMessage["record"], "severity">,
 ): DueMessage {
-  const open = listOpen({ compared, reported });
-  const severity = findWorst(open.length > 0 ? open : reported);
+  const severity = findSeverity(compared, reported);
   const lowered = compared.groups.filter(isLowered);
   return {
     compared,
     state,
+    reason,
     delayMs: 0,
     record: { ...record, severity },
     reported,
@@ -185,28 +218,57 @@ function makeMessage(
 function findBeginning(
   compared: ComparedAlert,
   unsent: readonly IncidentGroup[],
-  { ages, observation }: MessageContext,
+  context: MessageContext,
 ): DueMessage | undefined {
-  const { subject, message, messageVersions, groups } = compared;
+  const { message, groups } = compared;
   // The other side of a partition may have sent a resolution although these incidents were still open.
-  const lasting = groups.filter(({ record, state, isSettled }) =>
-    !isOwed(record.delivery) && (state === "shown" || state === "unknown" && isSettled)
-  );
-  const reported = [...unsent, ...lasting];
+  const reported = [...unsent, ...groups.filter(isSentAndOpen)];
   if (reported.length === 0) return undefined;
-  if (message !== undefined && message.state !== "resolved") {
-    return makeMessage(compared, message.state, reported, message);
+  const lastState = message?.state ?? "resolved";
+  if (lastState !== "resolved") {
+    return makeMessage(
+      compared,
+      { state: lastState, reason: "start_unconfirmed" },
+      reported,
+      message!,
+    );
   }
-  const hasEndedLately = !isEvent(subject) && !isAboutLines(subject, observation) &&
-    !isDeliberate(message?.resolution) &&
-    messageVersions.some((each) => !ages.isInherited(each) && ages.ageMs(each) < FLAP_WINDOW_MS);
-  const starts = hasEndedLately ? message!.starts + 1 : 1;
-  const state = isFlapping(listOpen({ compared, reported })) || starts >= FLAP_STARTS
-    ? "flapping"
-    : "firing";
+  const starts = isRecurrence(compared, context) ? message!.starts + 1 : 1;
+  const reason = findStartReason(listOpen({ compared, reported }), starts);
+  const state = reason === "started" ? "firing" : "flapping";
   const startedAtMs = findStartMs(reported.map(({ record }) => record));
   const lastEnd = message?.lastEnd ?? 0;
-  return makeMessage(compared, state, reported, { state, starts, startedAtMs, lastEnd });
+  return makeMessage(compared, { state, reason }, reported, {
+    state,
+    starts,
+    startedAtMs,
+    lastEnd,
+  });
+}
+
+function findStartReason(open: readonly IncidentGroup[], starts: number): StartReason {
+  if (isFlapping(open)) return "check_flaps";
+  if (starts >= FLAP_STARTS) return "keeps_returning";
+  return "started";
+}
+
+function isSentAndOpen({ record, state, isSettled }: IncidentGroup): boolean {
+  if (isOwed(record.delivery)) return false;
+  if (state === "unknown") return isSettled;
+  return state === "shown";
+}
+
+/** Whether a start follows the last end so closely that it counts towards flapping. */
+function isRecurrence(
+  { subject, message, messageVersions }: ComparedAlert,
+  { ages, observation }: MessageContext,
+): boolean {
+  if (isEvent(subject)) return false;
+  if (isAboutLines(subject, observation)) return false;
+  if (isDeliberate(message?.resolution)) return false;
+  return messageVersions.some((each) =>
+    !ages.isInherited(each) && ages.ageMs(each) < FLAP_WINDOW_MS
+  );
 }
 
 /** Whether an operator ended the alert. If the alert then starts again, that does not count as flapping. */
@@ -220,61 +282,133 @@ function findUpdate(
   unsent: readonly IncidentGroup[],
   context: MessageContext,
 ): DueMessage | undefined {
-  const { ages, waitMs, repeatMs } = context;
-  const { subject, alert, messageVersions, groups } = compared;
+  const reason = findUpdateReason(compared, unsent, context);
+  if (reason === undefined) return undefined;
   const message = compared.message!;
-  const hasSettled = message.state === "flapping" && groups.some(isSteady);
-  const record = hasSettled ? { ...message, state: "firing", starts: 1 } as const : message;
-  // Each round runs this for each open alert, and few are due.
-  const update = () => makeMessage(compared, "update", unsent, record);
-  const mayRise = message.severity === "warning" && findWorst(groups) === "critical";
-  if (mayRise && update().record.severity === "critical") return update();
-  const ageMs = Math.min(...messageVersions.map((each) => ages.ageMs(each)));
-  if (unsent.length > 0) {
-    const holdsUpEnd = !groups.some(needsEnd) && message.state === "firing";
-    // While a failure spreads, its members share one update. A member that is down will not join it.
-    const isSpreading = alert?.held.some(({ rising, isStale }) => rising && !isStale);
-    const distanceMs = Math.max(UPDATE_WAITS * waitMs, isSpreading ? alert?.spreadMs ?? 0 : 0);
-    // The wait of the message itself is a part of that distance.
-    const delayMs = hasOnlyNewLines(compared, unsent, context) ? waitMs : 0;
-    if (holdsUpEnd || ageMs + delayMs >= distanceMs) return update();
-  }
+  const record = hasStoppedFlapping(compared)
+    ? { ...message, state: "firing", starts: 1 } as const
+    : message;
+  const state = reason === "repeat_elapsed" ? "reminder" : "update";
+  const due = makeMessage(compared, { state, reason }, unsent, record);
   // These wait like a new alert, because the first run after a pause or a silence may end the problem.
-  if (hasSettled && ageMs >= UPDATE_WAITS * waitMs) return { ...update(), delayMs: waitMs };
-  const isReminded = !isEvent(subject) && repeatMs > 0 && ageMs >= repeatMs - waitMs &&
-    groups.some(({ state, incidents }) =>
-      state === "shown" && incidents.some(({ isAcknowledged }) => !isAcknowledged)
-    );
-  return isReminded ? { ...update(), state: "reminder", delayMs: waitMs } : undefined;
+  const mustWait = reason === "stopped_flapping" || reason === "repeat_elapsed";
+  return mustWait ? { ...due, delayMs: context.waitMs } : due;
+}
+
+function findUpdateReason(
+  compared: ComparedAlert,
+  unsent: readonly IncidentGroup[],
+  context: MessageContext,
+): UpdateReason | undefined {
+  if (hasBecomeCritical(compared, unsent)) return "became_critical";
+  const ageMs = Math.min(...compared.messageVersions.map((each) => context.ages.ageMs(each)));
+  if (unsent.length > 0) {
+    // Waiting for further incidents would delay the recovery.
+    if (isReadyToEnd(compared)) return "unsent_before_end";
+    if (ageMs >= findUpdateIntervalMs(compared, unsent, context)) return "new_incidents";
+  }
+  if (hasStoppedFlapping(compared)) {
+    if (ageMs >= UPDATE_WAITS * context.waitMs) return "stopped_flapping";
+  }
+  if (needsReminder(compared, ageMs, context)) return "repeat_elapsed";
+  return undefined;
+}
+
+function hasBecomeCritical(compared: ComparedAlert, unsent: readonly IncidentGroup[]): boolean {
+  if (compared.message!.severity !== "warning") return false;
+  // Each round runs this for each open alert, so the cheap test comes first.
+  if (findWorst(compared.groups) !== "critical") return false;
+  return findSeverity(compared, unsent) === "critical";
+}
+
+function isReadyToEnd({ message, groups }: ComparedAlert): boolean {
+  return message!.state === "firing" && !groups.some(needsEnd);
+}
+
+function hasStoppedFlapping({ message, groups }: ComparedAlert): boolean {
+  return message!.state === "flapping" && groups.some(isSteady);
+}
+
+/** How long after the last message an update about new incidents is due. */
+function findUpdateIntervalMs(
+  compared: ComparedAlert,
+  unsent: readonly IncidentGroup[],
+  context: MessageContext,
+): number {
+  const { alert } = compared;
+  // While a failure spreads, its members share one update. A member that is down will not join it.
+  const isSpreading = alert?.held.some(({ rising, isStale }) => rising && !isStale);
+  const spreadMs = isSpreading ? alert?.spreadMs ?? 0 : 0;
+  // The wait of the message itself is a part of the interval.
+  const delayMs = hasOnlyNewLines(compared, unsent, context) ? context.waitMs : 0;
+  return Math.max(UPDATE_WAITS * context.waitMs, spreadMs) - delayMs;
+}
+
+function needsReminder(
+  { subject, groups }: ComparedAlert,
+  ageMs: number,
+  { repeatMs, waitMs }: MessageContext,
+): boolean {
+  if (isEvent(subject)) return false;
+  if (repeatMs === 0) return false;
+  if (ageMs < repeatMs - waitMs) return false;
+  return groups.some(({ state, incidents }) =>
+    state === "shown" && incidents.some(({ isAcknowledged }) => !isAcknowledged)
+  );
 }
 
 /** An alert is over when every incident that the receiver may know of is closed. */
 function findEnd(compared: ComparedAlert, context: MessageContext): DueMessage | undefined {
   const { subject, message, groups } = compared;
   const { endId, observation } = context;
-  if (isEvent(subject) || isQuiet(message) || groups.some(needsEnd)) return undefined;
-  const flaps = message!.state === "flapping";
-  // While a flapping alert waits for its resolution, its check or its members may be removed.
-  const resolutions = groups.flatMap((group) =>
-    flaps && findFinal(subject, group, observation) || group.record.resolution || []
-  );
-  const mayReturn = flaps && (resolutions.length < groups.length || !resolutions.every(isFinal));
+  if (isEvent(subject)) return undefined;
+  if (isQuiet(message)) return undefined;
+  if (groups.some(needsEnd)) return undefined;
+  const resolutions = groups.flatMap((group) => {
+    // While a flapping alert waits for its resolution, its check or its members may be removed.
+    const final = message!.state === "flapping"
+      ? findFinal(subject, group, observation)
+      : undefined;
+    return final ?? group.record.resolution ?? [];
+  });
+  const reason = findEndReason(compared, resolutions, observation);
   const lastEnd = message!.state === "resolved" ? message!.lastEnd : endId;
-  // If any member still fails, report that instead of the reasons why the other incidents ended.
-  const resolution = resolutions.length === 0
-    ? message!.resolution
-    : resolutions.find((each) => each === "below_threshold") ??
-      resolutions.find((each) => each !== "passed");
-  const confirmationMs = hasUnconfirmed(compared, observation) ? CONFIRMATION_MS : 0;
+  const resolution = resolutions.length === 0 ? message!.resolution : chooseResolution(resolutions);
   return {
     compared,
     state: "resolved",
-    delayMs: mayReturn ? FLAP_WINDOW_MS : confirmationMs,
+    reason,
+    delayMs: END_DELAYS_MS[reason],
     record: { ...message!, state: "resolved", lastEnd, resolution },
     reported: [],
     lowered: [],
     ended: groups.filter(({ state }) => state === "closed"),
   };
+}
+
+function findEndReason(
+  compared: ComparedAlert,
+  resolutions: readonly Resolution[],
+  observation: Observation,
+): EndReason {
+  if (mayFlapAgain(compared, resolutions)) return "ended_while_flapping";
+  if (hasUnconfirmed(compared, observation)) return "ended_unconfirmed";
+  return "ended";
+}
+
+function mayFlapAgain(
+  { message, groups }: ComparedAlert,
+  resolutions: readonly Resolution[],
+): boolean {
+  if (message!.state !== "flapping") return false;
+  return resolutions.filter(isFinal).length < groups.length;
+}
+
+/** The resolution that the end of an alert reports; undefined for a recovery. */
+function chooseResolution(resolutions: readonly Resolution[]): Resolution | undefined {
+  // If any member still fails, report that instead of the reasons why the other incidents ended.
+  if (resolutions.includes("below_threshold")) return "below_threshold";
+  return resolutions.find((each) => each !== "passed");
 }
 
 /**
@@ -283,7 +417,7 @@ function findEnd(compared: ComparedAlert, context: MessageContext): DueMessage |
  */
 function hasUnconfirmed({ subject, groups }: ComparedAlert, { isReturning }: Observation): boolean {
   const isHeldByReturn = isReturning && findRules(subject).isAbsence;
-  return groups.some(({ state }) => state === "unknown" || state === "held" && isHeldByReturn);
+  return groups.some(({ state }) => state === "unknown" || (state === "held" && isHeldByReturn));
 }
 
 /** Why the closed incidents of a group cannot return; undefined if one of them can. */
@@ -295,7 +429,8 @@ function findFinal(
   let found: Resolution | undefined;
   for (const node of listNames(record, observation)) {
     found = observation.proofs.resolve(subject, { node, isSettled: true });
-    if (found === undefined || !isFinal(found)) return undefined;
+    if (found === undefined) return undefined;
+    if (!isFinal(found)) return undefined;
   }
   return found;
 }
@@ -312,19 +447,34 @@ function findChanges(
 ): DueMessage | undefined {
   const { groups } = compared;
   const lowered = groups.filter((each) => isLowered(each) && !reported.includes(each));
-  const ended = groups.filter(({ state, record, readAgeMs }) =>
-    state === "closed" && !isOwed(record.delivery) &&
-    (!record.isLate || readAgeMs() >= LATE_INCIDENT_MS)
-  );
-  if (reported.length + lowered.length + ended.length === 0) return undefined;
+  const ended = groups.filter(isEndDue);
+  const reason = findChangeReason({ reported, ended, lowered });
+  if (reason === undefined) return undefined;
   const state = ended.length === groups.length ? "resolved" : "firing";
   return {
     compared,
     state: "update",
-    delayMs: reported.length + ended.length > 0 ? 0 : waitMs,
+    reason,
+    delayMs: reason === "severity_lowered" ? waitMs : 0,
     record: { state, severity: findWorst(groups), starts: 1, lastEnd: 0 },
     reported,
     lowered,
     ended,
   };
+}
+
+function findChangeReason(
+  { reported, ended, lowered }: Pick<DueMessage, "reported" | "ended" | "lowered">,
+): ChangeReason | undefined {
+  if (reported.length > 0) return "incidents_started";
+  if (ended.length > 0) return "incidents_ended";
+  if (lowered.length > 0) return "severity_lowered";
+  return undefined;
+}
+
+function isEndDue({ state, record, readAgeMs }: IncidentGroup): boolean {
+  if (state !== "closed") return false;
+  if (isOwed(record.delivery)) return false;
+  if (record.isLate) return readAgeMs() >= LATE_INCIDENT_MS;
+  return true;
 }

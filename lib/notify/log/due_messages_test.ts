@@ -45,9 +45,10 @@ function observe(states, checks = ["disk"]) {
 }
 
 /** One sender. In a round, its message `arrives`, is `lost`, or arrives `unanswered`. */
-function sender(writer = 1, perMember = 0) {
+function sender(writer = 1, perMember = 0, settings = {}) {
   return {
     log: EMPTY_LOG,
+    reasons: [],
     round(observation, outcome = "arrives") {
       const edit = (edits) => this.log = editLog(this.log, writer, edits);
       this.log = decodeLog(encodeMessage(NOTIFICATION_LOG, this.log));
@@ -64,10 +65,12 @@ function sender(writer = 1, perMember = 0) {
         waitMs: 0,
         opening: [],
         endingSinceMs: () => 0,
+        ...settings,
       };
       for (let pass = 0; pass < 2; pass++) edit(findIncidentChanges(compare(), context));
       const serial = lastSerial(this.log) + 1;
       const due = findDueMessages(compare(), { ...context, endId: 10 * serial + writer });
+      this.reasons.push(...due.map(({ reason }) => reason));
       const now = readLog(edit(due.flatMap(recordAttempt)));
       if (outcome === "arrives") {
         edit(due.map((each) => {
@@ -75,6 +78,7 @@ function sender(writer = 1, perMember = 0) {
           return recordAcceptance(each, { serial, count: 1, before: logged, now: logged });
         }));
       }
+      if (context.sendsEachIncident) return [];
       return outcome === "lost" ? [] : due.map((each) => describeMessage(each, observation));
     },
   };
@@ -293,5 +297,30 @@ Deno.test("a new alert is flapping only if all its members are", () => {
       each.isFlapping = flapping.includes(each.node);
     }
     assertEquals(brief(sender().round(observation)), expected);
+  }
+});
+
+Deno.test("a message names the rule that has made it due", () => {
+  const [warn, fail] = [{ a: "warn" }, { a: "fail" }];
+  const recent = { ...AGES, ageMs: () => 0, isInherited: () => false };
+  const cases = [
+    [{}, [warn, fail, { ...fail, b: "fail" }, {}], "started became_critical new_incidents ended"],
+    [{}, [fail, { b: "fail" }], "started unsent_before_end"],
+    [{ repeatMs: 1_000 }, [fail, fail], "started repeat_elapsed"],
+    [
+      { ages: recent },
+      [fail, {}, fail, {}, fail, {}],
+      "started ended started ended keeps_returning ended_while_flapping",
+    ],
+    [
+      { sendsEachIncident: true },
+      [fail, warn, {}],
+      "incidents_started severity_lowered incidents_ended",
+    ],
+  ];
+  for (const [settings, steps, expected] of cases) {
+    const one = sender(1, 0, settings);
+    for (const states of steps) one.round(observe(states));
+    assertEquals(one.reasons.join(" "), expected);
   }
 });
