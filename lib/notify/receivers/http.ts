@@ -21,9 +21,30 @@ const OUTAGES = new Set([401, 404, 405, 407, 408, 410, 421, 423, 425, 429]);
 const FORBIDDEN = 403;
 /** The statuses that a server or its proxy may return even though the message was delivered. */
 const MAY_HAVE_ARRIVED = new Set([500, 502, 504]);
+/** The errors of Slack's API that it may return even though the message was delivered. */
+const CHAT_MAY_HAVE_ARRIVED = new Set(["fatal_error", "internal_error"]);
+/** The errors of Slack's API that would affect every message. */
+const CHAT_OUTAGES = new Set([
+  ...CHAT_MAY_HAVE_ARRIVED,
+  "account_inactive",
+  "channel_not_found",
+  "invalid_auth",
+  "is_archived",
+  "missing_scope",
+  "not_authed",
+  "not_in_channel",
+  "rate_limited",
+  "ratelimited",
+  "service_unavailable",
+  "token_expired",
+  "token_revoked",
+]);
+const CHAT_RESPONSE_MAX_BYTES = 64 * 1024;
 const RETRY_AFTER_MAX_MS = 3_600_000;
 /** A word of a header or a template that may be a key. */
 const LIKE_KEY = /[\w+/=-]{12,}/g;
+
+type Rejection = Pick<DeliveryFailure, "type" | "isUnsent">;
 
 /** A POST of JSON, or without a body a GET. */
 export interface HttpDelivery {
@@ -33,6 +54,8 @@ export interface HttpDelivery {
   readonly secrets?: readonly string[];
   /** How long the body of the response may be. Default: it is not read. */
   readonly responseMaxBytes?: number;
+  /** Whether a JSON response with `"ok": false` is a failure, even with a status of 2xx. */
+  readonly checksOk?: boolean;
 }
 
 /** A response with a status of 2xx. */
@@ -59,7 +82,7 @@ export async function postWebhook(
   };
   const secrets = [...Object.values(webhook.headers ?? {}), webhook.body ?? ""]
     .flatMap((text) => text.match(LIKE_KEY) ?? []);
-  return await request(webhook, { body, headers, secrets }, attempt);
+  return await request(webhook, { body, headers, secrets, checksOk: true }, attempt);
 }
 
 /**
@@ -79,11 +102,11 @@ async function makeBody(webhook: Webhook, notification: Notification): Promise<s
 
 /**
  * Sends a request, and follows no redirect. Rejects with `DeliveryError`, `ServiceError` or
- * `HostError`, which name the server and not the path, unless the status is 2xx.
+ * `HostError`, which name the server and not the path, unless the server accepts the request.
  */
 export async function request(
   to: Endpoint,
-  { body, headers, secrets = [], responseMaxBytes }: HttpDelivery,
+  { body, headers, secrets = [], responseMaxBytes, checksOk }: HttpDelivery,
   { services, further, timeoutMs, signal }: Attempt,
 ): Promise<Response> {
   const url = new URL(to.url);
@@ -119,25 +142,51 @@ export async function request(
       new TextDecoder().decode(await reader.body(head, maxBytes));
     const { status } = head;
     const dateMs = Date.parse(head.headers.get("date")?.[0] ?? "") || undefined;
-    if (status >= 200 && status < 300) {
-      return { body: responseMaxBytes ? await text(responseMaxBytes) : "", dateMs };
-    }
-    const said = quoteBody(await text().catch(() => ""), url, [
-      authorization,
-      to.token,
-      ...secrets,
-    ]);
-    throw new DeliveryError(
-      `${url.host}: it answered with status ${status}${said && `: ${said}`}`,
-      {
+    const makeError = (answer: string, rejection: Rejection) => {
+      const said = quoteBody(answer, url, [authorization, to.token, ...secrets]);
+      return new DeliveryError(
+        `${url.host}: it answered with status ${status}${said && `: ${said}`}`,
+        { ...rejection, retryAfterMs: retryAfterMs(head, dateMs ?? services.clock.wallMs()) },
+      );
+    };
+    if (status < 200 || status >= 300) {
+      const answer = await text().catch(() => "");
+      throw makeError(answer, {
         type: classifyStatus(status),
         isUnsent: !MAY_HAVE_ARRIVED.has(status),
-        retryAfterMs: retryAfterMs(head, dateMs ?? services.clock.wallMs()),
-      },
-    );
+      });
+    }
+    if (checksOk && isJson(head)) {
+      // If the body breaks off, the status decides, because a retry would probably send a duplicate.
+      const answer = await text(CHAT_RESPONSE_MAX_BYTES).catch(() => "");
+      const rejection = findChatRejection(answer);
+      if (rejection !== undefined) throw makeError(answer, rejection);
+      return { body: answer, dateMs };
+    }
+    return { body: responseMaxBytes ? await text(responseMaxBytes) : "", dateMs };
   } finally {
     stream.close();
   }
+}
+
+function isJson({ headers }: HttpHead): boolean {
+  return /^application\/json\b/i.test(headers.get("content-type")?.[0] ?? "");
+}
+
+/** Classifies a body with `"ok": false`. An unknown error is a refusal, which blocks no other message. */
+function findChatRejection(body: string): Rejection | undefined {
+  let answer: { readonly ok?: unknown; readonly error?: unknown } | null;
+  try {
+    answer = JSON.parse(body);
+  } catch {
+    return undefined;
+  }
+  if (answer?.ok !== false) return undefined;
+  const code = typeof answer.error === "string" ? answer.error : "";
+  return {
+    type: CHAT_OUTAGES.has(code) ? "outage" : "refusal",
+    isUnsent: !CHAT_MAY_HAVE_ARRIVED.has(code),
+  };
 }
 
 function classifyStatus(status: number): DeliveryFailure["type"] {

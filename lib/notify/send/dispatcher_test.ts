@@ -212,3 +212,34 @@ Deno.test("a slow sender doubles the default timeout, but not one that was set",
   }
   assertEquals(timeouts, [30_000, 60_000, 5_000]);
 });
+
+const JSON_OK = { status: 200, headers: ["Content-Type: application/json; charset=utf-8"] };
+
+for (const [error, isRefusal] of [["not_in_channel", false], ["invalid_blocks", true]]) {
+  Deno.test(`a message that gets "ok": false with ${error} is reported and retried`, async () => {
+    let answer = { ok: false, error, path: "/hook" };
+    using world = await started(1, () => ({ ...JSON_OK, body: JSON.stringify(answer) }));
+    world.daemons[0].break("a");
+    await world.pass(40_000);
+    const status = await world.statusText();
+    assertStringIncludes(status, `"error":"${error}","path":"…"`);
+    assertEquals(status.includes("refused"), isRefusal);
+    assertStringIncludes((await world.daemons[0].gcheck("notify test ops")).stdout, "failed");
+    answer = { ok: true };
+    world.web.take();
+    await world.pass(180_000);
+    assertEquals(world.web.take(), [
+      "[CRITICAL] base/a fails on n0: /checks/a does not exist (cluster prod)",
+    ]);
+  });
+}
+
+Deno.test("any other body with status 200 is a success, even if it breaks off", async () => {
+  const bodies = ["", "ok", "null", '{"message": {"ok": false}}', " ".repeat(70_000)];
+  const broken = { headers: [...JSON_OK.headers, "Content-Length: 9"], body: "{" };
+  let answer;
+  using world = await started(1, () => ({ ...JSON_OK, ...answer }));
+  for (answer of [...bodies.map((body) => ({ body })), broken]) {
+    assertStringIncludes((await world.daemons[0].gcheck("notify test ops")).stdout, ": sent");
+  }
+});
