@@ -31,6 +31,8 @@ export const TEXT_MIN_BYTES = 500;
 /** The headers that describe the connection and the length of a request. */
 const OWN_HEADERS = /^(?:host|connection|content-length|transfer-encoding)$/i;
 const MAILBOX = /^[^\s@<>,]+@[^\s@<>,]+$/;
+/** `Name <address>`, on one line. */
+const NAMED_MAILBOX = /^([^<>\p{Cc}]*)<([^<>]*)>$/u;
 
 /** An HTTP server. */
 export interface Endpoint {
@@ -64,6 +66,8 @@ export type Destination =
     readonly kind: "email";
     readonly to: readonly string[];
     readonly from: string;
+    /** The display name of `from`, without quotes. */
+    readonly fromName?: string;
     readonly smtp: string;
     /** The name in the greeting. */
     readonly helo?: string;
@@ -185,7 +189,7 @@ function parseDestination(kind: ReceiverKind, item: Item): Destination {
     return {
       kind,
       to: field({ email }, kind, (text) => text.split(",").map(parseMailbox)),
-      from: field(item, "from", parseMailbox),
+      ...field(item, "from", parseFrom),
       smtp: field(item, "smtp", (text) => parseUrl(text, ["smtp", "smtps"])),
       ...("helo" in item && { helo: field(item, "helo", parseHelo) }),
     };
@@ -327,6 +331,18 @@ function parseMailbox(text: string): string {
   throw new UsageError(
     `bad address ${JSON.stringify(text)}: expected an address such as ops@example.com`,
   );
+}
+
+function parseFrom(text: string): { readonly from: string; readonly fromName?: string } {
+  const [, phrase = "", address = text] = NAMED_MAILBOX.exec(text.trim()) ?? [];
+  const from = address.trim();
+  if (!MAILBOX.test(from)) {
+    const expected = 'expected an address such as ops@example.com or "Ops <ops@example.com>"';
+    throw new UsageError(`bad address ${JSON.stringify(text)}: ${expected}`);
+  }
+  const quoted = /^"((?:[^"\\]|\\.)*)"$/.exec(phrase.trim())?.[1];
+  const fromName = quoted?.replaceAll(/\\(.)/g, "$1") ?? phrase.trim();
+  return { from, ...(fromName && { fromName }) };
 }
 
 function parseHelo(text: string): string {

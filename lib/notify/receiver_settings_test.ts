@@ -77,3 +77,21 @@ Deno.test("a password that would be read as a port and a path is refused, with i
   parse(mail("smtp://ops@example.com:a%2Fb@c+d:e@mail:587/"));
   parse({ ...HOOK, webhook: "https://u:p@example.com:8443/hooks/1@2?to=a@b" });
 });
+
+Deno.test("from is one address, with an optional display name", () => {
+  const parse = (from) =>
+    parseReceivers(JSON.stringify([{ name: "a", email: "a@b", from, smtp: "smtp://mail" }]))[0];
+  const names = {
+    "c@d": undefined,
+    "<c@d>": undefined,
+    " Büro, Ops <c@d> ": "Büro, Ops",
+    '"Ops \\"EU\\"" <c@d>': 'Ops "EU"',
+  };
+  for (const [text, name] of Object.entries(names)) {
+    const { from, fromName } = parse(text);
+    assertEquals([from, fromName], ["c@d", name]);
+  }
+  for (const text of ["Ops c@d", "Ops <>", "Ops <c@d", "A <a@b>, C <c@d>", "A\r\nBcc: e@f <c@d>"]) {
+    assertThrows(() => parse(text), UsageError, "from: bad address");
+  }
+});

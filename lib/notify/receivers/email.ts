@@ -44,7 +44,7 @@ export async function sendMail(
   const { id, sender, at, text } = notification;
   const composer = createTransport({ streamTransport: true, buffer: true, newline: "windows" });
   const mail = await composer.sendMail({
-    from: mailbox.from,
+    from: mailbox.fromName ? { name: mailbox.fromName, address: mailbox.from } : mailbox.from,
     to: [...mailbox.to],
     subject: makeSubjectLine(notification),
     date: new Date(at),

@@ -40,7 +40,7 @@ Deno.test("a daemon tests its receivers, and keeps silences", async (t) => {
       {
         name: "mail",
         email: "ops@example.com",
-        from: "a@example.com",
+        from: "Ops, EU <a@example.com>",
         smtp: `smtp://127.0.0.1:${smtp.addr.port}`,
       },
       { name: "script", command: `cat > ${cluster.path("stdin")}` },
@@ -74,6 +74,7 @@ Deno.test("a daemon tests its receivers, and keeps silences", async (t) => {
     assertMatch(JSON.parse(body).text, /^\[TEST] n00: /);
     assertEquals(JSON.parse(Deno.readTextFileSync(cluster.path("stdin"))).receiver, "script");
     assertMatch(await mail, /RCPT TO:<ops@example.com>[^]*Subject: \[TEST][^]*\n\[TEST] n00: /);
+    assertMatch(await mail, /MAIL FROM:<a@example.com>[^]*\nFrom: "Ops, EU" <a@example.com>\n/);
     assert(requests.has("/beat"));
     assertStringIncludes(await gcheck("notify test other", 2), 'no receiver "other"');
   });
