@@ -26,6 +26,7 @@ import {
 import { RECENT } from "./store.ts";
 import { decodeStoredVersion } from "./versions.ts";
 import {
+  abridgeDeployment,
   hasDeploymentEnded,
   labelDeployment,
   summarizeDeployment,
@@ -81,7 +82,8 @@ export function listEnds(host: Host): DeploymentEnd[] {
     const hasStopped = isStopped(deployment) && record.outcome === "abandoned";
     if (node === undefined || !(hasDeploymentEnded(record) || hasStopped)) return [];
     const isRoutine = labelDeployment(record).tone === "pass";
-    return { atMs, node, reason: summarizeDeployment(record), isRoutine, errorLine };
+    const brief = abridgeDeployment(record);
+    return { atMs, node, reason: summarizeDeployment(record), brief, isRoutine, errorLine };
   });
 }
 

@@ -26,6 +26,8 @@ export interface AlertSubject {
 /** One problem on one member, as the status shows it. */
 export interface Incident {
   /** As in `DeploymentEnd`. */
+  readonly brief?: string | undefined;
+  /** As in `DeploymentEnd`. */
   readonly isRoutine?: boolean;
   /** Its `hashIncident`. */
   readonly id: number;
@@ -93,6 +95,8 @@ export interface Alert extends AlertSubject {
 
 /** The members of a message that have one reason. */
 export interface ReasonGroup {
+  /** For a deployment: its id, its outcome and what was not rolled back. */
+  readonly brief?: string;
   readonly reason: string;
   readonly count: number;
   /** Folded, as `-nodes` takes them: `web-[1-500]`. */

@@ -3,6 +3,7 @@
  * @module
  */
 import { listSome } from "../base/lists.ts";
+import { truncateUtf8, utf8Length } from "../base/utf8.ts";
 import type {
   DeploymentEnding,
   DeploymentRecord,
@@ -14,6 +15,8 @@ import type {
 
 /** How long a failed deployment is news, unless a later one has changed its schedules. */
 const NEWS_MS = 24 * 3_600_000;
+/** Maximum length of an abridged summary. The notification log stores no longer reason. */
+const BRIEF_BYTES = 120;
 
 /** A state in a few words. */
 export interface DeploymentLabel {
@@ -103,7 +106,7 @@ export function listAftermath(record: DeploymentRecord): string[] {
     }
     return ["its client is gone, and not all members get its changes: repeat the command"];
   }
-  const kept = schedules.filter(({ state }) => state === "deployed" || state === "staged");
+  const kept = schedules.filter(isInPlace);
   const names = outcome === "aborted" ? kept.map(({ schedule }) => schedule) : [];
   const { rollback, failures = [], left_out = [] } = record;
   const isFailedRollback = rollback && outcome === "aborted";
@@ -130,6 +133,29 @@ export function summarizeDeployment(record: DeploymentRecord): string {
   return `${[head, ...listAftermath(record)].join("; ")} (${names})`;
 }
 
+/**
+ * The part of a summary that every shortened form keeps:
+ * `deployment 4f2k9qa: rolled back, changes stay; not rolled back: app/migrate and 2 more`.
+ */
+export function abridgeDeployment(record: DeploymentRecord): string {
+  const { id, outcome, schedules, not_rolled_back = [] } = record;
+  const head = `deployment ${id}: ${labelDeployment(record).label}`;
+  const checks = not_rolled_back.map(({ schedule, check }) =>
+    check === undefined ? schedule : `${schedule}/${check}`
+  );
+  const kept = outcome === "aborted" ? schedules.filter(isInPlace) : [];
+  const names = [...new Set([...checks, ...kept.map(({ schedule }) => schedule)])];
+  if (names.length === 0) return head;
+  const render = (shown: readonly string[]) =>
+    `${head}; not rolled back: ${listSome(shown, shown.length, { total: names.length })}`;
+  for (let count = names.length; count > 0; count--) {
+    const text = render(names.slice(0, count));
+    if (utf8Length(text) <= BRIEF_BYTES) return text;
+  }
+  const roomBytes = BRIEF_BYTES - utf8Length(render(["…"]));
+  return render([`${truncateUtf8(names[0]!, roomBytes).text}…`]);
+}
+
 /** The deployments that are unfinished, or have failed lately. `all` has the newest first. */
 export function selectNoteworthy(
   all: readonly DeploymentRecord[],
@@ -150,6 +176,10 @@ export function selectNoteworthy(
 /** The members of a stage or a remark: `web-1, web-2 and 3 more`. */
 export function nameNotedMembers({ count, nodes }: DeploymentStageRecord): string {
   return listSome(nodes, nodes.length, { total: count });
+}
+
+function isInPlace({ state }: DeploymentScheduleRecord): boolean {
+  return state === "deployed" || state === "staged";
 }
 
 function describeRemark(remark: DeploymentRemarkRecord): string {

@@ -101,6 +101,8 @@ export interface DeploymentEnd {
   /** Its first canary. */
   readonly node: string;
   readonly reason: string;
+  /** The part of `reason` that a shortened notification keeps. */
+  readonly brief: string;
   /** Whether it has succeeded, and has left nothing to do. */
   readonly isRoutine: boolean;
   /** As in `CheckResult`. */

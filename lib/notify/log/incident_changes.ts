@@ -6,7 +6,7 @@
  * keeps between rounds is the list of incidents that wait to be opened.
  * @module
  */
-import { truncateUtf8 } from "../../base/utf8.ts";
+import { truncateUtf8, utf8Length } from "../../base/utf8.ts";
 import { withUntoldLines } from "../../model/log_reason.ts";
 import { checkOf } from "../../status/schedule_model.ts";
 import {
@@ -232,8 +232,11 @@ function findNews(
 /**
  * The reason for a record. It includes any log lines from the previous record that have not been sent yet.
  */
-function cutReason({ reason, news }: Incident, before?: IncidentRecord): string {
-  if (news === undefined) return truncateUtf8(reason, RECORD_REASON_BYTES).text;
+function cutReason({ reason, brief, news }: Incident, before?: IncidentRecord): string {
+  if (news === undefined) {
+    const fits = utf8Length(reason) <= RECORD_REASON_BYTES;
+    return fits ? reason : truncateUtf8(brief ?? reason, RECORD_REASON_BYTES).text;
+  }
   const untold = before?.news !== undefined && isOwed(before.delivery) ? before.reason : "";
   return truncateUtf8(withUntoldLines(reason, untold), RECORD_LINES_BYTES).text;
 }

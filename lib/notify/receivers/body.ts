@@ -57,7 +57,11 @@ function toMarkdown(text: string, { alerts }: Notification): string {
 
 /** Renders the body. Raises `UsageError`, which does not quote the body, because it may contain a key. */
 export function renderBody({ body = "", headers }: Webhook, notification: Notification): string {
-  const alerts = notification.alerts.map((alert) => ({ ...OPTIONAL_FIELDS.alert, ...alert }));
+  const alerts = notification.alerts.map((alert) => ({
+    ...OPTIONAL_FIELDS.alert,
+    ...alert,
+    reasons: alert.reasons.map((group) => ({ ...group, brief: group.brief ?? "" })),
+  }));
   const text = withoutMentions(notification.text);
   const markdown = toMarkdown(text, notification);
   let rendered: string;

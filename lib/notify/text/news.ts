@@ -117,7 +117,11 @@ function listDeployments(ends: readonly (Named & Partial<Incident>)[]): AlertNew
   const byTime = ends.toSorted((a, b) => (a.atMs ?? 0) - (b.atMs ?? 0));
   const failures = byTime.filter(({ isRoutine }) => !isRoutine);
   const successes = byTime.filter(({ isRoutine }) => isRoutine);
-  return [...failures, ...successes].flatMap((end) => groupReasons([end]));
+  return [...failures, ...successes].map((end) => {
+    // An end that only the log still has was shortened when it was stored.
+    const brief = end.brief ?? end.reason;
+    return { ...groupReasons([end])[0]!, brief };
+  });
 }
 
 /** Members whose names this node does not know are at least counted. */

@@ -33,6 +33,10 @@ const SHORT_TEXT_BYTES = 2_000;
 const SHORTEST = { textBytes: TEXT_MIN_BYTES, alerts: 10 };
 /** The details of each line are cut to these sizes before any line is left out. */
 const DETAIL_BYTES = [Infinity, 800, 400, 200, 100, 50];
+/** The details of deployments get at least this room: one brief summary, and the name of its canary. */
+const DEPLOY_DETAIL_BYTES = 200;
+/** The most deployments in a shortened notification. */
+const SHORT_DEPLOYS_MAX = 10;
 
 /** The cluster, as notifications name it. */
 export interface ClusterName {
@@ -55,9 +59,10 @@ export function composeNotification(
   { cluster, receiver, sender, wallMs }: NotificationHeader,
 ): Notification {
   // Exclude these fields from the id, because another sender may have a different start time or web UI URL.
+  // A sender of 0.9.0 has no `brief`.
   const shared = alerts.map((
     { started_at: _at, ended_at: _end, url: _url, description: _text, ...news },
-  ) => news);
+  ) => ({ ...news, reasons: news.reasons.map(({ brief: _brief, ...group }) => group) }));
   const identity = JSON.stringify([cluster.id, cluster.name, receiver.name, serial, shared]);
   const maxBytes = receiver.textBytes ?? (receiver.kind === "webhook" ? CHAT_TEXT_BYTES : Infinity);
   const at = new Date(wallMs).toISOString();
@@ -98,10 +103,13 @@ export function composeTest(envelope: NotificationHeader, url?: string): Notific
 
 /**
  * A notification and its shorter forms, longest first. The last form has no reasons, titles or descriptions,
- * in case the receiver rejects their content.
+ * in case the receiver rejects their content. Deployments keep their brief summaries.
  */
 export function listForms(full: Notification, textBytes = Infinity): Notification[] {
-  const brief = full.alerts.map((news) => ({ ...news, reasons: news.reasons.slice(0, 1) }));
+  const brief = full.alerts.map((news) => {
+    const count = news.kind === "deploy" ? SHORT_DEPLOYS_MAX : 1;
+    return { ...news, reasons: news.reasons.slice(0, count) };
+  });
   const short = {
     ...full,
     alerts: brief,
@@ -109,7 +117,7 @@ export function listForms(full: Notification, textBytes = Infinity): Notificatio
   };
   const bare = brief.map(({ title: _title, description: _description, ...news }) => ({
     ...news,
-    reasons: news.reasons.map((each) => ({ ...each, reason: "…" })),
+    reasons: news.reasons.map((each) => ({ ...each, reason: each.brief ?? "…" })),
     ...(news.past && { past: news.past.map((each) => ({ ...each, reason: "…" })) }),
   }));
   const omitted = bare.length - SHORTEST.alerts;
@@ -171,7 +179,7 @@ function renderText(
       .flatMap((news) => [
         [
           makeHeadline(news) + describeReturn(news, Date.parse(at)) + describeEarlierEnds(news),
-          cut(describeMembers(news, { afterHeadline: true }), detailBytes),
+          renderDetails(news, detailBytes),
         ].filter(Boolean).join(": "),
         ...advised.includes(news) ? listAdvice(news, (text) => cut(text, detailBytes)) : [],
         ...describeFolded(folded.get(news)!),
@@ -192,6 +200,16 @@ function renderText(
   }
   while (!fits(text)) text = cut(text, Math.floor(0.9 * utf8Length(text)));
   return text;
+}
+
+/** The members and reasons of an alert. Deployments that do not fit get their brief summaries. */
+function renderDetails(news: AlertNews, maxBytes: number): string {
+  const details = describeMembers(news, { afterHeadline: true });
+  if (utf8Length(details) <= maxBytes) return details;
+  if (news.kind !== "deploy") return cut(details, maxBytes);
+  const reasons = news.reasons.map((each) => ({ ...each, reason: each.brief ?? each.reason }));
+  const briefs = describeMembers({ ...news, reasons }, { afterHeadline: true });
+  return cut(briefs, Math.max(maxBytes, DEPLOY_DETAIL_BYTES));
 }
 
 /** The alerts that get their own line. Each is mapped to the similar alerts that are collapsed into it. */

@@ -13,7 +13,7 @@ import {
 import { counted } from "../../status/text/counts.ts";
 import { ageText } from "../../status/text/times.ts";
 import { foldNames, sortNames } from "../../status/name_list.ts";
-import { truncateUtf8 } from "../../base/utf8.ts";
+import { truncateUtf8, utf8Length } from "../../base/utf8.ts";
 import {
   type Alert,
   type AlertNews,
@@ -47,14 +47,21 @@ export const END_TEXTS: Readonly<Record<Resolution, string | undefined>> = {
 /** A member with its problem. */
 export type Named = Pick<
   Incident,
-  "node" | "reason" | "severity" | "news" | "hasStoredLines" | "hasErrorLine"
+  "node" | "reason" | "brief" | "severity" | "news" | "hasStoredLines" | "hasErrorLine"
 >;
 
 /** Appends the error of a service or of its `validate` to the reason of an incident. */
 export function withErrorLine(incident: Incident): Incident {
   if (!incident.errorLine) return incident;
-  const reason = `${truncateUtf8(incident.reason, REASON_BYTES).text}; ${incident.errorLine}`;
+  const reason = `${limitReason(incident)}; ${incident.errorLine}`;
   return { ...incident, reason, hasErrorLine: true };
+}
+
+/** Truncates a long reason. The summary of a deployment then ends with its brief form. */
+function limitReason({ reason, brief }: Named): string {
+  if (utf8Length(reason) <= REASON_BYTES) return reason;
+  const end = brief === undefined ? "" : `… (${brief})`;
+  return truncateUtf8(reason, REASON_BYTES - utf8Length(end)).text + end;
 }
 
 /** Groups members by their reason. Critical ones come first, so that warnings do not crowd them out. */
@@ -73,7 +80,7 @@ export function groupReasons(incidents: readonly Named[]): ReasonGroup[] {
         // its size.
         reason: group[0]!.news !== undefined || group[0]!.hasStoredLines || group[0]!.hasErrorLine
           ? reason
-          : truncateUtf8(reason, REASON_BYTES).text,
+          : limitReason(group[0]!),
         count: names.size,
         nodes: foldNames(names).slice(0, NAMES_MAX),
       };

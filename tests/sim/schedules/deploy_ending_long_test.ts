@@ -1,5 +1,6 @@
 /** The record of a deployment says how it has ended on the members, and why. */
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { REPAIR_NEWS_MS } from "../../../lib/status/fleet_model.ts";
 import { notifying, repaired } from "../simulator/daemons.ts";
 import { shopRole } from "../simulator/service.ts";
 import { managed, shop } from "./deploy_lab.ts";
@@ -193,4 +194,26 @@ Deno.test("the record of a rollback says that it has failed, or what it has left
   assertMatch(await show(site), words);
   assertMatch(site.summaries().at(-1), words);
   assertNotMatch(site.summaries().at(-1), /it is new/);
+});
+
+Deno.test("a summary that outlasts an outage of the receiver keeps its id and what stays", async () => {
+  using site = await installed();
+  await site.world.pass(60_000);
+  site.world.web.reachable = () => false;
+  site.webs[0].break("migrated");
+  const deploy = await site.deploy(
+    { app: { ...app("two"), ...repaired("migrated") } },
+    "-stage-delay 1m",
+  );
+  await deploy.printed(/watching/);
+  site.programs.health = (member) => site.read(member) === "one";
+  await deploy.end(1);
+  await site.world.pass(REPAIR_NEWS_MS + 60_000);
+  site.world.web.reachable = () => true;
+  await site.world.passUntil(() => site.summaries().length > 0, 240_000, 1_000);
+  const { id } = await newest(site);
+  assertMatch(
+    site.summaries()[0],
+    RegExp(`"reason":"deployment ${id}[^"]*not rolled back: app/migrated"`),
+  );
 });
