@@ -157,7 +157,7 @@ export const CLUSTER_COMMANDS = {
       "`web-[08-10]`. You can forget only members whose state is `failed` or `left`, and a " +
       "pattern matches only such members.\n\n" +
       "A forgotten member no longer appears in `gcheck list-members` or in the status, new " +
-      "batches no longer target it, and its alerts are resolved. Other members that are down, or " +
+      "batches no longer target it, and its alerts end. Other members that are down, or " +
       "that join later, also learn of the removal. If the forgotten member comes back, it joins " +
       "the cluster again.",
     exitCodes: {
