@@ -10,7 +10,7 @@ import { withoutContent } from "../model/reason_patterns.ts";
 import type { CrashLog } from "../run/change/service_log.ts";
 import { withCauseFirst, withPlainShellName } from "../status/cause.ts";
 import { describeActionError, OUTPUT_HINT } from "../status/failure_text.ts";
-import type { DeployFailure } from "./next.ts";
+import type { DeployFailure } from "./judge/situation.ts";
 import { CAUSE_MAX_BYTES } from "./record.ts";
 import type { NewFailure } from "./report.ts";
 

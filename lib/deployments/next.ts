@@ -26,8 +26,6 @@ import { judgeFailure, readFacts } from "./judge/verdict.ts";
 import { selectOpen, spansStep } from "./open_failure.ts";
 import { type Deployment, findStepIndex, isJudged } from "./record.ts";
 
-export type * from "./judge/situation.ts";
-
 /** Decides the next step. */
 export function next(recorded: Deployment, situation: Situation): DeployDecision {
   const { members, step, ends, round } = situation;

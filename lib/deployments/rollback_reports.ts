@@ -5,7 +5,7 @@
 import type { Definition } from "../schedules/definition.ts";
 import { runsAtOnce } from "../schedules/timing.ts";
 import type { StageFailureRecord } from "../status/records/schedule_records.ts";
-import type { Participant } from "./next.ts";
+import type { Participant } from "./judge/situation.ts";
 import type { Recovery } from "./recovery.ts";
 import { findProgress, type ScheduleProgress } from "./report.ts";
 

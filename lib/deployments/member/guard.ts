@@ -6,7 +6,8 @@
  */
 import { resolveAmount } from "../../model/amount.ts";
 import { matchesTarget } from "../../model/target.ts";
-import { type DeployDecision, next, type Participant } from "../next.ts";
+import { next } from "../next.ts";
+import type { DeployDecision, Participant } from "../judge/situation.ts";
 import { type Deployment, DEPLOYMENT_LEASE_MS, isStopped, listRolledBack } from "../record.ts";
 import type { DeploymentReport, MemberAnswer, ReportQuery } from "../report.ts";
 import type { DeploymentHost } from "./host.ts";

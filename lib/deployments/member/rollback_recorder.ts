@@ -4,7 +4,8 @@
  * @module
  */
 import { AbsenceTimer, describeLoss } from "../absences.ts";
-import { type DeployFailure, next, type Participant } from "../next.ts";
+import { next } from "../next.ts";
+import type { DeployFailure, Participant } from "../judge/situation.ts";
 import { isRollingBack } from "../outcome.ts";
 import type { Deployment } from "../record.ts";
 import { type Recovery, summarizeRecoveries } from "../recovery.ts";

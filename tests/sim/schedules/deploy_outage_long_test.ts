@@ -91,7 +91,10 @@ for (const sick of ["n1", "n2", "n3"]) {
 Deno.test("a rollback to a version that breaks healthy members stops at the first", async () => {
   using site = await startOutage(3, ["one", "two"]);
   Object.assign(site.fails, { n1: ["one", "two"], n2: ["one"], n3: ["one"] });
-  assertMatch(listStages(await site.run("rollback app", 1)), /^n1 n[23]$/);
+  site.stuck.add("n1");
+  const text = await site.run("rollback app", 1);
+  assertMatch(listStages(text), /^n1 n[23]$/);
+  assertMatch(text, /on n1: check loads: .*[^]*rolling back/);
   assertEquals(site.running(), "two two two");
 });
 

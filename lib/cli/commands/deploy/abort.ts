@@ -4,7 +4,7 @@
  */
 import { listFailing, quoteCulprit } from "../../../deployments/cause.ts";
 import { listLeftovers } from "../../../deployments/failed_tries.ts";
-import type { DeployFailure } from "../../../deployments/next.ts";
+import type { DeployFailure } from "../../../deployments/judge/situation.ts";
 import { promotesSecret } from "../../../deployments/record.ts";
 import type { Recovery } from "../../../deployments/recovery.ts";
 import { listUnrestorable } from "./adoption.ts";

@@ -2,15 +2,15 @@
  * Collects the reports that `next` needs: during a stage, after it, and while a question waits for its answer.
  * @module
  */
-import {
-  type DeployDecision,
-  type DeployFailure,
-  type LaterStep,
-  type MendedMembers,
-  next,
-  type Participant,
-  type Situation,
-} from "../../../deployments/next.ts";
+import { next } from "../../../deployments/next.ts";
+import type {
+  DeployDecision,
+  DeployFailure,
+  LaterStep,
+  MendedMembers,
+  Participant,
+  Situation,
+} from "../../../deployments/judge/situation.ts";
 import {
   type DeploymentReport,
   type DeploymentView,

@@ -2,7 +2,7 @@
  * Tells the judge which failures a step could end.
  * @module
  */
-import type { LaterStep } from "../../../deployments/next.ts";
+import type { LaterStep } from "../../../deployments/judge/situation.ts";
 import { isIrreversible } from "../../../deployments/undo/scope.ts";
 import type { Check } from "../../../model/check.ts";
 import { hashCheck } from "../../../schedules/repair_log.ts";

@@ -2,7 +2,7 @@
  * Names what has appeared with a change, and does not roll it back by itself.
  * @module
  */
-import type { DeployFailure } from "../../../deployments/next.ts";
+import type { DeployFailure } from "../../../deployments/judge/situation.ts";
 import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
 import { listNames } from "./plan_output.ts";

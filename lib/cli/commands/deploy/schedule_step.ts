@@ -48,7 +48,7 @@ import { isChange, isSilenced } from "./steps.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
 import { isTooOld } from "../../../base/features.ts";
 import { describeAbsence } from "../../../deployments/absences.ts";
-import type { DeployFailure } from "../../../deployments/next.ts";
+import type { DeployFailure } from "../../../deployments/judge/situation.ts";
 import { chooseWatchMs, listJudged } from "./stage_watch.ts";
 import { listHitMembers } from "../../../deployments/failed_tries.ts";
 import { type Deployment, isWithdrawnFrom } from "../../../deployments/record.ts";

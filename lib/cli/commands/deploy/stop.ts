@@ -4,7 +4,7 @@
  * @module
  */
 import { isReversibleHarm } from "../../../deployments/judge/mended.ts";
-import type { MendedMembers } from "../../../deployments/next.ts";
+import type { MendedMembers } from "../../../deployments/judge/situation.ts";
 import type { Recovery } from "../../../deployments/recovery.ts";
 import { warn } from "../../safety_checks.ts";
 import type { AbortOrder } from "./abort.ts";

@@ -45,7 +45,7 @@ import { type AbortOrder, abortTransaction } from "./abort.ts";
 import { toFailureRecords } from "./verified_rollback.ts";
 import { describeLaterStep } from "./later_step.ts";
 import { stopTransaction } from "./stop.ts";
-import type { DeployFailure, LaterStep } from "../../../deployments/next.ts";
+import type { DeployFailure, LaterStep } from "../../../deployments/judge/situation.ts";
 import { isDeployed, isStopped } from "../../../deployments/record.ts";
 import { resetFailures } from "./halts.ts";
 import { withUnmetGoals } from "./rollback_repeat.ts";
@@ -213,8 +213,9 @@ export class DeployTransaction {
     const findStep = ({ schedule }: DeployFailure) =>
       this.#steps.find(({ plan }) => plan.name === schedule) ?? this.#steps[this.#turn]!;
     for (const [step, own] of Map.groupBy(failures, findStep)) {
-      step.outcome = { ...step.outcome, failures: toFailureRecords(own, step.plan.name) };
-      printFailures(this.#context, "not recovered", step.outcome.failures);
+      const records = toFailureRecords(own, step.plan.name);
+      step.outcome = { ...step.outcome, failures: [...step.outcome.failures, ...records] };
+      printFailures(this.#context, "not recovered", records);
     }
   }
 
@@ -354,6 +355,8 @@ export class DeployTransaction {
   async #fail(running: RunningDeployment, error: unknown): Promise<void> {
     if (error instanceof DeploymentFailed) {
       this.#report(error);
+      const failing = new Set(error.failures.map(({ node }) => node));
+      this.#noteUnmended(running.judge.unmended.filter(({ node }) => !failing.has(node)));
       const order = { ...error, cause: describeCause(error.failures) };
       if (error.mended && await stopTransaction(running, order, error.mended)) return;
       return await this.#abort(running, order);

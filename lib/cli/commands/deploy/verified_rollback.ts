@@ -3,7 +3,7 @@
  * @module
  */
 import { printable } from "../../../base/printable.ts";
-import type { DeployFailure } from "../../../deployments/next.ts";
+import type { DeployFailure } from "../../../deployments/judge/situation.ts";
 import { type Recovery, summarizeRecoveries } from "../../../deployments/recovery.ts";
 import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
 import { pollUntil } from "../../poll.ts";
