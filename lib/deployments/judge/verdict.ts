@@ -56,8 +56,10 @@ export function readFacts(
   // Only the inspection after a stage shows which of its members are mended.
   const goesForward = isRollback || awaited !== undefined || (hasMended && hasBrokenLeft);
   const regressed = members.filter(({ report }) => report?.regressions.some((it) => !it.isNew));
-  // One member does not refute a fix that other broken members wait for.
-  const trustsFix = hasMended || (regressed.length <= 1 && hasBrokenLeft);
+  const hasOthers = pending.length > 0 ||
+    members.filter((it) => hasVersion(it, schedule)).length > 1;
+  // One broken member does not refute a fix that others can try.
+  const trustsFix = hasMended || (regressed.length <= 1 && hasOthers);
   return (failure) => {
     const { node, member, isNew } = failure;
     const index = findStepIndex(deployment, failure.schedule);
