@@ -183,6 +183,8 @@ class Operator {
     const output = await this.#run(line, 3);
     await member.start();
     await world.pass(30_000);
+    // After an incomplete rollback, the next one has the same goal.
+    assertStringIncludes(await this.#run("rollback app"), "-to");
     return output;
   }
 
