@@ -27,7 +27,13 @@ import { pause } from "../../../runtime/on_abort.ts";
 import { checkIgnored } from "./new_record.ts";
 import { awaitOtherClients, endUnfinished } from "./other_deployments.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
-import { EndedElsewhere, Overtaken, readOpenDeployments, writeDeployment } from "./session.ts";
+import {
+  EndedElsewhere,
+  Overtaken,
+  readOpenDeployments,
+  untilAnswered,
+  writeDeployment,
+} from "./session.ts";
 import { summarizeCommit } from "../../../deployments/commit_end.ts";
 import { DeploymentCollision, DeployTransaction } from "./transaction.ts";
 import { agreeOnPlan } from "./approval.ts";
@@ -73,9 +79,14 @@ async function deploy(context: CommandContext, first: FileComparison): Promise<n
   if (refusal !== undefined) throw new Forbidden(refusal, { reason: "unauthorised" });
   for (let compared = first;; compared = await compareAgain(context, compared)) {
     const names = compared.edits.map(({ plan }) => plan.name);
-    if (await awaitOtherClients(context, names)) continue;
+    const [hasWaited, open] = await Promise.all([
+      awaitOtherClients(context, names),
+      untilAnswered(context, () => readOpenDeployments(context)),
+    ]);
+    if (hasWaited) continue;
+    const hasLeftovers = open.some(({ entries }) => entries.some(({ hasStage }) => hasStage));
     try {
-      const record = await planAndRun(context, compared);
+      const record = await planAndRun(context, compared, { hasLeftovers });
       printOutput(context, {
         text: (options) => endText(record, options, compared.file),
         document: record,
@@ -88,10 +99,14 @@ async function deploy(context: CommandContext, first: FileComparison): Promise<n
   }
 }
 
-async function planAndRun(context: CommandContext, shown: FileComparison): Promise<DeployRecord> {
+async function planAndRun(
+  context: CommandContext,
+  shown: FileComparison,
+  { hasLeftovers }: { readonly hasLeftovers: boolean },
+): Promise<DeployRecord> {
   const { previews, isApproved } = await agreeOnPlan(context, shown);
   const plan = planRecord(shown, previews);
-  const ended = isApproved ? await endLeftovers(context, shown) : [];
+  const ended = isApproved && hasLeftovers ? await endLeftovers(context, shown) : [];
   const compared = ended.length > 0 ? await compareAgain(context, shown) : shown;
   const deployment = new DeployTransaction(
     context,
