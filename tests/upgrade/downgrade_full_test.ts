@@ -125,6 +125,12 @@ async function startOn(simulator, sample: StateSample, read = new Set<string>())
 function parseView(json: string, startedAt: string) {
   return JSON.parse(json, (key, value) => {
     if (key === "events") return value.filter(({ at }) => at < startedAt);
+    // Until its final plan, a rollback is stored as incomplete. This version hides that while the client lives.
+    if (value?.rollback && value.shortfall === "incomplete" && value.left_out.length === 0) {
+      for (const field of ["shortfall", "failures", "left_out", "not_rolled_back"]) {
+        delete value[field];
+      }
+    }
     return key in CORRECTED ? undefined : value;
   });
 }
