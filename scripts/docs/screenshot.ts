@@ -63,11 +63,12 @@ await withDemoCluster(
       await route.fulfill({ body, contentType: "application/json" });
     });
     await page.goto(await loginLink(demo));
-    for (const text of [/ has (failed|left);/, /^repaired/, "20 findings", "replica is over"]) {
+    for (const text of [/ (is down|has left);/, /^repaired/, "20 findings", "replica is over"]) {
       await page.getByText(text).first().waitFor();
     }
     // The page reads the availability only once a minute.
     await page.reload();
+    await page.getByText(/^99\.\d+\s%$/).first().waitFor();
     crashApplication(demo, "web-5");
     await page.getByText("A repair is running").waitFor();
     await page.screenshot({ path: PATH });
