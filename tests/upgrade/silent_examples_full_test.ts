@@ -23,7 +23,6 @@ const options = { ignore: missing !== undefined };
 testLastRelease(`the examples of %s are upgraded silently${because}`, async (release) => {
   await using hosts = await bootHosts(["lb-1", "web-1", "app-1"], [release.directory], silentRoot);
   const [lb, web, app] = hosts.all;
-  await web.sh("echo 192.0.2.1 lb-1 >>/etc/hosts");
   await Promise.all(["lb", "web", "app"].map(async (role, index) => {
     await save(hosts.all[index], "/key", new Uint8Array(32).fill(1).toBase64(), 600);
     await setUp(hosts.all[index], release, {
@@ -35,6 +34,7 @@ testLastRelease(`the examples of %s are upgraded silently${because}`, async (rel
     });
   }));
   await eventually(() => lb.sh("gcheck list-members | grep '3 alive'"), WAIT);
+  await web.sh("echo 192.0.2.1 lb-1 >>/etc/hosts");
 
   await app.sh(`mkdir /www; cd /www
     printf '#!/bin/sh\\nexec python3 -m http.server -b 127.0.0.1 $1\\n' | install -D /dev/stdin pong-1/bin/pong
