@@ -5,7 +5,7 @@ import * as changes from "./change_model/main.ts";
 import * as deploys from "./deploy_model/main.ts";
 
 Deno.test("alerts: a failure pages once, and so does its recovery", async () => {
-  const { messages } = await alerts.assertAgrees({
+  const { messages } = await alerts.assertPromises({
     seed: 1,
     crowd: 1,
     waitMs: 4_000,

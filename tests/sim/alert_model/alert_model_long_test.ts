@@ -1,17 +1,17 @@
-import { fixedSeeds } from "../../support/seeds.ts";
-import { assertAgrees } from "./main.ts";
+/** Drawn stories, and the stored ones. */
+import { assertPromises } from "./main.ts";
 import { drawStory } from "./story.ts";
 import { readStoredStories } from "./story_text.ts";
 
-Deno.test("the receivers get what the model says, and nothing else", async (t) => {
-  for (const seed of fixedSeeds("alerts", 1)) {
-    await t.step(`seed ${seed}`, async () => void await assertAgrees(drawStory(seed)));
+Deno.test("the alerts of drawn stories keep the promises", async (t) => {
+  for (let seed = 1; seed <= 6; seed++) {
+    await t.step(`seed ${seed}`, async () => void await assertPromises(drawStory(seed)));
   }
   for (const size of [1, 101, 1_000]) {
-    await t.step(`${size} members`, async () => void await assertAgrees(drawStory(2, { size })));
+    await t.step(`${size} members`, async () => void await assertPromises(drawStory(2, { size })));
   }
 });
 
 for (const { rule, story } of readStoredStories()) {
-  Deno.test(rule, async () => void await assertAgrees(story));
+  Deno.test(rule, async () => void await assertPromises(story));
 }

@@ -63,8 +63,6 @@ class Player implements Disposable {
   readonly #restedMs = new Map<string, number>();
   /** By member: how long each check of a file takes. */
   readonly #slowMs = new Map<string, number>();
-  /** By `NODE SCHEDULE`: the start of the run since which a repair is due or under way. */
-  readonly #pendingSinceMs = new Map<string, number>();
   /** By member: the `match` that it has got while it was down, and reads at its boot. */
   readonly #unread = new Map<string, Match>();
 
@@ -338,7 +336,7 @@ class Player implements Disposable {
     world.network.schedule.after(forMs + 1, () => {
       this.#frozen.delete(node);
       this.#restedMs.set(node, world.nowMs + REST_MS);
-      this.#note({ type: "started", node, wasFrozen: true });
+      this.#note({ type: "started", node });
       const match = this.#unread.get(node);
       if (this.#unread.delete(node)) this.#reload(member, match!);
     });
@@ -395,12 +393,7 @@ class Player implements Disposable {
     }]));
     const slow = this.#slowMs.has(member.name) && { slowMs: durationMs };
     const startMs = this.#world.nowMs - durationMs;
-    const key = `${member.name} ${schedule}`;
-    const pendingSinceMs = this.#pendingSinceMs.get(key) ?? startMs;
-    if (pending?.size || due?.size) this.#pendingSinceMs.set(key, pendingSinceMs);
-    else this.#pendingSinceMs.delete(key);
-    const times = { startMs, pendingSinceMs, ...slow };
-    this.#note({ type: "run", node: member.name, schedule, outcomes, ...times });
+    this.#note({ type: "run", node: member.name, schedule, outcomes, startMs, ...slow });
     for (const { check } of decided) this.#advance(member, check);
   }
 

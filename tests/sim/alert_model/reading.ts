@@ -10,8 +10,8 @@ import { foldCrowd } from "./crowd.ts";
 import { CROWD } from "./story.ts";
 import type { Level, Message } from "./trace.ts";
 
-/** Changes in Alertmanager within this time are one, as the end of a warning that became critical. */
-const TOGETHER_MS = 1_500;
+/** Messages within this time are sent together, as the end of a warning that became critical. */
+export const TOGETHER_MS = 1_500;
 
 /** The messages of all receivers, in the order of their times. */
 export function readMessages(
@@ -76,7 +76,6 @@ function readAlertmanager(changes: readonly AlertChange[], crowd: number): Messa
           level: [...levels][0] ?? toLevel(labels["severity"]),
           nodes: foldCrowd(names, crowd),
           past: [],
-          repairsMs: isRepair ? begun.map((each) => readTime(each["at"])!) : undefined,
           isEnded: annotations?.["ended"] !== undefined,
         });
       }

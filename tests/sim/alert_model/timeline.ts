@@ -46,12 +46,6 @@ export interface Course {
   readonly receiver: Receiver;
   readonly subject: string;
   readonly members: ReadonlyMap<string, Timeline>;
-  /** As in `Truth`, from each of these times on. */
-  readonly joins: {
-    readonly fromMs: number;
-    readonly withinMs: number;
-    readonly spreadMs: number;
-  }[];
 }
 
 /** The courses of all subjects, if the senders change to a new `match` at `agreedMs`. */
@@ -70,7 +64,7 @@ export function followCourses(story: Story, trace: Trace, agreedMs: number): Cou
   const courses = receivers.flatMap((receiver) =>
     subjects.map((subject): Course => {
       const members = new Map(Array.from(nodes, (node) => [node, new Timeline()]));
-      return { receiver, subject, members, joins: [] };
+      return { receiver, subject, members };
     })
   );
   // Verdicts also change when a member has been shut down, or a hold has been over, for long enough.
@@ -86,12 +80,8 @@ export function followCourses(story: Story, trace: Trace, agreedMs: number): Cou
       truth.add(fact);
       if (fact.type === "reloaded" && atMs >= agreedMs) truth.match = fact.match;
     }
-    for (const { receiver, subject, members, joins } of courses) {
+    for (const { receiver, subject, members } of courses) {
       for (const [node, line] of members) line.set(atMs, truth.judge(receiver, subject, node));
-      const withinMs = truth.joinsWithinMs(subject);
-      const [spreadMs, last] = [truth.spreadsWithinMs(subject), joins.at(-1)];
-      if (last?.withinMs === withinMs && last.spreadMs === spreadMs) continue;
-      joins.push({ fromMs: atMs, withinMs, spreadMs });
     }
   }
   return courses;

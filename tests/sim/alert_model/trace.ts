@@ -31,8 +31,6 @@ export type Fact =
     outcomes: Record<string, Outcome>;
     startMs: number;
     slowMs?: number;
-    /** The start of the first run that has left one of these checks to its repair. */
-    pendingSinceMs?: number;
   }
   | { type: "repair"; node: string; check: string }
   /** The drain of a member has changed. */
@@ -41,8 +39,8 @@ export type Fact =
   | { type: "silence ended"; id: number }
   | { type: "define"; schedule: string; version: Version }
   | { type: "pause" | "resume" | "remove"; schedule: string }
-  /** Its daemon has started, or `wasFrozen` and runs again. */
-  | { type: "started"; node: string; wasFrozen?: true }
+  /** Its daemon has started, or was frozen and runs again. */
+  | { type: "started"; node: string }
   /** `stopped`: its daemon has ended or is frozen. `failed`, `left`: the others list it so. */
   | { type: "stopped" | "failed" | "left" | "forgotten"; node: string }
   | { type: "reloaded"; node: string; match: Match };
@@ -65,8 +63,6 @@ export interface Message {
   readonly nodes: readonly string[];
   /** The members that it names in the past tense. */
   readonly past: readonly string[];
-  /** In Alertmanager: the times of the repairs that it tells. */
-  readonly repairsMs?: readonly number[] | undefined;
   /** Of `resolved`: whether it says that it is no recovery. */
   readonly isEnded: boolean;
   /** When it says that the alert began and ended, and how long the longest of `past` lasted. */
@@ -79,9 +75,6 @@ export interface Message {
 export function names({ nodes, past }: Message, node: string): boolean {
   return nodes.includes(node) || past.includes(node);
 }
-
-/** What is wrong with an alert: a time, a rule and a member. */
-export type Finding = readonly [number, string, string?];
 
 /** How a receiver is configured. */
 export interface Receiver {

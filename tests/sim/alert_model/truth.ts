@@ -1,7 +1,6 @@
 /**
- * The first half of the model: which incidents exist, from the facts so far. It follows the manual
- * (docs/reference/alerts.md, silences.md and schedules.md), and knows nothing of
- * senders.
+ * Decides which problems exist, from the facts so far. It follows the manual (docs/reference/alerts.md,
+ * silences.md and schedules.md), and knows nothing of senders.
  * @module
  */
 import { compare, Content } from "./drift.ts";
@@ -29,17 +28,31 @@ export const RECHECK_MS = 120_000;
 
 /** What a receiver should know of one subject on one member. */
 export type Verdict =
-  /** It has the problem. */
-  | { is: "due"; level: Level; flaps?: boolean; isAcknowledged?: boolean }
-  /** No news: it is held, not known, or has not lasted. An incident neither begins nor ends. While its member has crashed or has not run a new version yet, messages go on naming it, with the `lastKnown` level. A log that `hasLines` under a hold owes them afterwards.
-   */
-  | { is: "undecided"; lastKnown?: Level; isYoung?: true; hasLines?: true }
-  /** `passed` is a recovery. After `removed`, an alert cannot return. It `hovers` if it flaps as a warning. A removed repair `isSelected` if the `match` still has its name. A log `isHeld` under a hold. */
+  /** The member has the problem. */
+  | {
+    is: "due";
+    level: Level;
+    isAcknowledged?: boolean;
+    /** Whether it may join an open alert without an update, as with `-alert-after 1`. */
+    joinsQuietly?: boolean;
+    /** The words of the line that a `log` check has found. */
+    words?: string | undefined;
+  }
+  /** The problem is silenced, is not known, or has not lasted. An incident neither begins nor ends. */
+  | {
+    is: "undecided";
+    /** The level of its last result, while the member has crashed or has not run a new version yet. */
+    lastKnown?: Level;
+    /** Set if a log has lines under a silence. They are reported after it. */
+    hasLines?: true;
+  }
+  /** The problem is over. Only `passed` is a recovery. */
   | {
     is: "over";
     how: "passed" | "ended" | "removed" | "accepted";
-    hovers?: boolean;
+    /** Whether the `match` has the name of the check. A removed check owes its repairs if so. */
     isSelected?: boolean;
+    /** Set for a log under a silence. */
     isHeld?: true;
   };
 
@@ -49,10 +62,10 @@ export function hasLines(verdict: Verdict): boolean {
 }
 
 const UNDECIDED: Verdict = { is: "undecided" };
-const YOUNG: Verdict = { is: "undecided", isYoung: true };
 const PASSED: Verdict = { is: "over", how: "passed" };
 const ENDED: Verdict = { is: "over", how: "ended" };
 const REMOVED: Verdict = { is: "over", how: "removed" };
+const DROPPED: Verdict = { is: "over", how: "removed", isSelected: false };
 
 /** Whether the runs of one check on one member were at least as bad as one level. */
 class Series {
@@ -222,6 +235,7 @@ export class Truth {
     const member = this.#members.get(node);
     if (member === undefined) return REMOVED;
     if (kind === "repair") return this.#judgeRepair(receiver, node, check!);
+    if (check !== undefined && !this.#matches(check)) return DROPPED;
     if (!this.#selects(check)) return REMOVED;
     if (check === undefined) return this.#judgeMember(kind, node, member);
     const { alertAfter, isPaused, alertWhen, failWhen } = this.#schedules.get(scheduleOf(check))!;
@@ -242,7 +256,7 @@ export class Truth {
     const isHeldLog = receiver.level === 1 && isLog(this.#story, subject) &&
       this.#isHeld(node, check);
     if (last.level === 0 && isHeldLog) return { is: "over", how: "passed", isHeld: true };
-    if (last.level === 0 && !flaps) return { is: "over", how: "passed", hovers: series[1].flaps };
+    if (last.level === 0 && !flaps) return PASSED;
     if (!isUp) return unknown;
     if (last.level < receiver.level && !flaps) return ENDED;
     const counts = { 1: this.#count(check, 1), 2: this.#count(check, 2) };
@@ -256,7 +270,7 @@ export class Truth {
     }
     // Too few failures amid enough warnings are warnings.
     const level = Math.min(findLevel(state, alertAfter), counts[2].staysOpen ? 2 : 1) as Level;
-    if (level < receiver.level) return this.#isHeld(node, check) ? UNDECIDED : YOUNG;
+    if (level < receiver.level) return UNDECIDED;
     const mayBegin = counts[1].mayBegin && counts[level as 1 | 2].mayBegin;
     if (isHeldLog && !alertWhen && !failWhen) return { is: "undecided", hasLines: true };
     if (!mayBegin || isPaused || this.#isHeld(node, check)) return UNDECIDED;
@@ -264,26 +278,8 @@ export class Truth {
     const isAcknowledged = this.#holds.values().some((it) =>
       it.check === check && it.acknowledged.has(node)
     );
-    return {
-      is: "due",
-      level,
-      flaps: kind === "check" && series[level as 1 | 2].flaps,
-      isAcknowledged,
-    };
-  }
-
-  /** For how long after a message further members join the alert of a subject without an update. */
-  joinsWithinMs(subject: string): number {
-    const [kind, check = ""] = subject.split(" ");
-    const schedule = this.#schedules.get(scheduleOf(check));
-    return kind === "check" && schedule?.alertAfter === 1 ? Math.min(schedule.everyMs, 300_000) : 0;
-  }
-
-  /** For how long after a message an update waits, while the check has just begun to fail somewhere. */
-  spreadsWithinMs(subject: string): number {
-    const [kind, check = ""] = subject.split(" ");
-    const everyMs = this.#schedules.get(scheduleOf(check))?.everyMs ?? 0;
-    return kind === "check" ? Math.min(everyMs, 300_000) : 0;
+    const joinsQuietly = kind === "check" && alertAfter === 1;
+    return { is: "due", level, isAcknowledged, joinsQuietly, words: last.words };
   }
 
   #judgeMember(kind: string, node: string, { state, sinceMs, drain }: Member): Verdict {

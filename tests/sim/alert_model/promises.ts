@@ -1,0 +1,338 @@
+/**
+ * The promises of alerting, checked against the verdicts of `truth.ts`:
+ *
+ * 1. A lasting problem is reported at its severity, with each of its members, and so is each repair.
+ * 2. No healthy or silenced member is named, and no warning is reported as critical.
+ * 3. No recovery is false.
+ * 4. Starts and ends alternate, and nothing is sent twice.
+ * 5. No alert stays open.
+ * 6. A lasting problem has reminders, unless it is acknowledged.
+ *
+ * The promises predict no times. A sender has one _grace time_ to act on any change, whatever delays
+ * it: its waits, a restart or a takeover. Exact times are asserted by written stories.
+ * @module
+ */
+import { TOGETHER_MS } from "./reading.ts";
+import type { Story } from "./story.ts";
+import { type Course, followCourses, type Timeline } from "./timeline.ts";
+import { type Message, names, type Trace } from "./trace.ts";
+import { hasLines, type Verdict } from "./truth.ts";
+
+/** The manual says that a flapping alert is resolved so long after its problem. */
+const FLAPPING_END_MS = 600_000;
+/** The manual says that an older repair is not reported. */
+const REPAIR_NEWS_MS = 3_600_000;
+
+/** A promise that an alert has broken. */
+export interface BrokenPromise {
+  readonly atMs: number;
+  readonly receiver: string;
+  readonly subject: string;
+  /** What is wrong, without names and times. */
+  readonly rule: string;
+  readonly node?: string | undefined;
+}
+
+type Finding = Pick<BrokenPromise, "atMs" | "rule" | "node">;
+
+/** The messages of one receiver about one subject, and the verdicts on the members that they cover. */
+interface AlertHistory extends Course {
+  readonly messages: readonly Message[];
+  readonly story: Story;
+  readonly trace: Trace;
+  readonly graceMs: number;
+}
+
+/** The grace time: a minute, and the longest interval of a schedule, for which an update may wait. */
+export function findGraceMs({ schedules, steps }: Story): number {
+  const defined = steps.flatMap((step) => step.type === "define" ? step.version : []);
+  const versions = [...Object.values(schedules), ...defined];
+  return 60_000 + Math.max(...versions.map(({ everyMs }) => everyMs));
+}
+
+/**
+ * The broken promises of a trace, the earliest first. While a new `match` reaches the senders one by
+ * one, they may change to it at any of the reloads, but only once.
+ */
+export function checkPromises(story: Story, trace: Trace): BrokenPromise[] {
+  const reloads = trace.facts.filter(({ type }) => type === "reloaded").map(({ atMs }) => atMs);
+  let fewest: BrokenPromise[] | undefined;
+  for (const agreedMs of reloads.length > 0 ? reloads : [0]) {
+    const broken = checkCourses(followCourses(story, trace, agreedMs), story, trace);
+    if (fewest === undefined || broken.length < fewest.length) fewest = broken;
+    if (fewest.length === 0) break;
+  }
+  return fewest!.sort((a, b) => a.atMs - b.atMs);
+}
+
+function checkCourses(courses: readonly Course[], story: Story, trace: Trace): BrokenPromise[] {
+  const graceMs = findGraceMs(story);
+  const unexplained = new Set(trace.messages);
+  const broken: BrokenPromise[] = [];
+  for (const { receiver, subject, members: all } of courses) {
+    const promises = subject.startsWith("repair") ? REPAIR_PROMISES : PROBLEM_PROMISES;
+    for (const node of receiver.perMember ? all.keys() : [undefined]) {
+      const members = node === undefined ? all : new Map([[node, all.get(node)!]]);
+      const messages = trace.messages.filter((it) =>
+        it.receiver === receiver.name && it.subject === subject && it.node === node
+      );
+      for (const message of messages) unexplained.delete(message);
+      const history = { receiver, subject, members, messages, story, trace, graceMs };
+      for (const finding of promises.flatMap((promise) => [...promise(history)])) {
+        broken.push({ receiver: receiver.name, subject, node, ...finding });
+      }
+    }
+  }
+  const rule = "nothing in the story can cause this alert";
+  return [...broken, ...Array.from(unexplained, (message) => ({ ...message, rule }))];
+}
+
+const isDue = (verdict: Verdict) => verdict.is === "due";
+const isOver = (verdict: Verdict) => verdict.is === "over";
+const needsReminders = (it: Verdict) => it.is === "due" && !it.isAcknowledged;
+const dueLevel = (verdict: Verdict) => verdict.is === "due" ? verdict.level : 0;
+/** A member that has crashed, or has no new result yet, is still named with its last one. */
+const shownLevel = (it: Verdict) => it.is === "undecided" ? it.lastKnown ?? 0 : dueLevel(it);
+
+/** The messages of the alert that is open after some messages. */
+function listOpen(messages: readonly Message[]): Message[] {
+  return messages.slice(messages.findLastIndex(({ state }) => state === "resolved") + 1);
+}
+
+function listOpenAt({ messages }: AlertHistory, atMs: number): Message[] {
+  return listOpen(messages.filter((it) => it.atMs <= atMs));
+}
+
+/** The verdicts on a member within the grace time before a message; none if it is no member. */
+function listRecent({ members, graceMs }: AlertHistory, node: string, atMs: number): Verdict[] {
+  return members.get(node)?.during(atMs - graceMs, atMs) ?? [];
+}
+
+function* reportsLastingProblems(history: AlertHistory): Iterable<Finding> {
+  const { receiver, members, messages, graceMs, trace } = history;
+  for (const [node, line] of members) {
+    for (const level of [1, 2]) {
+      for (const { fromMs, untilMs } of line.spans((it) => dueLevel(it) >= level)) {
+        // What the receiver knows changes only with a message.
+        const times = [fromMs + graceMs, ...messages.map(({ atMs }) => atMs)]
+          .filter((ms) => ms >= fromMs + graceMs && ms < Math.min(untilMs, trace.endMs));
+        for (const atMs of times) {
+          const open = listOpenAt(history, atMs);
+          if (open.length === 0) {
+            yield { atMs, node, rule: "a lasting problem is not reported" };
+          } else if (open.at(-1)!.level < level) {
+            yield { atMs, node, rule: "a lasting failure is reported only as a warning" };
+          } else if (!open.some((it) => names(it, node) || mayJoin(history, line, it))) {
+            yield { atMs, node, rule: "a member that has joined an alert is not reported" };
+          }
+        }
+      }
+    }
+    // Only Alertmanager is notified of an improvement.
+    if (!receiver.isAlertmanager) continue;
+    for (const { fromMs, untilMs } of line.spans((it) => dueLevel(it) === 1)) {
+      const atMs = fromMs + graceMs;
+      if (atMs >= Math.min(untilMs, trace.endMs)) continue;
+      if (listOpenAt(history, atMs).at(-1)?.level !== 2) continue;
+      yield { atMs, node, rule: "a lasting warning stays critical" };
+    }
+  }
+}
+
+/** With `-alert-after 1`, a member that fails soon after a message joins its alert without an update. */
+function mayJoin({ graceMs }: AlertHistory, line: Timeline, { atMs }: Message): boolean {
+  return line.during(atMs, atMs + graceMs).some((it) => it.is === "due" && it.joinsQuietly);
+}
+
+function* namesOnlyAffectedMembers(history: AlertHistory): Iterable<Finding> {
+  const { receiver, members, messages } = history;
+  for (const [index, { atMs, state, level, nodes, past }] of messages.entries()) {
+    if (state === "resolved") continue;
+    const listEarlier = (node: string) => members.get(node)?.during(0, atMs) ?? [];
+    for (const node of nodes) {
+      if (listRecent(history, node, atMs).some(shownLevel)) continue;
+      // Alertmanager has no past tense, in which it could get the lines from under a silence.
+      if (receiver.isAlertmanager && level === 1 && listEarlier(node).some(hasLines)) continue;
+      yield { atMs, node, rule: "a healthy or silenced member is named" };
+    }
+    for (const node of past) {
+      if (listEarlier(node).some((it) => isDue(it) || hasLines(it))) continue;
+      yield { atMs, node, rule: "a past problem is reported that the member has not had" };
+    }
+    if (nodes.length === 0) continue;
+    const recent = nodes.flatMap((node) => listRecent(history, node, atMs));
+    const before = listOpen(messages.slice(0, index)).at(-1);
+    // An old result keeps an alert critical, but does not make it so.
+    const findLevel = before?.level === 2 ? shownLevel : dueLevel;
+    if (level === 2 && !recent.some((it) => findLevel(it) === 2)) {
+      yield { atMs, rule: "an alert is critical, although no member is" };
+    }
+  }
+}
+
+/** A sender that ends an alert because a `match` has dropped its check reports nothing else about it. */
+function* reportsNoDroppedCheck(history: AlertHistory): Iterable<Finding> {
+  const { receiver, subject, members, messages, trace } = history;
+  const ends = trace.messages.filter((it) =>
+    it.receiver === receiver.name && it.subject === subject && it.state === "resolved" && it.isEnded
+  );
+  const dropped = [...members.values()]
+    .flatMap((line) => line.spans((it) => it.is === "over" && it.isSelected === false));
+  for (const { atMs, state } of messages) {
+    const span = dropped.find(({ fromMs, untilMs }) => fromMs < atMs && atMs < untilMs);
+    if (state === "resolved" || span === undefined) continue;
+    if (ends.some((it) => it.atMs > span.fromMs && it.atMs <= atMs + TOGETHER_MS)) {
+      yield { atMs, rule: "a check is reported after the match has dropped it" };
+    }
+  }
+}
+
+function* reportsNoFalseRecovery(history: AlertHistory): Iterable<Finding> {
+  const { members, messages, graceMs } = history;
+  for (const [index, { atMs, state, isEnded }] of messages.entries()) {
+    if (state !== "resolved") continue;
+    const open = listOpen(messages.slice(0, index));
+    const ends: Verdict[] = [];
+    for (const [node, line] of members) {
+      const last = open.findLast((it) => it.nodes.includes(node));
+      const verdicts = line.during((last ?? open[0] ?? { atMs }).atMs - graceMs, atMs);
+      // A pass from before the problem does not end it.
+      const since = verdicts.slice(Math.max(0, verdicts.findIndex(shownLevel)));
+      const hasEnded = last === undefined || since.some(isOver);
+      if (!hasEnded || listRecent(history, node, atMs).every(isDue)) {
+        yield { atMs, node, rule: "an alert ends, although its problem has not" };
+      }
+      if (last !== undefined || since.some(isDue)) ends.push(...since.filter(isOver));
+    }
+    const fitsLabel = (it: Verdict) => it.is === "over" && (it.how !== "passed") === isEnded;
+    if (ends.length > 0 && !ends.some(fitsLabel)) {
+      const rule = isEnded ? "a recovery is reported as none" : "a recovery is false";
+      yield { atMs, rule };
+    }
+  }
+}
+
+function* alternatesStartsAndEnds({ messages }: AlertHistory): Iterable<Finding> {
+  for (const [index, { atMs, state }] of messages.entries()) {
+    const isOpen = index > 0 && messages[index - 1]!.state !== "resolved";
+    const isStart = state === "firing" || state === "flapping";
+    if (isStart === isOpen) yield { atMs, rule: "starts and ends do not alternate" };
+  }
+}
+
+/** Each start and update needs a change of its own: a further problem, or another severity or text. */
+function* sendsNothingTwice({ receiver, members, messages }: AlertHistory): Iterable<Finding> {
+  const describe = (it: Verdict) => it.is === "due" ? `${it.level} ${it.words}` : hasLines(it);
+  let sent = 0;
+  for (const [index, { atMs, state, level }] of messages.entries()) {
+    // A start as flapping does not count: it has one more update, when the problem becomes constant.
+    if (state !== "firing" && state !== "update") continue;
+    const isImprovement = receiver.isAlertmanager && state === "update" &&
+      level < messages[index - 1]!.level;
+    if (!isImprovement) sent++;
+    const changes = [...members.values()].flatMap((line) =>
+      line.during(0, atMs).map(describe).filter((it, index, all) => it && it !== all[index - 1])
+    );
+    if (sent > changes.length) return yield { atMs, rule: "a problem is reported twice" };
+  }
+}
+
+function* closesAlerts(history: AlertHistory): Iterable<Finding> {
+  const { members, messages, graceMs, trace } = history;
+  const isClosed = (it: Verdict) => it.is === "over" && !it.isHeld;
+  const endsMs = [...members.values()].flatMap((line) => line.spans(isClosed))
+    .map(({ fromMs }) => fromMs);
+  for (const fromMs of [...endsMs, ...messages.map(({ atMs }) => atMs)]) {
+    const open = listOpenAt(history, fromMs);
+    if (open.length === 0) continue;
+    const atMs = fromMs + graceMs + (open[0]!.state === "flapping" ? FLAPPING_END_MS : 0);
+    if (atMs > trace.endMs || listOpenAt(history, atMs).at(-1) !== open.at(-1)) continue;
+    const affected = [...members].filter(([node, line]) =>
+      open.some((it) => names(it, node)) || line.during(open[0]!.atMs - graceMs, atMs).some(isDue)
+    );
+    if (affected.every(([, line]) => line.during(fromMs, atMs).every(isClosed))) {
+      yield { atMs, rule: "an alert stays open" };
+    }
+  }
+}
+
+function* remindsUnlessAcknowledged(history: AlertHistory): Iterable<Finding> {
+  const { receiver, members, messages, graceMs, story, trace } = history;
+  if (receiver.isAlertmanager) return;
+  const unacknowledged = [...members.values()].flatMap((line) => line.spans(needsReminders));
+  for (const [index, message] of messages.entries()) {
+    if (message.state === "resolved") continue;
+    const next = messages[index + 1];
+    const repeatsMs = message.atMs + story.repeatMs;
+    for (const { fromMs, untilMs } of unacknowledged) {
+      const atMs = Math.max(fromMs, repeatsMs) + graceMs;
+      if (atMs < Math.min(untilMs, next?.atMs ?? trace.endMs)) {
+        yield { atMs, rule: "a lasting problem has no reminder" };
+      }
+    }
+    if (next?.state !== "reminder") continue;
+    const { atMs, nodes } = next;
+    if (atMs < repeatsMs - graceMs) yield { atMs, rule: "a reminder is early" };
+    const recent = nodes.flatMap((node) => listRecent(history, node, atMs));
+    if (!recent.some((it) => isDue(it) ? needsReminders(it) : shownLevel(it))) {
+      yield { atMs, rule: "an acknowledged problem has a reminder" };
+    }
+  }
+}
+
+function listRepairTimes({ subject, trace }: AlertHistory, node: string): number[] {
+  return trace.facts
+    .filter((it) => it.type === "repair" && it.node === node && subject === `repair ${it.check}`)
+    .map(({ atMs }) => atMs);
+}
+
+/** A repair under a silence is reported after it, also if its schedule was removed meanwhile. */
+function* reportsRepairs(history: AlertHistory): Iterable<Finding> {
+  const { members, messages, graceMs, trace } = history;
+  const isOwed = (it: Verdict) => isDue(it) || it.is === "over" && it.isSelected === true;
+  for (const [node, line] of members) {
+    for (const repairMs of listRepairTimes(history, node)) {
+      const free = line.spans(isOwed)
+        .find(({ fromMs, untilMs }) => Math.max(fromMs, repairMs) + graceMs < untilMs);
+      if (free === undefined) continue;
+      const atMs = Math.max(free.fromMs, repairMs) + graceMs;
+      if (atMs > Math.min(trace.endMs, repairMs + REPAIR_NEWS_MS)) continue;
+      // The receiver does not select it.
+      if (line.during(repairMs, atMs).some((it) => isOver(it) && !isOwed(it))) continue;
+      const isReported = messages.some((it) =>
+        names(it, node) && it.atMs > repairMs && it.atMs <= atMs
+      );
+      if (!isReported) yield { atMs, node, rule: "a repair is not reported" };
+    }
+  }
+}
+
+function* reportsOnlyRepairs(history: AlertHistory): Iterable<Finding> {
+  const { messages } = history;
+  const maySend = (it: Verdict) => isDue(it) || it.is === "over" && it.isSelected;
+  for (const [index, { atMs, state, level, nodes, past }] of messages.entries()) {
+    if (level !== 1 || (state !== "firing" && state !== "update")) {
+      yield { atMs, rule: "a repair is not reported as a plain warning" };
+    }
+    for (const node of [...nodes, ...past]) {
+      const reports = messages.slice(0, index + 1).filter((it) => names(it, node));
+      if (reports.length > listRepairTimes(history, node).filter((ms) => ms < atMs).length) {
+        yield { atMs, node, rule: "a repair is reported more often than it ran" };
+      } else if (!listRecent(history, node, atMs).some(maySend)) {
+        yield { atMs, node, rule: "a silenced or unselected repair is reported" };
+      }
+    }
+  }
+}
+
+const PROBLEM_PROMISES = [
+  reportsLastingProblems,
+  namesOnlyAffectedMembers,
+  reportsNoDroppedCheck,
+  reportsNoFalseRecovery,
+  alternatesStartsAndEnds,
+  sendsNothingTwice,
+  closesAlerts,
+  remindsUnlessAcknowledged,
+];
+const REPAIR_PROMISES = [reportsRepairs, reportsOnlyRepairs];
