@@ -25,8 +25,8 @@ const TRANSITIONS = {
   /** The incident has become critical, or has a new reason that must be sent. */
   grow: { accepted: "attempted", joined: "attempted", withdrawn: "attempted" },
   /**
-   * The incident has ended, and was suppressed or uncertain. If it is `waiting`, its record is deleted
-   * instead.
+   * The incident has ended, and was suppressed, uncertain or no longer selected. If it is `waiting`, its
+   * record is deleted instead.
    */
   withdraw: { attempted: "withdrawn" },
 } as const satisfies Record<string, Changes>;

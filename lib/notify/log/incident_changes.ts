@@ -87,6 +87,7 @@ export function findIncidentChanges(
     // If two changes affect the same incident, the later one wins.
     return [
       ...change("immediate", tidyIncidents(each, context)),
+      ...change("immediate", context.isCurrent ? withdrawUnselected(each, context) : {}),
       ...change("closes", context.isCurrent ? closeIncidents(each, context) : {}),
       ...change(
         // A log line must be reported even if it expires soon, so record it at once and delay its message
@@ -331,7 +332,8 @@ function closeIncidents(
     // Log lines are sent when their suppression ends.
     const owesLines = context.getsWarnings && isOwed(record.delivery) && record.hasLines;
     if (isHeld && owesLines && resolution === "passed") continue;
-    const isWithdrawn = isInDoubt(record) || isHeld;
+    // A receiver that no longer selects a problem does not get it in the past tense either.
+    const isWithdrawn = isInDoubt(record) || isHeld || resolution === "not_matched";
     const delivery = isWithdrawn ? advance(record.delivery, "withdraw") : record.delivery;
     if (isWithdrawn && delivery === "waiting") drop.push(record);
     else {
@@ -339,6 +341,27 @@ function closeIncidents(
       const isTentative = isWithdrawn && record.isTentative;
       put.push({ ...record, resolution, delivery, untilMs, isTentative: isTentative || undefined });
     }
+  }
+  return { put, drop };
+}
+
+/** Withdraws the unsent incidents that had already ended when the receiver's match dropped them. */
+function withdrawUnselected(
+  { subject, groups }: ComparedAlert,
+  { observation: { proofs } }: ChangeContext,
+): RecordEdits {
+  const put = [] as IncidentRecord[];
+  const drop = [] as IncidentRecord[];
+  for (const { record, state } of groups) {
+    if (state !== "closed" || !isOwed(record.delivery)) continue;
+    const ids = listIds(record).filter((id) => {
+      const node = record.node || proofs.findName(id);
+      return proofs.resolve(subject, { node, isSettled: true }) === "not_matched";
+    });
+    if (ids.length === 0) continue;
+    const unselected = narrowRecord(record, ids);
+    if (record.delivery === "waiting") drop.push(unselected);
+    else put.push({ ...unselected, delivery: advance(record.delivery, "withdraw") });
   }
   return { put, drop };
 }
