@@ -48,6 +48,8 @@ export interface Peer extends NodeReference {
   readonly unheard?: true;
   /** When this node found that it has failed, on the monotonic clock; absent in any other state. */
   readonly deadSinceMs?: number;
+  /** Like `deadSinceMs`, for a member that has left. It includes this node's earlier sessions. */
+  readonly leftSinceMs?: number;
   /** Whether the member has not answered this node yet, so that its address is unproven. */
   readonly unverified?: boolean;
 }

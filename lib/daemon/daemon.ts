@@ -217,6 +217,7 @@ export class Daemon {
       deploymentEnds: () => deployments.listEnds(),
       forgotten: () => [...core.forgotten.names, ...core.renamed.names],
       forgetAfterMs: core.forgetAfterMs,
+      bootId: runtime.machine?.bootId,
     });
     this.notifier = notifier;
 

@@ -22,7 +22,9 @@ export type FleetPeer = Pick<
   | "runsGossipcheck"
   | "unsupported"
   | "ephemeral"
+  | "unheard"
   | "deadSinceMs"
+  | "leftSinceMs"
 >;
 
 /** The members. */

@@ -102,6 +102,7 @@ export class MembershipPeers implements PeerView {
       // An `indirect` member cannot receive any message. Sending by UDP makes the attempt fail soonest.
       ...(degraded && { degraded: degraded === "indirect" ? "udp" as const : degraded }),
       ...(state === "dead" && { deadSinceMs: member.stateSinceMs }),
+      ...(state === "left" && { leftSinceMs: member.stateSinceMs }),
       ...(incarnation === 0 ? { unheard: true as const } : {}),
     });
     this.#peers.set(member, peer);

@@ -45,6 +45,8 @@ export interface Incident {
   readonly deployment?: string | undefined;
   /** When the problem began, if known. For a check, this is by the member's clock. */
   readonly sinceMs?: number | undefined;
+  /** Set if `sinceMs` is only when this session first saw it. Its record may have an earlier start. */
+  readonly isSinceSeen?: true;
   /** The severity of its last run, if that has not lasted for long enough and is not suppressed. */
   readonly rising?: Severity | undefined;
   /** Set if its check flaps at its severity. */

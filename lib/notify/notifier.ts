@@ -198,6 +198,7 @@ export class Notifier {
     this.#reviewMatches(undefined);
     this.#channels = new Map(settings.receivers?.map((each) => [each.name, this.#channel(each)]));
     this.#differences.clear();
+    if (this.#channels.size > 0) this.#observer.prepare();
     if (hadProblem) this.#host.onChange();
     if (!this.#isRunning) this.#scheduleRound();
   }
@@ -268,6 +269,7 @@ export class Notifier {
   close(): void {
     this.#timers.close();
     this.#stopping.abort();
+    this.#observer.close();
     for (const channel of this.#channels.values()) channel.close();
   }
 

@@ -144,7 +144,14 @@ function startSender(fleet, time) {
   const told = [];
   const isolation = { update() {}, isIsolated: false, isReturning: false };
   const observer = new Observer(
-    { fleet, silences: () => [], forgotten: () => [], forgetAfterMs: 0, clock: time },
+    {
+      fleet,
+      silences: () => [],
+      forgotten: () => [],
+      forgetAfterMs: 0,
+      clock: time,
+      records: memoryRecords(),
+    },
     isolation,
   );
   const [receiver] = parseReceivers('[{ "name": "ops", "webhook": "http://127.0.0.1/" }]');

@@ -23,9 +23,11 @@ import {
 export interface VersionAges {
   /** For how long this session has had a version. A message that it has missed counts from its delivery. */
   ageMs(version: RecordVersion<unknown>): number;
+  /** Like `ageMs`, but an incident that this session has missed counts from its stored start or end. */
+  lastedMs(version: RecordVersion<unknown>): number;
   /** Whether this session has written it. */
   isOwn(version: RecordVersion<unknown>): boolean;
-  /** Whether the version already existed when this session became a sender, so that its age is unknown. */
+  /** Whether the version already existed when this session became a sender, and its age is unknown. */
   isInherited(version: RecordVersion<unknown>): boolean;
 }
 
@@ -59,6 +61,8 @@ export interface IncidentGroup {
   readonly endsWhenSettled?: boolean;
   /** For how long this session has had the record. */
   readonly readAgeMs: () => number;
+  /** For how long the record has been open, or closed. Unlike `readAgeMs`, this outlasts a restart. */
+  readonly readLastedMs: () => number;
   /** As in `OpenIncident`. */
   readonly isSettled: boolean;
 }
@@ -82,7 +86,7 @@ export interface ComparedAlert {
 }
 
 /** How long this session has had a record. It changes with time, unlike the rest of a group. */
-type RecordAge = Pick<IncidentGroup, "readAgeMs" | "isSettled">;
+type RecordAge = Pick<IncidentGroup, "readAgeMs" | "readLastedMs" | "isSettled">;
 
 /** A group of incidents that the status has. */
 type PresentGroup = Pick<IncidentGroup, "record" | "state" | "incidents" | "severity">;
@@ -251,15 +255,17 @@ function listGroups(
 ): IncidentGroup[] {
   // A closure would keep the observation in memory for as long as the group is cached.
   const readAgeMs = ages.ageMs.bind(ages, version);
+  const readLastedMs = ages.lastedMs.bind(ages, version);
   const isSettled = ages.isOwn(version) || readAgeMs() >= SETTLE_MS;
   // Object spread is several times slower, and this runs for each incident.
   const presentGroups = present.map(({ record, state, incidents, severity }): IncidentGroup => (
-    { record, state, incidents, severity, readAgeMs, isSettled }
+    { record, state, incidents, severity, readAgeMs, readLastedMs, isSettled }
   ));
   if (absentIds.length === 0) return presentGroups;
 
   const record = narrowRecord(version.value, absentIds);
-  const absentGroups = groupAbsent({ subject, record, age: { readAgeMs, isSettled } }, observation);
+  const age = { readAgeMs, readLastedMs, isSettled };
+  const absentGroups = groupAbsent({ subject, record, age }, observation);
   return [...presentGroups, ...absentGroups];
 }
 
@@ -326,5 +332,5 @@ function isPaused(subject: AlertSubject, { status }: Observation): boolean {
  */
 function mayEventReturn(subject: AlertSubject, resolution: Resolution, age: RecordAge): boolean {
   if (!isEvent(subject) || !isFinal(resolution) || resolution === "forgotten") return false;
-  return age.readAgeMs() < REPAIR_NEWS_MS;
+  return age.readLastedMs() < REPAIR_NEWS_MS;
 }

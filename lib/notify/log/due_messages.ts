@@ -50,7 +50,8 @@ type ChangeReason = "incidents_started" | "incidents_ended" | "severity_lowered"
 const END_DELAYS_MS: Readonly<Record<EndReason, number>> = {
   ended: 0,
   ended_unconfirmed: CONFIRMATION_MS,
-  ended_while_flapping: FLAP_WINDOW_MS,
+  // This is the last part of `FLAP_WINDOW_MS`, which even a sender that has just started observes itself.
+  ended_while_flapping: CONFIRMATION_MS,
 };
 
 /** One alert of a notification that is due. */
@@ -174,8 +175,8 @@ function isUnsent({ record, state, isSettled }: IncidentGroup): boolean {
 }
 
 /** Whether a problem has become constant. In a flapping alert, that causes an update. */
-function isSteady({ state, incidents, readAgeMs }: IncidentGroup): boolean {
-  return state === "shown" && readAgeMs() >= FLAP_WINDOW_MS &&
+function isSteady({ state, incidents, readLastedMs }: IncidentGroup): boolean {
+  return state === "shown" && readLastedMs() >= FLAP_WINDOW_MS &&
     incidents.some(({ isFlapping, isStale, isAcknowledged }) =>
       !isFlapping && !isStale && !isAcknowledged
     );
@@ -372,6 +373,7 @@ function findEnd(compared: ComparedAlert, context: MessageContext): DueMessage |
     return final ?? group.record.resolution ?? [];
   });
   const reason = findEndReason(compared, resolutions, observation);
+  if (reason === "ended_while_flapping" && groups.some(hasEndedRecently)) return undefined;
   const lastEnd = message!.state === "resolved" ? message!.lastEnd : endId;
   const resolution = resolutions.length === 0 ? message!.resolution : chooseResolution(resolutions);
   return {
@@ -384,6 +386,10 @@ function findEnd(compared: ComparedAlert, context: MessageContext): DueMessage |
     lowered: [],
     ended: groups.filter(({ state }) => state === "closed"),
   };
+}
+
+function hasEndedRecently({ state, readLastedMs }: IncidentGroup): boolean {
+  return state === "closed" && readLastedMs() < FLAP_WINDOW_MS - END_DELAYS_MS.ended_while_flapping;
 }
 
 function findEndReason(

@@ -14,7 +14,12 @@ import { lastSerial, readLog } from "./logged_alerts.ts";
 import { editLog, EMPTY_LOG, mergeLogs } from "./notification_log.ts";
 import { assignSlots } from "./alert_slots.ts";
 
-const AGES = { ageMs: () => 3_600_000, isOwn: () => true, isInherited: () => true };
+const AGES = {
+  ageMs: () => 3_600_000,
+  lastedMs: () => 3_600_000,
+  isOwn: () => true,
+  isInherited: () => true,
+};
 
 const NAMES = new Map();
 

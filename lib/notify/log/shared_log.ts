@@ -87,6 +87,14 @@ export interface LogHost extends Runtime {
   ) => readonly string[];
 }
 
+/** When a session has got a version, by its monotonic clock. */
+interface Arrival {
+  readonly atMs: number;
+  readonly isInherited: boolean;
+  /** For an incident that this node has missed: when it began or ended, according to its record. */
+  readonly changedAtMs?: number;
+}
+
 /** This node's copy of the log of one receiver. */
 export class SharedLog implements VersionAges {
   readonly #receiver: string;
@@ -96,7 +104,7 @@ export class SharedLog implements VersionAges {
   /** The id of this session, from its first edit on. */
   #writer: number | undefined;
   /** By the id of each version: since when this session has it. */
-  readonly #arrivals = new Map<string, { readonly atMs: number; readonly isInherited: boolean }>();
+  readonly #arrivals = new Map<string, Arrival>();
   /** The copy in the replicated map, and the hash of its entry. */
   #published: { readonly hash?: string; readonly log: NotificationLog } = { log: EMPTY_LOG };
   /** By other sender: the checksums that its copy had last. */
@@ -132,6 +140,11 @@ export class SharedLog implements VersionAges {
   ageMs(version: RecordVersion<unknown>): number {
     const nowMs = this.#host.clock.nowMs();
     return nowMs - (this.#arrivals.get(versionId(version))?.atMs ?? nowMs);
+  }
+
+  lastedMs(version: RecordVersion<unknown>): number {
+    const changedAtMs = this.#arrivals.get(versionId(version))?.changedAtMs;
+    return changedAtMs === undefined ? this.ageMs(version) : this.#host.clock.nowMs() - changedAtMs;
   }
 
   isOwn({ writer }: RecordVersion<unknown>): boolean {
@@ -197,22 +210,35 @@ export class SharedLog implements VersionAges {
    * Learns what the other senders have done while this node did not act as one, which is since the monotonic
    * time `absentSinceMs`. Never rejects.
    *
-   * The messages of that time are older than their arrival here. If they counted from it, each restart would
-   * postpone reminders and updates. Only they are dated by the wall clock, so a wrong clock causes at most one
-   * early message for each alert.
+   * The records of that time are older than their arrival here. If they counted from it, each restart would
+   * postpone reminders, updates and the end of flapping. Only they are dated by the wall clock, so a wrong
+   * clock causes at most one early message for each record.
    */
   async catchUp(absentSinceMs: number): Promise<void> {
     await this.exchange();
     const { clock } = this.#host;
     const wallAheadMs = clock.wallMs() - clock.nowMs();
-    for (const version of this.#log.alerts.values().flatMap(({ messages }) => messages)) {
-      const { isAccepted, acceptedAtMs } = version.value;
+    const date = (
+      version: RecordVersion<unknown>,
+      wallMs: number | undefined,
+      change: (atMs: number) => Partial<Arrival>,
+    ) => {
       const arrival = this.#arrivals.get(versionId(version));
       const isMissed = arrival !== undefined && arrival.atMs > absentSinceMs &&
         !this.isOwn(version);
-      if (!isMissed || !isAccepted || acceptedAtMs === undefined) continue;
-      const atMs = Math.min(arrival.atMs, acceptedAtMs - wallAheadMs);
-      this.#arrivals.set(versionId(version), { ...arrival, atMs });
+      // A time in the future comes from a wrong clock, and says nothing about the age.
+      if (!isMissed || wallMs === undefined || wallMs > clock.wallMs()) return;
+      const atMs = Math.min(arrival.atMs, wallMs - wallAheadMs);
+      this.#arrivals.set(versionId(version), { ...arrival, ...change(atMs) });
+    };
+    for (const { messages, incidents } of this.#log.alerts.values()) {
+      for (const version of messages.filter(({ value }) => value.isAccepted)) {
+        date(version, version.value.acceptedAtMs, (atMs) => ({ atMs, isInherited: false }));
+      }
+      for (const version of incidents) {
+        const { resolution, sinceMs, untilMs } = version.value;
+        date(version, resolution ? untilMs : sinceMs, (changedAtMs) => ({ changedAtMs }));
+      }
     }
   }
 

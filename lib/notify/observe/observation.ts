@@ -80,10 +80,14 @@ export interface AlertContext {
   readonly silences: readonly SilenceInfo[];
   /** The members that have been shut down long enough to alert. Absent if such members never alert. */
   readonly notBack: readonly string[] | undefined;
+  /** The failed members that may still be booting, because this node's host has just booted too. */
+  readonly booting: readonly string[];
   /** The schedules whose repairs are making progress, so that waiting for a lease is normal. */
   readonly repairing: readonly string[];
   /** By schedule: the members that are up, and have been without a run for too long. */
   readonly late: Readonly<Record<string, readonly string[]>>;
+  /** By schedule: the members that were failed, and still show the run from before that. */
+  readonly woken: Readonly<Record<string, readonly string[]>>;
   /** Whether this node is returning from isolation, so that it cannot say yet who is absent. */
   readonly isReturning: boolean;
   readonly deploymentEnds?: readonly DeploymentEnd[] | undefined;
@@ -132,6 +136,7 @@ class AlertFinder {
   findOfMembers(): Alert[] {
     const { status } = this.#verdict;
     const isLate = new Set(this.#context.notBack);
+    const booting = new Set(this.#context.booting);
     const find = (kind: Alert["kind"], explain: (member: MemberStatus) => string | false) =>
       this.#group(
         { kind },
@@ -141,7 +146,10 @@ class AlertFinder {
         }),
       );
     return [
-      find("member_failed", ({ state }) => state === "failed" && "failed"),
+      suppressSome(
+        find("member_failed", ({ state }) => state === "failed" && "failed"),
+        ({ node }) => booting.has(node),
+      ),
       find("member_left", ({ name, schedules }) =>
         isLate.has(name) && schedules.length > 0 &&
         "it was shut down, and its checks do not run"),
@@ -178,7 +186,7 @@ class AlertFinder {
     const { name: schedule, haltedBy = [], paused } = info;
     const members = this.#verdict.status.members
       .filter(({ schedules }) => schedules.includes(schedule));
-    const isLate = new Set(this.#listLate(schedule));
+    const isLate = new Set(listBySchedule(this.#context.late, schedule));
     const overdue = members
       .filter((each) => isUp(each) && (isOverdue(each, schedule) || isLate.has(each.name)))
       .map(({ name, why = "it has not run", standing, stale }) =>
@@ -232,8 +240,10 @@ class AlertFinder {
       judged.found,
       (found) => makeIncident({ id: this.#idOf(found.member.name), redact }, info, graded, found),
     );
+    const woken = new Set(listBySchedule(this.#context.woken, schedule));
     for (let index = 0; index < incidents.length; index++) {
-      const incident = incidents[index]!;
+      const made = incidents[index]!;
+      const incident: Incident = woken.has(made.node) ? { ...made, isStale: true } : made;
       const { outcome, isLasting, held } = judged.found[index]!.finding;
       const isDue = isLasting && (outcome.status !== "skipped" || outcome.planned);
       (isDue ? lasting : early).push(incident);
@@ -265,8 +275,8 @@ class AlertFinder {
    */
   #makeQuorumAlert(info: ScheduleInfo): Alert {
     const { name: schedule, missingArbiters = [] } = info;
-    const { notBack } = this.#context;
-    const lost = missingArbiters.filter((name) =>
+    const { notBack, booting } = this.#context;
+    const lost = missingArbiters.filter((name) => !booting.includes(name)).filter((name) =>
       this.#byName.get(name)?.state !== "left" || (notBack?.includes(name) ?? true)
     );
     const incidents = missingArbiters.map((node) => this.#critical(node, blockedText(info)));
@@ -288,7 +298,9 @@ class AlertFinder {
     const { isReturning, silences } = this.#context;
     const isDoubtful = isReturning && findRules(subject).isAbsence;
     // A change cannot explain why a live member sends no results, so a drain does not suppress this alert.
-    const late = new Set(kind === "member_overdue" ? this.#listLate(schedule!) : []);
+    const late = new Set(
+      kind === "member_overdue" ? listBySchedule(this.#context.late, schedule!) : [],
+    );
     const mayHold = silences.length > 0 || this.#hasDrain;
     if (!mayHold && !isDoubtful) return { ...subject, incidents: found, held };
     const about = { schedule, check, isEvent: isEvent(subject) };
@@ -325,20 +337,23 @@ class AlertFinder {
     if (id === undefined) this.#ids.set(node, id = hashIncident(node));
     return id;
   }
+}
 
-  #listLate(schedule: string): readonly string[] {
-    const { late } = this.#context;
-    return Object.hasOwn(late, schedule) ? late[schedule]! : [];
-  }
+function listBySchedule(members: AlertContext["late"], schedule: string): readonly string[] {
+  return Object.hasOwn(members, schedule) ? members[schedule]! : [];
 }
 
 function suppressAll(alert: Alert): Alert {
   return { ...alert, incidents: [], held: [...alert.held, ...alert.incidents] };
 }
 
+function suppressSome(alert: Alert, isSuppressed: (incident: Incident) => boolean): Alert {
+  const incidents = alert.incidents.filter((each) => !isSuppressed(each));
+  return { ...alert, incidents, held: [...alert.held, ...alert.incidents.filter(isSuppressed)] };
+}
+
 function suppressCritical(alert: Alert): Alert {
-  const { warning = [], critical = [] } = Object.groupBy(alert.incidents, (each) => each.severity);
-  return { ...alert, incidents: warning, held: [...alert.held, ...critical] };
+  return suppressSome(alert, ({ severity }) => severity === "critical");
 }
 
 /** Builds an incident. Its severity is the worst one that has lasted long enough on this member. */
@@ -352,7 +367,7 @@ function makeIncident(
   const { outcome, state, isLasting, isCriticalLasting } = finding;
   const run = runs.find(({ schedule }) => schedule === info.name)!;
   const isStale = stale || run.version.hash !== scheduleOn(info, node).version.hash ||
-    run.isRestored && waiting.includes(info.name);
+    waiting.includes(info.name);
   const last: Severity = isGrave({ outcome }) ? check.severity : "warning";
   const pages = isCriticalLasting && check.severity === "critical";
   const severity = pages

@@ -12,6 +12,7 @@
  */
 import { BoundedMap } from "../../base/bounded_map.ts";
 import type { PeerCalls } from "../../cluster/transport/peer_calls.ts";
+import type { OpenRecords } from "../../runtime/records.ts";
 import type { Clock } from "../../runtime/runtime.ts";
 import { findHold } from "../../silences/holds.ts";
 import { fingerprintOf } from "../../status/fleet/fingerprint.ts";
@@ -22,12 +23,14 @@ import { checkOf, type DeploymentEnd } from "../../status/schedule_model.ts";
 import type { SilenceInfo } from "../../status/silence_model.ts";
 import { type Alert, ALERT_RECORDS_MAX, alertKey, type Incident, isSameAlert } from "../alert.ts";
 import { isEvent } from "../kinds.ts";
-import { Stopwatches } from "../stopwatches.ts";
+import { BootingMembers } from "./booting_members.ts";
 import type { Isolation } from "./isolation.ts";
 import { KeptIncidents } from "./kept_incidents.ts";
 import { type AlertContext, findAlerts, type Observation } from "./observation.ts";
 import { Proofs } from "./proofs.ts";
 import { RunDeadlines } from "./run_deadlines.ts";
+import { StoredWaits } from "./stored_waits.ts";
+import { WokenMembers } from "./woken_members.ts";
 
 /**
  * An unchanged observation is rebuilt after this time, to update the age of repairs and the reasons in
@@ -47,6 +50,8 @@ const LISTED_MAX = 20_000;
 export interface ObservedFleet extends Pick<FleetView, "status" | "detailed"> {
   /** For how long a member has been down. */
   downForMs(name: string): number;
+  /** Whether a member has not been alive since the start of this node. */
+  isUnheard(name: string): boolean;
   /** The session that the membership knows of a member. */
   findSession(name: string): string | undefined;
   /** The time without a run after which a member is overdue with a schedule. */
@@ -64,6 +69,9 @@ export interface ObserverOptions {
   /** How long a node lists a member that is down. */
   readonly forgetAfterMs: number;
   readonly clock: Clock;
+  readonly records: OpenRecords;
+  /** The kernel's id of this boot, if it is known. */
+  readonly bootId?: string | undefined;
 }
 
 /** The settings that an observation depends on. */
@@ -89,20 +97,44 @@ export class Observer {
   readonly #isolation: Isolation;
   readonly #startMs: number;
   readonly #kept = new KeptIncidents();
-  readonly #deadlines = new RunDeadlines();
+  readonly #woken = new WokenMembers();
+  readonly #waits: Readonly<Record<"left" | "runs" | "leases" | "booting", StoredWaits>>;
+  readonly #deadlines: RunDeadlines;
+  readonly #booting: BootingMembers;
   /** The names of the members that any observation has had. */
   readonly #listed = new BoundedMap<string, true>({ max: LISTED_MAX });
-  /** By schedule: the wait for its lease. */
-  readonly #queues: Stopwatches;
   #last: Last | undefined;
   /** By schedule: a sum that changes when a repair ends, and when a repair was last noticed. */
   #repairs = new Map<string, { readonly sum: number; readonly atMs: number }>();
 
+  /** Raises `StoreError`. */
   constructor(options: ObserverOptions, isolation: Isolation) {
+    const { clock, bootId } = options;
     this.#options = options;
     this.#isolation = isolation;
-    this.#queues = new Stopwatches(options.clock);
-    this.#startMs = options.clock.nowMs();
+    this.#startMs = clock.nowMs();
+    const records = options.records("notify.waits");
+    // A member that is still shut down has stayed so. The other conditions may have ended and returned unseen.
+    const open = (key: string) =>
+      new StoredWaits({ records, key, clock, countsDowntime: key === "left" });
+    this.#waits = {
+      left: open("left"),
+      runs: open("runs"),
+      leases: open("leases"),
+      booting: open("booting"),
+    };
+    this.#deadlines = new RunDeadlines(this.#waits.runs);
+    this.#booting = new BootingMembers({ records, waits: this.#waits.booting, bootId });
+  }
+
+  /** To be called when this node has a receiver, and so may become a sender. */
+  prepare(): void {
+    this.#booting.rememberBoot();
+  }
+
+  /** To be called when the node stops. */
+  close(): void {
+    for (const waits of Object.values(this.#waits)) waits.save();
   }
 
   /** The same object while nothing changes; undefined if no collector answers. Never rejects. */
@@ -158,17 +190,31 @@ export class Observer {
     const { clock, forgetAfterMs, silences, fleet } = this.#options;
     // A member must alert before it is forgotten.
     const leftAfterMs = Math.min(alertLeftAfterMs, forgetAfterMs / 2);
-    const notBack = leftAfterMs === 0 ? undefined : status.members
-      .filter(({ name, state }) => state === "left" && fleet.downForMs(name) >= leftAfterMs)
+    const unheard = status.members
+      .filter(({ name, state }) => state === "failed" && fleet.isUnheard(name))
       .map(({ name }) => name);
     return {
       silences: silences(),
-      notBack,
+      booting: this.#booting.find(unheard),
+      notBack: leftAfterMs === 0 ? undefined : this.#findNotBack(status, leftAfterMs),
       repairing: this.#repairing(status),
       late: this.#deadlines.findLate(status, (name) => fleet.overdueAfterMs(name), clock.nowMs()),
+      woken: this.#woken.findUnconfirmed(status.members, clock.nowMs()),
       isReturning: this.#isolation.isReturning,
       deploymentEnds: this.#options.deploymentEnds?.(),
     };
+  }
+
+  /** The members that have been shut down for `limitMs`. */
+  #findNotBack({ members }: FleetStatus, limitMs: number): string[] {
+    const { fleet } = this.#options;
+    const left = members.filter(({ state }) => state === "left").map(({ name: node }) => {
+      // Each shutdown ends another session, and so has its own wait.
+      const name = `${fleet.findSession(node)} ${node}`;
+      return { node, name, limitMs, elapsedMs: fleet.downForMs(node) };
+    });
+    const expired = this.#waits.left.findExpired(left);
+    return left.filter(({ name }) => expired.has(name)).map(({ node }) => node);
   }
 
   /**
@@ -211,16 +257,20 @@ export class Observer {
     }));
     const sinceRepairMs = (schedule: string) =>
       nowMs - (this.#repairs.get(schedule)?.atMs ?? -Infinity);
-    const slow = this.#timeSlowQueues(members);
+    const slow = this.#findSlowQueues(members, sums);
     return schedules.map(({ name }) => name).filter((name) =>
-      slow.has(name)
-        ? Math.min(sinceRepairMs(name), slow.get(name)!) < SLOW_HANDOVER_MS
-        : sinceRepairMs(name) < HANDOVER_MS
+      slow.get(name) ?? sinceRepairMs(name) < HANDOVER_MS
     );
   }
 
-  /** By schedule: for how long members have waited for a lease, if one of them or this node lacks CPU time. */
-  #timeSlowQueues(members: readonly MemberStatus[]): Map<string, number> {
+  /**
+   * By each schedule whose members wait for a lease while one of them or this node lacks CPU time: whether its
+   * queue has begun or advanced within `SLOW_HANDOVER_MS`. `sums` are as in `#repairs`.
+   */
+  #findSlowQueues(
+    members: readonly MemberStatus[],
+    sums: ReadonlyMap<string, number>,
+  ): Map<string, boolean> {
     const queued = new Set<string>();
     const slow = new Set<string>();
     for (const { name, degraded, runs } of members) {
@@ -230,8 +280,11 @@ export class Observer {
         if (degraded?.includes("stalled") || this.#options.calls.isSlow(name)) slow.add(schedule);
       }
     }
-    this.#queues.keep([...queued]);
-    return new Map(Array.from(slow, (schedule) => [schedule, this.#queues.read(schedule)]));
+    const nameWait = (schedule: string) => `${sums.get(schedule) ?? 0} ${schedule}`;
+    const stuck = this.#waits.leases.findExpired(
+      Array.from(queued, (it) => ({ name: nameWait(it), limitMs: SLOW_HANDOVER_MS, elapsedMs: 0 })),
+    );
+    return new Map(Array.from(slow, (schedule) => [schedule, !stuck.has(nameWait(schedule))]));
   }
 
   /**
@@ -258,8 +311,8 @@ function dateIncidents(alert: Alert, before: Alert | undefined, nowMs: number): 
 
   const known = before ? [...before.incidents, ...before.held] : [];
   const starts = new Map(known.map(({ id, sinceMs }) => [id, sinceMs]));
-  const date = (each: Incident) =>
-    hasStart(each) ? each : { ...each, sinceMs: starts.get(each.id) ?? nowMs };
+  const date = (each: Incident): Incident =>
+    hasStart(each) ? each : { ...each, sinceMs: starts.get(each.id) ?? nowMs, isSinceSeen: true };
   return { ...alert, incidents: incidents.map(date), held: held.map(date) };
 }
 

@@ -5,6 +5,7 @@
  * @module
  */
 import type { FleetStatus, MemberStatus } from "../../status/fleet_model.ts";
+import type { StoredWaits } from "./stored_waits.ts";
 
 /** A member notices by itself that it is overdue, and has this long to report that. */
 const GRACE_MS = 30_000;
@@ -12,8 +13,12 @@ const GRACE_MS = 30_000;
 /** Remembers since when each member that is up has been without a recent run. */
 export class RunDeadlines {
   /** By the version of a schedule and the member. */
-  #sinceMs = new Map<string, number>();
+  readonly #waits: StoredWaits;
   #observedMs: number | undefined;
+
+  constructor(waits: StoredWaits) {
+    this.#waits = waits;
+  }
 
   /** By schedule, the members that have missed their deadline. Call it with each status. */
   findLate(
@@ -22,28 +27,27 @@ export class RunDeadlines {
     nowMs: number,
   ): Record<string, string[]> {
     // While this sender was suspended, a member may have run unseen, so a long gap does not count.
-    const unseenMs = Math.max(0, nowMs - (this.#observedMs ?? nowMs) - GRACE_MS);
+    this.#waits.postpone(Math.max(0, nowMs - (this.#observedMs ?? nowMs) - GRACE_MS));
     this.#observedMs = nowMs;
-    const before = this.#sinceMs;
-    this.#sinceMs = new Map();
     const unproven = members.filter((each) => isUnheard(each) || each.waiting.length > 0)
       .filter(({ state }) => state === "alive" || state === "suspect");
-    if (unproven.length === 0) return {};
-    const late = schedules.filter(({ paused }) => !paused).map(({ name: schedule, version }) => {
+    const running = unproven.length === 0 ? [] : schedules.filter(({ paused }) => !paused);
+    const awaited = running.flatMap(({ name: schedule, version }) => {
       const limitMs = overdueAfterMs(schedule) + GRACE_MS;
-      const names = unproven
+      return unproven
         .filter((each) => (isUnheard(each) ? each.schedules : each.waiting).includes(schedule))
-        .filter(({ name, runs }) => {
-          const key = `${version.hash} ${name}`;
-          const sinceMs = before.has(key) ? before.get(key)! + unseenMs : nowMs;
-          this.#sinceMs.set(key, sinceMs);
+        .map(({ name: node, runs }) => {
           // The first run of a new version waits for a run of the old one.
-          const last = runs.find((run) => run.schedule === schedule);
-          return nowMs - sinceMs > limitMs + (last?.durationMs ?? 0);
-        }).map(({ name }) => name);
-      return [schedule, names] as const;
+          const lastMs = runs.find((run) => run.schedule === schedule)?.durationMs ?? 0;
+          const name = `${version.hash} ${node}`;
+          return { schedule, node, name, limitMs: limitMs + lastMs, elapsedMs: 0 };
+        });
     });
-    return Object.fromEntries(late.filter(([, names]) => names.length > 0));
+    const expired = this.#waits.findExpired(awaited);
+    const late = Map.groupBy(awaited.filter(({ name }) => expired.has(name)), (it) => it.schedule);
+    return Object.fromEntries(
+      Array.from(late, ([schedule, some]) => [schedule, some.map(({ node }) => node)]),
+    );
   }
 }
 

@@ -120,8 +120,12 @@ export function listFiringSets(
 
 /** The incidents of a group; `node` is empty if this node does not know the member. */
 function listIncidents(group: IncidentGroup, { proofs }: Observation): readonly Incident[] {
-  if (group.state === "shown") return group.incidents;
   const { node, reason, severity, atMs, sinceMs, hasLines: hasStoredLines } = group.record;
+  if (group.state === "shown") {
+    // If the status has no start, the record's is the same for all senders and after a restart.
+    const lacksStart = (each: Incident) => each.isSinceSeen || each.sinceMs === undefined;
+    return group.incidents.map((each) => sinceMs && lacksStart(each) ? { ...each, sinceMs } : each);
+  }
   return listIds(group.record).map((id) => (
     {
       id,

@@ -111,6 +111,9 @@ async function administer({ run, world }, sampler: StateSampler) {
     await world.until(added.start(), 10_000);
   }
   await last.shutDown();
+  // The senders store for how long it has been shut down.
+  await world.pass(20_000);
+  sampler.take(world.daemons[0]);
   await run("forget n2");
   await world.pass(30_000);
   await world.until(last.start(), 10_000);
