@@ -1,8 +1,18 @@
 /** Every field of a reply is declared, and the table hides what it declares as for admin only. */
-import { assert, assertEquals, assertNotEquals, assertStrictEquals } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertNotEquals,
+  assertNotMatch,
+  assertStrictEquals,
+  assertStringIncludes,
+} from "@std/assert";
 import { MEMBER_SAMPLE, RUN_SAMPLE } from "../../tests/support/samples/fleet_samples.ts";
-import type { Codec } from "../base/msgpack_codec.ts";
+import { type Codec, encodeMessage, tryDecode } from "../base/msgpack_codec.ts";
+import { CHECK_RESULT } from "../model/check.ts";
+import { wholeOutput } from "../model/excerpts.ts";
 import { decodeReport, encodeReport, REPORT } from "../model/report.ts";
+import { describeFailure } from "../status/failure_text.ts";
 import { ReplyFilter } from "./hidden_replies.ts";
 import { REPLIES } from "./requests.ts";
 import { VISIBILITY } from "./visibility.ts";
@@ -100,6 +110,29 @@ Deno.test("the line of a journal that 0.9.0 has copied into the output of a repa
   }];
   const { action } = new ReplyFilter().apply({ type: "history", events }).events[0].result;
   assertEquals(action.output, "log of the service: (hidden); a token of the role admin shows it\n");
+});
+
+Deno.test("the journal that 0.9.0 has stored for a service with an action is hidden", () => {
+  const journal = "Starting shop.service - Shop...\nerror: hunter2\n";
+  const problem =
+    "Job for shop.service failed because the control process exited with error code.\n";
+  const read = (output: string, droppedBytes = 0) => {
+    const action = { end: { type: "exited", code: 1 }, output, droppedBytes, durationMs: 1 };
+    const stored = {
+      check: "runs",
+      outcome: { status: "fail", reason: "no" },
+      action,
+      durationMs: 1,
+    };
+    const result = tryDecode(CHECK_RESULT, encodeMessage(CHECK_RESULT, stored));
+    const [event] = new ReplyFilter().apply({ type: "history", events: [{ result }] }).events;
+    assertStringIncludes(wholeOutput(result.action), output, "admin still reads all of it");
+    return `${JSON.stringify(event)} ${describeFailure(result)}`;
+  };
+  assertNotMatch(read(`error: hunter2\n${problem}`), /hunter2/);
+  assertNotMatch(read(journal, 100), /hunter2/);
+  // This is the output of an action that calls systemctl itself.
+  assertStringIncludes(read(`${problem}See "systemctl status shop.service".\n`), "Job for");
 });
 
 Deno.test("the hashes of versions can be compared, and are no digest of the schedule", () => {

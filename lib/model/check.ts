@@ -48,12 +48,12 @@ import {
 } from "../base/msgpack_codec.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import { CONFINED_PATHS } from "./confined_paths.ts";
-import { type Excerpt, splitOutput, wholeOutput } from "./excerpts.ts";
+import { type Excerpt, wholeOutput } from "./excerpts.ts";
 import type { FactCorrection } from "./facts.ts";
 import { packCodes, PACKED_CODES, unpackCodes } from "./outcome_code_codec.ts";
 import { TARGET, type Target } from "./target.ts";
 import { decodePrivateSpan, locatePrivateSpan, type ReasonFacts } from "./private_span.ts";
-import { isHeldReason } from "./reason_patterns.ts";
+import { isHeldReason, splitStoredOutput } from "./reason_patterns.ts";
 
 /** The value of one field. The check's type validates it, because another node may send anything. */
 export type FieldValue =
@@ -646,7 +646,9 @@ const ACTION_RESULT: Codec<ActionResult> = {
     ),
   decode: (value, at) => {
     const action = SENT_ACTION.decode(value, at);
-    return { ...action, end: markOlderBlock(action.end), ...splitOutput(action.output) };
+    const hasFailed = action.end.type === "exited" && action.end.code !== 0;
+    const texts = splitStoredOutput(action, { hasFailed });
+    return { ...action, end: markOlderBlock(action.end), ...texts };
   },
 };
 

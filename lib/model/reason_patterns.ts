@@ -3,7 +3,7 @@
  * as data. These patterns must not change. Older daemons apply them to the messages of this release too.
  * @module
  */
-import { DIFFERENCE, SERVICE_LOG_HEAD } from "./excerpts.ts";
+import { type ActionTexts, DIFFERENCE, SERVICE_LOG_HEAD, splitOutput } from "./excerpts.ts";
 import { carriedCodes, type Coded, type OutcomeCode } from "./outcome_code.ts";
 import { HIDDEN } from "./hidden.ts";
 import type { SilenceEdit } from "./silence_edit.ts";
@@ -189,6 +189,27 @@ export function withoutContent(whole: string): string {
   return withoutQuotedContent(reason)
     .replace(VALIDATE_WORDS, HIDDEN).replace(TEMPLATE_ERROR, HIDDEN)
     .replace(EMPTY_TARGET, HIDDEN).replace(DIGEST, HIDDEN);
+}
+
+/** The first line of a failed `systemctl start`, as the last of several lines. */
+const START_ERROR =
+  /\n(?:(?:Job|A dependency job|Assertion failed on job) for|Failed to start) \S+\.[a-z]+[ :.][^\n]*\n?$/;
+/** What systemd writes to the journal of a service whose start fails. A truncated output may have only this. */
+const START_JOURNAL =
+  /^(?:Starting \S+\.service\b.*\.\.\.$|\S+\.service: (?:(?:Main|Control) process exited|Failed with result))/m;
+
+/**
+ * Splits the encoded output of an action, as `splitOutput` does. If the check of a service has an `action`,
+ * releases up to 0.9.0 put no heading before the journal of a failed start. That output is an excerpt too.
+ */
+export function splitStoredOutput(
+  { output, droppedBytes }: { readonly output: string; readonly droppedBytes: number },
+  { hasFailed }: { readonly hasFailed: boolean },
+): ActionTexts {
+  const texts = splitOutput(output);
+  if (!hasFailed || texts.excerpts !== undefined) return texts;
+  const isJournal = START_ERROR.test(output) || (droppedBytes > 0 && START_JOURNAL.test(output));
+  return isJournal ? { output: "", excerpts: [{ kind: "service_log", text: output }] } : texts;
 }
 
 /** A reason without what a matcher has quoted of the content of a file. */
