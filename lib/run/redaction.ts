@@ -12,7 +12,7 @@ import {
 } from "../base/limits.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import { checkType } from "../checks/registry.ts";
-import { findManagedPath, findRepair } from "../checks/repairs/traits.ts";
+import { findManagedPath, findRepair, followingAction } from "../checks/repairs/traits.ts";
 import { type KnownValues, redactText, type TextKind } from "../checks/secrets/redact_text.ts";
 import type { Redacted } from "../checks/secrets/redactor.ts";
 import {
@@ -76,6 +76,8 @@ export class RunRedactor {
   #confidential: readonly Check[] | undefined;
   readonly #startedConfidential: Check[] = [];
   readonly #lines = new Map<Check, readonly Redacted[]>();
+  /** By check: the last output of its action in the private log, and the line that replaces it. */
+  readonly #keptOutputs = new Map<string, { readonly output: string; readonly notice: string }>();
   #passwords: readonly Redacted[] | undefined;
   readonly #known: KnownValues = {
     secrets: () => [...this.#secrets],
@@ -142,7 +144,8 @@ export class RunRedactor {
 
   /** Redacts the result of a check, so that it may be stored and sent. */
   result(task: RedactedTask, whole: CheckResult): RedactedResult {
-    const result = withoutConfidentialText(task, this.#withServiceLog(task, whole));
+    const sorted = this.#withoutSecretOutput(task, this.#withServiceLog(task, whole));
+    const result = withoutConfidentialText(task, sorted);
     const { outcome, action, output, performance, validateOutput } = result;
     const openText = () => task.revealed.openText;
     const clean: Redact = (text, kind, maxBytes = Infinity) =>
@@ -196,6 +199,23 @@ export class RunRedactor {
         droppedBytes: audience === "member" ? 0 : action.droppedBytes,
       },
     };
+  }
+
+  /** Moves the output of an action to the private log if its check has `secret: true`. */
+  #withoutSecretOutput(task: RedactedTask, result: CheckResult): CheckResult {
+    const { check } = task;
+    const { action } = result;
+    if (!action || !isWhollySecret(task) || followingAction(check) === undefined) return result;
+    const { output, end } = action;
+    if (output === "" || end.type === "would_run" || end.type === "refused") return result;
+    let kept = this.#keptOutputs.get(check.name);
+    // A result is redacted for the journal, and again after its recheck.
+    if (kept?.output !== output) {
+      const written = new ServiceOutput("its action", output);
+      kept = { output, notice: this.serviceOutput(task, "member", written).text };
+      this.#keptOutputs.set(check.name, kept);
+    }
+    return { ...result, action: { ...action, output: kept.notice, droppedBytes: 0 } };
   }
 
   #listConfidential(): readonly Check[] {

@@ -87,6 +87,20 @@ Deno.test("a result loses the secrets and the confidential lines of the other ch
   assert(!n0.dumpState().includes("4711x"));
 });
 
+Deno.test("the output of an action stays on the member if its check has secret: true", async () => {
+  using world = await DaemonWorld.of(1, { settings: notifying() });
+  const [n0] = world.daemons;
+  const it = { ...printing(n0, "error: Zq4444word is wrong\n"), content: "a", secret: true };
+  const { stdout } = await check(n0, { ...it, recheck: "1s" }, "-v");
+  assertStringIncludes(stdout, "gcheck fetch -nodes n0 private.log .");
+  assertEquals(n0.privateLog.match(/Zq4444word/g).length, 1);
+  await n0.addSchedule("app", "-every 10s", { it });
+  await world.pass(40_000);
+  const alerts = JSON.stringify(world.web.notifications);
+  assertStringIncludes(alerts, "its repair failed (exit 1: its output stays on the member");
+  assertNotMatch(stdout + alerts + n0.dumpState(), /Zq4444word/);
+});
+
 const LOG = { type: "log", path: "/var/log/app.log", regex: "ERROR" };
 
 Deno.test("a log check quotes no confidential line, and no password of a secret", async () => {
