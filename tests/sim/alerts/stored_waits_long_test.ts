@@ -111,7 +111,6 @@ Deno.test("a member that is shut down again gets the whole wait again", async ()
   assertMinutes(await restartUntil(world, hasAlert), 4, 5);
 });
 
-// Release 0.9.0 has stored no wait either, but the same list of members.
 Deno.test("a new sender without a stored wait counts from its list of members", async () => {
   using world = await start(3, { alertLeftAfterMs: 6 * MINUTE });
   const [n0, n1, n2] = world.daemons;
