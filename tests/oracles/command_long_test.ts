@@ -59,15 +59,20 @@ async function ofShell(command: string, folder: string) {
   };
 }
 
-for (const user of Deno.uid() === 0 ? [undefined, "nobody"] : [undefined]) {
-  Deno.test(`a command ends as in the shell${user ? `, as ${user}` : ""}`, () =>
-    inTemporaryFolder(async (folder) => {
-      for (const command of COMMANDS) {
-        const wanted = await ofShell(command, folder);
-        const check = { type: "command", command, trim: false, ...(user && { user }) };
-        assertEquals(await probeHere({ ...check, ...wanted }), { status: "pass" }, command);
-      }
-    }));
+for (const user of [undefined, "nobody"]) {
+  const ignore = user !== undefined && Deno.uid() !== 0;
+  Deno.test(
+    `a command ends as in the shell${user ? `, as ${user}` : ""}`,
+    { ignore },
+    () =>
+      inTemporaryFolder(async (folder) => {
+        for (const command of COMMANDS) {
+          const wanted = await ofShell(command, folder);
+          const check = { type: "command", command, trim: false, ...(user && { user }) };
+          assertEquals(await probeHere({ ...check, ...wanted }), { status: "pass" }, command);
+        }
+      }),
+  );
 }
 
 Deno.test("output of any length leaves the exit status as in the shell", async () => {

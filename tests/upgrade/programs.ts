@@ -5,7 +5,6 @@
 import { join } from "@std/path";
 import { type CommandLine, mustRun, runCommand } from "../support/process.ts";
 import { commandOf, type Program, PROJECT } from "../support/programs.ts";
-import { isFullRun } from "../support/seeds.ts";
 import { testCache } from "../support/test_cache.ts";
 import { inMixedClusters, onlyRelease, RELEASES } from "./releases.ts";
 
@@ -38,6 +37,7 @@ export function testSources(
   test: ReleaseTest<Sources>,
   { releases = RELEASES, ignore = false } = {},
 ): void {
+  if (releases.length === 0) throw new Error(`the test "${name}" has no release to run with`);
   for (const release of releases) {
     const isMissing = !hasCommit(release.commit);
     const because = isMissing
@@ -72,15 +72,14 @@ export function testLastRelease(name: string, test: ReleaseTest, { ignore = fals
   testEachRelease(name, test, { releases: RELEASES.slice(-1), ignore });
 }
 
-/** Registers a test of a release that is too old, or of what it stores. Only a full run builds older releases. */
+/** Registers a test of a release that is too old. It builds that release, so put it in a `*_full_test.ts`. */
 export function testRelease(
   version: string,
   name: string,
   test: ReleaseTest,
   { ignore = false } = {},
 ): void {
-  const releases = isFullRun() ? onlyRelease(version) : inMixedClusters(onlyRelease(version));
-  testEachRelease(name, test, { releases, ignore });
+  testEachRelease(name, test, { releases: onlyRelease(version), ignore });
 }
 
 /** The option `wrap` of a test node that runs these programs in place of the current ones. */

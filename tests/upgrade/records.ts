@@ -64,16 +64,29 @@ export function testRecordedOutput<Value>(
   test: OutputTest<Value>,
   { ignore = false } = {},
 ): void {
-  for (const { version } of withRecords(releases)) {
-    const file = `${version}/${id}.json`;
-    registerRecording(file, async (path) => {
+  const versions = withRecords(releases).map(({ version }) => version);
+  for (const version of versions) {
+    registerRecording(`${version}/${id}.json`, async (path) => {
       const value = makePortable(await produce(await programsOf(version)));
       Deno.writeTextFileSync(path, `${JSON.stringify(value, null, 1)}\n`);
     });
-    Deno.test(`${name.replace("%s", version)}, as recorded`, { ignore }, async (context) => {
-      await test(JSON.parse(Deno.readTextFileSync(findRecord(file))), version, context);
-    });
   }
+  testRecords(name, { versions, ignore }, async (version, context) => {
+    const text = Deno.readTextFileSync(findRecord(`${version}/${id}.json`));
+    await test(JSON.parse(text), version, context);
+  });
+}
+
+/** Registers one test, with a step for the record of each version. So all runs have the same tests. */
+function testRecords(
+  name: string,
+  { versions, ignore }: { readonly versions: readonly string[]; readonly ignore: boolean },
+  test: (version: string, context: Deno.TestContext) => Promise<void>,
+): void {
+  if (versions.length === 0) throw new Error(`the test "${name}" has no record to read`);
+  Deno.test(`as recorded: ${name.replace("%s", "each release")}`, { ignore }, async (context) => {
+    for (const version of versions) await context.step(version, (step) => test(version, step));
+  });
 }
 
 /** A fleet and its receivers. */
@@ -113,28 +126,29 @@ export function testState<Notes>(
   // Every run opens the batches of each release, and the oldest and newest record of the other kinds.
   const isEnd = (release: Release) => release === recorded[0] || release === recorded.at(-1);
   const usesAll = IS_RECORDING || isFullRun() || id === "batches";
-  for (const { version } of usesAll ? recorded : recorded.filter(isEnd)) {
-    const file = `${version}/${id}.tar.gz`;
-    registerRecording(file, (path) => recordState(state, version, path));
-    Deno.test(
-      `${name.replace("%s", version)}, as recorded${because}`,
-      { ignore: ignore || missing !== undefined },
-      async (context) => {
-        using place = await takePlace(id);
-        const { notes, received, settings, endedMs } = await unpack(file, place.directory);
-        place.clock.set(endedMs - Date.now());
-        await using inbox = new Inbox({ port: place.port, received });
-        await using fleet = new Fleet({ place, settings });
-        await test({ fleet, inbox, version, isRecorded: true }, notes, context);
-      },
-    );
+  const versions = (usesAll ? recorded : recorded.filter(isEnd)).map(({ version }) => version);
+  for (const version of versions) {
+    registerRecording(`${version}/${id}.tar.gz`, (path) => recordState(state, version, path));
   }
+  const options = { versions, ignore: ignore || missing !== undefined };
+  testRecords(name + because, options, async (version, context) => {
+    using place = await takePlace(id);
+    const file = `${version}/${id}.tar.gz`;
+    const { notes, received, settings, endedMs } = await unpack(file, place.directory);
+    place.clock.set(endedMs - Date.now());
+    await using inbox = new Inbox({ port: place.port, received });
+    await using fleet = new Fleet({ place, settings });
+    await test({ fleet, inbox, version, isRecorded: true }, notes, context);
+  });
+  // Only the last release runs live. A state that it no longer writes has only records.
+  const live = inMixedClusters(releases);
+  if (live.length === 0) return;
   testEachRelease(name, async (release, context) => {
     await using inbox = new Inbox();
     await using fleet = await Fleet.create(release, { signed });
     const scene = { fleet, inbox, version: release.version, isRecorded: false };
     await test(scene, await state.produce(release, scene), context);
-  }, { releases: inMixedClusters(releases), ignore });
+  }, { releases: live, ignore });
 }
 
 async function recordState<Notes>(state: State<Notes>, version: string, path: string) {

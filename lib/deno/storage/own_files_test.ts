@@ -35,10 +35,6 @@ Deno.test("a path is safe if no other user can replace a part of it", () =>
       pathFault(join(folder, "loop")),
       `${folder}/loop is one of too many symbolic links`,
     );
-    if (!isRoot) return;
-    Deno.chownSync(group, STRANGER_ID, 0);
-    const others = `${group} belongs to another user (uid ${STRANGER_ID}), who can replace it`;
-    assertEquals(pathFault(join(group, "not/there")), others);
   }));
 
 Deno.test("a directory is this user's own if all in it is, and no link or pipe", () =>
@@ -84,7 +80,17 @@ Deno.test("a directory is this user's own if all in it is, and no link or pipe",
       `${path}/read is not a directory; move it away`,
     );
     assertEquals(directoryFault(join(path, "none"), { secret: /x/ }), undefined);
-    if (!isRoot) return;
-    Deno.chownSync(path, STRANGER_ID, 0);
-    assertEquals(fault(), `${path} belongs to another user (uid ${STRANGER_ID}); move it away`);
   }));
+
+Deno.test(
+  "a folder of another user is neither safe nor this user's own",
+  { ignore: !isRoot },
+  () =>
+    inTemporaryFolder((folder) => {
+      const path = directory(join(folder, "state"), 0o700);
+      Deno.chownSync(path, STRANGER_ID, 0);
+      const owner = `${path} belongs to another user (uid ${STRANGER_ID})`;
+      assertEquals(pathFault(join(path, "not/there")), `${owner}, who can replace it`);
+      assertEquals(directoryFault(path, { secret: /^secret/ }), `${owner}; move it away`);
+    }),
+);

@@ -220,31 +220,34 @@ Deno.test("a database that failed to reach the disk is not written to any more, 
     assertEquals(committed(path), ["large"]);
   }));
 
-Deno.test("the lock of the database is held after the log was emptied, by a helper or without one", () =>
-  inFolder(async (path) => {
-    if (Deno.build.os !== "linux") return;
-    for (const name of ["helper", "without"]) {
-      const emptied = Promise.withResolvers<void>();
-      const openFiles = flushingDatabase(async (real) => {
-        // Without a shell, the flush is made in this process.
-        using _ = name === "without" ? withoutShell() : undefined;
-        await real();
-        emptied.resolve();
-      });
-      const store = new SqliteStore({
-        path: `${path}-${name}`,
-        schema: SCHEMA,
-        emptyAfterMs: 0,
-        openFiles,
-      });
-      await store.commit([thing(store, { id: "large", bytes: new Uint8Array(5 * 1024 * 1024) })]);
-      await emptied.promise;
-      await store.commit([thing(store, "later")]);
-      assert(await isLocked(`${path}-${name}`), name);
-      await store.close();
-      assertEquals(await isLocked(`${path}-${name}`), false);
-    }
-  }));
+Deno.test(
+  "the lock of the database is held after the log was emptied, by a helper or without one",
+  { ignore: Deno.build.os !== "linux" },
+  () =>
+    inFolder(async (path) => {
+      for (const name of ["helper", "without"]) {
+        const emptied = Promise.withResolvers<void>();
+        const openFiles = flushingDatabase(async (real) => {
+          // Without a shell, the flush is made in this process.
+          using _ = name === "without" ? withoutShell() : undefined;
+          await real();
+          emptied.resolve();
+        });
+        const store = new SqliteStore({
+          path: `${path}-${name}`,
+          schema: SCHEMA,
+          emptyAfterMs: 0,
+          openFiles,
+        });
+        await store.commit([thing(store, { id: "large", bytes: new Uint8Array(5 * 1024 * 1024) })]);
+        await emptied.promise;
+        await store.commit([thing(store, "later")]);
+        assert(await isLocked(`${path}-${name}`), name);
+        await store.close();
+        assertEquals(await isLocked(`${path}-${name}`), false);
+      }
+    }),
+);
 
 /** Makes each start of a program fail. */
 function withoutShell(): Disposable {

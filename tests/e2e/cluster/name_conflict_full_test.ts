@@ -1,6 +1,7 @@
 /** Two machines with one name: the second does not join, and what exists nevertheless is shown. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
+import { exists } from "../../../lib/deno/storage/exists.ts";
 import { type TestCluster, withCluster } from "../../support/cluster.ts";
 import { freePort } from "../../support/free_port.ts";
 import { GoPeer } from "../../interop/support/go_peer.ts";
@@ -9,6 +10,8 @@ import { GossipcheckNode } from "../../support/gossipcheck_node.ts";
 import { eventually, mustRun } from "../../support/process.ts";
 
 const missingGo = await missingForGo();
+const hasMachineId = ["/etc/machine-id", "/var/lib/dbus/machine-id"]
+  .some((path) => exists(path) && /^[0-9a-f]{32}$/m.test(Deno.readTextFileSync(path)));
 
 /** Starts a daemon that is expected to end by itself; its status and its last line. */
 async function ends(
@@ -75,7 +78,9 @@ Deno.test("a copied state directory does not join beside its original, and is re
   });
 });
 
-Deno.test("state of another machine is refused with status 5, and used with -state-moved", async () => {
+Deno.test("state of another machine is refused with status 5, and used with -state-moved", {
+  ignore: !hasMachineId,
+}, async () => {
   await withCluster({ size: 1, flags: [] }, async (cluster) => {
     const node = await cluster.add("moved");
     await cluster.together();
@@ -85,7 +90,6 @@ Deno.test("state of another machine is refused with status 5, and used with -sta
     const file = join(cluster.path("state"), "moved", "identity.json");
     const identity = JSON.parse(Deno.readTextFileSync(file));
     const machineId = "0123456789abcdef0123456789abcdef";
-    if (identity.machineId === undefined) return;
     Deno.writeTextFileSync(file, JSON.stringify({ ...identity, machineId }));
     const refused = await cluster.restart(1).then(() => "", String);
     assertStringIncludes(refused, "ended with 5");
