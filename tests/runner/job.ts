@@ -23,8 +23,6 @@ export interface TestJob {
   readonly needs?: Build;
   /** Whether it must end with the summary of `deno test`. Otherwise it counts as one test. */
   readonly hasTests?: boolean;
-  /** Called with the job's output if it has failed. */
-  onFailure?(output: string): void;
 }
 
 /** Numbers of tests. */
@@ -74,7 +72,6 @@ export async function runJob(job: TestJob, options: TestJobOptions): Promise<Tes
   const decoder = new TextDecoder();
   const output = Deno.readTextFileSync(log) + decoder.decode(stderr);
   const counts = job.hasTests ? countTests(output, success) : countAsOne(success);
-  if (counts.failed > 0) job.onFailure?.(output);
   return {
     ...counts,
     name: job.name,

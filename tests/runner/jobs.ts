@@ -4,7 +4,6 @@
  */
 import { dirname, join } from "@std/path";
 import { PROJECT } from "../support/programs.ts";
-import { type Model, recordFailedSeeds } from "../support/seeds.ts";
 import {
   chooseTier,
   isUnitTest,
@@ -51,16 +50,13 @@ export function makeDrillJob(seed: number, minutes: number): TestJob {
   return { ...job, needs: "executable" };
 }
 
-/** Jobs that play `count` seeds of a model. A seed that fails is added to the fixed ones. */
-export function makeSeedJobs(model: Model, firstSeed: number, count: number): TestJob[] {
+/** Jobs that play `count` seeds of the task `sim:MODEL`. */
+export function makeSeedJobs(model: string, firstSeed: number, count: number): TestJob[] {
   const jobs: TestJob[] = [];
   const end = firstSeed + count;
   for (let first = firstSeed; first < end; first += SEEDS_PER_JOB) {
     const last = Math.min(first + SEEDS_PER_JOB, end) - 1;
-    jobs.push({
-      ...makeTaskJob(`sim:${model} ${first} ${last}`, "computing"),
-      onFailure: (output) => recordFailedSeeds(model, output),
-    });
+    jobs.push(makeTaskJob(`sim:${model} ${first} ${last}`, "computing"));
   }
   return jobs;
 }

@@ -45,6 +45,10 @@ export const PARTS: Readonly<Record<string, TestPart>> = {
   deploys: { makeJobs: (seed) => makeSeedJobs("deploys", seed, 200) },
   changes: { makeJobs: (seed) => makeSeedJobs("changes", seed, 100) },
   alerts: { makeJobs: (seed) => makeSeedJobs("alerts", seed, 100) },
+  crossed: { makeJobs: (seed) => makeSeedJobs("crossed", seed, 100) },
+  churn: { makeJobs: (seed) => makeSeedJobs("churn", seed, 100) },
+  schedules: { makeJobs: (seed) => makeSeedJobs("schedules", seed, 100) },
+  histories: { makeJobs: (seed) => makeSeedJobs("histories", seed, 100) },
   drill: { makeJobs: (seed) => [makeDrillJob(seed, 2)] },
 };
 

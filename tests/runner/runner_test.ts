@@ -19,6 +19,13 @@ Deno.test("a model's part plays consecutive seeds, and names them", () => {
   assertEquals(names, ["5000 5024", "5025 5049", "5050 5074", "5075 5099"]);
 });
 
+Deno.test("each model gets fresh seeds in .ci/run all", () => {
+  const { tasks } = JSON.parse(Deno.readTextFileSync(new URL("../../deno.json", import.meta.url)));
+  const names = Object.keys(PARTS).flatMap((name) => listPartJobs(name, 1)).map((it) => it.name);
+  const played = new Set(names.flatMap((name) => /\bsim:\w+/.exec(name)?.[0] ?? []));
+  assertEquals(played, new Set(Object.keys(tasks).filter((name) => name.startsWith("sim:"))));
+});
+
 Deno.test("the quick tests need no build", () => {
   assertEquals(listTierJobs("quick").filter(({ needs }) => needs), []);
 });

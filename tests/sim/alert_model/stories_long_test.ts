@@ -1,7 +1,7 @@
 /** Written stories about which notifications are sent. */
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertGreater } from "@std/assert";
 import { assertPromises } from "./main.ts";
-import { listMessages, twoMembers } from "./written.ts";
+import { listBadRuns, listMessages, outcomes, twoMembers } from "./written.ts";
 
 const pages = ({ messages }) =>
   messages.filter(({ receiver }) => receiver === "pager").map(({ state }) => state);
@@ -199,4 +199,17 @@ Deno.test("the ack of a flapping warning ends when the check fails", async () =>
   const trace = await assertPromises({ ...story, steps, restMs: 240_000 });
   const states = listMessages(trace, "chat").map(({ state }) => state);
   assertEquals(states, ["flapping", "update", "reminder"]);
+});
+
+Deno.test("a member that fails again is an update, also if the others flap", async () => {
+  const story = twoMembers(2, [0, "n1", "ffffffffpppf"], [0, "n0", "fp*"]);
+  const trace = await assertPromises({
+    ...story,
+    steps: [...story.steps, outcomes(300_000, "n1", "f")],
+    repeatMs: 14_400_000,
+    restMs: 0,
+  });
+  const last = listMessages(trace, "chat").at(-1);
+  assertEquals([last.state, last.nodes.toSorted()], ["update", ["n0", "n1"]]);
+  assertGreater(last.atMs, listBadRuns(trace, "n1")[8]);
 });

@@ -227,6 +227,20 @@ export const WRITTEN_STORIES: Readonly<Record<string, Partial<Story> & Pick<Stor
       disturbances: [{ kind: "missing disk", at: "restart", forMs: 3_000 }],
     }],
   },
+  "a member whose disk was missing tries its old files before it retries a failed change": {
+    seed: 122108,
+    size: 3,
+    role: "operator",
+    rounds: [{ part: "unit", effect: "crashes" }, {
+      part: "unit",
+      effect: "crashes",
+      isRetry: true,
+      disturbances: [
+        { kind: "missing disk", at: "restart", afterMs: 39, isElsewhere: true, forMs: 80_000 },
+        { kind: "edit and restart", at: "restart", afterMs: 241, isElsewhere: true, forMs: 80_000 },
+      ],
+    }],
+  },
   "a service that cannot start quotes no confidential line in an alert": {
     editsLines: true,
     rounds: [{

@@ -4,10 +4,13 @@
  *
  * The operator's idea of the history is a stack of versions. After each command, every member that is up must have
  * the release that this stack gives it.
+ *
+ * As a program it tries the seeds from the first argument to the second (default: 1 to 100).
  * @module
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { fleetOf, managed, startLab } from "../schedules/deploy_lab.ts";
+import { trySeeds } from "../seed_program.ts";
 import { check } from "../simulator/daemons.ts";
 import { SeededRandom } from "../simulator/time.ts";
 
@@ -32,7 +35,7 @@ export async function playHistory(seed: number): Promise<void> {
   try {
     await operator.play();
   } catch (cause) {
-    throw new Error(operator.transcript.join("\n"), { cause });
+    throw new Error([...operator.transcript, `WRONG ${cause}`].join("\n"), { cause });
   }
 }
 
@@ -211,3 +214,5 @@ class Operator {
     assertEquals(this.lab.texts("/srv/key")[0], this.lab.files.password);
   }
 }
+
+if (import.meta.main) await trySeeds((seed) => playHistory(seed).then(() => ({})), 100);

@@ -1,10 +1,28 @@
-/** Seeds of the model of `gcheck rollback`. */
+/** Seeds of the model of `gcheck rollback`, and written histories. */
+import { assertEquals } from "@std/assert";
 import { seeds } from "../../support/seeds.ts";
+import { fleetOf, managed, startLab } from "../schedules/deploy_lab.ts";
 import { playHistory } from "./history_model.ts";
 
-/** A restored version equals the one before it. */
-const FAILED_SEED = 19;
+Deno.test("rollbacks do what the operator means", async (t) => {
+  for (const seed of seeds(30)) await t.step(`seed ${seed}`, () => playHistory(seed));
+});
 
-for (const seed of new Set([...seeds(30), FAILED_SEED])) {
-  Deno.test(`rollbacks do what the operator means, seed ${seed}`, () => playHistory(seed));
-}
+Deno.test("a rollback goes past a version that equals the restored one", async () => {
+  using lab = await startLab(2);
+  const deploy = async (release, nodes) => {
+    lab.files["app.json"] = { conf: managed("/srv/conf", release) };
+    lab.files["fleet.json"] = fleetOf({ app: { nodes } });
+    await lab.run("deploy fleet.json");
+    return JSON.parse(await lab.run("deployments -o json")).deployments[0].id;
+  };
+  await deploy("one", "n0,n1");
+  await deploy("two", "n0,n1");
+  const id = await deploy("two", "n0");
+  await deploy("three", "n0");
+  await deploy("three", "n0,n1");
+  await lab.run(`rollback -to ${id}`);
+  assertEquals(lab.texts("/srv/conf"), ["two", "two"]);
+  await lab.run("rollback app");
+  assertEquals(lab.texts("/srv/conf"), ["one", "one"]);
+});
