@@ -26,6 +26,9 @@ import { judgeFailure, readFacts } from "./judge/verdict.ts";
 import { selectOpen, spansStep } from "./open_failure.ts";
 import { type Deployment, findStepIndex, isJudged } from "./record.ts";
 
+/** How long the system has to recover after a fix or a rollback, for example until a load balancer has noticed. */
+export const RECOVERY_MS = 15_000;
+
 /** Decides the next step. */
 export function next(recorded: Deployment, situation: Situation): DeployDecision {
   const { members, step, ends, round } = situation;

@@ -6,7 +6,7 @@
  */
 import { resolveAmount } from "../../model/amount.ts";
 import { matchesTarget } from "../../model/target.ts";
-import { next } from "../next.ts";
+import { next, RECOVERY_MS } from "../next.ts";
 import type { DeployDecision, Participant } from "../judge/situation.ts";
 import { type Deployment, DEPLOYMENT_LEASE_MS, isStopped, listRolledBack } from "../record.ts";
 import type { DeploymentReport, MemberAnswer, ReportQuery } from "../report.ts";
@@ -21,7 +21,7 @@ import { describeCause, listFailing } from "../cause.ts";
 /** How long the members judge after the last change. */
 export const UNATTENDED_MS: number = 10 * 60_000;
 /** After an abort, the rollback has this long to end a failure before an earlier step is blamed. */
-const RECOVERY_MS = 30_000;
+const ROLLBACK_MS = 2 * RECOVERY_MS;
 /** The most members of a stage that are asked. */
 const ASKED_MAX = 8;
 /** This many members act on the loss of a changed member. */
@@ -71,7 +71,7 @@ export class UnattendedGuard {
     if (!store.isOpen(this.#id) || idleMs > UNATTENDED_MS) return;
     const { rolledBack, partialAbort } = store.get(this.#id)!;
     const length = rolledBack.length + (partialAbort?.nodes.length ?? 0);
-    if (length > this.#rolledBack) this.#quietUntilMs = clock.nowMs() + RECOVERY_MS;
+    if (length > this.#rolledBack) this.#quietUntilMs = clock.nowMs() + ROLLBACK_MS;
     this.#rolledBack = length;
     const waitMs = Math.max(delayMs, -lapsedMs, this.#quietUntilMs - clock.nowMs());
     this.#cancel = timers.after(waitMs, async () => {
@@ -105,9 +105,7 @@ export class UnattendedGuard {
     });
     if (decision.type !== "abort") return void (this.#failingSinceMs = undefined);
     this.#failingSinceMs ??= clock.nowMs();
-    if (decision.mayRecover && clock.nowMs() - this.#failingSinceMs < INSPECTION_INTERVAL_MS) {
-      return;
-    }
+    if (decision.mayRecover && clock.nowMs() - this.#failingSinceMs < RECOVERY_MS) return;
     await this.#abort(deployment, decision, members);
   }
 

@@ -31,7 +31,6 @@ import {
   EndedElsewhere,
   Overtaken,
   readOpenDeployments,
-  untilAnswered,
   writeDeployment,
 } from "./session.ts";
 import { summarizeCommit } from "../../../deployments/commit_end.ts";
@@ -79,10 +78,7 @@ async function deploy(context: CommandContext, first: FileComparison): Promise<n
   if (refusal !== undefined) throw new Forbidden(refusal, { reason: "unauthorised" });
   for (let compared = first;; compared = await compareAgain(context, compared)) {
     const names = compared.edits.map(({ plan }) => plan.name);
-    const [hasWaited, open] = await Promise.all([
-      awaitOtherClients(context, names),
-      untilAnswered(context, () => readOpenDeployments(context)),
-    ]);
+    const { hasWaited, open } = await awaitOtherClients(context, names);
     if (hasWaited) continue;
     const hasLeftovers = open.some(({ entries }) => entries.some(({ hasStage }) => hasStage));
     try {

@@ -149,14 +149,16 @@ export function endText(
     `${paint(summary, { style, color: options.color })}\n`;
 }
 
+/** The next command after a rollback from which some members have not recovered. */
+export const ADVICE_IF_UNRECOVERED =
+  'next: see what still fails with "gcheck status", and deploy a fix';
+
 /** The next command after a deployment that has failed, or is incomplete. */
 function adviseNext({ result, ending, plan, schedules }: DeployRecord, file: FleetFile): string {
   if (file.rollback !== undefined) {
     return 'next: remove the cause and repeat the command; to go further back, give -to ID from "gcheck deployments"';
   }
-  if (ending === "not_recovered") {
-    return 'next: see what still fails with "gcheck status", and deploy a fix';
-  }
+  if (ending === "not_recovered") return ADVICE_IF_UNRECOVERED;
   if (result === "incomplete") {
     return 'next: see what is missing with "gcheck status", and then repeat the command';
   }

@@ -2,7 +2,7 @@
  * Collects the reports that `next` needs: during a stage, after it, and while a question waits for its answer.
  * @module
  */
-import { next } from "../../../deployments/next.ts";
+import { next, RECOVERY_MS } from "../../../deployments/next.ts";
 import type {
   DeployDecision,
   DeployFailure,
@@ -32,8 +32,6 @@ import { isStopped } from "../../../deployments/record.ts";
 
 /** An inspection starts again at most this often, so that it ends even if members keep coming and going. */
 const RETURNS_MAX = 5;
-/** How long the system has to recover after a fix or a rollback, for example until a load balancer has noticed. */
-export const RECOVERY_MS = 15_000;
 /** The pause between the inspections of that time. */
 export const RETRY_MS = 1_000;
 

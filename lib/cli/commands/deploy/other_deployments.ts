@@ -14,7 +14,9 @@ import { failureText } from "./deploy_output.ts";
 import { abortDeployment, closeSecrets, closeStages, listStagedMembers } from "./ending.ts";
 import { DeploymentSession, readOpenDeployments, untilAnswered } from "./session.ts";
 import type { Recovery } from "../../../deployments/recovery.ts";
-import { DeploymentJudge, RECOVERY_MS } from "./judge.ts";
+import { RECOVERY_MS } from "../../../deployments/next.ts";
+import { DeploymentJudge } from "./judge.ts";
+import { REPEAT_MS } from "./member_poll.ts";
 import {
   findUnrecovered,
   recordRecovery,
@@ -23,8 +25,6 @@ import {
 } from "./verified_rollback.ts";
 
 const POLL_MS = 1_000;
-/** A wait is explained again after this time, since a CI runner takes silence for a hang. */
-const REPEAT_MS = 55_000;
 
 /** What the end of an unfinished deployment has done, by schedule. */
 export interface EndedDeployment {
@@ -47,20 +47,18 @@ export function findRunning(
 
 /**
  * Waits until no other client deploys one of these schedules. That client's own waits are bounded, and its
- * lease lapses if it dies. Resolves with whether there was one.
+ * lease lapses if it dies. Resolves with whether there was one, and with the deployments that are open then.
  */
 export async function awaitOtherClients(
   context: CommandContext,
   names: readonly string[],
-): Promise<boolean> {
+): Promise<{ hasWaited: boolean; open: readonly DeploymentView[] }> {
   let named: string | undefined;
   let repeatAtMs = 0;
   while (true) {
-    const other = findRunning(
-      await untilAnswered(context, () => readOpenDeployments(context)),
-      names,
-    );
-    if (other === undefined) return named !== undefined;
+    const open = await untilAnswered(context, () => readOpenDeployments(context));
+    const other = findRunning(open, names);
+    if (other === undefined) return { hasWaited: named !== undefined, open };
     const { id, source, author: { user = "another operator", token, comment } } = other;
     const who = `${user}${token ? ` with token ${token}` : ""}${comment ? ` (${comment})` : ""}`;
     if (id !== named || context.clock.nowMs() >= repeatAtMs) {

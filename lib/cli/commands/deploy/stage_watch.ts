@@ -31,9 +31,8 @@ export function listJudged({ nodes }: JudgedStage, { unjudged }: PassedStage): s
 }
 
 /**
- * Inspects again and again. The wait for an absent member does not count as watching. Ends early if the step must
- * wait for a later one, if no member of the stage is left, or if `isCutShort`.
- * Resolves with the last inspection, if there was one.
+ * Inspects again and again. The wait for an absent member does not count as watching. Ends early if no member of the
+ * stage is left, or if `isCutShort`. Resolves with the last inspection, if there was one.
  */
 export async function watchStage(
   { judge, session }: { readonly judge: DeploymentJudge; readonly session: DeploymentSession },
@@ -67,7 +66,7 @@ export async function watchStage(
     session.explainedAtMs = clock.nowMs();
     const passed = await judge.inspect(stage);
     endMs += passed.absentMs;
-    const isMoot = passed.deferred.length > 0 || listJudged(stage, passed).length === 0;
+    const isMoot = listJudged(stage, passed).length === 0;
     if (isCutShort?.(passed) || leftMs() === 0 || isMoot) return passed;
   }
 }

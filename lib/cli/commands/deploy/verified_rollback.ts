@@ -4,10 +4,11 @@
  */
 import { printable } from "../../../base/printable.ts";
 import type { DeployFailure } from "../../../deployments/judge/situation.ts";
+import { RECOVERY_MS } from "../../../deployments/next.ts";
 import { type Recovery, summarizeRecoveries } from "../../../deployments/recovery.ts";
 import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
 import { pollUntil } from "../../poll.ts";
-import { DeploymentFailed, type DeploymentJudge, RECOVERY_MS, RETRY_MS } from "./judge.ts";
+import { DeploymentFailed, type DeploymentJudge, RETRY_MS } from "./judge.ts";
 import type { DeploymentSession } from "./session.ts";
 
 /** By schedule. */

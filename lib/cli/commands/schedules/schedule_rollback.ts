@@ -28,6 +28,7 @@ import {
 import { carryOut, stagedMembers } from "./schedule_rollout.ts";
 import { diffDefinitions } from "../../../schedules/difference.ts";
 import { warn } from "../../safety_checks.ts";
+import { ADVICE_IF_UNRECOVERED } from "../deploy/deploy_output.ts";
 import { endUnfinished } from "../deploy/other_deployments.ts";
 import { readOpenDeployments } from "../deploy/session.ts";
 
@@ -57,6 +58,7 @@ export async function rollBack(context: ContextOf<"schedule">, name: string): Pr
       receipts: ended.written.get(name)?.receipts ?? [],
     });
     const isIncomplete = ended.recoveries.values().some(({ failures }) => failures.length > 0);
+    if (isIncomplete) context.printError(`${ADVICE_IF_UNRECOVERED}\n`);
     return status || (isIncomplete ? EXIT_STATUS.failed : EXIT_STATUS.ok);
   }
   const { present: definition } = plan.next;
