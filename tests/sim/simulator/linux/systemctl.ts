@@ -13,7 +13,9 @@ export async function systemctl(systemd: Systemd, call: ProgramCall): Promise<nu
   const shown = args.filter((_, at) => args[at - 1] === "-p");
   const [verb, ...names] = args.filter((each) => each[0] !== "-" && !shown.includes(each));
   const print = args.includes("-q") || args.includes("--quiet") ? () => {} : call.print;
-  const units = names.map((name) => systemd.unit(name));
+  const units = names.flatMap((name) =>
+    name === "*.service" ? systemd.listServices() : systemd.unit(name)
+  );
   const unit = units[0]!;
   const runJobs = async (job: (unit: SimulatedUnit) => Promise<boolean> | boolean) => {
     const stops = new Map(units.map((each) => [each, each.stops]));

@@ -108,6 +108,13 @@ export class Systemd {
     return unit;
   }
 
+  /** The services that are in memory, which a pattern can match. */
+  listServices(): SimulatedUnit[] {
+    return [...this.#units.values()].filter(({ id, settings }) =>
+      settings && id.endsWith(".service")
+    );
+  }
+
   /** The units that require one. */
   listDependents({ id }: SimulatedUnit): SimulatedUnit[] {
     return [...this.#units.values()].filter(({ requires }) => requires.includes(id));

@@ -1,0 +1,33 @@
+/**
+ * Asks systemd which start of each service is the current one.
+ * @module
+ */
+import type { ProbeContext } from "../check_type.ts";
+import { programError, runScript } from "./programs.ts";
+
+/** By unit: systemd's id of its last start, and the number of automatic restarts since the last manual one. */
+export type ServiceStarts = ReadonlyMap<
+  string,
+  { readonly invocation: string; readonly restarts: number }
+>;
+
+const SCRIPT = `
+  [ -d /run/systemd/system ] || exit 0
+  systemctl show -p Id,InvocationID,NRestarts -- "$@"
+`;
+
+/** Reads the services that have started. A unit may be a pattern. Empty without systemd. Rejects with `HostError`. */
+export async function listServiceStarts(
+  units: readonly string[],
+  context: ProbeContext,
+): Promise<ServiceStarts> {
+  const output = await runScript(SCRIPT, units, context);
+  if (output.code !== 0) throw programError("systemctl", output);
+  return new Map(
+    output.stdout.split("\n\n").flatMap((block) => {
+      const lines = block.split("\n").map((line) => line.split("="));
+      const { Id, InvocationID: invocation, NRestarts } = Object.fromEntries(lines);
+      return invocation ? [[Id, { invocation, restarts: Number(NRestarts) || 0 }]] : [];
+    }),
+  );
+}
