@@ -146,7 +146,11 @@ function hiddenEntry(reply: ReplyOf<"entry">): ReplyOf<"entry"> {
       ...rest,
       present: present && map(present),
       previous: previous && encodeDefinition(map(decodeDefinition(previous))),
-      stage: stage && { ...stage, definition: map(stage.definition) },
+      stage: stage && {
+        ...stage,
+        definition: map(stage.definition),
+        kept: stage.kept?.map(({ definition, nodes }) => ({ definition: map(definition), nodes })),
+      },
     });
   const value = encoded(({ checks, restoration, ...rest }) => ({
     ...rest,

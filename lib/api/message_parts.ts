@@ -74,6 +74,7 @@ import type {
   NodeProgress,
 } from "../status/read_model.ts";
 import type {
+  AssignedChecks,
   DeploymentWarning,
   ScheduledCheck,
   ScheduleInfo,
@@ -278,7 +279,13 @@ export const SCHEDULE_INFO = record<ScheduleInfo>({
   author: optional(AUTHOR),
   controlAuthor: optional(AUTHOR),
   checks: SCHEDULED_CHECKS,
-  stage: optional(record<ScheduleStage>({ nodes: list(NODE_NAME), checks: SCHEDULED_CHECKS })),
+  stage: optional(record<ScheduleStage>({
+    nodes: list(NODE_NAME),
+    checks: SCHEDULED_CHECKS,
+    kept: optional(
+      list(record<AssignedChecks>({ nodes: list(NODE_NAME), checks: SCHEDULED_CHECKS })),
+    ),
+  })),
   origin: optional(ORIGIN),
   deployWarning: optional(
     record<DeploymentWarning>({

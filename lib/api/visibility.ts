@@ -233,7 +233,8 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   DeploymentStage: { open: "count nodes" },
   ScheduleOrigin: { open: "removals path fleet variables" },
   DeploymentWarning: { open: "nodes reason" },
-  Stage: { open: "nodes", parts: { checks: "ScheduledCheck" } },
+  Stage: { open: "nodes", parts: { checks: "ScheduledCheck", kept: "KeptVersion" } },
+  KeptVersion: { open: "nodes", parts: { checks: "ScheduledCheck" } },
   FieldName: { open: "check name" },
   Receipt: { open: "node state reason" },
   Secret: {

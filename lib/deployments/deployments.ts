@@ -11,6 +11,7 @@
  * @module
  */
 import { within } from "../runtime/on_abort.ts";
+import { findDeployment } from "../schedules/catalog.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
 import type { DeploymentEnd, RepairEvent, ScheduleRan } from "../status/schedule_model.ts";
 import { UNATTENDED_MS, UnattendedGuard } from "./member/guard.ts";
@@ -80,7 +81,12 @@ export class Deployments {
       rollsBack: (name) => this.#findChanger(name)?.isRollback ?? false,
       findWarnings: () => findWarnings(host),
       findGate: (name) => this.#undo.findGate(name),
-      retain: (schedule, repair) => this.#undo.retain(schedule, repair),
+      retain: async (schedule, repair) => {
+        const id = await this.#undo.retain(schedule, repair);
+        const deployment = host.store.get(findDeployment(schedule) ?? "");
+        if (deployment) await this.#reporter(deployment).beforeRepair(schedule, repair.check);
+        return id;
+      },
     });
     host.calls.serve(
       ASK_REPORT,

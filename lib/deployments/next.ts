@@ -14,7 +14,7 @@ import { describeAbsence } from "./absences.ts";
 import { hasVersion, listFailures, listWarnings, weigh } from "./judge/findings.ts";
 import { findMissingEvidence, readState, type ReportState } from "./judge/member_states.ts";
 import { findMended } from "./judge/mended.ts";
-import { listPossibleFixes, trackOpenFailures } from "./judge/open_failures.ts";
+import { finishesFirst, listPossibleFixes, trackOpenFailures } from "./judge/open_failures.ts";
 import type {
   DeployDecision,
   DeployFailure,
@@ -77,7 +77,6 @@ export function next(recorded: Deployment, situation: Situation): DeployDecision
   }
 
   const running = deployment.open.filter((each) => spansStep(each, step));
-  const finishesFirst = running.some(({ isShared }) => isShared);
   const deferred = (verdicts["awaits step"] ?? [])
     .filter((failure) => isInFile(failure) && selectOpen({ open: running }, failure).length > 0);
   const isBetween = running.some(({ until }) => step < until) ||
@@ -87,7 +86,7 @@ export function next(recorded: Deployment, situation: Situation): DeployDecision
     type: ends === "deployment" ? "commit" : "advance",
     untried: select("untried").map(({ node }) => node),
     unjudged: select("unjudged").map(describe),
-    deferred: finishesFirst ? [] : deferred.map(withoutMember),
+    deferred: finishesFirst(deployment, step) ? [] : deferred.map(withoutMember),
     // Between two states, a warning is to be expected. The last inspection names those that stay.
     warnings: isBetween && ends !== "deployment" ? [] : warnings.map(withoutMember),
     outside: certain.map(withoutMember),

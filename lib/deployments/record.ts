@@ -112,6 +112,8 @@ export interface Deployment {
   readonly turn: number;
   /** Absent in 0.9.0. */
   readonly open?: readonly OpenFailure[] | undefined;
+  /** As `hasPartialOutage` has found at its start. Absent in 0.9.0. */
+  readonly hasOutage?: boolean | undefined;
   /** `continued`: a later deployment has taken over all its stages. */
   readonly state: "running" | "committed" | "aborted" | "continued";
   /** Why it was aborted. One of 0.9.0 may quote a service, so publish it through `withoutContent`. */
@@ -181,6 +183,7 @@ export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
   partialAbort: optional(
     row<PartialAbort>({ schedules: list(SCHEDULE_NAME), nodes: list(MEMBER) }),
   ),
+  hasOutage: optional(boolean),
 });
 
 const DIGESTS = new WeakMap<Definition, string>();
@@ -210,6 +213,11 @@ export function isDeployed(deployment: Deployment, schedule: string): boolean {
   const { state, rolledBack } = deployment;
   return (state === "committed" || state === "aborted") && !rolledBack.includes(schedule) &&
     findStepIndex(deployment, schedule) >= 0;
+}
+
+/** Whether it changes a schedule. Otherwise it only repairs drift. */
+export function hasChanges({ steps }: Pick<Deployment, "steps">): boolean {
+  return steps.some(({ isChanged }) => isChanged);
 }
 
 /** Whether it has failed, and stays unfinished so that the members that it has mended keep their version. */

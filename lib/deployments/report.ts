@@ -47,6 +47,8 @@ export interface NewFailure {
   readonly isLasting?: boolean | undefined;
   /** Whether the check has a repair or an action. Absent in 0.9.0. */
   readonly hasRepair?: boolean | undefined;
+  /** Whether it depends on a service of its schedule, and so sees only its own member. Absent in 0.9.0. */
+  readonly isOfOwnService?: boolean | undefined;
   /** What every token may read of the reason. */
   readonly summary?: string | undefined;
   /** The error of its repair or of its service, which every token may read. */
@@ -169,6 +171,7 @@ const REGRESSIONS = list(record<NewFailure>({
   log: optional(list(TEXT)),
   isLasting: optional(boolean),
   hasRepair: optional(boolean),
+  isOfOwnService: optional(boolean),
 }));
 
 const REPORT = record<DeploymentReport>({
@@ -244,6 +247,14 @@ export const ASK_REPORT: Method<ReportQuery, Pick<MemberAnswer, "report">> = {
   request: REPORT_QUERY,
   response: record<Pick<MemberAnswer, "report">>({ report: optional(REPORT) }),
 };
+
+/** Whether a service of a schedule has worked on a member, and no longer does. Such a member proves no fix. */
+export function hasBrokenService(
+  { regressions }: Pick<DeploymentReport, "regressions">,
+  schedule: string | undefined,
+): boolean {
+  return regressions.some((it) => it.schedule === schedule && it.isOfOwnService && !it.isNew);
+}
 
 /** A member's progress with a schedule, if it has reported that. */
 export function findProgress(

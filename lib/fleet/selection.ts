@@ -59,7 +59,8 @@ export function statusOfCheck(status: FleetStatus, check: string): FleetStatus {
     ...all,
     checks: all.checks.filter(({ name }) => name === check),
   });
-  const info = { ...only(whole), ...(whole.stage && { stage: only(whole.stage) }) };
+  const stage = whole.stage && { ...only(whole.stage), kept: whole.stage.kept?.map(only) };
+  const info = { ...only(whole), ...(stage && { stage }) };
   const isOfIt = ({ result }: Repair) => result.check === check;
   const members = status.members.map((member) =>
     narrowed({

@@ -15,6 +15,7 @@ import type { Log } from "../runtime/runtime.ts";
 import { Controls } from "./controls.ts";
 import {
   committedVersion,
+  findKeptIndex,
   type ScheduleRan,
   type ScheduleVersion,
   stagedVersion,
@@ -40,6 +41,7 @@ import {
   decodeVersions,
   definitionForMember,
   type DefinitionVersions,
+  listDefinitions,
   sharedDefinition,
   withoutStage,
   withStageAsPresent,
@@ -370,7 +372,9 @@ export class Catalog {
     const definition = this.#restorations.apply(name, sent);
     const isStaged = versions.stage?.nodes.includes(this.#self) ?? false;
     const shared = isCommitted ? committedVersion({ counter, hash }) : { counter, hash };
-    const version = isStaged ? stagedVersion(shared) : shared;
+    const version = isStaged
+      ? stagedVersion(shared, findKeptIndex(versions.stage!, this.#self))
+      : shared;
     return {
       // Runs compare entries by identity, so a copy ends the runs of the version before the verdict.
       entry: versions === stored ? entry : { ...entry },
@@ -403,9 +407,7 @@ export function isStillWanted(before: Schedule, now: Schedule | undefined): bool
 /** Decodes an entry. Also raises for a cron expression or time zone that this node does not know. */
 function readVersions(value: Uint8Array): DefinitionVersions {
   const versions = decodeVersions(value);
-  for (const each of [versions.present, versions.stage?.definition]) {
-    if (each !== undefined) makeTimetable(each.timing);
-  }
+  for (const { timing } of listDefinitions(versions)) makeTimetable(timing);
   return versions;
 }
 

@@ -32,14 +32,23 @@ import {
 } from "./definition.ts";
 import { pack, PACKED_MAX_BYTES, unpack, UNPACKED_MAX_BYTES } from "./packing.ts";
 
-/** A new version, and the members that run it. */
-export interface StagedVersion {
+/** A version, and the members that run it. */
+export interface AssignedVersion {
   readonly definition: Definition;
   readonly nodes: readonly string[];
+}
+
+/** A new version, and the members that run it. */
+export interface StagedVersion extends AssignedVersion {
   /** The id of the deployment that the stage belongs to. Its members can then undo their changes. */
   readonly deployment?: string | undefined;
   /** Whether it replaces a version that has failed. Those failures then do not block its members' repairs. */
   readonly isFix?: boolean | undefined;
+  /**
+   * The earlier fixes that some of `nodes` keep until their turn, because the present version fails there. A member
+   * of 0.9.0 runs the new version at once.
+   */
+  readonly kept?: readonly AssignedVersion[] | undefined;
 }
 
 /** The value of an entry in `DEFINITIONS`. It has `present`, `stage` or both. */
@@ -69,13 +78,15 @@ interface Extension extends Omit<DefinitionVersions, "present"> {
 }
 
 const ENCODED = bytes({ max: UNPACKED_MAX_BYTES });
+const NESTED = mapped(ENCODED, { read: decodeDefinition, write: encodeDefinition });
 const EXTENSION = optional(row<Extension>({
   previous: optional(ENCODED),
   stage: optional(row<StagedVersion>({
-    definition: mapped(ENCODED, { read: decodeDefinition, write: encodeDefinition }),
+    definition: NESTED,
     nodes: list(MEMBER),
     deployment: optional(TOKEN),
     isFix: trailing(boolean),
+    kept: trailing(list(row<AssignedVersion>({ definition: NESTED, nodes: list(MEMBER) }))),
   })),
   isRollback: optional(boolean),
   isFirst: optional(boolean),
@@ -138,15 +149,37 @@ export function definitionForMember(
 ): Definition | undefined {
   const { present, stage } = versions;
   if (!stage?.nodes.includes(node)) return present && sharedDefinition(versions);
-  const { checks, mark, secrets, restoration } = stage.definition;
+  const { definition } = stage.kept?.find(({ nodes }) => nodes.includes(node)) ?? stage;
+  const { checks, mark, secrets, restoration } = definition;
   const { restoration: _, ...shared } = sharedDefinition(versions);
   return {
-    ...withStagedSettings(shared, stage.definition),
+    ...withStagedSettings(shared, definition),
     checks,
     ...mark && { mark },
     ...secrets && { secrets },
     ...restoration && { restoration },
   };
+}
+
+/** All definitions that some member may run, the oldest first. */
+export function listDefinitions({ present, stage }: DefinitionVersions): Definition[] {
+  const staged = stage ? [...stage.kept ?? [], stage].map(({ definition }) => definition) : [];
+  return present ? [present, ...staged] : staged;
+}
+
+/** The members of a stage, by the version that they run. That of the stage itself comes last. */
+export function splitStage({ definition, nodes, kept = [] }: StagedVersion): AssignedVersion[] {
+  const waiting = new Set(kept.flatMap((each) => each.nodes));
+  return [...kept, { definition, nodes: nodes.filter((node) => !waiting.has(node)) }];
+}
+
+/** Restricts versions to some of their members. Drops those that none of them runs. */
+export function selectAssigned(
+  versions: readonly AssignedVersion[],
+  isSelected: (node: string) => boolean,
+): AssignedVersion[] {
+  return versions.map(({ definition, nodes }) => ({ definition, nodes: nodes.filter(isSelected) }))
+    .filter(({ nodes }) => nodes.length > 0);
 }
 
 /** The versions after the rollback of a stage. */

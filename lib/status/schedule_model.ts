@@ -78,10 +78,16 @@ export interface UnmatchedAlerts {
   readonly unmatchedNodes?: readonly string[];
 }
 
-/** The checks of a new version, and the members that run them. */
-export interface ScheduleStage {
+/** The checks of a version, and the members that run them. */
+export interface AssignedChecks {
   readonly nodes: readonly string[];
   readonly checks: readonly ScheduledCheck[];
+}
+
+/** The new version of a roll-out. */
+export interface ScheduleStage extends AssignedChecks {
+  /** The earlier fixes that some of its members keep until their turn. */
+  readonly kept?: readonly AssignedChecks[] | undefined;
 }
 
 /** The file that a schedule was last deployed from. */
@@ -119,10 +125,18 @@ const STAGED_MARK = "+";
 
 /**
  * The version that members in a stage report in their runs. Its hash differs, so that no release confuses it
- * with the old version.
+ * with the old version. `keptIndex` selects one of the stage's `kept` versions.
  */
-export function stagedVersion({ counter, hash }: ScheduleVersion): ScheduleVersion {
-  return { counter, hash: hash + STAGED_MARK };
+export function stagedVersion({ counter, hash }: ScheduleVersion, keptIndex = -1): ScheduleVersion {
+  return { counter, hash: hash + STAGED_MARK.repeat(keptIndex + 2) };
+}
+
+/** The index of the `kept` version that a member runs; -1 if there is none. */
+export function findKeptIndex(
+  { kept = [] }: { readonly kept?: readonly Pick<AssignedChecks, "nodes">[] | undefined },
+  node: string,
+): number {
+  return kept.findIndex(({ nodes }) => nodes.includes(node));
 }
 
 /** The version that all members run from the commit of a stage until the entry that follows it. */
@@ -142,7 +156,7 @@ export function isStagedVersion({ hash }: ScheduleVersion): boolean {
 
 /** A schedule with the version and the checks that a member runs. */
 export function scheduleOn(info: ScheduleInfo, node: string): ScheduleInfo {
-  return info.stage?.nodes.includes(node) ? staged(info) : info;
+  return info.stage?.nodes.includes(node) ? staged(info, findKeptIndex(info.stage, node)) : info;
 }
 
 /**
@@ -154,11 +168,15 @@ export function scheduleOfVersion(
   { hash }: ScheduleVersion,
 ): ScheduleInfo | undefined {
   if (info?.version.hash === hash) return info;
-  return info?.stage && stagedVersion(info.version).hash === hash ? staged(info) : undefined;
+  if (info?.stage === undefined) return undefined;
+  const index = [-1, ...info.stage.kept?.keys() ?? []]
+    .find((each) => stagedVersion(info.version, each).hash === hash);
+  return index === undefined ? undefined : staged(info, index);
 }
 
-function staged({ stage, ...info }: ScheduleInfo): ScheduleInfo {
-  return { ...info, version: stagedVersion(info.version), checks: stage!.checks };
+function staged({ stage, ...info }: ScheduleInfo, keptIndex: number): ScheduleInfo {
+  const { checks } = stage!.kept?.[keptIndex] ?? stage!;
+  return { ...info, version: stagedVersion(info.version, keptIndex), checks };
 }
 
 /**
@@ -167,8 +185,8 @@ function staged({ stage, ...info }: ScheduleInfo): ScheduleInfo {
  */
 export function allChecks({ checks, stage }: ScheduleInfo): readonly ScheduledCheck[] {
   if (stage === undefined) return checks;
-  const names = new Set(checks.map(({ name }) => name));
-  return [...checks, ...stage.checks.filter(({ name }) => !names.has(name))];
+  const all = [checks, stage.checks, ...stage.kept?.map((each) => each.checks) ?? []].flat();
+  return Array.from(Map.groupBy(all, ({ name }) => name).values(), ([first]) => first!);
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 import { selectOpen } from "../open_failure.ts";
 import { type Deployment, listRolledBack, mayMend } from "../record.ts";
-import { findProgress } from "../report.ts";
+import { findProgress, hasBrokenService } from "../report.ts";
 import { hasVersion } from "./findings.ts";
 import { hasRecovered } from "./open_failures.ts";
 import type { DeployFailure, MendedMembers, Participant, Situation } from "./situation.ts";
@@ -44,10 +44,13 @@ function isMended(
 ): boolean {
   const { steps, open = [] } = deployment;
   const { schedule } = steps[step]!;
-  if (!hasVersion(member, schedule)) return false;
+  if (!hasVersion(member, schedule) || hasBrokenService(member.report!, schedule)) return false;
   const { repairs, mended = [] } = findProgress(member, schedule)!;
   if (repairs === 0) return false;
   const lasting = open.filter((it) => it.isIrreversible && it.since < step && step <= it.until);
-  return mended.some((name) => mayMend(deployment, step, name.split("/")[0]!)) ||
-    lasting.some((it) => it.isFixProven || hasRecovered(member, it, round));
+  if (mended.some((name) => mayMend(deployment, step, name.split("/")[0]!))) return true;
+  if (lasting.some((it) => it.isFixProven && it.until === step)) return true;
+  // A recovery in this inspection is the work of the member's last step.
+  const isLast = !steps.slice(step + 1).some((it) => hasVersion(member, it.schedule));
+  return isLast && lasting.some((it) => hasRecovered(member, it, round));
 }

@@ -4,7 +4,7 @@
  */
 import { type FailureSpan, nameCheck, type OpenFailure, spansStep } from "../open_failure.ts";
 import { type Deployment, isJudged } from "../record.ts";
-import { findProgress } from "../report.ts";
+import { findProgress, hasBrokenService } from "../report.ts";
 import { hasVersion, weigh } from "./findings.ts";
 import type { LaterStep, Participant, ReportedFailure, Situation } from "./situation.ts";
 
@@ -43,7 +43,9 @@ export function trackOpenFailures(
     } else if (known) open[index] = { ...known, nodes };
   }
   const { schedule } = deployment.steps[step] ?? {};
-  const fixed = situation.members.filter((member) => hasVersion(member, schedule));
+  const fixed = situation.members.filter((member) =>
+    hasVersion(member, schedule) && !hasBrokenService(member.report!, schedule)
+  );
   const running = open.filter((each) => spansStep(each, step));
   const ended = running.filter((each) => fixed.some((it) => hasRecovered(it, each, round)));
   // Several steps may have been worth a try. The first one after which nothing fails is the fix.
@@ -74,6 +76,16 @@ export function findSecretSpan({ steps }: Deployment, step: number): FailureSpan
     isShared: true,
   }));
   return joinSpans(spans.filter((span) => span.since < span.until && spansStep(span, step)));
+}
+
+/** Whether the step in progress must reach all its members before the later step that its failures wait for. */
+export function finishesFirst(deployment: Deployment, step: number): boolean {
+  const shared = deployment.open?.filter((it) => it.isShared && spansStep(it, step)) ?? [];
+  const { since = step } = findSecretSpan(deployment, step) ?? {};
+  // The secret of an earlier step hides what a migration breaks, so one member must first work again.
+  const isUntested = since < step && shared.some((it) => it.isIrreversible) &&
+    !shared.some(({ isFixProven }) => isFixProven);
+  return shared.length > 0 && !isUntested;
 }
 
 /** The later steps whose repairs are worth a try for the failure of another schedule than their own. */
@@ -111,13 +123,16 @@ function listRemedies(
   { steps }: Deployment,
   { step: since, later = [], pending = [], members }: Situation,
 ): FailureSpan[] {
-  const spans = fixes.filter(({ repaired }) => repaired.has(node))
+  // What a member without the version sees, the members of the stage have caused.
+  const isObserved = !hasVersion(member, steps[since]!.schedule);
+  const stage = members.filter(({ part }) => part === "stage").map((each) => each.node);
+  const suspects = isObserved ? [node, ...stage] : [node];
+  const spans = fixes.filter(({ repaired }) => suspects.some((each) => repaired.has(each)))
     .map(({ index }) => ({ since, until: index }));
   const own = later.find(({ index }) => steps[index]!.schedule === schedule);
   if (!own?.repaired.has(node) && !own?.handled.has(check)) return spans;
   // The check sees the changed members from outside, so its step cannot follow them one by one.
-  const isOutside = !hasVersion(member, steps[since]!.schedule) &&
-    members.some((each) => each.part === "stage" && !own.members.has(each.node));
+  const isOutside = isObserved && stage.some((each) => !own.members.has(each));
   return [...spans, { since, until: own.index, isShared: isOutside && pending.length > 0 }];
 }
 

@@ -42,7 +42,7 @@ export interface DeploymentHost extends Pick<Runtime, "clock" | "timers" | "rand
   >;
   readonly runner: Pick<
     Runner,
-    "run" | "readUnit" | "readPorts" | "readCrashLog" | "retained" | "upkeep"
+    "run" | "readUnit" | "listServiceStarts" | "readPorts" | "readCrashLog" | "retained" | "upkeep"
   >;
   readonly members: Pick<SchedulerMembership, "self" | "isUp" | "asTarget" | "scheduling"> & {
     /** A member in any state. */
@@ -52,7 +52,7 @@ export interface DeploymentHost extends Pick<Runtime, "clock" | "timers" | "rand
     /** All members in any state. */
     all(): readonly TargetedMember[];
   };
-  readonly drains: Pick<Drains, "status">;
+  readonly drains: Pick<Drains, "of" | "status">;
   readonly boot: Pick<Boot, "isBooting">;
   /** Whether a staged value is neither promoted nor dropped. */
   readonly isSecretStaged: (secret: NamedVersion) => boolean;

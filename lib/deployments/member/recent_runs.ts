@@ -29,6 +29,8 @@ export class RunMemory {
   readonly repairing: Set<string> = new Set();
   /** By check: when it last failed outside a deployment. */
   readonly failedAtMs: Map<string, number> = new Map();
+  /** The checks that failed in the last run for which the member was in service, and needed no repair. */
+  servedWith: ReadonlySet<string> = new Set();
 }
 
 /** The state of the run of a schedule's current version. */
@@ -74,6 +76,7 @@ export class RecentRuns {
     memory.count++;
     memory.last = { ...ran, results };
     memory.isStarted = true;
+    if (this.#isServing(memory.last)) memory.servedWith = new Set(results.map((it) => it.check));
     for (const [check, atMs] of memory.failedAtMs) {
       if (nowMs - atMs > FLAKY_MS) memory.failedAtMs.delete(check);
     }
@@ -83,6 +86,15 @@ export class RecentRuns {
     );
     if (failed.length === 0 || isDeploying()) return;
     for (const { check } of failed) memory.failedAtMs.set(check, nowMs);
+  }
+
+  #isServing({ schedule, results }: ScheduleRan): boolean {
+    const { drains, members, catalog } = this.#host;
+    if (drains.of(members.self) !== undefined) return false;
+    if (results.length === 0) return true;
+    const { checks = [] } = catalog.get(schedule)?.definition ?? {};
+    const repairable = new Set(checks.filter(({ action }) => action).map(({ name }) => name));
+    return !results.some(({ check }) => repairable.has(check));
   }
 
   /** Records the start or the end of a repair. */

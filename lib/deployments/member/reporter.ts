@@ -8,17 +8,23 @@ import {
   listRestarted,
   wantsRunningService,
 } from "../../checks/repairs/restarts.ts";
-import { findWaiting } from "../../model/change_groups.ts";
 import type { Check } from "../../model/check.ts";
 import type { StagedChanges } from "../undo/staged_changes.ts";
 import type { Schedule } from "../../schedules/catalog.ts";
 import { countsLines, type RepairEvent, type ScheduleRan } from "../../status/schedule_model.ts";
 import { describeStageFailure } from "../../status/stage_failure.ts";
 import { type Deployment, digestVersion, isIgnored } from "../record.ts";
-import type { DeploymentReport, NewFailure, ReportQuery, ScheduleProgress } from "../report.ts";
+import {
+  type DeploymentReport,
+  hasBrokenService,
+  type NewFailure,
+  type ReportQuery,
+  type ScheduleProgress,
+} from "../report.ts";
 import { type DeploymentHost, sleep } from "./host.ts";
 import { CONFIRM_MS, type InspectionFindings, Inspector } from "./inspector.ts";
 import type { RecentRuns } from "./recent_runs.ts";
+import { ActionWatch } from "./action_watch.ts";
 import { ServiceWatch } from "./service_watch.ts";
 import type { StageUndo } from "../undo/stage_undo.ts";
 import { isUnderWay } from "../../drains/states.ts";
@@ -44,6 +50,8 @@ export class Reporter {
   readonly #inspector: Inspector;
   /** By schedule whose repairs have succeeded: the version, and the watch over its services. */
   readonly #passed = new Map<string, { readonly digest: string; readonly watch: ServiceWatch }>();
+  /** By schedule: the watch over the actions that have run since its last `ServiceWatch` began. */
+  readonly #actions = new Map<string, ActionWatch>();
   readonly #rounds: InspectionRounds;
 
   /** Raises `StoreError`. */
@@ -75,20 +83,28 @@ export class Reporter {
         deployment === this.#id && nodes!.includes(members.self);
     });
     const oldFailures = this.#inspector.listOldFailures();
-    const unaccepted = oldFailures.filter((it) => !this.#host.isAccepted(it.schedule, it.check));
+    const breaking = oldFailures.filter((it) => this.#inspector.isBrokenBy(it));
     return {
       isLive: store.isLive(this.#id),
       ...this.#rounds.state,
       schedules: await Promise.all(names.map((name) => this.#readProgress(name))),
       storeError: this.#inspector.storeError,
       excusedChecks: oldFailures.length,
-      ...query.prepares && { oldFailures: unaccepted.slice(0, OLD_FAILURES_MAX) },
+      ...query.prepares && { oldFailures: breaking.slice(0, OLD_FAILURES_MAX) },
     };
   }
 
   /** As in `Inspector`. */
   tolerates(schedule: Schedule, check: string): boolean {
     return this.#inspector.tolerates(schedule, check);
+  }
+
+  /** Resolves when a repair of a staged schedule may start. */
+  async beforeRepair({ name }: Schedule, check: Check): Promise<void> {
+    if (!mayLoadChange(check)) return;
+    const watch = this.#actions.get(name) ?? new ActionWatch(this.#host.runner, check.name);
+    this.#actions.set(name, watch);
+    await watch.before;
   }
 
   /** To be called for each start and end of a repair. */
@@ -164,7 +180,7 @@ export class Reporter {
       repairs: repaired.size,
       isRepairing: repairing.size > 0,
       hasRestarted: services.length > 0 || changed.some(mayLoadChange),
-      mended: this.#inspector.listMended(name),
+      mended: hasBrokenService(this.#rounds.state, name) ? [] : this.#inspector.listMended(name),
       isIrreversible: changed.some((it) =>
         isIrreversible(it, schedule?.versions.present?.checks ?? [])
       ),
@@ -212,7 +228,8 @@ export class Reporter {
     if (drained.length > 0) return { phase: "finished", failures: drained };
     const hasTried = this.#inspector.isStaged(schedule) || this.#runs.of(name).repairs.size > 0;
     if (!watch && hasTried && !schedule.isWithdrawn) {
-      const watch = new ServiceWatch(this.#host, schedule, services);
+      const watch = new ServiceWatch(this.#host, schedule, services, this.#actions.get(name));
+      this.#actions.delete(name);
       this.#passed.set(name, { digest, watch });
     }
     return { phase: "finished", failures };
@@ -253,14 +270,16 @@ export class Reporter {
     const check = [...this.#runs.of(name).repairs.keys()].at(-1);
     if (state !== "failed" || check === undefined || isWithdrawn) return [];
     const summary = "the member stays drained";
-    return [{ schedule: name, check, reason: `${summary}: ${failure}`, summary }];
+    // The old version would not return a mended member to service either.
+    const isNew = this.#inspector.listMended(name).length > 0;
+    return [{ schedule: name, check, reason: `${summary}: ${failure}`, summary, isNew }];
   }
 
   /** Says why a drained member has not finished. */
   #describeDrain({ name, definition }: Schedule, open: readonly NewFailure[]): string | undefined {
-    const { checks, guard } = definition;
+    const { guard } = definition;
     if (guard === undefined || !isUnderWay(this.#host.schedules.findDrain(name))) return undefined;
-    if (open.some((failure) => hasHadItsTime(failure, checks))) return undefined;
+    if (open.some(hasHadItsTime)) return undefined;
     const [failure] = open;
     const why = failure
       ? `while check ${failure.check} fails: ${failure.reason}`
@@ -277,12 +296,7 @@ function mayLoadChange(check: Check): boolean {
 }
 
 /** Whether a failing check of a drained member counts at once. Otherwise it has `-healthy-timeout` to pass. */
-function hasHadItsTime(
-  { check, isNew, isFlaky }: NewFailure,
-  checks: readonly Check[],
-): boolean {
-  if (isFlaky) return false;
+function hasHadItsTime({ isOfOwnService, isNew, isFlaky }: NewFailure): boolean {
   // A service has had its time to start.
-  const services = checks.filter(wantsRunningService).map(({ name }) => name);
-  return !isNew && findWaiting(checks, services).has(check);
+  return !!isOfOwnService && !isNew && !isFlaky;
 }

@@ -13,6 +13,7 @@ import type { CrashLog } from "../../run/change/service_log.ts";
 import type { Schedule } from "../../schedules/catalog.ts";
 import { explainCrash } from "../cause.ts";
 import type { NewFailure } from "../report.ts";
+import type { ActionWatch } from "./action_watch.ts";
 import type { DeploymentHost } from "./host.ts";
 
 /** The watch over the services of one version of a schedule, from the end of its first run on. */
@@ -22,6 +23,7 @@ export class ServiceWatch {
   readonly #sinceMs: number;
   readonly #services: readonly Check[];
   readonly #watched: ReadonlySet<string>;
+  readonly #actions: ActionWatch | undefined;
   /** By check: systemd's id of the start that must last. Absent while another change may restart it. */
   #starts: Promise<Map<string, string>> | undefined;
   /** The journal of the first service that has crashed. */
@@ -31,7 +33,12 @@ export class ServiceWatch {
   readonly relapses: Map<string, string> = new Map();
 
   /** `services` are the checks of the schedule whose services were started. */
-  constructor(host: DeploymentHost, schedule: Schedule, services: readonly Check[]) {
+  constructor(
+    host: DeploymentHost,
+    schedule: Schedule,
+    services: readonly Check[],
+    actions: ActionWatch | undefined,
+  ) {
     const { checks } = schedule.definition;
     const names = services.map(({ name }) => name);
     this.#host = host;
@@ -41,6 +48,8 @@ export class ServiceWatch {
     const dependents = findWaiting(checks, names, { inGroups: false }).keys();
     this.#watched = new Set([...names, ...dependents]);
     this.#starts = this.#readStarts();
+    this.#actions = actions;
+    actions?.noteEnd();
   }
 
   /** To be called for each repair on this member; with `found` if it belongs to the watched schedule. */
@@ -53,6 +62,17 @@ export class ServiceWatch {
 
   /** Notes the services that have started again without a repair. */
   async poll(): Promise<void> {
+    await Promise.all([this.#pollServices(), this.#pollActions()]);
+  }
+
+  async #pollActions(): Promise<void> {
+    const unit = await this.#actions?.findCrashed();
+    if (unit === undefined) return;
+    const reason = `its action has restarted ${unit}, which has crashed since`;
+    this.relapses.set(this.#actions!.check, `${reason}; see "journalctl -u ${unit}"`);
+  }
+
+  async #pollServices(): Promise<void> {
     const known = this.#starts;
     const reading = this.#readStarts();
     this.#starts ??= reading;

@@ -45,6 +45,27 @@ Deno.test("a fix that breaks a healthy member stays on the mended one, also when
   assertEquals(site.running(), "better better better");
 });
 
+Deno.test("the correction of a stopped fix has a canary, and the mended members keep their fix if it fails", async () => {
+  using site = await startOutage(3, ["one"]);
+  Object.assign(site.fails, {
+    n1: ["one", "worse", "picky"],
+    n2: ["one", "worse"],
+    n3: ["fix", "worse"],
+  });
+  await site.release("fix", 1);
+  const seen = new Set();
+  const { health } = site.programs;
+  site.programs.health = (member) => seen.add(site.running()) && health(member);
+  assertMatch(await site.release("worse", 1), /stays on n1, n2, where the one before it fails/);
+  assertEquals([...seen].sort(), ["fix fix one", "fix fix worse"]);
+  await site.release("picky", 1);
+  await site.world.pass(70_000);
+  assertMatch(site.running(), /^fix (fix|picky) one$/);
+  await site.run("status", 0);
+  await site.release("better", 0);
+  assertEquals(site.running(), "better better better");
+});
+
 Deno.test("without a client, a fix is taken only from the member that it breaks", async () => {
   using site = await startOutage(2, ["one"]);
   site.fails.n1 = ["one"];
@@ -58,13 +79,14 @@ Deno.test("without a client, a fix is taken only from the member that it breaks"
   assertEquals(site.running(), "better better");
 });
 
-Deno.test("a stopped fix is not rolled back unasked, and a version that loses it reaches no healthy member", async () => {
+Deno.test("a stopped fix is not rolled back unasked, and a bad correction begins on the member that it broke", async () => {
   using site = await startOutage(2, ["one"]);
   Object.assign(site.fails, { n1: ["one", "worse"], n2: ["fix", "worse"] });
   await site.release("fix", 1);
   assertMatch(await site.run("rollback app", 2), /or give -force/);
   assertEquals(site.running(), "fix one");
-  assertEquals(listStages(await site.release("worse", 1)), "n1");
+  assertEquals(listStages(await site.release("worse", 1)), "n2");
+  assertEquals(site.running(), "fix one");
 });
 
 Deno.test("a failure outside the file neither excuses a member, nor proves a fix", async () => {
@@ -114,6 +136,39 @@ Deno.test("each retry fails on the member that the first try has broken, and oth
   await deploy({ extra: managed("/srv/extra", "bad") }, 1);
   await deploy({ extra: managed("/srv/extra", "good") }, 0);
   assertEquals(site.versions("extra"), "good good");
+});
+
+Deno.test("a change deploys while a request through the balancer fails by chance", async () => {
+  using site = await startSite(2);
+  let [isOut, requests] = [false, 0];
+  site.programs.balanced = () => !isOut || requests++ % 4 === 0;
+  const roles = (key) => ({
+    db: { page: ask("balanced") },
+    app: app("one"),
+    keys: { key: managed("/srv/key", key) },
+  });
+  await site.install(roles("old"), { db: { every: "1h" } });
+  site.webs[0].break("health");
+  isOut = true;
+  await (await site.deploy(roles("revoked"))).end(0);
+  assertEquals(site.versions("key"), "revoked revoked");
+});
+
+Deno.test("a repair that keeps failing fails only a deploy that has nothing else to do", async () => {
+  using site = await startSite(2);
+  let isDown = false;
+  site.programs.runs = site.programs.start = () => !isDown;
+  const roles = (key) => ({
+    app: { runs: ask("runs", { action: "start", recheck: "1s" }) },
+    keys: { key: managed("/srv/key", key) },
+  });
+  await site.install(roles("old"));
+  isDown = true;
+  const text = await (await site.deploy(roles("revoked"))).end(0);
+  assertMatch(text, /schedule app does not pass on n1, n2; .*: runs/);
+  assertNotMatch(text, /repaired/);
+  assertEquals(site.versions("key"), "revoked revoked");
+  await (await site.deploy(roles("revoked"))).end(1);
 });
 
 /** The page works only if the release names the column. Requests to the balancer reach each server in turn. */

@@ -11,6 +11,7 @@ const FAILURES = [{
   isNew: false,
   isFlaky: true,
   isLasting: true,
+  isOfOwnService: true,
 }];
 const REMARKS = [{ check: "conf", reason: "the disk is full" }];
 
@@ -49,6 +50,7 @@ export const DEPLOYMENT_SAMPLES: {
       judgesAll: false,
       continues: ["d0"],
       turn: 0,
+      hasOutage: true,
       open: [{
         schedule: "app",
         check: "answers",

@@ -27,12 +27,7 @@ import { pause } from "../../../runtime/on_abort.ts";
 import { checkIgnored } from "./new_record.ts";
 import { awaitOtherClients, endUnfinished } from "./other_deployments.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
-import {
-  EndedElsewhere,
-  Overtaken,
-  readOpenDeployments,
-  writeDeployment,
-} from "./session.ts";
+import { EndedElsewhere, Overtaken, readOpenDeployments, writeDeployment } from "./session.ts";
 import { summarizeCommit } from "../../../deployments/commit_end.ts";
 import { DeploymentCollision, DeployTransaction } from "./transaction.ts";
 import { agreeOnPlan } from "./approval.ts";

@@ -15,6 +15,7 @@ import { plural } from "../../../status/text/counts.ts";
 import { paint, type TextOptions } from "../../../status/text/table.ts";
 import { describeState, linesText, listNames } from "./plan_output.ts";
 import type { SchedulePreview } from "./preview.ts";
+import { isChange } from "./steps.ts";
 import { RedrawnLines } from "../../redrawn_lines.ts";
 import type { CommandContext } from "../context.ts";
 import { findProgress, type MemberAnswer } from "../../../deployments/report.ts";
@@ -40,11 +41,21 @@ export function describeResult(
     const why = state ? describeState(schedule, state) : `all its members are ${absent}`;
     return `schedule ${schedule} was not sent, since no canary can test it: ${why}; -force stores it untested`;
   }
-  const members = plural(reached.length, "member");
-  if (version === undefined) return `schedule ${schedule} repaired on ${members}`;
+  if (version === undefined) return undefined;
   return runsAtOnce(draft) && reached.length > 0
-    ? `schedule ${schedule} deployed to ${members}, version ${version}`
+    ? `schedule ${schedule} deployed to ${plural(reached.length, "member")}, version ${version}`
     : `schedule ${schedule} stored, version ${version}`;
+}
+
+/** The line for an unchanged schedule that has repaired some members, according to the `final` plan. */
+export function describeRepairs(
+  { schedule, version, reached }: DeployedScheduleRecord,
+  final: SchedulePreview,
+): string | undefined {
+  const drifted = new Set(final.steps.filter(isChange).map(({ node }) => node));
+  const { length } = reached.filter((node) => !drifted.has(node));
+  if (version !== undefined || length === 0) return undefined;
+  return `schedule ${schedule} repaired on ${plural(length, "member")}`;
 }
 
 /** Says what a deployment does with the targeted members that are too old. */

@@ -149,20 +149,22 @@ function applyVerdict(deployment: Deployment, { name, versions }: Stored): Defin
   return findStep(deployment, name)!.to === undefined ? {} : withStageAsPresent(versions);
 }
 
-/** Waits until the members of a withdrawn stage have rolled back. */
+/** Waits until the members of a withdrawn stage have rolled back. `returning` go back to a kept fix. */
 export async function awaitRollback(
   session: DeploymentSession,
   { name: schedule, versions: { present, stage } }: Pick<Stored, "name" | "versions">,
+  returning?: { readonly nodes: readonly string[]; readonly entry: string | undefined },
 ): Promise<Recovery> {
   const { context } = session;
   session.announce(`rolling back schedule ${schedule}`);
   const parts = assignPart(stage!.nodes, "stage");
   const order = { parts, query: { schedule }, definition: present ?? stage!.definition };
-  const members = await awaitEach(
-    session,
-    order,
-    (member) => describeRollbackWait(findProgress(member, schedule)!, present),
-  );
+  const members = await awaitEach(session, order, (member) => {
+    const progress = findProgress(member, schedule)!;
+    const hasReturned = returning?.nodes.includes(member.node) &&
+      progress.entry === returning.entry;
+    return describeRollbackWait(hasReturned ? { ...progress, isStaged: false } : progress, present);
+  });
   for (const verb of ["restored", "removed"] as const) {
     const all = members.flatMap((each) => findProgress(each, schedule)?.rollback?.[verb] ?? []);
     const paths = [...new Set(all)];

@@ -7,6 +7,7 @@
  * @module
  */
 import { nameCheck, type OpenFailure, spansStep } from "../../../deployments/open_failure.ts";
+import { findSecretSpan } from "../../../deployments/judge/open_failures.ts";
 import { mayMend } from "../../../deployments/record.ts";
 import { findProgress, type OldFailure } from "../../../deployments/report.ts";
 import { findWaiting } from "../../../model/change_groups.ts";
@@ -31,6 +32,8 @@ export interface StepFacts {
   readonly preview: SchedulePreview;
   /** As `listHitMembers` returns them. */
   readonly hit: readonly string[];
+  /** The members that an earlier version has mended. Their baselines are from before it. */
+  readonly keepers: readonly string[];
 }
 
 /** The members of one step. Checks are named `SCHEDULE/CHECK`, since any schedule may show a failure. */
@@ -73,8 +76,15 @@ export class FailingMembers {
     return this.#readCondition(node) !== "healthy";
   }
 
+  /** Whether a member has nothing to lose by a step that breaks it. A new secret can still be rolled back. */
+  isPastHarm(node: string): boolean {
+    const { session: { deployment }, index, hit } = this.#facts;
+    const isLockedOut = findSecretSpan(deployment, index) !== undefined && !hit.includes(node);
+    return this.#isDamaged(node) && !isLockedOut;
+  }
+
   /** Whether an earlier step, or an earlier try, has broken a member. */
-  isDamaged(node: string): boolean {
+  #isDamaged(node: string): boolean {
     const { index, hit } = this.#facts;
     return this.#listOpen(node).some(({ since }) => since < index || hit.includes(node));
   }
@@ -134,7 +144,7 @@ export class FailingMembers {
     const { drain } = this.#statuses.get(node) ?? {};
     const failures = this.#listOld(node);
     if (drain?.schedule === name) return "drained";
-    if (this.isDamaged(node)) return "damaged";
+    if (this.#isDamaged(node)) return "damaged";
     // The failures of a member that has missed the baseline may be those of an earlier step.
     if (!this.#changing.has(node) || !this.#facts.judge.baselines.has(node)) return "healthy";
     const health = guard?.schedule.split(",") ?? [];
@@ -165,6 +175,7 @@ export class FailingMembers {
   }
 
   #listOld(node: string): readonly OldFailure[] {
+    if (this.#facts.keepers.includes(node)) return [];
     const reported = this.#facts.judge.baselines.get(node)?.oldFailures;
     const { runs = [] } = this.#statuses.get(node) ?? {};
     return reported ??

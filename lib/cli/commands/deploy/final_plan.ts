@@ -45,20 +45,25 @@ export function hasFilesToPurge({ draft, steps, state }: SchedulePreview): boole
   return !state && steps.some((step) => isChange(step) && names?.includes(step.check));
 }
 
-/** The record of a deployed schedule, with what the final plan has found. Prints what still differs. */
+/**
+ * The record of a deployed schedule, with what the final plan has found. Prints what still differs, except for the
+ * `excused` steps, whose checks are listed as not passing.
+ */
 export function withFinalPlan(
   { record, preview: before }: {
     readonly record: DeployedScheduleRecord;
     readonly preview: SchedulePreview;
   },
   after: SchedulePreview,
+  excused: SchedulePreview["steps"] = [],
 ): DeployedScheduleRecord {
   const { plan: { context, name }, draft, steps, unreached, silenced, state } = after;
   const leftovers = listRollbackLeftovers(after);
   // If a service's file still differs, its member has undone the change, which -ignore cannot excuse.
   const subscribed = new Set(draft?.checks.filter((it) => it.isFollowed).map((it) => it.name));
+  const old = new Set(excused.map(nameStep));
   const open = steps.filter((step) =>
-    !state && (isChange(step) || step.kind === "impossible") &&
+    !state && (isChange(step) || step.kind === "impossible") && !old.has(nameStep(step)) &&
     (!isIgnored(context.settings, name, step.check) || subscribed.has(step.check))
   );
   // A member that was left out, or has joined meanwhile, gets the version by itself.
@@ -87,6 +92,10 @@ export function withFinalPlan(
     ...leftovers.length > 0 && { not_rolled_back: leftovers },
     ...failures.length > 0 && { result: "failed" },
   };
+}
+
+function nameStep({ node, check }: SchedulePreview["steps"][number]): string {
+  return `${node}/${check}`;
 }
 
 /** The checks that the judge has excused, and those that could not run because of them. */

@@ -27,6 +27,7 @@ import { pause, within } from "../../../runtime/on_abort.ts";
 import type { ChecksByMember } from "./canary.ts";
 import { DeployNotices } from "./notices.ts";
 import { findSecretSpan } from "../../../deployments/judge/open_failures.ts";
+import { hasPartialOutage } from "../../../deployments/judge/outage.ts";
 import { type OpenFailure, spansStep } from "../../../deployments/open_failure.ts";
 import { isStopped } from "../../../deployments/record.ts";
 
@@ -155,7 +156,7 @@ export class DeploymentJudge {
     for (const { node, report } of prepared) {
       if (report) this.baselines.set(node, report);
     }
-    if (isFirst) await this.#dropObservers(members.filter(({ lost }) => lost));
+    if (isFirst) await this.#recordStart(members);
     return new Map(
       prepared.flatMap((member) => {
         const { node, lost, report: { storeError } = {} } = member;
@@ -247,14 +248,16 @@ export class DeploymentJudge {
     return this.#session.deployment.open ?? [];
   }
 
-  /** A member that is down from the start has no baseline, so nothing waits for it. */
-  async #dropObservers(lost: readonly Participant[]): Promise<void> {
-    const names = new Set(lost.map(({ node }) => node));
-    if (names.isDisjointFrom(this.#observers)) return;
-    const observers = this.#session.deployment.observers.map(({ schedule, nodes }) => (
-      { schedule, nodes: nodes.filter((node) => !names.has(node)) }
+  /** Records what the first baselines have shown. A member that is down has none, so nothing waits for it. */
+  async #recordStart(members: readonly Participant[]): Promise<void> {
+    const { deployment } = this.#session;
+    const lost = new Set(members.filter((each) => each.lost).map(({ node }) => node));
+    const hasOutage = hasPartialOutage(deployment, members);
+    if (!hasOutage && lost.isDisjointFrom(this.#observers)) return;
+    const observers = deployment.observers.map(({ schedule, nodes }) => (
+      { schedule, nodes: nodes.filter((node) => !lost.has(node)) }
     ));
-    await this.#session.write({ observers });
+    await this.#session.write({ observers, hasOutage });
   }
 
   get #observers(): Map<string, Participant["part"]> {

@@ -6,6 +6,7 @@ import type { LaterStep } from "../../../deployments/judge/situation.ts";
 import { isIrreversible } from "../../../deployments/undo/scope.ts";
 import type { Check } from "../../../model/check.ts";
 import { hashCheck } from "../../../schedules/repair_log.ts";
+import { listDefinitions } from "../../../schedules/versions.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { isChange } from "./steps.ts";
 
@@ -14,7 +15,7 @@ export function describeLaterStep(
   index: number,
   { plan: { versions, next, leaving = [] }, steps, targeted }: SchedulePreview,
 ): LaterStep {
-  const old = [versions.present, versions.stage?.definition].flatMap((it) => it?.checks ?? []);
+  const old = listDefinitions(versions).flatMap(({ checks }) => checks);
   const wanted = new Map(next.present?.checks.map((check) => [check.name, check]));
   const repairs = steps.filter((step) => isChange(step) || step.kind === "unknown");
   const repairing = [...new Set(repairs.flatMap(({ check }) => wanted.get(check) ?? []))];

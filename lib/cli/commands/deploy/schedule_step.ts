@@ -6,10 +6,11 @@
 import type { MemberReceipt } from "../../../api/message_parts.ts";
 import { findProgress } from "../../../deployments/report.ts";
 import { resolveAmount } from "../../../model/amount.ts";
-import { diffDefinitions } from "../../../schedules/difference.ts";
 import { runsAtOnce } from "../../../schedules/timing.ts";
 import {
+  type AssignedVersion,
   type DefinitionVersions,
+  selectAssigned,
   type StagedVersion,
   withoutStage,
 } from "../../../schedules/versions.ts";
@@ -52,6 +53,8 @@ import type { DeployFailure } from "../../../deployments/judge/situation.ts";
 import { chooseWatchMs, listJudged } from "./stage_watch.ts";
 import { listHitMembers } from "../../../deployments/failed_tries.ts";
 import { type Deployment, isWithdrawnFrom } from "../../../deployments/record.ts";
+import { listKeptFixes, listResumed, withKeptFixes } from "./adopted_stage.ts";
+import { fitsStage } from "./untested_steps.ts";
 import { StepWatch } from "./step_watch.ts";
 
 /** A deployment in progress. */
@@ -89,10 +92,14 @@ export class ScheduleStep {
   #watch: StepWatch | undefined;
   /** Whether no healthy member has been watched to the end yet. */
   #needsCanary = true;
-  /** The members of an adopted stage that fail with the version before it. */
-  #mendedEarlier: readonly string[] = [];
+  /** The members of the first stage, if they have this very version from an interrupted command. */
+  #resumed: readonly string[] = [];
+  /** As `listKeptFixes` returns them. */
+  #fixes: readonly AssignedVersion[] = [];
 
   readonly plan: Plan;
+  /** What an unchanged schedule had to repair before the deployment. */
+  readonly drift: SchedulePreview["steps"];
   /** The newest plan of what the step does to the members. */
   preview: SchedulePreview;
   /** `staged`: its entry has a stage of the deployment. `stored`: its final entry is written. */
@@ -111,6 +118,7 @@ export class ScheduleStep {
     this.#current = preview.plan.current;
     this.plan = preview.steps.some(isChange) ? withStagedMark(preview.plan) : preview.plan;
     this.preview = preview;
+    this.drift = hasNewDefinition(this.plan) ? [] : preview.steps;
   }
 
   /** What it has done so far. A stage is followed by one more version, which ends it. */
@@ -159,12 +167,9 @@ export class ScheduleStep {
     return this.#postponed.size > 0;
   }
 
-  /** The members that have this very version from an interrupted command, or must not lose its fix. */
-  get #resumed(): readonly string[] {
-    const { stage } = this.plan.versions;
-    if (stage === undefined || !this.#isNew) return [];
-    const isSame = diffDefinitions(stage.definition, this.#definition).length === 0;
-    return isSame ? stage.nodes : this.#mendedEarlier;
+  /** The members that have an earlier fix, to which they return if this version is withdrawn. */
+  get keepers(): string[] {
+    return this.#fixes.flatMap(({ nodes }) => nodes);
   }
 
   /** Takes over the stage that an interrupted command has left, so that an abort withdraws it too. */
@@ -172,8 +177,10 @@ export class ScheduleStep {
     const { name, versions: { stage } } = this.plan;
     if (stage === undefined || !this.#isNew) return;
     const earlier = running.history.find(({ id }) => id === stage.deployment);
-    const nodes = stage.nodes.filter((node) => !earlier || !isWithdrawnFrom(earlier, name, node));
-    await this.#writeStage(running, { ...stage, nodes });
+    const isStaged = (node: string) => !earlier || !isWithdrawnFrom(earlier, name, node);
+    const kept = stage.kept && selectAssigned(stage.kept, isStaged);
+    await this.#writeStage(running, { ...stage, nodes: stage.nodes.filter(isStaged), kept });
+    this.#resumed = listResumed(stage, this.#definition);
     const { changed, inherited } = running.judge;
     // This version may be why one of its members is down. A corrected version must not wait for that member.
     const suspects = new Set(this.#resumed).intersection(new Set(this.preview.targeted));
@@ -186,6 +193,24 @@ export class ScheduleStep {
     inherited.set(name, failures);
     const checks = new Set(failures.values().flatMap((names) => names));
     if (checks.size > 0) await running.session.noteOldFailures(this.#index, [...checks]);
+  }
+
+  /** Finds the members of an adopted stage that keep its fix. To be called once they have their baselines. */
+  keepFixes({ judge }: RunningDeployment): void {
+    const { context, name, versions: { stage } } = this.plan;
+    if (stage === undefined || !this.#isNew) return;
+    const definition = this.#definition;
+    const fixes = listKeptFixes(stage, definition, judge.listMended(this.#index, stage.nodes));
+    const nodes = fixes.flatMap((each) => each.nodes);
+    const largest = { definition, nodes: this.preview.targeted, kept: fixes };
+    if (nodes.length === 0) return;
+    if (fitsStage(this.plan, largest)) return void (this.#fixes = fixes);
+    this.#resumed = [...this.#resumed, ...nodes];
+    const names = listNames(nodes, context);
+    warn(
+      context,
+      `schedule ${name} is too large for three versions: ${names} get this one together`,
+    );
   }
 
   /** Runs the stages, or those that were postponed. Resolves with whether a member has passed. */
@@ -204,13 +229,13 @@ export class ScheduleStep {
       if (this.#isNew) warnOfForeignVersion(plan, this.#signer);
       // The file has the version from before an interrupted roll-out, whose members must first return to it.
       else if (stage && this.state === "unsent") await this.store();
-      this.#mendedEarlier = running.judge.listMended(this.#index, stage?.nodes ?? []);
       this.#staged = new Set(this.#resumed);
       this.#passedStage = 0;
       this.#needsCanary = true;
-      const [index, preview] = [this.#index, this.preview];
+      const index = this.#index;
+      const { preview, keepers } = this;
       const hit = listHitMembers(running.history, running.session.deployment.steps[index]!);
-      this.#failing = await FailingMembers.read({ ...running, index, preview, hit });
+      this.#failing = await FailingMembers.read({ ...running, index, preview, hit, keepers });
       this.#watch = new StepWatch(running, plan, this.#failing);
       const hasBroken = order.some((node) => this.#failing!.isBroken(node));
       this.replacesFailure = this.#isNew && (preview.isHalted || hasBroken);
@@ -261,7 +286,8 @@ export class ScheduleStep {
 
   /** Stages the version for no further member, so that the record's commit gives it to all. */
   async stageForCommit(running: RunningDeployment): Promise<void> {
-    await this.#writeStage(running, { definition: this.plan.next.present!, nodes: this.#resumed });
+    const version = { definition: this.plan.next.present!, nodes: this.#resumed };
+    await this.#writeStage(running, withKeptFixes(version, this.#fixes));
     // A pause stops only a step that members must run.
     running.judge.entries.delete(this.plan.name);
   }
@@ -279,6 +305,7 @@ export class ScheduleStep {
     const change = await writePlan(plan, this.#signer);
     if (!receipts) this.#current = (await readStored(plan.context, plan.name)).current;
     this.state = "stored";
+    this.#resumed = [];
     if (this.hasWritten) await awaitCopies(plan, change);
     this.#failIfRefused(change.receipts ?? []);
   }
@@ -381,7 +408,8 @@ export class ScheduleStep {
       for (const node of [...nodes, ...isLast ? leaving.map(({ name }) => name) : []]) {
         this.#staged.add(node);
       }
-      await this.#writeStage(running, { definition: this.#definition, nodes: [...this.#staged] });
+      const version = { definition: this.#definition, nodes: [...this.#staged] };
+      await this.#writeStage(running, withKeptFixes(version, this.#fixes));
       return undefined;
     }
     running.judge.entries.set(schedule, this.#current.entry!.hash);
@@ -412,7 +440,7 @@ export class ScheduleStep {
         this.#tooOld.add(node);
         this.#leaveOut(node, describeAbsence({ excuse: "unsupported", isUp: true }));
       } else if (
-        (this.#isDeferred && !this.#failing!.isDamaged(node)) ||
+        (this.#isDeferred && !this.#failing!.isPastHarm(node)) ||
         steps.slice(0, this.#index).some((step) => step.#postponed.has(node))
       ) {
         this.#postponed.add(node);

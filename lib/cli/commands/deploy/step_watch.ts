@@ -56,7 +56,7 @@ export class StepWatch {
 
   /** Makes up for what is left of a watch. Resolves with false if none of its members could be judged to the end. */
   async finish(now: Omit<JudgedStage, "nodes">): Promise<boolean> {
-    if (this.#open === undefined) return true;
+    if (this.#open === undefined || this.#listAwaitingFix(now).length > 0) return true;
     const { nodes, endMs } = this.#open;
     this.#open = undefined;
     const seconds = Math.ceil((endMs - this.#plan.context.clock.nowMs()) / 1_000);
@@ -80,10 +80,7 @@ export class StepWatch {
     if (hurry !== undefined) this.#open = { nodes: stage.nodes, endMs };
     this.#owedMs = hurry === "proven fix" || hurry === "not mended" ? watchMs : 0;
     if (hurry === "proven fix") {
-      const names = listNames(
-        order.waiting.filter((it) => this.#failing.hasProvenFix(it)),
-        context,
-      );
+      const names = listNames(this.#listAwaitingFix(stage), context);
       this.#running.session.announce(
         `  the fix works; going on at once, because the failure lasts on ${names}`,
       );
@@ -91,14 +88,19 @@ export class StepWatch {
     return passed;
   }
 
+  #listAwaitingFix({ pending = [] }: Pick<JudgedStage, "pending">): string[] {
+    return pending.filter((node) => this.#failing.hasProvenFix(node));
+  }
+
   /** The reason to go on without a watch, if there is one. */
   #findHurry(
-    { step, ends, nodes }: JudgedStage,
+    stage: JudgedStage,
     { waiting }: WatchOrder,
     { unmended, deferred }: PassedStage,
   ): "proven fix" | "not mended" | "later step" | undefined {
+    const { step, ends, nodes } = stage;
     const isFutile = nodes.every((node) => unmended.some((failure) => failure.node === node));
-    if (waiting.some((node) => this.#failing.hasProvenFix(node))) return "proven fix";
+    if (this.#listAwaitingFix(stage).length > 0) return "proven fix";
     if (isFutile && waiting.length > 0) return "not mended";
     if (deferred.length > 0) return "later step";
     if (ends === "step" && this.#running.judge.findAwaitedStep(step) > step) return "later step";

@@ -21,7 +21,7 @@ import type { ContextWith } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { selectMembers } from "../secrets/secret_plan.ts";
 import { printNextRuns } from "../schedules/schedule_add.ts";
-import { describeResult, printFailures, printProgress } from "./deploy_output.ts";
+import { describeRepairs, describeResult, printFailures, printProgress } from "./deploy_output.ts";
 import { awaitFinalRun } from "./ending.ts";
 import { type FileComparison, previewAgain } from "./file_comparison.ts";
 import { findResult, hasFilesToPurge, makeFinalPlan, withFinalPlan } from "./final_plan.ts";
@@ -46,7 +46,7 @@ import { toFailureRecords } from "./verified_rollback.ts";
 import { describeLaterStep } from "./later_step.ts";
 import { stopTransaction } from "./stop.ts";
 import type { DeployFailure, LaterStep } from "../../../deployments/judge/situation.ts";
-import { isDeployed, isStopped } from "../../../deployments/record.ts";
+import { hasChanges, isDeployed, isStopped } from "../../../deployments/record.ts";
 import { resetFailures } from "./halts.ts";
 import { withUnmetGoals } from "./rollback_repeat.ts";
 import { canAwaitCommit, findFirstSuccessor } from "./untested_steps.ts";
@@ -121,6 +121,7 @@ export class DeployTransaction {
     try {
       await this.#takeOver(running);
       await running.judge.prepare([...changing]);
+      for (const step of steps) step.keepFixes(running);
       await secrets?.set();
       if (!await this.#runSteps(running)) {
         await this.#abort(running, { from: this.#turn, cause: "no member could test a schedule" });
@@ -338,7 +339,15 @@ export class DeployTransaction {
   }
 
   async #conclude(previews: readonly SchedulePreview[]): Promise<Result> {
-    const records = this.#steps.map((step, at) => withFinalPlan(step, previews[at]!));
+    // An outage that the deployment has neither caused nor touched does not fail its changes.
+    const excusesDrift = this.deployment !== undefined && hasChanges(this.deployment);
+    const records = this.#steps.map((step, at) =>
+      withFinalPlan(step, previews[at]!, excusesDrift ? step.drift : [])
+    );
+    for (const [at, record] of records.entries()) {
+      const line = describeRepairs(record, previews[at]!);
+      if (line !== undefined) printProgress(this.#context, line);
+    }
     this.#finalRecords = await withUnmetGoals(this.#context, this.#compared, { records, previews });
     return findResult(this.#finalRecords, this.#compared);
   }
@@ -358,7 +367,7 @@ export class DeployTransaction {
       const failing = new Set(error.failures.map(({ node }) => node));
       this.#noteUnmended(running.judge.unmended.filter(({ node }) => !failing.has(node)));
       const order = { ...error, cause: describeCause(error.failures) };
-      if (error.mended && await stopTransaction(running, order, error.mended)) return;
+      if (await stopTransaction({ ...running, turn: this.#turn }, order, error.mended)) return;
       return await this.#abort(running, order);
     }
     if (!(error instanceof EndedElsewhere || error instanceof Overtaken && !error.isPaused)) {

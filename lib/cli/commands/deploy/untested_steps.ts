@@ -8,7 +8,7 @@ import { supports } from "../../../base/features.ts";
 import { findManagedPath, isPurging } from "../../../checks/repairs/traits.ts";
 import { healthSchedules } from "../../../model/guard.ts";
 import { runsAtOnce } from "../../../schedules/timing.ts";
-import { encodeVersions } from "../../../schedules/versions.ts";
+import { encodeVersions, type StagedVersion } from "../../../schedules/versions.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 import type { Plan } from "../schedules/schedule_plan.ts";
 import { withStage } from "../schedules/schedule_rollout.ts";
@@ -62,11 +62,13 @@ function takesOver({ plan, draft, targeted }: SchedulePreview, other: SchedulePr
   return draft!.checks.some((check) => paths.has(findManagedPath(check)?.path ?? ""));
 }
 
-function fitsStage(plan: Plan): boolean {
+/** Whether a stage fits into the entry of its schedule; by default one without members. */
+export function fitsStage(
+  plan: Plan,
+  stage: StagedVersion = { definition: plan.next.present!, nodes: [] },
+): boolean {
   try {
-    encodeVersions(
-      withStage(plan, { definition: plan.next.present!, nodes: [], deployment: LONGEST_ID }),
-    );
+    encodeVersions(withStage(plan, { ...stage, deployment: LONGEST_ID }));
     return true;
   } catch (error) {
     if (error instanceof UsageError) return false;

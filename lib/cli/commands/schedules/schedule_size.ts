@@ -17,7 +17,11 @@ import { encodeChecks } from "../../../model/encoded_checks.ts";
 import type { Check } from "../../../model/check.ts";
 import { type Definition, SCHEDULE_MAX_BYTES } from "../../../schedules/definition.ts";
 import { isPacked, pack, PACKED_MAX_BYTES } from "../../../schedules/packing.ts";
-import { type DefinitionVersions, encodeVersions } from "../../../schedules/versions.ts";
+import {
+  type DefinitionVersions,
+  encodeVersions,
+  listDefinitions,
+} from "../../../schedules/versions.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 
 /**
@@ -52,7 +56,7 @@ export function listUnableToRead(
 ): string[] {
   // `encodeVersions` compresses if necessary, and raises if that is not enough.
   if (!isPacked(encodeVersions(versions))) return [];
-  const definitions = [replaced, versions.present, versions.stage?.definition];
+  const definitions = [replaced, ...listDefinitions(versions)];
   const targets = definitions.flatMap((definition) => definition?.target ?? []);
   const mustRead = (member: MemberInfo) => targets.some((target) => isTargeted(member, target));
   return members.filter(isTooOld).filter(mustRead).map(({ name }) => name);

@@ -12,6 +12,7 @@ import { mistypedCondition, warn } from "../../safety_checks.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { requireKnownNames } from "../members/list_members.ts";
+import { listDefinitions } from "../../../schedules/versions.ts";
 import { readIfPossible, readSchedules, type Stored } from "../schedules/schedule_plan.ts";
 import { sendAhead } from "../send_ahead.ts";
 import {
@@ -108,8 +109,7 @@ async function planRemove(given: ContextOf<"secret">, name: string): Promise<Sec
   const defaulting: string[] = [];
   for (const schedule of stored.schedules) {
     const each = await readIfPossible(context, schedule.name, stored);
-    const { present, stage } = each.versions;
-    const checks = [...present?.checks ?? [], ...stage?.definition.checks ?? []];
+    const checks = listDefinitions(each.versions).flatMap((it) => it.checks);
     if (namesSecret(checks, name)) users.push(each);
     for (const check of checks) {
       if (hasDefaultFor([check], name)) defaulting.push(`${each.name}/${check.name}`);
