@@ -8,12 +8,8 @@ export const ALLOWANCES = {
   "struck during its change":
     "A good deploy fails on a member that lost its daemon in the middle of a repair, lost its power or its disk " +
     "space, or was away for two minutes after its change. The change may have caused that fault.",
-  "unlucky":
-    "A good deploy fails in a check through the balancer, which reaches a broken server that the change does not fix.",
-  "unrepaired":
-    "An unrelated change is deployed, but the exit code says that another schedule cannot repair its service.",
   "last server":
-    "A good deploy fails after two minutes rather than drain the only web server that serves.",
+    "A good deploy fails rather than drain the only web server that serves, or take the lease of a lost member.",
   "locked out": "A new password is rolled back, because it breaks a member that cannot be changed.",
   "renamed column":
     "The return to the old files fails, because a migration has renamed a column that they need.",

@@ -29,14 +29,6 @@ export function* checkGoodCommand(trace: Trace, command: Command): Generator<Vio
   if (code !== 2 && trace.round.outage?.stuck) return;
   // The end of the round shows whether there was really nothing to roll back.
   if (code === 2 && line.startsWith("rollback") && !isWanted) return;
-  if (isOnlyUnrepaired(trace, command)) {
-    return yield {
-      guarantee: 5,
-      rule: "a good command fails",
-      detail: line,
-      allowance: "unrepaired",
-    };
-  }
   const absent = listStruck(trace, command, [...MEMBER_FAULTS, "new member", "balancer lost"]);
   const allowance = code === 3 ? absent.length > 0 && "left out" : excuseCommand(trace, command);
   const detail = `${line}: exit code ${code}`;
@@ -46,14 +38,6 @@ export function* checkGoodCommand(trace: Trace, command: Command): Generator<Vio
     detail,
     allowance,
   };
-}
-
-/** Whether a command has deployed its changes, and the file also has a crashed release that it does not change. */
-function isOnlyUnrepaired(trace: Trace, { record }: Command): boolean {
-  if (trace.round.outage?.kind !== "crash" || isFix(trace) || !record) return false;
-  return record.plan.schedules.every(({ change }, index) =>
-    change === "unchanged" || record.schedules[index]!.result === "deployed"
-  );
 }
 
 function chooseGuarantee(trace: Trace, command: Command): Violation["guarantee"] {
@@ -83,7 +67,7 @@ function excuseCommand(trace: Trace, command: Command): Allowance | undefined {
 function excuseFailure(
   trace: Trace,
   command: Command,
-  { node, check }: StageFailureRecord,
+  { node, check, reason }: StageFailureRecord,
 ): Allowance | undefined {
   const { old, wanted, story } = trace;
   const strikes = listStrikes(trace, command, MEMBER_FAULTS);
@@ -95,15 +79,14 @@ function excuseFailure(
   if (old.db.key !== wanted.db.key && isFrozen && (isRemote || check === "answers")) {
     return "locked out";
   }
-  const unfixed = listBroken(trace).filter((it) =>
-    !isFix(trace) || strikes.some(({ node }) => node === it)
+  const others = strikes.filter((it) => it.node !== node);
+  // A member that is lost in the middle of a repair keeps its lease. The failure must name it.
+  const isHeldUp = others.some((it) =>
+    it.kind !== "silence" && it.isMidChange && reason.includes(`gcheck forget ${it.node}`)
   );
-  if (check === "balanced" && unfixed.length > 0) return "unlucky";
-  // If a member is lost with its lease, the failure must name that member.
-  const out = strikes.filter(({ kind, isMidChange }) => kind === "silence" || !isMidChange);
-  const isLast =
-    new Set(out.map((it) => it.node).filter((it) => it !== node)).size >= story.size - 1;
-  return story.drains && isLast ? "last server" : undefined;
+  const out = others.filter(({ kind, isMidChange }) => kind === "silence" || !isMidChange);
+  const isLast = story.drains && new Set(out.map((it) => it.node)).size >= story.size - 1;
+  return isHeldUp || isLast ? "last server" : undefined;
 }
 
 /** Whether a fault cannot be told from the effect of a bad change. */

@@ -27,6 +27,14 @@ export const GUARANTEE_STORIES: Record<string, Omit<Story, "seed" | "size">> = {
     hasPlainAction: true,
     rounds: [{ edits: [], flaw: "late proxy", watches: true }],
   },
+  "2: systemd hides the crashes of a service that an action has restarted": {
+    hasPlainAction: true,
+    restartsItself: true,
+    rounds: [{ edits: [], flaw: "late proxy", watches: true }],
+  },
+  "2: a new password hides what a rename breaks, also in a retry": {
+    rounds: [{ edits: ["rename", "password"], flaw: "no answer", retries: 1 }],
+  },
   "3: a release that its migration needs outlasts a bad proxy": {
     rounds: [{ edits: ["rename"], flaw: "bad proxy" }],
   },
@@ -44,6 +52,18 @@ export const GUARANTEE_STORIES: Record<string, Omit<Story, "seed" | "size">> = {
     limit: "max-failures",
     rounds: [RELEASE, { ...ROLLBACK, outage: { ...ONE_SICK, kind: "crash" } }],
   },
+  "4: an old failure keeps no mended member drained": {
+    drains: true,
+    failing: "app",
+    rounds: [{ ...RELEASE, outage: { ...ALL_SICK, kind: "crash", ageMs: 70_000 } }],
+  },
+  "4: only the balancer sees that a rollback needs its next step": {
+    balancer: "each",
+    rounds: [{ edits: ["release", "port"] }, {
+      ...ROLLBACK,
+      outage: { ...ALL_SICK, kind: "crash" },
+    }],
+  },
   "4: a client is rolled back before its backend": { rounds: [{ edits: ["interface"] }, ROLLBACK] },
   "5: a bad new file is deployed three times": {
     hasPlainAction: true,
@@ -54,6 +74,13 @@ export const GUARANTEE_STORIES: Record<string, Omit<Story, "seed" | "size">> = {
   },
   "5: a key is revoked while a service cannot start": {
     rounds: [{ edits: ["revocation"], outage: { ...ONE_SICK, kind: "crash" } }],
+  },
+  "6: a withdrawn rename names the next command": {
+    rounds: [{
+      edits: ["rename"],
+      disturbances: [{ kind: "client dies", at: "entry", skips: 4, afterMs: 207 }],
+      sequel: "rollback",
+    }],
   },
   "6: the client dies in its commit, and a member joins": {
     rounds: [{

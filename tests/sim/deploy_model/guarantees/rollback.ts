@@ -82,6 +82,9 @@ function* checkUnrecovered(trace: Trace, command: Command): Generator<Violation>
   for (const { node, check } of record!.schedules.flatMap((it) => it.rollback_failures ?? [])) {
     const isRemote = check === "balanced" || check === "backends";
     if (isRemote ? down.length > 0 : down.includes(node)) continue;
+    // A member that waits for a lease or for another server has not rolled back yet.
+    const { loaded } = findService(end!, node, "app") ?? {};
+    if (check === undefined && loaded && !includes(loaded, trace.old.app)) continue;
     const allowance = listStruck(trace, command, DISABLING).includes(node) && "not recovered" ||
       findApply(trace) && "mixed by apply";
     yield {

@@ -3,6 +3,7 @@
  * @module
  */
 import type { Violation } from "../checker.ts";
+import { hasEffect } from "../fleet.ts";
 import { findApply, isBad, isDisturbed, isHarmful, listUpdates, listVictims } from "../queries.ts";
 import { describeFact, type Trace } from "../trace.ts";
 
@@ -18,7 +19,17 @@ export function* checkSpread(trace: Trace): Generator<Violation> {
   if (isVisible && second?.atMs <= first!.end!.atMs) {
     yield { guarantee: 2, rule: "a bad version spreads", detail: describeFact(second) };
   }
+  if (!findApply(trace)) yield* checkMigration(trace);
   if (!isBad(trace) && !round.ignores && !findApply(trace)) yield* checkTransition(trace);
+}
+
+/** A change that cannot be rolled back reaches no second member until the first one serves with it. */
+function* checkMigration(trace: Trace): Generator<Violation> {
+  const [first, second] = listUpdates(trace, "schema")
+    .filter(({ files, node }) => hasEffect(files, "renames") && !isDisturbed(trace, node))
+    .filter(({ node }) => trace.before.serving.includes(node));
+  if (second === undefined || second.servingBefore.includes(first!.node)) return;
+  yield { guarantee: 2, rule: "a rename spreads before its release", detail: describeFact(second) };
 }
 
 /** A step that breaks its member until a later step reaches no healthy member while another one waits for that. */
