@@ -9,6 +9,11 @@ import {
 } from "@std/assert";
 import { MEMBER_SAMPLE, RUN_SAMPLE } from "../../tests/support/samples/fleet_samples.ts";
 import { type Codec, encodeMessage, tryDecode } from "../base/msgpack_codec.ts";
+import { checkNamed } from "../../tests/support/samples/batches.ts";
+import { definitionWith } from "../../tests/support/samples/schedules.ts";
+import { encodeContent, entryOf } from "../cluster/replication/entry.ts";
+import { DEFINITIONS, encodeDefinition } from "../schedules/definition.ts";
+import { encodeVersions } from "../schedules/versions.ts";
 import { CHECK_RESULT } from "../model/check.ts";
 import { wholeOutput } from "../model/excerpts.ts";
 import { decodeReport, encodeReport, REPORT } from "../model/report.ts";
@@ -101,6 +106,31 @@ Deno.test("no reply with a result has the content, the difference or the digest 
   const output = { text: "up 3 days", droppedBytes: 0 };
   const open = { type: "history", events: [{ result: { ...RESULTS[0][0], output } }] };
   assertStrictEquals(filter.apply(open), open);
+});
+
+Deno.test("no version in the entry of a schedule has a password", () => {
+  const check = { ...checkNamed("login"), action: "mysql --password=hunter2" };
+  const definition = definitionWith({ checks: [check] });
+  const assigned = { definition, nodes: ["a"] };
+  const value = encodeVersions({
+    present: definition,
+    previous: encodeDefinition(definition),
+    stage: { ...assigned, kept: [assigned] },
+  });
+  const content = {
+    collection: DEFINITIONS,
+    key: "db",
+    removals: 0,
+    counter: 1,
+    writer: "a",
+    value,
+  };
+  const { entry } = new ReplyFilter().apply({
+    type: "entry",
+    entry: entryOf(encodeContent(content)),
+  });
+  assertEquals(new TextDecoder().decode(value).match(/hunter2/g).length, 4);
+  assertNotMatch(new TextDecoder().decode(entry.content), /hunter2/);
 });
 
 Deno.test("the line of a journal that 0.9.0 has copied into the output of a repair is hidden", () => {

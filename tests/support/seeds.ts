@@ -27,11 +27,3 @@ export function sample<T>(inputs: readonly T[]): T[] {
   const length = scaleCount(inputs.length);
   return inputs.filter((_, index) => index * length % inputs.length < length);
 }
-
-/** The seeds of a model that every `.ci/run` plays: 1 to `count`, and those in its file. */
-export function fixedSeeds(model: "deploys", count: number): number[] {
-  const file = new URL(`../data/failed_seeds/${model}.txt`, import.meta.url);
-  const failed = Deno.readTextFileSync(file).match(/^\d+/gm) ?? [];
-  const first = Array.from({ length: count }, (_, index) => index + 1);
-  return [...new Set([...first, ...failed.map(Number)])];
-}

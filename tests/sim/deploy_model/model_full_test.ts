@@ -1,7 +1,7 @@
 /** The stories of seeds that once failed, written out before a change to the generator. */
 import { assertHolds } from "./main.ts";
 
-const FILE = new URL("../../data/failed_seeds/deploy_stories.jsonl", import.meta.url);
+const FILE = new URL("../../data/deploy_stories.jsonl", import.meta.url);
 
 for (const line of Deno.readTextFileSync(FILE).trim().split("\n")) {
   const story = JSON.parse(line);

@@ -4,7 +4,6 @@ import { STORED_STORIES } from "./stored_stories.ts";
 import { assertHolds } from "./main.ts";
 import { drawStory } from "./generator.ts";
 import type { Round } from "./story.ts";
-import { fixedSeeds } from "../../support/seeds.ts";
 
 const dies = (skips = 0) => [{ kind: "client dies", at: "restart", skips }] as const;
 
@@ -84,7 +83,7 @@ for (const [name, round] of Object.entries(ROUNDS)) {
 }
 
 Deno.test("generated stories hold", async (t) => {
-  for (const seed of fixedSeeds("deploys", 7)) {
+  for (let seed = 1; seed <= 7; seed++) {
     await t.step(`seed ${seed}`, () => assertHolds(drawStory(seed)));
   }
 });
