@@ -79,16 +79,21 @@ export function next(recorded: Deployment, situation: Situation): DeployDecision
   const running = deployment.open.filter((each) => spansStep(each, step));
   const deferred = (verdicts["awaits step"] ?? [])
     .filter((failure) => isInFile(failure) && selectOpen({ open: running }, failure).length > 0);
-  const isBetween = running.some(({ until }) => step < until) ||
-    found.some((failure) => selectOpen({ open: running }, failure).length > 0);
-  const warnings = reporting.flatMap((member) => listWarnings(member, situation));
+  const between = found.filter((failure) => selectOpen({ open: running }, failure).length > 0);
+  // Between two states, a warning is to be expected. The last inspection names those that stay.
+  const isSettled = (member: Participant) => {
+    if (ends === "deployment") return true;
+    if (running.some(({ until }) => step < until)) return false;
+    if (!hasVersion(member, schedule)) return between.length === 0;
+    return !between.some(({ node }) => node === member.node);
+  };
+  const warnings = reporting.filter(isSettled).flatMap((it) => listWarnings(it, situation));
   return {
     type: ends === "deployment" ? "commit" : "advance",
     untried: select("untried").map(({ node }) => node),
     unjudged: select("unjudged").map(describe),
     deferred: finishesFirst(deployment, step) ? [] : deferred.map(withoutMember),
-    // Between two states, a warning is to be expected. The last inspection names those that stay.
-    warnings: isBetween && ends !== "deployment" ? [] : warnings.map(withoutMember),
+    warnings: warnings.map(withoutMember),
     outside: certain.map(withoutMember),
     doubtful: doubtful.map(withoutMember),
     unmended: (verdicts.unmended ?? []).filter(isInFile).map(withoutMember),

@@ -16,7 +16,6 @@ import { describeStageFailure } from "../../status/stage_failure.ts";
 import { type Deployment, digestVersion, isIgnored } from "../record.ts";
 import {
   type DeploymentReport,
-  hasBrokenService,
   type NewFailure,
   type ReportQuery,
   type ScheduleProgress,
@@ -169,6 +168,8 @@ export class Reporter {
     const outcome: Outcome = schedule
       ? this.#readOutcome(schedule, services)
       : { phase: "absent", failures: [] };
+    // Beside a new failure, the end of an old one may be luck.
+    const isHarmed = this.#rounds.state.regressions.some(({ isNew }) => !isNew);
     const progress: ScheduleProgress = {
       schedule: name,
       entry: catalog.entry(name)?.hash,
@@ -180,7 +181,7 @@ export class Reporter {
       repairs: repaired.size,
       isRepairing: repairing.size > 0,
       hasRestarted: services.length > 0 || changed.some(mayLoadChange),
-      mended: hasBrokenService(this.#rounds.state, name) ? [] : this.#inspector.listMended(name),
+      mended: isHarmed ? [] : this.#inspector.listMended(name),
       isIrreversible: changed.some((it) =>
         isIrreversible(it, schedule?.versions.present?.checks ?? [])
       ),

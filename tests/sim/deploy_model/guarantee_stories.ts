@@ -72,8 +72,10 @@ export const GUARANTEE_STORIES: Record<string, Omit<Story, "seed" | "size">> = {
   "5: a migration is repeated, and then gets its release": {
     rounds: [{ edits: [], flaw: "rename alone", retries: 1 }, { edits: ["migration"] }],
   },
-  "5: a key is revoked while a service cannot start": {
-    rounds: [{ edits: ["revocation"], outage: { ...ONE_SICK, kind: "crash" } }],
+  "5: a key is revoked while a failed start keeps the lease, and halts the repairs": {
+    drains: true,
+    limit: "max-failures",
+    rounds: [{ edits: ["revocation"], outage: { ...ALL_SICK, kind: "crash" } }],
   },
   "6: a withdrawn rename names the next command": {
     rounds: [{

@@ -117,9 +117,13 @@ export function findResult(
   records: readonly DeployedScheduleRecord[],
   { secrets }: FileComparison,
 ): DeployRecord["result"] {
+  // Beside a change, the halt of an unchanged schedule is an old failure.
+  const hasChange = records.some(({ version }) => version !== undefined);
+  const isInEffect = ({ state, version }: DeployedScheduleRecord) =>
+    state === undefined || (state === "halted" && hasChange && version === undefined);
   const statuses = secrets?.listStatuses(records.flatMap((it) => it.left_out)) ?? [];
   const hasFailed = records.some(({ result }) => result === "failed");
   if (hasFailed || statuses.includes(EXIT_STATUS.failed)) return "failed";
-  const isWhole = records.every(({ left_out: leftOut, state }) => leftOut.length === 0 && !state);
+  const isWhole = records.every((each) => each.left_out.length === 0 && isInEffect(each));
   return isWhole && !statuses.includes(EXIT_STATUS.unanswered) ? "deployed" : "incomplete";
 }

@@ -44,7 +44,7 @@ import { FailingMembers } from "./failing_members.ts";
 import { listNames } from "./plan_output.ts";
 import { hasNewDefinition, withPlaceholders, withStagedMark } from "./planned_versions.ts";
 import type { SchedulePreview } from "./preview.ts";
-import { type DeploymentSession, Overtaken } from "./session.ts";
+import { type DeploymentSession, Overtaken, untilAnswered } from "./session.ts";
 import { isChange, isSilenced } from "./steps.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
 import { isTooOld } from "../../../base/features.ts";
@@ -52,7 +52,7 @@ import { describeAbsence } from "../../../deployments/absences.ts";
 import type { DeployFailure } from "../../../deployments/judge/situation.ts";
 import { chooseWatchMs, listJudged } from "./stage_watch.ts";
 import { listHitMembers } from "../../../deployments/failed_tries.ts";
-import { type Deployment, isWithdrawnFrom } from "../../../deployments/record.ts";
+import { type Deployment, hasChanges, isWithdrawnFrom } from "../../../deployments/record.ts";
 import { listKeptFixes, listResumed, withKeptFixes } from "./adopted_stage.ts";
 import { fitsStage } from "./untested_steps.ts";
 import { StepWatch } from "./step_watch.ts";
@@ -251,6 +251,7 @@ export class ScheduleStep {
       resumed: this.#resumed,
       passed: this.#passedStage,
       select: async (queue) => {
+        if (await this.#isStuckBeside(running)) return [];
         const able = await this.#selectAble(running, queue.filter((node) => due.has(node)));
         return failing.sort(able, { needsCanary: this.#needsCanary });
       },
@@ -447,6 +448,15 @@ export class ScheduleStep {
       } else if (missed) this.#leaveOut(node, `it must first get schedule ${missed.plan.name}`);
     }
     return queue.filter((node) => !this.#leftOut.has(node) && !this.#postponed.has(node));
+  }
+
+  /** Whether a failed repair of an unchanged schedule keeps the lease, for which the real changes must not wait. */
+  async #isStuckBeside({ session }: RunningDeployment): Promise<boolean> {
+    const { context, name } = this.plan;
+    const isBeside = !this.#isNew && hasChanges(session.deployment);
+    if (!isBeside || this.#passedStage === 0 || !this.#definition.guard) return false;
+    const { members } = await untilAnswered(context, () => apiOf(context).status());
+    return members.some(({ drain }) => drain?.schedule === name && !drain.isChanging);
   }
 
   #hasMissed(member: MemberInfo): boolean {

@@ -58,7 +58,10 @@ export async function rollBack(context: ContextOf<"schedule">, name: string): Pr
       receipts: ended.written.get(name)?.receipts ?? [],
     });
     const isIncomplete = ended.recoveries.values().some(({ failures }) => failures.length > 0);
-    if (isIncomplete) context.printError(`${ADVICE_IF_UNRECOVERED}\n`);
+    const advice = isIncomplete
+      ? ADVICE_IF_UNRECOVERED
+      : 'next: see what is missing with "gcheck status"';
+    if (isIncomplete || status !== EXIT_STATUS.ok) context.printError(`${advice}\n`);
     return status || (isIncomplete ? EXIT_STATUS.failed : EXIT_STATUS.ok);
   }
   const { present: definition } = plan.next;
