@@ -35,6 +35,9 @@ export const GUARANTEE_STORIES: Record<string, Omit<Story, "seed" | "size">> = {
   "2: a new password hides what a rename breaks, also in a retry": {
     rounds: [{ edits: ["rename", "password"], flaw: "no answer", retries: 1 }],
   },
+  "2: a rename stands between a failure and the step that may end it": {
+    rounds: [{ edits: ["rename"], flaw: "local database" }],
+  },
   "3: a release that its migration needs outlasts a bad proxy": {
     rounds: [{ edits: ["rename"], flaw: "bad proxy" }],
   },
@@ -47,6 +50,10 @@ export const GUARANTEE_STORIES: Record<string, Omit<Story, "seed" | "size">> = {
   "4: a fix does not begin on the last server": {
     drains: true,
     rounds: [{ ...RELEASE, outage: ONE_SICK }],
+  },
+  "4: a failure of all members does not hide the broken one": {
+    failing: "schema",
+    rounds: [{ edits: ["release", "rename"], outage: { ...ONE_SICK, nodes: ["n2"] } }],
   },
   "4: a bad release has halted the repairs": {
     limit: "max-failures",

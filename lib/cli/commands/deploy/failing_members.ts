@@ -7,7 +7,6 @@
  * @module
  */
 import { nameCheck, type OpenFailure, spansStep } from "../../../deployments/open_failure.ts";
-import { findSecretSpan } from "../../../deployments/judge/open_failures.ts";
 import { mayMend } from "../../../deployments/record.ts";
 import { findProgress, type OldFailure } from "../../../deployments/report.ts";
 import { findWaiting } from "../../../model/change_groups.ts";
@@ -16,6 +15,7 @@ import type { MemberStatus } from "../../../status/fleet_model.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { findOldFailures, orderMembers } from "./canary.ts";
 import type { DeploymentJudge, PassedStage } from "./judge.ts";
+import { describeLaterStep } from "./later_step.ts";
 import { OBSERVERS_MAX } from "./new_record.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { type DeploymentSession, untilAnswered } from "./session.ts";
@@ -76,11 +76,11 @@ export class FailingMembers {
     return this.#readCondition(node) !== "healthy";
   }
 
-  /** Whether a member has nothing to lose by a step that breaks it. A new secret can still be rolled back. */
+  /** Whether a member has nothing to lose by the step. A rollback may end its damage, but not that of a migration. */
   isPastHarm(node: string): boolean {
-    const { session: { deployment }, index, hit } = this.#facts;
-    const isLockedOut = findSecretSpan(deployment, index) !== undefined && !hit.includes(node);
-    return this.#isDamaged(node) && !isLockedOut;
+    const { index, preview, hit } = this.#facts;
+    if (!this.#isDamaged(node)) return false;
+    return hit.includes(node) || !describeLaterStep(index, preview).isIrreversible;
   }
 
   /** Whether an earlier step, or an earlier try, has broken a member. */
@@ -123,6 +123,8 @@ export class FailingMembers {
       Number(!judge.baselines.has(node)),
       Number(needsCanary && this.isBroken(node)),
       hit.includes(node) && this.#changing.has(node) ? hit.indexOf(node) : hit.length,
+      // A failure that all members share must not hide the one that is down.
+      this.isUrgent(node) ? -this.#listOld(node).filter((it) => this.#canMend(it)).length : 0,
       needsCanary && !isRollback ? 0 : -counts.get(node)!,
     ]]));
     const compare = (a: string, b: string) =>
