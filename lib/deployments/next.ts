@@ -110,6 +110,11 @@ function mayChangeVerdict(
 ): boolean {
   const { steps } = deployment;
   const { step, round, broken, later = [] } = situation;
+  const running = report?.unfinished?.round === round ? report?.unfinished?.schedules : undefined;
+  // The record must have all the damage, so that a retry knows it.
+  if (situation.ends === "rollback") {
+    return isUp && !!running?.some((it) => isJudged(deployment, it));
+  }
   const isFailing = counting.some((failure) => failure.node === node);
   // It may turn out to be mended.
   if (part === "stage" && report && broken?.has(node) && !isFailing) return true;
@@ -119,7 +124,6 @@ function mayChangeVerdict(
   if (!isUp) return false;
   // It may report a failure that a later step can end.
   if (listPossibleFixes(deployment, situation).some((it) => it.repaired.has(node))) return true;
-  const running = report?.unfinished?.round === round ? report.unfinished.schedules : undefined;
   return later.some(({ index }) => running?.includes(steps[index]!.schedule) ?? true);
 }
 

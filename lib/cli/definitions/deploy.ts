@@ -244,7 +244,7 @@ export const DEPLOY_COMMANDS = {
       "back. Members that are failing come first.",
     exitCodes: {
       0: "The older versions are deployed.",
-      1: "The rollback failed or was refused.",
+      1: "The rollback failed, or its plan was refused.",
       2: "The command line is invalid, or the version is gone or conflicts with another " +
         "schedule. Or the last deployment is rolled back already, or has changed only a " +
         "secret. Nothing was sent.",

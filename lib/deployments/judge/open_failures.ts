@@ -120,14 +120,18 @@ function findSpan(
 function listRemedies(
   { node, member, schedule, check }: ReportedFailure,
   fixes: readonly LaterStep[],
-  { steps }: Deployment,
-  { step: since, later = [], pending = [], members }: Situation,
+  deployment: Deployment,
+  situation: Situation,
 ): FailureSpan[] {
+  const { steps } = deployment;
+  const { step: since, later = [], pending = [], members } = situation;
   // What a member without the version sees, the members of the stage have caused.
   const isObserved = !hasVersion(member, steps[since]!.schedule);
   const stage = members.filter(({ part }) => part === "stage").map((each) => each.node);
   const suspects = isObserved ? [node, ...stage] : [node];
-  const spans = fixes.filter(({ repaired }) => suspects.some((each) => repaired.has(each)))
+  // If no rollback can end the failure, a repair on any member is worth a try.
+  const isLasting = isIrreversible(deployment, situation);
+  const spans = fixes.filter(({ repaired }) => isLasting || suspects.some((it) => repaired.has(it)))
     .map(({ index }) => ({ since, until: index }));
   const own = later.find(({ index }) => steps[index]!.schedule === schedule);
   if (!own?.repaired.has(node) && !own?.handled.has(check)) return spans;

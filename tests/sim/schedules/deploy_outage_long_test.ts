@@ -32,6 +32,13 @@ Deno.test("broken members get a fix first and at once, and the last healthy one 
   assertMatch(listStages(await site.release("fix", 0)), /^n[13] n[13] watching n2 watching$/);
 });
 
+Deno.test("a member that has failed since its last run is not the last healthy server", async () => {
+  using site = await startOutage(2, ["one"], { drain: "1s", every: "1h" });
+  Object.assign(site.fails, { n1: ["one"], n2: ["one"] });
+  assertNotMatch(await site.release("fix", 0), /last server/);
+  assertEquals(site.running(), "fix fix");
+});
+
 Deno.test("a fix that breaks a healthy member stays on the mended one, also when it is repeated", async () => {
   using site = await startOutage(3, ["one"]);
   Object.assign(site.fails, { n1: ["one"], n2: ["fix"], n3: ["fix"] });
@@ -197,6 +204,31 @@ Deno.test("a migration alone fails each time, and its release then mends the sit
   for (const _ of [1, 2]) await (await site.rename("name")).end(1);
   assertNotMatch(await (await site.rename("title")).end(0), /canary of app.*\n +watching/);
   assertEquals(site.versions(), "title title title");
+});
+
+Deno.test("a probe on the database's member waits for the release that a repeated migration needs", async () => {
+  using site = await startSite(2);
+  let column = "name";
+  Object.assign(site.programs, {
+    pages: () => site.webs.every((web) => site.read(web) === column),
+    // The probe fails before the slower checks of the servers have ended.
+    page: async (member) => await site.sleep(4_000) && site.read(member) === column,
+    migrated: (_, wanted) => [wanted, "title"].includes(column),
+    migrate: (_, wanted) => column = wanted,
+  });
+  const deploy = async (wanted, release, code) => {
+    const roles = {
+      db: { migrated: ask(`migrated ${wanted}`, { action: `migrate ${wanted}` }) },
+      app: { conf: managed("/srv/app", release), page: ask("page", { depends_on: "conf" }) },
+      probe: { pages: ask("pages") },
+    };
+    site.write(roles, { probe: { nodes: "n0" } });
+    await (await site.begin("deploy fleet.json -stage-delay 0s")).end(code);
+  };
+  await deploy("name", "name", 0);
+  await deploy("title", "name", 1);
+  await deploy("title", "title", 0);
+  assertEquals(site.versions(), "title title");
 });
 
 Deno.test("the release of a migration stays where it works, if it fails on another member", async () => {
