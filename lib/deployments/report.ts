@@ -248,14 +248,6 @@ export const ASK_REPORT: Method<ReportQuery, Pick<MemberAnswer, "report">> = {
   response: record<Pick<MemberAnswer, "report">>({ report: optional(REPORT) }),
 };
 
-/** Whether a service of a schedule has worked on a member, and no longer does. Such a member proves no fix. */
-export function hasBrokenService(
-  { regressions }: Pick<DeploymentReport, "regressions">,
-  schedule: string | undefined,
-): boolean {
-  return regressions.some((it) => it.schedule === schedule && it.isOfOwnService && !it.isNew);
-}
-
 /** A member's progress with a schedule, if it has reported that. */
 export function findProgress(
   { report }: Pick<MemberAnswer, "report">,

@@ -71,3 +71,10 @@ export function weigh(
 export function hasVersion(member: Participant, schedule: string | undefined): boolean {
   return findProgress(member, schedule)?.isStaged === true;
 }
+
+/** Whether a recovery on a member can be the work of a schedule: it has made a repair, and its services work. */
+export function mayProveFix(member: Participant, schedule: string | undefined): boolean {
+  if (!hasVersion(member, schedule) || findProgress(member, schedule)!.repairs === 0) return false;
+  const own = member.report!.regressions.filter((failure) => failure.schedule === schedule);
+  return !own.some(({ isOfOwnService, isNew }) => isOfOwnService && !isNew);
+}

@@ -4,8 +4,8 @@
  */
 import { selectOpen } from "../open_failure.ts";
 import { type Deployment, listRolledBack, mayMend } from "../record.ts";
-import { findProgress, hasBrokenService } from "../report.ts";
-import { hasVersion } from "./findings.ts";
+import { findProgress } from "../report.ts";
+import { hasVersion, mayProveFix } from "./findings.ts";
 import { hasRecovered } from "./open_failures.ts";
 import type { DeployFailure, MendedMembers, Participant, Situation } from "./situation.ts";
 
@@ -44,9 +44,8 @@ function isMended(
 ): boolean {
   const { steps, open = [] } = deployment;
   const { schedule } = steps[step]!;
-  if (!hasVersion(member, schedule) || hasBrokenService(member.report!, schedule)) return false;
-  const { repairs, mended = [] } = findProgress(member, schedule)!;
-  if (repairs === 0) return false;
+  if (!mayProveFix(member, schedule)) return false;
+  const { mended = [] } = findProgress(member, schedule)!;
   const lasting = open.filter((it) => it.isIrreversible && it.since < step && step <= it.until);
   if (mended.some((name) => mayMend(deployment, step, name.split("/")[0]!))) return true;
   if (lasting.some((it) => it.isFixProven && it.until === step)) return true;

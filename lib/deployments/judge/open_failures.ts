@@ -4,8 +4,8 @@
  */
 import { type FailureSpan, nameCheck, type OpenFailure, spansStep } from "../open_failure.ts";
 import { type Deployment, isJudged } from "../record.ts";
-import { findProgress, hasBrokenService } from "../report.ts";
-import { hasVersion, weigh } from "./findings.ts";
+import { findProgress } from "../report.ts";
+import { hasVersion, mayProveFix, weigh } from "./findings.ts";
 import type { LaterStep, Participant, ReportedFailure, Situation } from "./situation.ts";
 
 /** An open failure names this many members. */
@@ -43,9 +43,7 @@ export function trackOpenFailures(
     } else if (known) open[index] = { ...known, nodes };
   }
   const { schedule } = deployment.steps[step] ?? {};
-  const fixed = situation.members.filter((member) =>
-    hasVersion(member, schedule) && !hasBrokenService(member.report!, schedule)
-  );
+  const fixed = situation.members.filter((member) => mayProveFix(member, schedule));
   const running = open.filter((each) => spansStep(each, step));
   const ended = running.filter((each) => fixed.some((it) => hasRecovered(it, each, round)));
   // Several steps may have been worth a try. The first one after which nothing fails is the fix.
