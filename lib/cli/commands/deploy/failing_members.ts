@@ -100,6 +100,9 @@ export class FailingMembers {
     if (this.hasProvenFix(node)) return true;
     const condition = this.#readCondition(node);
     if (condition !== "failing") return condition !== "healthy";
+    // The fix may be a later step, which needs this one first.
+    const { mended } = this.#facts.judge;
+    if (this.#listOld(node).some((failure) => mended.has(nameCheck(failure)))) return true;
     return !this.#hasBegun ||
       !!this.#facts.session.deployment.isRollback;
   }

@@ -92,6 +92,8 @@ export class DeploymentJudge {
   readonly baselines: Map<string, DeploymentReport> = new Map();
   /** As in `Situation`. */
   readonly broken: Set<string> = new Set();
+  /** The old failures that any step has ended on some member, as `SCHEDULE/CHECK`. */
+  readonly mended: Set<string> = new Set();
   /** As in the last decision to go on. */
   unmended: readonly DeployFailure[] = [];
   /** By schedule: the hash that its entry must keep. */
@@ -309,6 +311,8 @@ export class DeploymentJudge {
       const { open, unmended } = passed;
       if (JSON.stringify(open) !== JSON.stringify(this.#open)) await this.#session.write({ open });
       this.unmended = unmended;
+      const progress = passed.members.flatMap(({ report }) => report?.schedules ?? []);
+      for (const check of progress.flatMap(({ mended = [] }) => mended)) this.mended.add(check);
       this.#last = { stage, round, atMs: clock.nowMs() };
       return { ...passed, absentMs: waitedMs + passed.absentMs };
     }
