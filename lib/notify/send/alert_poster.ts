@@ -97,6 +97,11 @@ export class AlertPoster {
   track({ compared, observation }: LogView): void {
     const before = this.#firing;
     this.#replace(listFiringSets(compared, { observation, before, cluster: this.#host.cluster }));
+    // A change that is over must not count towards the next one, whose repost would then not be left out.
+    for (const id of this.#waning) {
+      const each = this.#firing.get(id);
+      if (each === undefined || !isChanging(each)) this.#waning.delete(id);
+    }
     for (const [id, { set }] of this.#firing) {
       const old = before.get(id)?.set;
       if (old !== set && this.#ended.size > 0) this.#ended.delete(labelKey(set));
@@ -170,7 +175,8 @@ export class AlertPoster {
     // again, or if its incident is about to return to that severity.
     const ends = [...this.#ended].filter(([key, { set, wallMs }]) =>
       !(Date.parse(fires?.get(key)?.annotations.started_at ?? "") > wallMs) &&
-      !this.#waning.has(findSetId(alertKey(readSubject(set.labels)!), set))
+      !this.#waning.has(findSetId(alertKey(readSubject(set.labels)!), set)) &&
+      !hasReturned(set, present)
     );
     const failed = await this.#post(receiver, sets, ends.map(([, end]) => end), { level: "debug" });
     if (failed?.isRefused) this.#health.rejected(failed.failure, { alerts: sets.length });
@@ -312,6 +318,19 @@ export class AlertPoster {
     }
     return refused;
   }
+}
+
+/** Whether the status shows an ended alert again. A repost of its end could then arrive after its new start. */
+function hasReturned({ labels }: LabelSet, view: LogView | undefined): boolean {
+  const key = alertKey(readSubject(labels)!);
+  const { alert, groups = [] } = view?.compared.find((each) => each.key === key) ?? {};
+  const isSent = groups.some(({ record, incidents }) =>
+    !isOwed(record.delivery) && incidents.some(({ node }) => node === labels.node)
+  );
+  if (isSent) return false;
+  return alert?.incidents.some(({ node, severity }) =>
+    node === labels.node && severity === labels.severity
+  ) ?? false;
 }
 
 /** Whether a message may be about to end an alert. A repost could then arrive after the end and reopen it. */
