@@ -173,6 +173,8 @@ export class FailingMembers {
     if (!this.isUrgent(node)) return 5;
     const condition = this.#readCondition(node);
     if (condition === "drained") return 0;
+    // A member that an earlier step could not mend cannot show whether this one works.
+    if (this.#facts.judge.unmended.some((failure) => failure.node === node)) return 4;
     if (condition === "damaged" && this.#facts.hit.includes(node)) return 1;
     const isAffected = this.#listOld(node).some((failure) => this.#isAffected(failure));
     if (condition === "out of service" || isAffected) return 2;
