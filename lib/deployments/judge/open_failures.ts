@@ -127,10 +127,11 @@ function listRemedies(
   const isObserved = !hasVersion(member, steps[since]!.schedule);
   const stage = members.filter(({ part }) => part === "stage").map((each) => each.node);
   const suspects = isObserved ? [node, ...stage] : [node];
-  // If no rollback can end the failure, a repair on any member is worth a try.
   const isLasting = isIrreversible(deployment, situation);
-  const spans = fixes.filter(({ repaired }) => isLasting || suspects.some((it) => repaired.has(it)))
-    .map(({ index }) => ({ since, until: index }));
+  // If no rollback can end the failure, a repair on any member is worth a try, as long as it can be undone.
+  const mayHelp = (fix: LaterStep) =>
+    suspects.some((each) => fix.repaired.has(each)) || (isLasting && !fix.isIrreversible);
+  const spans = fixes.filter(mayHelp).map(({ index }) => ({ since, until: index }));
   const own = later.find(({ index }) => steps[index]!.schedule === schedule);
   if (!own?.repaired.has(node) && !own?.handled.has(check)) return spans;
   // The check sees the changed members from outside, so its step cannot follow them one by one.
