@@ -238,7 +238,9 @@ export class ScheduleStep {
       this.#failing = await FailingMembers.read({ ...running, index, preview, hit, keepers });
       this.#watch = new StepWatch(running, plan, this.#failing);
       const hasBroken = order.some((node) => this.#failing!.isBroken(node));
-      this.replacesFailure = this.#isNew && (preview.isHalted || hasBroken);
+      // A repair of the old version may still fail on a silenced member, and halt the new one there.
+      const mayHalt = preview.silenced.length > 0 && present!.brakes.maxFailures !== undefined;
+      this.replacesFailure = this.#isNew && (preview.isHalted || hasBroken || mayHalt);
     }
     this.#postponed.clear();
     this.#isDeferred = false;
