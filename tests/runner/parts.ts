@@ -42,7 +42,7 @@ export const PARTS: Readonly<Record<string, TestPart>> = {
   vm: { folders: inTests("vm") },
   endurance: {},
   memory: {},
-  deploys: { makeJobs: (seed) => makeSeedJobs("deploys", seed, 200) },
+  deploys: { makeJobs: (seed) => makeSeedJobs("deploys", seed, 500) },
   changes: { makeJobs: (seed) => makeSeedJobs("changes", seed, 100) },
   alerts: { makeJobs: (seed) => makeSeedJobs("alerts", seed, 100) },
   crossed: { makeJobs: (seed) => makeSeedJobs("crossed", seed, 100) },
