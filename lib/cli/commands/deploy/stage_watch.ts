@@ -63,7 +63,8 @@ export async function watchStage(
       );
       await pause(Math.min(INSPECTION_INTERVAL_MS, leftMs()), timers, interrupted);
     }
-    session.explainedAtMs = clock.nowMs();
+    // The watch explains a slow inspection, unless its last line is almost a minute old.
+    if (context.live || clock.nowMs() - saidAtMs < REPEAT_MS) session.explainedAtMs = clock.nowMs();
     const passed = await judge.inspect(stage);
     endMs += passed.absentMs;
     const isMoot = listJudged(stage, passed).length === 0;
