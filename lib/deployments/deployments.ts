@@ -186,7 +186,7 @@ export class Deployments {
   }
 
   async #report(query: ReportQuery, from: string): Promise<DeploymentReport | undefined> {
-    const { store, replication, members } = this.#host;
+    const { store, replication, members, schedules } = this.#host;
     if (store.get(query.id) === undefined && from !== members.self) {
       await replication.pull(from, { name: DEPLOYMENTS, key: query.id });
     }
@@ -196,7 +196,8 @@ export class Deployments {
     await within(reporter.inspect(query), ANSWER_WAIT_MS, this.#timers);
     const report = await reporter.report(query);
     // A daemon that stops skips its checks, and would report its schedules as absent.
-    return this.#host.schedules.isStopping ? undefined : report;
+    if (schedules.isStopping) return undefined;
+    return { ...report, leaseHolders: schedules.listLeaseHolders(query.schedule ?? "") };
   }
 
   #reporter(deployment: Deployment): Reporter {

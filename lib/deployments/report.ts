@@ -121,6 +121,8 @@ export interface DeploymentReport {
   readonly excusedChecks?: number | undefined;
   /** In the answer to `prepares`: the first of those checks. Absent in 0.9.0. */
   readonly oldFailures?: readonly OldFailure[] | undefined;
+  /** From a voter of the query's schedule: the members to which it has leased a slot. Absent in 0.9.0. */
+  readonly leaseHolders?: readonly string[] | undefined;
 }
 
 /**
@@ -209,6 +211,7 @@ const REPORT = record<DeploymentReport>({
   oldFailures: optional(
     list(record<OldFailure>({ schedule: SCHEDULE_NAME, check: TEXT, isOfService: boolean })),
   ),
+  leaseHolders: optional(list(MEMBER)),
 });
 
 /** A query in a request and in a call. */

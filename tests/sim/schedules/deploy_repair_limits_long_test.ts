@@ -47,6 +47,30 @@ for (const line of ["rollback app", "deploy fleet.json"]) {
   });
 }
 
+Deno.test("a fix ends the halt although a member is down, which then gets the fix", async () => {
+  using site = await startServers({ "max-failures": 1, "max-repairing": 1, arbiters: "n0" });
+  const [broken, , absent] = site.webs;
+  await site.crash(broken);
+  absent.kill();
+  await site.world.pass(25_000);
+  site.release("one");
+  assertMatch(await site.run("deploy fleet.json -stage-delay 0s", 3), /no longer halted/);
+  await absent.start();
+  await site.world.passUntil(() => site.versions() === "one one one", 120_000);
+});
+
+Deno.test("a fix frees no lease of a member that has died in a repair", async () => {
+  using site = await startServers({ "max-failures": 3, "max-repairing": 2, arbiters: "n0" });
+  const [holder, broken] = site.webs;
+  holder.break("runs");
+  await site.world.passUntil(() => holder.machine.repairs.length > 0, 20_000);
+  holder.kill();
+  await site.crash(broken);
+  site.release("one");
+  const client = await site.begin("deploy fleet.json -stage-delay 0s");
+  assertMatch(await client.end(3), /may halt .* since n1 is down .* "gcheck schedule resume app"/);
+});
+
 Deno.test("a rollback borrows the lease of a drained member that it cannot fix", async () => {
   using site = await startServers({ drain: "2s", "max-repairing": 1, "healthy-timeout": "5s" });
   const [first, second] = site.webs;
