@@ -31,6 +31,11 @@ export function findManagedPath(check: Probed): ManagedPath | undefined {
   return findRepair(check)?.manages(check.fields);
 }
 
+/** Whether a check repairs a path. Its failure is drift, which says nothing about the health of a service. */
+export function managesPath(check: Check): boolean {
+  return check.action !== undefined && findManagedPath(check) !== undefined;
+}
+
 /** Whether a check manages a path, something below it, or a whole folder that contains it. */
 export function managesPartOf(check: Check, path: string): boolean {
   const managed = check.skip ? undefined : findManagedPath(check);

@@ -3,7 +3,7 @@
  * member can judge without the client, and a repeated `deploy` compares with the state before the first.
  * @module
  */
-import { findManagedPath } from "../../checks/repairs/traits.ts";
+import { managesPath } from "../../checks/repairs/traits.ts";
 import { checkType } from "../../checks/registry.ts";
 import { CHECK_NAME_MAX_BYTES } from "../../base/limits.ts";
 import { boolean, type Codec, list, optional, row, text } from "../../base/msgpack_codec.ts";
@@ -59,11 +59,6 @@ export const BASELINES: Codec<readonly ScheduleBaseline[]> = list(row<ScheduleBa
     ),
   ),
 }));
-
-/** Whether a check repairs a path. Its failure is drift, which says nothing about the health of a service. */
-export function managesPath(check: Check): boolean {
-  return check.action !== undefined && findManagedPath(check) !== undefined;
-}
 
 /** The checks of a schedule that tell whether a deployment has broken something. */
 export function selectJudged(

@@ -32,8 +32,7 @@ import { findExcuse } from "./excuses.ts";
 import { findLostPorts } from "./listeners.ts";
 import { InspectionRounds } from "./rounds.ts";
 import { explainRepair } from "../cause.ts";
-import { followingAction } from "../../checks/repairs/traits.ts";
-import { managesPath } from "./baseline.ts";
+import { followingAction, managesPath } from "../../checks/repairs/traits.ts";
 
 /** A report names this many old failures. */
 const OLD_FAILURES_MAX = 100;

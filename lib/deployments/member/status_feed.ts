@@ -8,7 +8,7 @@ import { sameOf } from "../../model/same.ts";
 import type { Schedule } from "../../schedules/catalog.ts";
 import { countsLines } from "../../status/schedule_model.ts";
 import type { DeploymentHost } from "./host.ts";
-import { probeChecks, type ProbedChecks } from "./probe.ts";
+import type { ProbedChecks } from "../../schedules/probe_run.ts";
 import type { RecentRuns } from "./recent_runs.ts";
 
 /** Longer than the pause between inspections, so that these runs begin only when the inspections end. */
@@ -57,7 +57,7 @@ export class StatusFeed {
       // A new version has had a run of its own.
       if (schedule?.version.hash !== version.hash || schedule.control.paused) return;
       const checks = definition.checks.filter((check) => this.#open.has(check.name));
-      const again = await probeChecks(this.#host, schedule, checks);
+      const again = await this.#host.schedules.probe(schedule, checks);
       if (!this.#host.schedules.isStopping) this.#publish(schedule, again, followUps - 1);
     });
   }

@@ -44,6 +44,7 @@ export class FailingMembers {
   readonly #changing: ReadonlySet<string>;
   /** The checks of the schedule that the step repairs, and those that wait for them. */
   readonly #affected: ReadonlySet<string>;
+  readonly #isIrreversible: boolean;
   /** The checks that the step has mended on some member. */
   readonly #fixed = new Set<string>();
   #hasBegun = false;
@@ -64,6 +65,7 @@ export class FailingMembers {
     this.#statuses = new Map(statuses.map((member) => [member.name, member]));
     this.#changing = new Set(changes.map(({ node }) => node));
     this.#affected = new Set([...repaired, ...waiting]);
+    this.#isIrreversible = describeLaterStep(facts.index, facts.preview).isIrreversible;
   }
 
   /** Whether a member has recovered with the step. */
@@ -78,9 +80,7 @@ export class FailingMembers {
 
   /** Whether a member has nothing to lose by the step. A rollback may end its damage, but not that of a migration. */
   isPastHarm(node: string): boolean {
-    const { index, preview, hit } = this.#facts;
-    if (!this.#isDamaged(node)) return false;
-    return hit.includes(node) || !describeLaterStep(index, preview).isIrreversible;
+    return this.#isDamaged(node) && (this.#facts.hit.includes(node) || !this.#isIrreversible);
   }
 
   /** Whether an earlier step, or an earlier try, has broken a member. */
