@@ -39,7 +39,9 @@ export function trackOpenFailures(
     const all = new Set([...known?.nodes ?? [], ...same.map(({ node }) => node)]);
     const nodes = [...all].slice(-NODES_MAX);
     if (span && caused.includes(failure)) {
-      open[known ? index : open.length] = { schedule, check, nodes, ...span };
+      // The members that have the fix need it also while the next one waits for it.
+      const proof = known?.isFixProven && { until: known.until, isFixProven: true };
+      open[known ? index : open.length] = { schedule, check, nodes, ...span, ...proof };
     } else if (known) open[index] = { ...known, nodes };
   }
   const { schedule } = deployment.steps[step] ?? {};
