@@ -15,7 +15,11 @@ export function* checkSpread(trace: Trace): Generator<Violation> {
   }
   // A request to a random backend can miss the canary.
   const isVisible = round.flaw !== "loopback" || story.balancer === "each";
-  const [, second] = listVictims(trace);
+  const [canary, ...others] = listVictims(trace);
+  // Guarantee 4: a member that an earlier step has broken follows as soon as the canary serves.
+  const second = others.find(({ node, servingBefore }) =>
+    servingBefore.includes(node) || !servingBefore.includes(canary!.node)
+  );
   if (isVisible && second?.atMs <= first!.end!.atMs) {
     yield { guarantee: 2, rule: "a bad version spreads", detail: describeFact(second) };
   }
