@@ -15,16 +15,11 @@ const CHECKS = JSON.stringify({
   never: { type: "file_exists", path: "/never/there", action: "true", recheck: "0" },
 });
 
-/** Has a function of `lib/model/body.ts` write a line to stderr each time that it is called. */
+/** Has `lib/model/body.ts` write a line to stderr each time that it encodes or decodes a body. */
 function counting(name: "encodeBody" | "decodeBody"): Patch {
-  const parameter = name === "encodeBody" ? "body: BatchBody" : "bytes: Uint8Array";
-  const result = name === "encodeBody" ? "Uint8Array<ArrayBuffer>" : "BatchBody";
-  const find = `export function ${name}(${parameter}): ${result} {\n`;
-  return {
-    file: "lib/model/body.ts",
-    find,
-    replace: `${find}  console.error("${name} called");\n`,
-  };
+  const call = name === "encodeBody" ? "encodeMessage(SHORTEST_BODY, body" : "decodeMessage(bytes";
+  const replace = call.replace(/\w+$/, `(console.error("${name} called"), $&)`);
+  return { file: "lib/model/body.ts", find: call, replace };
 }
 
 /** How often each function was called, by the lines that a program wrote. */
@@ -53,9 +48,9 @@ Deno.test("a body is encoded by gcheck, validated by the origin, and decoded onc
       }
     }, { timeoutMs: PATIENCE_MS, intervalMs: 20 });
     const daemons = cluster.nodes.map(({ lines }, index) => calls(lines.all.slice(before[index])));
-    // The origin validates what it is sent, describes it for `results`, and runs it as every node does.
+    // The origin validates what it is sent, and runs it as every node does.
     assertEquals(daemons, [
-      { encodeBody: 0, decodeBody: 3 },
+      { encodeBody: 0, decodeBody: 2 },
       { encodeBody: 0, decodeBody: 1 },
       { encodeBody: 0, decodeBody: 1 },
     ]);

@@ -32,11 +32,11 @@ const NEXT: readonly Patch[] = [
   },
   {
     file: "lib/model/body.ts",
-    find: "    codec: BODY,\n",
-    replace: `    codec: {
+    find: "codec: BODY,",
+    replace: `codec: {
       decode: ([kind, ...rest], at) =>
         BODY.decode([kind === "later" ? "checks" : kind, ...rest], at),
-    },\n`,
+    },`,
   },
   {
     file: "lib/model/report.ts",
