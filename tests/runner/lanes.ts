@@ -24,18 +24,24 @@ export function listBuilds(jobs: readonly TestJob[]): TestJob[] {
   return needs.has("bundle") ? [...BUILDS.bundle] : [];
 }
 
-/** Runs the builds and the jobs. If a build fails, only the computing jobs run. */
+/**
+ * Runs the builds and the jobs, and resolves with whether the builds have passed. If one fails, only
+ * the computing jobs run.
+ */
 export async function runInLanes(
   builds: readonly TestJob[],
   jobs: readonly TestJob[],
   run: RunJob,
-): Promise<void> {
+): Promise<boolean> {
   const computing = runLane("computing", jobs, run);
   for (const build of builds) {
-    if (!await run(build)) return await computing;
+    if (await run(build)) continue;
+    await computing;
+    return false;
   }
   await Promise.all([computing, runLane("real", jobs, run)]);
   await runLane("exclusive", jobs, run);
+  return true;
 }
 
 async function runLane(lane: Lane, jobs: readonly TestJob[], run: RunJob): Promise<void> {

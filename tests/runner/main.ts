@@ -26,18 +26,17 @@ function refuse(problem: string): never {
   Deno.exit(2);
 }
 
-/** The jobs that the arguments select. */
-function selectJobs(words: readonly string[], seed: number): TestJob[] {
+/** The jobs that the arguments select, in groups that run one after the other. */
+function selectJobs(words: readonly string[], seed: number): Map<string, TestJob[]> {
   const [first, ...others] = words;
-  if (first === undefined) return listTierJobs("quick");
-  if (first === "long" && others.length === 0) return listTierJobs("long");
-  if (first !== "all") return listPlaceJobs(words.map(findPlace));
+  if (first === undefined) return new Map([["quick", listTierJobs("quick")]]);
+  if (first === "long" && others.length === 0) return new Map([["long", listTierJobs("long")]]);
+  if (first !== "all") return new Map([["files", listPlaceJobs(words.map(findPlace))]]);
   const known = Object.keys(PARTS);
   const unknown = others.find((name) => !known.includes(name));
   if (unknown !== undefined) refuse(`no part is named "${unknown}": expected ${known.join(", ")}`);
   const names = others.length > 0 ? others : known;
-  // The parts share the lanes: each would otherwise end with one slow file on an idle machine.
-  return names.flatMap((name) => listPartJobs(name, seed));
+  return new Map(names.map((name) => [name, listPartJobs(name, seed)]));
 }
 
 /** The path of an argument, relative to the project. */
@@ -58,7 +57,10 @@ function chooseSeed(text: string | undefined): number {
 }
 
 /** Runs everything, and resolves with the exit code. */
-async function runAll(builds: readonly TestJob[], jobs: readonly TestJob[]): Promise<number> {
+async function runAll(
+  builds: readonly TestJob[],
+  groups: ReadonlyMap<string, TestJob[]>,
+): Promise<number> {
   const keptLogs = Deno.env.get("CI_LOGS");
   const logFolder = resolve(keptLogs ?? Deno.makeTempDirSync({ prefix: "gossipcheck-logs-" }));
   Deno.mkdirSync(logFolder, { recursive: true });
@@ -68,7 +70,7 @@ async function runAll(builds: readonly TestJob[], jobs: readonly TestJob[]): Pro
   }
 
   const results: TestJobResult[] = [];
-  const total = builds.length + jobs.length;
+  const total = builds.length + [...groups.values()].flat().length;
   print(`jobs: ${total}, logs: ${logFolder}`);
   const run = async (job: TestJob): Promise<boolean> => {
     if (interrupt.signal.aborted) return false;
@@ -78,7 +80,14 @@ async function runAll(builds: readonly TestJob[], jobs: readonly TestJob[]): Pro
     print(describeProgress(result, results.length, total));
     return result.failed === 0;
   };
-  await runInLanes(builds, jobs, run);
+  let unbuilt = builds;
+  for (const [name, jobs] of groups) {
+    const startMs = performance.now();
+    const isBuilt = await runInLanes(unbuilt, jobs, run);
+    if (!isBuilt || interrupt.signal.aborted) break;
+    unbuilt = [];
+    print(`${name}: ${Math.round((performance.now() - startMs) / 1_000)} s`);
+  }
 
   for (const result of results.filter(({ failed }) => failed > 0)) print(describeFailure(result));
   const { passed, failed, skipped } = addCounts(results);
@@ -99,7 +108,8 @@ if (flags.help) {
   print(USAGE);
   Deno.exit(0);
 }
-const jobs = selectJobs(flags._.map(String), chooseSeed(flags.seed?.toString()));
+const groups = selectJobs(flags._.map(String), chooseSeed(flags.seed?.toString()));
+const jobs = [...groups.values()].flat();
 const builds = flags["no-build"] ? [] : listBuilds(jobs);
 if (flags.list) print([...builds, ...jobs].map(({ name }) => name).join("\n"));
-else Deno.exit(await runAll(builds, jobs));
+else Deno.exit(await runAll(builds, groups));
