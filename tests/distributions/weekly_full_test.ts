@@ -104,7 +104,12 @@ Deno.test({
             assert((await log(host)).includes(`libweb:all ${week + 2}`));
           }
         }, { timeoutMs: 600_000, intervalMs: 1_000 });
-        await allServe();
+        await allServe().catch(async (cause) => {
+          const states = await onAll(
+            "journalctl -b -n 40 -o cat -u gossipcheck; gcheck status || :",
+          );
+          throw new Error(`a member stays out of service:\n${states.join("\n\n")}`, { cause });
+        });
         await eventually(() => origin.sh("gcheck status"), { ...WAIT, intervalMs: 2_000 });
         assertEquals(await onAll(`${OLD_CODE}; cat /alerts`), ["", "", ""]);
         for (const kernels of await onAll(KERNELS)) {
