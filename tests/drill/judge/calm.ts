@@ -251,6 +251,8 @@ function isOver(item: Case, { evidence, truth, atMs, members, views }: Moment): 
     const causes = [...truth.causes(item), ...truth.separations(node)];
     return !truth.isUnknown(item, atMs) && !causes.some((it) => overlaps(it, atMs - flapMs, atMs));
   }
+  // A check that begins to flap keeps its open alert, and no message says so before the next reminder.
+  if (views.some((view) => shownIn(view, node)?.flapping?.includes(about))) return false;
   if (!truth.isUnknown(item, atMs)) {
     return !truth.failures(item).some((each) => overlaps(each, atMs - flapMs, atMs));
   }

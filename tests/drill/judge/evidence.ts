@@ -117,6 +117,8 @@ export interface StatusView {
     readonly state: "current" | "down" | "unknown";
     /** `SCHEDULE/CHECK` of each check that does not pass. */
     readonly failing: readonly string[];
+    /** Likewise of each check that is flapping, whatever its last outcome. */
+    readonly flapping?: readonly string[];
     /** The schedules that apply to it. */
     readonly schedules: readonly string[];
     readonly drain?: "changing" | "failed" | undefined;

@@ -72,6 +72,11 @@ Deno.test("the judge wants a recovery, unless the member is down or the alert fl
     "untold: ops was not told of the end of: check shop/up on a",
   ]);
   assertEquals(verdict({ ...told, notices: [notice(20, "flapping", ["a"])] }), []);
+  assertEquals(verdict({ ...told, notices, calms: [calm(50, { flapping: ["shop/up"] })] }), []);
+  assertEquals(
+    verdict({ ...told, notices, calms: [calm(50, {}, { flapping: ["shop/up"] })] }).length,
+    1,
+  );
   const outages = [{ node: "a", kind: "down", fromMs: 25 }];
   assertEquals(verdict({ ...told, notices, outages }), [
     "untold: ops has no open alert of: member down on a",

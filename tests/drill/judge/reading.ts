@@ -26,6 +26,8 @@ export function noticesOf({ receiver, sender, alerts }: Notification, atMs: numb
 
 /** What the document of `gcheck status` says. */
 export function viewOf(viewer: string, { nodes, schedules }: StatusRecord): StatusView {
+  const nameOf = ({ schedule, check }: { schedule: string; check: string }) =>
+    `${schedule}/${check}`;
   const members = nodes.map(({ node, standing, stale, results, schedules, drain }) => ({
     node,
     schedules,
@@ -36,7 +38,8 @@ export function viewOf(viewer: string, { nodes, schedules }: StatusRecord): Stat
       ? "current" as const
       : "unknown" as const,
     failing: results.filter(({ status }) => status !== "pass" && status !== "repaired")
-      .map(({ schedule, check }) => `${schedule}/${check}`),
+      .map(nameOf),
+    flapping: results.filter(({ flapping }) => flapping).map(nameOf),
   }));
   const checks = schedules.flatMap(({ name, checks, staged_checks: staged = [] }) =>
     [...checks, ...staged].map((check) => `${name}/${check.name}`)
