@@ -197,6 +197,7 @@ export class Deployments {
     const report = await reporter.report(query);
     // A daemon that stops skips its checks, and would report its schedules as absent.
     if (schedules.isStopping) return undefined;
+    if (!query.withLeases) return report;
     return { ...report, leaseHolders: schedules.listLeaseHolders(query.schedule ?? "") };
   }
 

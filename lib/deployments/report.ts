@@ -32,6 +32,8 @@ export interface ReportQuery {
   readonly prepares?: boolean | undefined;
   /** Whether it also runs the checks with `severity: warning` of other schedules. An audit has hundreds. */
   readonly withWarnings?: boolean | undefined;
+  /** Whether a voter of `schedule` also lists its lease holders. */
+  readonly withLeases?: boolean | undefined;
 }
 
 /** A check that does not pass, and that the baseline does not excuse. */
@@ -121,7 +123,7 @@ export interface DeploymentReport {
   readonly excusedChecks?: number | undefined;
   /** In the answer to `prepares`: the first of those checks. Absent in 0.9.0. */
   readonly oldFailures?: readonly OldFailure[] | undefined;
-  /** From a voter of the query's schedule: the members to which it has leased a slot. Absent in 0.9.0. */
+  /** In a voter's answer to `withLeases`: the members to which it has leased a slot. Absent in 0.9.0. */
   readonly leaseHolders?: readonly string[] | undefined;
 }
 
@@ -222,6 +224,7 @@ export const REPORT_QUERY: Codec<ReportQuery> = record<ReportQuery>({
   round: optional(count()),
   prepares: optional(boolean),
   withWarnings: optional(boolean),
+  withLeases: optional(boolean),
 });
 
 /** An answer in a reply. */

@@ -43,7 +43,7 @@ async function findPossibleHolder(
   nodes: readonly string[],
 ): Promise<string | undefined> {
   if (maxRepairing === undefined || nodes.length === 0) return undefined;
-  const { answers } = await session.ask(arbiters, { isChanged: false, schedule });
+  const { answers } = await session.ask(arbiters, { isChanged: false, schedule, withLeases: true });
   const countDenials = (node: string) =>
     answers.filter(({ report }) => report?.leaseHolders?.includes(node) === false).length;
   return nodes.find((node) => countDenials(node) < quorumSize(arbiters));
