@@ -20,7 +20,7 @@ import { describeFailure } from "../status/failure_text.ts";
 import { findUnhealthy, healthProblem } from "../status/schedule_model.ts";
 import type { Schedule } from "./catalog.ts";
 import type { RepairBlock } from "./repair_log.ts";
-import { withoutFollowed } from "./serving_memory.ts";
+import { withoutFollowed, withoutTolerated } from "./serving_memory.ts";
 import type { LeaseUser, RetainedLease } from "./shared_lease.ts";
 import { changeMs } from "./timing.ts";
 
@@ -260,9 +260,9 @@ export class RepairDrain {
     const { active, health, isAccepted, isTolerated } = this.#host;
     const [guard, { checks = [] } = {}] = [this.#guard, active(this.#name)?.definition];
     if (guard === undefined) return `schedule ${this.#name} was changed or removed during a repair`;
-    const open = withoutFollowed(results, checks).filter(({ check }) =>
-      !isAccepted?.(this.#name, check) && !isTolerated(this.#name, check)
-    );
+    const counted = withoutTolerated(results, checks, (check) => isTolerated(this.#name, check));
+    const open = withoutFollowed(counted, checks)
+      .filter(({ check }) => !isAccepted?.(this.#name, check));
     const repaired = new Set(checks.filter(({ action }) => action).map(({ name }) => name));
     const failed = open.filter(({ check }) => repaired.has(check))
       .sort((a, b) => Number(this.#acted.has(b.check)) - Number(this.#acted.has(a.check)));

@@ -22,7 +22,13 @@ import {
   tryDecode,
 } from "../base/msgpack_codec.ts";
 import { findWaiting } from "../model/change_groups.ts";
-import { type Check, type CheckResult, isAtMostWarning, isSettled } from "../model/check.ts";
+import {
+  type Check,
+  type CheckResult,
+  isAtMostWarning,
+  isSettled,
+  isSuccess,
+} from "../model/check.ts";
 import type { OpenRecords, Records } from "../runtime/records.ts";
 import { healthProblem } from "../status/schedule_model.ts";
 import type { Schedule } from "./catalog.ts";
@@ -86,6 +92,20 @@ export function withoutFollowed(
   const behind = findWaiting(checks, followed);
   return results.filter(({ check, outcome }) =>
     !followed.includes(check) && !(outcome.status === "skipped" && behind.has(check))
+  );
+}
+
+/** Filters out the failures that a deployment tolerates, and the checks skipped because of them. */
+export function withoutTolerated(
+  results: readonly CheckResult[],
+  checks: readonly Check[],
+  isTolerated: (check: string) => boolean,
+): CheckResult[] {
+  const failed = results.filter(({ outcome }) => !isSuccess(outcome)).map(({ check }) => check);
+  const tolerated = new Set(failed.filter(isTolerated));
+  const behind = findWaiting(checks, tolerated, { inGroups: false });
+  return results.filter(({ check, outcome }) =>
+    !tolerated.has(check) && !(outcome.status === "skipped" && behind.has(check))
   );
 }
 

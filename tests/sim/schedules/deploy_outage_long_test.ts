@@ -39,6 +39,39 @@ Deno.test("a member that has failed since its last run is not the last healthy s
   assertEquals(site.running(), "fix fix");
 });
 
+/** Members that are drained for a release, and run `write` only if `mounted` passes. */
+async function startMounted(fields = {}) {
+  const site = await startSite(2);
+  const mounted = ask("mounted", fields);
+  const writes = ask("write", { depends_on: ["conf", "mounted"], ...fields });
+  const release = async (text, flags = "") => {
+    site.write({ app: { ...app(text), mounted, writes } }, { app: { drain: "1s" } });
+    await (await site.begin(`deploy fleet.json -stage-delay 0s${flags}`)).end(0);
+  };
+  Object.assign(site.programs, { mounted: () => true, write: () => true });
+  await release("one");
+  return Object.assign(site, { release });
+}
+
+Deno.test("a check that is skipped for an old or ignored failure keeps no member drained", async () => {
+  using site = await startMounted();
+  site.programs.mounted = (member) => member.name === "n2" || site.read(member) === "one";
+  await site.release("two", " -ignore app/mounted");
+  site.programs.mounted = () => true;
+  await site.release("three");
+  site.programs.mounted = () => false;
+  await site.release("four");
+  assertEquals(site.webs.map(({ name, daemon }) => daemon.drains.of(name)), [undefined, undefined]);
+});
+
+Deno.test("the health check before a drain runs no check whose dependency fails", async () => {
+  using site = await startMounted({ severity: "warning" });
+  const writers = [];
+  Object.assign(site.programs, { mounted: () => false, write: ({ name }) => writers.push(name) });
+  await site.release("two");
+  assertEquals(writers, []);
+});
+
 Deno.test("a fix that breaks a healthy member stays on the mended one, also when it is repeated", async () => {
   using site = await startOutage(3, ["one"]);
   Object.assign(site.fails, { n1: ["one"], n2: ["fix"], n3: ["fix"] });
