@@ -152,7 +152,8 @@ export class Truth {
         const member = this.#members.get(node);
         const state = member?.checks.get(check!);
         if (state === undefined || member!.state !== "alive") continue;
-        const shown = Math.min(state.last.level, this.#findWorstShown(check!));
+        const last = this.#isAccepted(node, check!) ? 0 : state.last.level;
+        const shown = Math.min(last, this.#findWorstShown(check!));
         const isOver = shown === 0 && !state.series[1].flaps;
         if (isOver || shown > level) acknowledged.delete(node);
       }
@@ -427,7 +428,8 @@ export class Truth {
       if (state === undefined || node !== (silence.node ?? node)) continue;
       const flapsAt = state.series[2].flaps ? 2 : state.series[1].flaps ? 1 : 0;
       const worst = this.#findWorstShown(silence.check!) || 1;
-      const level = Math.min(Math.max(state.last.level, flapsAt), worst) as Level;
+      const last = this.#isAccepted(node, silence.check!) ? 0 : state.last.level;
+      const level = Math.min(Math.max(last, flapsAt), worst) as Level;
       if (level > 0) acknowledged.set(node, level);
     }
     this.#holds.set(id, { ...silence, acknowledged });
