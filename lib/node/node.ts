@@ -39,7 +39,7 @@ import { FormerNames } from "./former_names.ts";
 import { AddressWatch } from "./address_watch.ts";
 import { advertisesInterface } from "./advertised_address.ts";
 import type { NodeSockets } from "./bind.ts";
-import { Drops } from "./drops.ts";
+import { type Drop, Drops } from "./drops.ts";
 import { DisseminationHost } from "./dissemination_host.ts";
 import { KeyChanges } from "./key_changes.ts";
 import { clusterKeyring } from "./keyring_source.ts";
@@ -425,7 +425,7 @@ export class Node {
       session,
       peers: this.peers,
       members: this.membership,
-      drops: this.drops,
+      drops: { add: (drop) => this.#onLinkDrop(drop) },
       settings: {
         ...DEFAULT_GOSSIP_SETTINGS,
         maxSends: shareFiles(this.#options.runtime.openFilesMax).sends,
@@ -439,6 +439,12 @@ export class Node {
       onEvent: this.#options.onGossipEvent,
       onSession: (next) => this.#publish({ session: next }),
     });
+  }
+
+  /** A member that has missed this node's new session could not call it until the next push/pull. */
+  #onLinkDrop(drop: Drop): void {
+    this.drops.add(drop);
+    if (drop.reason === "wrong_session") this.membership.introduceTo(drop.from);
   }
 
   async #receivePackets(): Promise<void> {

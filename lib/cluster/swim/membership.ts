@@ -56,6 +56,7 @@ export class Membership {
   readonly #reaper: Reaper;
   readonly #leaver: Leaver;
   readonly #gossip: GossipRounds;
+  readonly #answers: Answers;
   readonly #names: NameCheck;
   readonly #packets: Packets;
   readonly #generations = new Map<PeriodicTask, number>();
@@ -78,7 +79,7 @@ export class Membership {
       pingStream: (record, timeoutMs) => this.#streams.ping({ record, timeoutMs }),
     });
     this.#names = new NameCheck({ node });
-    const answers = new Answers(node);
+    const answers = this.#answers = new Answers(node);
     this.#stateMessages = new StateMessages({
       node,
       answers,
@@ -290,6 +291,17 @@ export class Membership {
     if (record === undefined) return;
     record.verified = true;
     this.#reachability.streamWorked(record);
+  }
+
+  /**
+   * Sends this node's alive message to a member that may have missed it in the gossip. Does nothing without
+   * a cluster key, since anybody could then cause these packets.
+   */
+  introduceTo(name: string): void {
+    const node = this.#node;
+    const record = node.table.get(name);
+    if (record === undefined || record === node.self || node.leaving || !node.authenticates) return;
+    this.#answers.answer(name, record.member.address);
   }
 
   /** Whether nothing proves yet that a member is at its address: anybody could have told of it. */
