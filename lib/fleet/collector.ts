@@ -39,7 +39,7 @@ export class Collector {
     this.#clock = clock;
     for (const [, bytes] of records.list()) {
       const stored = tryDecode(COLLECTED, bytes);
-      if (stored !== undefined) this.#hold(heldOf(stored, -Infinity));
+      if (stored !== undefined) this.#hold(heldOf({ ...stored, isRestored: true }, -Infinity));
     }
   }
 
@@ -54,7 +54,7 @@ export class Collector {
   /** Keeps a summary in memory and on the disk. */
   keep(held: Held): void {
     this.#hold(held);
-    const bytes = encodeMessage(COLLECTED, { ...held, validMs: 0 });
+    const bytes = encodeMessage(COLLECTED, { ...held, validMs: 0, isRestored: undefined });
     void this.#records.put(held.name, bytes, { lazy: true });
   }
 

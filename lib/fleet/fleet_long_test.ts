@@ -132,6 +132,20 @@ Deno.test("a member that does not report is never green", async (t) => {
   });
 });
 
+Deno.test("the restart of the collectors makes no member overdue", async () => {
+  using world = await running(4);
+  const { collectors, others: [member] } = await roles(world);
+  await world.pass(MINUTE_MS);
+  member.callsPass = () => false;
+  for (const daemon of collectors) daemon.kill();
+  for (const daemon of collectors) await daemon.start();
+  await world.pass(10_000);
+  for (const at of collectors) assertEquals(await standings(at), { [member.name]: "unknown" });
+  member.callsPass = () => true;
+  await world.pass(15_000);
+  assertEquals(await standings(collectors[0]), {});
+});
+
 Deno.test("the last state of a failed member outlives its collectors and a restart of all", async () => {
   using world = await running(8);
   const { collectors, others: [failed, ...rest] } = await roles(world);

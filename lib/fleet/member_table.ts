@@ -130,5 +130,6 @@ function heardOf(held: Held, { session }: FleetPeer, isExpired: boolean): Eviden
   const summary = tryDecode(SUMMARY, held.summary);
   const isOfSession = held.session === session;
   const stamp = { session: held.session, sequence: held.sequence };
-  return summary && { summary, atMs: held.heardAtMs, stamp, isOfSession, isExpired };
+  const { heardAtMs: atMs, isRestored } = held;
+  return summary && { summary, atMs, stamp, isOfSession, isExpired, isRestored };
 }

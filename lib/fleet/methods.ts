@@ -38,6 +38,8 @@ export interface Publication {
 export interface Collected extends Publication {
   readonly name: string;
   readonly heardAtMs: number;
+  /** Set if the collector has it from before its own start, and so does not know its validity. Absent in 0.9.0. */
+  readonly isRestored?: boolean | undefined;
 }
 
 /** A publication on its way through a member that reaches the collector. */
@@ -116,6 +118,7 @@ export const COLLECTED: Codec<Collected> = row<Collected>({
   name: MEMBER,
   heardAtMs: TIME,
   ...PUBLICATION,
+  isRestored: optional(boolean),
 });
 
 /** Gives a collector the summary of the caller. */

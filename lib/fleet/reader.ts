@@ -89,11 +89,14 @@ export class Reader {
     const before = this.#summaries.get(held.name);
     if (before === undefined) return void this.#summaries.set(held.name, held);
     const [kept, other] = this.#isNewer(held, before) ? [held, before] : [before, held];
+    if (kept.session !== other.session) return void this.#summaries.set(held.name, kept);
     // A restarted collector marks its summaries as expired. That says nothing about the member, so keep the
     // longer validity.
-    const isValidLonger = kept.session === other.session && other.untilMs > kept.untilMs &&
-      !isEmpty(kept);
-    this.#summaries.set(held.name, isValidLonger ? { ...kept, untilMs: other.untilMs } : kept);
+    const untilMs = isEmpty(kept) ? kept.untilMs : Math.max(kept.untilMs, other.untilMs);
+    const isRestored = kept.isRestored && other.isRestored;
+    // The status is cached by object identity.
+    const isSame = untilMs === kept.untilMs && isRestored === kept.isRestored;
+    this.#summaries.set(held.name, isSame ? kept : { ...kept, untilMs, isRestored });
   }
 
   /**

@@ -45,6 +45,8 @@ export interface Evidence {
     readonly isOfSession: boolean;
     /** Whether its validity has ended without a refresh. */
     readonly isExpired: boolean;
+    /** As in `Collected`. */
+    readonly isRestored?: boolean | undefined;
   };
 }
 
@@ -100,9 +102,13 @@ function whyStale(evidence: Evidence): Judgement | undefined {
   if (heard?.isOfSession && !heard.isExpired) return undefined;
   // A member without schedules need not report.
   if (schedules.length === 0) return { standing: "ok" };
-  return heard?.isOfSession
-    ? { standing: "overdue", why: "it has stopped reporting" }
-    : { standing: "unknown", why: "it has not reported since its start" };
+  if (!heard?.isOfSession) {
+    return { standing: "unknown", why: "it has not reported since its start" };
+  }
+  if (heard.isRestored) {
+    return { standing: "unknown", why: "it has not reported since its collector restarted" };
+  }
+  return { standing: "overdue", why: "it has stopped reporting" };
 }
 
 /** The status of a member with a current summary, based on the schedules that apply to it. */

@@ -253,6 +253,16 @@ for (const hasDisk of [true, false]) {
   });
 }
 
+Deno.test("a restarted collector reports a silent member as overdue, but not at once", async () => {
+  using world = await watched(1, { flags: "-every 10s -nodes n1" });
+  const n1 = await world.add("n1", { receivers: [] });
+  await world.pass(MINUTE);
+  n1.callsPass = () => false;
+  await world.daemons[0].start();
+  assertEquals(await world.after(40_000), []);
+  assertMatch((await world.after(4 * MINUTE)).join(), /^\[CRITICAL] base is overdue on n1/);
+});
+
 Deno.test("with per_member, each member has its alert and its recovery", async () => {
   using world = await watched(3, { settings: notifying({ per_member: 5 }) });
   const [, n1, n2] = world.daemons;
