@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { judge } from "./judge.ts";
 import { emptyEvidence } from "./evidence.ts";
 
@@ -153,6 +153,21 @@ Deno.test("the judge wants a removal to end an alert, and to say so", () => {
   assertEquals(verdict({ ...removed, calms, notices: told(end(false)) }), [
     "untrue: a member told ops that check shop/up is resolved, as if the check had passed",
   ]);
+});
+
+Deno.test("the judge lets a removal be told again only soon, and amid faults", () => {
+  const end = (atMs) => notice(atMs, "resolved", [], { isEnded: true });
+  const judged = (atMs, outages) =>
+    verdict({
+      outages,
+      failures: [FAILURE, { ...FAILURE, node: "b", untilMs: 60 }],
+      holds: [hold("a", ["removes"])],
+      notices: [notice(20, "firing", ["a"]), end(40), notice(50, "firing", ["b"]), end(atMs)],
+    }).join();
+  const cut = [{ node: "c", kind: "cut", fromMs: 0 }];
+  assertEquals(judged(70, cut), "1 duplicate");
+  assertMatch(judged(70, []), /^twice/);
+  assertMatch(judged(200, cut), /^untrue/);
 });
 
 Deno.test("the judge accepts no old green from a crash loop, or behind lost packets", () => {
