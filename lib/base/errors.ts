@@ -181,7 +181,7 @@ export class HostError extends GossipcheckError {
   }
 }
 
-/** The host has not answered in time, or this member is not ready yet. Another attempt may succeed. */
+/** The host has not answered in time. Another attempt may succeed. */
 export class TransientError extends HostError {}
 
 /** A process could not be started, or was killed by another program such as the OOM killer. */

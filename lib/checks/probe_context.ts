@@ -105,6 +105,8 @@ export interface RequiredPackages {
   readonly found: readonly PackageRequirement[];
   /** Why the list may be incomplete. */
   readonly doubt: string | undefined;
+  /** Whether the cause is that this member has not caught up with its cluster. */
+  readonly isUnsynced?: boolean;
 }
 
 /** Arguments of a probe beside the fields of the check. */

@@ -7,7 +7,8 @@ import type { Check } from "../model/check.ts";
 import { fillChecks, type NodeValues } from "./variables/node.ts";
 import type { NamedPath, PurgeScope } from "./probe_context.ts";
 import { findManagedPath, managesPartOf, restoresOriginal } from "./repairs/traits.ts";
-import { HostError, TransientError } from "../base/errors.ts";
+import { HostError } from "../base/errors.ts";
+import { UnsyncedError } from "../model/private_span.ts";
 import type { PathHistory } from "./path_history.ts";
 
 /** A schedule, in the version that applies to this member. */
@@ -66,7 +67,7 @@ export function listPathManagers(
 ): ReturnType<PathHistory["listManagers"]> {
   const others = listSchedules()?.filter(({ name, isTargeted }) => isTargeted && name !== own.name);
   if (others === undefined) {
-    throw new TransientError("this member has not caught up with the schedules of its cluster yet");
+    throw new UnsyncedError();
   }
   const unreadable = others.find(({ isUnreadable }) => isUnreadable);
   if (unreadable) throw new HostError(`this member cannot read schedule ${unreadable.name}`);

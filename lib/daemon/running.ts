@@ -102,6 +102,7 @@ export function createRunner(core: Core, stores: Stores): Running {
     ownPaths: runtime.ownPaths,
     policy: trust.policy,
     self: common.members.asTarget,
+    findCatchUp: () => common.replication.catchingUp,
     purge: {
       values: () => values(),
       archive: runtime.stateFile({ name, file: PURGED_DIRECTORY }),

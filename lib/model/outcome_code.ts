@@ -49,8 +49,8 @@ export type CodeData =
    */
   | { readonly type: "log_lines"; readonly news?: string | undefined }
   | { readonly type: "lines_lost" }
-  /** An error that another run may not have: a timeout, or a member that has not caught up yet. */
-  | { readonly type: "transient" }
+  /** An error that another run may not have: a timeout, or with `unsynced` a member that has not caught up yet. */
+  | { readonly type: "transient"; readonly unsynced?: boolean | undefined }
   /** Nothing was run, because the member cannot write its audit log. */
   | { readonly type: "unaudited" }
   /** The repair waits until its schedule is sent again; see `lib/checks/corrections.ts`. */

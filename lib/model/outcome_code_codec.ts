@@ -30,7 +30,7 @@ const CODES = list(
     folder: { text: part, path: part, files: count(), removed: count(), missing: boolean },
     log_lines: { text: part, news: optional(part) },
     lines_lost: { text: part },
-    transient: { text: part },
+    transient: { text: part, unsynced: optional(boolean) },
     unaudited: { text: part },
     awaits_resend: { text: part },
     broad_match: { text: part },

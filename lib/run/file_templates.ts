@@ -186,7 +186,7 @@ export class FileTemplates {
       if (leftMs <= 0 || signal.aborted) {
         return {
           refusal: "this member has not caught up with the others, so it lists none",
-          isTransient: true,
+          isUnsynced: true,
         };
       }
       await pause(CATCH_UP_POLL_MS, timers, signal);

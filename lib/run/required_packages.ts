@@ -17,7 +17,7 @@ export function findRequiredPackages(
   const schedules = listSchedules()?.filter(({ isTargeted }) => isTargeted);
   if (schedules === undefined) {
     const doubt = "this member has not caught up with the schedules of its cluster yet";
-    return { found: [], doubt };
+    return { found: [], doubt, isUnsynced: true };
   }
   const found: PackageRequirement[] = [];
   for (const { name: schedule, checks } of schedules) {

@@ -34,6 +34,15 @@ export async function pause(delayMs: number, timers: Timers, signal: AbortSignal
   removeListener();
 }
 
+/** Waits until a promise resolves, or the signal aborts. */
+export async function untilAborted(promise: Promise<void>, signal: AbortSignal): Promise<void> {
+  if (signal.aborted) return;
+  const aborted = Promise.withResolvers<void>();
+  const removeListener = onAbort(signal, aborted.resolve);
+  await Promise.race([promise, aborted.promise]);
+  removeListener();
+}
+
 /**
  * Waits for a promise for at most `timeoutMs`. Resolves with whether it was in time. Rejects if the promise
  * rejects.

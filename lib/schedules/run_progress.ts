@@ -5,6 +5,7 @@
  */
 import { type Check, type CheckResult, isSettled, isSuccess, resultOf } from "../model/check.ts";
 import { findChangeGroups, findWaiting } from "../model/change_groups.ts";
+import { findCode } from "../model/reason_patterns.ts";
 import type { HeldRepair } from "../status/schedule_model.ts";
 import type { Schedule } from "./catalog.ts";
 import { findDue } from "./jobs.ts";
@@ -54,6 +55,8 @@ export interface RunProgressOptions {
   readonly atMs: number;
   /** Whether a failure is only pending, because the machine still boots. */
   readonly isBooting: boolean;
+  /** Present if this node has not caught up with the cluster yet. A check that needs that is only pending. */
+  readonly catchUp?: Promise<void> | undefined;
   /** Whether the run starts no actions. */
   readonly probesOnly: boolean;
   /**
@@ -100,6 +103,7 @@ export class RunProgress {
   readonly schedule: Schedule;
   readonly atMs: number;
   readonly isBooting: boolean;
+  readonly catchUp: Promise<void> | undefined;
   /** The checks to run: all except those whose actions are running, and their dependents. */
   readonly checks: readonly Check[];
   durationMs = 0;
@@ -110,11 +114,12 @@ export class RunProgress {
   /** Claims the checks that belong to no other run. */
   constructor(
     schedule: Schedule,
-    { atMs, isBooting, probesOnly, secrets, undecided, previous }: RunProgressOptions,
+    { atMs, isBooting, catchUp, probesOnly, secrets, undecided, previous }: RunProgressOptions,
   ) {
     this.schedule = schedule;
     this.atMs = atMs;
     this.isBooting = isBooting;
+    this.catchUp = catchUp;
     this.#undecided = undecided;
     this.#secrets = secrets;
     const isSameVersion = previous?.schedule.entry === schedule.entry &&
@@ -135,7 +140,9 @@ export class RunProgress {
   get decidedResults(): CheckResult[] | undefined {
     if (!this.isPublished) return undefined;
     const all = [...this.#latest.values()];
-    const isOpen = all.some(({ state, held }) => state === "pending" || held === "postponed");
+    const isOpen = all.some(({ state, held }) =>
+      state === "pending" || held === "postponed" || held === "not_synced" && this.catchUp
+    );
     return isOpen ? undefined : all.map(({ result }) => result);
   }
 
@@ -188,7 +195,7 @@ export class RunProgress {
 
   /**
    * Records the result of a check. Returns `acting` if it is dropped because another run has started the
-   * check's action, and `pending` for a failure during the boot.
+   * check's action, and `pending` for a failure during the boot, or for the lack of a catch-up.
    */
   record(result: CheckResult, wait: Wait | undefined): "new" | "pending" | "acting" {
     const { check, outcome } = result;
@@ -206,7 +213,8 @@ export class RunProgress {
       this.markPending(acting);
       return "acting";
     }
-    const state = this.isBooting && fails ? "pending" : "new";
+    const awaitsCatchUp = this.catchUp !== undefined && findCode(outcome, "transient")?.unsynced;
+    const state = fails && (this.isBooting || awaitsCatchUp) ? "pending" : "new";
     const action = fails ? this.#undecided.waiting.get(check)?.action : undefined;
     const before = fails && !isOwn ? this.#latest.get(check) : undefined;
     const isQueued = wait?.isQueued || !isOwn && this.#undecided.names.has(check);

@@ -35,6 +35,8 @@ export interface RunsHost extends RunHost, DrainHost, Pick<SecretWaitHost, "find
   /** Whether the schedule applies to this node, also while that is stopping. */
   readonly applies: (name: string) => boolean;
   readonly boot: Pick<Boot, "isBooting" | "finished" | "recordRun">;
+  /** Present until this node has caught up with the cluster since its start, and resolves then. */
+  readonly findCatchUp: () => Promise<void> | undefined;
   /** Kills running actions. */
   readonly signal: AbortSignal;
 }
@@ -77,8 +79,8 @@ export class Runs {
   /** The secrets of the last run. */
   #lastSecrets: RunSecrets | undefined;
   readonly #secretWait: SecretWait;
-  /** Present if a run is due when the boot has finished. */
-  #afterBoot: { probesOnly: boolean } | undefined;
+  /** The runs that are due when the boot has finished, or when this node has caught up. */
+  readonly #later = new Map<Promise<void>, { probesOnly: boolean }>();
 
   /** Starts the recovery of the repairs that an earlier session left unfinished. */
   constructor(name: string, host: RunsHost, listener: RunsListener) {
@@ -209,7 +211,8 @@ export class Runs {
     const startMs = clock.nowMs();
     const secrets = this.#lastSecrets = new RunSecrets(this.#host, schedule, probesOnly);
     const shared = { secrets: secrets.key, undecided: this.#undecided, previous: this.#last };
-    const run = this.#last = new RunProgress(schedule, { atMs, isBooting, probesOnly, ...shared });
+    const start = { atMs, isBooting, catchUp: this.#host.findCatchUp(), probesOnly };
+    const run = this.#last = new RunProgress(schedule, { ...start, ...shared });
     const publication = new Publication(run, timers, () => {
       if (run === this.#last) run.durationMs = Math.round(clock.nowMs() - startMs);
       onPublished(this.#publish());
@@ -261,16 +264,20 @@ export class Runs {
           this.#last!.isEarly = true;
         }
         const state = run.record(result, wait);
-        if (state === "pending") this.#runAfterBoot(probesOnly);
+        if (state === "pending") {
+          this.#runAfter(run.isBooting ? this.#host.boot.finished : run.catchUp!, probesOnly);
+        }
         if (state !== "acting") publication.resultChanged();
       },
     });
   }
 
-  #runAfterBoot(probesOnly: boolean): void {
-    if (this.#afterBoot) return void (this.#afterBoot.probesOnly &&= probesOnly);
-    const due = this.#afterBoot = { probesOnly };
-    void this.#host.boot.finished.then(() => this.#listener.undecided(due.probesOnly));
+  #runAfter(event: Promise<void>, probesOnly: boolean): void {
+    const planned = this.#later.get(event);
+    if (planned) return void (planned.probesOnly &&= probesOnly);
+    const due = { probesOnly };
+    this.#later.set(event, due);
+    void event.then(() => this.#listener.undecided(due.probesOnly));
   }
 
   /** Publishes the newest results. If the last run is still probing, late results are published with it. */

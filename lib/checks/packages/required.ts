@@ -4,6 +4,7 @@
  * @module
  */
 import { HostError, ignoreHostError } from "../../base/errors.ts";
+import { UnsyncedError } from "../../model/private_span.ts";
 import type { PackageRequirement, ProbeContext } from "../probe_context.ts";
 import { type InstalledPackage, installedPackages } from "../probes/package_managers.ts";
 import { hasWildcards, PACKAGE_NAMES } from "../probes/package_names.ts";
@@ -25,9 +26,10 @@ export async function listKeptPackages(
   { autoremoves }: { readonly autoremoves: boolean },
   context: ProbeContext,
 ): Promise<string[]> {
-  const { found = [], doubt } = context.findRequiredPackages?.() ?? {};
+  const { found = [], doubt, isUnsynced } = context.findRequiredPackages?.() ?? {};
   if (autoremoves && doubt !== undefined) {
-    throw new HostError(`cannot tell which packages are unneeded: ${doubt}`);
+    const reason = `cannot tell which packages are unneeded: ${doubt}`;
+    throw isUnsynced ? new UnsyncedError(reason) : new HostError(reason);
   }
   const kept = new Set<string>();
   for (const { isPattern, packages } of await matchNames(found, context)) {

@@ -4,7 +4,8 @@
  * @module
  */
 import { basename, dirname, join } from "@std/path";
-import { HostError, TransientError, UsageError } from "../../base/errors.ts";
+import { HostError, UsageError } from "../../base/errors.ts";
+import { UnsyncedError } from "../../model/private_span.ts";
 import { isWithin, needsLookup } from "../../base/paths.ts";
 import { quote } from "../../base/quote.ts";
 import { matchesPattern } from "../../model/node_patterns.ts";
@@ -111,7 +112,7 @@ export async function findUnmanagedFiles(
   const left = files.filter(({ name }) => !isNamed(name, all));
   if (left.length === 0) return { files: left };
   if (scope.others === undefined) {
-    throw new TransientError("this member has not caught up with the schedules of its cluster yet");
+    throw new UnsyncedError();
   }
   if (scope.unreadable !== undefined) {
     throw new HostError(

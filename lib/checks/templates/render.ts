@@ -5,7 +5,7 @@
 import { CheckFileError, UsageError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
 import { matchesTarget, type Target, type TargetedMember } from "../../model/target.ts";
-import { ReasonError } from "../../model/private_span.ts";
+import { ReasonError, UnsyncedError } from "../../model/private_span.ts";
 import { MissingValue } from "../../templates/refuse.ts";
 import { compareTexts, type Value } from "../../templates/values.ts";
 import { type SplitName, valueAt, whyUnset } from "../variables/names.ts";
@@ -25,7 +25,7 @@ export interface ListedMember extends TargetedMember {
 /** All members, or why this member lists none. */
 export type MemberListing = readonly ListedMember[] | {
   readonly refusal: string;
-  readonly isTransient?: boolean;
+  readonly isUnsynced?: boolean;
 };
 
 /** A template and all that it can read. It can be copied to another thread. */
@@ -118,8 +118,8 @@ function memberWorld({ template, values, members, isFirstDialect }: Rendering): 
 
 function listMembers(members: MemberListing, target: Target): Value[] {
   if ("refusal" in members) {
-    const { refusal: text, isTransient } = members;
-    throw new ReasonError(text, isTransient ? { codes: [{ type: "transient", text }] } : {});
+    const { refusal, isUnsynced } = members;
+    throw isUnsynced ? new UnsyncedError(refusal) : new ReasonError(refusal, {});
   }
   const listed = members.filter((member) => matchesTarget(target, member));
   return listed.sort((a, b) => compareTexts(a.name, b.name)).map(({ name, address, tags }) => {

@@ -44,6 +44,7 @@ export interface CatchUpOptions {
 export class CatchUp {
   readonly #options: CatchUpOptions;
   readonly #cancelTimeout: () => void;
+  readonly #ended = Promise.withResolvers<void>();
   #isCurrent = false;
   #isSweeping = false;
 
@@ -56,6 +57,11 @@ export class CatchUp {
   /** Whether this node has caught up since its start, or has given that up. */
   get isCurrent(): boolean {
     return this.#isCurrent;
+  }
+
+  /** Resolves when `isCurrent` becomes true. */
+  get ended(): Promise<void> {
+    return this.#ended.promise;
   }
 
   /** Fetches from a member, and notes what that proves. Resolves with false if it does not answer. */
@@ -104,5 +110,6 @@ export class CatchUp {
     this.#isCurrent = true;
     this.#cancelTimeout();
     this.#options.absence?.end();
+    this.#ended.resolve();
   }
 }

@@ -134,6 +134,11 @@ export class Replication {
     return this.#catchUp.isCurrent;
   }
 
+  /** Present until this node is `synced`, and resolves then. */
+  get catchingUp(): Promise<void> | undefined {
+    return this.synced ? undefined : this.#catchUp.ended;
+  }
+
   /** Whether an entry cannot have been replaced while this node was down: it is newer, or the node is `synced`. */
   isCurrent(entry: Entry): boolean {
     return this.synced || this.#fresh.get(entry.hash) === true;

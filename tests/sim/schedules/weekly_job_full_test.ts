@@ -99,6 +99,37 @@ Deno.test("the weekly job pages nobody in eleven good weeks, and once in the bad
   assertEquals(hosts.map(({ packages }) => packages.restarts), Array(10).fill(9));
 });
 
+for (const cutMs of [0, 60_000]) {
+  for (const update of ["kernel", "daemon"]) {
+    Deno.test(`the weekly job goes on if a member catches up ${cutMs} ms after its new ${update} starts`, async () => {
+      using world = await DaemonWorld.of(3, { settings: notifying() });
+      const [origin] = world.daemons;
+      const hosts = world.daemons.map((member) => patchable(member, world));
+      await origin.addSchedule("web", "-every 1m", check("nginx"));
+      await origin.addSchedule("weekly", "-job -cron @weekly -drain 10s -healthy web", RECIPE);
+      for (const { packages } of hosts) packages.published = [update, "libssl"];
+      await origin.gcheck("schedule run weekly");
+      for (const waiting = new Set(hosts); waiting.size > 0;) {
+        const isDue = (host) => update === "kernel" ? host.reboots : host.packages.isUpgrading;
+        await world.passUntil(() => waiting.values().some(isDue), 5 * MINUTE);
+        const host = waiting.values().find(isDue);
+        waiting.delete(host);
+        await world.pass(update === "kernel" ? 1_000 : 4_500);
+        if (update === "kernel") await host.member.shutDown();
+        host.member.callsPass = () => false;
+        await host.member.start();
+        await world.pass(cutMs + 1_000);
+        host.member.callsPass = () => true;
+      }
+      await world.pass(2 * MINUTE);
+      const { status, stdout } = await origin.gcheck("status");
+      assertEquals([status, world.web.take()], [0, []], stdout);
+      const history = await origin.gcheck("history");
+      assertEquals(history.stdout.match(/updates +repaired/g)?.length, 3, history.stdout);
+    });
+  }
+}
+
 Deno.test("a job waits for hours while turns advance, and is overdue after an hour without", async () => {
   using world = await DaemonWorld.of(2, { settings: notifying() });
   const [origin, other] = world.daemons;
