@@ -25,10 +25,20 @@ export function listFailedTries(all: readonly Deployment[], step: DeploymentStep
   return tries;
 }
 
-/** The members that the failed tries have reached, the latest first. */
-export function listHitMembers(all: readonly Deployment[], step: DeploymentStep): string[] {
-  const stages = listFailedTries(all, step)
-    .flatMap((deployment) => findStep(deployment, step.schedule)!.stages!.toReversed());
+/** A rollback is no further try of the deploy that it follows, nor is a deploy one of a rollback. */
+function isSameCommand(one: Deployment, other: Deployment): boolean {
+  return !one.isRollback === !other.isRollback;
+}
+
+/** The members that the failed tries of a step have reached, the latest first. */
+export function listHitMembers(
+  all: readonly Deployment[],
+  deployment: Deployment,
+  index: number,
+): string[] {
+  const step = deployment.steps[index]!;
+  const stages = listFailedTries(all, step).filter((tried) => isSameCommand(tried, deployment))
+    .flatMap((tried) => findStep(tried, step.schedule)!.stages!.toReversed());
   return [...new Set(stages.flatMap(({ nodes }) => nodes))];
 }
 
@@ -50,9 +60,8 @@ export function inheritFailures(all: readonly Deployment[], deployment: Deployme
   const inherited = continued ? moveOpenFailures(continued, deployment) : [];
   const byCheck = new Map(inherited.map((failure) => [nameCheck(failure), failure]));
   for (const [index, step] of deployment.steps.entries()) {
-    // A rollback is no further try of the deploy that it follows, nor is a deploy one of a rollback.
     const last = listFailedTries(all, step)
-      .find((it) => it.rollbackEnd && !it.isRollback === !deployment.isRollback);
+      .find((it) => it.rollbackEnd && isSameCommand(it, deployment));
     for (const { schedule, check, nodes } of last?.rollbackEnd?.failures ?? []) {
       if (check === undefined) continue;
       const name = nameCheck({ schedule, check });

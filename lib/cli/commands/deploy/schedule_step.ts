@@ -234,7 +234,7 @@ export class ScheduleStep {
       this.#needsCanary = true;
       const index = this.#index;
       const { preview, keepers } = this;
-      const hit = listHitMembers(running.history, running.session.deployment.steps[index]!);
+      const hit = listHitMembers(running.history, running.session.deployment, index);
       this.#failing = await FailingMembers.read({ ...running, index, preview, hit, keepers });
       this.#watch = new StepWatch(running, plan, this.#failing);
       const hasBroken = order.some((node) => this.#failing!.isBroken(node));
