@@ -58,6 +58,8 @@ export class FileTemplates {
   readonly #options: FileTemplatesOptions;
   /** Rendered files, by a digest of all their inputs. An unchanged schedule then needs no worker thread. */
   readonly #kept = new BoundedMap<string, readonly Part[]>({ max: KEPT_FILES_MAX });
+  /** A catch-up takes seconds, or else minutes. Further waits would only delay the other checks of a run. */
+  #hasWaitedInVain = false;
 
   constructor(options: FileTemplatesOptions) {
     this.#options = options;
@@ -180,12 +182,14 @@ export class FileTemplates {
   async #members(timeoutMs: number, signal: AbortSignal): Promise<MemberListing> {
     const { listMembers, timers } = this.#options;
     if (listMembers === undefined) return { refusal: "only a daemon knows the members" };
-    for (let leftMs = Math.min(timeoutMs, CHECK_TIMEOUT_MS);; leftMs -= CATCH_UP_POLL_MS) {
+    const waitMs = this.#hasWaitedInVain ? 0 : Math.min(timeoutMs, CHECK_TIMEOUT_MS);
+    for (let leftMs = waitMs;; leftMs -= CATCH_UP_POLL_MS) {
       const members = listMembers();
       if (members !== undefined) return members;
       if (leftMs <= 0 || signal.aborted) {
+        this.#hasWaitedInVain ||= leftMs <= 0;
         return {
-          refusal: "this member has not caught up with the others, so it lists none",
+          refusal: "this member has not caught up with the others, so it cannot list the members",
           isUnsynced: true,
         };
       }

@@ -1,8 +1,9 @@
 /** The list of members that a template gets, over a restart of its own member. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { packTemplate } from "../../../lib/checks/templates/packed.ts";
 import { renderFile } from "../../../lib/checks/templates/render.ts";
-import { DaemonWorld } from "../simulator/daemons.ts";
+import { managed, startLab } from "../schedules/deploy_lab.ts";
+import { check, DaemonWorld, notifying } from "../simulator/daemons.ts";
 
 /** The names of the web servers, as a template on a member lists them. */
 async function listOn(daemon) {
@@ -29,6 +30,25 @@ Deno.test("a restarted member lists the ephemeral ones for as long as failed one
   assertEquals(await listOn(lb), "n1");
   await world.pass(600_000);
   assertEquals(await listOn(lb), "");
+});
+
+Deno.test("a list that waits for the catch-up raises no alert, and delays no other one", async () => {
+  using lab = await startLab(2, { settings: notifying() });
+  const { world } = lab;
+  const [lb, web] = world.daemons;
+  lb.machine.compute = (_, rendering) => Promise.resolve(renderFile(rendering));
+  const text = '{{range membersOrNone "role=web"}}{{.name}}{{end}}';
+  const content = packTemplate({ file: "t", text, variables: [] });
+  const list = managed("/srv/list", content);
+  await lb.addSchedule("lb", "-every 2s -alert-after 5 -nodes n0", { list, ...check("disk") });
+  await world.pass(10_000);
+  web.kill();
+  await lb.start();
+  await world.pass(2 * 60_000);
+  assertNotMatch(world.web.take().join(), /(CRITICAL|WARNING)] lb\/list/);
+  lb.break("disk");
+  await world.pass(30_000);
+  assertMatch(world.web.take().join(), /lb\/disk fails/);
 });
 
 Deno.test("a restarted member learns the new tags of a member that is down", async () => {
