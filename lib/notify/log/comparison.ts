@@ -154,6 +154,17 @@ export function compareAlerts(
   });
 }
 
+/**
+ * Whether this node knows what the receiver was last told of an alert. Until it has caught up with the others,
+ * it knows that only of the alerts that it has sent since its start.
+ */
+export function knowsLastMessage(
+  { messageVersions }: ComparedAlert,
+  { isCurrent, ages }: { readonly isCurrent: boolean; readonly ages: VersionAges },
+): boolean {
+  return isCurrent || messageVersions.length > 0 && messageVersions.every((it) => ages.isOwn(it));
+}
+
 /** The names of the members of a record, as far as this node knows them. */
 export function listNames(record: IncidentRecord, { proofs }: Observation): string[] {
   return record.node

@@ -17,6 +17,7 @@ import { isFinal, type Resolution } from "../observe/proofs.ts";
 import {
   type ComparedAlert,
   type IncidentGroup,
+  knowsLastMessage,
   listNames,
   type VersionAges,
 } from "./comparison.ts";
@@ -78,7 +79,7 @@ export interface MessageContext {
   readonly ages: VersionAges;
   /**
    * Whether this node has caught up with the others since its start. Until then, it sends only current
-   * failures. Other senders may already have sent and resolved the older incidents.
+   * failures, and their ends. Other senders may already have sent and resolved the older incidents.
    */
   readonly isCurrent: boolean;
   /**
@@ -100,7 +101,7 @@ export function findDueMessages(
   context: MessageContext,
 ): DueMessage[] {
   return compared.flatMap((each) => {
-    const maySend = context.isCurrent || each.groups.some(isPresent);
+    const maySend = knowsLastMessage(each, context) || each.groups.some(isPresent);
     if (!maySend) return [];
     const unsent = each.groups.filter(isUnsent);
     const due = findMessage(each, unsent, context);

@@ -273,12 +273,14 @@ Deno.test("an isolated sender does not report members that are back by its next 
   assertEquals([changes.length, one.round(observe({}))], [1, []]);
 });
 
+const RESTARTED = { ...AGES, isOwn: () => false };
+
 Deno.test("a sender that has not caught up closes nothing, since another one would send that", () => {
   const one = sender();
   one.round(observe({ a: "fail" }));
   const observation = observe({});
-  const compared = compareAlerts(new Map(), readLog(one.log), observation, AGES);
-  const context = { observation, ages: AGES, endingSinceMs: () => 0 };
+  const compared = compareAlerts(new Map(), readLog(one.log), observation, RESTARTED);
+  const context = { observation, ages: RESTARTED, endingSinceMs: () => 0 };
   const types = (isCurrent) =>
     findIncidentChanges(compared, { ...context, isCurrent, opening: [] }).map(({ type }) => type);
   assertEquals([types(false), types(true)], [[], ["closes"]]);
@@ -289,8 +291,8 @@ Deno.test("a sender that has not caught up sends nothing about a problem that is
   one.round(observe({ a: "fail" }));
   const observation = observe({});
   one.round(observation, "lost");
-  const compared = compareAlerts(new Map(), readLog(one.log), observation, AGES);
-  const context = { observation, ages: AGES, repeatMs: 0, waitMs: 0, endId: 1 };
+  const compared = compareAlerts(new Map(), readLog(one.log), observation, RESTARTED);
+  const context = { observation, ages: RESTARTED, repeatMs: 0, waitMs: 0, endId: 1 };
   const count = (isCurrent) => findDueMessages(compared, { ...context, isCurrent }).length;
   assertEquals([count(false), count(true)], [0, 1]);
 });

@@ -19,7 +19,12 @@ import {
 } from "../alert.ts";
 import { findRules, isEvent } from "../kinds.ts";
 import { isAboutLines, type Observation } from "../observe/observation.ts";
-import type { ComparedAlert, IncidentGroup, VersionAges } from "./comparison.ts";
+import {
+  type ComparedAlert,
+  type IncidentGroup,
+  knowsLastMessage,
+  type VersionAges,
+} from "./comparison.ts";
 import { advance, type DeliveryState, isOwed } from "./deliveries.ts";
 import { RECORD_LINES_BYTES, RECORD_REASON_BYTES } from "./log_codec.ts";
 import { isFiring, isQuiet } from "./logged_alerts.ts";
@@ -51,7 +56,7 @@ export interface IncidentChange extends LogEdit {
 export interface ChangeContext {
   readonly observation: Observation;
   readonly ages: VersionAges;
-  /** Whether this node has caught up with the others since its start. If not, it closes nothing. */
+  /** Whether this node has caught up with the others since its start. If not, it closes only what it has sent. */
   readonly isCurrent: boolean;
   /** Whether the receiver gets the beginning and the end of each incident. */
   readonly sendsEachIncident: boolean;
@@ -84,11 +89,12 @@ export function findIncidentChanges(
     const named = change("immediate", nameCounted(each, context));
     if (named.length > 0) return named;
     const isJoining = joinsQuietly(each, context);
+    const mayClose = knowsLastMessage(each, context);
     // If two changes affect the same incident, the later one wins.
     return [
       ...change("immediate", tidyIncidents(each, context)),
-      ...change("immediate", context.isCurrent ? withdrawUnselected(each, context) : {}),
-      ...change("closes", context.isCurrent ? closeIncidents(each, context) : {}),
+      ...change("immediate", mayClose ? withdrawUnselected(each, context) : {}),
+      ...change("closes", mayClose ? closeIncidents(each, context) : {}),
       ...change(
         // A log line must be reported even if it expires soon, so record it at once and delay its message
         // instead.

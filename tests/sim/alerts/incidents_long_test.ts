@@ -163,7 +163,7 @@ Deno.test("an alert that the other side of a long partition has resolved is sent
   assertEquals(await world.after(MINUTE), [RESOLVED]);
 });
 
-Deno.test("a sender that has not caught up since its start ends no alert", async () => {
+Deno.test("a sender that has not caught up since its start ends no earlier alert", async () => {
   using world = await watched(2);
   const [n0, n1] = world.daemons;
   n1.break("disk");
@@ -175,6 +175,20 @@ Deno.test("a sender that has not caught up since its start ends no alert", async
   world.heal();
   assertEquals(aboutDisk(await world.after(2 * MINUTE)), [RESOLVED]);
   assertEquals((await n0.gcheck("status")).status, 0);
+});
+
+Deno.test("a sender that cannot catch up reports a new failure and its end in time", async () => {
+  using world = await watched(3);
+  const [n0, n1, n2] = world.daemons;
+  for (const daemon of [n0, n1, n2]) daemon.kill();
+  for (const daemon of [n0, n1]) await daemon.start();
+  await world.pass(MINUTE);
+  n1.break("disk");
+  assertEquals(aboutDisk(await world.after(45_000)), [FAILS]);
+  n1.mend("disk");
+  assertEquals(aboutDisk(await world.after(45_000)), [RESOLVED]);
+  await n2.start();
+  assertEquals(aboutDisk(await world.after(3 * MINUTE)), []);
 });
 
 Deno.test("a sender that has not caught up since its start sends no failure that may be over", async () => {
