@@ -37,6 +37,9 @@ import { STREAM_TIMEOUT_MS, type Verified, Verifier } from "./verifier.ts";
 
 export type { MembershipOptions } from "./local_node.ts";
 
+/** A node that has not probed for this many intervals was frozen. */
+const FROZEN_INTERVALS = 5;
+
 /**
  * The membership of one node: joins and leaves the cluster, detects failed members, and spreads
  * changes. The host calls its methods and implements `SwimEffects`.
@@ -61,6 +64,7 @@ export class Membership {
   readonly #packets: Packets;
   readonly #generations = new Map<PeriodicTask, number>();
   #started = false;
+  #lastProbeMs: number | undefined;
 
   /** Raises `UsageError` if a setting is out of range. */
   constructor(options: MembershipOptions) {
@@ -429,6 +433,7 @@ export class Membership {
     if (this.#node.leaving) return;
     switch (task) {
       case "probe":
+        this.#pushPullIfWoken();
         this.#own.tick();
         return this.#detector.tick();
       case "push_pull":
@@ -451,6 +456,14 @@ export class Membership {
     const generation = (this.#generations.get(task) ?? 0) + 1;
     this.#generations.set(task, generation);
     this.#node.options.effects.setTimer(delayMs, { type: task, generation });
+  }
+
+  /** A process that was frozen has missed the gossip, and reads the outdated packets in its socket. */
+  #pushPullIfWoken(): void {
+    const nowMs = this.#node.nowMs();
+    const gapMs = nowMs - (this.#lastProbeMs ?? nowMs);
+    this.#lastProbeMs = nowMs;
+    if (gapMs > FROZEN_INTERVALS * this.#node.settings.probeIntervalMs) this.#pushPull();
   }
 
   #pushPullIfDue(): void {
