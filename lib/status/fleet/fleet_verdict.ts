@@ -14,7 +14,7 @@
  */
 import { isTooOld } from "../../base/features.ts";
 import { type Amount, resolveAmount } from "../../model/amount.ts";
-import { isSuccess, type Severity } from "../../model/check.ts";
+import { isFailure, isSuccess, type Severity } from "../../model/check.ts";
 import { findDifferences, withDifferences } from "./differences.ts";
 import type { FleetStatus, MemberStatus, RunState } from "../fleet_model.ts";
 import { withRepairs } from "./fleet_report.ts";
@@ -269,18 +269,25 @@ function tallyFailures(
   for (const member of targeted) {
     const isSpeaking = speaking.has(member);
     if (!isSpeaking && member.state === "left") continue;
-    const present = member.repairing.length > 0 ? withRepairs(member) : member;
-    for (const finding of findingsOn(present, info)) {
-      const { check, outcome, isLasting, isCriticalLasting } = finding;
+    const ran = findingsOn(member, info);
+    const present = member.repairing.length > 0 ? findingsOn(withRepairs(member), info) : ran;
+    for (const finding of present) {
+      const { check, outcome } = finding;
       const tally = tallies.get(check);
       if (tally === undefined) continue;
       if (!isSuccess(outcome)) {
         tally.failing.warning++;
         if (isGrave(finding)) tally.failing.critical++;
-        if (isLasting) tally.lasting.warning++;
-        if (outcome.status === "skipped" ? isLasting : isCriticalLasting) tally.lasting.critical++;
         if (!isSpeaking) tally.total++;
       } else if (outcome.status === "skipped" && isSpeaking) tally.total--;
+    }
+    // A failure that only a running repair shows has not lasted, and so starts no alert on another member.
+    for (const { check, outcome, isLasting, isCriticalLasting, state } of ran) {
+      const lasting = tallies.get(check)?.lasting;
+      const isPending = isFailure(outcome) && state?.runs === 0;
+      if (lasting === undefined || isSuccess(outcome) || isPending) continue;
+      if (isLasting) lasting.warning++;
+      if (outcome.status === "skipped" ? isLasting : isCriticalLasting) lasting.critical++;
     }
   }
   return tallies;
