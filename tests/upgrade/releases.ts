@@ -23,6 +23,7 @@ export const RELEASES: readonly Release[] = [
   { version: "0.7.0", commit: "2f71c1ba089c5ec02498cc8f51e4651f17f4672f" },
   { version: "0.8.0", commit: "3edf813711a1d78966a3eaf8fc890cc779315c02" },
   { version: "0.9.0", commit: "013b91454f00f55e6121b4c7cc95eaa7c109df4a" },
+  { version: "0.10.0", commit: "988f92d03e3d0634e6e951baa831d7074bac0e50" },
 ];
 
 /** Those of the releases that must work in one cluster with this version: the last one. */
