@@ -6,10 +6,10 @@
 import { introHelp } from "./lib/cli/client_help.ts";
 import { parseClientArguments } from "./lib/cli/client_settings.ts";
 import { formatError, formatFailure } from "./lib/cli/output.ts";
-import { messageColumns, printMessage, printOut } from "./lib/deno/write_all.ts";
+import { messageColumns, printMessage, printOut } from "./lib/base/deno/write_all.ts";
 import { errorText, EXIT_STATUS, explainPermission, GossipcheckError } from "./lib/base/errors.ts";
 import { withoutTokens } from "./lib/base/secret_paths.ts";
-import "./lib/workers/threads.ts";
+import "./lib/daemon/workers/threads.ts";
 
 /**
  * Prints an error as one line, wrapped on a terminal, and exits with its status, or as the format of `-output` demands. An

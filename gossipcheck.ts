@@ -7,13 +7,13 @@
 import process from "node:process";
 import configuration from "./deno.json" with { type: "json" };
 import { calledProgram, isHelperMode } from "./lib/base/called_program.ts";
-import { keepPermissions } from "./lib/deno/startup/permissions.ts";
+import { keepPermissions } from "./lib/base/deno/startup/permissions.ts";
 
 const { program, args } = calledProgram(process.argv0, Deno.args);
 const { [program]: needed, gossipcheck: granted } = configuration.permissions;
 keepPermissions(needed, { granted });
 if (isHelperMode(args[0])) {
-  const { runHelperMode } = await import("./lib/workers/writer.ts");
+  const { runHelperMode } = await import("./lib/daemon/workers/writer.ts");
   await runHelperMode(args[0]);
 } else if (program === "gossipcheckd") {
   // SIGHUP would end the program while it loads. No reload is lost: nothing has been read yet.

@@ -5,7 +5,7 @@
  * @module
  */
 import { AddressError, WireError } from "./errors.ts";
-import { ipaddr, type IPv4, type IPv6 } from "../std/ipaddr.ts";
+import { ipaddr, type IPv4, type IPv6 } from "./npm/ipaddr.ts";
 
 /** An IP address and a port, for UDP and TCP. */
 export interface Address {

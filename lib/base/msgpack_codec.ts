@@ -8,7 +8,7 @@
  *     const bytes = encodeMessage(POINT, { x: 1, y: 2 });
  *     const point = decodeMessage(bytes, { codec: POINT, what: "point" });
  *
- * memberlist's messages are decoded in `lib/cluster/wire/fields.ts`, which accepts what Go's decoder
+ * memberlist's messages are decoded in `lib/gossip/wire/fields.ts`, which accepts what Go's decoder
  * accepts.
  * @module
  */
@@ -16,8 +16,8 @@ import type { ValueMap, ValueType } from "@std/msgpack";
 import { WireError } from "./errors.ts";
 import { printable } from "./printable.ts";
 import { scanValue } from "./msgpack_scanner.ts";
-import { decode } from "../std/msgpack_decode.ts";
-import { Encoder } from "../std/msgpack_encode.ts";
+import { decode } from "./npm/msgpack_decode.ts";
+import { Encoder } from "./npm/msgpack_encode.ts";
 import { utf8Length } from "./utf8.ts";
 import { freeBytes } from "./free_bytes.ts";
 

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertStrictEquals, assertThrows } from "@std/assert";
 import { encode, type ValueType } from "@std/msgpack";
-import { decode } from "../std/msgpack_decode.ts";
+import { decode } from "./npm/msgpack_decode.ts";
 import { type DropReason, WireError } from "./errors.ts";
 import {
   boolean,

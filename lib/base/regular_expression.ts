@@ -6,7 +6,7 @@ import { BoundedMap } from "./bounded_map.ts";
 import { HostError, UsageError } from "./errors.ts";
 import { EXPRESSION_MAX_STEPS, EXPRESSION_SEARCH_MAX_STEPS } from "./limits.ts";
 import { quote } from "./quote.ts";
-import { RE2JS, RE2JSException } from "../std/re2.ts";
+import { RE2JS, RE2JSException } from "./npm/re2.ts";
 
 /** The number of steps that an expression compiles to, or why it is refused. */
 export type Validity = { readonly steps: number } | { readonly problem: string };

@@ -2,7 +2,7 @@
  * The difference of two texts in the unified format of `diff -u`.
  * @module
  */
-import { structuredPatch } from "../std/diff.ts";
+import { structuredPatch } from "./npm/diff.ts";
 import { decodeUtf8 } from "./utf8.ts";
 
 /** The search takes a time that grows with the square of the changed lines, and blocks its thread. */

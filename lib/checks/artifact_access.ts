@@ -1,12 +1,12 @@
 /**
- * The interface through which checks access artifacts (large files and directories). `lib/artifacts`
+ * The interface through which checks access artifacts (large files and directories). `lib/operations/artifacts`
  * implements it.
  * @module
  */
 import { HostError } from "../base/errors.ts";
 import type { ArtifactName, FileEntry } from "../model/artifact.ts";
-import type { Ownership } from "../runtime/folders.ts";
-import type { FolderChanges } from "../writer/operations.ts";
+import type { Ownership } from "../base/platform/folders.ts";
+import type { FolderChanges } from "./writer/operations.ts";
 
 /** A request to compare a directory with an artifact. */
 export interface FolderRequest {

@@ -2,7 +2,7 @@
  * The registry of the computations that a worker thread can run.
  * @module
  */
-import type { Computation } from "../runtime/host.ts";
+import type { Computation } from "../base/platform/host.ts";
 import { MATCH, VALIDATE_EXPRESSION } from "./matching/comparison.ts";
 import { JUDGE_DATA } from "./probes/text/data_values.ts";
 import { MATCH_LINES } from "./probes/text/line_matches.ts";

@@ -9,11 +9,17 @@
  */
 import { DeniedError, HostError } from "../base/errors.ts";
 import { isWithin, trimDirectorySuffix } from "../base/paths.ts";
-import type { FileStatus, FileStatusCall, Host, HostCall, ProcessList } from "../runtime/host.ts";
-import type { Clock } from "../runtime/runtime.ts";
+import type {
+  FileStatus,
+  FileStatusCall,
+  Host,
+  HostCall,
+  ProcessList,
+} from "../base/platform/host.ts";
+import type { Clock } from "../base/platform/runtime.ts";
 import { RESOLV_CONF } from "./probes/dns_lookup.ts";
 import { ProcessRoles } from "./probes/process_roles.ts";
-import { CHUNK_DIRECTORY } from "../runtime/folders.ts";
+import { CHUNK_DIRECTORY } from "../base/platform/folders.ts";
 
 /** As in Linux. */
 const LINKS_MAX = 40;

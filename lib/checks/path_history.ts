@@ -2,7 +2,7 @@
  * What a member knows of the writes of its schedules to one path.
  * @module
  */
-import type { Attributes } from "../writer/operations.ts";
+import type { Attributes } from "./writer/operations.ts";
 
 /** What a schedule found at a path when it began to write there, and what it has written since. */
 export interface Takeover {

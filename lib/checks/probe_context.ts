@@ -4,9 +4,9 @@
  */
 import type { Release } from "../base/features.ts";
 import type { CheckResult, CommandOutput, FieldValue, Outcome } from "../model/check.ts";
-import type { ClockOffset } from "../runtime/clock_offset.ts";
-import type { Host, OutputStream } from "../runtime/host.ts";
-import type { WrittenFile } from "../runtime/writer.ts";
+import type { ClockOffset } from "../base/platform/clock_offset.ts";
+import type { Host, OutputStream } from "../base/platform/host.ts";
+import type { WrittenFile } from "../base/platform/writer.ts";
 import type { ArtifactAccess } from "./artifact_access.ts";
 import type { Matcher } from "./matching/matcher.ts";
 import type { PathHistory } from "./path_history.ts";

@@ -5,7 +5,7 @@
  * the limit, so that hanging callers of one owner cannot starve the others.
  * @module
  */
-import { onAbort } from "../runtime/on_abort.ts";
+import { onAbort } from "../base/platform/on_abort.ts";
 
 /** The callers of one owner. */
 interface Share {

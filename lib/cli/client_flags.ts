@@ -4,7 +4,7 @@
  * define a flag differently, the definition of the given command is used.
  * @module
  */
-import type { FlagTable, SettingsOf } from "../config/flag_table.ts";
+import type { FlagTable, SettingsOf } from "../base/flags/flag_table.ts";
 import type { RolloutOptions } from "../model/progress.ts";
 import type { Target } from "../model/target.ts";
 import {

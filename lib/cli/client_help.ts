@@ -2,7 +2,7 @@
  * The help texts of `gcheck`, from the definitions of its commands.
  * @module
  */
-import type { Flag, FlagTable } from "../config/flag_table.ts";
+import type { Flag, FlagTable } from "../base/flags/flag_table.ts";
 import {
   briefFlagLine,
   definitionList,
@@ -12,7 +12,7 @@ import {
   withArgument,
   wrap,
   wrapParagraphs,
-} from "../config/help.ts";
+} from "../base/flags/help.ts";
 import { CLIENT_FLAGS } from "./client_flags.ts";
 import { COMMAND_GROUPS, COMMANDS, takesFlag } from "./definitions/groups.ts";
 import { type Commands, flagsOfSteps } from "./definitions/command.ts";

@@ -10,8 +10,8 @@ import {
   firstArgument,
   parseFlags,
   UnknownFlagError,
-} from "../config/command_line.ts";
-import { type HelpRequest, versionText } from "../config/help.ts";
+} from "../base/flags/command_line.ts";
+import { type HelpRequest, versionText } from "../base/flags/help.ts";
 import {
   CLIENT_FLAGS,
   type ClientFlagSettings,

@@ -8,7 +8,7 @@ import { bytesText } from "../base/byte_size.ts";
 import { HostError, WireError } from "../base/errors.ts";
 import { FOLDER_ENTRIES_MAX } from "../model/artifact.ts";
 import { ArchiveDecoder, type ArchiveRecord } from "../model/fetch_archive.ts";
-import type { Download, DownloadFolder } from "../runtime/downloads.ts";
+import type { Download, DownloadFolder } from "../base/platform/downloads.ts";
 
 /**
  * Unpacks an archive while it is downloaded. The member is not trusted, so paths and sizes are checked

@@ -7,8 +7,8 @@ import { createHash, type Hash } from "node:crypto";
 import { bytesText } from "../base/byte_size.ts";
 import { HostError } from "../base/errors.ts";
 import type { FetchEnd } from "../model/fetch.ts";
-import type { Download, DownloadFolder } from "../runtime/downloads.ts";
-import type { FetchedFileRecord } from "../status/records/fetch_records.ts";
+import type { Download, DownloadFolder } from "../base/platform/downloads.ts";
+import type { FetchedFileRecord } from "../model/views/records/fetch_records.ts";
 import { FetchedArchive } from "./fetched_archive.ts";
 
 export interface FetchedFilesOptions {

@@ -3,13 +3,13 @@
  * environment variable `GOSSIPCHECK_TOKEN`, else in the file that the daemon names.
  * @module
  */
-import { type NamedToken, parseNamedToken } from "../access/named_token.ts";
+import { type NamedToken, parseNamedToken } from "../operations/security/tokens/named_token.ts";
 import { inSecretPath } from "../base/secret_paths.ts";
 import { contentLines } from "../base/text_encoding.ts";
 import { UsageError } from "../base/errors.ts";
 import { inFlag, withSource } from "../base/flag_errors.ts";
-import { parsePathVariable } from "../config/value_kinds.ts";
-import { parseToken } from "../trust/token.ts";
+import { parsePathVariable } from "../base/flags/value_kinds.ts";
+import { parseToken } from "../operations/security/tokens/token.ts";
 import { hasInvisible } from "../base/printable.ts";
 
 /**

@@ -11,13 +11,13 @@ import {
   DEFAULT_CLIENT_TLS_PORT,
   ROLLOUT_MAX_FAILURES_MAX,
 } from "../base/limits.ts";
-import type { ValueKind } from "../config/flag_table.ts";
-import { integerBetween, REMOTE_ADDRESS } from "../config/value_kinds.ts";
+import type { ValueKind } from "../base/flags/flag_table.ts";
+import { integerBetween, REMOTE_ADDRESS } from "../base/flags/value_kinds.ts";
 import { type Amount, parseAmount } from "../model/amount.ts";
 import { parseNodePatterns } from "../model/node_patterns.ts";
 import type { RolloutOptions } from "../model/progress.ts";
 import { STAGE_SIZES_MAX } from "../model/stage_sizes.ts";
-import { parseSince, type Since } from "../status/since.ts";
+import { parseSince, type Since } from "../model/views/since.ts";
 
 /** Any string. */
 export function anyText(placeholder: string): ValueKind<string> {

@@ -6,18 +6,18 @@ import { UsageError } from "../base/errors.ts";
 import { FileLine, LineError, withSource } from "../base/flag_errors.ts";
 import { nearWord } from "../base/near_word.ts";
 import { quote } from "../base/quote.ts";
-import type { SourceNode, SourceText } from "../data_formats/source.ts";
-import { parseDocument, settingsIn } from "../config/config_file.ts";
-import { resolveSettings, type ValueKind } from "../config/flag_table.ts";
-import { schemaOfTable } from "../config/schema.ts";
-import { SCHEDULES_MAX } from "../schedules/definition.ts";
+import type { SourceNode, SourceText } from "../base/data_formats/source.ts";
+import { parseDocument, settingsIn } from "../daemon/config/config_file.ts";
+import { resolveSettings, type ValueKind } from "../base/flags/flag_table.ts";
+import { schemaOfTable } from "../daemon/config/schema.ts";
+import { SCHEDULES_MAX } from "../operations/schedules/definition.ts";
 import { nameProblem } from "../model/schedule_codec.ts";
 import { CLIENT_FLAGS, type ClientSettings } from "./client_flags.ts";
 import { checkScheduleFlags, SCHEDULE_FLAGS } from "./definitions/schedules.ts";
 import { failureCount, rolloutOptions } from "./flag_values.ts";
 import { mustCompile, type Target } from "../model/target.ts";
-import { isSecretName, SECRET_NAME_RULE, SECRETS_MAX } from "../secrets/entry.ts";
-import { FILE } from "../config/value_kinds.ts";
+import { isSecretName, SECRET_NAME_RULE, SECRETS_MAX } from "../operations/secrets/entry.ts";
+import { FILE } from "../base/flags/value_kinds.ts";
 
 /** One schedule of the file. */
 export interface ListedSchedule {

@@ -1,8 +1,8 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { GossipcheckError, UsageError } from "../base/errors.ts";
 import { LineError } from "../base/flag_errors.ts";
-import { loadVariables } from "../language/variables/load.ts";
-import { SourceText } from "../data_formats/source.ts";
+import { loadVariables } from "../checks/language/variables/load.ts";
+import { SourceText } from "../base/data_formats/source.ts";
 import { parseClientArguments } from "./client_settings.ts";
 import { fleetSchema, parseFleetFile } from "./fleet_file.ts";
 

@@ -2,10 +2,14 @@
  * Connects the translator of Goss files to the settings and the machine of `gcheck`.
  * @module
  */
-import type { ReadFile, Translator, TranslatorContext } from "../language/files/translator.ts";
-import type { CheckSource } from "../language/parse.ts";
-import { readTemplateFile } from "../deno/storage/check_file.ts";
-import { isGossFile } from "../language/goss/recognize.ts";
+import type {
+  ReadFile,
+  Translator,
+  TranslatorContext,
+} from "../checks/language/files/translator.ts";
+import type { CheckSource } from "../checks/language/parse.ts";
+import { readTemplateFile } from "../base/deno/storage/check_file.ts";
+import { isGossFile } from "../checks/language/goss/recognize.ts";
 import type { SettingsWith } from "./client_flags.ts";
 
 /**
@@ -48,9 +52,9 @@ export class GossFiles implements Translator {
       warn({ message });
     }
     this.#isUsed = true;
-    const { loadGossFile } = await import("../language/goss/load.ts");
+    const { loadGossFile } = await import("../checks/language/goss/load.ts");
     const local = command === "local-check" && {
-      directory: (await import("../deno/host/helper.ts")).workingDirectory(),
+      directory: (await import("../base/deno/host/helper.ts")).workingDirectory(),
       readFile: readTemplateFile,
     };
     const env = this.#environment;

@@ -5,11 +5,11 @@ import { parseClientArguments } from "./client_settings.ts";
 import { introHelp } from "./client_help.ts";
 import { topicHelp } from "./help_topics.ts";
 import { COMMANDS } from "./definitions/groups.ts";
-import { DAEMON_SETTINGS } from "../config/settings_table.ts";
+import { DAEMON_SETTINGS } from "../daemon/config/settings_table.ts";
 import { parseDaemonArguments } from "../../tests/support/daemon_arguments.ts";
-import { FILE, integerBetween, LABEL } from "../config/value_kinds.ts";
-import type { FlagTable } from "../config/flag_table.ts";
-import { flagListMarkdown, programHelp } from "../config/help.ts";
+import { FILE, integerBetween, LABEL } from "../base/flags/value_kinds.ts";
+import type { FlagTable } from "../base/flags/flag_table.ts";
+import { flagListMarkdown, programHelp } from "../base/flags/help.ts";
 
 Deno.test("every usual spelling of the help and version flags works", () => {
   for (const args of [["-h"], ["-help"], ["--help"], ["-bind", ":1", "-h"]]) {

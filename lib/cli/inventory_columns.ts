@@ -4,10 +4,10 @@
  */
 import { UsageError } from "../base/errors.ts";
 import { quote } from "../base/quote.ts";
-import type { ValueKind } from "../config/flag_table.ts";
-import { wordList } from "../config/value_kinds.ts";
+import type { ValueKind } from "../base/flags/flag_table.ts";
+import { wordList } from "../base/flags/value_kinds.ts";
 import { FACT_NAMES } from "../model/facts.ts";
-import { MEMBER_COLUMNS } from "../status/inventory.ts";
+import { MEMBER_COLUMNS } from "../model/views/inventory.ts";
 
 const WORDS = wordList({ placeholder: "COLUMN,…" });
 /** Every inventory begins with these. */

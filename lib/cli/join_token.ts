@@ -4,11 +4,11 @@
  */
 import { Buffer } from "node:buffer";
 import { formatAddress } from "../base/address.ts";
-import { CLUSTER_ID } from "../config/settings_table.ts";
-import { LABEL, NODE_NAME_SETTING } from "../config/value_kinds.ts";
+import { CLUSTER_ID } from "../daemon/config/settings_table.ts";
+import { LABEL, NODE_NAME_SETTING } from "../base/flags/value_kinds.ts";
 import { UsageError } from "../base/errors.ts";
 import { parsePeerAddress } from "../base/peers.ts";
-import { formatKeyringFile, parseKeyringFile } from "../cluster/wire/keyring.ts";
+import { formatKeyringFile, parseKeyringFile } from "../gossip/wire/keyring.ts";
 
 const PREFIX = "gossipcheck-join-1.";
 

@@ -10,10 +10,10 @@ import type { Check } from "../model/check.ts";
 import { withoutMemberValues } from "../model/member_values.ts";
 import { matchesPattern } from "../model/node_patterns.ts";
 import type { Target } from "../model/target.ts";
-import { isTargeted } from "../status/member_selection.ts";
-import { foldNames, sortNames } from "../status/name_list.ts";
-import type { MemberInfo } from "../status/read_model.ts";
-import type { LeftBehindRecord } from "../status/records/plan_records.ts";
+import { isTargeted } from "../model/views/member_selection.ts";
+import { foldNames, sortNames } from "../model/views/name_list.ts";
+import type { MemberInfo } from "../model/views/read_model.ts";
+import type { LeftBehindRecord } from "../model/views/records/plan_records.ts";
 
 /** Without `-v`, a warning lists at most this many items. */
 const NAMED_LEFTOVERS_MAX = 10;

@@ -4,10 +4,10 @@
  */
 import { HostError } from "../base/errors.ts";
 import type { ArtifactAccess } from "../checks/artifact_access.ts";
-import { NodeArtifacts } from "../artifacts/node_artifacts.ts";
-import { DenoFolderThread } from "../deno/host/folder_thread.ts";
-import type { Host } from "../runtime/host.ts";
-import type { Clock } from "../runtime/runtime.ts";
+import { NodeArtifacts } from "../operations/artifacts/node_artifacts.ts";
+import { DenoFolderThread } from "../base/deno/host/folder_thread.ts";
+import type { Host } from "../base/platform/host.ts";
+import type { Clock } from "../base/platform/runtime.ts";
 import type { SourceFiles } from "./source_files.ts";
 
 /** Lets checks compare the host with the local sources that the command has read. */

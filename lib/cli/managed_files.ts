@@ -9,14 +9,14 @@ import {
   madeAndRemoved,
   managedInPrunedFolder,
   managedTwice,
-} from "../language/files/managed_twice.ts";
+} from "../checks/language/files/managed_twice.ts";
 import type { Check } from "../model/check.ts";
 import { withoutMemberValues } from "../model/member_values.ts";
 import type { Target } from "../model/target.ts";
-import { isTargeted } from "../status/member_selection.ts";
-import type { MemberInfo } from "../status/read_model.ts";
-import { differenceBlock } from "../status/text/differences.ts";
-import { compareFiles } from "../schedules/file_difference.ts";
+import { isTargeted } from "../model/views/member_selection.ts";
+import type { MemberInfo } from "../model/views/read_model.ts";
+import { differenceBlock } from "../model/views/text/differences.ts";
+import { compareFiles } from "../operations/schedules/file_difference.ts";
 
 /** A schedule as it will be after the change. */
 interface NamedSchedule {

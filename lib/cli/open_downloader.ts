@@ -3,11 +3,11 @@
  * @module
  */
 import { withSource } from "../base/flag_errors.ts";
-import { Downloader } from "../artifacts/archives/downloader.ts";
-import { getUrl } from "../artifacts/archives/get_url.ts";
-import { DenoServices } from "../deno/net/services.ts";
-import { readCertificateFolders, readCertificates } from "../deno/net/tls_identity.ts";
-import { openDownloadCache } from "../deno/storage/download_cache.ts";
+import { Downloader } from "../operations/artifacts/archives/downloader.ts";
+import { getUrl } from "../operations/artifacts/archives/get_url.ts";
+import { DenoServices } from "../base/deno/net/services.ts";
+import { readCertificateFolders, readCertificates } from "../base/deno/net/tls_identity.ts";
+import { openDownloadCache } from "../base/deno/storage/download_cache.ts";
 import { RedrawnLines, type RedrawnLinesOptions } from "./redrawn_lines.ts";
 import { warn } from "./safety_checks.ts";
 

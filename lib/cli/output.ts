@@ -3,18 +3,18 @@
  * @module
  */
 import { printable } from "../base/printable.ts";
-import type { BatchReport } from "../status/batch_report.ts";
-import { csvText } from "../status/csv_text.ts";
-import { reportFormat } from "../status/formats/registry.ts";
-import { jsonDocument, jsonLines } from "../status/records/json_records.ts";
+import type { BatchReport } from "../model/views/batch_report.ts";
+import { csvText } from "../model/views/csv_text.ts";
+import { reportFormat } from "../model/views/formats/registry.ts";
+import { jsonDocument, jsonLines } from "../model/views/records/json_records.ts";
 import {
   type ArrivedResults,
   type FormatFailure,
   formatReport,
   type ReportOptions,
-} from "../status/report_format.ts";
-import type { TextOptions } from "../status/text/table.ts";
-import { proseText } from "../status/text/wrap.ts";
+} from "../model/views/report_format.ts";
+import type { TextOptions } from "../model/views/text/table.ts";
+import { proseText } from "../model/views/text/wrap.ts";
 import type { CommandContext, ContextWith, Output } from "./commands/context.ts";
 
 export type { Output };

@@ -2,8 +2,8 @@
  * Polling with a deadline, for commands that wait for something in the cluster.
  * @module
  */
-import { pause } from "../runtime/on_abort.ts";
-import type { Clock, Timers } from "../runtime/runtime.ts";
+import { pause } from "../base/platform/on_abort.ts";
+import type { Clock, Timers } from "../base/platform/runtime.ts";
 
 /** What a poll needs of a command's context. */
 export interface PollContext {

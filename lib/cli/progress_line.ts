@@ -2,12 +2,12 @@
  * The progress line of a batch on stderr, redrawn in place. A roll-out has a further line for each phase.
  * @module
  */
-import type { Clock } from "../runtime/runtime.ts";
+import type { Clock } from "../base/platform/runtime.ts";
 import type { RolloutStanding } from "../model/progress.ts";
-import { cutText } from "../status/text/display_width.ts";
-import { phaseLines } from "../status/text/phases.ts";
-import { type BatchCounts, skippedCount } from "../status/verdict.ts";
-import { DOWN } from "../status/view/labels.ts";
+import { cutText } from "../model/views/text/display_width.ts";
+import { phaseLines } from "../model/views/text/phases.ts";
+import { type BatchCounts, skippedCount } from "../model/views/verdict.ts";
+import { DOWN } from "../model/views/view/labels.ts";
 import { DEFAULT_COLUMNS, RedrawnLines, type RedrawnLinesOptions } from "./redrawn_lines.ts";
 
 const INDENT = "  ";

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
-import { ReportBuilder } from "../status/batch_report.ts";
+import { ReportBuilder } from "../model/views/batch_report.ts";
 import { ProgressLine } from "./progress_line.ts";
 
 function lineOn(time: VirtualTime, live: boolean) {

@@ -2,8 +2,8 @@
  * Lines on stderr that are redrawn in place, for progress.
  * @module
  */
-import type { Timers } from "../runtime/runtime.ts";
-import { cutText } from "../status/text/display_width.ts";
+import type { Timers } from "../base/platform/runtime.ts";
+import { cutText } from "../model/views/text/display_width.ts";
 
 /** Moves to the start of the line and erases it: ECMA-48, sections 8.3.15 (CR) and 8.3.41 (EL). */
 const ERASE_LINE = "\r\x1b[K";

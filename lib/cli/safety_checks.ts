@@ -8,7 +8,7 @@ import { UsageError } from "../base/errors.ts";
 import { printable } from "../base/printable.ts";
 import type { CommandContext, ContextWith } from "./commands/context.ts";
 
-export { mistypedCondition } from "../status/mistyped_condition.ts";
+export { mistypedCondition } from "../model/views/mistyped_condition.ts";
 
 /** The flags that restrict where, when or whether a command runs. */
 const RESTRICTING_FLAG =

@@ -2,7 +2,7 @@
  * What `gcheck schedule` prints.
  * @module
  */
-import type { MemberReceipt } from "../api/message_parts.ts";
+import type { MemberReceipt } from "../daemon/api/message_parts.ts";
 import { OLDEST_PEER } from "../base/features.ts";
 import type { Author } from "../model/sender.ts";
 import { formatDuration } from "../base/duration.ts";
@@ -14,12 +14,12 @@ import {
   diffDefinitions,
   settingValues,
   writtenValue,
-} from "../schedules/difference.ts";
-import { type DefinitionVersions, sharedDefinition } from "../schedules/versions.ts";
-import { authorText } from "../status/author.ts";
-import { compareNames, describeNames } from "../status/name_list.ts";
-import { withOldNames } from "../status/records/old_names.ts";
-import { lacksMajority, type ScheduleInfo } from "../status/schedule_model.ts";
+} from "../operations/schedules/difference.ts";
+import { type DefinitionVersions, sharedDefinition } from "../operations/schedules/versions.ts";
+import { authorText } from "../model/views/author.ts";
+import { compareNames, describeNames } from "../model/views/name_list.ts";
+import { withOldNames } from "../model/views/records/old_names.ts";
+import { lacksMajority, type ScheduleInfo } from "../model/views/schedule_model.ts";
 import {
   blockedText,
   type FirstResultsRecord,
@@ -29,16 +29,16 @@ import {
   scheduleRecord,
   type StageFailureRecord,
   stageNotes,
-} from "../status/records/schedule_records.ts";
-import { proseText } from "../status/text/wrap.ts";
-import { plural } from "../status/text/counts.ts";
-import { plannedText, timeText } from "../status/text/times.ts";
-import { paint, type Style, table, type TextOptions } from "../status/text/table.ts";
-import { DOWN } from "../status/view/labels.ts";
+} from "../model/views/records/schedule_records.ts";
+import { proseText } from "../model/views/text/wrap.ts";
+import { plural } from "../model/views/text/counts.ts";
+import { plannedText, timeText } from "../model/views/text/times.ts";
+import { paint, type Style, table, type TextOptions } from "../model/views/text/table.ts";
+import { DOWN } from "../model/views/view/labels.ts";
 import type { CommandContext } from "./commands/context.ts";
 import { type Output, printOutput } from "./output.ts";
-import { makeTimetable } from "../schedules/timing.ts";
-import { membersOnScreen } from "../status/text/screen_rows.ts";
+import { makeTimetable } from "../operations/schedules/timing.ts";
+import { membersOnScreen } from "../model/views/text/screen_rows.ts";
 
 /** What a subcommand has done to a schedule. */
 export interface ScheduleChange {

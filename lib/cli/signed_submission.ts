@@ -6,12 +6,12 @@
 import { encodeBatchContent } from "../model/batch.ts";
 import { readBody } from "../model/body.ts";
 import { newBatchId } from "../model/id.ts";
-import type { RequestSource } from "../api/client.ts";
+import type { RequestSource } from "../daemon/api/client.ts";
 import type { Order } from "../model/order.ts";
 import type { Precedence } from "../model/precedence.ts";
-import type { Request } from "../api/protocol.ts";
+import type { Request } from "../daemon/api/protocol.ts";
 import { inFlag } from "../base/flag_errors.ts";
-import type { Clock, Random } from "../runtime/runtime.ts";
+import type { Clock, Random } from "../base/platform/runtime.ts";
 import type { KeySources, OperatorKey } from "./access/signing_key.ts";
 
 /** The signing key, and the sources of the batch's id and time of issue. */
@@ -71,7 +71,10 @@ export function batchRequest(
   return async ({ node, grant }) => {
     const { token, confinedTo } = await grant ?? {};
     const body = confinedTo && mayNeedConfinement(order.body)
-      ? (await import("../access/confinement.ts")).confinedBody(order.body, confinedTo)
+      ? (await import("../operations/security/tokens/confinement.ts")).confinedBody(
+        order.body,
+        confinedTo,
+      )
       : order.body;
     const sender = token === undefined ? order.sender : { ...order.sender, token };
     const signed = await signOrder({ ...order, body, sender }, { ...signer, node, held });

@@ -6,12 +6,16 @@ import { type BatchBody, decodeBody, encodeBody } from "../model/body.ts";
 import { issueTimeOf } from "../model/id.ts";
 import type { Order } from "../model/order.ts";
 import { parseCheckFile } from "../../tests/support/samples/check_file.ts";
-import { decodeRequest, encodeRequest } from "../api/codec.ts";
-import type { Reply, Request } from "../api/protocol.ts";
+import { decodeRequest, encodeRequest } from "../daemon/api/codec.ts";
+import type { Reply, Request } from "../daemon/api/protocol.ts";
 import { UsageError } from "../base/errors.ts";
 import { KEY_OPERATION_EXPIRES_MS, ROLLOUT_EXPIRES_DEFAULT_MS } from "../base/limits.ts";
-import { readBatchSignature } from "../trust/batch_signature.ts";
-import { generateSigningKey, parseSigningKey, verifySignature } from "../trust/signing.ts";
+import { readBatchSignature } from "../operations/security/batch_signature.ts";
+import {
+  generateSigningKey,
+  parseSigningKey,
+  verifySignature,
+} from "../operations/security/signing.ts";
 
 const SECRET = generateSigningKey();
 const ACCEPTED: Reply = { type: "accepted", batchId: "01JA", nodes: ["a"] };

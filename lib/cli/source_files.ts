@@ -6,14 +6,14 @@ import { isAbsolute, join } from "@std/path";
 import { findExclusionProblem } from "../base/path_patterns.ts";
 import type { PackageIdentity } from "../checks/check_type.ts";
 import type { UrlSource } from "../checks/fields/url_source.ts";
-import type { Downloader } from "../artifacts/archives/downloader.ts";
+import type { Downloader } from "../operations/artifacts/archives/downloader.ts";
 import type { FingerprintOptions } from "../model/fingerprints.ts";
 import { showUrl } from "../base/url_password.ts";
-import { SourceListing, type SourceOptions } from "../artifacts/source_listing.ts";
-import type { FolderReader } from "../runtime/folders.ts";
+import { SourceListing, type SourceOptions } from "../operations/artifacts/source_listing.ts";
+import type { FolderReader } from "../base/platform/folders.ts";
 import { HostError, UsageError } from "../base/errors.ts";
 import { type Inspect, requireDecodableNames } from "../base/undecodable_names.ts";
-import type { WantedSource } from "../language/files/paths.ts";
+import type { WantedSource } from "../checks/language/files/paths.ts";
 import { ARTIFACT_DEFAULT_MAX_BYTES, type ArtifactName } from "../model/artifact.ts";
 
 const DELETES_ALL =
@@ -108,7 +108,7 @@ export class SourceFiles {
 
   /** Implements `FileAccess.identifyPackage`. */
   async identifyPackage(content: ArtifactName | Uint8Array): Promise<PackageIdentity> {
-    const { identifyPackage } = await import("../artifacts/archives/package_header.ts");
+    const { identifyPackage } = await import("../operations/artifacts/archives/package_header.ts");
     if (content instanceof Uint8Array) return await identifyPackage(content);
     const listing = this.find(content.list)!;
     using file = (this.#downloads.get(listing) ?? this.#reader).open(listing.tree.top);

@@ -2,10 +2,10 @@
  * What a daemon knew of the members when it went down, for replication and for forgetting.
  * @module
  */
-import type { PeerView } from "../batches/types.ts";
-import type { Absence } from "../cluster/replication/catch_up.ts";
-import { decodeMeta } from "../cluster/swim/meta.ts";
-import type { KnownMembers } from "../journal/known_members.ts";
+import type { PeerView } from "../gossip/batches/types.ts";
+import type { Absence } from "../gossip/replication/catch_up.ts";
+import { decodeMeta } from "../gossip/swim/meta.ts";
+import type { KnownMembers } from "./journal/known_members.ts";
 
 /** The members before a start. */
 export interface MembersBefore extends Absence {

@@ -5,10 +5,10 @@
  * @module
  */
 import type { ListedMember } from "../checks/templates/render.ts";
-import { EPHEMERAL_KEPT_MS } from "../cluster/swim/failed_members.ts";
-import { decodeMeta } from "../cluster/swim/meta.ts";
-import type { FormerMember } from "../cluster/swim/types.ts";
-import type { Clock } from "../runtime/runtime.ts";
+import { EPHEMERAL_KEPT_MS } from "../gossip/swim/failed_members.ts";
+import { decodeMeta } from "../gossip/swim/meta.ts";
+import type { FormerMember } from "../gossip/swim/types.ts";
+import type { Clock } from "../base/platform/runtime.ts";
 
 /** The ephemeral members that this node has not heard of since its start. */
 export class AwaitedMembers {

@@ -2,19 +2,19 @@
  * The part of a daemon that orders and runs the batches that it accepts.
  * @module
  */
-import { LineSender } from "../api/followed_lines.ts";
-import { makePhaseSender } from "../api/member_phases.ts";
-import { StoredInputs } from "../api/stored_inputs.ts";
+import { LineSender } from "./api/followed_lines.ts";
+import { makePhaseSender } from "./api/member_phases.ts";
+import { StoredInputs } from "./api/stored_inputs.ts";
 import { GossipcheckError, UsageError } from "../base/errors.ts";
 import type { Batch } from "../model/batch.ts";
 import { summaryOf } from "../model/body.ts";
 import type { Outcome } from "../model/check.ts";
 import type { TagChange } from "../model/tag_change.ts";
-import type { Silences } from "../silences/silences.ts";
-import { coversMember } from "../status/silence_model.ts";
+import type { Silences } from "../monitoring/silences/silences.ts";
+import { coversMember } from "../model/views/silence_model.ts";
 import { type BatchOrder, startBatchOrder } from "./batches/batch_order.ts";
 import { BatchRuns } from "./batches/batch_runs.ts";
-import type { Catalog } from "../schedules/catalog.ts";
+import type { Catalog } from "../operations/schedules/catalog.ts";
 import type { Core } from "./core.ts";
 import { EarlierBatches } from "./batches/earlier_batches.ts";
 import { logBatches } from "./events.ts";

@@ -3,12 +3,12 @@
  * with TLS.
  * @module
  */
-import type { GroupToken } from "../api/credentials.ts";
+import type { GroupToken } from "./api/credentials.ts";
 import { formatAddress } from "../base/address.ts";
 import { FlagError, inFlag } from "../base/flag_errors.ts";
-import { DualListener } from "../node/dual_sockets.ts";
-import type { StreamListener } from "../runtime/runtime.ts";
-import { newTokenText, parseToken } from "../trust/token.ts";
+import { DualListener } from "./network/dual_sockets.ts";
+import type { StreamListener } from "../base/platform/runtime.ts";
+import { newTokenText, parseToken } from "../operations/security/tokens/token.ts";
 import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
 import { TlsPort } from "./tls_port.ts";
 

@@ -3,19 +3,19 @@
  * @module
  */
 import { UsageError } from "../base/errors.ts";
-import type { Envelope } from "../cluster/wire/envelope.ts";
-import type { StateChoice } from "../journal/node_state.ts";
-import { type ClusterClaim, fixedClaim } from "../members/cluster_claim.ts";
-import type { ClusterMove } from "../members/cluster_identity.ts";
+import type { Envelope } from "../gossip/wire/envelope.ts";
+import type { StateChoice } from "./journal/node_state.ts";
+import { type ClusterClaim, fixedClaim } from "../gossip/identity/cluster_claim.ts";
+import type { ClusterMove } from "../gossip/identity/cluster_identity.ts";
 import {
   CLUSTER_RECORDS,
   judgeState,
   type KeysAndLabel,
   readIdentity,
-} from "../members/own_claim.ts";
+} from "../gossip/identity/own_claim.ts";
 import { fingerprintOf } from "../model/encryption_key.ts";
-import { clusterEnvelope } from "../node/keyring_source.ts";
-import type { Log } from "../runtime/runtime.ts";
+import { clusterEnvelope } from "./network/keyring_source.ts";
+import type { Log } from "../base/platform/runtime.ts";
 import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
 
 /** The label and the present keys of a node. */

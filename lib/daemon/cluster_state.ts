@@ -6,7 +6,7 @@
  * - The state directory, from another machine (`stateMoved`). The operator allows that with `-state-moved`.
  * @module
  */
-import { openState } from "../journal/node_state.ts";
+import { openState } from "./journal/node_state.ts";
 import { chooseState, type ChosenState } from "./cluster.ts";
 import type { Resources } from "./core.ts";
 

@@ -6,7 +6,7 @@ import { DaemonWorld, type WorldDaemon } from "../../tests/sim/simulator/daemons
 import { encodeBody } from "../model/body.ts";
 import type { CheckResult } from "../model/check.ts";
 import { decodeReport } from "../model/report.ts";
-import type { Reply, Request } from "../api/protocol.ts";
+import type { Reply, Request } from "./api/protocol.ts";
 
 const CHECKS = [checkNamed("a", { action: "mend" })];
 

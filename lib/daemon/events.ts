@@ -7,11 +7,11 @@ import { endText, isSuccess } from "../model/check.ts";
 import type { BatchId } from "../model/id.ts";
 import type { Report } from "../model/report.ts";
 import type { EventBus } from "../base/event_bus.ts";
-import type { BatchAccepted, GossipEvent } from "../batches/types.ts";
-import type { Log } from "../runtime/runtime.ts";
-import type { PublishedEdit } from "../status/author.ts";
-import type { ScheduleEvent } from "../status/schedule_model.ts";
-import { SILENCED_NOTE } from "../silences/report_notes.ts";
+import type { BatchAccepted, GossipEvent } from "../gossip/batches/types.ts";
+import type { Log } from "../base/platform/runtime.ts";
+import type { PublishedEdit } from "../model/views/author.ts";
+import type { ScheduleEvent } from "../model/views/schedule_model.ts";
+import { SILENCED_NOTE } from "../monitoring/silences/report_notes.ts";
 
 /** What happened to the run of a batch on this node. */
 export type RunEvent =

@@ -6,9 +6,9 @@
 import { gatherFacts } from "../checks/probes/facts.ts";
 import { errorText } from "../base/errors.ts";
 import type { Facts } from "../model/facts.ts";
-import type { Host } from "../runtime/host.ts";
-import type { Log, Timers } from "../runtime/runtime.ts";
-import { TimerSet } from "../runtime/timer_set.ts";
+import type { Host } from "../base/platform/host.ts";
+import type { Log, Timers } from "../base/platform/runtime.ts";
+import { TimerSet } from "../base/platform/timer_set.ts";
 
 /** The interval at which the facts are read. */
 const INTERVAL_MS = 3_600_000;

@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { FakeHost } from "../../tests/support/fakes/fake_host.ts";
 import { VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import { HostError } from "../base/errors.ts";
-import type { Inspection } from "../runtime/host.ts";
+import type { Inspection } from "../base/platform/host.ts";
 import { FactWatch } from "./fact_watch.ts";
 
 /** A watch on a host that prints what the test says. */

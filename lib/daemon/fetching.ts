@@ -2,12 +2,12 @@
  * The part of a daemon for `gcheck fetch`: it serves its own files, and pulls the files of other members.
  * @module
  */
-import type { FetchService } from "../api/fetch_requests.ts";
+import type { FetchService } from "./api/fetch_requests.ts";
 import { formatPeer } from "../base/peers.ts";
-import { FetchAccess } from "../fetch/fetch_access.ts";
-import { FilePuller } from "../fetch/file_puller.ts";
-import { FileServer } from "../fetch/file_server.ts";
-import { PRIVATE_LOG_FILE } from "../runtime/folders.ts";
+import { FetchAccess } from "../operations/fetch/fetch_access.ts";
+import { FilePuller } from "../operations/fetch/file_puller.ts";
+import { FileServer } from "../operations/fetch/file_server.ts";
+import { PRIVATE_LOG_FILE } from "../base/platform/folders.ts";
 import type { Core } from "./core.ts";
 
 /** Starts to serve files. `close` ends all transfers of this node's files. */

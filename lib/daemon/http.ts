@@ -3,8 +3,8 @@
  * daemon with that setting loads this file.
  * @module
  */
-import type { Caller } from "../access/caller.ts";
-import type { LoginLink } from "../api/request_handler.ts";
+import type { Caller } from "../operations/security/tokens/caller.ts";
+import type { LoginLink } from "./api/request_handler.ts";
 import {
   type Address,
   formatAddress,
@@ -14,11 +14,11 @@ import {
 } from "../base/address.ts";
 import { errorText, UsageError } from "../base/errors.ts";
 import type { HttpEndpoint } from "../base/http_endpoint.ts";
-import { bindListener } from "../node/bind.ts";
-import type { HttpContext, HttpSettings } from "../http/context.ts";
-import { Connections, HttpServer } from "../http/server.ts";
-import type { HttpEngine } from "../runtime/http_engine.ts";
-import type { StreamListener, Timers } from "../runtime/runtime.ts";
+import { bindListener } from "./network/bind.ts";
+import type { HttpContext, HttpSettings } from "./http/context.ts";
+import { Connections, HttpServer } from "./http/server.ts";
+import type { HttpEngine } from "../base/platform/http_engine.ts";
+import type { StreamListener, Timers } from "../base/platform/runtime.ts";
 import type { DaemonEvents } from "./events.ts";
 import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
 import { httpTlsPort, type TlsPort } from "./tls_port.ts";

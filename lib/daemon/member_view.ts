@@ -2,12 +2,12 @@
  * The membership as the parts of a daemon read it.
  * @module
  */
-import type { Peer } from "../batches/types.ts";
+import type { Peer } from "../gossip/batches/types.ts";
 import type { ListedMember } from "../checks/templates/render.ts";
-import { isUpMember, type OwnClaim } from "../members/own_claim.ts";
+import { isUpMember, type OwnClaim } from "../gossip/identity/own_claim.ts";
 import type { TargetedMember } from "../model/target.ts";
-import type { Node } from "../node/node.ts";
-import { isUp } from "../status/read_model.ts";
+import type { Node } from "./network/node.ts";
+import { isUp } from "../model/views/read_model.ts";
 import type { AwaitedMembers } from "./awaited_members.ts";
 import type { FactWatch } from "./fact_watch.ts";
 

@@ -4,22 +4,22 @@
  */
 import { PARALLEL_PER_CORE } from "../base/limits.ts";
 import type { NodeValues } from "../checks/variables/node.ts";
-import { connectsBack, serveConnectBack } from "../members/connect_back.ts";
+import { connectsBack, serveConnectBack } from "../gossip/identity/connect_back.ts";
 import { matchesTarget } from "../model/target.ts";
-import { CheckMemories } from "../run/check_memories.ts";
-import { PathMarks } from "../run/path_marks.ts";
-import { PrivateLog } from "../run/private_log.ts";
-import { ReplacedFiles } from "../run/replaced_files.ts";
-import { Runner } from "../run/runner.ts";
-import { shareFiles } from "../runtime/file_shares.ts";
+import { CheckMemories } from "../checks/runner/check_memories.ts";
+import { PathMarks } from "../checks/runner/path_marks.ts";
+import { PrivateLog } from "../checks/runner/private_log.ts";
+import { ReplacedFiles } from "../checks/runner/replaced_files.ts";
+import { Runner } from "../checks/runner/runner.ts";
+import { shareFiles } from "../base/platform/file_shares.ts";
 import {
   FINGERPRINT_DIRECTORY,
   PRIVATE_LOG_FILE,
   PURGED_DIRECTORY,
   WRITES_DIRECTORY,
-} from "../runtime/folders.ts";
-import type { DetachedActions } from "../runtime/host.ts";
-import { CHANGE_RECORDS, OWED_RECORDS } from "../runtime/records.ts";
+} from "../base/platform/folders.ts";
+import type { DetachedActions } from "../base/platform/host.ts";
+import { CHANGE_RECORDS, OWED_RECORDS } from "../base/platform/records.ts";
 import type { Core } from "./core.ts";
 import type { Stores } from "./stores.ts";
 import { type Spreading, startSpreading } from "./spreading.ts";

@@ -3,9 +3,9 @@
  * the other members.
  * @module
  */
-import type { SecretService } from "../api/secret_requests.ts";
-import type { Entry } from "../cluster/replication/entry.ts";
-import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
+import type { SecretService } from "./api/secret_requests.ts";
+import type { Entry } from "../gossip/replication/entry.ts";
+import type { ReplicatedMap } from "../gossip/replication/replicated_map.ts";
 import {
   isSecretName,
   readSecretDefinition,
@@ -13,11 +13,11 @@ import {
   SECRET_NAMES_MAX,
   SECRETS,
   SECRETS_MAX,
-} from "../secrets/entry.ts";
-import { SecretKeeper } from "../secrets/keeper.ts";
-import { SecretSurvey } from "../secrets/survey.ts";
-import { authorRecord } from "../status/author.ts";
-import { formatTargetFlags } from "../status/secret_model.ts";
+} from "../operations/secrets/entry.ts";
+import { SecretKeeper } from "../operations/secrets/keeper.ts";
+import { SecretSurvey } from "../operations/secrets/survey.ts";
+import { authorRecord } from "../model/views/author.ts";
+import { formatTargetFlags } from "../model/views/secret_model.ts";
 import type { Core } from "./core.ts";
 
 /** The secrets of one daemon. */

@@ -2,28 +2,28 @@
  * The part of a daemon that serves clients: the request handler, and the two transports to it.
  * @module
  */
-import type { Tokens } from "../access/tokens.ts";
-import { Followers } from "../api/followed_lines.ts";
-import { RequestHandler } from "../api/request_handler.ts";
-import { ClientServer } from "../api/server.ts";
-import { Steering } from "../api/steering.ts";
-import type { Deployments } from "../deployments/deployments.ts";
-import type { Fleet } from "../fleet/fleet.ts";
-import { type HostFiguresReader, serveHostFigures } from "../fleet/host_figures.ts";
-import { judgedView } from "../fleet/judged_view.ts";
-import { serveReceiverStates } from "../fleet/receiver_states.ts";
-import { connectsBack } from "../members/connect_back.ts";
-import type { Notifier } from "../notify/notifier.ts";
-import type { Silences } from "../silences/silences.ts";
-import type { Schedules } from "../schedules/schedules.ts";
+import type { Tokens } from "../operations/security/tokens/tokens.ts";
+import { Followers } from "./api/followed_lines.ts";
+import { RequestHandler } from "./api/request_handler.ts";
+import { ClientServer } from "./api/server.ts";
+import { Steering } from "./api/steering.ts";
+import type { Deployments } from "../operations/deployments/deployments.ts";
+import type { Fleet } from "../monitoring/collectors/fleet.ts";
+import { type HostFiguresReader, serveHostFigures } from "../monitoring/collectors/host_figures.ts";
+import { judgedView } from "../monitoring/collectors/judged_view.ts";
+import { serveReceiverStates } from "../monitoring/collectors/receiver_states.ts";
+import { connectsBack } from "../gossip/identity/connect_back.ts";
+import type { Notifier } from "../monitoring/alerts/notifier.ts";
+import type { Silences } from "../monitoring/silences/silences.ts";
+import type { Schedules } from "../operations/schedules/schedules.ts";
 import type { Batches } from "./batches.ts";
 import type { Core } from "./core.ts";
 import { findUnreachable } from "./unreachable_node.ts";
 import { startFetching } from "./fetching.ts";
-import type { ArtifactService } from "../api/artifact_requests.ts";
-import { serveReplacedFiles } from "../fleet/replaced_files.ts";
-import type { ReplacedFiles } from "../run/replaced_files.ts";
-import type { SecretService } from "../api/secret_requests.ts";
+import type { ArtifactService } from "./api/artifact_requests.ts";
+import { serveReplacedFiles } from "../monitoring/collectors/replaced_files.ts";
+import type { ReplacedFiles } from "../checks/runner/replaced_files.ts";
+import type { SecretService } from "./api/secret_requests.ts";
 
 /** The events that open requests wait for. */
 const REQUEST_EVENTS = ["batch_accepted", "batch_not_stored", "progress", "batch_settled"] as const;

@@ -3,21 +3,21 @@
  * @module
  */
 import { isUnspecified } from "../base/address.ts";
-import type { DaemonSettings } from "../config/daemon_settings.ts";
-import type { StateRuntime } from "../journal/node_state.ts";
-import type { NodeRuntime } from "../node/settings.ts";
+import type { DaemonSettings } from "./config/daemon_settings.ts";
+import type { StateRuntime } from "./journal/node_state.ts";
+import type { NodeRuntime } from "./network/settings.ts";
 import { CHECK_TYPES } from "../checks/registry.ts";
-import type { GroupFiles } from "../runtime/group_files.ts";
-import type { TlsServers } from "../runtime/tls.ts";
-import type { DetachedActions, Host, ReadSecrets } from "../runtime/host.ts";
-import type { HttpEngine, HttpEngineOptions } from "../runtime/http_engine.ts";
-import type { PageFiles } from "../runtime/page.ts";
-import { needsProcesses as needsProcessesFor } from "../trust/node_policy.ts";
-import type { TrustRuntime } from "../trust/trust.ts";
-import type { ChunkFiles, FolderThread, ReadSmallFiles } from "../runtime/folders.ts";
-import type { SecretStore } from "../runtime/secret_store.ts";
+import type { GroupFiles } from "../base/platform/group_files.ts";
+import type { TlsServers } from "../base/platform/tls.ts";
+import type { DetachedActions, Host, ReadSecrets } from "../base/platform/host.ts";
+import type { HttpEngine, HttpEngineOptions } from "../base/platform/http_engine.ts";
+import type { PageFiles } from "../base/platform/page.ts";
+import { needsProcesses as needsProcessesFor } from "../operations/security/node_policy.ts";
+import type { TrustRuntime } from "../operations/security/trust.ts";
+import type { ChunkFiles, FolderThread, ReadSmallFiles } from "../base/platform/folders.ts";
+import type { SecretStore } from "../base/platform/secret_store.ts";
 
-/** The settings of one daemon, without those that `lib/startup` turns into its runtime. */
+/** The settings of one daemon, without those that `lib/daemon/startup` turns into its runtime. */
 export type DaemonOptions = Omit<
   DaemonSettings,
   | "stateDirectory"

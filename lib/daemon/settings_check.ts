@@ -3,11 +3,11 @@
  * @module
  */
 import { CHECK_TYPES } from "../checks/registry.ts";
-import { encodeMeta } from "../cluster/swim/meta.ts";
-import { clusterEnvelope } from "../node/keyring_source.ts";
-import { clientToken } from "../trust/client_token.ts";
-import { TrustGate } from "../trust/gate.ts";
-import { nodePolicy } from "../trust/node_policy.ts";
+import { encodeMeta } from "../gossip/swim/meta.ts";
+import { clusterEnvelope } from "./network/keyring_source.ts";
+import { clientToken } from "../operations/security/tokens/client_token.ts";
+import { TrustGate } from "../operations/security/gate.ts";
+import { nodePolicy } from "../operations/security/node_policy.ts";
 import { checkClientAccess } from "./client_access.ts";
 import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
 import { httpTlsPort } from "./tls_port.ts";

@@ -3,25 +3,29 @@
  * none of these parts; it publishes its changes as events, or has listeners.
  * @module
  */
-import { Tokens } from "../access/tokens.ts";
+import { Tokens } from "../operations/security/tokens/tokens.ts";
 import { matchesTarget } from "../model/target.ts";
-import { TimerSet } from "../runtime/timer_set.ts";
-import { Boot } from "../schedules/boot.ts";
-import { Catalog } from "../schedules/catalog.ts";
-import { DeploymentStore } from "../deployments/store.ts";
-import { Drains } from "../drains/drains.ts";
-import { Silences } from "../silences/silences.ts";
-import { authorRecord } from "../status/author.ts";
-import { isDrainEnd } from "../status/silence_model.ts";
-import { describeSilencedMembers, silenceText, summarizeSilence } from "../status/text/silences.ts";
-import { isoSeconds } from "../status/text/times.ts";
+import { TimerSet } from "../base/platform/timer_set.ts";
+import { Boot } from "../operations/schedules/boot.ts";
+import { Catalog } from "../operations/schedules/catalog.ts";
+import { DeploymentStore } from "../operations/deployments/store.ts";
+import { Drains } from "../operations/drains/drains.ts";
+import { Silences } from "../monitoring/silences/silences.ts";
+import { authorRecord } from "../model/views/author.ts";
+import { isDrainEnd } from "../model/views/silence_model.ts";
+import {
+  describeSilencedMembers,
+  silenceText,
+  summarizeSilence,
+} from "../model/views/text/silences.ts";
+import { isoSeconds } from "../model/views/text/times.ts";
 import type { Core } from "./core.ts";
 import { type DaemonSecrets, openSecrets } from "./secrets.ts";
-import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
-import { openVersions } from "../deployments/versions.ts";
-import { openOrigins } from "../deployments/origins.ts";
-import { Originals } from "../run/originals.ts";
-import { Restorations } from "../schedules/restoration.ts";
+import type { ReplicatedMap } from "../gossip/replication/replicated_map.ts";
+import { openVersions } from "../operations/deployments/versions.ts";
+import { openOrigins } from "../operations/deployments/origins.ts";
+import { Originals } from "../checks/runner/originals.ts";
+import { Restorations } from "../operations/schedules/restoration.ts";
 
 /** The stores of one daemon. */
 export class Stores {

@@ -5,9 +5,9 @@
 import { Buffer } from "node:buffer";
 import type { HostPort } from "../base/address.ts";
 import { FlagError, inFlag } from "../base/flag_errors.ts";
-import { bindListener } from "../node/bind.ts";
-import type { StreamListener } from "../runtime/runtime.ts";
-import type { TlsFiles, TlsIdentity, TlsListener, TlsServers } from "../runtime/tls.ts";
+import { bindListener } from "./network/bind.ts";
+import type { StreamListener } from "../base/platform/runtime.ts";
+import type { TlsFiles, TlsIdentity, TlsListener, TlsServers } from "../base/platform/tls.ts";
 import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
 
 export interface TlsPortOptions {

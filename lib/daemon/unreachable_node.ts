@@ -3,11 +3,11 @@
  * receives no replicated entries, no status and no results.
  * @module
  */
-import { signedContent } from "../api/authorization.ts";
-import type { Request } from "../api/protocol.ts";
-import { FORGOTTEN } from "../members/forgotten.ts";
+import { signedContent } from "./api/authorization.ts";
+import type { Request } from "./api/protocol.ts";
+import { FORGOTTEN } from "../gossip/identity/forgotten.ts";
 import { unreachableText } from "../model/unreachable.ts";
-import { pause } from "../runtime/on_abort.ts";
+import { pause } from "../base/platform/on_abort.ts";
 import type { Core } from "./core.ts";
 
 /** The longest time that a request waits for a node that has just joined to learn whether it is reachable. */

@@ -4,13 +4,13 @@
  */
 import { formatPeer } from "../base/peers.ts";
 import { fillChecks, fillPlainFields } from "../checks/variables/node.ts";
-import { Deployments } from "../deployments/deployments.ts";
+import { Deployments } from "../operations/deployments/deployments.ts";
 import type { Check } from "../model/check.ts";
-import { Fleet } from "../fleet/fleet.ts";
-import type { ServiceLock } from "../drains/service_guard.ts";
-import { Rechecks } from "../silences/rechecks.ts";
-import { Schedules } from "../schedules/schedules.ts";
-import { findMaintenance } from "../status/fleet/fleet_verdict.ts";
+import { Fleet } from "../monitoring/collectors/fleet.ts";
+import type { ServiceLock } from "../operations/drains/service_guard.ts";
+import { Rechecks } from "../monitoring/silences/rechecks.ts";
+import { Schedules } from "../operations/schedules/schedules.ts";
+import { findMaintenance } from "../model/views/fleet/fleet_verdict.ts";
 import type { Core } from "./core.ts";
 import { logRepairs } from "./events.ts";
 import type { Running } from "./running.ts";

@@ -26,7 +26,7 @@ import {
   text,
 } from "../base/msgpack_codec.ts";
 import { encodeUtf8 } from "../base/utf8.ts";
-import { Encoder } from "../std/msgpack_encode.ts";
+import { Encoder } from "../base/npm/msgpack_encode.ts";
 import type { Check, FieldValue } from "./check.ts";
 import {
   areSiblingFiles,

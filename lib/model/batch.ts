@@ -28,7 +28,7 @@ import {
   row,
   text,
 } from "../base/msgpack_codec.ts";
-import type { Address } from "../runtime/runtime.ts";
+import type { Address } from "../base/platform/runtime.ts";
 import type { BatchId } from "./id.ts";
 import { BATCH_ID } from "./id_codec.ts";
 import { PRECEDENCE, type Precedence } from "./precedence.ts";

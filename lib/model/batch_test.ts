@@ -8,7 +8,7 @@ import {
 import { encode, type ValueType } from "@std/msgpack";
 import { assertHasAllBatchFields } from "../../tests/support/samples/batch_fields.ts";
 import { type DropReason, WireError } from "../base/errors.ts";
-import { decode } from "../std/msgpack_decode.ts";
+import { decode } from "../base/npm/msgpack_decode.ts";
 import {
   BATCH_BODY_MAX_BYTES,
   BATCH_CONTENT_MAX_BYTES,

@@ -6,7 +6,7 @@
  * check's action.
  * @module
  */
-import type { FileStatus } from "../runtime/host.ts";
+import type { FileStatus } from "../base/platform/host.ts";
 
 /** All bytes of a small file, with its stamp from before they were read. */
 export interface StampedBytes {

@@ -3,7 +3,7 @@
  * on the wire and in memory.
  * @module
  */
-import type { Random } from "../runtime/runtime.ts";
+import type { Random } from "../base/platform/runtime.ts";
 import { WireError } from "../base/errors.ts";
 
 /** A batch's id: the 26 characters of a ULID, so that ids sort by time of issue. */

@@ -1,7 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { WireError } from "../base/errors.ts";
-import { decode } from "../std/msgpack_decode.ts";
-import { Encoder } from "../std/msgpack_encode.ts";
+import { decode } from "../base/npm/msgpack_decode.ts";
+import { Encoder } from "../base/npm/msgpack_encode.ts";
 import { decodeList, encodeListEntries } from "./artifact.ts";
 import { readPackedEntry } from "./packed_entry.ts";
 

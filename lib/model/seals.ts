@@ -7,7 +7,7 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import type { DirectorySurvey, FolderCache, Ownership } from "../runtime/folders.ts";
+import type { DirectorySurvey, FolderCache, Ownership } from "../base/platform/folders.ts";
 import { type ListRun, splitIntoRuns } from "./artifact.ts";
 import { SETTLED_MS } from "./fingerprints.ts";
 

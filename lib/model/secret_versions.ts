@@ -5,7 +5,7 @@
  * order. A repair in between could install a new certificate beside the old private key, and so break the
  * service. To prevent that, a schedule lists the versions of the secrets that were sent with it, and a secret
  * lists those of the schedules and the other secrets. The member blocks such repairs until it has them all
- * (`lib/secrets/awaited.ts`).
+ * (`lib/operations/secrets/awaited.ts`).
  * @module
  */
 import { type Codec, count, list, row, text } from "../base/msgpack_codec.ts";

@@ -3,7 +3,7 @@
  * @module
  */
 import { formatAddress } from "../base/address.ts";
-import type { Address } from "../runtime/runtime.ts";
+import type { Address } from "../base/platform/runtime.ts";
 
 /** Says that no member reaches `who`, and what to do. If there is no address, `who` names several members. */
 export function unreachableText(who: string, address: Address | undefined): string {

@@ -5,7 +5,7 @@
  * @module
  */
 import { pathToFileURL } from "node:url";
-import { LAZY_LIBRARIES, runBundledScript } from "../../lib/deno/startup/bundled_script.ts";
+import { LAZY_LIBRARIES, runBundledScript } from "../../lib/base/deno/startup/bundled_script.ts";
 
 const path = Deno.env.get("GOSSIPCHECK_RECORD") ?? "";
 const { exports, createCache } = runBundledScript(pathToFileURL(path));

@@ -8,7 +8,7 @@ import type { ClientFlagTable, Command } from "../../lib/cli/definitions/command
 import { ROLE_FLAGS } from "../../lib/cli/definitions/deploy.ts";
 import { COMMAND_GROUPS, COMMANDS } from "../../lib/cli/definitions/groups.ts";
 import { SHARED_FLAGS } from "../../lib/cli/definitions/shared_flags.ts";
-import { flagListMarkdown, toMarkdown, withArgument } from "../../lib/config/help.ts";
+import { flagListMarkdown, toMarkdown, withArgument } from "../../lib/base/flags/help.ts";
 import { table } from "./references.ts";
 
 /** The commands that each page of the guide explains. */

@@ -2,36 +2,36 @@
  * Generates the reference and the OpenAPI schemas of the JSON records from their interfaces.
  * @module
  */
-import { ROLES } from "../../lib/access/caller.ts";
-import { ROUTES } from "../../lib/http/api/routes.ts";
-import { ROLE_OF } from "../../lib/http/api/writes.ts";
-import { ERROR_STATUS } from "../../lib/http/errors.ts";
+import { ROLES } from "../../lib/operations/security/tokens/caller.ts";
+import { ROUTES } from "../../lib/daemon/http/api/routes.ts";
+import { ROLE_OF } from "../../lib/daemon/http/api/writes.ts";
+import { ERROR_STATUS } from "../../lib/daemon/http/errors.ts";
 import { FETCH_STATUSES } from "../../lib/model/fetch.ts";
-import { STANDINGS } from "../../lib/status/fleet_model.ts";
-import { newNameOf, OLD_NAMES } from "../../lib/status/records/old_names.ts";
-import { RECEIVER_KINDS } from "../../lib/status/receiver_model.ts";
-import { HOLDS, SILENCE_KINDS } from "../../lib/status/silence_model.ts";
-import { EXIT_STATUS_OF } from "../../lib/status/verdict.ts";
+import { STANDINGS } from "../../lib/model/views/fleet_model.ts";
+import { newNameOf, OLD_NAMES } from "../../lib/model/views/records/old_names.ts";
+import { RECEIVER_KINDS } from "../../lib/model/views/receiver_model.ts";
+import { HOLDS, SILENCE_KINDS } from "../../lib/model/views/silence_model.ts";
+import { EXIT_STATUS_OF } from "../../lib/model/views/verdict.ts";
 import type { Declaration, DeclaredProperty } from "./declarations.ts";
 import { interfacesIn, table } from "./references.ts";
 
 /** The files that declare records. */
 const SOURCES = [
-  "lib/status/records/json_types.ts",
+  "lib/model/views/records/json_types.ts",
   "lib/base/errors.ts",
-  "lib/status/records/fleet_records.ts",
-  "lib/status/records/fetch_records.ts",
-  "lib/status/availability.ts",
-  "lib/status/author.ts",
-  "lib/status/records/schedule_records.ts",
-  "lib/status/records/secret_records.ts",
-  "lib/status/records/plan_records.ts",
-  "lib/status/records/deployment_records.ts",
-  "lib/status/silence_model.ts",
-  "lib/status/receiver_model.ts",
-  "lib/status/clusters/cluster_records.ts",
-  "lib/http/api/types.ts",
-  "lib/http/errors.ts",
+  "lib/model/views/records/fleet_records.ts",
+  "lib/model/views/records/fetch_records.ts",
+  "lib/model/views/availability.ts",
+  "lib/model/views/author.ts",
+  "lib/model/views/records/schedule_records.ts",
+  "lib/model/views/records/secret_records.ts",
+  "lib/model/views/records/plan_records.ts",
+  "lib/model/views/records/deployment_records.ts",
+  "lib/model/views/silence_model.ts",
+  "lib/model/views/receiver_model.ts",
+  "lib/model/views/clusters/cluster_records.ts",
+  "lib/daemon/http/api/types.ts",
+  "lib/daemon/http/errors.ts",
 ];
 
 /** The titles of the records whose interfaces are not named `…Record`. */

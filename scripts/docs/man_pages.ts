@@ -8,9 +8,9 @@ import { CHECK_TYPES } from "../../lib/checks/registry.ts";
 import { exitCodeEntries, referenceFlags } from "../../lib/cli/client_help.ts";
 import { COMMANDS } from "../../lib/cli/definitions/groups.ts";
 import { type HelpBlock, TOPIC_BLOCKS, typeBlocks } from "../../lib/cli/help_topics.ts";
-import type { FlagTable } from "../../lib/config/flag_table.ts";
-import { flagEntries, toPlainText } from "../../lib/config/help.ts";
-import { DAEMON_SETTINGS, DEFAULT_CONFIG_FOLDER } from "../../lib/config/settings_table.ts";
+import type { FlagTable } from "../../lib/base/flags/flag_table.ts";
+import { flagEntries, toPlainText } from "../../lib/base/flags/help.ts";
+import { DAEMON_SETTINGS, DEFAULT_CONFIG_FOLDER } from "../../lib/daemon/config/settings_table.ts";
 
 const SPELLINGS = "-name X, -name=X, --name X and --name=X mean the same.";
 const LINE_MAX_LENGTH = 78;

@@ -2,9 +2,9 @@
  * Generates the table of metrics and the list of their bounds.
  * @module
  */
-import { FAMILIES, PREFIX } from "../../lib/http/metrics/families.ts";
-import * as bounds from "../../lib/http/metrics/schedule_samples.ts";
-import { SCHEDULES_MAX } from "../../lib/schedules/definition.ts";
+import { FAMILIES, PREFIX } from "../../lib/daemon/http/metrics/families.ts";
+import * as bounds from "../../lib/daemon/http/metrics/schedule_samples.ts";
+import { SCHEDULES_MAX } from "../../lib/operations/schedules/definition.ts";
 
 /** Every metric family, as a table in Markdown. */
 export function metricsReference(): string {

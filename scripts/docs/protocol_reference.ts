@@ -2,15 +2,15 @@
  * The references of the protocols, as Markdown: messages, settings and bounds are those of the code.
  * @module
  */
-import { REPLIES, REQUESTS } from "../../lib/api/requests.ts";
-import { PAYLOAD_FIELDS } from "../../lib/batches/codec.ts";
-import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/batches/settings.ts";
+import { REPLIES, REQUESTS } from "../../lib/daemon/api/requests.ts";
+import { PAYLOAD_FIELDS } from "../../lib/gossip/batches/codec.ts";
+import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/gossip/batches/settings.ts";
 import * as limits from "../../lib/base/limits.ts";
 import { scanValue } from "../../lib/base/msgpack_scanner.ts";
-import { decode } from "../../lib/std/msgpack_decode.ts";
-import { LAN_SETTINGS } from "../../lib/cluster/swim/config.ts";
-import { encodeMessage, encodeStreamUser } from "../../lib/cluster/wire/codec.ts";
-import { MESSAGE_TYPE, type WireMessage } from "../../lib/cluster/wire/messages.ts";
+import { decode } from "../../lib/base/npm/msgpack_decode.ts";
+import { LAN_SETTINGS } from "../../lib/gossip/swim/config.ts";
+import { encodeMessage, encodeStreamUser } from "../../lib/gossip/wire/codec.ts";
+import { MESSAGE_TYPE, type WireMessage } from "../../lib/gossip/wire/messages.ts";
 import { SAMPLES } from "../../tests/support/samples/wire_samples.ts";
 import {
   constantsOf,
@@ -22,7 +22,7 @@ import { fieldTable, interfacesIn, sourceOf, table } from "./references.ts";
 
 /** The messages of memberlist: type byte, and the keys of the maps that follow it. */
 export function swimReference(): string {
-  const declared = interfacesIn("lib/cluster/wire/messages.ts");
+  const declared = interfacesIn("lib/gossip/wire/messages.ts");
   const rows = Object.entries<readonly WireMessage[]>(SAMPLES).map(([type, samples]): string[] => {
     const { comment = "" } = declared.find(({ properties: [first] }) =>
       first?.name === "type" && first.type === JSON.stringify(type)
@@ -53,7 +53,7 @@ function fieldsOf(message: WireMessage): string {
 
 /** The messages of dissemination, each with its fields in their order. */
 export function gossipReference(): string {
-  const declared = interfacesIn("lib/batches/messages.ts");
+  const declared = interfacesIn("lib/gossip/batches/messages.ts");
   const messages = Object.entries(PAYLOAD_FIELDS).map(([type, fields]) => {
     const message = declared.find(({ properties }) =>
       properties.some((one) => one.name === "type" && one.type === JSON.stringify(type))
@@ -70,7 +70,7 @@ export function gossipReference(): string {
 
 /** The messages between `gcheck` and its daemon. */
 export function clientReference(): string {
-  const [, requestSource = "", replySource = ""] = sourceOf("lib/api/requests.ts")
+  const [, requestSource = "", replySource = ""] = sourceOf("lib/daemon/api/requests.ts")
     .split(/^export const (?:REQUESTS|REPLIES) = \{$/m);
   const requests = Object.entries(REQUESTS).map(([name, request]) => {
     const { role, since, addedFields, fields, replies = [], last } = request;
@@ -84,14 +84,14 @@ export function clientReference(): string {
   const replies = Object.entries(REPLIES).map(([name, codecs]) =>
     entryOf(replySource, name, Object.keys(codecs).map((field) => ({ field })))
   );
-  const handshake = variantsOf(sourceOf("lib/api/protocol.ts"), "Handshake");
+  const handshake = variantsOf(sourceOf("lib/daemon/api/protocol.ts"), "Handshake");
   return Object.entries({ Handshake: handshake, Request: requests, Reply: replies })
     .flatMap(([title, messages]) => [`### ${title}`, ...messages.map(section)]).join("\n\n");
 }
 
 const COMMENT = String.raw`/\*\*((?:(?!\*/)[^])*)\*/\s*`;
 
-/** An entry of a table of `lib/api/requests.ts`, with the comments and the types of its fields. */
+/** An entry of a table of `lib/daemon/api/requests.ts`, with the comments and the types of its fields. */
 function entryOf(
   source: string,
   name: string,
@@ -120,13 +120,13 @@ const PLAIN_CODECS: Readonly<Record<string, string>> = {
   bytes: "Uint8Array",
 };
 
-/** The type of a codec that `lib/api/requests.ts` imports. */
+/** The type of a codec that `lib/daemon/api/requests.ts` imports. */
 function typeOf(codec: string): string {
   if (codec in PLAIN_CODECS) return PLAIN_CODECS[codec]!;
   const imported = new RegExp(`import \\{[^}]*\\b${codec}\\b[^}]*\\} from "(.+)"`);
-  const [, path] = imported.exec(sourceOf("lib/api/requests.ts")) ?? [];
+  const [, path] = imported.exec(sourceOf("lib/daemon/api/requests.ts")) ?? [];
   const declared = new RegExp(`const ${codec}(?:: Codec<(.+?)> =| = \\w+<(\\w+))`);
-  const [, stated, inferred] = declared.exec(sourceOf(`lib/api/${path}`)) ?? [];
+  const [, stated, inferred] = declared.exec(sourceOf(`lib/daemon/api/${path}`)) ?? [];
   const type = stated ?? inferred;
   if (type === undefined) throw new Error(`the codec ${codec} names no type`);
   return type;
@@ -135,8 +135,8 @@ function typeOf(codec: string): string {
 /** The parts of those messages. */
 export function structuresReference(): string {
   const declared = [
-    ...["lib/batches/messages.ts", "lib/model/batch.ts", "lib/model/target.ts"],
-    "lib/status/read_model.ts",
+    ...["lib/gossip/batches/messages.ts", "lib/model/batch.ts", "lib/model/target.ts"],
+    "lib/model/views/read_model.ts",
   ].flatMap(interfacesIn).filter(({ name }) => !/Message$|^(?:TargetedMember|Batch)$/.test(name));
   return declared.map(section).join("\n\n");
 }
@@ -151,8 +151,12 @@ function section({ name, comment, base, properties }: Declaration): string {
 /** The settings of membership and dissemination, timers among them, with their values. */
 export function settingsReference(): string {
   const parts = [
-    { title: "Membership", path: "lib/cluster/swim/config.ts", values: LAN_SETTINGS },
-    { title: "Dissemination", path: "lib/batches/settings.ts", values: DEFAULT_GOSSIP_SETTINGS },
+    { title: "Membership", path: "lib/gossip/swim/config.ts", values: LAN_SETTINGS },
+    {
+      title: "Dissemination",
+      path: "lib/gossip/batches/settings.ts",
+      values: DEFAULT_GOSSIP_SETTINGS,
+    },
   ];
   const sections = parts.map(({ title, path, values }) => {
     const [settings] = interfacesIn(path);
@@ -171,30 +175,30 @@ export function settingsReference(): string {
     "reassembly",
     "calls",
   ]
-    .flatMap((file) => constantsOf(sourceOf(`lib/cluster/transport/${file}.ts`)))
+    .flatMap((file) => constantsOf(sourceOf(`lib/gossip/transport/${file}.ts`)))
     .map(({ name, value, comment }) => [`\`${name}\``, value.replace(/(?<=\d)_/g, ""), comment]);
   return [...sections, `### Link\n\n${table(["constant", "value", "meaning"], link)}`].join("\n\n");
 }
 
 /** Where what comes from a socket is decoded. */
 const DECODERS = [
-  "lib/cluster/wire/codec.ts",
-  "lib/cluster/wire/envelope.ts",
-  "lib/cluster/wire/fields.ts",
-  "lib/cluster/wire/stream_reader.ts",
-  "lib/cluster/transport/fragments.ts",
-  "lib/batches/codec.ts",
+  "lib/gossip/wire/codec.ts",
+  "lib/gossip/wire/envelope.ts",
+  "lib/gossip/wire/fields.ts",
+  "lib/gossip/wire/stream_reader.ts",
+  "lib/gossip/transport/fragments.ts",
+  "lib/gossip/batches/codec.ts",
   "lib/model/batch.ts",
   "lib/model/body.ts",
   "lib/model/check.ts",
   "lib/model/report.ts",
   "lib/model/target.ts",
-  "lib/api/codec.ts",
-  "lib/api/message_parts.ts",
-  "lib/api/requests.ts",
-  "lib/api/server.ts",
-  "lib/api/served_connection.ts",
-  "lib/runtime/connection_limit.ts",
+  "lib/daemon/api/codec.ts",
+  "lib/daemon/api/message_parts.ts",
+  "lib/daemon/api/requests.ts",
+  "lib/daemon/api/server.ts",
+  "lib/daemon/api/served_connection.ts",
+  "lib/base/platform/connection_limit.ts",
   "lib/base/msgpack_scanner.ts",
 ];
 

@@ -6,8 +6,8 @@ import {
   encodeLinkHeader,
   LINK_KINDS,
   linkHeaderBytes,
-} from "../../lib/cluster/transport/header.ts";
-import { decode } from "../../lib/std/msgpack_decode.ts";
+} from "../../lib/gossip/transport/header.ts";
+import { decode } from "../../lib/base/npm/msgpack_decode.ts";
 import { interfacesIn, sourceOf } from "./references.ts";
 
 const PAGE = sourceOf("docs/design/protocol.md");

@@ -5,7 +5,7 @@
  * `deno task demo -serve`. Needs Debian's `chromium`, `pngquant` and `fonts-inter`.
  * @module
  */
-import type { AvailabilityRecord } from "../../lib/status/availability.ts";
+import type { AvailabilityRecord } from "../../lib/model/views/availability.ts";
 import { startBrowser } from "../../tests/support/browser.ts";
 import { withDemoCluster } from "../demo/cluster.ts";
 import {

@@ -37,7 +37,7 @@ const CASES: readonly Case[] = [
 
   { rule: "no-platform", source: "Deno.exit(1);", findings: 1 },
   { rule: "no-platform", path: "lib/denominator/a.ts", source: "Deno.exit(1);", findings: 1 },
-  { rule: "no-platform", path: "lib/deno/host/host.ts", source: "Deno.exit(1);", findings: 0 },
+  { rule: "no-platform", path: "lib/base/deno/host/host.ts", source: "Deno.exit(1);", findings: 0 },
   { rule: "no-platform", path: "main.ts", source: "Deno.exit(1);", findings: 0 },
   { rule: "no-platform", path: "lib/cluster/swim/a_test.ts", source: "Deno.test(f);", findings: 0 },
   { rule: "no-platform", source: "host.exit(1);", findings: 0 },

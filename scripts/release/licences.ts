@@ -68,7 +68,7 @@ export async function thirdPartyLicences(work: string): Promise<string> {
   const page = join(work, "page");
   await outputOf(Deno.execPath(), [
     ...["bundle", "--quiet", "--platform=browser", "--sourcemap=linked"],
-    ...[`--outdir=${page}`, "lib/http/page/main.tsx"],
+    ...[`--outdir=${page}`, "lib/daemon/http/page/main.tsx"],
   ]);
   const packages = [...new Set([BUNDLE, page].flatMap(packagesInMaps))].sort();
   if (packages.length === 0) throw new BuildError(`the source maps in ${BUNDLE} name no package`);

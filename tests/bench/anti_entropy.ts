@@ -2,7 +2,7 @@
  * The traffic of anti-entropy at rest, counted in the simulator.
  * @module
  */
-import { ID_SUMS_BYTES } from "../../lib/batches/digests.ts";
+import { ID_SUMS_BYTES } from "../../lib/gossip/batches/second_phase/digests.ts";
 import { idleAntiEntropyBytes } from "../sim/idle_anti_entropy.ts";
 import type { Section } from "./figure.ts";
 

@@ -11,7 +11,7 @@ import { readChildrenCpuMs, readCpuMs } from "./cpu_time.ts";
 import type { Figure, Section } from "./figure.ts";
 import { memoryMb } from "./programs.ts";
 import { missingExecutables, ofRelease } from "./release.ts";
-import { formatKeyringFile } from "../../lib/cluster/wire/keyring.ts";
+import { formatKeyringFile } from "../../lib/gossip/wire/keyring.ts";
 
 const MEMBERS = 4;
 const COMMAND_MAX_MS = 30 * 60_000;

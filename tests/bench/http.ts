@@ -5,7 +5,7 @@
  */
 import { assertEquals } from "@std/assert";
 import { cpuUsage } from "node:process";
-import { statusBody } from "../../lib/http/api/reads.ts";
+import { statusBody } from "../../lib/daemon/http/api/reads.ts";
 import { startCluster } from "../support/cluster.ts";
 import { pause } from "../support/faults/soak_batches.ts";
 import { processorMsOf } from "../support/faults/soak_gauge.ts";

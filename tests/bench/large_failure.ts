@@ -5,13 +5,13 @@
  */
 import { assertEquals } from "@std/assert";
 import { decodeMessage, encodeMessage } from "../../lib/base/msgpack_codec.ts";
-import { encodeCall } from "../../lib/cluster/transport/call_codec.ts";
-import { Fleet } from "../../lib/fleet/fleet.ts";
-import { PUBLISH } from "../../lib/fleet/methods.ts";
-import { memoryRecords } from "../../lib/journal/records.ts";
-import { Dispatcher } from "../../lib/notify/send/dispatcher.ts";
-import { Observer } from "../../lib/notify/observe/observer.ts";
-import { parseReceivers } from "../../lib/notify/receiver_settings.ts";
+import { encodeCall } from "../../lib/gossip/transport/call_codec.ts";
+import { Fleet } from "../../lib/monitoring/collectors/fleet.ts";
+import { PUBLISH } from "../../lib/monitoring/collectors/methods.ts";
+import { memoryRecords } from "../../lib/daemon/journal/records.ts";
+import { Dispatcher } from "../../lib/monitoring/alerts/send/dispatcher.ts";
+import { Observer } from "../../lib/monitoring/alerts/observe/observer.ts";
+import { parseReceivers } from "../../lib/monitoring/alerts/receiver_settings.ts";
 import { VirtualTime } from "../support/fakes/virtual_time.ts";
 import { median, type Section } from "./figure.ts";
 

@@ -3,7 +3,7 @@
  * @module
  */
 import { join } from "@std/path";
-import { parseGroups, parseUsers } from "../../lib/runtime/accounts.ts";
+import { parseGroups, parseUsers } from "../../lib/base/platform/accounts.ts";
 
 type Resources = Record<string, Readonly<Record<string, unknown>>>;
 

@@ -3,13 +3,13 @@
  * is encoded and compressed for each request by the daemon's code, and changes every two seconds.
  * @module
  */
-import { buildPage } from "../../lib/deno/startup/page_files.ts";
-import type { CallerClient } from "../../lib/http/api/client.ts";
-import { statusBody } from "../../lib/http/api/reads.ts";
-import { PAGE_TYPES, type PageFiles } from "../../lib/runtime/page.ts";
-import { availabilityRecord } from "../../lib/status/availability.ts";
-import type { FleetStatus, MemberStatus } from "../../lib/status/fleet_model.ts";
-import type { ScheduleInfo } from "../../lib/status/schedule_model.ts";
+import { buildPage } from "../../lib/base/deno/startup/page_files.ts";
+import type { CallerClient } from "../../lib/daemon/http/api/client.ts";
+import { statusBody } from "../../lib/daemon/http/api/reads.ts";
+import { PAGE_TYPES, type PageFiles } from "../../lib/base/platform/page.ts";
+import { availabilityRecord } from "../../lib/model/views/availability.ts";
+import type { FleetStatus, MemberStatus } from "../../lib/model/views/fleet_model.ts";
+import type { ScheduleInfo } from "../../lib/model/views/schedule_model.ts";
 import { type Browser, hasChromium, startBrowser } from "../support/browser.ts";
 import { MEMBER_SAMPLE, RUN_SAMPLE } from "../support/samples/fleet_samples.ts";
 import { median, type Section } from "./figure.ts";

@@ -4,9 +4,9 @@
  * @module
  */
 import { decodeMessage } from "../../lib/base/msgpack_codec.ts";
-import { encodeCall } from "../../lib/cluster/transport/call_codec.ts";
-import { PUBLISH } from "../../lib/fleet/methods.ts";
-import { judgeFleet } from "../../lib/status/fleet/fleet_verdict.ts";
+import { encodeCall } from "../../lib/gossip/transport/call_codec.ts";
+import { PUBLISH } from "../../lib/monitoring/collectors/methods.ts";
+import { judgeFleet } from "../../lib/model/views/fleet/fleet_verdict.ts";
 import { VirtualTime } from "../support/fakes/virtual_time.ts";
 import { median, type Section } from "./figure.ts";
 import { scheduleOf, startFleet } from "./large_failure.ts";

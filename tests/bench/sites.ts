@@ -4,12 +4,12 @@
  * @module
  */
 import { assertEquals, assertMatch } from "@std/assert";
-import { statusPages } from "../../lib/api/paged_replies.ts";
-import type { Reply, Request } from "../../lib/api/protocol.ts";
-import { ClientServer } from "../../lib/api/server.ts";
-import { DenoNetwork } from "../../lib/deno/net/network.ts";
-import { DenoRandom, DenoTimers } from "../../lib/deno/runtime.ts";
-import { briefStatus } from "../../lib/fleet/brief_status.ts";
+import { statusPages } from "../../lib/daemon/api/paged_replies.ts";
+import type { Reply, Request } from "../../lib/daemon/api/protocol.ts";
+import { ClientServer } from "../../lib/daemon/api/server.ts";
+import { DenoNetwork } from "../../lib/base/deno/net/network.ts";
+import { DenoRandom, DenoTimers } from "../../lib/base/deno/runtime.ts";
+import { briefStatus } from "../../lib/monitoring/collectors/brief_status.ts";
 import { runCommand } from "../support/process.ts";
 import { commandOf } from "../support/programs.ts";
 import { largeFleet } from "../support/samples/large_fleet.ts";

@@ -3,18 +3,18 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import { ApiClient } from "../../lib/api/api_client.ts";
-import type { MemberStatus } from "../../lib/status/fleet_model.ts";
+import { ApiClient } from "../../lib/daemon/api/api_client.ts";
+import type { MemberStatus } from "../../lib/model/views/fleet_model.ts";
 import { startCluster } from "../support/cluster.ts";
 import { pause } from "../support/faults/soak_batches.ts";
 import { median, type Section } from "./figure.ts";
-import { Client } from "../../lib/api/client.ts";
-import { DenoNetwork } from "../../lib/deno/net/network.ts";
-import { DenoTimers } from "../../lib/deno/runtime.ts";
-import { DenoRandom } from "../../lib/deno/runtime.ts";
+import { Client } from "../../lib/daemon/api/client.ts";
+import { DenoNetwork } from "../../lib/base/deno/net/network.ts";
+import { DenoTimers } from "../../lib/base/deno/runtime.ts";
+import { DenoRandom } from "../../lib/base/deno/runtime.ts";
 import { splitHostPort } from "../../lib/base/address.ts";
 import { tokenNamedByDaemon } from "../../lib/cli/find_token.ts";
-import { readSecretFile } from "../../lib/deno/storage/secret_file.ts";
+import { readSecretFile } from "../../lib/base/deno/storage/secret_file.ts";
 
 const ROUNDS = 8;
 const POLL_MS = 20;

@@ -3,7 +3,7 @@
  * @module
  */
 import { assertEquals } from "@std/assert";
-import { formatKeyringFile } from "../../lib/cluster/wire/keyring.ts";
+import { formatKeyringFile } from "../../lib/gossip/wire/keyring.ts";
 import { startCluster, type TestCluster } from "../support/cluster.ts";
 import { pause } from "../support/faults/soak_batches.ts";
 import { type CommandLine, mustRun } from "../support/process.ts";

@@ -4,7 +4,7 @@
  */
 import { statSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { sample } from "../../lib/batches/sample.ts";
+import { sample } from "../../lib/gossip/batches/sample.ts";
 import type { SeededRandom } from "../sim/simulator/time.ts";
 import { eventually } from "../support/process.ts";
 import { loggedAction } from "./features/action_log.ts";

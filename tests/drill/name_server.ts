@@ -3,7 +3,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { AUTHORITATIVE_ANSWER, decode, encode } from "../../lib/std/dns_packet.ts";
+import { AUTHORITATIVE_ANSWER, decode, encode } from "../../lib/base/npm/dns_packet.ts";
 
 /** Gives every name one IPv4 address, or does not answer. */
 export class NameServer {

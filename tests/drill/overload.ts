@@ -5,7 +5,7 @@
 import { assert } from "@std/assert";
 import { rmSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Notification } from "../../lib/notify/alert.ts";
+import type { Notification } from "../../lib/monitoring/alerts/alert.ts";
 import { print } from "../../scripts/print.ts";
 import { SeededRandom } from "../sim/simulator/time.ts";
 import { bearer } from "../support/http_client.ts";

@@ -5,7 +5,7 @@
  * lifts them, and waits for a calm. The last round mends all. The first violation ends the drill.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { sample } from "../../lib/batches/sample.ts";
+import { sample } from "../../lib/gossip/batches/sample.ts";
 import { print } from "../../scripts/print.ts";
 import { SeededRandom } from "../sim/simulator/time.ts";
 import { type Fault, FAULTS, type Lift } from "./faults.ts";

@@ -5,8 +5,8 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import type { TextOptions } from "../../lib/status/text/table.ts";
-import { REPORT_FORMATS } from "../../lib/status/formats/registry.ts";
+import type { TextOptions } from "../../lib/model/views/text/table.ts";
+import { REPORT_FORMATS } from "../../lib/model/views/formats/registry.ts";
 import { OUTPUT_CASES, type OutputCase } from "../support/samples/output_cases.ts";
 import { SCREEN_CASES } from "../support/samples/screen_cases.ts";
 

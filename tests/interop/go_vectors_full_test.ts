@@ -4,8 +4,8 @@
  * shows that ours are Go's byte for byte.
  */
 import { assert, assertEquals, assertStrictEquals } from "@std/assert";
-import { encodeMessage } from "../../lib/cluster/wire/codec.ts";
-import type { Alive, PacketMessage, PushPull, Source } from "../../lib/cluster/wire/messages.ts";
+import { encodeMessage } from "../../lib/gossip/wire/codec.ts";
+import type { Alive, PacketMessage, PushPull, Source } from "../../lib/gossip/wire/messages.ts";
 import { buildGoTool, missingForGo } from "../support/go_tools.ts";
 import { type Happening, PipeNode } from "./support/pipe_node.ts";
 import { readVectors, VECTOR_FILES } from "./support/vectors.ts";

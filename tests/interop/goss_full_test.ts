@@ -1,10 +1,10 @@
 /** Goss files have the verdicts of the real Goss, of which one process looks at all resources. */
 import { assertEquals, assertGreater } from "@std/assert";
 import { join } from "@std/path";
-import { listCheckFiles, readCheckFile } from "../../lib/deno/storage/check_file.ts";
+import { listCheckFiles, readCheckFile } from "../../lib/base/deno/storage/check_file.ts";
 import { CheckFileError } from "../../lib/base/errors.ts";
-import { GOSS_TYPES } from "../../lib/language/goss/translate.ts";
-import type { TemplateData } from "../../lib/templates/template.ts";
+import { GOSS_TYPES } from "../../lib/checks/language/goss/translate.ts";
+import type { TemplateData } from "../../lib/base/go_templates/template.ts";
 import { missingForGo } from "../support/go_tools.ts";
 import {
   type CorpusFile,

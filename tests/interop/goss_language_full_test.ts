@@ -4,7 +4,7 @@ import { join } from "@std/path";
 import type { FieldValue } from "../../lib/model/check.ts";
 import { compileMatcher } from "../../lib/checks/matching/matchers/registry.ts";
 import { CheckFileError, HostError, UsageError } from "../../lib/base/errors.ts";
-import { renderTemplate } from "../../lib/templates/template.ts";
+import { renderTemplate } from "../../lib/base/go_templates/template.ts";
 import { missingForGo } from "../support/go_tools.ts";
 import { randomMatcher, randomValue } from "./support/goss_matchers.ts";
 import { randomTemplate, TEMPLATE_VARS } from "./support/goss_templates.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { assertEquals } from "@std/assert";
-import { exists } from "../../lib/deno/storage/exists.ts";
+import { exists } from "../../lib/base/deno/storage/exists.ts";
 import { type Container, missingForContainer } from "../support/hosts/container.ts";
 import { MAKE_DEBS } from "../support/hosts/packages.ts";
 import { makeKernel, makeLibrary, preload } from "../support/hosts/patching.ts";

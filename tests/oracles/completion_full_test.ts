@@ -5,8 +5,8 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { CLIENT_FLAGS } from "../../lib/cli/client_flags.ts";
 import { COMMANDS } from "../../lib/cli/definitions/groups.ts";
-import { DAEMON_SETTINGS } from "../../lib/config/settings_table.ts";
-import { exists } from "../../lib/deno/storage/exists.ts";
+import { DAEMON_SETTINGS } from "../../lib/daemon/config/settings_table.ts";
+import { exists } from "../../lib/base/deno/storage/exists.ts";
 import { manPages } from "../../scripts/docs/man_pages.ts";
 import { print } from "../../scripts/print.ts";
 import { PATIENCE_MS, TestCluster } from "../support/cluster.ts";

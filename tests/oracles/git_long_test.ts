@@ -1,6 +1,6 @@
 /** The commit that a deployment records, with the real git. */
 import { assertEquals } from "@std/assert";
-import { locateFile } from "../../lib/deno/storage/git_checkout.ts";
+import { locateFile } from "../../lib/base/deno/storage/git_checkout.ts";
 
 Deno.test("another user's checkout has a commit only if safe.directory allows it (needs root)", {
   ignore: Deno.uid() !== 0,

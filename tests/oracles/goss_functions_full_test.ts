@@ -1,8 +1,8 @@
 /** Each function of templates gives what it gives in the real Goss, for a table of arguments. */
 import { assertEquals } from "@std/assert";
 import { CheckFileError } from "../../lib/base/errors.ts";
-import { renderTemplate } from "../../lib/templates/template.ts";
-import { TemplateFunctions } from "../../lib/templates/functions.ts";
+import { renderTemplate } from "../../lib/base/go_templates/template.ts";
+import { TemplateFunctions } from "../../lib/base/go_templates/functions.ts";
 import { missingForGo } from "../support/go_tools.ts";
 import { askGoss } from "../interop/support/real_goss.ts";
 

@@ -4,7 +4,7 @@
  */
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { join } from "@std/path";
-import { FAMILIES, PREFIX } from "../../lib/http/metrics/families.ts";
+import { FAMILIES, PREFIX } from "../../lib/daemon/http/metrics/families.ts";
 import { TestCluster } from "../support/cluster.ts";
 import { freePort } from "../support/free_port.ts";
 import { hasPrograms } from "../support/hosts/service_servers.ts";

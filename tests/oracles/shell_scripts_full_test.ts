@@ -83,11 +83,11 @@ Deno.test(`ShellCheck accepts the scripts in lib/${hasShellCheck ? "" : " (needs
 
 /** The quick tests that run scripts in a real shell. `patch_full_test.ts` runs dnf and zypper with bash. */
 const SHELL_TESTS = [
-  "lib/deno/process/shell_test.ts",
-  "lib/deno/process/detached_long_test.ts",
-  "lib/deno/host/host_test.ts",
-  "lib/deno/host/file_metadata_test.ts",
-  "lib/deno/storage/git_checkout_test.ts",
+  "lib/base/deno/process/shell_test.ts",
+  "lib/base/deno/process/detached_long_test.ts",
+  "lib/base/deno/host/host_test.ts",
+  "lib/base/deno/host/file_metadata_test.ts",
+  "lib/base/deno/storage/git_checkout_test.ts",
   "tests/e2e/checks/package_types_long_test.ts",
   "tests/e2e/checks/service_types_long_test.ts",
 ];

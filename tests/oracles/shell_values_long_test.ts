@@ -2,7 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { COMMAND } from "../../lib/checks/fields/kinds.ts";
 import { fillIn, type Names } from "../../lib/checks/variables/fill.ts";
-import { exists } from "../../lib/deno/storage/exists.ts";
+import { exists } from "../../lib/base/deno/storage/exists.ts";
 import { UsageError } from "../../lib/base/errors.ts";
 import { seeds } from "../support/seeds.ts";
 import { inTemporaryFolder } from "../support/temporary_folder.ts";

@@ -1,6 +1,6 @@
 /** `-sign` and `-trusted-keys` with the keys of the real ssh-keygen, and with a real ssh-agent. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { AGENT_DATA_MAX_BYTES } from "../../lib/trust/ssh_agent.ts";
+import { AGENT_DATA_MAX_BYTES } from "../../lib/operations/security/ssh_agent.ts";
 import { GossipcheckNode } from "../support/gossipcheck_node.ts";
 import { eventually, mustRun, runCommand, TestProcess } from "../support/process.ts";
 import { commandOf } from "../support/programs.ts";

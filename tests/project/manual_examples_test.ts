@@ -6,17 +6,17 @@ import { assertEquals, assertGreater, assertRejects } from "@std/assert";
 import { fromFileUrl } from "@std/path";
 import { CheckFileError, UsageError } from "../../lib/base/errors.ts";
 import { encodeUtf8 } from "../../lib/base/utf8.ts";
-import { loadChecks } from "../../lib/language/files/load.ts";
-import { SourceText, valueOf } from "../../lib/data_formats/source.ts";
-import { formatProblem } from "../../lib/language/parse.ts";
+import { loadChecks } from "../../lib/checks/language/files/load.ts";
+import { SourceText, valueOf } from "../../lib/base/data_formats/source.ts";
+import { formatProblem } from "../../lib/checks/language/parse.ts";
 import { CHECK_TYPES } from "../../lib/checks/registry.ts";
 import { withCluster } from "../../lib/cli/access/clusters.ts";
 import type { ClientSettings } from "../../lib/cli/client_flags.ts";
 import { parseClientArguments } from "../../lib/cli/client_settings.ts";
 import { parseFleetFile, parseFleetSecrets } from "../../lib/cli/fleet_file.ts";
-import { parseDocument } from "../../lib/config/config_file.ts";
-import { loadConfiguration } from "../../lib/config/configuration.ts";
-import { DAEMON_SETTINGS } from "../../lib/config/settings_table.ts";
+import { parseDocument } from "../../lib/daemon/config/config_file.ts";
+import { loadConfiguration } from "../../lib/daemon/config/configuration.ts";
+import { DAEMON_SETTINGS } from "../../lib/daemon/config/settings_table.ts";
 import { filesBelow, pagesIn } from "../../scripts/docs/pages.ts";
 import {
   findClientCalls,

@@ -1,6 +1,6 @@
 /** Each release raises `OLDEST_PEER`, and removes the gates that no supported member needs any more. */
 import { assertEquals } from "@std/assert";
-import { REQUESTS } from "../../lib/api/requests.ts";
+import { REQUESTS } from "../../lib/daemon/api/requests.ts";
 import { FEATURES, isOlder, OLDEST_PEER } from "../../lib/base/features.ts";
 import { VERSION } from "../../lib/base/version.ts";
 import { CHECK_TYPES } from "../../lib/checks/registry.ts";

@@ -1,7 +1,7 @@
 /** The fields of a notification in the manual, beside the table of those that a template gets. */
 import { assert, assertEquals } from "@std/assert";
-import { OPTIONAL_FIELDS, renderBody } from "../../lib/notify/receivers/body.ts";
-import { composeNotification } from "../../lib/notify/text/notification.ts";
+import { OPTIONAL_FIELDS, renderBody } from "../../lib/monitoring/alerts/receivers/body.ts";
+import { composeNotification } from "../../lib/monitoring/alerts/text/notification.ts";
 
 Deno.test("a template reads each documented field, also of an alert that lacks it", () => {
   const manual = Deno.readTextFileSync(

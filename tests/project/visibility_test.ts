@@ -30,8 +30,8 @@ Deno.test("every published field is declared as open or as for admin only", () =
     ...jsonRecords().map((
       { title, fields },
     ) => [title, fields.filter(({ from }) => !from).map(({ name }) => name)]),
-    ["Notification", fieldsOfType("Notification", ["lib/notify/"])],
-    ["AuditLog", fieldsOfType("AuditRecord", ["lib/trust/", "lib/run/"])],
+    ["Notification", fieldsOfType("Notification", ["lib/monitoring/alerts/"])],
+    ["AuditLog", fieldsOfType("AuditRecord", ["lib/operations/security/", "lib/checks/runner/"])],
   ]);
   const declared = declaredFields();
   const lines = [...actual].flatMap(([title, fields]) => {

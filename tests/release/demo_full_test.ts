@@ -1,6 +1,6 @@
 /** `deno task demo -serve`, the first command of the README, on the executable. */
 import { assertEquals } from "@std/assert";
-import type { StatusRecord } from "../../lib/status/records/fleet_records.ts";
+import type { StatusRecord } from "../../lib/model/views/records/fleet_records.ts";
 import { eventually, TestProcess } from "../support/process.ts";
 import { PROJECT } from "../support/programs.ts";
 import { inTemporaryFolder } from "../support/temporary_folder.ts";

@@ -1,6 +1,6 @@
 /** The files of `dist/release/`: their contents, lintian, the .rpm, the tarball and install.sh. */
 import { assertEquals, assertNotEquals, assertNotMatch, assertStringIncludes } from "@std/assert";
-import { exists } from "../../lib/deno/storage/exists.ts";
+import { exists } from "../../lib/base/deno/storage/exists.ts";
 import {
   bootHosts,
   gcheck,

@@ -34,7 +34,7 @@ export function isVirtual(path: string): boolean {
  * time collects its garbage less often.
  */
 export function measuresMemory(path: string): boolean {
-  return isWithin(path, ["tests/e2e/load"]) && path.endsWith("_endurance_test.ts");
+  return isWithin(path, ["tests/e2e/daemon/load"]) && path.endsWith("_endurance_test.ts");
 }
 
 /** Whether a test needs the executable or the packages. The others start the programs with Deno. */

@@ -9,8 +9,8 @@ import { SeededRandom } from "./simulator/time.ts";
 
 /**
  * Hosts with 1 Gbit/s. A packet takes a daemon about 0.1 ms, and 2.3 kB of Linux's default receive
- * buffer of 208 KiB (`lib/cluster/transport/congestion.ts`); a connection takes as long as ten packets
- * (`lib/cluster/transport/link.ts`).
+ * buffer of 208 KiB (`lib/gossip/transport/congestion.ts`); a connection takes as long as ten packets
+ * (`lib/gossip/transport/link.ts`).
  */
 export const HOST: Capacity = {
   bytesPerMs: 125_000,

@@ -18,7 +18,7 @@
  * @module
  */
 import type { BatchId } from "../../lib/model/id.ts";
-import type { GossipEvent } from "../../lib/batches/types.ts";
+import type { GossipEvent } from "../../lib/gossip/batches/types.ts";
 import { type GossipNode, GossipWorld } from "./simulator/gossip_world.ts";
 import { memoryInUseBytes } from "../support/heap.ts";
 import { SeededRandom } from "./simulator/time.ts";

@@ -3,16 +3,16 @@
  * @module
  */
 import process from "node:process";
-import type { DatagramSocket } from "../../lib/runtime/runtime.ts";
-import { LAN_SETTINGS, type SwimSettings } from "../../lib/cluster/swim/config.ts";
-import { encodeMessage } from "../../lib/cluster/wire/codec.ts";
-import { Envelope } from "../../lib/cluster/wire/envelope.ts";
+import type { DatagramSocket } from "../../lib/base/platform/runtime.ts";
+import { LAN_SETTINGS, type SwimSettings } from "../../lib/gossip/swim/config.ts";
+import { encodeMessage } from "../../lib/gossip/wire/codec.ts";
+import { Envelope } from "../../lib/gossip/wire/envelope.ts";
 import {
   type Alive,
   MESSAGE_TYPE,
   type NodeState,
   type PacketMessage,
-} from "../../lib/cluster/wire/messages.ts";
+} from "../../lib/gossip/wire/messages.ts";
 import { World, type WorldNode } from "./simulator/world.ts";
 import { aliveOf } from "./simulator/recorder.ts";
 import { SeededRandom } from "./simulator/time.ts";

@@ -3,7 +3,7 @@
  * @module
  */
 import { assertEquals } from "@std/assert";
-import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/batches/settings.ts";
+import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/gossip/batches/settings.ts";
 import { makeBatch, testId } from "../support/samples/batches.ts";
 import { GossipWorld } from "./simulator/gossip_world.ts";
 

@@ -1,8 +1,8 @@
 /** One written story of each model. The models' own folders have the others, and the seeds. */
 import { assertEquals } from "@std/assert";
-import * as alerts from "./alert_model/main.ts";
-import * as changes from "./change_model/main.ts";
-import * as deploys from "./deploy_model/main.ts";
+import * as alerts from "./monitoring/alert_model/main.ts";
+import * as changes from "./checks/change_model/main.ts";
+import * as deploys from "./operations/deploy_model/main.ts";
 
 Deno.test("alerts: a failure pages once, and so does its recovery", async () => {
   const { messages } = await alerts.assertPromises({

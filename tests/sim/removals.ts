@@ -3,7 +3,10 @@
  * @module
  */
 import { assert } from "@std/assert";
-import { type NamedToken, parseNamedToken } from "../../lib/access/named_token.ts";
+import {
+  type NamedToken,
+  parseNamedToken,
+} from "../../lib/operations/security/tokens/named_token.ts";
 import { repaired, type WorldDaemon } from "./simulator/daemons.ts";
 import type { Trial } from "./trial.ts";
 

@@ -3,7 +3,7 @@
  * `docs/design/performance.md`.
  * @module
  */
-import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/batches/settings.ts";
+import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/gossip/batches/settings.ts";
 import { CHOICE_MS, COMMIT_MS } from "./simulator/converged_cluster.ts";
 import { type BurstFigures, type BurstOptions, HOST, measureBurst, quantile } from "./burst.ts";
 import { type Chart, drawChart, formatNumber } from "./chart.ts";

@@ -7,7 +7,7 @@ import { assert } from "@std/assert";
 import { formatDuration } from "../../lib/base/duration.ts";
 import { UnreachableError } from "../../lib/base/errors.ts";
 import type { DaemonOptions } from "../../lib/daemon/settings.ts";
-import { type StatusRecord, statusRecord } from "../../lib/status/records/fleet_records.ts";
+import { type StatusRecord, statusRecord } from "../../lib/model/views/records/fleet_records.ts";
 import type { Allowance } from "../drill/judge/allowances.ts";
 import { unsettled } from "../drill/judge/calm.ts";
 import {

@@ -3,7 +3,7 @@
  * @module
  */
 import { join } from "@std/path";
-import type { ReportRecord, ResultRecord } from "../../lib/status/records/json_types.ts";
+import type { ReportRecord, ResultRecord } from "../../lib/model/views/records/json_types.ts";
 import { withDefaults } from "./flags.ts";
 import { GossipcheckNode, type GossipcheckNodeOptions } from "./gossipcheck_node.ts";
 import { type CommandLine, type CommandResult, eventually } from "./process.ts";

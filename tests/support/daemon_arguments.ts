@@ -6,8 +6,8 @@ import {
   type DaemonSettings,
   readDaemonFlags,
   resolveDaemonSettings,
-} from "../../lib/config/daemon_settings.ts";
-import type { HelpRequest } from "../../lib/config/help.ts";
+} from "../../lib/daemon/config/daemon_settings.ts";
+import type { HelpRequest } from "../../lib/base/flags/help.ts";
 
 /** Parses a command line of `gossipcheckd`. Raises `UsageError`. */
 export function parseDaemonArguments(args: readonly string[]): DaemonSettings | HelpRequest {

@@ -2,9 +2,9 @@
  * Runs one of our daemons as a process; reads its JSON log, and asks it as `gcheck` does.
  * @module
  */
-import { memberRecord } from "../../lib/status/records/json_records.ts";
-import type { MemberRecord } from "../../lib/status/records/json_types.ts";
-import { compareNames } from "../../lib/status/name_list.ts";
+import { memberRecord } from "../../lib/model/views/records/json_records.ts";
+import type { MemberRecord } from "../../lib/model/views/records/json_types.ts";
+import { compareNames } from "../../lib/model/views/name_list.ts";
 import type {
   ClusterNode,
   MemberEventName,

@@ -4,7 +4,7 @@
  */
 import { assert } from "@std/assert";
 import { TextLineStream } from "@std/streams/text-line-stream";
-import { Ajv2020 } from "../../lib/std/ajv.ts";
+import { Ajv2020 } from "../../lib/base/npm/ajv.ts";
 import type { GossipcheckNode } from "./gossipcheck_node.ts";
 import { EventLog } from "./process_events.ts";
 

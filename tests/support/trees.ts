@@ -4,7 +4,7 @@
  */
 import { createHash, randomBytes as makeRandom } from "node:crypto";
 import { dirname } from "@std/path";
-import { CHUNK_DIRECTORY } from "../../lib/runtime/folders.ts";
+import { CHUNK_DIRECTORY } from "../../lib/base/platform/folders.ts";
 
 /** Writes a file, and creates its folders. */
 export function put(path: string, content: string | Uint8Array, mode = 0o644): void {

@@ -1,7 +1,7 @@
 /** The commands, flags, exports and JSON fields of each release are still there. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
-import { exists } from "../../lib/deno/storage/exists.ts";
+import { exists } from "../../lib/base/deno/storage/exists.ts";
 import { runCommand } from "../support/process.ts";
 import type { Program } from "../support/programs.ts";
 import {

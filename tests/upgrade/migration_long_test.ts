@@ -3,7 +3,7 @@ import { DatabaseSync } from "node:sqlite";
 import { createHash } from "node:crypto";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { join } from "@std/path";
-import { LAYOUT_VERSION } from "../../lib/journal/schema.ts";
+import { LAYOUT_VERSION } from "../../lib/daemon/journal/schema.ts";
 import { print } from "../../scripts/print.ts";
 import {
   type CommandLine,

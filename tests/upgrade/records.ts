@@ -4,7 +4,7 @@
  * @module
  */
 import { dirname, join } from "@std/path";
-import { exists } from "../../lib/deno/storage/exists.ts";
+import { exists } from "../../lib/base/deno/storage/exists.ts";
 import { FakeClock, missingForClocks } from "../support/faults/fake_clock.ts";
 import { mustRun } from "../support/process.ts";
 import { PROJECT } from "../support/programs.ts";

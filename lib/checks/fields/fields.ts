@@ -27,7 +27,7 @@ import {
   required,
   withDefault,
 } from "../check_type.ts";
-import { describe } from "../../data_formats/json_values.ts";
+import { describe } from "../../base/data_formats/json_values.ts";
 import type { FieldProblem } from "../probe_context.ts";
 import {
   BOOLEAN,

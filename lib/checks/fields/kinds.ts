@@ -18,8 +18,8 @@ import {
 } from "../../base/limits.ts";
 import { literalPath } from "../../base/paths.ts";
 import { utf8Length } from "../../base/utf8.ts";
-import { invisibleIn } from "../../data_formats/pasted.ts";
-import { describe, isObject } from "../../data_formats/json_values.ts";
+import { invisibleIn } from "../../base/data_formats/pasted.ts";
+import { describe, isObject } from "../../base/data_formats/json_values.ts";
 import type { Matcher } from "../matching/matcher.ts";
 import { compileMatcher } from "../matching/matchers/registry.ts";
 import { pathPartProblem, pathPatternProblem, pathProblem } from "./path_fields.ts";

@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { UsageError } from "../../base/errors.ts";
 import { DIGEST_MARK, SAME_VALUE_MAX_BYTES } from "../../model/same.ts";
 import { type FieldDefinition, optional, type ProbeOutcome } from "../check_type.ts";
-import { describe } from "../../data_formats/json_values.ts";
+import { describe } from "../../base/data_formats/json_values.ts";
 import { type Kind, NAME } from "./kinds.ts";
 
 /** 48 bits: a few thousand different values do not collide. */

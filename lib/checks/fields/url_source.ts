@@ -6,7 +6,7 @@ import { UsageError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
 import type { FieldValue } from "../../model/check.ts";
 import { LOCAL_PATH } from "./file_kinds.ts";
-import { describe, isObject } from "../../data_formats/json_values.ts";
+import { describe, isObject } from "../../base/data_formats/json_values.ts";
 import { type Kind, TEXT } from "./kinds.ts";
 import { HEADERS, HTTP_URL } from "../probes/http/http_fields.ts";
 

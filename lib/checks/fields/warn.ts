@@ -4,7 +4,7 @@
  */
 import { UsageError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
-import { describe, isObject } from "../../data_formats/json_values.ts";
+import { describe, isObject } from "../../base/data_formats/json_values.ts";
 import type { Kind } from "./kinds.ts";
 import type { Quantity } from "./quantity.ts";
 

@@ -4,7 +4,7 @@
  */
 import type { Check, FieldValue } from "../../model/check.ts";
 import { HostError } from "../../base/errors.ts";
-import type { Computation, Host } from "../../runtime/host.ts";
+import type { Computation, Host } from "../../base/platform/host.ts";
 import {
   isValidated,
   recordValidity,

@@ -4,7 +4,7 @@
  */
 import { HostError } from "../../base/errors.ts";
 import { encodeUtf8 } from "../../base/utf8.ts";
-import type { DetachedStart } from "../../runtime/host.ts";
+import type { DetachedStart } from "../../base/platform/host.ts";
 import type { FieldValues, ProbeContext } from "../probe_context.ts";
 import { INPUT, readInputBytes, SCRIPT } from "./command_input.ts";
 import { COMMAND_LINE, scriptCommand } from "./command_line.ts";

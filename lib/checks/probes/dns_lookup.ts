@@ -5,7 +5,7 @@
  */
 import type { HostPort } from "../../base/address.ts";
 import { HostError, ServiceError, WireError } from "../../base/errors.ts";
-import type { ServiceCall, Services } from "../../runtime/services.ts";
+import type { ServiceCall, Services } from "../../base/platform/services.ts";
 import type { ProbeContext } from "../check_type.ts";
 import {
   decodeAnswer,

@@ -10,7 +10,7 @@ import {
   type Facts,
   isFactValue,
 } from "../../model/facts.ts";
-import type { Host, HostCall } from "../../runtime/host.ts";
+import type { Host, HostCall } from "../../base/platform/host.ts";
 import { FIND_MANAGER } from "./package_managers.ts";
 
 /**

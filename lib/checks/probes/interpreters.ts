@@ -3,7 +3,7 @@
  * script with the interpreter of its first line, and the executable is then the interpreter.
  * @module
  */
-import type { ProcessEntry } from "../../runtime/host.ts";
+import type { ProcessEntry } from "../../base/platform/host.ts";
 
 /** How the arguments of an interpreter are read. */
 interface Interpreter {

@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { concat } from "@std/bytes";
 import type { BinaryOutput, CommandOutput } from "../../model/check.ts";
 import { isContinuation, shortenOutput } from "../../model/long_output.ts";
-import type { OutputStream } from "../../runtime/host.ts";
+import type { OutputStream } from "../../base/platform/host.ts";
 import { ACTION_OUTPUT_MAX_BYTES } from "../../base/limits.ts";
 import { decodeUtf8 } from "../../base/utf8.ts";
 

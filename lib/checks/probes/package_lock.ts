@@ -2,7 +2,7 @@
  * Finds the process that holds a lock of the host's package manager.
  * @module
  */
-import type { Host, HostCall } from "../../runtime/host.ts";
+import type { Host, HostCall } from "../../base/platform/host.ts";
 
 /**
  * A shell function that prints the holder of the lock, such as `apt-get (pid 12)`, or returns 1 if there is

@@ -5,7 +5,7 @@
 import { HostError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
 import type { FieldValue } from "../../model/check.ts";
-import type { Computation } from "../../runtime/host.ts";
+import type { Computation } from "../../base/platform/host.ts";
 import type { Matcher } from "../matching/matcher.ts";
 import { compileMatcher } from "../matching/matchers/registry.ts";
 

@@ -4,7 +4,7 @@
  * @module
  */
 import { calledProgram, type Program } from "../../base/called_program.ts";
-import type { ProcessEntry, ProcessList } from "../../runtime/host.ts";
+import type { ProcessEntry, ProcessList } from "../../base/platform/host.ts";
 import { fileName, isShell, programName } from "./interpreters.ts";
 
 /**

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { processEntry } from "../../../tests/support/fakes/fake_host.ts";
-import type { ProcessEntry } from "../../runtime/host.ts";
+import type { ProcessEntry } from "../../base/platform/host.ts";
 import { type ProcessRole, ProcessRoles } from "./process_roles.ts";
 
 /** The roles of processes by their pid; each is given by its parent, session and command. */

@@ -8,7 +8,7 @@ import type { FieldValue, Outcome } from "../../model/check.ts";
 import { formatDuration } from "../../base/duration.ts";
 import { AddressError, ServiceError, UsageError } from "../../base/errors.ts";
 import { SERVICE_TIMEOUT_MS } from "../../base/limits.ts";
-import type { ServiceCall } from "../../runtime/services.ts";
+import type { ServiceCall } from "../../base/platform/services.ts";
 import { type FieldDefinition, type ProbeContext, withDefault } from "../check_type.ts";
 import { duration, integer, type Kind, quantity, TEXT } from "../fields/kinds.ts";
 import { type Attribute, measured } from "../matching/observed.ts";

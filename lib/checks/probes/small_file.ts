@@ -4,7 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { HostError } from "../../base/errors.ts";
-import type { OpenCall } from "../../runtime/host.ts";
+import type { OpenCall } from "../../base/platform/host.ts";
 import type { ProbeContext } from "../check_type.ts";
 import { streamChunks } from "./text/file_chunks.ts";
 

@@ -3,7 +3,7 @@
  * @module
  */
 import { concat } from "@std/bytes";
-import type { ServiceStream } from "../../runtime/services.ts";
+import type { ServiceStream } from "../../base/platform/services.ts";
 
 /** Buffers what a service sends. Its methods reject as those of the stream do. */
 export class ServiceReader {

@@ -3,7 +3,7 @@
  * @module
  */
 import { HostError } from "../../base/errors.ts";
-import type { User } from "../../runtime/accounts.ts";
+import type { User } from "../../base/platform/accounts.ts";
 import type { ProbeContext } from "../check_type.ts";
 
 /** The home of accounts that have none. It must never exist. */

@@ -2,7 +2,7 @@
  * What the repairs of `user` and `group` share. They change only the accounts of /etc/passwd and /etc/group.
  * @module
  */
-import { parseGroups, parseUsers, type User } from "../../runtime/accounts.ts";
+import { parseGroups, parseUsers, type User } from "../../base/platform/accounts.ts";
 import type { FieldProblem, FieldValues, ProbeContext } from "../check_type.ts";
 import { readAccountFile } from "../types/user/logins.ts";
 import {

@@ -2,7 +2,7 @@
  * Copies files into the member's state before they are purged or overwritten.
  * @module
  */
-import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
+import { TOOL_ENVIRONMENT } from "../writer/tools.ts";
 import type { ProgramOperation } from "./repair.ts";
 
 /** Removed files are kept for at least this many days. */

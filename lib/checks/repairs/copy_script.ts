@@ -5,7 +5,7 @@
  * A node's `-allow-commands` identifies a script by its SHA-256, so these texts must not change.
  * @module
  */
-import { NEW_FILE_MODE, NOT_VALID } from "../../writer/operations.ts";
+import { NEW_FILE_MODE, NOT_VALID } from "../writer/operations.ts";
 
 /** What the script prints if the file is as wanted. */
 export const UNCHANGED = "unchanged";

@@ -6,7 +6,7 @@ import { Buffer } from "node:buffer";
 import { HostError } from "../../base/errors.ts";
 import { decodeLatin1 } from "../../base/latin1.ts";
 import type { FieldValue } from "../../model/check.ts";
-import type { FileStatus } from "../../runtime/host.ts";
+import type { FileStatus } from "../../base/platform/host.ts";
 import {
   type FieldProblem,
   type FieldValues,

@@ -3,7 +3,7 @@
  * @module
  */
 import { isWithin } from "../../base/paths.ts";
-import type { Host } from "../../runtime/host.ts";
+import type { Host } from "../../base/platform/host.ts";
 
 /** Whether a real path contains, or is inside, one of the daemon's paths or their link targets. */
 export async function overlapsOwnFiles(

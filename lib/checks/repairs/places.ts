@@ -2,14 +2,14 @@
  * Resolves the path that a repair would write to, with the same rules for symbolic links as the writer.
  * @module
  */
-import type { FileStatus } from "../../runtime/host.ts";
+import type { FileStatus } from "../../base/platform/host.ts";
 import {
   type PathWalker,
   type Place,
   UnsafePathError,
   type WalkOptions,
   walkPath,
-} from "../../writer/links.ts";
+} from "../writer/links.ts";
 import type { ProbeContext } from "../check_type.ts";
 import { RepairRefusal } from "./repair.ts";
 import { ownIds } from "./steps.ts";

@@ -3,7 +3,7 @@
  * @module
  */
 import { quoteWord } from "../../base/quote.ts";
-import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
+import { TOOL_ENVIRONMENT } from "../writer/tools.ts";
 import { isProgram, type Operation, type ProgramOperation, type RepairPlan } from "./repair.ts";
 
 /** What a plan would do, to follow the word "would". `after` is the check's own action. */

@@ -5,9 +5,9 @@
  */
 import { HostError } from "../../base/errors.ts";
 import { isWithin } from "../../base/paths.ts";
-import { findMissingParent } from "../../writer/links.ts";
-import type { Attributes, FileOperation } from "../../writer/operations.ts";
-import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
+import { findMissingParent } from "../writer/links.ts";
+import type { Attributes, FileOperation } from "../writer/operations.ts";
+import { TOOL_ENVIRONMENT } from "../writer/tools.ts";
 import type { ProbeContext } from "../check_type.ts";
 import { runScript } from "../probes/programs.ts";
 import { revokeAndFail } from "./accounts.ts";

@@ -1,7 +1,7 @@
 /**
  * Defines repairs: what `repair: true` runs before a check's action. A repair reads the host's state, and
  * turns it into a _plan_, which is a list of operations. A dry run prints their descriptions, and
- * `lib/run/acting.ts` runs them like any action.
+ * `lib/checks/runner/actions/acting.ts` runs them like any action.
  *
  * Invariants:
  * - `probe` changes nothing, and `plan` does no I/O. A dry run and a real run use the same two functions.
@@ -16,7 +16,7 @@
 import { HostError } from "../../base/errors.ts";
 import type { CheckResult } from "../../model/check.ts";
 import type { StampedBytes } from "../../model/file_stamp.ts";
-import type { FileOperation } from "../../writer/operations.ts";
+import type { FileOperation } from "../writer/operations.ts";
 import type { FieldProblem, FieldValues, ProbeContext, ProbeOutcome } from "../probe_context.ts";
 import type { ArtifactPull } from "../artifact_access.ts";
 

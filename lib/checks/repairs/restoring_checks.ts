@@ -5,7 +5,7 @@
  */
 import { CHECK_NAME_MAX_BYTES } from "../../base/limits.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
-import { isObject } from "../../data_formats/json_values.ts";
+import { isObject } from "../../base/data_formats/json_values.ts";
 import {
   findChangeGroups,
   listPatterns,

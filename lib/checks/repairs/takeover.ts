@@ -4,8 +4,8 @@
  * @module
  */
 import { CHUNK_BYTES, digestOfChunk } from "../../model/artifact.ts";
-import type { FileStatus } from "../../runtime/host.ts";
-import { describeWanted, NOTHING } from "../../writer/entry_states.ts";
+import type { FileStatus } from "../../base/platform/host.ts";
+import { describeWanted, NOTHING } from "../writer/entry_states.ts";
 import type { Takeover } from "../path_history.ts";
 import type { ProbeContext } from "../probe_context.ts";
 import { readBlocks } from "../probes/text/file_blocks.ts";

@@ -2,7 +2,7 @@
  * Makes systemd read changed units.
  * @module
  */
-import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
+import { TOOL_ENVIRONMENT } from "../writer/tools.ts";
 import type { Operation, ProgramOperation } from "./repair.ts";
 
 /** The folders from which systemd reads units and their drop-ins. */

@@ -4,7 +4,7 @@
  */
 import { HostError } from "../../base/errors.ts";
 import type { Verb } from "../../model/change_groups.ts";
-import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
+import { TOOL_ENVIRONMENT } from "../writer/tools.ts";
 import type { ProbeContext } from "../probe_context.ts";
 import {
   known,

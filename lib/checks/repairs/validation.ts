@@ -6,7 +6,7 @@
 import { VALIDATE_OUTPUT_MAX_BYTES } from "../../base/limits.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import { type CheckResult, isFailure } from "../../model/check.ts";
-import type { FileRefusal } from "../../runtime/writer.ts";
+import type { FileRefusal } from "../../base/platform/writer.ts";
 import { COMMAND, type Kind } from "../fields/kinds.ts";
 import { withShortReason } from "../outcomes.ts";
 

@@ -1,6 +1,6 @@
 /**
  * The rules of redaction: what is hidden in which kind of text. A check applies them before it truncates a text
- * (`Revealed`), and its run applies them again with the values of all its checks (`lib/run/redaction.ts`).
+ * (`Revealed`), and its run applies them again with the values of all its checks (`lib/checks/runner/redaction.ts`).
  * @module
  */
 import { hiddenUrls } from "../../model/passwords.ts";

@@ -31,10 +31,10 @@ import {
 import { HIDDEN, listUrlPasswords } from "../../model/passwords.ts";
 import type { NamedVersion } from "../../model/secret_versions.ts";
 import { INPUT } from "../probes/command_input.ts";
-import { isObject } from "../../data_formats/json_values.ts";
+import { isObject } from "../../base/data_formats/json_values.ts";
 import { checkForViewers, privateValues } from "../fields/private_fields.ts";
 import { checkType } from "../registry.ts";
-import type { NamedValue, ReadSecrets, SecretFiles } from "../../runtime/host.ts";
+import type { NamedValue, ReadSecrets, SecretFiles } from "../../base/platform/host.ts";
 import { expressionIn } from "../probes/text/line_patterns.ts";
 import { fillChecks } from "../variables/node.ts";
 import { grouped } from "../variables/secret_text.ts";

@@ -2,7 +2,7 @@
  * Renders a template through `Host.compute`, so that an expensive template does not block the daemon.
  * @module
  */
-import type { Computation } from "../../runtime/host.ts";
+import type { Computation } from "../../base/platform/host.ts";
 import type { Part } from "../variables/template.ts";
 import type { Rendering } from "./render.ts";
 import { ReasonError } from "../../model/private_span.ts";

@@ -4,8 +4,8 @@
  */
 import { CHECK_TIMEOUT_MS } from "../../base/limits.ts";
 import type { Check } from "../../model/check.ts";
-import type { Host } from "../../runtime/host.ts";
-import type { Timers } from "../../runtime/runtime.ts";
+import type { Host } from "../../base/platform/host.ts";
+import type { Timers } from "../../base/platform/runtime.ts";
 import { PATH } from "../fields/kinds.ts";
 import { INPUT } from "../probes/command_input.ts";
 import { probeFile } from "../repairs/whole_file.ts";

@@ -14,14 +14,20 @@ import { nearWord } from "../../base/near_word.ts";
 import { quote } from "../../base/quote.ts";
 import { mustCompile, type Target } from "../../model/target.ts";
 import { withPlainSizes } from "../../model/target_expression.ts";
-import { SourceText } from "../../data_formats/source.ts";
-import { define, type FunctionTable } from "../../templates/define.ts";
-import { PURE_FUNCTIONS } from "../../templates/functions.ts";
-import { parseGoTemplate } from "../../templates/parser.ts";
-import { refuse } from "../../templates/refuse.ts";
-import { Renderer } from "../../templates/renderer.ts";
-import { tokensOf } from "../../templates/tokens.ts";
-import { isTrue, Struct, textOf, UnknownValue, type Value } from "../../templates/values.ts";
+import { SourceText } from "../../base/data_formats/source.ts";
+import { define, type FunctionTable } from "../../base/go_templates/define.ts";
+import { PURE_FUNCTIONS } from "../../base/go_templates/functions.ts";
+import { parseGoTemplate } from "../../base/go_templates/parser.ts";
+import { refuse } from "../../base/go_templates/refuse.ts";
+import { Renderer } from "../../base/go_templates/renderer.ts";
+import { tokensOf } from "../../base/go_templates/tokens.ts";
+import {
+  isTrue,
+  Struct,
+  textOf,
+  UnknownValue,
+  type Value,
+} from "../../base/go_templates/values.ts";
 import { type SplitName, splitName } from "../variables/names.ts";
 import {
   type Encoding,

@@ -6,8 +6,8 @@
 import { parseSize } from "../../base/byte_size.ts";
 import { UsageError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
-import type { FunctionTable, TemplateFunction } from "../../templates/define.ts";
-import { PURE_FUNCTIONS } from "../../templates/functions.ts";
+import type { FunctionTable, TemplateFunction } from "../../base/go_templates/define.ts";
+import { PURE_FUNCTIONS } from "../../base/go_templates/functions.ts";
 import {
   integerOf,
   SpelledNumber,
@@ -15,7 +15,7 @@ import {
   typeOf,
   unspelled,
   type Value,
-} from "../../templates/values.ts";
+} from "../../base/go_templates/values.ts";
 
 const DECIMAL = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
 /** What Go's `Sprintf` writes in place of a value that does not fit its verb. */

@@ -8,7 +8,7 @@ import { decodeUtf8, encodeUtf8 } from "../../base/utf8.ts";
 import type { Check, FieldValue, Probed } from "../../model/check.ts";
 import { type ArtifactName, readArtifactName } from "../../model/artifact.ts";
 import type { Target } from "../../model/target.ts";
-import { isObject } from "../../data_formats/json_values.ts";
+import { isObject } from "../../base/data_formats/json_values.ts";
 import { listReferences } from "../variables/secret_reference.ts";
 
 /** A template, with the values that only the client knows. */

@@ -5,8 +5,8 @@
  * @module
  */
 import type { FieldValue } from "../../model/check.ts";
-import type { Written } from "../../data_formats/source.ts";
-import { SpelledNumber, toValue, type Value } from "../../templates/values.ts";
+import type { Written } from "../../base/data_formats/source.ts";
+import { SpelledNumber, toValue, type Value } from "../../base/go_templates/values.ts";
 
 /** A number of JSON. Other spellings, such as `0644` and `0x1f`, stay texts. */
 const JSON_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]?\d+)?$/i;

@@ -6,7 +6,7 @@ import { quote } from "../../base/quote.ts";
 import { isPerformanceData, truncatePerformance } from "../../model/performance.ts";
 import { HostError } from "../../base/errors.ts";
 import { COMMAND_OUTPUT_MAX_BYTES, PERFORMANCE_MAX_BYTES } from "../../base/limits.ts";
-import type { OutputStream } from "../../runtime/host.ts";
+import type { OutputStream } from "../../base/platform/host.ts";
 import {
   type CheckType,
   defineCheckType,
@@ -26,7 +26,7 @@ import {
   statusText,
   VARIABLES,
 } from "../probes/command_line.ts";
-import { isObject } from "../../data_formats/json_values.ts";
+import { isObject } from "../../base/data_formats/json_values.ts";
 import { BOOLEAN, LINES_MATCHER, MATCHER, NAME, PATH, quantity } from "../fields/kinds.ts";
 import { type Attribute, judge, measured } from "../matching/observed.ts";
 import { INPUT, SCRIPT, sha256Of } from "../probes/command_input.ts";

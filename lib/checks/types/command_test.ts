@@ -1,6 +1,6 @@
 import { assertEquals, assertObjectMatch, assertRejects } from "@std/assert";
 import { probeHere, problemOf } from "../../../tests/support/hosts/service_servers.ts";
-import { DenoHost } from "../../deno/host/host.ts";
+import { DenoHost } from "../../base/deno/host/host.ts";
 import { checkType } from "../registry.ts";
 import type { FieldValues } from "../check_type.ts";
 

@@ -14,7 +14,7 @@ import {
 } from "../check_type.ts";
 import { COPY_SCRIPT, LARGE_COPY_SCRIPT, VALIDATING_COPY_SCRIPT } from "../repairs/copy_script.ts";
 import { ACCOUNT, FILE_MODE, LOCAL_PATH } from "../fields/file_kinds.ts";
-import { isObject } from "../../data_formats/json_values.ts";
+import { isObject } from "../../base/data_formats/json_values.ts";
 import { BOOLEAN, PATH } from "../fields/kinds.ts";
 import { outcomeOf } from "../matching/observed.ts";
 import { INPUT, sha256Of } from "../probes/command_input.ts";

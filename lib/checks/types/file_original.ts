@@ -1,6 +1,6 @@
 /**
  * The internal check type with which `gcheck rollback` restores a file that only a newer version has managed.
- * The member has the original (`lib/run/originals.ts`). Check files cannot use the type.
+ * The member has the original (`lib/checks/runner/originals.ts`). Check files cannot use the type.
  *
  * The check passes if the original is in place, and fails if it can be restored. If the file must stay as it is,
  * the check is skipped, and its reason says why.
@@ -13,7 +13,7 @@ import { BOOLEAN, PATH, TEXT } from "../fields/kinds.ts";
 import { defineRepairedType } from "../repairs/define.ts";
 import { chooseTakeover, readPathState } from "../repairs/takeover.ts";
 import type { Takeover } from "../path_history.ts";
-import { NOTHING } from "../../writer/entry_states.ts";
+import { NOTHING } from "../writer/entry_states.ts";
 import type { Operation } from "../repairs/repair.ts";
 import { managedAt } from "../repairs/wanted.ts";
 import { compareAccounts } from "../repairs/whole_file.ts";

@@ -3,7 +3,7 @@
  * @module
  */
 import { HostError } from "../../base/errors.ts";
-import type { ProcessEntry, ProcessList } from "../../runtime/host.ts";
+import type { ProcessEntry, ProcessList } from "../../base/platform/host.ts";
 import { NAMED_MAX } from "../../base/limits.ts";
 import { isWithin } from "../../base/paths.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";

@@ -15,11 +15,11 @@
 import type { FieldValue } from "../../model/check.ts";
 import { UsageError } from "../../base/errors.ts";
 import type { MemberValues } from "../../model/member_values.ts";
-import type { Written } from "../../data_formats/source.ts";
+import type { Written } from "../../base/data_formats/source.ts";
 import { valueProblem } from "../fields/fields.ts";
-import { describe } from "../../data_formats/json_values.ts";
+import { describe } from "../../base/data_formats/json_values.ts";
 import type { Kind, Syntax } from "../fields/kinds.ts";
-import { BOUND_NAMES, numberIn, trailingZeroWarning } from "../../data_formats/numbers.ts";
+import { BOUND_NAMES, numberIn, trailingZeroWarning } from "../../base/data_formats/numbers.ts";
 import { checkedBody } from "./body_text.ts";
 import type { Piece, Quote } from "./pieces.ts";
 import { listReferences, readReference } from "./secret_reference.ts";

@@ -20,7 +20,7 @@ import { truncateUtf8 } from "../../base/utf8.ts";
 import type { CheckType, FieldValues } from "../check_type.ts";
 import { COMMON_FIELDS, valueProblem } from "../fields/fields.ts";
 import { hasFileTemplate } from "../templates/packed.ts";
-import { isObject } from "../../data_formats/json_values.ts";
+import { isObject } from "../../base/data_formats/json_values.ts";
 import { messageOf } from "../outcomes.ts";
 import { checkType } from "../registry.ts";
 import { fillIn, type Names } from "./fill.ts";

@@ -7,7 +7,7 @@
 import { UsageError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
 import type { FieldValue } from "../../model/check.ts";
-import { isObject } from "../../data_formats/json_values.ts";
+import { isObject } from "../../base/data_formats/json_values.ts";
 
 /** The only key of a reference. */
 export const REFERENCE_KEY = "$secret";

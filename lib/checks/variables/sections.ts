@@ -15,7 +15,7 @@ import {
   type TargetedMember,
 } from "../../model/target.ts";
 import { withPlainSizes } from "../../model/target_expression.ts";
-import { isObject } from "../../data_formats/json_values.ts";
+import { isObject } from "../../base/data_formats/json_values.ts";
 
 type Values = Readonly<Record<string, FieldValue>>;
 

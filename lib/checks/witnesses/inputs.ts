@@ -2,9 +2,9 @@
  * The inputs of a probe: each is a question to the host, with the answer that the probe got.
  * @module
  */
-import type { Group, User } from "../../runtime/accounts.ts";
-import { findDevice } from "../../runtime/file_survey.ts";
-import type { FileStatus, Host, HostCall, SurveyedFile } from "../../runtime/host.ts";
+import type { Group, User } from "../../base/platform/accounts.ts";
+import { findDevice } from "../../base/platform/file_survey.ts";
+import type { FileStatus, Host, HostCall, SurveyedFile } from "../../base/platform/host.ts";
 
 /** One input. */
 export type ProbeInput =

@@ -3,9 +3,19 @@
  * @module
  */
 import { concat } from "@std/bytes";
-import type { Group, User } from "../../runtime/accounts.ts";
-import { DIGESTED_MAX_BYTES, digestFileContent, findDevice } from "../../runtime/file_survey.ts";
-import type { FileStatus, FileStatusCall, Host, OpenCall, OpenFile } from "../../runtime/host.ts";
+import type { Group, User } from "../../base/platform/accounts.ts";
+import {
+  DIGESTED_MAX_BYTES,
+  digestFileContent,
+  findDevice,
+} from "../../base/platform/file_survey.ts";
+import type {
+  FileStatus,
+  FileStatusCall,
+  Host,
+  OpenCall,
+  OpenFile,
+} from "../../base/platform/host.ts";
 import type { InputKind } from "../check_type.ts";
 import { encodeAccount, encodeStatus, type ProbeInput } from "./inputs.ts";
 

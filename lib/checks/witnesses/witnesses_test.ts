@@ -3,8 +3,8 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { runnerBench } from "../../../tests/support/fakes/runner_bench.ts";
 import { settle } from "../../../tests/support/fakes/virtual_time.ts";
 import type { Check } from "../../model/check.ts";
-import { Owed } from "../../run/owed.ts";
-import type { RunnerOptions } from "../../run/task.ts";
+import { Owed } from "../runner/actions/owed.ts";
+import type { RunnerOptions } from "../runner/task.ts";
 
 const FILE: Check = {
   name: "file",

@@ -6,12 +6,12 @@
  */
 import { UnreachableError, UsageError } from "../../base/errors.ts";
 import { withSource } from "../../base/flag_errors.ts";
-import type { ConfigMachine } from "../../config/configuration.ts";
-import { resolveSettings, type SettingsOf, type ValueKind } from "../../config/flag_table.ts";
-import type { WarnOfSetting } from "../../config/sources.ts";
-import { FILE } from "../../config/value_kinds.ts";
+import type { ConfigMachine } from "../../daemon/config/configuration.ts";
+import { resolveSettings, type SettingsOf, type ValueKind } from "../../base/flags/flag_table.ts";
+import type { WarnOfSetting } from "../../base/flags/sources.ts";
+import { FILE } from "../../base/flags/value_kinds.ts";
 import { isPattern, matchesPattern, parseNodePatterns } from "../../model/node_patterns.ts";
-import { sortNames } from "../../status/name_list.ts";
+import { sortNames } from "../../model/views/name_list.ts";
 import { CLIENT_FLAGS, type ClientSettings } from "../client_flags.ts";
 import type { ClusterAccess } from "../commands/context.ts";
 import { COMMANDS, takesFlag } from "../definitions/groups.ts";
@@ -211,7 +211,7 @@ async function readCluster(
     const which = /[0-9a-f]{32}/i.test(name) ? `${folder}/NAME.yaml` : path;
     throw new UsageError(`there is no such cluster: create ${which}${others}`);
   }
-  const { parseConfigFile } = await import("../../config/config_file.ts");
+  const { parseConfigFile } = await import("../../daemon/config/config_file.ts");
   const given = await parseConfigFile(path, files.read(path), KEYS, warn);
   // With the default server, a command for another cluster would go to the cluster of this host.
   if (!given.some(({ name }) => name === "server")) {

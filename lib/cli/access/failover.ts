@@ -2,12 +2,12 @@
  * The client of a cluster whose file lists several daemons.
  * @module
  */
-import type { Client, RequestSource } from "../../api/client.ts";
-import type { Reply } from "../../api/protocol.ts";
-import { REQUESTS } from "../../api/requests.ts";
+import type { Client, RequestSource } from "../../daemon/api/client.ts";
+import type { Reply } from "../../daemon/api/protocol.ts";
+import { REQUESTS } from "../../daemon/api/requests.ts";
 import { UnreachableError } from "../../base/errors.ts";
-import { onAbort } from "../../runtime/on_abort.ts";
-import type { Timers } from "../../runtime/runtime.ts";
+import { onAbort } from "../../base/platform/on_abort.ts";
+import type { Timers } from "../../base/platform/runtime.ts";
 import type { ServerAddress } from "../flag_values.ts";
 
 /** How long to try one daemon before also trying the next one in parallel (as in RFC 8305). */

@@ -5,10 +5,10 @@
 import { UsageError } from "../../base/errors.ts";
 import { inFlag } from "../../base/flag_errors.ts";
 import { decodeText } from "../../base/text_encoding.ts";
-import { batchSignatureOf, signBatch } from "../../trust/batch_signature.ts";
-import { parseSigningKey } from "../../trust/signing.ts";
-import { type AgentConnection, signWithAgent } from "../../trust/ssh_agent.ts";
-import { isSshPublicKey, parseSshKey } from "../../trust/ssh_keys.ts";
+import { batchSignatureOf, signBatch } from "../../operations/security/batch_signature.ts";
+import { parseSigningKey } from "../../operations/security/signing.ts";
+import { type AgentConnection, signWithAgent } from "../../operations/security/ssh_agent.ts";
+import { isSshPublicKey, parseSshKey } from "../../operations/security/ssh_keys.ts";
 
 const PUBLIC_FILE_MAX_BYTES = 64 * 1024;
 

@@ -2,24 +2,24 @@
  * The commands that send a batch, on several clusters: a batch for each, and one report.
  * @module
  */
-import { addReply } from "../../api/batch_replies.ts";
+import { addReply } from "../../daemon/api/batch_replies.ts";
 import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
 import { isAtMostWarning } from "../../model/check.ts";
-import { type BatchReport, mayChange, ReportBuilder } from "../../status/batch_report.ts";
-import { type ClusterPart, sharedLines } from "../../status/clusters/cluster_part.ts";
-import { clustersLines, clustersRecord } from "../../status/clusters/cluster_records.ts";
-import { countLine, joinReports, sumCounts } from "../../status/clusters/joined_report.ts";
-import { reportFormat } from "../../status/formats/registry.ts";
+import { type BatchReport, mayChange, ReportBuilder } from "../../model/views/batch_report.ts";
+import { type ClusterPart, sharedLines } from "../../model/views/clusters/cluster_part.ts";
+import { clustersLines, clustersRecord } from "../../model/views/clusters/cluster_records.ts";
+import { countLine, joinReports, sumCounts } from "../../model/views/clusters/joined_report.ts";
+import { reportFormat } from "../../model/views/formats/registry.ts";
 import {
   conflictResults,
   jsonLines,
   missingRecords,
   reportRecord,
   resultRecord,
-} from "../../status/records/json_records.ts";
-import type { ArrivedResults } from "../../status/report_format.ts";
-import { isForScreen } from "../../status/text/blocks.ts";
-import { lacksNodes } from "../../status/verdict.ts";
+} from "../../model/views/records/json_records.ts";
+import type { ArrivedResults } from "../../model/views/report_format.ts";
+import { isForScreen } from "../../model/views/text/blocks.ts";
+import { lacksNodes } from "../../model/views/verdict.ts";
 import { invalidChecks, readChecks } from "../commands/check_file.ts";
 import type { ContextOf, ContextWith, Requester } from "../commands/context.ts";
 import { seeLater } from "../commands/batches/find_batch.ts";

@@ -4,17 +4,17 @@
  * clusters at once or, if it has stages, to one cluster after another.
  * @module
  */
-import { roleRefusal } from "../../access/caller.ts";
-import { denial } from "../../api/authorization.ts";
+import { roleRefusal } from "../../operations/security/tokens/caller.ts";
+import { denial } from "../../daemon/api/authorization.ts";
 import { UnreachableError, UsageError } from "../../base/errors.ts";
-import { pause } from "../../runtime/on_abort.ts";
+import { pause } from "../../base/platform/on_abort.ts";
 import {
   type ClusterPart,
   describeGap,
   listClusters,
   sharedLines,
-} from "../../status/clusters/cluster_part.ts";
-import type { Verdict } from "../../status/verdict.ts";
+} from "../../model/views/clusters/cluster_part.ts";
+import type { Verdict } from "../../model/views/verdict.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { ifInterrupted, Interrupted } from "../commands/interrupted.ts";
 import { deriveContext } from "../commands/derived_context.ts";

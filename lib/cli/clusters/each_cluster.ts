@@ -21,8 +21,8 @@ import {
   listClusters,
   qualifyName,
   sharedLines,
-} from "../../status/clusters/cluster_part.ts";
-import type { MemberInfo } from "../../status/read_model.ts";
+} from "../../model/views/clusters/cluster_part.ts";
+import type { MemberInfo } from "../../model/views/read_model.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { apiOf, Forbidden } from "../commands/daemon_replies.ts";
 import { deriveContext } from "../commands/derived_context.ts";

@@ -2,7 +2,7 @@
  * `fetch` on several clusters: the copies go to `FOLDER/CLUSTER/MEMBER`.
  * @module
  */
-import type { DownloadFolder } from "../../runtime/downloads.ts";
+import type { DownloadFolder } from "../../base/platform/downloads.ts";
 import type { ContextOf } from "../commands/context.ts";
 import { deriveContext } from "../commands/derived_context.ts";
 import type { ChangePlanner } from "../commands/planned_change.ts";

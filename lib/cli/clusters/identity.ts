@@ -2,9 +2,9 @@
  * Detects two cluster files that lead to the same cluster, and finds the permissions of each token.
  * @module
  */
-import type { Caller } from "../../access/caller.ts";
+import type { Caller } from "../../operations/security/tokens/caller.ts";
 import { UsageError } from "../../base/errors.ts";
-import type { ClusterPart } from "../../status/clusters/cluster_part.ts";
+import type { ClusterPart } from "../../model/views/clusters/cluster_part.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
 import { allClusters, askAll, attempt, type Site } from "./each_cluster.ts";

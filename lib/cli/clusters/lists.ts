@@ -4,22 +4,26 @@
  * @module
  */
 import { printable } from "../../base/printable.ts";
-import { type ClusterPart, gapLines, qualifyName } from "../../status/clusters/cluster_part.ts";
+import {
+  type ClusterPart,
+  gapLines,
+  qualifyName,
+} from "../../model/views/clusters/cluster_part.ts";
 import {
   type ClusterJson,
   clustersLines,
   clustersRecord,
-} from "../../status/clusters/cluster_records.ts";
-import type { TimelineEvent } from "../../status/fleet_model.ts";
-import { historyRecord } from "../../status/records/fleet_records.ts";
-import { csvText } from "../../status/csv_text.ts";
-import type { InventoryRecord } from "../../status/inventory.ts";
-import type { MemberInfo } from "../../status/read_model.ts";
-import type { TextOptions } from "../../status/text/table.ts";
-import { isTargeted } from "../../status/member_selection.ts";
-import { compareNames, foldNames } from "../../status/name_list.ts";
-import { historyText } from "../../status/text/history.ts";
-import { isoTime } from "../../status/text/times.ts";
+} from "../../model/views/clusters/cluster_records.ts";
+import type { TimelineEvent } from "../../model/views/fleet_model.ts";
+import { historyRecord } from "../../model/views/records/fleet_records.ts";
+import { csvText } from "../../model/views/csv_text.ts";
+import type { InventoryRecord } from "../../model/views/inventory.ts";
+import type { MemberInfo } from "../../model/views/read_model.ts";
+import type { TextOptions } from "../../model/views/text/table.ts";
+import { isTargeted } from "../../model/views/member_selection.ts";
+import { compareNames, foldNames } from "../../model/views/name_list.ts";
+import { historyText } from "../../model/views/text/history.ts";
+import { isoTime } from "../../model/views/text/times.ts";
 import type { CommandContext, ContextOf, Output } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
 import { readTimeline, warnOfUnknownName } from "../commands/watch/status.ts";

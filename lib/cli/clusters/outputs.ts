@@ -9,14 +9,14 @@ import {
   countClusters,
   gapLines,
   listClusters,
-} from "../../status/clusters/cluster_part.ts";
+} from "../../model/views/clusters/cluster_part.ts";
 import {
   type ClusterJson,
   clustersLines,
   clustersRecord,
-} from "../../status/clusters/cluster_records.ts";
-import { verdictCell } from "../../status/text/summary.ts";
-import { paint } from "../../status/text/table.ts";
+} from "../../model/views/clusters/cluster_records.ts";
+import { verdictCell } from "../../model/views/text/summary.ts";
+import { paint } from "../../model/views/text/table.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { type Output, printOutput } from "../output.ts";
 import { deriveContext } from "../commands/derived_context.ts";

@@ -4,9 +4,9 @@
  */
 import { UnreachableError, UsageError } from "../../base/errors.ts";
 import { isPattern, matchesPattern } from "../../model/node_patterns.ts";
-import { isTargeted, unknownName } from "../../status/member_selection.ts";
-import type { MemberInfo } from "../../status/read_model.ts";
-import { unjoinedLines } from "../../status/text/batch_status.ts";
+import { isTargeted, unknownName } from "../../model/views/member_selection.ts";
+import type { MemberInfo } from "../../model/views/read_model.ts";
+import { unjoinedLines } from "../../model/views/text/batch_status.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
 import { deriveContext } from "../commands/derived_context.ts";

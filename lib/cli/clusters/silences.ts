@@ -2,10 +2,10 @@
  * `silence` on several clusters. A new silence has the same id on all, so one command removes it.
  * @module
  */
-import { newSilenceId } from "../../api/silence_changes.ts";
+import { newSilenceId } from "../../daemon/api/silence_changes.ts";
 import { EXIT_STATUS } from "../../base/errors.ts";
-import type { ClusterPart } from "../../status/clusters/cluster_part.ts";
-import type { SilenceInfo } from "../../status/silence_model.ts";
+import type { ClusterPart } from "../../model/views/clusters/cluster_part.ts";
+import type { SilenceInfo } from "../../model/views/silence_model.ts";
 import type { ContextOf } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
 import type { ChangePlanner } from "../commands/planned_change.ts";

@@ -2,16 +2,16 @@
  * `status` on several clusters.
  * @module
  */
-import type { BatchReport } from "../../status/batch_report.ts";
-import type { ClusterPart } from "../../status/clusters/cluster_part.ts";
-import { clustersLines, clustersRecord } from "../../status/clusters/cluster_records.ts";
-import { clustersOnScreen } from "../../status/clusters/clusters_screen.ts";
-import { joinReports } from "../../status/clusters/joined_report.ts";
-import type { FleetStatus } from "../../status/fleet_model.ts";
-import { statusLines, statusRecord } from "../../status/records/fleet_records.ts";
-import { chooseNoteStyle, fleetReport } from "../../status/fleet/fleet_report.ts";
-import { reportFormat } from "../../status/formats/registry.ts";
-import { isForScreen } from "../../status/text/blocks.ts";
+import type { BatchReport } from "../../model/views/batch_report.ts";
+import type { ClusterPart } from "../../model/views/clusters/cluster_part.ts";
+import { clustersLines, clustersRecord } from "../../model/views/clusters/cluster_records.ts";
+import { clustersOnScreen } from "../../model/views/clusters/clusters_screen.ts";
+import { joinReports } from "../../model/views/clusters/joined_report.ts";
+import type { FleetStatus } from "../../model/views/fleet_model.ts";
+import { statusLines, statusRecord } from "../../model/views/records/fleet_records.ts";
+import { chooseNoteStyle, fleetReport } from "../../model/views/fleet/fleet_report.ts";
+import { reportFormat } from "../../model/views/formats/registry.ts";
+import { isForScreen } from "../../model/views/text/blocks.ts";
 import type { CommandContext, ContextOf } from "../commands/context.ts";
 import { readStatus } from "../commands/watch/read_status.ts";
 import { screenOptions, showStatus, type StatusScreen } from "../commands/watch/status.ts";

@@ -2,13 +2,17 @@
  * The command `add`: writes checks from the present state of this machine, or of a member.
  * @module
  */
-import { extendedText, listWrittenChecks, textToExtend } from "../../language/files/extend.ts";
-import { type Language, LANGUAGES } from "../../model/format_names.ts";
-import { formatOfPath } from "../../data_formats/formats.ts";
+import {
+  extendedText,
+  listWrittenChecks,
+  textToExtend,
+} from "../../checks/language/files/extend.ts";
+import { type Language, LANGUAGES } from "../../base/data_formats/format_names.ts";
+import { formatOfPath } from "../../base/data_formats/formats.ts";
 import { CheckFileError, EXIT_STATUS, UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
 import { utf8Length } from "../../base/utf8.ts";
-import { plural } from "../../status/text/counts.ts";
+import { plural } from "../../model/views/text/counts.ts";
 import { printProblems } from "./check_file.ts";
 import type { CommandContext, ContextOf } from "./context.ts";
 import type { Adoption } from "./adopt/adoption.ts";

@@ -5,23 +5,23 @@
  */
 import type { Check } from "../../model/check.ts";
 import { checkType } from "../../checks/registry.ts";
-import type { LoadOptions } from "../../language/files/load.ts";
-import type { SourceText } from "../../data_formats/source.ts";
-import { formatProblem } from "../../language/parse.ts";
+import type { LoadOptions } from "../../checks/language/files/load.ts";
+import type { SourceText } from "../../base/data_formats/source.ts";
+import { formatProblem } from "../../checks/language/parse.ts";
 import { CheckFileError, EXIT_STATUS, type Problem, UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
 import { shownPath } from "../../base/paths.ts";
-import { problemRecord } from "../../status/records/json_records.ts";
-import type { ValidationRecord } from "../../status/records/json_types.ts";
-import { plural } from "../../status/text/counts.ts";
-import { paint } from "../../status/text/table.ts";
+import { problemRecord } from "../../model/views/records/json_records.ts";
+import type { ValidationRecord } from "../../model/views/records/json_types.ts";
+import { plural } from "../../model/views/text/counts.ts";
+import { paint } from "../../model/views/text/table.ts";
 import { type Output, printFailure } from "../output.ts";
 import type { CommandContext, ContextOf, ContextWith } from "./context.ts";
 import { type PlannedChange, planNothing } from "./planned_change.ts";
 import { sameOf } from "../../model/same.ts";
 import { warn } from "../safety_checks.ts";
-import { SCHEDULE_MAX_BYTES } from "../../schedules/definition.ts";
-import { proseText } from "../../status/text/wrap.ts";
+import { SCHEDULE_MAX_BYTES } from "../../operations/schedules/definition.ts";
+import { proseText } from "../../model/views/text/wrap.ts";
 
 /**
  * Reads the checks of the files; if they have errors, prints all and returns undefined. Raises

@@ -15,8 +15,8 @@ import type { CheckResult } from "../../model/check.ts";
 import { decodeBody } from "../../model/body.ts";
 import { parseCheckFile } from "../../../tests/support/samples/check_file.ts";
 import type { Order } from "../../model/order.ts";
-import type { Reply, Request } from "../../api/protocol.ts";
-import type { MemberInfo } from "../../status/read_model.ts";
+import type { Reply, Request } from "../../daemon/api/protocol.ts";
+import type { MemberInfo } from "../../model/views/read_model.ts";
 import { GossipcheckError, UnreachableError, UsageError } from "../../base/errors.ts";
 
 const FILE = JSON.stringify({

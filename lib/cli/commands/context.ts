@@ -3,24 +3,24 @@
  * @module
  */
 import type { Check, CheckResult } from "../../model/check.ts";
-import type { LoadOptions } from "../../language/files/load.ts";
+import type { LoadOptions } from "../../checks/language/files/load.ts";
 import type { NamedThing, PresentCheck } from "../../checks/present_state.ts";
-import type { RequestSource } from "../../api/client.ts";
-import type { Reply } from "../../api/protocol.ts";
+import type { RequestSource } from "../../daemon/api/client.ts";
+import type { Reply } from "../../daemon/api/protocol.ts";
 import type { UsageError } from "../../base/errors.ts";
-import type { DownloadFolder, NewFiles } from "../../runtime/downloads.ts";
-import type { Clock, Random, Timers } from "../../runtime/runtime.ts";
-import type { BatchReport } from "../../status/batch_report.ts";
-import type { ArrivedResults } from "../../status/report_format.ts";
-import type { TextOptions } from "../../status/text/table.ts";
-import type { AgentConnection } from "../../trust/ssh_agent.ts";
+import type { DownloadFolder, NewFiles } from "../../base/platform/downloads.ts";
+import type { Clock, Random, Timers } from "../../base/platform/runtime.ts";
+import type { BatchReport } from "../../model/views/batch_report.ts";
+import type { ArrivedResults } from "../../model/views/report_format.ts";
+import type { TextOptions } from "../../model/views/text/table.ts";
+import type { AgentConnection } from "../../operations/security/ssh_agent.ts";
 import type { ClientSettings, CommonSettings, SettingsFor, SettingsWith } from "../client_flags.ts";
 import type { CommandName } from "../definitions/groups.ts";
 import type { ServerAddress } from "../flag_values.ts";
 import type { SourceFiles } from "../source_files.ts";
-import type { OnQueued } from "../../api/client_connection.ts";
+import type { OnQueued } from "../../daemon/api/client_connection.ts";
 
-/** Sends requests to a daemon; `Client` of `lib/api` implements it. */
+/** Sends requests to a daemon; `Client` of `lib/daemon/api` implements it. */
 export interface Requester {
   /**
    * Sends one request and yields its replies. A request given as a function is built when the

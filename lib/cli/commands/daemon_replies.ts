@@ -2,9 +2,9 @@
  * Sends a request to the daemon and reads its replies, until the last one, `-timeout` or Control-C.
  * @module
  */
-import { ApiClient } from "../../api/api_client.ts";
-import type { RequestSource } from "../../api/client.ts";
-import type { Reply } from "../../api/protocol.ts";
+import { ApiClient } from "../../daemon/api/api_client.ts";
+import type { RequestSource } from "../../daemon/api/client.ts";
+import type { Reply } from "../../daemon/api/protocol.ts";
 import { formatAddress } from "../../base/address.ts";
 import { formatDuration } from "../../base/duration.ts";
 import { ERROR_KINDS, UnreachableError, UsageError } from "../../base/errors.ts";

@@ -3,15 +3,15 @@
  * @module
  */
 import { equals } from "@std/bytes";
-import { EntryWriter, type WrittenEntry } from "../../api/entry_changes.ts";
-import type { ReplyOf, Request } from "../../api/protocol.ts";
-import type { Entry } from "../../cluster/replication/entry.ts";
-import { readBatchSignature } from "../../trust/batch_signature.ts";
+import { EntryWriter, type WrittenEntry } from "../../daemon/api/entry_changes.ts";
+import type { ReplyOf, Request } from "../../daemon/api/protocol.ts";
+import type { Entry } from "../../gossip/replication/entry.ts";
+import { readBatchSignature } from "../../operations/security/batch_signature.ts";
 import type { Signer } from "../signed_submission.ts";
 import type { CommandContext, ContextWith } from "./context.ts";
 import { apiOf, repliesTo } from "./daemon_replies.ts";
 import type { Author } from "../../model/sender.ts";
-import type { MemberReceipt } from "../../api/message_parts.ts";
+import type { MemberReceipt } from "../../daemon/api/message_parts.ts";
 
 /** A writer that names the local user and `-comment`, and signs if there is a signer. */
 export function writerOf(context: CommandContext, signer: Signer | undefined): EntryWriter {

@@ -2,16 +2,16 @@
  * The command `fetch`: brings a file, a folder or what matches a pattern from each member to a local folder.
  * @module
  */
-import type { RequestSource } from "../../api/client.ts";
-import type { ReplyOf } from "../../api/protocol.ts";
+import type { RequestSource } from "../../daemon/api/client.ts";
+import type { ReplyOf } from "../../daemon/api/protocol.ts";
 import { bytesText } from "../../base/byte_size.ts";
 import { UnreachableError, UsageError } from "../../base/errors.ts";
 import { BATCH_EXPIRES_DEFAULT_MS, PATH_MAX_BYTES } from "../../base/limits.ts";
 import { literalPath, unexpandedPart } from "../../base/paths.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import { encodeWantedFile, type WantedFile } from "../../model/fetch.ts";
-import { fetchRecord, fetchText } from "../../status/records/fetch_records.ts";
-import { countIfAny } from "../../status/text/counts.ts";
+import { fetchRecord, fetchText } from "../../model/views/records/fetch_records.ts";
+import { countIfAny } from "../../model/views/text/counts.ts";
 import { FetchedFiles } from "../fetched_files.ts";
 import { printOutput } from "../output.ts";
 import { RedrawnLines } from "../redrawn_lines.ts";

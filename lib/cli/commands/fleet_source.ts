@@ -3,8 +3,8 @@
  * @module
  */
 import { CheckFileError, UsageError } from "../../base/errors.ts";
-import { type SourceNode, SourceText } from "../../data_formats/source.ts";
-import { parseDocument } from "../../config/config_file.ts";
+import { type SourceNode, SourceText } from "../../base/data_formats/source.ts";
+import { parseDocument } from "../../daemon/config/config_file.ts";
 import type { CommandContext } from "./context.ts";
 
 /**

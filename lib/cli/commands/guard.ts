@@ -13,10 +13,10 @@ import {
   HEALTHY_TIMEOUT_MS,
 } from "../../model/guard.ts";
 import type { Target } from "../../model/target.ts";
-import { isTargeted } from "../../status/member_selection.ts";
-import { foldNames } from "../../status/name_list.ts";
-import type { MemberInfo } from "../../status/read_model.ts";
-import type { ScheduleInfo } from "../../status/schedule_model.ts";
+import { isTargeted } from "../../model/views/member_selection.ts";
+import { foldNames } from "../../model/views/name_list.ts";
+import type { MemberInfo } from "../../model/views/read_model.ts";
+import type { ScheduleInfo } from "../../model/views/schedule_model.ts";
 import type { ScheduleSettings } from "../../model/schedule_settings.ts";
 import type { ContextWith } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";

@@ -4,7 +4,7 @@ import { CHECK_TYPES } from "../../checks/registry.ts";
 import { parseClientArguments } from "../client_settings.ts";
 import { HELP_TOPICS } from "../definitions/help_topics.ts";
 import { help } from "./help.ts";
-import { SourceText } from "../../data_formats/source.ts";
+import { SourceText } from "../../base/data_formats/source.ts";
 import { parseFleetFile, parseFleetSecrets } from "../fleet_file.ts";
 
 function helpOn(word: string): string {

@@ -5,10 +5,10 @@
 import { Buffer } from "node:buffer";
 import { fingerprintOf } from "../../model/encryption_key.ts";
 import { EXIT_STATUS } from "../../base/errors.ts";
-import { formatAllowedSigner } from "../../trust/allowed_signers.ts";
-import { generateSigningKey, parseSigningKey } from "../../trust/signing.ts";
+import { formatAllowedSigner } from "../../operations/security/allowed_signers.ts";
+import { generateSigningKey, parseSigningKey } from "../../operations/security/signing.ts";
 import { printable } from "../../base/printable.ts";
-import type { KeyRecord } from "../../status/records/json_types.ts";
+import type { KeyRecord } from "../../model/views/records/json_types.ts";
 import { type Output, printOutput } from "../output.ts";
 import { DEFAULT_SIGNER_NAME } from "../definitions/access.ts";
 import type { ContextOf } from "./context.ts";

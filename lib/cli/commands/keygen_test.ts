@@ -2,9 +2,9 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { CommandBench } from "../../../tests/support/fakes/command_bench.ts";
 import { fingerprintOf, parseKey } from "../../model/encryption_key.ts";
 import { UsageError } from "../../base/errors.ts";
-import { parseAllowedSigners } from "../../trust/allowed_signers.ts";
-import { parseSigningKey } from "../../trust/signing.ts";
-import { parseKeyringFile } from "../../cluster/wire/keyring.ts";
+import { parseAllowedSigners } from "../../operations/security/allowed_signers.ts";
+import { parseSigningKey } from "../../operations/security/signing.ts";
+import { parseKeyringFile } from "../../gossip/wire/keyring.ts";
 
 Deno.test("keygen prints a cluster key, or writes it to a file", async () => {
   const shown = new CommandBench();

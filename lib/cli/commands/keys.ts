@@ -6,7 +6,7 @@
  * down cannot, and would return with a key that the others no longer use.
  * @module
  */
-import { addReply } from "../../api/batch_replies.ts";
+import { addReply } from "../../daemon/api/batch_replies.ts";
 import { encodeBody } from "../../model/body.ts";
 import type { CheckResult, Outcome } from "../../model/check.ts";
 import type { KeyListing, KeyOperation } from "../../model/key_operation.ts";
@@ -15,20 +15,20 @@ import { isFingerprint } from "../../model/key_format.ts";
 import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
 import { inFlag, withSource } from "../../base/flag_errors.ts";
 import { KEY_OPERATION_EXPIRES_MS } from "../../base/limits.ts";
-import { type BatchReport, ReportBuilder, withResults } from "../../status/batch_report.ts";
-import { heldKeyLabel, KEYS_LABEL, type NodeResults } from "../../status/node_results.ts";
-import { reportFormat } from "../../status/formats/registry.ts";
-import { formatReport, type ReportOptions } from "../../status/report_format.ts";
-import { isForScreen } from "../../status/text/blocks.ts";
-import { table, type TextOptions } from "../../status/text/table.ts";
+import { type BatchReport, ReportBuilder, withResults } from "../../model/views/batch_report.ts";
+import { heldKeyLabel, KEYS_LABEL, type NodeResults } from "../../model/views/node_results.ts";
+import { reportFormat } from "../../model/views/formats/registry.ts";
+import { formatReport, type ReportOptions } from "../../model/views/report_format.ts";
+import { isForScreen } from "../../model/views/text/blocks.ts";
+import { table, type TextOptions } from "../../model/views/text/table.ts";
 import { batchRequest, signerOf } from "../signed_submission.ts";
 import { shownPath } from "../../base/paths.ts";
 import { printable } from "../../base/printable.ts";
-import { describeNames } from "../../status/name_list.ts";
+import { describeNames } from "../../model/views/name_list.ts";
 import type { CommandContext, ContextOf } from "./context.ts";
 import { apiOf, follow, makeTimeoutError } from "./daemon_replies.ts";
 import { ifInterrupted } from "./interrupted.ts";
-import { memberNoun } from "../../status/text/counts.ts";
+import { memberNoun } from "../../model/views/text/counts.ts";
 
 /**
  * Runs the step that the argument names. Returns the exit code; raises `UsageError` for bad

@@ -7,7 +7,7 @@ import {
 import { encodeBody } from "../../model/body.ts";
 import type { Outcome } from "../../model/check.ts";
 import type { KeyOperation } from "../../model/key_operation.ts";
-import type { Reply, Request } from "../../api/protocol.ts";
+import type { Reply, Request } from "../../daemon/api/protocol.ts";
 import { fingerprintOf } from "../../model/encryption_key.ts";
 import { UsageError } from "../../base/errors.ts";
 import { KEY_OPERATION_EXPIRES_MS } from "../../base/limits.ts";

@@ -5,9 +5,9 @@
 import { listSome } from "../../base/lists.ts";
 import { type Check, type CheckResult, isSuccess } from "../../model/check.ts";
 import { formatDuration } from "../../base/duration.ts";
-import { pause } from "../../runtime/on_abort.ts";
+import { pause } from "../../base/platform/on_abort.ts";
 import { printable } from "../../base/printable.ts";
-import { type BatchReport, ReportBuilder } from "../../status/batch_report.ts";
+import { type BatchReport, ReportBuilder } from "../../model/views/batch_report.ts";
 import { printReport, printResults } from "../output.ts";
 import { warnOfBroadMatches } from "./batches/broad_matches.ts";
 import { invalidChecks, readChecks, warnOfSame } from "./check_file.ts";

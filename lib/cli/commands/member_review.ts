@@ -11,9 +11,9 @@ import type { Check } from "../../model/check.ts";
 import { listKeys } from "../../model/member_values.ts";
 import { matchesPattern } from "../../model/node_patterns.ts";
 import type { Target } from "../../model/target.ts";
-import { isTargeted } from "../../status/member_selection.ts";
-import { findMisreadFact, findNearMiss } from "../../status/mistyped_condition.ts";
-import type { MemberInfo } from "../../status/read_model.ts";
+import { isTargeted } from "../../model/views/member_selection.ts";
+import { findMisreadFact, findNearMiss } from "../../model/views/mistyped_condition.ts";
+import type { MemberInfo } from "../../model/views/read_model.ts";
 import { mistypedCondition, refuseOrWarn } from "../safety_checks.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
@@ -130,7 +130,7 @@ async function warnOfFalseTags(
 ): Promise<string[]> {
   const templates = checks.flatMap(listTemplates).filter(({ text }) => text.includes("tags."));
   if (templates.length === 0) return [];
-  const { looksFalse, runTrial } = await import("../../language/templates/trial.ts");
+  const { looksFalse, runTrial } = await import("../../checks/language/templates/trial.ts");
   const tags = members.map(({ tags }) => tags).filter((own) => Object.values(own).some(looksFalse));
   if (tags.length === 0) return [];
   const warnings = templates.flatMap((template) =>

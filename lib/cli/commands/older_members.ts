@@ -7,8 +7,8 @@ import { isOlder, OLDEST_PEER, type Release, type Requirement } from "../../base
 import { quote } from "../../base/quote.ts";
 import type { AddedNames, CheckType } from "../../checks/check_type.ts";
 import type { Check, Probed } from "../../model/check.ts";
-import { foldNames } from "../../status/name_list.ts";
-import type { MemberInfo } from "../../status/read_model.ts";
+import { foldNames } from "../../model/views/name_list.ts";
+import type { MemberInfo } from "../../model/views/read_model.ts";
 import { VERSION } from "../../base/version.ts";
 
 /** Finds a check type by its name. It is a parameter, since `run` starts sooner without the registry. */

@@ -3,8 +3,8 @@
  * error; only `send` writes. So a change can be planned on several clusters before any gets it.
  * @module
  */
-import type { NeededRole } from "../../access/caller.ts";
-import type { Request } from "../../api/protocol.ts";
+import type { NeededRole } from "../../operations/security/tokens/caller.ts";
+import type { Request } from "../../daemon/api/protocol.ts";
 import type { CommandContext } from "./context.ts";
 
 /** A change that is compared with its cluster, and not sent yet. */

@@ -3,11 +3,11 @@
  * @module
  */
 import { equals } from "@std/bytes";
-import { ApiClient } from "../../api/api_client.ts";
-import type { RequestSource } from "../../api/client.ts";
-import { encodeRequest } from "../../api/codec.ts";
-import type { Reply, Request } from "../../api/protocol.ts";
-import { onAbort } from "../../runtime/on_abort.ts";
+import { ApiClient } from "../../daemon/api/api_client.ts";
+import type { RequestSource } from "../../daemon/api/client.ts";
+import { encodeRequest } from "../../daemon/api/codec.ts";
+import type { Reply, Request } from "../../daemon/api/protocol.ts";
+import { onAbort } from "../../base/platform/on_abort.ts";
 import type { CommandContext, Requester } from "./context.ts";
 import { deriveContext } from "./derived_context.ts";
 

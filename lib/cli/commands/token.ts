@@ -2,20 +2,20 @@
  * The command `token`: creates, lists and revokes named tokens.
  * @module
  */
-import type { WrittenEntry } from "../../api/entry_changes.ts";
+import type { WrittenEntry } from "../../daemon/api/entry_changes.ts";
 import {
   formatNamedToken,
   isTokenName,
   newNamedToken,
   TOKEN_NAME_RULE,
   verifierOf,
-} from "../../access/named_token.ts";
-import { encodeStoredToken, TOKENS } from "../../access/token_entry.ts";
+} from "../../operations/security/tokens/named_token.ts";
+import { encodeStoredToken, TOKENS } from "../../operations/security/tokens/token_entry.ts";
 import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
-import { tokenRecord } from "../../status/records/json_records.ts";
-import type { TokenChangeRecord } from "../../status/records/json_types.ts";
-import { table } from "../../status/text/table.ts";
+import { tokenRecord } from "../../model/views/records/json_records.ts";
+import type { TokenChangeRecord } from "../../model/views/records/json_types.ts";
+import { table } from "../../model/views/text/table.ts";
 import { printOutput } from "../output.ts";
 import { receiptsStatus, receiptsText } from "../schedule_output.ts";
 import { type Signer, signerOf } from "../signed_submission.ts";

@@ -3,11 +3,11 @@
  * members.
  * @module
  */
-import { OFFERED_MAX } from "../../api/requests.ts";
+import { OFFERED_MAX } from "../../daemon/api/requests.ts";
 import { bytesText } from "../../base/byte_size.ts";
 import { UnreachableError } from "../../base/errors.ts";
 import { listSome } from "../../base/lists.ts";
-import type { SourceListing } from "../../artifacts/source_listing.ts";
+import type { SourceListing } from "../../operations/artifacts/source_listing.ts";
 import type { Check } from "../../model/check.ts";
 import {
   CHUNK_BYTES,
@@ -16,7 +16,7 @@ import {
   type MemberPull,
 } from "../../model/artifact.ts";
 import { printable } from "../../base/printable.ts";
-import { pause } from "../../runtime/on_abort.ts";
+import { pause } from "../../base/platform/on_abort.ts";
 import { RedrawnLines } from "../redrawn_lines.ts";
 import type { CommandContext, ContextWith } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";

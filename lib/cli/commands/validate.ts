@@ -8,7 +8,7 @@ import { type Output, printOutput } from "../output.ts";
 import { findFleet, printWarning, readCheckFiles, validationOutput } from "./check_file.ts";
 import type { ContextOf } from "./context.ts";
 import { findSizeProblem } from "./schedules/schedule_size.ts";
-import { SCHEDULE_MAX_BYTES } from "../../schedules/definition.ts";
+import { SCHEDULE_MAX_BYTES } from "../../operations/schedules/definition.ts";
 import type { Check } from "../../model/check.ts";
 
 /** What was found in a file. `checks` and `schedules` are names. */

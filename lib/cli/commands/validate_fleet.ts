@@ -5,8 +5,8 @@
 import { type Problem, UsageError } from "../../base/errors.ts";
 import { LineError, withSource } from "../../base/flag_errors.ts";
 import { shownPath } from "../../base/paths.ts";
-import type { SourceText } from "../../data_formats/source.ts";
-import { SharedVariables } from "../../language/variables/near_misses.ts";
+import type { SourceText } from "../../base/data_formats/source.ts";
+import { SharedVariables } from "../../checks/language/variables/near_misses.ts";
 import { mustCompile } from "../../model/target.ts";
 import { parseFleetFile, parseFleetSecrets } from "../fleet_file.ts";
 import { sharedPathWarnings } from "../managed_files.ts";

@@ -4,9 +4,9 @@
  * @module
  */
 import { ADDED_TYPES } from "../../checks/present_state.ts";
-import type { Flag, FlagTable } from "../../config/flag_table.ts";
-import { firstSentence } from "../../config/help.ts";
-import { DAEMON_SETTINGS } from "../../config/settings_table.ts";
+import type { Flag, FlagTable } from "../../base/flags/flag_table.ts";
+import { firstSentence } from "../../base/flags/help.ts";
+import { DAEMON_SETTINGS } from "../../daemon/config/settings_table.ts";
 import { CLIENT_FLAGS, findCommandOfLine, flagsFor } from "../client_flags.ts";
 import { COMMANDS, findCommand } from "../definitions/groups.ts";
 import { HELP_TOPICS } from "../definitions/help_topics.ts";

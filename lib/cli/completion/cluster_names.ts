@@ -2,8 +2,8 @@
  * The names that the daemon knows, for completion.
  * @module
  */
-import type { Reply, Request } from "../../api/protocol.ts";
-import type { MemberInfo } from "../../status/read_model.ts";
+import type { Reply, Request } from "../../daemon/api/protocol.ts";
+import type { MemberInfo } from "../../model/views/read_model.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { follow } from "../commands/daemon_replies.ts";
 import type { NameKind } from "./name_kinds.ts";

@@ -12,8 +12,8 @@
  */
 import { GossipcheckError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
-import { CONFIG_MACHINE } from "../../deno/startup/config_machine.ts";
-import { readEnvironment } from "../../deno/startup/own_process.ts";
+import { CONFIG_MACHINE } from "../../base/deno/startup/config_machine.ts";
+import { readEnvironment } from "../../base/deno/startup/own_process.ts";
 import { parseClientArguments } from "../client_settings.ts";
 import { contextOf } from "../run_client.ts";
 import { clusterNames } from "../access/clusters.ts";

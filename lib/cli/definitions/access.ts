@@ -2,9 +2,9 @@
  * The commands for tokens and keys, and those about `gcheck` itself.
  * @module
  */
-import { ROLES } from "../../access/caller.ts";
+import { ROLES } from "../../operations/security/tokens/caller.ts";
 import { UsageError } from "../../base/errors.ts";
-import { INPUT_FILE, oneOf, SIGNER_NAME } from "../../config/value_kinds.ts";
+import { INPUT_FILE, oneOf, SIGNER_NAME } from "../../base/flags/value_kinds.ts";
 import { TOKEN_PATHS } from "../flag_values.ts";
 import { defineCommand } from "./command.ts";
 import { CHANGE_EXIT_CODES, INVALID_USAGE, NO_DAEMON } from "./exit_codes.ts";

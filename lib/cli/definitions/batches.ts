@@ -12,7 +12,7 @@ import {
 } from "../../base/limits.ts";
 import { formatDuration } from "../../base/duration.ts";
 import { PACKAGE_PATTERN_SYNTAX, suggestWildcards } from "../../checks/packages/pattern.ts";
-import { durationBetween, INPUT_FILE, SIZE, wordList } from "../../config/value_kinds.ts";
+import { durationBetween, INPUT_FILE, SIZE, wordList } from "../../base/flags/value_kinds.ts";
 import { AMOUNT_FLAG, anyText, matching } from "../flag_values.ts";
 import {
   checkNeededFlag,

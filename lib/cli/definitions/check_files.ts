@@ -4,7 +4,7 @@
  */
 import { UsageError } from "../../base/errors.ts";
 import { SECRETS_DIRECTORY } from "../../base/secret_paths.ts";
-import { DIRECTORY, durationBetween, wordList } from "../../config/value_kinds.ts";
+import { DIRECTORY, durationBetween, wordList } from "../../base/flags/value_kinds.ts";
 import { EXCLUDE } from "./batches.ts";
 import { checkNeededFlag, defineCommand, requireChecks } from "./command.ts";
 import { NO_DAEMON } from "./exit_codes.ts";

@@ -10,7 +10,7 @@ import {
   NODE_NAME_SETTING,
   REMOTE_ADDRESS,
   TAGS,
-} from "../../config/value_kinds.ts";
+} from "../../base/flags/value_kinds.ts";
 import { COLUMNS } from "../inventory_columns.ts";
 import { defineCommand } from "./command.ts";
 import { BATCH_EXIT_CODES, CHANGE_EXIT_CODES, INVALID_USAGE, NO_DAEMON } from "./exit_codes.ts";

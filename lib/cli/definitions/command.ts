@@ -30,10 +30,10 @@
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
-import type { Flag, FlagTable, SettingsOf } from "../../config/flag_table.ts";
-import type { CommandText } from "../../config/help.ts";
+import type { Flag, FlagTable, SettingsOf } from "../../base/flags/flag_table.ts";
+import type { CommandText } from "../../base/flags/help.ts";
 import type { RolloutOptions } from "../../model/progress.ts";
-import { reportFormat } from "../../status/formats/registry.ts";
+import { reportFormat } from "../../model/views/formats/registry.ts";
 import type { NameKind } from "../completion/name_kinds.ts";
 import { adviseWithout, suggestStep } from "../synonyms.ts";
 import type { ExitCodes } from "./exit_codes.ts";

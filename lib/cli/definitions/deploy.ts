@@ -9,7 +9,7 @@ import { defineCommand } from "./command.ts";
 import { NO_DAEMON } from "./exit_codes.ts";
 import { SCHEDULE_FLAGS } from "./schedules.ts";
 import { ASKING, shared, SHARED_FLAGS } from "./shared_flags.ts";
-import type { ValueKind } from "../../config/flag_table.ts";
+import type { ValueKind } from "../../base/flags/flag_table.ts";
 
 /** The interval of a role that becomes a new schedule. */
 export const ROLE_EVERY_MS = 300_000;

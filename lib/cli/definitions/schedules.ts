@@ -5,7 +5,7 @@
 import { formatDuration } from "../../base/duration.ts";
 import { UsageError } from "../../base/errors.ts";
 import { EVERY_MAX_MS, EVERY_MIN_MS, SCHEDULE_COUNT_MAX } from "../../base/limits.ts";
-import { durationBetween, integerBetween, wordList } from "../../config/value_kinds.ts";
+import { durationBetween, integerBetween, wordList } from "../../base/flags/value_kinds.ts";
 import { AMOUNT_FLAG } from "../flag_values.ts";
 import { DEFAULT_TIME_ZONE } from "../time_zones.ts";
 import { checkNeededFlag, defineCommand, requireTextForDiff } from "./command.ts";

@@ -19,7 +19,7 @@ import {
   ROLLOUT_EXPIRES_DEFAULT_MS,
   STAGE_DELAY_MAX_MS,
 } from "../../base/limits.ts";
-import type { ValueKind } from "../../config/flag_table.ts";
+import type { ValueKind } from "../../base/flags/flag_table.ts";
 import {
   durationBetween,
   durationOrNever,
@@ -28,12 +28,12 @@ import {
   oneOf,
   OUTPUT_FILE,
   VARIABLE_VALUES,
-} from "../../config/value_kinds.ts";
+} from "../../base/flags/value_kinds.ts";
 import { GUARD_MAX_MS, HEALTHY_TIMEOUT_MS } from "../../model/guard.ts";
-import { FORMAT_NAMES } from "../../model/format_names.ts";
+import { FORMAT_NAMES } from "../../base/data_formats/format_names.ts";
 import { limitedPatterns, parseNodePatterns } from "../../model/node_patterns.ts";
 import { parseExpression, withPlainSizes } from "../../model/target_expression.ts";
-import { REPORT_FORMATS } from "../../status/formats/registry.ts";
+import { REPORT_FORMATS } from "../../model/views/formats/registry.ts";
 import {
   anyText,
   CLUSTER_NAME,

@@ -4,10 +4,10 @@
  */
 import { UsageError } from "../../base/errors.ts";
 import { ACCEPT_MAX_MS, NAME_MAX_BYTES } from "../../base/limits.ts";
-import type { ValueKind } from "../../config/flag_table.ts";
-import { durationBetween } from "../../config/value_kinds.ts";
-import { type Hold, HOLDS } from "../../status/silence_model.ts";
-import { type From, parseFrom } from "../../status/since.ts";
+import type { ValueKind } from "../../base/flags/flag_table.ts";
+import { durationBetween } from "../../base/flags/value_kinds.ts";
+import { type Hold, HOLDS } from "../../model/views/silence_model.ts";
+import { type From, parseFrom } from "../../model/views/since.ts";
 import { textUpTo } from "../flag_values.ts";
 import { defineCommand } from "./command.ts";
 import { CHANGE_EXIT_CODES } from "./exit_codes.ts";

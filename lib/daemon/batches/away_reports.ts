@@ -7,11 +7,11 @@
  */
 import { RETURN_GRACE_MS, WAIT_REASON_MAX_BYTES } from "../../base/limits.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
-import type { LocalReport } from "../../batches/types.ts";
+import type { LocalReport } from "../../gossip/batches/types.ts";
 import type { Check } from "../../model/check.ts";
 import { installsUpdates, isDetached } from "../../checks/repairs/traits.ts";
-import { isPlainReboot } from "../../run/reboots.ts";
-import type { Timers } from "../../runtime/runtime.ts";
+import { isPlainReboot } from "../../checks/runner/actions/reboots.ts";
+import type { Timers } from "../../base/platform/runtime.ts";
 
 /**
  * The absence announced during an upgrade, which may restart the daemon or be followed by a waiting reboot.

@@ -8,10 +8,10 @@ import type { BatchId } from "../../model/id.ts";
 import { BATCH_ID } from "../../model/id_codec.ts";
 import { changesHost } from "../../checks/effects.ts";
 import { compareRanks } from "../../model/precedence.ts";
-import type { Dissemination } from "../../batches/dissemination.ts";
-import { isSettled } from "../../batches/stages.ts";
-import type { PeerView } from "../../batches/types.ts";
-import type { Method, PeerCalls } from "../../cluster/transport/peer_calls.ts";
+import type { Dissemination } from "../../gossip/batches/dissemination.ts";
+import { isSettled } from "../../gossip/batches/stages.ts";
+import type { PeerView } from "../../gossip/batches/types.ts";
+import type { Method, PeerCalls } from "../../gossip/transport/peer_calls.ts";
 import {
   boolean,
   type Codec,
@@ -20,10 +20,10 @@ import {
   encodeMessage,
   row,
 } from "../../base/msgpack_codec.ts";
-import type { OpenRecords } from "../../runtime/records.ts";
-import { BatchQueue, type Cutoff } from "../../run/batch_queue.ts";
-import { Predecessors } from "../../run/predecessors.ts";
-import type { Clock, Timers } from "../../runtime/runtime.ts";
+import type { OpenRecords } from "../../base/platform/records.ts";
+import { BatchQueue, type Cutoff } from "../../checks/runner/batch_queue.ts";
+import { Predecessors } from "../../checks/runner/predecessors.ts";
+import type { Clock, Timers } from "../../base/platform/runtime.ts";
 import type { DaemonEvents } from "../events.ts";
 
 /** Asks the origin of a batch whether it is still running on an alive member. */

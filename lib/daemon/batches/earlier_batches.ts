@@ -4,19 +4,19 @@
  * that batch.
  * @module
  */
-import { RESULTS_COUNTS } from "../../api/origin_results.ts";
+import { RESULTS_COUNTS } from "../api/origin_results.ts";
 import { count, decodeMessage, encodeMessage, oneOf } from "../../base/msgpack_codec.ts";
-import type { Dissemination } from "../../batches/dissemination.ts";
-import type { PeerView } from "../../batches/types.ts";
-import type { Method, PeerCalls } from "../../cluster/transport/peer_calls.ts";
+import type { Dissemination } from "../../gossip/batches/dissemination.ts";
+import type { PeerView } from "../../gossip/batches/types.ts";
+import type { Method, PeerCalls } from "../../gossip/transport/peer_calls.ts";
 import type { Batch } from "../../model/batch.ts";
 import type { ReadBody } from "../../model/body.ts";
 import type { Outcome } from "../../model/check.ts";
 import type { BatchId } from "../../model/id.ts";
 import { BATCH_ID } from "../../model/id_codec.ts";
-import type { Records } from "../../runtime/records.ts";
-import type { Clock } from "../../runtime/runtime.ts";
-import { isUp } from "../../status/read_model.ts";
+import type { Records } from "../../base/platform/records.ts";
+import type { Clock } from "../../base/platform/runtime.ts";
+import { isUp } from "../../model/views/read_model.ts";
 
 /** Timeout of the call to an origin that is up. */
 const UP_TIMEOUT_MS = 15_000;

@@ -9,11 +9,11 @@
  */
 import { formatDuration } from "../../base/duration.ts";
 import { findRepair } from "../../checks/repairs/traits.ts";
-import { hasChangedHost, isRunCommand } from "../../drains/changes.ts";
-import type { Drains } from "../../drains/drains.ts";
-import { GuardedChange } from "../../drains/guarded_change.ts";
-import type { ServiceGuard } from "../../drains/service_guard.ts";
-import { isUnderWay } from "../../drains/states.ts";
+import { hasChangedHost, isRunCommand } from "../../operations/drains/changes.ts";
+import type { Drains } from "../../operations/drains/drains.ts";
+import { GuardedChange } from "../../operations/drains/guarded_change.ts";
+import type { ServiceGuard } from "../../operations/drains/service_guard.ts";
+import { isUnderWay } from "../../operations/drains/states.ts";
 import {
   type Check,
   type CheckResult,
@@ -26,13 +26,13 @@ import type { BatchId } from "../../model/id.ts";
 import type { Phase } from "../../model/progress.ts";
 import { type Report, reportPassed } from "../../model/report.ts";
 import type { Target } from "../../model/target.ts";
-import type { Runner } from "../../run/runner.ts";
-import type { Run } from "../../run/types.ts";
-import { abortReason, LinkedAbort } from "../../runtime/on_abort.ts";
-import type { Runtime } from "../../runtime/runtime.ts";
-import type { Schedules } from "../../schedules/schedules.ts";
-import { changeMs } from "../../schedules/timing.ts";
-import { describeFailure } from "../../status/failure_text.ts";
+import type { Runner } from "../../checks/runner/runner.ts";
+import type { Run } from "../../checks/runner/types.ts";
+import { abortReason, LinkedAbort } from "../../base/platform/on_abort.ts";
+import type { Runtime } from "../../base/platform/runtime.ts";
+import type { Schedules } from "../../operations/schedules/schedules.ts";
+import { changeMs } from "../../operations/schedules/timing.ts";
+import { describeFailure } from "../../model/views/failure_text.ts";
 
 /** Shown in place of a check's name if a member has not passed the schedule. */
 const HEALTHY_LABEL = "(healthy)";

@@ -5,13 +5,13 @@
 import type { Batch } from "../../model/batch.ts";
 import type { BatchId } from "../../model/id.ts";
 import type { OriginView } from "../../checks/check_type.ts";
-import { type ClockOffset, clockOffset } from "../../runtime/clock_offset.ts";
+import { type ClockOffset, clockOffset } from "../../base/platform/clock_offset.ts";
 import { formatDuration } from "../../base/duration.ts";
 import { HostError } from "../../base/errors.ts";
-import type { Dissemination } from "../../batches/dissemination.ts";
+import type { Dissemination } from "../../gossip/batches/dissemination.ts";
 import { SERVICE_TIMEOUT_MS } from "../../base/limits.ts";
-import type { Answered } from "../../cluster/transport/requests.ts";
-import type { Clock } from "../../runtime/runtime.ts";
+import type { Answered } from "../../gossip/transport/requests.ts";
+import type { Clock } from "../../base/platform/runtime.ts";
 
 export interface OriginClocksOptions {
   /** The name of this node. */

@@ -7,11 +7,11 @@
  * `start` arrives. Cancelling at once would also kill the actions that still run on other members.
  * @module
  */
-import type { Dissemination } from "../../batches/dissemination.ts";
+import type { Dissemination } from "../../gossip/batches/dissemination.ts";
 import type { Batch } from "../../model/batch.ts";
 import type { BatchId } from "../../model/id.ts";
-import type { Records } from "../../runtime/records.ts";
-import type { Log } from "../../runtime/runtime.ts";
+import type { Records } from "../../base/platform/records.ts";
+import type { Log } from "../../base/platform/runtime.ts";
 import type { DaemonEvents } from "../events.ts";
 
 export interface OrphanedRolloutsOptions {

@@ -5,11 +5,11 @@
  * much later. The other nodes keep them only while the origin is waiting for a member, or cannot be asked.
  * @module
  */
-import { RESULTS_COUNTS } from "../../api/origin_results.ts";
-import type { Dissemination } from "../../batches/dissemination.ts";
-import { isResumable, isSettled } from "../../batches/stages.ts";
-import type { PeerView } from "../../batches/types.ts";
-import type { PeerCalls } from "../../cluster/transport/peer_calls.ts";
+import { RESULTS_COUNTS } from "../api/origin_results.ts";
+import type { Dissemination } from "../../gossip/batches/dissemination.ts";
+import { isResumable, isSettled } from "../../gossip/batches/stages.ts";
+import type { PeerView } from "../../gossip/batches/types.ts";
+import type { PeerCalls } from "../../gossip/transport/peer_calls.ts";
 import type { BatchId } from "../../model/id.ts";
 
 /** What `hasRolloutEnded` needs of a node. */

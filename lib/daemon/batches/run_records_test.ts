@@ -7,8 +7,8 @@ import { settle, VirtualTime } from "../../../tests/support/fakes/virtual_time.t
 import { encodeBody, readBody } from "../../model/body.ts";
 import type { ActionEnd } from "../../model/check.ts";
 import { decodeReport } from "../../model/report.ts";
-import { Runner } from "../../run/runner.ts";
-import type { BatchAccepted, LocalReport } from "../../batches/types.ts";
+import { Runner } from "../../checks/runner/runner.ts";
+import type { BatchAccepted, LocalReport } from "../../gossip/batches/types.ts";
 import { EventBus } from "../../base/event_bus.ts";
 import type { DaemonEvents } from "../events.ts";
 import { BatchRuns } from "./batch_runs.ts";

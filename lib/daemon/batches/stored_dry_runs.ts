@@ -4,8 +4,8 @@
  */
 import type { ReadBody } from "../../model/body.ts";
 import { markAsPreview } from "../../model/check.ts";
-import type { Catalog } from "../../schedules/catalog.ts";
-import { digestChecks } from "../../schedules/release_marks.ts";
+import type { Catalog } from "../../operations/schedules/catalog.ts";
+import { digestChecks } from "../../operations/schedules/release_marks.ts";
 
 /** Turns a `stored_dry_run` into a `dry_run` if this node has its checks. Returns any other body as it is. */
 export function withStoredChecks(body: ReadBody, catalog: Pick<Catalog, "get">): ReadBody {

@@ -5,10 +5,10 @@
  */
 import type { BatchId } from "../../model/id.ts";
 import type { DoneProgress } from "../../model/progress.ts";
-import type { BatchStore, RunJournalEntry } from "../../journal/batch_store.ts";
+import type { BatchStore, RunJournalEntry } from "../journal/batch_store.ts";
 import { OWN_REPORTS_MAX_BYTES } from "../../base/limits.ts";
-import type { Timers } from "../../runtime/runtime.ts";
-import { TimerSet } from "../../runtime/timer_set.ts";
+import type { Timers } from "../../base/platform/runtime.ts";
+import { TimerSet } from "../../base/platform/timer_set.ts";
 
 /** The delay before a failed write is retried. */
 const PAUSE_MS = 2_000;

@@ -4,12 +4,12 @@
  * @module
  */
 import { NODE_PROTOCOL, VERSION } from "../../../lib/base/version.ts";
-import type { Peer } from "../../../lib/batches/types.ts";
-import { encodeMeta } from "../../../lib/cluster/swim/meta.ts";
-import type { PushPullNode } from "../../../lib/cluster/wire/messages.ts";
-import { fixedClaim, formatClaim } from "../../../lib/members/cluster_claim.ts";
-import type { Address } from "../../../lib/runtime/runtime.ts";
-import type { ScheduleInfo } from "../../../lib/status/schedule_model.ts";
+import type { Peer } from "../../../lib/gossip/batches/types.ts";
+import { encodeMeta } from "../../../lib/gossip/swim/meta.ts";
+import type { PushPullNode } from "../../../lib/gossip/wire/messages.ts";
+import { fixedClaim, formatClaim } from "../../../lib/gossip/identity/cluster_claim.ts";
+import type { Address } from "../../../lib/base/platform/runtime.ts";
+import type { ScheduleInfo } from "../../../lib/model/views/schedule_model.ts";
 
 /** The setting `cluster-id` of the cluster. */
 export const CLUSTER_ID = "5ca1e5ca1e5ca1e5";

@@ -4,32 +4,32 @@
  * @module
  */
 import { encodeMessage as encodeValue } from "../../../lib/base/msgpack_codec.ts";
-import { decodeGossip } from "../../../lib/batches/codec.ts";
-import { DEFAULT_GOSSIP_SETTINGS } from "../../../lib/batches/settings.ts";
-import type { GossipEvent, Peer } from "../../../lib/batches/types.ts";
-import { encodeContent, entryOf } from "../../../lib/cluster/replication/entry.ts";
-import { COMPARE, CURRENCY, PUSH, PUSH_RECEIPT } from "../../../lib/cluster/replication/methods.ts";
-import { serveAsDelegate } from "../../../lib/cluster/transport/delegated_calls.ts";
-import type { Method } from "../../../lib/cluster/transport/peer_calls.ts";
-import { encodeMessage } from "../../../lib/cluster/wire/codec.ts";
-import type { Envelope } from "../../../lib/cluster/wire/envelope.ts";
-import type { PacketMessage, PushPull, StreamMessage } from "../../../lib/cluster/wire/messages.ts";
-import { DenoNetwork } from "../../../lib/deno/net/network.ts";
-import { DenoClock, DenoRandom, DenoTimers } from "../../../lib/deno/runtime.ts";
-import { BARS } from "../../../lib/fleet/availability.ts";
-import { SUMMARY } from "../../../lib/fleet/codec.ts";
-import { checksPage } from "../../../lib/fleet/details.ts";
-import { CHECKS, EVENTS, PUBLISH, READ } from "../../../lib/fleet/methods.ts";
-import { Publisher } from "../../../lib/fleet/publisher.ts";
-import { NO_SUMMARY } from "../../../lib/fleet/standing.ts";
-import { detailsBytes, summaryOf } from "../../../lib/fleet/summary.ts";
+import { decodeGossip } from "../../../lib/gossip/batches/codec.ts";
+import { DEFAULT_GOSSIP_SETTINGS } from "../../../lib/gossip/batches/settings.ts";
+import type { GossipEvent, Peer } from "../../../lib/gossip/batches/types.ts";
+import { encodeContent, entryOf } from "../../../lib/gossip/replication/entry.ts";
+import { COMPARE, CURRENCY, PUSH, PUSH_RECEIPT } from "../../../lib/gossip/replication/methods.ts";
+import { serveAsDelegate } from "../../../lib/gossip/transport/delegated_calls.ts";
+import type { Method } from "../../../lib/gossip/transport/peer_calls.ts";
+import { encodeMessage } from "../../../lib/gossip/wire/codec.ts";
+import type { Envelope } from "../../../lib/gossip/wire/envelope.ts";
+import type { PacketMessage, PushPull, StreamMessage } from "../../../lib/gossip/wire/messages.ts";
+import { DenoNetwork } from "../../../lib/base/deno/net/network.ts";
+import { DenoClock, DenoRandom, DenoTimers } from "../../../lib/base/deno/runtime.ts";
+import { BARS } from "../../../lib/monitoring/collectors/availability.ts";
+import { SUMMARY } from "../../../lib/monitoring/collectors/codec.ts";
+import { checksPage } from "../../../lib/monitoring/collectors/details.ts";
+import { CHECKS, EVENTS, PUBLISH, READ } from "../../../lib/monitoring/collectors/methods.ts";
+import { Publisher } from "../../../lib/monitoring/collectors/publisher.ts";
+import { NO_SUMMARY } from "../../../lib/monitoring/collectors/standing.ts";
+import { detailsBytes, summaryOf } from "../../../lib/monitoring/collectors/summary.ts";
 import { encodeReport } from "../../../lib/model/report.ts";
-import { DisseminationHost } from "../../../lib/node/dissemination_host.ts";
-import { StreamServer } from "../../../lib/node/stream_server.ts";
-import type { Address, DatagramSocket } from "../../../lib/runtime/runtime.ts";
-import { encodeDrain } from "../../../lib/drains/states.ts";
-import type { HistoryEvent, RunState } from "../../../lib/status/fleet_model.ts";
-import type { ScheduleInfo } from "../../../lib/status/schedule_model.ts";
+import { DisseminationHost } from "../../../lib/daemon/network/dissemination_host.ts";
+import { StreamServer } from "../../../lib/daemon/network/stream_server.ts";
+import type { Address, DatagramSocket } from "../../../lib/base/platform/runtime.ts";
+import { encodeDrain } from "../../../lib/operations/drains/states.ts";
+import type { HistoryEvent, RunState } from "../../../lib/model/views/fleet_model.ts";
+import type { ScheduleInfo } from "../../../lib/model/views/schedule_model.ts";
 import { standInPeer, type StandInPlan } from "./plan.ts";
 
 const RUNTIME = {

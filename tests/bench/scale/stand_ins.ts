@@ -5,11 +5,11 @@
  */
 import { assert } from "@std/assert";
 import { TextLineStream } from "@std/streams/text-line-stream";
-import { decodeMeta } from "../../../lib/cluster/swim/meta.ts";
-import { Envelope } from "../../../lib/cluster/wire/envelope.ts";
-import { Keyring } from "../../../lib/cluster/wire/keyring.ts";
-import type { PushPull } from "../../../lib/cluster/wire/messages.ts";
-import { DenoRandom } from "../../../lib/deno/runtime.ts";
+import { decodeMeta } from "../../../lib/gossip/swim/meta.ts";
+import { Envelope } from "../../../lib/gossip/wire/envelope.ts";
+import { Keyring } from "../../../lib/gossip/wire/keyring.ts";
+import type { PushPull } from "../../../lib/gossip/wire/messages.ts";
+import { DenoRandom } from "../../../lib/base/deno/runtime.ts";
 import { parseKey } from "../../../lib/model/encryption_key.ts";
 import { print } from "../../../scripts/print.ts";
 import { pause } from "../../support/faults/soak_batches.ts";

@@ -2,7 +2,7 @@
  * A log on every member, which gets one error on two of them just before the first faults.
  * @module
  */
-import { sample } from "../../../lib/batches/sample.ts";
+import { sample } from "../../../lib/gossip/batches/sample.ts";
 import type { Feature } from "../feature.ts";
 import type { Lab } from "../lab.ts";
 import { addSchedule } from "./trust.ts";

@@ -3,7 +3,7 @@
  * @module
  */
 import { statSync } from "node:fs";
-import { sample } from "../../../lib/batches/sample.ts";
+import { sample } from "../../../lib/gossip/batches/sample.ts";
 import type { Feature } from "../feature.ts";
 import type { Failure } from "../judge/evidence.ts";
 import type { Lab } from "../lab.ts";

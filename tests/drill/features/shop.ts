@@ -2,7 +2,7 @@
  * Critical checks without a repair, which the drill breaks and mends.
  * @module
  */
-import { sample } from "../../../lib/batches/sample.ts";
+import { sample } from "../../../lib/gossip/batches/sample.ts";
 import type { Feature } from "../feature.ts";
 import type { Failure } from "../judge/evidence.ts";
 import type { Lab } from "../lab.ts";

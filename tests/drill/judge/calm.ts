@@ -3,7 +3,7 @@
  * about each member, every daemon is up, and the needed repairs have run.
  * @module
  */
-import { CATCH_UP_MAX_MS } from "../../../lib/cluster/replication/catch_up.ts";
+import { CATCH_UP_MAX_MS } from "../../../lib/gossip/replication/catch_up.ts";
 import type { Allowance } from "./allowances.ts";
 import { type Belief, Beliefs, DOWN_KINDS, subjectText } from "./beliefs.ts";
 import {

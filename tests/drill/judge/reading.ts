@@ -3,8 +3,8 @@
  * @module
  */
 import { expandRanges } from "../../../lib/model/node_patterns.ts";
-import type { Notification } from "../../../lib/notify/alert.ts";
-import type { StatusRecord } from "../../../lib/status/records/fleet_records.ts";
+import type { Notification } from "../../../lib/monitoring/alerts/alert.ts";
+import type { StatusRecord } from "../../../lib/model/views/records/fleet_records.ts";
 import type { Notice, StatusView } from "./evidence.ts";
 
 /** The alerts of a notification that a webhook or a command has got. */

@@ -6,7 +6,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { Confinement } from "../../../lib/checks/confined_host.ts";
 import { checkType } from "../../../lib/checks/registry.ts";
-import { HostFiles } from "../../../lib/deno/host/files.ts";
+import { HostFiles } from "../../../lib/base/deno/host/files.ts";
 import { withCluster } from "../../support/cluster.ts";
 import { mustRun } from "../../support/process.ts";
 import { inTemporaryFolder } from "../../support/temporary_folder.ts";

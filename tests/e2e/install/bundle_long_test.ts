@@ -6,7 +6,7 @@ import {
   LAZY_LIBRARIES,
   runBundledScript,
   WRAPPER,
-} from "../../../lib/deno/startup/bundled_script.ts";
+} from "../../../lib/base/deno/startup/bundled_script.ts";
 import { engineFlags } from "../../../scripts/build/engine_flags.ts";
 import { mustRun } from "../../support/process.ts";
 import { PROJECT } from "../../support/programs.ts";

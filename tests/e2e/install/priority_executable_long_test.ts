@@ -1,6 +1,6 @@
 /** The unit protects the daemon, but not what the daemon starts, on real systemd. */
 import { assertEquals } from "@std/assert";
-import { RESET_OOM_SCORE } from "../../../lib/deno/process/oom_score.ts";
+import { RESET_OOM_SCORE } from "../../../lib/base/deno/process/oom_score.ts";
 import { print } from "../../../scripts/print.ts";
 import { Container, missingForContainer } from "../../support/hosts/container.ts";
 import { commandOf, elsewhere } from "../../support/programs.ts";

@@ -2,22 +2,22 @@
 import { ServiceError, WireError } from "../../../lib/base/errors.ts";
 import { decodeMessage, encodeMessage } from "../../../lib/base/msgpack_codec.ts";
 import { encodeUtf8 } from "../../../lib/base/utf8.ts";
-import { decodeDrain } from "../../../lib/drains/states.ts";
-import { decodeLedger, encodeLedger } from "../../../lib/notify/log/old_ledger.ts";
-import { decodeLog, NOTIFICATION_LOG } from "../../../lib/notify/log/log_codec.ts";
-import { editLog, EMPTY_LOG } from "../../../lib/notify/log/notification_log.ts";
-import { decodeFiring } from "../../../lib/notify/receivers/alertmanager.ts";
-import { DeliveryError } from "../../../lib/notify/receivers/attempt.ts";
-import { SmtpDialogue } from "../../../lib/notify/receivers/smtp.ts";
-import { decodeOpenProblems } from "../../../lib/silences/acks.ts";
-import { decodeVersion } from "../../../lib/notify/select/versions.ts";
-import { decodeSenders } from "../../../lib/notify/send/senders.ts";
-import { decodeSilence, encodeSilence } from "../../../lib/silences/entry.ts";
-import { TURN } from "../../../lib/notify/send/turns.ts";
+import { decodeDrain } from "../../../lib/operations/drains/states.ts";
+import { decodeLedger, encodeLedger } from "../../../lib/monitoring/alerts/log/old_ledger.ts";
+import { decodeLog, NOTIFICATION_LOG } from "../../../lib/monitoring/alerts/log/log_codec.ts";
+import { editLog, EMPTY_LOG } from "../../../lib/monitoring/alerts/log/notification_log.ts";
+import { decodeFiring } from "../../../lib/monitoring/alerts/receivers/alertmanager.ts";
+import { DeliveryError } from "../../../lib/monitoring/alerts/receivers/attempt.ts";
+import { SmtpDialogue } from "../../../lib/monitoring/alerts/receivers/smtp.ts";
+import { decodeOpenProblems } from "../../../lib/monitoring/silences/acks.ts";
+import { decodeVersion } from "../../../lib/monitoring/alerts/select/versions.ts";
+import { decodeSenders } from "../../../lib/monitoring/alerts/send/senders.ts";
+import { decodeSilence, encodeSilence } from "../../../lib/monitoring/silences/entry.ts";
+import { TURN } from "../../../lib/monitoring/alerts/send/turns.ts";
 import { encode } from "@std/msgpack";
 import { MSGPACK_COSTLY } from "../msgpack_mutations.ts";
 import { type Subject, subject } from "../subject.ts";
-import { expandDelta, LOG_DELTA, makeDelta } from "../../../lib/notify/log/log_delta.ts";
+import { expandDelta, LOG_DELTA, makeDelta } from "../../../lib/monitoring/alerts/log/log_delta.ts";
 
 const common = { form: "msgpack" as const, errors: [WireError], costly: MSGPACK_COSTLY };
 const TOLD = {
@@ -52,7 +52,7 @@ const LOG = editLog(EMPTY_LOG, 7, [{
   ],
 }]);
 
-/** Every decoder of `lib/notify`. */
+/** Every decoder of `lib/monitoring/alerts`. */
 export const ALERT_DECODERS: readonly Subject[] = [
   subject({
     ...common,

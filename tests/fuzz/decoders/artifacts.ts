@@ -1,8 +1,8 @@
 /** Decoders of the root, the index and the list of an artifact, and of archives. @module */
 import { HostError, WireError } from "../../../lib/base/errors.ts";
-import { identifyPackage } from "../../../lib/artifacts/archives/package_header.ts";
-import { unpackArchive } from "../../../lib/artifacts/archives/unpack.ts";
-import { SourceListing } from "../../../lib/artifacts/source_listing.ts";
+import { identifyPackage } from "../../../lib/operations/artifacts/archives/package_header.ts";
+import { unpackArchive } from "../../../lib/operations/artifacts/archives/unpack.ts";
+import { SourceListing } from "../../../lib/operations/artifacts/source_listing.ts";
 import { decodeIndex, decodeList, decodeRoot, encodeIndex } from "../../../lib/model/artifact.ts";
 import { MemoryFolders } from "../../support/fakes/memory_folders.ts";
 import { makeTar, memoryScratch } from "../../support/fakes/memory_scratch.ts";

@@ -6,17 +6,17 @@ import {
   encodeHandshake,
   encodeReply,
   encodeRequest,
-} from "../../../lib/api/codec.ts";
-import { SEND_LINES } from "../../../lib/api/followed_lines.ts";
-import { ENTER_PHASE } from "../../../lib/api/member_phases.ts";
-import { encodeFrame, readFrame } from "../../../lib/api/frames.ts";
-import { STEER } from "../../../lib/api/steering.ts";
-import { RESULTS_COUNTS, RESULTS_PAGE } from "../../../lib/api/origin_results.ts";
-import type { Handshake, Reply, Request } from "../../../lib/api/protocol.ts";
-import { FETCH_INPUT } from "../../../lib/api/stored_inputs.ts";
+} from "../../../lib/daemon/api/codec.ts";
+import { SEND_LINES } from "../../../lib/daemon/api/followed_lines.ts";
+import { ENTER_PHASE } from "../../../lib/daemon/api/member_phases.ts";
+import { encodeFrame, readFrame } from "../../../lib/daemon/api/frames.ts";
+import { STEER } from "../../../lib/daemon/api/steering.ts";
+import { RESULTS_COUNTS, RESULTS_PAGE } from "../../../lib/daemon/api/origin_results.ts";
+import type { Handshake, Reply, Request } from "../../../lib/daemon/api/protocol.ts";
+import { FETCH_INPUT } from "../../../lib/daemon/api/stored_inputs.ts";
 import { WireError } from "../../../lib/base/errors.ts";
 import { type Codec, decodeMessage, encodeMessage } from "../../../lib/base/msgpack_codec.ts";
-import type { ByteStream } from "../../../lib/runtime/runtime.ts";
+import type { ByteStream } from "../../../lib/base/platform/runtime.ts";
 import { HANDSHAKES, REPLIES, REQUESTS } from "../../support/samples/client_samples.ts";
 import { type Decoder, type Subject, subject } from "../subject.ts";
 import { MSGPACK_COSTLY } from "../msgpack_mutations.ts";

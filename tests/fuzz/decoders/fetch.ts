@@ -1,7 +1,7 @@
 /** Decoders of the order and the calls of a fetch. @module */
 import { WireError } from "../../../lib/base/errors.ts";
 import { type Codec, decodeMessage, encodeMessage } from "../../../lib/base/msgpack_codec.ts";
-import { END_TRANSFER, READ_PART } from "../../../lib/fetch/methods.ts";
+import { END_TRANSFER, READ_PART } from "../../../lib/operations/fetch/methods.ts";
 import { decodeWantedFile, encodeWantedFile } from "../../../lib/model/fetch.ts";
 import { BATCH } from "../../support/samples/gossip_samples.ts";
 import { MSGPACK_COSTLY } from "../msgpack_mutations.ts";

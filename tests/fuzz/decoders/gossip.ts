@@ -6,7 +6,7 @@ import {
   decodeNotice,
   encodeGossip,
   encodeNotice,
-} from "../../../lib/batches/codec.ts";
+} from "../../../lib/gossip/batches/codec.ts";
 import { BATCH, GOSSIP_SAMPLES, PLAIN } from "../../support/samples/gossip_samples.ts";
 import { type Subject, subject } from "../subject.ts";
 import {
@@ -15,13 +15,13 @@ import {
   decodeFragmentAck,
   encodeFragment,
   encodeFragmentAck,
-} from "../../../lib/cluster/transport/fragments.ts";
-import { decodeCall, encodeCall } from "../../../lib/cluster/transport/call_codec.ts";
+} from "../../../lib/gossip/transport/fragments.ts";
+import { decodeCall, encodeCall } from "../../../lib/gossip/transport/call_codec.ts";
 import {
   decodeLinkHeader,
   type LinkHeader,
   withLinkHeader,
-} from "../../../lib/cluster/transport/header.ts";
+} from "../../../lib/gossip/transport/header.ts";
 import { decodeMessage, encodeMessage } from "../../../lib/base/msgpack_codec.ts";
 import { MSGPACK_COSTLY } from "../msgpack_mutations.ts";
 
@@ -31,7 +31,7 @@ const decodeStored = (bytes: Uint8Array) =>
 const NONCE = new Uint8Array(16).fill(7);
 const SESSION = "0123456789abcdef";
 
-/** Every decoder of `lib/batches`, `lib/cluster/transport` and `lib/model`. */
+/** Every decoder of `lib/gossip/batches`, `lib/gossip/transport` and `lib/model`. */
 export const GOSSIP_DECODERS: readonly Subject[] = [
   subject({
     name: "gossip messages",

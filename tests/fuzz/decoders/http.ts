@@ -5,8 +5,8 @@ import {
   readCredential,
   readQuery,
   readSilence,
-} from "../../../lib/http/api/input.ts";
-import { decodeSilence, encodeSilence } from "../../../lib/silences/entry.ts";
+} from "../../../lib/daemon/http/api/input.ts";
+import { decodeSilence, encodeSilence } from "../../../lib/monitoring/silences/entry.ts";
 import { type Subject, subject } from "../subject.ts";
 
 // A range of names expands to at most the names of a target.
@@ -14,7 +14,7 @@ const common = { form: "text" as const, errors: [UsageError], valueMaxBytes: () 
 const texts = (...samples: string[]) => samples.map((text) => new TextEncoder().encode(text));
 const KNOWN = ["target", "nodes", "since", "check", "passing"] as const;
 
-/** Every decoder of `lib/http`. */
+/** Every decoder of `lib/daemon/http`. */
 export const HTTP_DECODERS: readonly Subject[] = [
   subject({
     ...common,

@@ -1,9 +1,9 @@
 /** Decoders of the entries about forgotten members. @module */
 import { WireError } from "../../../lib/base/errors.ts";
 import { decodeMessage, encodeMessage } from "../../../lib/base/msgpack_codec.ts";
-import { FORGET_RECORD, RETURN_RECORD } from "../../../lib/members/forgotten.ts";
-import { MEMBER_EXPIRY } from "../../../lib/members/expired.ts";
-import { RENAMING } from "../../../lib/members/renamed.ts";
+import { FORGET_RECORD, RETURN_RECORD } from "../../../lib/gossip/identity/forgotten.ts";
+import { MEMBER_EXPIRY } from "../../../lib/gossip/identity/expired.ts";
+import { RENAMING } from "../../../lib/gossip/identity/renamed.ts";
 import { MSGPACK_COSTLY } from "../msgpack_mutations.ts";
 import { type Subject, subject } from "../subject.ts";
 

@@ -1,5 +1,5 @@
 /** Decoders of replicated entries, schedules, repair leases and the status of the fleet. @module */
-import { encodeContent, entryOf } from "../../../lib/cluster/replication/entry.ts";
+import { encodeContent, entryOf } from "../../../lib/gossip/replication/entry.ts";
 import {
   COMPARE,
   CURRENCY,
@@ -8,15 +8,21 @@ import {
   PUSH,
   PUSH_RECEIPT,
   VERSIONS,
-} from "../../../lib/cluster/replication/methods.ts";
-import { CONNECT_BACK } from "../../../lib/members/connect_back.ts";
-import { groupMethod } from "../../../lib/cluster/transport/delegated_calls.ts";
-import { LOOK_UP_MEMBERS } from "../../../lib/members/missed_forgetting.ts";
+} from "../../../lib/gossip/replication/methods.ts";
+import { CONNECT_BACK } from "../../../lib/gossip/identity/connect_back.ts";
+import { groupMethod } from "../../../lib/gossip/transport/delegated_calls.ts";
+import { LOOK_UP_MEMBERS } from "../../../lib/gossip/identity/missed_forgetting.ts";
 import { UsageError, WireError } from "../../../lib/base/errors.ts";
-import { BARS } from "../../../lib/fleet/availability.ts";
-import { SUMMARY } from "../../../lib/fleet/codec.ts";
-import { CHECKS, EVENTS, PUBLISH, READ, RELAY } from "../../../lib/fleet/methods.ts";
-import type { Method } from "../../../lib/cluster/transport/peer_calls.ts";
+import { BARS } from "../../../lib/monitoring/collectors/availability.ts";
+import { SUMMARY } from "../../../lib/monitoring/collectors/codec.ts";
+import {
+  CHECKS,
+  EVENTS,
+  PUBLISH,
+  READ,
+  RELAY,
+} from "../../../lib/monitoring/collectors/methods.ts";
+import type { Method } from "../../../lib/gossip/transport/peer_calls.ts";
 import { decodeMessage, encodeMessage, row } from "../../../lib/base/msgpack_codec.ts";
 import {
   decodeControl,
@@ -25,21 +31,24 @@ import {
   encodeDefinition,
   encodeHalt,
   encodeNextControl,
-} from "../../../lib/schedules/definition.ts";
-import { decodeRunRequest, encodeRunRequest } from "../../../lib/schedules/run_request.ts";
-import { AGES } from "../../../lib/silences/ages.ts";
+} from "../../../lib/operations/schedules/definition.ts";
+import {
+  decodeRunRequest,
+  encodeRunRequest,
+} from "../../../lib/operations/schedules/run_request.ts";
+import { AGES } from "../../../lib/monitoring/silences/ages.ts";
 import {
   ACCEPT,
   COPY,
   FIND_RELEASED,
   INSPECT,
   SEAL,
-} from "../../../lib/schedules/arbiter_calls.ts";
-import { END, HAS_LEASE, LEASE, LEND } from "../../../lib/schedules/lease_calls.ts";
-import { FAILED_CHANGE } from "../../../lib/schedules/blocked_changes.ts";
-import { STORED_ROSTER } from "../../../lib/schedules/rosters.ts";
-import { makeTimetable } from "../../../lib/schedules/timing.ts";
-import { decodeVersions, encodeVersions } from "../../../lib/schedules/versions.ts";
+} from "../../../lib/operations/schedules/arbiter_calls.ts";
+import { END, HAS_LEASE, LEASE, LEND } from "../../../lib/operations/schedules/lease_calls.ts";
+import { FAILED_CHANGE } from "../../../lib/operations/schedules/blocked_changes.ts";
+import { STORED_ROSTER } from "../../../lib/operations/schedules/rosters.ts";
+import { makeTimetable } from "../../../lib/operations/schedules/timing.ts";
+import { decodeVersions, encodeVersions } from "../../../lib/operations/schedules/versions.ts";
 import {
   EVENT_SAMPLES,
   MEMBER_SAMPLE,
@@ -47,9 +56,9 @@ import {
   RUN_SAMPLE,
 } from "../../support/samples/fleet_samples.ts";
 import { type Subject, subject } from "../subject.ts";
-import { HOST_FIGURES } from "../../../lib/fleet/host_figures.ts";
-import { RECEIVER_STATES } from "../../../lib/fleet/receiver_states.ts";
-import { REPLACED_FILES } from "../../../lib/fleet/replaced_files.ts";
+import { HOST_FIGURES } from "../../../lib/monitoring/collectors/host_figures.ts";
+import { RECEIVER_STATES } from "../../../lib/monitoring/collectors/receiver_states.ts";
+import { REPLACED_FILES } from "../../../lib/monitoring/collectors/replaced_files.ts";
 
 function values<T>(
   name: string,

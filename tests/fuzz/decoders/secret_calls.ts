@@ -1,5 +1,5 @@
 /** Decoders of the calls about secrets. @module */
-import { COMPARE_VALUE, GIVE, HOLDINGS, PULL } from "../../../lib/secrets/methods.ts";
+import { COMPARE_VALUE, GIVE, HOLDINGS, PULL } from "../../../lib/operations/secrets/methods.ts";
 import type { Subject } from "../subject.ts";
 import { messages } from "./fetch.ts";
 

@@ -6,23 +6,33 @@ import {
   formatIdentity,
   type NodeIdentity,
   parseIdentity,
-} from "../../../lib/journal/node_identity.ts";
+} from "../../../lib/daemon/journal/node_identity.ts";
 import { type BatchBody, decodeBody, encodeBody } from "../../../lib/model/body.ts";
 import { WireError } from "../../../lib/base/errors.ts";
-import { formatAllowedSigner, parseAllowedSigners } from "../../../lib/trust/allowed_signers.ts";
+import {
+  formatAllowedSigner,
+  parseAllowedSigners,
+} from "../../../lib/operations/security/allowed_signers.ts";
 import {
   formatNamedToken,
   type NamedToken,
   parseNamedToken,
-} from "../../../lib/access/named_token.ts";
-import { decodeStoredToken, encodeStoredToken } from "../../../lib/access/token_entry.ts";
-import { readSignature } from "../../../lib/trust/ssh_agent.ts";
-import { parseSshKey } from "../../../lib/trust/ssh_keys.ts";
-import { SSH_ED25519, sshNumber, sshString } from "../../../lib/trust/ssh_wire.ts";
-import { parseToken } from "../../../lib/trust/token.ts";
-import { parseAllowedCommands } from "../../../lib/trust/policy.ts";
-import { generateSigningKey, parseSigningKey, signingKeyOf } from "../../../lib/trust/signing.ts";
-import { parseKeyringFile } from "../../../lib/cluster/wire/keyring.ts";
+} from "../../../lib/operations/security/tokens/named_token.ts";
+import {
+  decodeStoredToken,
+  encodeStoredToken,
+} from "../../../lib/operations/security/tokens/token_entry.ts";
+import { readSignature } from "../../../lib/operations/security/ssh_agent.ts";
+import { parseSshKey } from "../../../lib/operations/security/ssh_keys.ts";
+import { SSH_ED25519, sshNumber, sshString } from "../../../lib/operations/security/ssh_wire.ts";
+import { parseToken } from "../../../lib/operations/security/tokens/token.ts";
+import { parseAllowedCommands } from "../../../lib/operations/security/policy.ts";
+import {
+  generateSigningKey,
+  parseSigningKey,
+  signingKeyOf,
+} from "../../../lib/operations/security/signing.ts";
+import { parseKeyringFile } from "../../../lib/gossip/wire/keyring.ts";
 import { KEY_OPERATIONS } from "../../support/samples/check_samples.ts";
 import { type Subject, subject } from "../subject.ts";
 import { MSGPACK_COSTLY } from "../msgpack_mutations.ts";

@@ -16,7 +16,7 @@ import {
   vector,
 } from "../../../lib/checks/probes/tls/tls_messages.ts";
 import { WireError } from "../../../lib/base/errors.ts";
-import { type Answer, encode } from "../../../lib/std/dns_packet.ts";
+import { type Answer, encode } from "../../../lib/base/npm/dns_packet.ts";
 import { TestCa } from "../../support/samples/certificates.ts";
 import { type Subject, subject } from "../subject.ts";
 

@@ -4,22 +4,22 @@ import { encode } from "@std/msgpack";
 import { WireError } from "../../../lib/base/errors.ts";
 import { DATAGRAM_MAX_BYTES, DECOMPRESSED_MAX_BYTES } from "../../../lib/base/limits.ts";
 import { NODE_PROTOCOL } from "../../../lib/base/version.ts";
-import { type DecodedMeta, decodeMeta, encodeMeta } from "../../../lib/cluster/swim/meta.ts";
-import { lamportTimeOf } from "../../../lib/cluster/swim/serf.ts";
+import { type DecodedMeta, decodeMeta, encodeMeta } from "../../../lib/gossip/swim/meta.ts";
+import { lamportTimeOf } from "../../../lib/gossip/swim/serf.ts";
 import {
   decodePacketMessage,
   encodeCompressed,
   encodeMessage,
-} from "../../../lib/cluster/wire/codec.ts";
-import { Envelope } from "../../../lib/cluster/wire/envelope.ts";
-import { StreamReader } from "../../../lib/cluster/wire/stream_reader.ts";
-import { Keyring } from "../../../lib/cluster/wire/keyring.ts";
-import { compressLzw, decompressLzw } from "../../../lib/cluster/wire/lzw.ts";
+} from "../../../lib/gossip/wire/codec.ts";
+import { Envelope } from "../../../lib/gossip/wire/envelope.ts";
+import { StreamReader } from "../../../lib/gossip/wire/stream_reader.ts";
+import { Keyring } from "../../../lib/gossip/wire/keyring.ts";
+import { compressLzw, decompressLzw } from "../../../lib/gossip/wire/lzw.ts";
 import {
   MESSAGE_TYPE,
   type PacketMessage,
   type StreamMessage,
-} from "../../../lib/cluster/wire/messages.ts";
+} from "../../../lib/gossip/wire/messages.ts";
 import { sealStreamBytes } from "../../support/faults/sealed_stream.ts";
 import { envelopeOf, readVectors, VECTOR_FILES } from "../../interop/support/vectors.ts";
 import { SAMPLES, STREAM_SAMPLES } from "../../support/samples/wire_samples.ts";

@@ -5,10 +5,10 @@
  */
 import { join, relative } from "@std/path";
 import type { FieldValue } from "../../../lib/model/check.ts";
-import { parseSource } from "../../../lib/data_formats/formats.ts";
-import { SourceText, valueOf } from "../../../lib/data_formats/source.ts";
-import { isGossFile } from "../../../lib/language/goss/recognize.ts";
-import { renderTemplate, type TemplateData } from "../../../lib/templates/template.ts";
+import { parseSource } from "../../../lib/base/data_formats/formats.ts";
+import { SourceText, valueOf } from "../../../lib/base/data_formats/source.ts";
+import { isGossFile } from "../../../lib/checks/language/goss/recognize.ts";
+import { renderTemplate, type TemplateData } from "../../../lib/base/go_templates/template.ts";
 import type { GossResource } from "./goss_resources.ts";
 import { mustRun } from "../../support/process.ts";
 import { PROJECT } from "../../support/programs.ts";

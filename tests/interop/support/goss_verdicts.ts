@@ -4,14 +4,14 @@
  */
 import { join } from "@std/path";
 import type { Check } from "../../../lib/model/check.ts";
-import { loadChecks, type LoadOptions } from "../../../lib/language/files/load.ts";
-import type { FileAccess } from "../../../lib/language/files/paths.ts";
-import { Runner } from "../../../lib/run/runner.ts";
-import { DenoHost } from "../../../lib/deno/host/host.ts";
-import { DenoClock, DenoTimers } from "../../../lib/deno/runtime.ts";
+import { loadChecks, type LoadOptions } from "../../../lib/checks/language/files/load.ts";
+import type { FileAccess } from "../../../lib/checks/language/files/paths.ts";
+import { Runner } from "../../../lib/checks/runner/runner.ts";
+import { DenoHost } from "../../../lib/base/deno/host/host.ts";
+import { DenoClock, DenoTimers } from "../../../lib/base/deno/runtime.ts";
 import { CheckFileError, type Problem } from "../../../lib/base/errors.ts";
-import { loadGossFile } from "../../../lib/language/goss/load.ts";
-import type { TemplateData } from "../../../lib/templates/template.ts";
+import { loadGossFile } from "../../../lib/checks/language/goss/load.ts";
+import type { TemplateData } from "../../../lib/base/go_templates/template.ts";
 import type { GossResource } from "./goss_resources.ts";
 import { askGoss, type GossResult } from "./real_goss.ts";
 import { inTemporaryFolder } from "../../support/temporary_folder.ts";

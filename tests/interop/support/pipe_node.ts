@@ -3,9 +3,9 @@
  * delivers packets and streams to it, and observes what it sends and its callbacks.
  * @module
  */
-import type { Envelope } from "../../../lib/cluster/wire/envelope.ts";
-import { StreamReader } from "../../../lib/cluster/wire/stream_reader.ts";
-import type { PacketMessage, StreamMessage } from "../../../lib/cluster/wire/messages.ts";
+import type { Envelope } from "../../../lib/gossip/wire/envelope.ts";
+import { StreamReader } from "../../../lib/gossip/wire/stream_reader.ts";
+import type { PacketMessage, StreamMessage } from "../../../lib/gossip/wire/messages.ts";
 import { EventLog } from "../../support/process_events.ts";
 import { TestProcess } from "../../support/process.ts";
 import { envelopeOf, type Layers } from "./vectors.ts";

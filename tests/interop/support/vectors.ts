@@ -5,10 +5,10 @@
  */
 import { fromFileUrl } from "@std/path";
 import { ipToBytes } from "../../../lib/base/address.ts";
-import type { Random } from "../../../lib/runtime/runtime.ts";
-import { Envelope, type EnvelopeOptions } from "../../../lib/cluster/wire/envelope.ts";
-import { Keyring } from "../../../lib/cluster/wire/keyring.ts";
-import { NODE_STATE, type WireMessage } from "../../../lib/cluster/wire/messages.ts";
+import type { Random } from "../../../lib/base/platform/runtime.ts";
+import { Envelope, type EnvelopeOptions } from "../../../lib/gossip/wire/envelope.ts";
+import { Keyring } from "../../../lib/gossip/wire/keyring.ts";
+import { NODE_STATE, type WireMessage } from "../../../lib/gossip/wire/messages.ts";
 
 /** Label, keys and compression of a cluster. */
 export interface Layers {

@@ -2,8 +2,8 @@
  * The state directories of a simulated machine whose daemon has got a new name and a new port.
  * @module
  */
-import { formatIdentity } from "../../../lib/journal/node_identity.ts";
-import type { NodeDirectories, NodeDirectory } from "../../../lib/runtime/runtime.ts";
+import { formatIdentity } from "../../../lib/daemon/journal/node_identity.ts";
+import type { NodeDirectories, NodeDirectory } from "../../../lib/base/platform/runtime.ts";
 import type { MemoryDisk } from "./memory_disk.ts";
 
 const ADDRESS = "127.0.0.1:4000";

@@ -6,14 +6,14 @@
  */
 import { encodeBody } from "../../../lib/model/body.ts";
 import { encodeReport } from "../../../lib/model/report.ts";
-import { decodeGossip } from "../../../lib/batches/codec.ts";
-import type { GossipMessage } from "../../../lib/batches/messages.ts";
-import { DEFAULT_GOSSIP_SETTINGS } from "../../../lib/batches/settings.ts";
-import type { GossipEvent, Peer } from "../../../lib/batches/types.ts";
-import { newSession } from "../../../lib/cluster/transport/header.ts";
-import { DisseminationHost } from "../../../lib/node/dissemination_host.ts";
-import { StreamServer } from "../../../lib/node/stream_server.ts";
-import { Envelope } from "../../../lib/cluster/wire/envelope.ts";
+import { decodeGossip } from "../../../lib/gossip/batches/codec.ts";
+import type { GossipMessage } from "../../../lib/gossip/batches/messages.ts";
+import { DEFAULT_GOSSIP_SETTINGS } from "../../../lib/gossip/batches/settings.ts";
+import type { GossipEvent, Peer } from "../../../lib/gossip/batches/types.ts";
+import { newSession } from "../../../lib/gossip/transport/header.ts";
+import { DisseminationHost } from "../../../lib/daemon/network/dissemination_host.ts";
+import { StreamServer } from "../../../lib/daemon/network/stream_server.ts";
+import { Envelope } from "../../../lib/gossip/wire/envelope.ts";
 import { CHECK_A, submissionOf } from "../../support/samples/batches.ts";
 import type { VirtualHost } from "./host.ts";
 import { VirtualNetwork } from "./network.ts";

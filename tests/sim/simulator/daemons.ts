@@ -10,19 +10,24 @@
  *     world.web.take(); // ["[CRITICAL] base/disk fails on …"]
  * @module
  */
-import { Client, type ClientOptions, type RequestSource } from "../../../lib/api/client.ts";
-import { ApiClient } from "../../../lib/api/api_client.ts";
-import type { Reply } from "../../../lib/api/protocol.ts";
+import { Client, type ClientOptions, type RequestSource } from "../../../lib/daemon/api/client.ts";
+import { ApiClient } from "../../../lib/daemon/api/api_client.ts";
+import type { Reply } from "../../../lib/daemon/api/protocol.ts";
 import type { Daemon } from "../../../lib/daemon/daemon.ts";
 import { Service } from "../../../lib/daemon/service.ts";
 import type { DaemonOptions, DaemonRuntime } from "../../../lib/daemon/settings.ts";
 import { HostError, UsageError } from "../../../lib/base/errors.ts";
-import { parseReceivers } from "../../../lib/notify/receiver_settings.ts";
-import type { DetachedActions, Host } from "../../../lib/runtime/host.ts";
-import type { Clock, LogFields, NodeDirectories, Timers } from "../../../lib/runtime/runtime.ts";
-import type { FleetStatus, History, HistoryQuery } from "../../../lib/status/fleet_model.ts";
-import type { ScheduleRan } from "../../../lib/status/schedule_model.ts";
-import { parseToken } from "../../../lib/trust/token.ts";
+import { parseReceivers } from "../../../lib/monitoring/alerts/receiver_settings.ts";
+import type { DetachedActions, Host } from "../../../lib/base/platform/host.ts";
+import type {
+  Clock,
+  LogFields,
+  NodeDirectories,
+  Timers,
+} from "../../../lib/base/platform/runtime.ts";
+import type { FleetStatus, History, HistoryQuery } from "../../../lib/model/views/fleet_model.ts";
+import type { ScheduleRan } from "../../../lib/model/views/schedule_model.ts";
+import { parseToken } from "../../../lib/operations/security/tokens/token.ts";
 import { FakeDetached } from "../../support/fakes/fake_detached.ts";
 import { AbandonedState } from "./abandoned_state.ts";
 import { type CommandParts, type CommandResult, startCommand } from "./gcheck.ts";
@@ -32,7 +37,7 @@ import type { VirtualHost, VirtualProcess } from "./host.ts";
 import { VirtualNetwork } from "./network.ts";
 import { SeededRandom } from "./time.ts";
 import { HEARTBEAT, WEBHOOK, WebServer } from "./web_server.ts";
-import { runFolderJob } from "../../../lib/artifacts/folders/jobs.ts";
+import { runFolderJob } from "../../../lib/operations/artifacts/folders/jobs.ts";
 
 export { check, mostAtOnce, repaired } from "./machine.ts";
 

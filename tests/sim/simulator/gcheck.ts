@@ -3,7 +3,7 @@
  * @module
  */
 import { GossipcheckError } from "../../../lib/base/errors.ts";
-import { loadChecks } from "../../../lib/language/files/load.ts";
+import { loadChecks } from "../../../lib/checks/language/files/load.ts";
 import { parseClientArguments } from "../../../lib/cli/client_settings.ts";
 import type { CommandContext, Requester } from "../../../lib/cli/commands/context.ts";
 // Commands load these after their first request, while virtual time would pass.
@@ -11,7 +11,7 @@ import "../../../lib/cli/commands/batches/failed_of.ts";
 import "../../../lib/cli/commands/guard.ts";
 import "../../../lib/cli/commands/members/inventory.ts";
 import { dispatchCommand } from "../../../lib/cli/dispatch.ts";
-import type { DownloadFolder } from "../../../lib/runtime/downloads.ts";
+import type { DownloadFolder } from "../../../lib/base/platform/downloads.ts";
 import "../../../lib/cli/commands/upload.ts";
 import { INPUT_MAX_BYTES } from "../../../lib/base/limits.ts";
 import { SourceFiles } from "../../../lib/cli/source_files.ts";

@@ -4,10 +4,10 @@
  */
 import { concat } from "@std/bytes";
 import type { DropReason } from "../../../lib/base/errors.ts";
-import type { Session } from "../../../lib/cluster/transport/header.ts";
-import { Link } from "../../../lib/cluster/transport/link.ts";
-import type { LinkPeer, LinkPeers, StreamSend } from "../../../lib/cluster/transport/types.ts";
-import type { Address, Random } from "../../../lib/runtime/runtime.ts";
+import type { Session } from "../../../lib/gossip/transport/header.ts";
+import { Link } from "../../../lib/gossip/transport/link.ts";
+import type { LinkPeer, LinkPeers, StreamSend } from "../../../lib/gossip/transport/types.ts";
+import type { Address, Random } from "../../../lib/base/platform/runtime.ts";
 import type { VirtualHost, VirtualProcess } from "./host.ts";
 import type { VirtualStream } from "./streams.ts";
 

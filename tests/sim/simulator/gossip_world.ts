@@ -5,21 +5,24 @@
  */
 import type { Batch } from "../../../lib/model/batch.ts";
 import type { BatchId } from "../../../lib/model/id.ts";
-import { encodeGossip } from "../../../lib/batches/codec.ts";
-import type { Dissemination } from "../../../lib/batches/dissemination.ts";
-import type { GossipMessage } from "../../../lib/batches/messages.ts";
-import { DEFAULT_GOSSIP_SETTINGS, type GossipSettings } from "../../../lib/batches/settings.ts";
-import type { GossipEvent, Peer, PeerView, Refusal } from "../../../lib/batches/types.ts";
-import type { BatchStore } from "../../../lib/journal/batch_store.ts";
-import { openState } from "../../../lib/journal/node_state.ts";
-import { newSession, type Session } from "../../../lib/cluster/transport/header.ts";
-import type { PeerCalls } from "../../../lib/cluster/transport/peer_calls.ts";
-import type { Drop } from "../../../lib/node/drops.ts";
-import { DisseminationHost } from "../../../lib/node/dissemination_host.ts";
-import { StreamServer } from "../../../lib/node/stream_server.ts";
+import { encodeGossip } from "../../../lib/gossip/batches/codec.ts";
+import type { Dissemination } from "../../../lib/gossip/batches/dissemination.ts";
+import type { GossipMessage } from "../../../lib/gossip/batches/messages.ts";
+import {
+  DEFAULT_GOSSIP_SETTINGS,
+  type GossipSettings,
+} from "../../../lib/gossip/batches/settings.ts";
+import type { GossipEvent, Peer, PeerView, Refusal } from "../../../lib/gossip/batches/types.ts";
+import type { BatchStore } from "../../../lib/daemon/journal/batch_store.ts";
+import { openState } from "../../../lib/daemon/journal/node_state.ts";
+import { newSession, type Session } from "../../../lib/gossip/transport/header.ts";
+import type { PeerCalls } from "../../../lib/gossip/transport/peer_calls.ts";
+import type { Drop } from "../../../lib/daemon/network/drops.ts";
+import { DisseminationHost } from "../../../lib/daemon/network/dissemination_host.ts";
+import { StreamServer } from "../../../lib/daemon/network/stream_server.ts";
 import { NODE_PROTOCOL } from "../../../lib/base/version.ts";
-import type { NodeState } from "../../../lib/cluster/wire/messages.ts";
-import { Envelope } from "../../../lib/cluster/wire/envelope.ts";
+import type { NodeState } from "../../../lib/gossip/wire/messages.ts";
+import { Envelope } from "../../../lib/gossip/wire/envelope.ts";
 import { submissionOf } from "../../support/samples/batches.ts";
 import { MemoryDisk } from "./memory_disk.ts";
 import { progressText } from "./progress_text.ts";

@@ -5,7 +5,13 @@
  */
 import { formatAddress, isUnspecified } from "../../../lib/base/address.ts";
 import { AddressError, StreamError } from "../../../lib/base/errors.ts";
-import type { Address, ByteStream, Clock, Network, Timers } from "../../../lib/runtime/runtime.ts";
+import type {
+  Address,
+  ByteStream,
+  Clock,
+  Network,
+  Timers,
+} from "../../../lib/base/platform/runtime.ts";
 import { HostQueues } from "./capacity.ts";
 import type { VirtualNetwork } from "./network.ts";
 import { VirtualDatagramSocket, VirtualListener, type VirtualStream } from "./streams.ts";

@@ -5,9 +5,9 @@
  */
 import { concat } from "@std/bytes";
 import type { DropReason } from "../../../lib/base/errors.ts";
-import { newSession, type Session } from "../../../lib/cluster/transport/header.ts";
-import type { Link } from "../../../lib/cluster/transport/link.ts";
-import type { LinkPeer, StreamEnd } from "../../../lib/cluster/transport/types.ts";
+import { newSession, type Session } from "../../../lib/gossip/transport/header.ts";
+import type { Link } from "../../../lib/gossip/transport/link.ts";
+import type { LinkPeer, StreamEnd } from "../../../lib/gossip/transport/types.ts";
 import { type AddressedPeers, linkHost } from "./gossip_links.ts";
 import type { VirtualHost } from "./host.ts";
 import { VirtualNetwork } from "./network.ts";

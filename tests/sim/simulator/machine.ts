@@ -9,12 +9,12 @@ import type {
   OrderResult,
   ShellOptions,
   ShellResult,
-} from "../../../lib/runtime/host.ts";
-import type { WriterSystem } from "../../../lib/runtime/folders.ts";
+} from "../../../lib/base/platform/host.ts";
+import type { WriterSystem } from "../../../lib/base/platform/folders.ts";
 import { FakeHost } from "../../support/fakes/fake_host.ts";
 import type { Schedule } from "./time.ts";
-import type { WriterOrder } from "../../../lib/writer/operations.ts";
-import { carryOut } from "../../../lib/writer/writer.ts";
+import type { WriterOrder } from "../../../lib/checks/writer/operations.ts";
+import { carryOut } from "../../../lib/checks/writer/writer.ts";
 import { MemoryChunkFiles, MemoryFolders } from "../../support/fakes/memory_folders.ts";
 
 const CHECKS_FOLDER = "/checks/";

@@ -2,9 +2,9 @@
  * The disk of a simulated node: a SQLite database in memory that outlives the node's processes.
  * @module
  */
-import { SqliteStore } from "../../../lib/deno/storage/store.ts";
+import { SqliteStore } from "../../../lib/base/deno/storage/store.ts";
 import { StoreError } from "../../../lib/base/errors.ts";
-import type { Store, StoreValue, Timers } from "../../../lib/runtime/runtime.ts";
+import type { Store, StoreValue, Timers } from "../../../lib/base/platform/runtime.ts";
 
 /** One statement that is to be carried out. */
 export interface DiskWrite {

@@ -4,7 +4,7 @@
  * @module
  */
 import { isLoopback } from "../../../lib/base/address.ts";
-import type { Address, Datagram } from "../../../lib/runtime/runtime.ts";
+import type { Address, Datagram } from "../../../lib/base/platform/runtime.ts";
 import type { Capacity } from "./capacity.ts";
 import { VirtualHost, type VirtualProcess } from "./host.ts";
 import { RETRANSMIT_MS, RETRANSMITS_MAX, VirtualStream } from "./streams.ts";

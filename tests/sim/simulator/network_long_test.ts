@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { AddressError, StreamError } from "../../../lib/base/errors.ts";
-import type { ByteStream } from "../../../lib/runtime/runtime.ts";
+import type { ByteStream } from "../../../lib/base/platform/runtime.ts";
 import { VirtualNetwork } from "./network.ts";
 
 const PORT = 3505;

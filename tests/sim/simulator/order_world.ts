@@ -2,10 +2,10 @@
  * Whole daemons in virtual time whose actions take time and are recorded, for tests of their order.
  * @module
  */
-import type { Reply, Request } from "../../../lib/api/protocol.ts";
+import type { Reply, Request } from "../../../lib/daemon/api/protocol.ts";
 import { encodeBody } from "../../../lib/model/body.ts";
 import type { Target } from "../../../lib/model/target.ts";
-import { nodeResults } from "../../../lib/status/node_results.ts";
+import { nodeResults } from "../../../lib/model/views/node_results.ts";
 import { progressIn } from "../../support/fakes/handler_bench.ts";
 import { DaemonWorld, type WorldDaemon } from "./daemons.ts";
 

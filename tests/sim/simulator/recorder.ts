@@ -4,20 +4,20 @@
  * @module
  */
 import { assert, AssertionError } from "@std/assert";
-import type { Address } from "../../../lib/runtime/runtime.ts";
-import { LAN_SETTINGS, type SwimSettings } from "../../../lib/cluster/swim/config.ts";
-import { Membership, type MembershipOptions } from "../../../lib/cluster/swim/membership.ts";
-import { encodeMeta } from "../../../lib/cluster/swim/meta.ts";
+import type { Address } from "../../../lib/base/platform/runtime.ts";
+import { LAN_SETTINGS, type SwimSettings } from "../../../lib/gossip/swim/config.ts";
+import { Membership, type MembershipOptions } from "../../../lib/gossip/swim/membership.ts";
+import { encodeMeta } from "../../../lib/gossip/swim/meta.ts";
 import type {
   Exchange,
   ExchangePurpose,
   SwimEffects,
   SwimEvent,
   SwimTimer,
-} from "../../../lib/cluster/swim/types.ts";
-import { encodeMessage } from "../../../lib/cluster/wire/codec.ts";
-import { Envelope } from "../../../lib/cluster/wire/envelope.ts";
-import { StreamReader } from "../../../lib/cluster/wire/stream_reader.ts";
+} from "../../../lib/gossip/swim/types.ts";
+import { encodeMessage } from "../../../lib/gossip/wire/codec.ts";
+import { Envelope } from "../../../lib/gossip/wire/envelope.ts";
+import { StreamReader } from "../../../lib/gossip/wire/stream_reader.ts";
 import type {
   Alive,
   PacketMessage,
@@ -26,7 +26,7 @@ import type {
   StreamMessage,
   UserMessage,
   Versions,
-} from "../../../lib/cluster/wire/messages.ts";
+} from "../../../lib/gossip/wire/messages.ts";
 import { SeededRandom } from "./time.ts";
 
 /** A packet that the machine sent, opened. */

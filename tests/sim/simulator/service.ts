@@ -3,7 +3,7 @@
  * @module
  */
 import { SERVICE_LOG_HEAD } from "../../../lib/model/excerpts.ts";
-import type { Inspection, ShellResult } from "../../../lib/runtime/host.ts";
+import type { Inspection, ShellResult } from "../../../lib/base/platform/host.ts";
 import { check, type DaemonWorld, type WorldDaemon } from "./daemons.ts";
 
 const FOLDER = "/srv/shop";

@@ -4,17 +4,17 @@
  * the garbage collector.
  * @module
  */
-import type { MemberMeta } from "../../../lib/node/membership_peers.ts";
-import type { Node } from "../../../lib/node/node.ts";
-import type { Address } from "../../../lib/runtime/runtime.ts";
-import type { Member } from "../../../lib/cluster/swim/types.ts";
-import { Envelope } from "../../../lib/cluster/wire/envelope.ts";
+import type { MemberMeta } from "../../../lib/daemon/network/membership_peers.ts";
+import type { Node } from "../../../lib/daemon/network/node.ts";
+import type { Address } from "../../../lib/base/platform/runtime.ts";
+import type { Member } from "../../../lib/gossip/swim/types.ts";
+import { Envelope } from "../../../lib/gossip/wire/envelope.ts";
 import type {
   Alive,
   PacketMessage,
   PushPullNode,
   StreamMessage,
-} from "../../../lib/cluster/wire/messages.ts";
+} from "../../../lib/gossip/wire/messages.ts";
 
 /** What a member says about itself. */
 type Claims = Pick<Alive, "name" | "address" | "meta" | "versions">;

@@ -4,10 +4,10 @@
  * @module
  */
 import { StreamError } from "../../../lib/base/errors.ts";
-import type { BulkChannel, BulkService } from "../../../lib/cluster/streams/bulk_streams.ts";
-import type { PeerCalls } from "../../../lib/cluster/transport/peer_calls.ts";
-import { type ArtifactNaming, Artifacts } from "../../../lib/artifacts/artifacts.ts";
-import { CHUNK_FRAME } from "../../../lib/artifacts/methods.ts";
+import type { BulkChannel, BulkService } from "../../../lib/gossip/streams/bulk_streams.ts";
+import type { PeerCalls } from "../../../lib/gossip/transport/peer_calls.ts";
+import { type ArtifactNaming, Artifacts } from "../../../lib/operations/artifacts/artifacts.ts";
+import { CHUNK_FRAME } from "../../../lib/operations/artifacts/methods.ts";
 import {
   CHUNK_BYTES,
   digestOfChunk,

@@ -1,6 +1,6 @@
 /**
  * Sockets of a virtual network: UDP sockets, TCP listeners and TCP connections between two processes.
- * Each can be used by promises, as `lib/runtime/runtime.ts` has it, or by a callback, for code without
+ * Each can be used by promises, as `lib/base/platform/runtime.ts` has it, or by a callback, for code without
  * promises.
  * @module
  */
@@ -12,7 +12,7 @@ import type {
   Datagram,
   DatagramSocket,
   StreamListener,
-} from "../../../lib/runtime/runtime.ts";
+} from "../../../lib/base/platform/runtime.ts";
 import type { VirtualProcess } from "./host.ts";
 import type { VirtualNetwork } from "./network.ts";
 

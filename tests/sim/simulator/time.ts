@@ -3,7 +3,7 @@
  * @module
  */
 import process from "node:process";
-import type { Random } from "../../../lib/runtime/runtime.ts";
+import type { Random } from "../../../lib/base/platform/runtime.ts";
 
 /** A random generator with a seed (sfc32, by Chris Doty-Humphrey). Not for secrets. */
 export class SeededRandom implements Random {

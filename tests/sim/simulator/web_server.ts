@@ -4,9 +4,9 @@
  * @module
  */
 import { HostError } from "../../../lib/base/errors.ts";
-import type { Notification } from "../../../lib/notify/alert.ts";
-import type { Timers } from "../../../lib/runtime/runtime.ts";
-import type { ServiceStream } from "../../../lib/runtime/services.ts";
+import type { Notification } from "../../../lib/monitoring/alerts/alert.ts";
+import type { Timers } from "../../../lib/base/platform/runtime.ts";
+import type { ServiceStream } from "../../../lib/base/platform/services.ts";
 import type { Schedule } from "./time.ts";
 
 /** The URL of a webhook. */

@@ -3,16 +3,16 @@
  * among them recorded.
  * @module
  */
-import type { Dissemination } from "../../../lib/batches/dissemination.ts";
-import { DEFAULT_GOSSIP_SETTINGS } from "../../../lib/batches/settings.ts";
-import { MemoryBatchStore } from "../../../lib/journal/batch_store.ts";
-import { Node } from "../../../lib/node/node.ts";
-import type { NodeRuntime, NodeSettings } from "../../../lib/node/settings.ts";
-import type { Address } from "../../../lib/runtime/runtime.ts";
-import { LAN_SETTINGS, type SwimSettings } from "../../../lib/cluster/swim/config.ts";
-import type { Membership } from "../../../lib/cluster/swim/membership.ts";
-import type { Member, SwimEvent } from "../../../lib/cluster/swim/types.ts";
-import { Keyring } from "../../../lib/cluster/wire/keyring.ts";
+import type { Dissemination } from "../../../lib/gossip/batches/dissemination.ts";
+import { DEFAULT_GOSSIP_SETTINGS } from "../../../lib/gossip/batches/settings.ts";
+import { MemoryBatchStore } from "../../../lib/daemon/journal/batch_store.ts";
+import { Node } from "../../../lib/daemon/network/node.ts";
+import type { NodeRuntime, NodeSettings } from "../../../lib/daemon/network/settings.ts";
+import type { Address } from "../../../lib/base/platform/runtime.ts";
+import { LAN_SETTINGS, type SwimSettings } from "../../../lib/gossip/swim/config.ts";
+import type { Membership } from "../../../lib/gossip/swim/membership.ts";
+import type { Member, SwimEvent } from "../../../lib/gossip/swim/types.ts";
+import { Keyring } from "../../../lib/gossip/wire/keyring.ts";
 import type { VirtualHost, VirtualProcess } from "./host.ts";
 import { VirtualNetwork } from "./network.ts";
 import { Sharing, SharingEnvelope } from "./sharing.ts";

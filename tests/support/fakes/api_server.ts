@@ -2,18 +2,18 @@
  * The server of the client protocol in memory and in virtual time, and clients that speak to it.
  * @module
  */
-import { Client, type ClientOptions } from "../../../lib/api/client.ts";
-import { decodeHandshake, encodeHandshake, encodeRequest } from "../../../lib/api/codec.ts";
-import type { Credentials } from "../../../lib/api/credentials.ts";
-import { encodeFrame, readFrame } from "../../../lib/api/frames.ts";
+import { Client, type ClientOptions } from "../../../lib/daemon/api/client.ts";
+import { decodeHandshake, encodeHandshake, encodeRequest } from "../../../lib/daemon/api/codec.ts";
+import type { Credentials } from "../../../lib/daemon/api/credentials.ts";
+import { encodeFrame, readFrame } from "../../../lib/daemon/api/frames.ts";
 import {
   CLIENT_PROTOCOL_VERSION,
   type Handshake,
   type Reply,
   type Request,
-} from "../../../lib/api/protocol.ts";
-import { ClientServer, type ClientService } from "../../../lib/api/server.ts";
-import type { ByteStream, Log, Random } from "../../../lib/runtime/runtime.ts";
+} from "../../../lib/daemon/api/protocol.ts";
+import { ClientServer, type ClientService } from "../../../lib/daemon/api/server.ts";
+import type { ByteStream, Log, Random } from "../../../lib/base/platform/runtime.ts";
 import { MemoryNetwork } from "./memory_network.ts";
 import { VirtualTime } from "./virtual_time.ts";
 

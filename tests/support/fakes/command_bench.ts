@@ -5,15 +5,15 @@
  */
 import type { Check, CheckResult } from "../../../lib/model/check.ts";
 import { encodeReport, type Report, reportPassed } from "../../../lib/model/report.ts";
-import { yamlOf } from "../../../lib/language/files/extend.ts";
-import { loadChecks, loadWritten } from "../../../lib/language/files/load.ts";
+import { yamlOf } from "../../../lib/checks/language/files/extend.ts";
+import { loadChecks, loadWritten } from "../../../lib/checks/language/files/load.ts";
 import { presentCheck } from "../../../lib/checks/present_state.ts";
 import { Prober } from "../../../lib/checks/probe.ts";
 import { UnreachableError, UsageError } from "../../../lib/base/errors.ts";
 import type { CommandContext } from "../../../lib/cli/commands/context.ts";
 import { dispatchCommand } from "../../../lib/cli/dispatch.ts";
 import { parseClientArguments } from "../../../lib/cli/client_settings.ts";
-import type { Reply, Request } from "../../../lib/api/protocol.ts";
+import type { Reply, Request } from "../../../lib/daemon/api/protocol.ts";
 import { Counter } from "./api_server.ts";
 import { FakeHost } from "./fake_host.ts";
 import { settle, VirtualTime } from "./virtual_time.ts";

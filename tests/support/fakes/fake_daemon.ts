@@ -2,10 +2,10 @@
  * Runs `gcheck` as a process, under its permission set, against a client server in the test.
  * @module
  */
-import { ClientServer } from "../../../lib/api/server.ts";
-import type { Reply, Request } from "../../../lib/api/protocol.ts";
-import { DenoNetwork } from "../../../lib/deno/net/network.ts";
-import { DenoRandom, DenoTimers } from "../../../lib/deno/runtime.ts";
+import { ClientServer } from "../../../lib/daemon/api/server.ts";
+import type { Reply, Request } from "../../../lib/daemon/api/protocol.ts";
+import { DenoNetwork } from "../../../lib/base/deno/net/network.ts";
+import { DenoRandom, DenoTimers } from "../../../lib/base/deno/runtime.ts";
 import { commandOf } from "../programs.ts";
 import type { CommandLine } from "../process.ts";
 

@@ -8,7 +8,7 @@ import type {
   DetachedResult,
   DetachedStart,
   DetachedWait,
-} from "../../../lib/runtime/host.ts";
+} from "../../../lib/base/platform/host.ts";
 
 /** Detached actions for unit tests: they outlive every runner that is given them. */
 export class FakeDetached implements DetachedActions {

@@ -2,11 +2,11 @@
  * A fake host, whose files, processes and shell commands the test defines.
  * @module
  */
-import { parseGroups, parseUsers } from "../../../lib/runtime/accounts.ts";
+import { parseGroups, parseUsers } from "../../../lib/base/platform/accounts.ts";
 import { DeniedError, HostError } from "../../../lib/base/errors.ts";
 import { smallFile } from "../../../lib/checks/probes/small_file.ts";
-import { digestFileContent } from "../../../lib/runtime/file_survey.ts";
-import type { Services, ServiceStream } from "../../../lib/runtime/services.ts";
+import { digestFileContent } from "../../../lib/base/platform/file_survey.ts";
+import type { Services, ServiceStream } from "../../../lib/base/platform/services.ts";
 import type {
   Accounts,
   Computation,
@@ -23,7 +23,7 @@ import type {
   ProcessList,
   ShellOptions,
   ShellResult,
-} from "../../../lib/runtime/host.ts";
+} from "../../../lib/base/platform/host.ts";
 
 /** A file at a path; a `denied` one can be examined but not opened. */
 export type FakeFile = string | Uint8Array | { readonly kind: "directory" | "other" | "denied" };

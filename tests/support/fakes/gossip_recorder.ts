@@ -8,16 +8,24 @@ import type {
   ConfirmMessage,
   GossipMessage,
   RelayedMessage,
-} from "../../../lib/batches/messages.ts";
+} from "../../../lib/gossip/batches/messages.ts";
 import type { NodeReference } from "../../../lib/base/address.ts";
 import type { Batch } from "../../../lib/model/batch.ts";
 import { assertEquals } from "@std/assert";
-import { decodeGossip, encodeGossip } from "../../../lib/batches/codec.ts";
-import type { DisseminationOptions } from "../../../lib/batches/context.ts";
-import { Dissemination } from "../../../lib/batches/dissemination.ts";
-import { DEFAULT_GOSSIP_SETTINGS, type GossipSettings } from "../../../lib/batches/settings.ts";
-import type { DurableRecord, GossipEvent, Peer, TimerPurpose } from "../../../lib/batches/types.ts";
-import { type OutgoingMessage, SendQueue } from "../../../lib/cluster/transport/send_queue.ts";
+import { decodeGossip, encodeGossip } from "../../../lib/gossip/batches/codec.ts";
+import type { DisseminationOptions } from "../../../lib/gossip/batches/context.ts";
+import { Dissemination } from "../../../lib/gossip/batches/dissemination.ts";
+import {
+  DEFAULT_GOSSIP_SETTINGS,
+  type GossipSettings,
+} from "../../../lib/gossip/batches/settings.ts";
+import type {
+  DurableRecord,
+  GossipEvent,
+  Peer,
+  TimerPurpose,
+} from "../../../lib/gossip/batches/types.ts";
+import { type OutgoingMessage, SendQueue } from "../../../lib/gossip/transport/send_queue.ts";
 import { type BatchChanges, makeBatch, submissionOf } from "../samples/batches.ts";
 import { SeededRandom } from "../../sim/simulator/time.ts";
 

@@ -2,7 +2,7 @@
  * The handler of a daemon with fake members and batches, whose progress the test sets.
  * @module
  */
-import { type Caller, OWNER } from "../../../lib/access/caller.ts";
+import { type Caller, OWNER } from "../../../lib/operations/security/tokens/caller.ts";
 import { type Batch, batchOf } from "../../../lib/model/batch.ts";
 import { encodeBody } from "../../../lib/model/body.ts";
 import type { CheckResult } from "../../../lib/model/check.ts";
@@ -10,15 +10,18 @@ import type { BatchId } from "../../../lib/model/id.ts";
 import type { Order } from "../../../lib/model/order.ts";
 import type { DoneProgress, MemberProgress } from "../../../lib/model/progress.ts";
 import { encodeReport } from "../../../lib/model/report.ts";
-import type { Reply, Request } from "../../../lib/api/protocol.ts";
-import type { BatchState, NodeProgress } from "../../../lib/status/read_model.ts";
-import { RequestHandler, type RequestHandlerOptions } from "../../../lib/api/request_handler.ts";
-import type { RestoredCollection, Submission } from "../../../lib/batches/types.ts";
-import { MemoryBatchStore } from "../../../lib/journal/batch_store.ts";
-import { type Members, MembershipPeers } from "../../../lib/node/membership_peers.ts";
+import type { Reply, Request } from "../../../lib/daemon/api/protocol.ts";
+import type { BatchState, NodeProgress } from "../../../lib/model/views/read_model.ts";
+import {
+  RequestHandler,
+  type RequestHandlerOptions,
+} from "../../../lib/daemon/api/request_handler.ts";
+import type { RestoredCollection, Submission } from "../../../lib/gossip/batches/types.ts";
+import { MemoryBatchStore } from "../../../lib/daemon/journal/batch_store.ts";
+import { type Members, MembershipPeers } from "../../../lib/daemon/network/membership_peers.ts";
 import { NODE_PROTOCOL } from "../../../lib/base/version.ts";
-import { encodeMeta, type Presence } from "../../../lib/cluster/swim/meta.ts";
-import type { Member } from "../../../lib/cluster/swim/types.ts";
+import { encodeMeta, type Presence } from "../../../lib/gossip/swim/meta.ts";
+import type { Member } from "../../../lib/gossip/swim/types.ts";
 import { CHECK_A, checkBatch, testId } from "../samples/batches.ts";
 import { VirtualTime } from "./virtual_time.ts";
 

@@ -3,7 +3,11 @@
  * @module
  */
 import { StoreError } from "../../../lib/base/errors.ts";
-import type { BatchStore, JournalRecord, Recorded } from "../../../lib/journal/batch_store.ts";
+import type {
+  BatchStore,
+  JournalRecord,
+  Recorded,
+} from "../../../lib/daemon/journal/batch_store.ts";
 
 /** A journal in memory that answers in a later microtask, or when the test calls `answer`. */
 export class HeldJournal implements Pick<BatchStore, "keep"> {

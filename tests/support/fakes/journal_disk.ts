@@ -6,12 +6,12 @@ import { assertEquals } from "@std/assert";
 import type { Batch } from "../../../lib/model/batch.ts";
 import { encodeBody } from "../../../lib/model/body.ts";
 import type { Check } from "../../../lib/model/check.ts";
-import { SqliteStore } from "../../../lib/deno/storage/store.ts";
+import { SqliteStore } from "../../../lib/base/deno/storage/store.ts";
 import { StoreError } from "../../../lib/base/errors.ts";
-import type { JournalRecord } from "../../../lib/journal/batch_store.ts";
-import { Journal } from "../../../lib/journal/journal.ts";
-import { JOURNAL_SCHEMA } from "../../../lib/journal/schema.ts";
-import type { Store, StoreValue } from "../../../lib/runtime/runtime.ts";
+import type { JournalRecord } from "../../../lib/daemon/journal/batch_store.ts";
+import { Journal } from "../../../lib/daemon/journal/journal.ts";
+import { JOURNAL_SCHEMA } from "../../../lib/daemon/journal/schema.ts";
+import type { Store, StoreValue } from "../../../lib/base/platform/runtime.ts";
 import { checkBatch, checkNamed, testId } from "../samples/batches.ts";
 import { VirtualTime } from "./virtual_time.ts";
 

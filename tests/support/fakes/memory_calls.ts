@@ -2,9 +2,9 @@
  * Calls between nodes in one process and in virtual time, through the codecs of their methods.
  * @module
  */
-import type { CallResult, Method, PeerCalls } from "../../../lib/cluster/transport/peer_calls.ts";
+import type { CallResult, Method, PeerCalls } from "../../../lib/gossip/transport/peer_calls.ts";
 import { type Codec, decodeMessage, encodeMessage } from "../../../lib/base/msgpack_codec.ts";
-import type { Timers } from "../../../lib/runtime/runtime.ts";
+import type { Timers } from "../../../lib/base/platform/runtime.ts";
 
 type Handler = (request: unknown, from: string) => unknown;
 

@@ -11,7 +11,7 @@ import type {
   DatagramSocket,
   Network,
   StreamListener,
-} from "../../../lib/runtime/runtime.ts";
+} from "../../../lib/base/platform/runtime.ts";
 
 /** Default size of the buffer of each direction of a stream; a writer waits while it is full. */
 const BUFFER_BYTES = 256 * 1024;

@@ -3,8 +3,8 @@
  * @module
  */
 import { StoreError } from "../../../lib/base/errors.ts";
-import { memoryRecords } from "../../../lib/journal/records.ts";
-import type { OpenRecords } from "../../../lib/runtime/records.ts";
+import { memoryRecords } from "../../../lib/daemon/journal/records.ts";
+import type { OpenRecords } from "../../../lib/base/platform/records.ts";
 
 /** One disk. Construct a part again with the same `open` to restart it. */
 export class MemoryRecords {

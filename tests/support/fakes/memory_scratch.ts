@@ -3,7 +3,7 @@
  * @module
  */
 import { concat } from "@std/bytes";
-import type { ScratchFile } from "../../../lib/runtime/url_files.ts";
+import type { ScratchFile } from "../../../lib/base/platform/url_files.ts";
 
 /** A file that begins with these bytes. */
 export function memoryScratch(start: Uint8Array = new Uint8Array()): ScratchFile {

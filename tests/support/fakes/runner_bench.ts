@@ -3,9 +3,9 @@
  * @module
  */
 import type { Check, CheckResult } from "../../../lib/model/check.ts";
-import { Runner } from "../../../lib/run/runner.ts";
-import type { RunnerOptions } from "../../../lib/run/task.ts";
-import type { Run, RunJournal } from "../../../lib/run/types.ts";
+import { Runner } from "../../../lib/checks/runner/runner.ts";
+import type { RunnerOptions } from "../../../lib/checks/runner/task.ts";
+import type { Run, RunJournal } from "../../../lib/checks/runner/types.ts";
 import { FakeHost } from "./fake_host.ts";
 import { settle, VirtualTime } from "./virtual_time.ts";
 

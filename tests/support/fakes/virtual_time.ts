@@ -2,7 +2,7 @@
  * Virtual time for tests.
  * @module
  */
-import type { Clock, Timers } from "../../../lib/runtime/runtime.ts";
+import type { Clock, Timers } from "../../../lib/base/platform/runtime.ts";
 
 interface Due {
   readonly atMs: number;

@@ -4,8 +4,8 @@
  */
 import { join } from "@std/path";
 import type { ActionResult, Check, CheckResult } from "../../../lib/model/check.ts";
-import { nodeResults } from "../../../lib/status/node_results.ts";
-import type { NodeProgress } from "../../../lib/status/read_model.ts";
+import { nodeResults } from "../../../lib/model/views/node_results.ts";
+import type { NodeProgress } from "../../../lib/model/views/read_model.ts";
 
 /** The actions of a batch. */
 export interface StampingChecks {

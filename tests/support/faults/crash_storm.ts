@@ -2,7 +2,7 @@
  * Kills and restarts nodes at random while it sends batches to all of them.
  * @module
  */
-import { nodeResults } from "../../../lib/status/node_results.ts";
+import { nodeResults } from "../../../lib/model/views/node_results.ts";
 import { UnreachableError } from "../../../lib/base/errors.ts";
 import type { CrashCluster } from "./crash_cluster.ts";
 import { journalMembers, journalOutcomes } from "./crash_journal.ts";

@@ -3,21 +3,21 @@
  * whose disk or processor hangs.
  * @module
  */
-import { SwimHost } from "../../../lib/node/swim_host.ts";
-import { DenoNetwork } from "../../../lib/deno/net/network.ts";
-import { DenoClock, DenoRandom, DenoTimers } from "../../../lib/deno/runtime.ts";
+import { SwimHost } from "../../../lib/daemon/network/swim_host.ts";
+import { DenoNetwork } from "../../../lib/base/deno/net/network.ts";
+import { DenoClock, DenoRandom, DenoTimers } from "../../../lib/base/deno/runtime.ts";
 import type {
   Address,
   ByteStream,
   DatagramSocket,
   StreamListener,
-} from "../../../lib/runtime/runtime.ts";
+} from "../../../lib/base/platform/runtime.ts";
 import { NODE_PROTOCOL } from "../../../lib/base/version.ts";
-import { newSession } from "../../../lib/cluster/transport/header.ts";
-import { LAN_SETTINGS } from "../../../lib/cluster/swim/config.ts";
-import { Membership } from "../../../lib/cluster/swim/membership.ts";
-import { encodeMeta } from "../../../lib/cluster/swim/meta.ts";
-import { Envelope } from "../../../lib/cluster/wire/envelope.ts";
+import { newSession } from "../../../lib/gossip/transport/header.ts";
+import { LAN_SETTINGS } from "../../../lib/gossip/swim/config.ts";
+import { Membership } from "../../../lib/gossip/swim/membership.ts";
+import { encodeMeta } from "../../../lib/gossip/swim/meta.ts";
+import { Envelope } from "../../../lib/gossip/wire/envelope.ts";
 
 /** The member; runs until it is disposed of. */
 export class DeafNode implements AsyncDisposable {

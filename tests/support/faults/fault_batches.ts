@@ -4,7 +4,7 @@
  */
 import { assertEquals } from "@std/assert";
 import { join } from "@std/path";
-import type { ReportRecord } from "../../../lib/status/records/json_types.ts";
+import type { ReportRecord } from "../../../lib/model/views/records/json_types.ts";
 import type { GossipcheckNode } from "../gossipcheck_node.ts";
 import { eventually } from "../process.ts";
 

@@ -8,14 +8,14 @@ import { encodeBody } from "../../../lib/model/body.ts";
 import type { Check } from "../../../lib/model/check.ts";
 import type { Target } from "../../../lib/model/target.ts";
 import { tokenNamedByDaemon } from "../../../lib/cli/find_token.ts";
-import { ApiClient } from "../../../lib/api/api_client.ts";
-import type { ScheduleInfo } from "../../../lib/status/schedule_model.ts";
-import { Client } from "../../../lib/api/client.ts";
-import type { Reply, ReplyErrorCode } from "../../../lib/api/protocol.ts";
-import type { MemberInfo, NodeProgress } from "../../../lib/status/read_model.ts";
-import { DenoNetwork } from "../../../lib/deno/net/network.ts";
-import { DenoRandom, DenoTimers } from "../../../lib/deno/runtime.ts";
-import { readSecretFile } from "../../../lib/deno/storage/secret_file.ts";
+import { ApiClient } from "../../../lib/daemon/api/api_client.ts";
+import type { ScheduleInfo } from "../../../lib/model/views/schedule_model.ts";
+import { Client } from "../../../lib/daemon/api/client.ts";
+import type { Reply, ReplyErrorCode } from "../../../lib/daemon/api/protocol.ts";
+import type { MemberInfo, NodeProgress } from "../../../lib/model/views/read_model.ts";
+import { DenoNetwork } from "../../../lib/base/deno/net/network.ts";
+import { DenoRandom, DenoTimers } from "../../../lib/base/deno/runtime.ts";
+import { readSecretFile } from "../../../lib/base/deno/storage/secret_file.ts";
 
 /** The daemon refused the request. */
 export class RefusedError extends Error {

@@ -5,8 +5,8 @@
 import { assert, assertEquals, assertLess } from "@std/assert";
 import { print } from "../../../scripts/print.ts";
 import { DROP_REASONS, type DropReason } from "../../../lib/base/errors.ts";
-import { Envelope } from "../../../lib/cluster/wire/envelope.ts";
-import { Keyring } from "../../../lib/cluster/wire/keyring.ts";
+import { Envelope } from "../../../lib/gossip/wire/envelope.ts";
+import { Keyring } from "../../../lib/gossip/wire/keyring.ts";
 import { startCluster, type TestCluster } from "../cluster.ts";
 import type { GossipcheckNode } from "../gossipcheck_node.ts";
 import { eventually } from "../process.ts";
@@ -17,7 +17,7 @@ const NODES = 3;
 const STREAM_SHARE = 40;
 /** Maximum growth of resident memory from after the first fifth of the input to the end. */
 const GROWTH_MAX_BYTES = 32 * 1024 * 1024;
-/** Maximum log lines of warnings in ten seconds (`lib/deno/log.ts`), with their totals. */
+/** Maximum log lines of warnings in ten seconds (`lib/base/deno/log.ts`), with their totals. */
 const LINES_PER_TEN_SECONDS = 25;
 /** Maximum of all other log lines of a daemon. */
 const LINES_OF_A_LIFE = 100;

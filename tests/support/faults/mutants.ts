@@ -6,24 +6,24 @@
  */
 import { concat } from "@std/bytes";
 import { type DropReason, WireError } from "../../../lib/base/errors.ts";
-import { encodeGossip } from "../../../lib/batches/codec.ts";
+import { encodeGossip } from "../../../lib/gossip/batches/codec.ts";
 import {
   decodeFragment,
   decodeFragmentAck,
   encodeFragment,
-} from "../../../lib/cluster/transport/fragments.ts";
-import { decodeLinkHeader, withLinkHeader } from "../../../lib/cluster/transport/header.ts";
+} from "../../../lib/gossip/transport/fragments.ts";
+import { decodeLinkHeader, withLinkHeader } from "../../../lib/gossip/transport/header.ts";
 import { DECOMPRESSED_MAX_BYTES } from "../../../lib/base/limits.ts";
 import {
   encodeCompressed,
   encodeMessage,
   encodeStreamUser,
-} from "../../../lib/cluster/wire/codec.ts";
-import type { Envelope } from "../../../lib/cluster/wire/envelope.ts";
-import { StreamReader } from "../../../lib/cluster/wire/stream_reader.ts";
-import { isSerfMessage } from "../../../lib/cluster/swim/serf.ts";
-import { compressLzw } from "../../../lib/cluster/wire/lzw.ts";
-import { MESSAGE_TYPE, type PushPullNode } from "../../../lib/cluster/wire/messages.ts";
+} from "../../../lib/gossip/wire/codec.ts";
+import type { Envelope } from "../../../lib/gossip/wire/envelope.ts";
+import { StreamReader } from "../../../lib/gossip/wire/stream_reader.ts";
+import { isSerfMessage } from "../../../lib/gossip/swim/serf.ts";
+import { compressLzw } from "../../../lib/gossip/wire/lzw.ts";
+import { MESSAGE_TYPE, type PushPullNode } from "../../../lib/gossip/wire/messages.ts";
 import { msgpackMutations } from "../../fuzz/msgpack_mutations.ts";
 import { BLIND, type Mutation, noise } from "../../fuzz/mutations.ts";
 import { GOSSIP_SAMPLES } from "../samples/gossip_samples.ts";

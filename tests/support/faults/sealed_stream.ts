@@ -3,11 +3,11 @@
  * @module
  */
 import { concat } from "@std/bytes";
-import { encodeCompressed } from "../../../lib/cluster/wire/codec.ts";
-import type { Envelope } from "../../../lib/cluster/wire/envelope.ts";
-import { GCM_NONCE_BYTES, sealedBytes } from "../../../lib/cluster/wire/keyring.ts";
-import { compressLzw } from "../../../lib/cluster/wire/lzw.ts";
-import { MESSAGE_TYPE } from "../../../lib/cluster/wire/messages.ts";
+import { encodeCompressed } from "../../../lib/gossip/wire/codec.ts";
+import type { Envelope } from "../../../lib/gossip/wire/envelope.ts";
+import { GCM_NONCE_BYTES, sealedBytes } from "../../../lib/gossip/wire/keyring.ts";
+import { compressLzw } from "../../../lib/gossip/wire/lzw.ts";
+import { MESSAGE_TYPE } from "../../../lib/gossip/wire/messages.ts";
 
 /** Encodes `bytes` in place of a message, with the label, key and compression of `envelope`. */
 export function sealStreamBytes(bytes: Uint8Array, envelope: Envelope): Uint8Array {

@@ -7,17 +7,17 @@ import type { NodeReference } from "../../../lib/base/address.ts";
 import type { Batch } from "../../../lib/model/batch.ts";
 import type { BatchId } from "../../../lib/model/id.ts";
 import { parseDaemonArguments } from "../daemon_arguments.ts";
-import { MemoryBatchStore } from "../../../lib/journal/batch_store.ts";
-import { bindAll } from "../../../lib/node/bind.ts";
-import { clusterEnvelope } from "../../../lib/node/keyring_source.ts";
-import { Node } from "../../../lib/node/node.ts";
-import { DenoHost } from "../../../lib/deno/host/host.ts";
-import { DenoNetwork } from "../../../lib/deno/net/network.ts";
-import { DenoClock, DenoRandom, DenoTimers } from "../../../lib/deno/runtime.ts";
-import { readSecretFile } from "../../../lib/deno/storage/secret_file.ts";
-import { encodeGossip } from "../../../lib/batches/codec.ts";
-import type { GossipMessage } from "../../../lib/batches/messages.ts";
-import type { GossipEvent } from "../../../lib/batches/types.ts";
+import { MemoryBatchStore } from "../../../lib/daemon/journal/batch_store.ts";
+import { bindAll } from "../../../lib/daemon/network/bind.ts";
+import { clusterEnvelope } from "../../../lib/daemon/network/keyring_source.ts";
+import { Node } from "../../../lib/daemon/network/node.ts";
+import { DenoHost } from "../../../lib/base/deno/host/host.ts";
+import { DenoNetwork } from "../../../lib/base/deno/net/network.ts";
+import { DenoClock, DenoRandom, DenoTimers } from "../../../lib/base/deno/runtime.ts";
+import { readSecretFile } from "../../../lib/base/deno/storage/secret_file.ts";
+import { encodeGossip } from "../../../lib/gossip/batches/codec.ts";
+import type { GossipMessage } from "../../../lib/gossip/batches/messages.ts";
+import type { GossipEvent } from "../../../lib/gossip/batches/types.ts";
 import { eventually } from "../process.ts";
 
 /** A node as messages name it. */

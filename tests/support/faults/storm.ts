@@ -3,8 +3,8 @@
  * @module
  */
 import type { DropReason } from "../../../lib/base/errors.ts";
-import type { Envelope } from "../../../lib/cluster/wire/envelope.ts";
-import { encodeMessage } from "../../../lib/cluster/wire/codec.ts";
+import type { Envelope } from "../../../lib/gossip/wire/envelope.ts";
+import { encodeMessage } from "../../../lib/gossip/wire/codec.ts";
 import type { GossipcheckNode } from "../gossipcheck_node.ts";
 import { type Carrier, Mutants } from "./mutants.ts";
 import { PATIENCE_MS } from "../process_events.ts";

@@ -3,7 +3,7 @@
  * @module
  */
 import { type HostPort, splitHostPort } from "../../../lib/base/address.ts";
-import { MESSAGE_TYPE } from "../../../lib/cluster/wire/messages.ts";
+import { MESSAGE_TYPE } from "../../../lib/gossip/wire/messages.ts";
 
 /** Numbers of packets or streams. */
 export interface TapCounts {

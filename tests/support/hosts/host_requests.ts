@@ -6,7 +6,7 @@
 import type { FieldValues } from "../../../lib/checks/check_type.ts";
 import { gatherFacts } from "../../../lib/checks/probes/facts.ts";
 import { checkType } from "../../../lib/checks/registry.ts";
-import { DenoHost } from "../../../lib/deno/host/host.ts";
+import { DenoHost } from "../../../lib/base/deno/host/host.ts";
 
 /** A request. */
 export type HostRequest =

@@ -9,7 +9,7 @@ import {
   decode,
   encode,
   TRUNCATED_RESPONSE,
-} from "../../../lib/std/dns_packet.ts";
+} from "../../../lib/base/npm/dns_packet.ts";
 import { type LoopbackServer, serveConnections } from "./service_servers.ts";
 
 /** A record; the form of `data` depends on its type, as in `dns-packet`. */

@@ -3,7 +3,7 @@
  * @module
  */
 import { assertEquals } from "@std/assert";
-import { exists } from "../../../lib/deno/storage/exists.ts";
+import { exists } from "../../../lib/base/deno/storage/exists.ts";
 import { TARGETS } from "../../../scripts/release/targets.ts";
 import { type CommandResult, eventually, mustRun } from "../process.ts";
 import { PROJECT } from "../programs.ts";

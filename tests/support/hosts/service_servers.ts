@@ -2,7 +2,7 @@
  * Servers on loopback, for the checks of network services.
  * @module
  */
-import { DenoHost } from "../../../lib/deno/host/host.ts";
+import { DenoHost } from "../../../lib/base/deno/host/host.ts";
 import type { FieldValues } from "../../../lib/checks/check_type.ts";
 import { fieldProblems } from "../../../lib/checks/fields/fields.ts";
 import { checkType } from "../../../lib/checks/registry.ts";

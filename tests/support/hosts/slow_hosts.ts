@@ -2,7 +2,7 @@
  * Daemons on hosts of their own, whose uplinks have a given rate.
  * @module
  */
-import { formatKeyringFile } from "../../../lib/cluster/wire/keyring.ts";
+import { formatKeyringFile } from "../../../lib/gossip/wire/keyring.ts";
 import { nodeName, startAll, TestCluster } from "../cluster.ts";
 import { type CommandLine, mustRun } from "../process.ts";
 import { randomBytes } from "../trees.ts";

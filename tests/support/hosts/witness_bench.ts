@@ -2,12 +2,12 @@
  * A runner on the real host that notes which paths its probes have examined.
  * @module
  */
-import { DenoHost } from "../../../lib/deno/host/host.ts";
-import { DenoTimers } from "../../../lib/deno/runtime.ts";
+import { DenoHost } from "../../../lib/base/deno/host/host.ts";
+import { DenoTimers } from "../../../lib/base/deno/runtime.ts";
 import type { Check, CheckResult } from "../../../lib/model/check.ts";
-import { Runner } from "../../../lib/run/runner.ts";
-import type { Run } from "../../../lib/run/types.ts";
-import type { FileStatusCall, Host, OpenCall } from "../../../lib/runtime/host.ts";
+import { Runner } from "../../../lib/checks/runner/runner.ts";
+import type { Run } from "../../../lib/checks/runner/types.ts";
+import type { FileStatusCall, Host, OpenCall } from "../../../lib/base/platform/host.ts";
 
 /** The real host, with a runner. */
 export class WitnessBench extends DenoHost {

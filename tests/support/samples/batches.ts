@@ -12,7 +12,7 @@ import {
 import { type BatchBody, encodeBody } from "../../../lib/model/body.ts";
 import type { Check } from "../../../lib/model/check.ts";
 import type { BatchId } from "../../../lib/model/id.ts";
-import type { Submission } from "../../../lib/batches/types.ts";
+import type { Submission } from "../../../lib/gossip/batches/types.ts";
 
 /** Fields that replace those of the default batch. */
 export interface BatchChanges extends Partial<Omit<BatchContent, "originName">> {

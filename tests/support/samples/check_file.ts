@@ -2,9 +2,9 @@
  * Parses one check file in JSON, without variables or includes.
  * @module
  */
-import { parseJson } from "../../../lib/data_formats/json.ts";
-import { SourceText } from "../../../lib/data_formats/source.ts";
-import { readCheckSources } from "../../../lib/language/parse.ts";
+import { parseJson } from "../../../lib/base/data_formats/json.ts";
+import { SourceText } from "../../../lib/base/data_formats/source.ts";
+import { readCheckSources } from "../../../lib/checks/language/parse.ts";
 import { NO_VARIABLES } from "../../../lib/checks/variables/names.ts";
 import type { Check } from "../../../lib/model/check.ts";
 

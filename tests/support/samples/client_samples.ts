@@ -4,17 +4,17 @@
  */
 import { DEPLOYMENT_SAMPLES } from "./deployment_samples.ts";
 import { EVENT_SAMPLES, MEMBER_SAMPLE, QUERY_SAMPLE, RUN_SAMPLE } from "./fleet_samples.ts";
-import { encodeContent, entryOf } from "../../../lib/cluster/replication/entry.ts";
+import { encodeContent, entryOf } from "../../../lib/gossip/replication/entry.ts";
 import type { Amount } from "../../../lib/model/amount.ts";
 import { encodeBatchContent } from "../../../lib/model/batch.ts";
 import { type BodySummary, encodeBody } from "../../../lib/model/body.ts";
 import type { Order } from "../../../lib/model/order.ts";
 import type { SkipReason } from "../../../lib/model/progress.ts";
 import { encodeReport, reportPassed } from "../../../lib/model/report.ts";
-import type { Handshake, Reply, Request } from "../../../lib/api/protocol.ts";
-import type { NodeProgress } from "../../../lib/status/read_model.ts";
-import { REPLY_ERROR_CODES } from "../../../lib/api/message_parts.ts";
-import type { NodeState } from "../../../lib/cluster/wire/messages.ts";
+import type { Handshake, Reply, Request } from "../../../lib/daemon/api/protocol.ts";
+import type { NodeProgress } from "../../../lib/model/views/read_model.ts";
+import { REPLY_ERROR_CODES } from "../../../lib/daemon/api/message_parts.ts";
+import type { NodeState } from "../../../lib/gossip/wire/messages.ts";
 import { BODIES, REPORTS } from "./check_samples.ts";
 
 const NONCE = new Uint8Array(32).fill(7);

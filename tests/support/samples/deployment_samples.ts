@@ -2,7 +2,11 @@
  * Samples of the messages about deployments, with every field.
  * @module
  */
-import type { DeploymentView, MemberAnswer, ReportQuery } from "../../../lib/deployments/report.ts";
+import type {
+  DeploymentView,
+  MemberAnswer,
+  ReportQuery,
+} from "../../../lib/operations/deployments/report.ts";
 
 const FAILURES = [{
   schedule: "app",

@@ -5,7 +5,7 @@ import type {
   HistoryQuery,
   MemberStatus,
   RunState,
-} from "../../../lib/status/fleet_model.ts";
+} from "../../../lib/model/views/fleet_model.ts";
 
 const result: CheckResult = {
   check: "motd",

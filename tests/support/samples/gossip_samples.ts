@@ -3,8 +3,8 @@
  * @module
  */
 import type { Batch } from "../../../lib/model/batch.ts";
-import { ALL_BUCKETS, ID_SUMS_BYTES } from "../../../lib/batches/digests.ts";
-import type { GossipMessage } from "../../../lib/batches/messages.ts";
+import { ALL_BUCKETS, ID_SUMS_BYTES } from "../../../lib/gossip/batches/second_phase/digests.ts";
+import type { GossipMessage } from "../../../lib/gossip/batches/messages.ts";
 import { makeBatch } from "./batches.ts";
 import { NONCE } from "../fakes/gossip_recorder.ts";
 

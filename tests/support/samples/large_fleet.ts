@@ -1,5 +1,5 @@
 /** The status of a fleet of any size. @module */
-import type { FleetStatus } from "../../../lib/status/fleet_model.ts";
+import type { FleetStatus } from "../../../lib/model/views/fleet_model.ts";
 import { MEMBER_SAMPLE, RUN_SAMPLE } from "./fleet_samples.ts";
 
 /** Members with one schedule of 20 checks, of which one fails on every hundredth member. */

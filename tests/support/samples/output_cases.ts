@@ -3,15 +3,15 @@
  * @module
  */
 import type { CheckResult } from "../../../lib/model/check.ts";
-import type { BatchState } from "../../../lib/status/read_model.ts";
-import { type BatchReport, ReportBuilder } from "../../../lib/status/batch_report.ts";
-import type { NodeResults } from "../../../lib/status/node_results.ts";
+import type { BatchState } from "../../../lib/model/views/read_model.ts";
+import { type BatchReport, ReportBuilder } from "../../../lib/model/views/batch_report.ts";
+import type { NodeResults } from "../../../lib/model/views/node_results.ts";
 import type {
   ArrivedResults,
   ReportFormat,
   ReportOptions,
-} from "../../../lib/status/report_format.ts";
-import type { TextOptions } from "../../../lib/status/text/table.ts";
+} from "../../../lib/model/views/report_format.ts";
+import type { TextOptions } from "../../../lib/model/views/text/table.ts";
 import { cancelOutput } from "../../../lib/cli/commands/batches/cancel.ts";
 import { validationOutput } from "../../../lib/cli/commands/check_file.ts";
 import { type GeneratedKey, keyOutput } from "../../../lib/cli/commands/keygen.ts";

@@ -3,8 +3,8 @@
  * @module
  */
 import type { CheckResult } from "../../../lib/model/check.ts";
-import type { MemberInfo } from "../../../lib/status/read_model.ts";
-import type { NodeResults } from "../../../lib/status/node_results.ts";
+import type { MemberInfo } from "../../../lib/model/views/read_model.ts";
+import type { NodeResults } from "../../../lib/model/views/node_results.ts";
 
 /** A check that passed. */
 export function pass(check: string): CheckResult {

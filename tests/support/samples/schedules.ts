@@ -1,10 +1,10 @@
 /**
- * Definitions and schedules for the unit tests of `lib/schedules`.
+ * Definitions and schedules for the unit tests of `lib/operations/schedules`.
  * @module
  */
-import type { Schedule } from "../../../lib/schedules/catalog.ts";
-import type { Definition } from "../../../lib/schedules/definition.ts";
-import { makeTimetable } from "../../../lib/schedules/timing.ts";
+import type { Schedule } from "../../../lib/operations/schedules/catalog.ts";
+import type { Definition } from "../../../lib/operations/schedules/definition.ts";
+import { makeTimetable } from "../../../lib/operations/schedules/timing.ts";
 import { checkNamed } from "./batches.ts";
 
 /** A definition that repairs the check `motd` each minute, with these changes. */

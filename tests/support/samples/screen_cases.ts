@@ -1,10 +1,10 @@
 /** What a terminal shows of a fleet that is healthy, and of one that burns. @module */
 import { ProgressLine } from "../../../lib/cli/progress_line.ts";
-import { ReportBuilder } from "../../../lib/status/batch_report.ts";
-import { TEXT_FORMAT } from "../../../lib/status/formats/text.ts";
-import { historyText } from "../../../lib/status/text/history.ts";
-import { describePhase } from "../../../lib/status/text/phases.ts";
-import { statusOnScreen } from "../../../lib/status/text/status_screen.ts";
+import { ReportBuilder } from "../../../lib/model/views/batch_report.ts";
+import { TEXT_FORMAT } from "../../../lib/model/views/formats/text.ts";
+import { historyText } from "../../../lib/model/views/text/history.ts";
+import { describePhase } from "../../../lib/model/views/text/phases.ts";
+import { statusOnScreen } from "../../../lib/model/views/text/status_screen.ts";
 import { MEMBER_SAMPLE, RUN_SAMPLE } from "./fleet_samples.ts";
 
 const NOW_MS = 1_800_000_000_000;

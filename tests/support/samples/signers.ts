@@ -4,18 +4,18 @@
  */
 import { join } from "@std/path";
 import { encodeBody } from "../../../lib/model/body.ts";
-import { DenoRandom } from "../../../lib/deno/runtime.ts";
-import { createSecretFile } from "../../../lib/deno/storage/secret_file.ts";
+import { DenoRandom } from "../../../lib/base/deno/runtime.ts";
+import { createSecretFile } from "../../../lib/base/deno/storage/secret_file.ts";
 import { newBatchId } from "../../../lib/model/id.ts";
 import type { Batch } from "../../../lib/model/batch.ts";
-import { formatAllowedSigner } from "../../../lib/trust/allowed_signers.ts";
-import { signBatch } from "../../../lib/trust/batch_signature.ts";
+import { formatAllowedSigner } from "../../../lib/operations/security/allowed_signers.ts";
+import { signBatch } from "../../../lib/operations/security/batch_signature.ts";
 import { type BatchChanges, makeBatch } from "./batches.ts";
 import {
   generateSigningKey,
   parseSigningKey,
   type SigningKey,
-} from "../../../lib/trust/signing.ts";
+} from "../../../lib/operations/security/signing.ts";
 
 /** A person with a signing key. */
 export interface TestSigner {

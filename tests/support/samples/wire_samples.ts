@@ -2,7 +2,7 @@
  * Samples of every wire message, for tests of round trips, truncation and mutation.
  * @module
  */
-import type { StreamMessage, WireMessage } from "../../../lib/cluster/wire/messages.ts";
+import type { StreamMessage, WireMessage } from "../../../lib/gossip/wire/messages.ts";
 
 const BYTES = new Uint8Array([0, 1, 2, 0x7f, 0x80, 0xff]);
 const LONG_NAME = "n".repeat(255);

@@ -2,18 +2,22 @@
  * Makes simulated daemons of this version store every kind of record.
  * @module
  */
-import { JOURNAL_SCHEMA } from "../../../lib/journal/schema.ts";
-import { fleetOf, managed, startLab } from "../../sim/schedules/deploy_lab.ts";
+import { JOURNAL_SCHEMA } from "../../../lib/daemon/journal/schema.ts";
+import { fleetOf, managed, startLab } from "../../sim/operations/schedules/deploy_lab.ts";
 import { check, notifying, repaired, WorldDaemon } from "../../sim/simulator/daemons.ts";
 import { shopRole } from "../../sim/simulator/service.ts";
 import { StateSampler } from "./samples.ts";
-import { ApiClient } from "../../../lib/api/api_client.ts";
-import { EntryWriter } from "../../../lib/api/entry_changes.ts";
+import { ApiClient } from "../../../lib/daemon/api/api_client.ts";
+import { EntryWriter } from "../../../lib/daemon/api/entry_changes.ts";
 import { encodeMessage } from "../../../lib/base/msgpack_codec.ts";
 import { markFor } from "../../../lib/cli/commands/schedules/mark_renewal.ts";
 import { CUTOFF } from "../../../lib/daemon/batches/batch_order.ts";
 import { newBatchId } from "../../../lib/model/id.ts";
-import { digestChecks, encodeRenewal, RENEWALS } from "../../../lib/schedules/release_marks.ts";
+import {
+  digestChecks,
+  encodeRenewal,
+  RENEWALS,
+} from "../../../lib/operations/schedules/release_marks.ts";
 
 /** The setting `http` of the daemons. */
 export const HTTP = { hostname: "127.0.0.1", port: 3507 };

@@ -5,7 +5,7 @@
 import type { FieldValue } from "../../../model/check.ts";
 import { type MatcherType, shown, toNumber, toText } from "../matcher.ts";
 import { numberOf, requireList } from "../matcher_values.ts";
-import { compareNumbers, isLongInteger } from "../../../data_formats/numbers.ts";
+import { compareNumbers, isLongInteger } from "../../../base/data_formats/numbers.ts";
 
 const EQUAL: MatcherType = {
   name: "equal",

@@ -13,7 +13,7 @@ import {
   toNumber,
   toText,
 } from "../matcher.ts";
-import { isLongInteger } from "../../../data_formats/numbers.ts";
+import { isLongInteger } from "../../../base/data_formats/numbers.ts";
 import { COMPARISONS, LOGIC_MATCHERS } from "./logic.ts";
 import { GJSON, SEMVER_CONSTRAINT, TEXT_MATCHERS } from "./text.ts";
 import { XML } from "./xml.ts";

@@ -9,7 +9,7 @@ import { compileJsonPath } from "../../probes/text/json_path.ts";
 import { linePatterns } from "../../probes/text/line_patterns.ts";
 import { kindOf, type MatcherType, shown, toText } from "../matcher.ts";
 import { expressionOf, textOf } from "../matcher_values.ts";
-import { parseExactJson } from "../../../data_formats/numbers.ts";
+import { parseExactJson } from "../../../base/data_formats/numbers.ts";
 
 const HAVE_PREFIX: MatcherType = {
   name: "have-prefix",

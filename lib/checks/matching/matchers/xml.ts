@@ -3,8 +3,8 @@ import type { FieldValue } from "../../../model/check.ts";
 import { HostError, UsageError } from "../../../base/errors.ts";
 import { XPATH_MAX_MS } from "../../../base/limits.ts";
 import { expressionOf } from "../../../base/regular_expression.ts";
-import { parseXPath, type XPathFunction } from "../../../std/xpath.ts";
-import { isObject } from "../../../data_formats/json_values.ts";
+import { parseXPath, type XPathFunction } from "../../../base/npm/xpath.ts";
+import { isObject } from "../../../base/data_formats/json_values.ts";
 import { kindOf, type MatcherType, shown } from "../matcher.ts";
 import { parseXmlTree, type XmlNode } from "../../probes/text/xml_tree.ts";
 

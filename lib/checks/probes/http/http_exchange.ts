@@ -6,7 +6,7 @@
 import { ServiceError } from "../../../base/errors.ts";
 import { HTTP_BODY_MAX_BYTES, HTTP_HEAD_MAX_BYTES } from "../../../base/limits.ts";
 import { quote } from "../../../base/quote.ts";
-import type { ServiceStream } from "../../../runtime/services.ts";
+import type { ServiceStream } from "../../../base/platform/services.ts";
 import { utf8Length } from "../../../base/utf8.ts";
 import { VERSION } from "../../../base/version.ts";
 import { decodeUndeclared } from "./http_body.ts";

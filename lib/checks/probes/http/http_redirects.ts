@@ -5,8 +5,8 @@
 import { isIp } from "../../../base/address.ts";
 import { ServiceError } from "../../../base/errors.ts";
 import { quote } from "../../../base/quote.ts";
-import type { Clock } from "../../../runtime/runtime.ts";
-import type { ServiceStream } from "../../../runtime/services.ts";
+import type { Clock } from "../../../base/platform/runtime.ts";
+import type { ServiceStream } from "../../../base/platform/services.ts";
 import { AnswerReader, type HttpHead, type HttpRequest } from "./http_exchange.ts";
 import { authorizationOf, withoutUser } from "./http_fields.ts";
 

@@ -10,7 +10,12 @@
  */
 import { formatAddress, type HostPort } from "../../../base/address.ts";
 import { HostError, ServiceError } from "../../../base/errors.ts";
-import type { Proxy, ServiceCall, ServiceStream, ServiceTls } from "../../../runtime/services.ts";
+import type {
+  Proxy,
+  ServiceCall,
+  ServiceStream,
+  ServiceTls,
+} from "../../../base/platform/services.ts";
 import { encodePem } from "../tls/certificate.ts";
 import { encodeHttpRequest, type HttpRequest } from "./http_exchange.ts";
 import { authorizationOf } from "./http_fields.ts";

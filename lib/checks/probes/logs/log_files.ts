@@ -3,7 +3,7 @@
  * @module
  */
 import { HostError } from "../../../base/errors.ts";
-import type { Decompressor, OpenFile } from "../../../runtime/host.ts";
+import type { Decompressor, OpenFile } from "../../../base/platform/host.ts";
 import type { ProbeContext } from "../../check_type.ts";
 import { startBudget } from "./reading.ts";
 

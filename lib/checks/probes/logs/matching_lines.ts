@@ -3,7 +3,7 @@
  * @module
  */
 import { isPlainAlternation, searchSteps } from "../../../base/regular_expression.ts";
-import type { Computation } from "../../../runtime/host.ts";
+import type { Computation } from "../../../base/platform/host.ts";
 import type { ProbeContext } from "../../check_type.ts";
 import { type LineFinder, lineFinder, linesIn } from "../text/text_search.ts";
 import { decodeUtf8OrLatin1 } from "../text/text_stream.ts";

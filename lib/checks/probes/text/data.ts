@@ -5,8 +5,8 @@
 import type { FieldValue } from "../../../model/check.ts";
 import { HostError } from "../../../base/errors.ts";
 import type { JsonPath } from "./json_path.ts";
-import { parseSource } from "../../../data_formats/formats.ts";
-import { SourceText, valueOf } from "../../../data_formats/source.ts";
+import { parseSource } from "../../../base/data_formats/formats.ts";
+import { SourceText, valueOf } from "../../../base/data_formats/source.ts";
 
 /**
  * Parses the documents of a file; only YAML can have more than one. Unknown YAML tags are ignored. Dates, and
@@ -18,7 +18,7 @@ export async function parseData(
 ): Promise<readonly FieldValue[]> {
   const source = new SourceText(text);
   if (format !== "yaml") return [valueOf(await parseSource(source, format))];
-  const { parseYamlData } = await import("../../../data_formats/yaml.ts");
+  const { parseYamlData } = await import("../../../base/data_formats/yaml.ts");
   return parseYamlData(source).map(valueOf);
 }
 

@@ -5,7 +5,7 @@
 import type { FieldValue, Outcome } from "../../../model/check.ts";
 import { HIDDEN } from "../../../model/passwords.ts";
 import { CheckFileError, HostError, type Problem } from "../../../base/errors.ts";
-import type { Computation } from "../../../runtime/host.ts";
+import type { Computation } from "../../../base/platform/host.ts";
 import { findInDocuments, parseData } from "./data.ts";
 import { compileJsonPath } from "./json_path.ts";
 import { MATCHER } from "../../fields/kinds.ts";

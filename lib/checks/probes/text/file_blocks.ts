@@ -4,7 +4,7 @@
  */
 import { HostError } from "../../../base/errors.ts";
 import { CHUNK_BYTES } from "../../../model/artifact.ts";
-import type { Host, HostCall } from "../../../runtime/host.ts";
+import type { Host, HostCall } from "../../../base/platform/host.ts";
 
 /** Yields the blocks of a file, each valid until the next. Rejects with `HostError`. */
 export async function* readBlocks(

@@ -2,7 +2,7 @@
  * Reads files of any size in constant memory.
  * @module
  */
-import type { OpenFile } from "../../../runtime/host.ts";
+import type { OpenFile } from "../../../base/platform/host.ts";
 
 /** Bytes that are read at a time. */
 const READ_BYTES = 256 * 1024;

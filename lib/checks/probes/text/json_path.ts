@@ -15,8 +15,12 @@ import type { FieldValue } from "../../../model/check.ts";
 import { isPattern, matchesPattern } from "../../../model/node_patterns.ts";
 import { UsageError } from "../../../base/errors.ts";
 import { JSON_PATH_MAX_LENGTH } from "../../../base/limits.ts";
-import { isObject } from "../../../data_formats/json_values.ts";
-import { compareNumbers, isLongInteger, parseExactJson } from "../../../data_formats/numbers.ts";
+import { isObject } from "../../../base/data_formats/json_values.ts";
+import {
+  compareNumbers,
+  isLongInteger,
+  parseExactJson,
+} from "../../../base/data_formats/numbers.ts";
 
 /** Finds a value; `undefined` if there is none at the path. */
 export type JsonPath = (root: FieldValue) => FieldValue | undefined;

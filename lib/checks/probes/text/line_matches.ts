@@ -3,7 +3,7 @@
  * @module
  */
 import { expressionOf, searchSteps } from "../../../base/regular_expression.ts";
-import type { Computation } from "../../../runtime/host.ts";
+import type { Computation } from "../../../base/platform/host.ts";
 import type { ProbeContext } from "../../check_type.ts";
 
 /** For each expression, the positions of the lines that match it. */

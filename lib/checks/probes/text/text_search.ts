@@ -16,7 +16,7 @@ import {
   searchSteps,
 } from "../../../base/regular_expression.ts";
 import { encodeUtf8 } from "../../../base/utf8.ts";
-import type { Computation } from "../../../runtime/host.ts";
+import type { Computation } from "../../../base/platform/host.ts";
 import type { ProbeContext } from "../../check_type.ts";
 import { streamChunks } from "./file_chunks.ts";
 import type { SoughtLine } from "./line_patterns.ts";

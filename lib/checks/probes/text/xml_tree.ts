@@ -5,7 +5,7 @@
  */
 import { HostError } from "../../../base/errors.ts";
 import { XML_MAX_NODES } from "../../../base/limits.ts";
-import { parseXml, type XmlDocument, type XmlElement, XmlError } from "../../../std/xpath.ts";
+import { parseXml, type XmlDocument, type XmlElement, XmlError } from "../../../base/npm/xpath.ts";
 
 /** The values of `nodeType` in the DOM. */
 const ELEMENT = 1;

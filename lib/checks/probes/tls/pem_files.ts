@@ -5,7 +5,7 @@
 import { HostError, WireError } from "../../../base/errors.ts";
 import { PEM_FILE_MAX_BYTES } from "../../../base/limits.ts";
 import { quote } from "../../../base/quote.ts";
-import type { ServiceTls } from "../../../runtime/services.ts";
+import type { ServiceTls } from "../../../base/platform/services.ts";
 import {
   type Certificate,
   decodeCertificate,

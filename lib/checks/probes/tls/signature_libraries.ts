@@ -5,7 +5,7 @@
 import { Buffer } from "node:buffer";
 import { createHash, createPublicKey, verify } from "node:crypto";
 import { setImmediate } from "node:timers/promises";
-import { ed25519, ed448, p521 } from "../../../std/curves.ts";
+import { ed25519, ed448, p521 } from "../../../base/npm/curves.ts";
 import {
   mgf1,
   PKCS1_SHA256,
@@ -15,7 +15,7 @@ import {
   sha256,
   sha384,
   sha512,
-} from "../../../std/rsa.ts";
+} from "../../../base/npm/rsa.ts";
 
 /** The public key of a certificate. */
 export type PublicKey =

@@ -5,7 +5,7 @@
 import { concat } from "@std/bytes";
 import { ServiceError, WireError } from "../../../base/errors.ts";
 import { quote } from "../../../base/quote.ts";
-import type { ServiceStream } from "../../../runtime/services.ts";
+import type { ServiceStream } from "../../../base/platform/services.ts";
 import { DerReader, TAG } from "./der.ts";
 import { ServiceReader } from "../stream_reader.ts";
 

@@ -6,7 +6,7 @@
  */
 import { concat } from "@std/bytes";
 import { HostError, ServiceError, WireError } from "../../../base/errors.ts";
-import type { ServiceStream } from "../../../runtime/services.ts";
+import type { ServiceStream } from "../../../base/platform/services.ts";
 import { decodeCertificate } from "./certificate.ts";
 import type { Chain } from "./certificate_path.ts";
 import type { SignedData } from "./signatures.ts";

@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { TestCa } from "../../../../tests/support/samples/certificates.ts";
 import { serveConnections } from "../../../../tests/support/hosts/service_servers.ts";
-import { DenoServices } from "../../../deno/net/services.ts";
+import { DenoServices } from "../../../base/deno/net/services.ts";
 import { ServiceError } from "../../../base/errors.ts";
 import { decodePemCertificates } from "./certificate.ts";
 import { inspectTls } from "./tls_handshake.ts";

@@ -6,8 +6,8 @@
 import { createHash, createHmac } from "node:crypto";
 import { concat } from "@std/bytes";
 import { WireError } from "../../../base/errors.ts";
-import { gcm } from "../../../std/aes_gcm.ts";
-import { chacha20poly1305 } from "../../../std/chacha.ts";
+import { gcm } from "../../../base/npm/aes_gcm.ts";
+import { chacha20poly1305 } from "../../../base/npm/chacha.ts";
 import { type ServerHello, vector } from "./tls_messages.ts";
 
 /** The groups of the key exchange, by their number; `keyBytes` is the size of a public key. */

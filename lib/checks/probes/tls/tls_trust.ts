@@ -12,7 +12,7 @@
  * @module
  */
 import { HostError, ServiceError, WireError } from "../../../base/errors.ts";
-import type { Services } from "../../../runtime/services.ts";
+import type { Services } from "../../../base/platform/services.ts";
 import { type Certificate, decodePemBlock, pemBlocks } from "./certificate.ts";
 import { type Chain, findPath, hostNameProblem, type PathResult } from "./certificate_path.ts";
 import { isSignedBy } from "./signatures.ts";

@@ -2,11 +2,11 @@
  * Compares a JSON file with the values of a check and edits it, as one computation.
  * @module
  */
-import { isObject } from "../../../data_formats/json_values.ts";
-import { parseExactJson } from "../../../data_formats/numbers.ts";
+import { isObject } from "../../../base/data_formats/json_values.ts";
+import { parseExactJson } from "../../../base/data_formats/numbers.ts";
 import type { FieldValue } from "../../../model/check.ts";
-import type { Computation } from "../../../runtime/host.ts";
-import type { Node } from "../../../std/jsonc.ts";
+import type { Computation } from "../../../base/platform/host.ts";
+import type { Node } from "../../../base/npm/jsonc.ts";
 import { MATCHER } from "../../fields/kinds.ts";
 import { elementMatches } from "../../matching/matcher.ts";
 import { type DataCheck, describeValue, parseDocuments } from "../../probes/text/data_values.ts";
@@ -35,7 +35,7 @@ export const EDIT_JSON: Computation<DataCheck & { readonly isAscii: boolean }, E
   name: "edit_json",
   async prepare(check) {
     const [document] = await parseDocuments(check);
-    const { parseTree } = await import("../../../std/jsonc.ts");
+    const { parseTree } = await import("../../../base/npm/jsonc.ts");
     const stringify: Stringify = (value, unit) => {
       const json = JSON.stringify(value, undefined, unit);
       return check.isAscii ? json.replace(/[\x80-\uffff]/g, escapeCharacter) : json;

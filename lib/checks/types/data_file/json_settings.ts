@@ -3,7 +3,7 @@
  * @module
  */
 import { quote } from "../../../base/quote.ts";
-import { isObject } from "../../../data_formats/json_values.ts";
+import { isObject } from "../../../base/data_formats/json_values.ts";
 import type { FieldValue } from "../../../model/check.ts";
 import type { FieldProblem, FieldValues } from "../../check_type.ts";
 import { splitPlainPath } from "../../probes/text/json_path.ts";

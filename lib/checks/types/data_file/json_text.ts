@@ -4,7 +4,7 @@
  * @module
  */
 import type { FieldValue } from "../../../model/check.ts";
-import type { Node } from "../../../std/jsonc.ts";
+import type { Node } from "../../../base/npm/jsonc.ts";
 
 /** Writes a value as JSON. `unit` is one level of indentation; if it is empty, the result is one line. */
 export type Stringify = (value: FieldValue, unit: string) => string;

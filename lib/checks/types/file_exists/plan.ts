@@ -2,7 +2,7 @@
  * The repair of `file_exists`: directories, links, permissions and owners.
  * @module
  */
-import type { FileStatus } from "../../../runtime/host.ts";
+import type { FileStatus } from "../../../base/platform/host.ts";
 import type { FieldValues, ProbeContext } from "../../check_type.ts";
 import type { FieldProblem } from "../../fields/fields.ts";
 import { overlapsOwnFiles } from "../../repairs/own_files.ts";

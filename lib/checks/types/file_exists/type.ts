@@ -7,7 +7,7 @@ import { createHash } from "node:crypto";
 import type { FieldValue, Outcome } from "../../../model/check.ts";
 import { HostError, UsageError } from "../../../base/errors.ts";
 import { quote } from "../../../base/quote.ts";
-import type { FileStatus } from "../../../runtime/host.ts";
+import type { FileStatus } from "../../../base/platform/host.ts";
 import {
   type CheckType,
   defineCheckType,

@@ -6,7 +6,7 @@ import { UsageError } from "../../../base/errors.ts";
 import { quote } from "../../../base/quote.ts";
 import { expressionOf, tokensOf } from "../../../base/regular_expression.ts";
 import type { FieldValue } from "../../../model/check.ts";
-import { describe, isObject } from "../../../data_formats/json_values.ts";
+import { describe, isObject } from "../../../base/data_formats/json_values.ts";
 import { type Kind, listOf } from "../../fields/kinds.ts";
 import { everyLineProblem, lineProblem, lineWarning } from "../../probes/text/line_patterns.ts";
 

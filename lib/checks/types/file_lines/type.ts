@@ -31,7 +31,7 @@ import { edit } from "./edit.ts";
 import { listIndentedForms } from "./formats/indentation.ts";
 import { FORMAT_NAMES } from "./formats/registry.ts";
 import { type EditedText, type MatchedText, splitLines } from "./lines.ts";
-import { isObject } from "../../../data_formats/json_values.ts";
+import { isObject } from "../../../base/data_formats/json_values.ts";
 import { listExpressions, listWritten, RULES, warnOfRules } from "./rules.ts";
 import { NAMED_MAX } from "../../../base/limits.ts";
 

@@ -4,9 +4,9 @@
  */
 import { quote } from "../../../base/quote.ts";
 import type { FieldValue } from "../../../model/check.ts";
-import type { Group } from "../../../runtime/accounts.ts";
+import type { Group } from "../../../base/platform/accounts.ts";
 import type { FieldValues } from "../../check_type.ts";
-import { isObject } from "../../../data_formats/json_values.ts";
+import { isObject } from "../../../base/data_formats/json_values.ts";
 import {
   leaving,
   listAccountPrerequisites,

@@ -3,7 +3,7 @@
  * @module
  */
 import { encodeUtf8 } from "../../../base/utf8.ts";
-import { TOOL_ENVIRONMENT } from "../../../writer/tools.ts";
+import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import {
   type BootLine,
   bootOrder,

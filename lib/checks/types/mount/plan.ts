@@ -11,7 +11,7 @@
  */
 import { resolve } from "@std/path";
 import { type Mount, optionsInForce } from "../../../base/mount_table.ts";
-import { TOOL_ENVIRONMENT } from "../../../writer/tools.ts";
+import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import type { FieldValues } from "../../check_type.ts";
 import { resolveDestination } from "../../repairs/places.ts";
 import { type Operation, RepairRefusal, type RepairType } from "../../repairs/repair.ts";

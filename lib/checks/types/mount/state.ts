@@ -5,8 +5,8 @@
 import { basename, dirname, join, resolve } from "@std/path";
 import { type Mount, mountHolding, parseMounts } from "../../../base/mount_table.ts";
 import { quote } from "../../../base/quote.ts";
-import type { FileStatus } from "../../../runtime/host.ts";
-import { TOOL_ENVIRONMENT } from "../../../writer/tools.ts";
+import type { FileStatus } from "../../../base/platform/host.ts";
+import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import type { FieldValues, ProbeContext, ProbeOutcome } from "../../check_type.ts";
 import { PATH } from "../../fields/kinds.ts";
 import { outcomeOf } from "../../matching/observed.ts";

@@ -3,7 +3,7 @@
  * @module
  */
 import { unescaped } from "../../../base/mount_table.ts";
-import { TOOL_ENVIRONMENT } from "../../../writer/tools.ts";
+import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import type { FieldValues, ProbeContext, ProbeOutcome } from "../../check_type.ts";
 import { outcomeOf } from "../../matching/observed.ts";
 import { kernelText } from "../../probes/kernel_text.ts";

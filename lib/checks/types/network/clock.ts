@@ -4,10 +4,10 @@
  * @module
  */
 import { formatAddress, type HostPort } from "../../../base/address.ts";
-import { type ClockOffset, clockOffset } from "../../../runtime/clock_offset.ts";
+import { type ClockOffset, clockOffset } from "../../../base/platform/clock_offset.ts";
 import { formatDuration } from "../../../base/duration.ts";
 import { HostError, ServiceError } from "../../../base/errors.ts";
-import type { ServiceCall, Services } from "../../../runtime/services.ts";
+import type { ServiceCall, Services } from "../../../base/platform/services.ts";
 import { type CheckType, defineCheckType, optional, withDefault } from "../../check_type.ts";
 import { quantity } from "../../fields/kinds.ts";
 import { judge, measured } from "../../matching/observed.ts";

@@ -3,7 +3,7 @@ import { FakeHost, FakeServices } from "../../../../tests/support/fakes/fake_hos
 import { serveNames, type Zone } from "../../../../tests/support/hosts/name_server.ts";
 import { probeHere, problemOf } from "../../../../tests/support/hosts/service_servers.ts";
 import type { HostPort } from "../../../base/address.ts";
-import { DenoServices } from "../../../deno/net/services.ts";
+import { DenoServices } from "../../../base/deno/net/services.ts";
 import { HostError } from "../../../base/errors.ts";
 import type { FieldValues } from "../../check_type.ts";
 import { DNS } from "./dns.ts";

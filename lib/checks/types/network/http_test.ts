@@ -13,9 +13,9 @@ import {
 import { inTemporaryFolder } from "../../../../tests/support/temporary_folder.ts";
 import type { Outcome } from "../../../model/check.ts";
 import type { HostPort } from "../../../base/address.ts";
-import { sendAll } from "../../../deno/net/service_socket.ts";
+import { sendAll } from "../../../base/deno/net/service_socket.ts";
 import { HostError } from "../../../base/errors.ts";
-import type { ServiceOptions } from "../../../runtime/services.ts";
+import type { ServiceOptions } from "../../../base/platform/services.ts";
 import type { FieldValues } from "../../check_type.ts";
 import { HTTP } from "./http.ts";
 

@@ -2,7 +2,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { FakeHost } from "../../../../tests/support/fakes/fake_host.ts";
 import { problemOf } from "../../../../tests/support/hosts/service_servers.ts";
 import { HostError } from "../../../base/errors.ts";
-import type { ShellOptions, ShellResult } from "../../../runtime/host.ts";
+import type { ShellOptions, ShellResult } from "../../../base/platform/host.ts";
 import type { FieldValues } from "../../check_type.ts";
 import { PING } from "./ping.ts";
 

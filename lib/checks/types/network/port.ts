@@ -5,7 +5,7 @@
 import { formatAddress, splitHostPort } from "../../../base/address.ts";
 import type { Outcome } from "../../../model/check.ts";
 import { ServiceError } from "../../../base/errors.ts";
-import type { ServiceStream } from "../../../runtime/services.ts";
+import type { ServiceStream } from "../../../base/platform/services.ts";
 import {
   type CheckType,
   defineCheckType,

@@ -4,7 +4,7 @@
  */
 import { formatDuration } from "../../../base/duration.ts";
 import { RESTART_TIMEOUT_MS } from "../../../base/limits.ts";
-import { TOOL_ENVIRONMENT } from "../../../writer/tools.ts";
+import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import { type findStaleServices, nameUnit, SYSTEMD_UNIT } from "../../probes/stale_code.ts";
 import type { Operation, RepairType } from "../../repairs/repair.ts";
 

@@ -4,7 +4,7 @@
  */
 import { HostError } from "../../../base/errors.ts";
 import { isFollower } from "../../../model/change_groups.ts";
-import { TOOL_ENVIRONMENT } from "../../../writer/tools.ts";
+import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import type { FieldValues } from "../../check_type.ts";
 import {
   type findService,

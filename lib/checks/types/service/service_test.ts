@@ -2,7 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { FakeHost } from "../../../../tests/support/fakes/fake_host.ts";
 import { MemoryRecords } from "../../../../tests/support/fakes/memory_records.ts";
-import { CheckMemories } from "../../../run/check_memories.ts";
+import { CheckMemories } from "../../runner/check_memories.ts";
 import { checkType } from "../../registry.ts";
 
 const NOW_MS = Date.UTC(2026, 0, 10);

@@ -8,10 +8,10 @@ import { ipToBytes, isIp } from "../../../base/address.ts";
 import { HostError, UsageError } from "../../../base/errors.ts";
 import { decodeLatin1 } from "../../../base/latin1.ts";
 import { quote } from "../../../base/quote.ts";
-import type { User } from "../../../runtime/accounts.ts";
-import type { FileStatus } from "../../../runtime/host.ts";
+import type { User } from "../../../base/platform/accounts.ts";
+import type { FileStatus } from "../../../base/platform/host.ts";
 import type { ProbeContext } from "../../check_type.ts";
-import { describe } from "../../../data_formats/json_values.ts";
+import { describe } from "../../../base/data_formats/json_values.ts";
 import type { Kind } from "../../fields/kinds.ts";
 import { smallFile } from "../../probes/small_file.ts";
 

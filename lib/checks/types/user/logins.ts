@@ -3,7 +3,7 @@
  * @module
  */
 import { HostError, UsageError } from "../../../base/errors.ts";
-import { TOOL_ENVIRONMENT } from "../../../writer/tools.ts";
+import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import type { ProbeContext } from "../../check_type.ts";
 import type { Kind } from "../../fields/kinds.ts";
 import { smallFile } from "../../probes/small_file.ts";

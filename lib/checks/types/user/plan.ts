@@ -11,8 +11,8 @@
  */
 import { HostError } from "../../../base/errors.ts";
 import { quote } from "../../../base/quote.ts";
-import { parseUsers, type User } from "../../../runtime/accounts.ts";
-import { TOOL_ENVIRONMENT } from "../../../writer/tools.ts";
+import { parseUsers, type User } from "../../../base/platform/accounts.ts";
+import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import type { FieldProblem, FieldValues, ProbeContext } from "../../check_type.ts";
 import { withShortReason } from "../../outcomes.ts";
 import { compareKeys, type KeyDifference, SSH_KEYS } from "./authorized_keys.ts";

@@ -3,8 +3,8 @@
  * @module
  */
 import { listSome } from "../../../base/lists.ts";
-import type { User } from "../../../runtime/accounts.ts";
-import { TOOL_ENVIRONMENT } from "../../../writer/tools.ts";
+import type { User } from "../../../base/platform/accounts.ts";
+import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import { type Login, NO_PASSWORD, type WantedLogin } from "./logins.ts";
 import { type OwnIds, removal, requireOther } from "../../repairs/accounts.ts";
 import { type Operation, RepairRefusal } from "../../repairs/repair.ts";

@@ -6,7 +6,7 @@
 import { UsageError } from "../../../base/errors.ts";
 import { quote } from "../../../base/quote.ts";
 import type { NamedThing } from "../../../checks/present_state.ts";
-import type { Suggestion, WrittenCheck } from "../../../language/files/extend.ts";
+import type { Suggestion, WrittenCheck } from "../../../checks/language/files/extend.ts";
 import type { ContextOf } from "../context.ts";
 import type { Adoption } from "./adoption.ts";
 import { adoptFiles } from "./files.ts";

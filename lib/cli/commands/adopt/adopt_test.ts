@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { extendedText, listWrittenChecks } from "../../../language/files/extend.ts";
-import { readCheckSources } from "../../../language/parse.ts";
-import { parseSource } from "../../../data_formats/formats.ts";
-import { SourceText } from "../../../data_formats/source.ts";
+import { extendedText, listWrittenChecks } from "../../../checks/language/files/extend.ts";
+import { readCheckSources } from "../../../checks/language/parse.ts";
+import { parseSource } from "../../../base/data_formats/formats.ts";
+import { SourceText } from "../../../base/data_formats/source.ts";
 import { findChangeGroups } from "../../../model/change_groups.ts";
 import { suggestSafety } from "./adopt.ts";
 

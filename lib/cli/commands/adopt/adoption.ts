@@ -2,7 +2,7 @@
  * The result of `add -repair`, before anything is written.
  * @module
  */
-import type { WrittenCheck } from "../../../language/files/extend.ts";
+import type { WrittenCheck } from "../../../checks/language/files/extend.ts";
 
 /** A local file that belongs to a check. */
 export interface SavedCopy {

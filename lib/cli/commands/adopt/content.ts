@@ -13,7 +13,7 @@ import { BINARY_SECRET_MAX_BYTES, SECRET_MAX_BYTES } from "../../../base/secret_
 import { encodeUtf8, utf8Length } from "../../../base/utf8.ts";
 import type { FieldValues } from "../../../checks/check_type.ts";
 import { isPrivateMode } from "../../../model/confidential_files.ts";
-import type { Spool } from "../../../runtime/downloads.ts";
+import type { Spool } from "../../../base/platform/downloads.ts";
 import type { SavedCopy } from "./adoption.ts";
 import { type AskedMember, fetchParts } from "./member.ts";
 import type { NewSecrets } from "./new_secrets.ts";

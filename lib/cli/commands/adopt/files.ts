@@ -6,7 +6,7 @@ import { dirname } from "@std/path";
 import { UsageError } from "../../../base/errors.ts";
 import { isWithin } from "../../../base/paths.ts";
 import { quote } from "../../../base/quote.ts";
-import type { WrittenCheck } from "../../../language/files/extend.ts";
+import type { WrittenCheck } from "../../../checks/language/files/extend.ts";
 import type { SettingsFor } from "../../client_flags.ts";
 import type { Adoption, SavedCopy } from "./adoption.ts";
 import { adoptContent, type AdoptedContent } from "./content.ts";

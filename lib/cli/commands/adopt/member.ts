@@ -3,7 +3,7 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { roleRefusal } from "../../../access/caller.ts";
+import { roleRefusal } from "../../../operations/security/tokens/caller.ts";
 import { HostError, UsageError } from "../../../base/errors.ts";
 import { isTooOld } from "../../../base/features.ts";
 import type { FieldValues } from "../../../checks/check_type.ts";
@@ -11,13 +11,13 @@ import { makeDescribingCheck, type NamedThing } from "../../../checks/present_st
 import type { PathDetails } from "../../../checks/types/file_exists/details.ts";
 import { ARTIFACT_DEFAULT_MAX_BYTES } from "../../../model/artifact.ts";
 import type { FetchEnd } from "../../../model/fetch.ts";
-import { BATCH_LABEL } from "../../../status/node_results.ts";
-import type { MemberInfo } from "../../../status/read_model.ts";
+import { BATCH_LABEL } from "../../../model/views/node_results.ts";
+import type { MemberInfo } from "../../../model/views/read_model.ts";
 import { readIdentity } from "../../clusters/identity.ts";
 import { type Signer, signerOf } from "../../signed_submission.ts";
 import type { ContextOf } from "../context.ts";
 import { apiOf, follow, Forbidden } from "../daemon_replies.ts";
-import { dryRunOn } from "../deploy/ask_members.ts";
+import { dryRunOn } from "../../deploy/ask_members.ts";
 import { deriveContext } from "../derived_context.ts";
 import { fetchRequest } from "../fetch.ts";
 import { selectMembers } from "../secrets/secret_plan.ts";

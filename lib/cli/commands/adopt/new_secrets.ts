@@ -5,10 +5,10 @@
 import { basename, dirname, join } from "@std/path";
 import { quoteWord } from "../../../base/quote.ts";
 import { encodeUtf8 } from "../../../base/utf8.ts";
-import type { WrittenCheck } from "../../../language/files/extend.ts";
+import type { WrittenCheck } from "../../../checks/language/files/extend.ts";
 import type { Target } from "../../../model/target.ts";
-import { isTargeted } from "../../../status/member_selection.ts";
-import { formatTargetFlags } from "../../../status/secret_model.ts";
+import { isTargeted } from "../../../model/views/member_selection.ts";
+import { formatTargetFlags } from "../../../model/views/secret_model.ts";
 import { hintedCommand } from "../../hints.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { askSecrets } from "../secrets/secret_requests.ts";

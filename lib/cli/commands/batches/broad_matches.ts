@@ -4,8 +4,8 @@
  */
 import { quote } from "../../../base/quote.ts";
 import { carriedCodes } from "../../../model/outcome_code.ts";
-import { foldNames } from "../../../status/name_list.ts";
-import type { NodeResults } from "../../../status/node_results.ts";
+import { foldNames } from "../../../model/views/name_list.ts";
+import type { NodeResults } from "../../../model/views/node_results.ts";
 import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
 

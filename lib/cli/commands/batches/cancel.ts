@@ -4,11 +4,11 @@
  */
 import { EXIT_STATUS } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
-import { cancelRecord } from "../../../status/records/json_records.ts";
-import type { BatchEnd } from "../../../status/read_model.ts";
+import { cancelRecord } from "../../../model/views/records/json_records.ts";
+import type { BatchEnd } from "../../../model/views/read_model.ts";
 import { type Output, printOutput } from "../../output.ts";
-import { proseText } from "../../../status/text/wrap.ts";
-import { memberNoun } from "../../../status/text/counts.ts";
+import { proseText } from "../../../model/views/text/wrap.ts";
+import { memberNoun } from "../../../model/views/text/counts.ts";
 import type { ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { batchIdOf, seeLater } from "./find_batch.ts";

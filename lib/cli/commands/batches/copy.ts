@@ -29,8 +29,8 @@ import {
   ARTIFACT_MAX_BYTES,
   timeToCompare,
 } from "../../../model/artifact.ts";
-import type { SourceListing } from "../../../artifacts/source_listing.ts";
-import { NEW_FILE_MODE } from "../../../writer/operations.ts";
+import type { SourceListing } from "../../../operations/artifacts/source_listing.ts";
+import { NEW_FILE_MODE } from "../../../checks/writer/operations.ts";
 import { join } from "@std/path";
 import { PATH } from "../../../checks/fields/kinds.ts";
 

@@ -6,9 +6,9 @@ import { CheckFileError, type Problem, UsageError } from "../../../base/errors.t
 import { CHECK_FILE_MAX_BYTES } from "../../../base/limits.ts";
 import { shownPath } from "../../../base/paths.ts";
 import { packTemplate } from "../../../checks/templates/packed.ts";
-import { readTemplate } from "../../../language/templates/read.ts";
-import { formatProblem } from "../../../language/parse.ts";
-import { loadVariables } from "../../../language/variables/load.ts";
+import { readTemplate } from "../../../checks/language/templates/read.ts";
+import { formatProblem } from "../../../checks/language/parse.ts";
+import { loadVariables } from "../../../checks/language/variables/load.ts";
 import type { FieldValue } from "../../../model/check.ts";
 import { printWarning } from "../check_file.ts";
 import type { ContextOf } from "../context.ts";

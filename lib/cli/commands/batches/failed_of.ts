@@ -2,21 +2,21 @@
  * `-failed-of`: the members that failed in an earlier batch become the target of a new one.
  * @module
  */
-import { addReply } from "../../../api/batch_replies.ts";
+import { addReply } from "../../../daemon/api/batch_replies.ts";
 import { allPassed, isAtMostWarning } from "../../../model/check.ts";
 import type { BatchId } from "../../../model/id.ts";
 import { limitedPatterns } from "../../../model/node_patterns.ts";
 import type { Target } from "../../../model/target.ts";
-import type { BatchState } from "../../../status/read_model.ts";
+import type { BatchState } from "../../../model/views/read_model.ts";
 import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
-import { ReportBuilder } from "../../../status/batch_report.ts";
-import { foldNames } from "../../../status/name_list.ts";
-import type { NodeResults } from "../../../status/node_results.ts";
+import { ReportBuilder } from "../../../model/views/batch_report.ts";
+import { foldNames } from "../../../model/views/name_list.ts";
+import type { NodeResults } from "../../../model/views/node_results.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf, repliesTo } from "../daemon_replies.ts";
 import { findResults, resumeCommand } from "./find_batch.ts";
-import { isTargeted } from "../../../status/member_selection.ts";
+import { isTargeted } from "../../../model/views/member_selection.ts";
 
 /** How a member did in a batch, in the words of the messages. */
 type MemberState =

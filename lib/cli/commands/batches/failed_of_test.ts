@@ -3,8 +3,8 @@ import { answered, CommandBench } from "../../../../tests/support/fakes/command_
 import { settle } from "../../../../tests/support/fakes/virtual_time.ts";
 import { decodeBody } from "../../../model/body.ts";
 import type { Outcome } from "../../../model/check.ts";
-import type { Reply } from "../../../api/protocol.ts";
-import type { BatchState, MemberInfo, NodeProgress } from "../../../status/read_model.ts";
+import type { Reply } from "../../../daemon/api/protocol.ts";
+import type { BatchState, MemberInfo, NodeProgress } from "../../../model/views/read_model.ts";
 import { UnreachableError, UsageError } from "../../../base/errors.ts";
 
 const ID = "01JA0000000000000000000000";

@@ -4,7 +4,7 @@
  * @module
  */
 import { type BatchId, ID_CHARACTERS, isBatchId, issueTimeOf } from "../../../model/id.ts";
-import type { BatchInfo } from "../../../status/read_model.ts";
+import type { BatchInfo } from "../../../model/views/read_model.ts";
 import { UsageError } from "../../../base/errors.ts";
 import { hintedCommand } from "../../hints.ts";
 import type { CommandContext } from "../context.ts";

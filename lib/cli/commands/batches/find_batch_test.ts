@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { answered, CommandBench } from "../../../../tests/support/fakes/command_bench.ts";
 import type { CheckResult } from "../../../model/check.ts";
-import type { Reply } from "../../../api/protocol.ts";
+import type { Reply } from "../../../daemon/api/protocol.ts";
 import { UsageError } from "../../../base/errors.ts";
 
 /** Ids of batches that the daemon lists; `UNLISTED` is not in its list. */

@@ -10,13 +10,13 @@ import { formatDuration } from "../../../base/duration.ts";
 import { EXIT_STATUS, GossipcheckError } from "../../../base/errors.ts";
 import { CHECK_TIMEOUT_MS } from "../../../base/limits.ts";
 import { printable } from "../../../base/printable.ts";
-import type { BatchState } from "../../../status/read_model.ts";
+import type { BatchState } from "../../../model/views/read_model.ts";
 import { printOutput } from "../../output.ts";
 import type { CommandContext, ContextOf, ContextWith } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { batchIdOf, cancelCommand, resumeCommand } from "./find_batch.ts";
-import { isTargeted } from "../../../status/member_selection.ts";
-import { proseText } from "../../../status/text/wrap.ts";
+import { isTargeted } from "../../../model/views/member_selection.ts";
+import { proseText } from "../../../model/views/text/wrap.ts";
 
 /** Pauses the roll-out whose id begins with the argument. Returns the exit code. */
 export async function pause(context: ContextOf<"pause">): Promise<number> {

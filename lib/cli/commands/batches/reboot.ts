@@ -3,11 +3,11 @@
  * the next boot (`lib/checks/types/reboot.ts`).
  * @module
  */
-import type { Reply } from "../../../api/protocol.ts";
+import type { Reply } from "../../../daemon/api/protocol.ts";
 import { UnreachableError, UsageError } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
 import type { Check } from "../../../model/check.ts";
-import { pause } from "../../../runtime/on_abort.ts";
+import { pause } from "../../../base/platform/on_abort.ts";
 import { BOOT_TIMEOUT_MS } from "../../definitions/batches.ts";
 import type { CommandContext, ContextOf, ContextWith, Requester } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";

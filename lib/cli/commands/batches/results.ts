@@ -3,12 +3,12 @@
  * @module
  */
 import { EXIT_STATUS } from "../../../base/errors.ts";
-import { batchRecord } from "../../../status/records/json_records.ts";
-import type { BatchInfo } from "../../../status/read_model.ts";
-import { batchesText } from "../../../status/text/batches.ts";
+import { batchRecord } from "../../../model/views/records/json_records.ts";
+import type { BatchInfo } from "../../../model/views/read_model.ts";
+import { batchesText } from "../../../model/views/text/batches.ts";
 import { type Output, printOutput } from "../../output.ts";
 import { warn } from "../../safety_checks.ts";
-import { sinceTimeMs } from "../../../status/since.ts";
+import { sinceTimeMs } from "../../../model/views/since.ts";
 import type { ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { listFailed } from "./failed_of.ts";
@@ -17,7 +17,7 @@ import { requireKnownNames } from "../members/list_members.ts";
 import { showBatch, untilRolloutEnds } from "./show_batch.ts";
 import { printable } from "../../../base/printable.ts";
 import { sendAhead } from "../send_ahead.ts";
-import { isPlanStep } from "../../../status/records/plan_steps.ts";
+import { isPlanStep } from "../../../model/views/records/plan_steps.ts";
 
 /** Lists batches, or shows the one whose id begins with the argument. Returns the exit code. */
 export async function results(context: ContextOf<"results">): Promise<number> {

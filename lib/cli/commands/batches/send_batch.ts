@@ -13,7 +13,7 @@ import { basename } from "@std/path";
 import { type BatchBody, encodeBody } from "../../../model/body.ts";
 import type { Check } from "../../../model/check.ts";
 import type { Target } from "../../../model/target.ts";
-import type { RequestSource } from "../../../api/client.ts";
+import type { RequestSource } from "../../../daemon/api/client.ts";
 import { EXIT_STATUS } from "../../../base/errors.ts";
 import {
   ACTIONS_EXPIRE_DEFAULT_MS,
@@ -23,17 +23,17 @@ import {
 } from "../../../base/limits.ts";
 import { printable } from "../../../base/printable.ts";
 import { utf8Length } from "../../../base/utf8.ts";
-import { owedNodes } from "../../../status/batch_report.ts";
-import { missingRecords, sentRecord } from "../../../status/records/json_records.ts";
-import { type NodeResults, nodeResults } from "../../../status/node_results.ts";
-import type { BatchState } from "../../../status/read_model.ts";
+import { owedNodes } from "../../../model/views/batch_report.ts";
+import { missingRecords, sentRecord } from "../../../model/views/records/json_records.ts";
+import { type NodeResults, nodeResults } from "../../../model/views/node_results.ts";
+import type { BatchState } from "../../../model/views/read_model.ts";
 import {
   leftLines,
   missingLines,
   owedLines,
   unjoinedLines,
-} from "../../../status/text/batch_status.ts";
-import { lacksNodes } from "../../../status/verdict.ts";
+} from "../../../model/views/text/batch_status.ts";
+import { lacksNodes } from "../../../model/views/verdict.ts";
 import { type Output, printOutput } from "../../output.ts";
 import {
   batchRequest,

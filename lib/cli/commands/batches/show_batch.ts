@@ -2,17 +2,17 @@
  * Follows a batch at the daemon: streams its results, draws the progress line, prints its report.
  * @module
  */
-import { addReply, requireParts } from "../../../api/batch_replies.ts";
-import type { RequestSource } from "../../../api/client.ts";
+import { addReply, requireParts } from "../../../daemon/api/batch_replies.ts";
+import type { RequestSource } from "../../../daemon/api/client.ts";
 import type { Check } from "../../../model/check.ts";
 import { UnreachableError } from "../../../base/errors.ts";
 import { STAGE_DELAY_MAX_MS } from "../../../base/limits.ts";
 import { printable } from "../../../base/printable.ts";
-import { type BatchReport, mayChange, ReportBuilder } from "../../../status/batch_report.ts";
-import { foldNames } from "../../../status/name_list.ts";
-import type { NodeProgress } from "../../../status/read_model.ts";
-import { describePhase } from "../../../status/text/phases.ts";
-import { batchLine } from "../../../status/text/summary.ts";
+import { type BatchReport, mayChange, ReportBuilder } from "../../../model/views/batch_report.ts";
+import { foldNames } from "../../../model/views/name_list.ts";
+import type { NodeProgress } from "../../../model/views/read_model.ts";
+import { describePhase } from "../../../model/views/text/phases.ts";
+import { batchLine } from "../../../model/views/text/summary.ts";
 import { runLimitMs } from "../../patience.ts";
 import { printReport, printResults } from "../../output.ts";
 import { ProgressLine } from "../../progress_line.ts";
@@ -25,9 +25,9 @@ import { pauseAfterInterrupt } from "./pause.ts";
 import { warnOfSkippedChecks } from "./skipped_checks.ts";
 import { skipsValidate } from "./unvalidated.ts";
 import { Interrupted } from "../interrupted.ts";
-import type { LinesReply } from "../../../api/followed_lines.ts";
-import { linesOf } from "../../../status/text/action_output.ts";
-import { plural } from "../../../status/text/counts.ts";
+import type { LinesReply } from "../../../daemon/api/followed_lines.ts";
+import { linesOf } from "../../../model/views/text/action_output.ts";
+import { plural } from "../../../model/views/text/counts.ts";
 import { listArtifacts } from "../../../model/artifact.ts";
 
 /**

@@ -6,7 +6,7 @@ import { listSome } from "../../../base/lists.ts";
 import { quote } from "../../../base/quote.ts";
 import { findWaiting } from "../../../model/change_groups.ts";
 import type { Check } from "../../../model/check.ts";
-import type { NodeResults } from "../../../status/node_results.ts";
+import type { NodeResults } from "../../../model/views/node_results.ts";
 
 const NAMED_CHECKS_MAX = 5;
 

@@ -5,8 +5,8 @@
  */
 import { findChangeGroups } from "../../../model/change_groups.ts";
 import type { Check } from "../../../model/check.ts";
-import type { BatchReport } from "../../../status/batch_report.ts";
-import { findEffect, toEffectSource } from "../../../status/changes.ts";
+import type { BatchReport } from "../../../model/views/batch_report.ts";
+import { findEffect, toEffectSource } from "../../../model/views/changes.ts";
 
 /**
  * Whether the dry run plans a change that `validate` would check, either in the check itself or in its

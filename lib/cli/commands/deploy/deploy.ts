@@ -4,38 +4,46 @@
  * the user must also confirm the plan.
  * @module
  */
-import { roleRefusal } from "../../../access/caller.ts";
+import { roleRefusal } from "../../../operations/security/tokens/caller.ts";
 import { EXIT_STATUS, UnreachableError, UsageError } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
-import type { DeployedScheduleRecord, DeployRecord } from "../../../status/records/plan_records.ts";
+import type {
+  DeployedScheduleRecord,
+  DeployRecord,
+} from "../../../model/views/records/plan_records.ts";
 import { printOutput } from "../../output.ts";
 import { invalidChecks } from "../check_file.ts";
 import type { CommandContext, ContextOf, ContextWith } from "../context.ts";
 import { Forbidden } from "../daemon_replies.ts";
 import { Interrupted } from "../interrupted.ts";
 import { type PlannedChange, planNothing } from "../planned_change.ts";
-import { endText } from "./deploy_output.ts";
+import { endText } from "../../deploy/deploy_output.ts";
 import {
   compareAgain,
   compareFile,
   type FileComparison,
   previewFile,
   requireStages,
-} from "./file_comparison.ts";
-import { planRecord } from "./plan_output.ts";
-import { pause } from "../../../runtime/on_abort.ts";
-import { checkIgnored } from "./new_record.ts";
-import { awaitOtherClients, endUnfinished } from "./other_deployments.ts";
-import { hasNewDefinition } from "./planned_versions.ts";
-import { EndedElsewhere, Overtaken, readOpenDeployments, writeDeployment } from "./session.ts";
-import { summarizeCommit } from "../../../deployments/commit_end.ts";
-import { DeploymentCollision, DeployTransaction } from "./transaction.ts";
-import { agreeOnPlan } from "./approval.ts";
+} from "../../deploy/file_comparison.ts";
+import { planRecord } from "../../deploy/plan_output.ts";
+import { pause } from "../../../base/platform/on_abort.ts";
+import { checkIgnored } from "../../deploy/new_record.ts";
+import { awaitOtherClients, endUnfinished } from "../../deploy/other_deployments.ts";
+import { hasNewDefinition } from "../../deploy/planned_versions.ts";
+import {
+  EndedElsewhere,
+  Overtaken,
+  readOpenDeployments,
+  writeDeployment,
+} from "../../deploy/session.ts";
+import { summarizeCommit } from "../../../operations/deployments/commit_end.ts";
+import { DeploymentCollision, DeployTransaction } from "../../deploy/transaction.ts";
+import { agreeOnPlan } from "../../deploy/approval.ts";
 import { recordOrigins } from "../schedules/origins.ts";
-import { explainSlowRequests } from "./slow_requests.ts";
-import { judgeRollback } from "../../../deployments/outcome.ts";
-import { isStopped, shortenId } from "../../../deployments/record.ts";
-import { completeRollbacks } from "./rollback_repeat.ts";
+import { explainSlowRequests } from "../../deploy/slow_requests.ts";
+import { judgeRollback } from "../../../operations/deployments/outcome.ts";
+import { isStopped, shortenId } from "../../../operations/deployments/record.ts";
+import { completeRollbacks } from "../../deploy/rollback_repeat.ts";
 
 /** Two clients that have begun at once try again within this time. */
 const COLLISION_MS = 5_000;

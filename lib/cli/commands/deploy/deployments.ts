@@ -7,9 +7,9 @@ import { printable } from "../../../base/printable.ts";
 import type {
   DeploymentRecord,
   DeploymentScheduleRecord,
-} from "../../../status/records/deployment_records.ts";
-import { paint, type Style, table, type TextOptions } from "../../../status/text/table.ts";
-import { timeText } from "../../../status/text/times.ts";
+} from "../../../model/views/records/deployment_records.ts";
+import { paint, type Style, table, type TextOptions } from "../../../model/views/text/table.ts";
+import { timeText } from "../../../model/views/text/times.ts";
 import { printOutput } from "../../output.ts";
 import type { ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
@@ -18,7 +18,7 @@ import {
   labelDeployment,
   listAftermath,
   nameNotedMembers,
-} from "../../../status/deployment_story.ts";
+} from "../../../model/views/deployment_story.ts";
 
 const COLUMNS = [{ head: "ID", fixed: true }, { head: "TIME", fixed: true }, "BY", "SOURCE", {
   head: "OUTCOME",

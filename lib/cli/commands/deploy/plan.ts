@@ -3,8 +3,8 @@
  * @module
  */
 import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
-import { describeNames } from "../../../status/name_list.ts";
-import type { PlanRecord } from "../../../status/records/plan_records.ts";
+import { describeNames } from "../../../model/views/name_list.ts";
+import type { PlanRecord } from "../../../model/views/records/plan_records.ts";
 import { printOutput } from "../../output.ts";
 import { invalidChecks } from "../check_file.ts";
 import type { CommandContext, ContextOf, ContextWith } from "../context.ts";
@@ -16,14 +16,14 @@ import {
   previewFile,
   requireStages,
   warnOfMistakes,
-} from "./file_comparison.ts";
-import { describeOldMembers } from "./deploy_output.ts";
-import { planRecord, planText } from "./plan_output.ts";
+} from "../../deploy/file_comparison.ts";
+import { describeOldMembers } from "../../deploy/deploy_output.ts";
+import { planRecord, planText } from "../../deploy/plan_output.ts";
 import { warn } from "../../safety_checks.ts";
-import { findRefusal } from "./refusals.ts";
-import type { SchedulePreview } from "./preview.ts";
+import { findRefusal } from "../../deploy/refusals.ts";
+import type { SchedulePreview } from "../../deploy/preview.ts";
 import { printable } from "../../../base/printable.ts";
-import { shortenId } from "../../../deployments/record.ts";
+import { shortenId } from "../../../operations/deployments/record.ts";
 import { apiOf } from "../daemon_replies.ts";
 
 /** Plans the command `plan`. Its `send` only runs dry runs, and changes nothing. */

@@ -3,8 +3,8 @@
  * @module
  */
 import { truncateUtf8 } from "../../../base/utf8.ts";
-import { findById } from "../../../deployments/lineage.ts";
-import { type Deployment, shortenId } from "../../../deployments/record.ts";
+import { findById } from "../../../operations/deployments/lineage.ts";
+import { type Deployment, shortenId } from "../../../operations/deployments/record.ts";
 import {
   chooseDeployment,
   chooseForCluster,
@@ -13,8 +13,8 @@ import {
   refuse,
   type RollbackChoice,
   type RunningVersions,
-} from "../../../deployments/rollback_choice.ts";
-import { unknownSchedule } from "../../../fleet/selection.ts";
+} from "../../../operations/deployments/rollback_choice.ts";
+import { unknownSchedule } from "../../../monitoring/collectors/selection.ts";
 import { sharedPathWarnings } from "../../managed_files.ts";
 import { warn } from "../../safety_checks.ts";
 import type { ContextOf } from "../context.ts";
@@ -27,16 +27,16 @@ import {
   type Stored,
 } from "../schedules/schedule_plan.ts";
 import { planCompared } from "./deploy.ts";
-import { printProgress } from "./deploy_output.ts";
-import { compareInput } from "./file_comparison.ts";
-import { awaitOtherClients, findRunning } from "./other_deployments.ts";
+import { printProgress } from "../../deploy/deploy_output.ts";
+import { compareInput } from "../../deploy/file_comparison.ts";
+import { awaitOtherClients, findRunning } from "../../deploy/other_deployments.ts";
 import { planPreview } from "./plan.ts";
-import { restoreSchedule } from "./restored_schedule.ts";
-import { readState } from "./role_file.ts";
-import { readOpenDeployments } from "./session.ts";
-import { explainSlowRequests } from "./slow_requests.ts";
-import { findKey } from "./stored_versions.ts";
-import { orderGoals } from "../../../deployments/rollback_order.ts";
+import { restoreSchedule } from "../../deploy/restored_schedule.ts";
+import { readState } from "../../deploy/role_file.ts";
+import { readOpenDeployments } from "../../deploy/session.ts";
+import { explainSlowRequests } from "../../deploy/slow_requests.ts";
+import { findKey } from "../../deploy/stored_versions.ts";
+import { orderGoals } from "../../../operations/deployments/rollback_order.ts";
 
 const SOURCE_BYTES = 200;
 

@@ -2,17 +2,21 @@
  * The command `forget`: removes failed and left members on all nodes.
  * @module
  */
-import type { MemberReceipt } from "../../../api/message_parts.ts";
+import type { MemberReceipt } from "../../../daemon/api/message_parts.ts";
 import { UsageError } from "../../../base/errors.ts";
 import { encodeMessage } from "../../../base/msgpack_codec.ts";
 import { nearWord } from "../../../base/near_word.ts";
 import { printable } from "../../../base/printable.ts";
-import { explainNotForgettable, FORGET_RECORD, FORGOTTEN } from "../../../members/forgotten.ts";
+import {
+  explainNotForgettable,
+  FORGET_RECORD,
+  FORGOTTEN,
+} from "../../../gossip/identity/forgotten.ts";
 import { isPattern, matchesPattern, parseNodePatterns } from "../../../model/node_patterns.ts";
-import { compareNames, sortNames } from "../../../status/name_list.ts";
-import type { MemberInfo } from "../../../status/read_model.ts";
-import { lacksMajority, type ScheduleInfo } from "../../../status/schedule_model.ts";
-import { blockedText } from "../../../status/records/schedule_records.ts";
+import { compareNames, sortNames } from "../../../model/views/name_list.ts";
+import type { MemberInfo } from "../../../model/views/read_model.ts";
+import { lacksMajority, type ScheduleInfo } from "../../../model/views/schedule_model.ts";
+import { blockedText } from "../../../model/views/records/schedule_records.ts";
 import { printOutput } from "../../output.ts";
 import { receiptsStatus, receiptsText } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";

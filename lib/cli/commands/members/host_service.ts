@@ -3,15 +3,15 @@
  * @module
  */
 import { UsageError } from "../../../base/errors.ts";
-import { parseKeyringFile } from "../../../cluster/wire/keyring.ts";
-import { type Configuration, loadConfiguration } from "../../../config/configuration.ts";
-import { defaultName } from "../../../config/daemon_settings.ts";
-import { DEFAULT_CONFIG_FOLDER } from "../../../config/settings_table.ts";
-import { SETUP_MACHINE } from "../../../deno/host/setup_machine.ts";
-import { hostname } from "../../../deno/host/systemd_unit.ts";
-import { CONFIG_MACHINE } from "../../../deno/startup/config_machine.ts";
-import { exists } from "../../../deno/storage/exists.ts";
-import { readSecretFile } from "../../../deno/storage/secret_file.ts";
+import { parseKeyringFile } from "../../../gossip/wire/keyring.ts";
+import { type Configuration, loadConfiguration } from "../../../daemon/config/configuration.ts";
+import { defaultName } from "../../../daemon/config/daemon_settings.ts";
+import { DEFAULT_CONFIG_FOLDER } from "../../../daemon/config/settings_table.ts";
+import { SETUP_MACHINE } from "../../../base/deno/host/setup_machine.ts";
+import { hostname } from "../../../base/deno/host/systemd_unit.ts";
+import { CONFIG_MACHINE } from "../../../base/deno/startup/config_machine.ts";
+import { exists } from "../../../base/deno/storage/exists.ts";
+import { readSecretFile } from "../../../base/deno/storage/secret_file.ts";
 
 /** The folder of further configuration files. */
 export const PARTS_FOLDER = `${DEFAULT_CONFIG_FOLDER}/config.d`;

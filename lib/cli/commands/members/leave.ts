@@ -6,11 +6,11 @@ import { formatAddress, isLoopback } from "../../../base/address.ts";
 import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
 import { encodeMessage } from "../../../base/msgpack_codec.ts";
 import { printable } from "../../../base/printable.ts";
-import { CLUSTER_FILE } from "../../../config/settings_table.ts";
-import { SETUP_MACHINE } from "../../../deno/host/setup_machine.ts";
-import { runsInUnit, systemctl, unitProperty } from "../../../deno/host/systemd_unit.ts";
-import { exists } from "../../../deno/storage/exists.ts";
-import { FORGET_RECORD, FORGOTTEN } from "../../../members/forgotten.ts";
+import { CLUSTER_FILE } from "../../../daemon/config/settings_table.ts";
+import { SETUP_MACHINE } from "../../../base/deno/host/setup_machine.ts";
+import { runsInUnit, systemctl, unitProperty } from "../../../base/deno/host/systemd_unit.ts";
+import { exists } from "../../../base/deno/storage/exists.ts";
+import { FORGET_RECORD, FORGOTTEN } from "../../../gossip/identity/forgotten.ts";
 import { receiptsText } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
 import { warn } from "../../safety_checks.ts";
@@ -27,9 +27,12 @@ import {
   requireSystemd,
 } from "./host_service.ts";
 import { handOverSeats } from "./seat_handover.ts";
-import { removeSecretStore } from "../../../deno/storage/secret_store.ts";
-import { defaultStateDirectory, nodeDirectory } from "../../../deno/storage/state_directory.ts";
-import { SECRET_STORE_DIRECTORY } from "../../../runtime/secret_store.ts";
+import { removeSecretStore } from "../../../base/deno/storage/secret_store.ts";
+import {
+  defaultStateDirectory,
+  nodeDirectory,
+} from "../../../base/deno/storage/state_directory.ts";
+import { SECRET_STORE_DIRECTORY } from "../../../base/platform/secret_store.ts";
 import { join } from "@std/path";
 
 /** Returns the exit code, which is 3 if no other member was notified. Raises `UsageError` and `HostError`. */

@@ -2,17 +2,17 @@
  * The commands `list-members` and `facts`: show the members of the cluster as the daemon sees them.
  * @module
  */
-import { isTargeted, unknownName } from "../../../status/member_selection.ts";
+import { isTargeted, unknownName } from "../../../model/views/member_selection.ts";
 import type { Target } from "../../../model/target.ts";
-import type { MemberInfo } from "../../../status/read_model.ts";
+import type { MemberInfo } from "../../../model/views/read_model.ts";
 import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
-import { memberRows } from "../../../status/inventory.ts";
-import { memberRecord } from "../../../status/records/json_records.ts";
-import { compareNames } from "../../../status/name_list.ts";
-import { factsText } from "../../../status/text/facts.ts";
-import { membersText } from "../../../status/text/members.ts";
+import { memberRows } from "../../../model/views/inventory.ts";
+import { memberRecord } from "../../../model/views/records/json_records.ts";
+import { compareNames } from "../../../model/views/name_list.ts";
+import { factsText } from "../../../model/views/text/facts.ts";
+import { membersText } from "../../../model/views/text/members.ts";
 import { type Output, printOutput } from "../../output.ts";
-import { explainEmptyTarget } from "../../../status/mistyped_condition.ts";
+import { explainEmptyTarget } from "../../../model/views/mistyped_condition.ts";
 import { mistypedCondition, warn } from "../../safety_checks.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";

@@ -3,9 +3,9 @@
  * hosts that leave together could destroy the quorum that has to agree on their successors.
  * @module
  */
-import { pause } from "../../../runtime/on_abort.ts";
-import type { MemberInfo } from "../../../status/read_model.ts";
-import type { ScheduleInfo } from "../../../status/schedule_model.ts";
+import { pause } from "../../../base/platform/on_abort.ts";
+import type { MemberInfo } from "../../../model/views/read_model.ts";
+import type { ScheduleInfo } from "../../../model/views/schedule_model.ts";
 import { pollUntil } from "../../poll.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";

@@ -5,11 +5,11 @@
 import { equals } from "@std/bytes";
 import { formatAddress, isLoopback } from "../../../base/address.ts";
 import { isTooOld } from "../../../base/features.ts";
-import type { Configuration } from "../../../config/configuration.ts";
-import { CLUSTER_FILE, DEFAULT_CONFIG_FOLDER } from "../../../config/settings_table.ts";
-import { readCheckFile } from "../../../deno/storage/check_file.ts";
-import { exists } from "../../../deno/storage/exists.ts";
-import { SETUP_MACHINE } from "../../../deno/host/setup_machine.ts";
+import type { Configuration } from "../../../daemon/config/configuration.ts";
+import { CLUSTER_FILE, DEFAULT_CONFIG_FOLDER } from "../../../daemon/config/settings_table.ts";
+import { readCheckFile } from "../../../base/deno/storage/check_file.ts";
+import { exists } from "../../../base/deno/storage/exists.ts";
+import { SETUP_MACHINE } from "../../../base/deno/host/setup_machine.ts";
 import {
   daemonLog,
   findExecmemRemedy,
@@ -17,7 +17,7 @@ import {
   systemctl,
   UNIT,
   unitProperty,
-} from "../../../deno/host/systemd_unit.ts";
+} from "../../../base/deno/host/systemd_unit.ts";
 import { formatDuration } from "../../../base/duration.ts";
 import {
   errorText,
@@ -27,9 +27,9 @@ import {
   UsageError,
 } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
-import type { MemberInfo } from "../../../status/read_model.ts";
+import type { MemberInfo } from "../../../model/views/read_model.ts";
 import { decodeText } from "../../../base/text_encoding.ts";
-import { formatKeyringFile } from "../../../cluster/wire/keyring.ts";
+import { formatKeyringFile } from "../../../gossip/wire/keyring.ts";
 import { formatJoinToken, type JoinToken, parseJoinToken } from "../../join_token.ts";
 import {
   NEEDRESTART_FILE,

@@ -5,14 +5,14 @@
 import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
 import { ACTIONS_EXPIRE_DEFAULT_MS, META_MAX_BYTES } from "../../../base/limits.ts";
 import { utf8Length } from "../../../base/utf8.ts";
-import { TAGS } from "../../../config/value_kinds.ts";
+import { TAGS } from "../../../base/flags/value_kinds.ts";
 import { encodeBody } from "../../../model/body.ts";
 import { matchesNames } from "../../../model/node_patterns.ts";
 import { type TagChange, tagsLabel } from "../../../model/tag_change.ts";
 import type { Target } from "../../../model/target.ts";
-import { isTargeted } from "../../../status/member_selection.ts";
-import { describeNames } from "../../../status/name_list.ts";
-import type { MemberInfo } from "../../../status/read_model.ts";
+import { isTargeted } from "../../../model/views/member_selection.ts";
+import { describeNames } from "../../../model/views/name_list.ts";
+import type { MemberInfo } from "../../../model/views/read_model.ts";
 import { describeLeftBehind, listLeftOnMembers } from "../../left_behind.ts";
 import { batchRequest, signerOf } from "../../signed_submission.ts";
 import { warn } from "../../safety_checks.ts";

@@ -5,11 +5,11 @@
 import { CheckFileError, EXIT_STATUS, UsageError } from "../../../base/errors.ts";
 import { type ValueSource, withSource } from "../../../base/flag_errors.ts";
 import { shownPath } from "../../../base/paths.ts";
-import { SourceText } from "../../../data_formats/source.ts";
-import { SharedVariables } from "../../../language/variables/near_misses.ts";
+import { SourceText } from "../../../base/data_formats/source.ts";
+import { SharedVariables } from "../../../checks/language/variables/near_misses.ts";
 import { matchesPattern } from "../../../model/node_patterns.ts";
-import { SCHEDULES_MAX } from "../../../schedules/definition.ts";
-import type { ApplyRecord } from "../../../status/records/schedule_records.ts";
+import { SCHEDULES_MAX } from "../../../operations/schedules/definition.ts";
+import type { ApplyRecord } from "../../../model/views/records/schedule_records.ts";
 import { parseFleetFile, parseFleetName, parseFleetSecrets } from "../../fleet_file.ts";
 import { fileDifferences, listCoveringChecks, sharedPathWarnings } from "../../managed_files.ts";
 import { printOutput } from "../../output.ts";
@@ -67,10 +67,10 @@ import {
   locateArgument,
   recordOrigins,
 } from "./origins.ts";
-import type { GivenVariables } from "../../../language/files/load.ts";
-import { hasFileContent } from "../../../schedules/file_difference.ts";
+import type { GivenVariables } from "../../../checks/language/files/load.ts";
+import { hasFileContent } from "../../../operations/schedules/file_difference.ts";
 import { makeConfirmation } from "../entries.ts";
-import type { Deployment } from "../../../deployments/record.ts";
+import type { Deployment } from "../../../operations/deployments/record.ts";
 
 /** A schedule of a fleet file, with its checks. */
 export interface Wanted {

@@ -4,15 +4,15 @@
  */
 import { weightOf } from "../../../base/rendezvous.ts";
 import { mayUseSecret } from "../../../checks/secrets/named.ts";
-import type { Definition } from "../../../schedules/definition.ts";
-import { changeMs, guardMs, makeTimetable, runMs } from "../../../schedules/timing.ts";
-import type { MemberStatus } from "../../../status/fleet_model.ts";
-import { sortNames } from "../../../status/name_list.ts";
-import { isUp } from "../../../status/read_model.ts";
+import type { Definition } from "../../../operations/schedules/definition.ts";
+import { changeMs, guardMs, makeTimetable, runMs } from "../../../operations/schedules/timing.ts";
+import type { MemberStatus } from "../../../model/views/fleet_model.ts";
+import { sortNames } from "../../../model/views/name_list.ts";
+import { isUp } from "../../../model/views/read_model.ts";
 import type {
   FirstResultsRecord,
   StageFailureRecord,
-} from "../../../status/records/schedule_records.ts";
+} from "../../../model/views/records/schedule_records.ts";
 import { pollUntil } from "../../poll.ts";
 import { resultsText, type ScheduleChange } from "../../schedule_output.ts";
 import { warn } from "../../safety_checks.ts";

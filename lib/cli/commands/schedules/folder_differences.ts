@@ -7,8 +7,11 @@ import { concat } from "@std/bytes";
 import { UnreachableError } from "../../../base/errors.ts";
 import type { Check } from "../../../model/check.ts";
 import { decodeList, type ListEntry } from "../../../model/artifact.ts";
-import { compareLists, listChangedFolders } from "../../../schedules/folder_difference.ts";
-import { differenceBlock } from "../../../status/text/differences.ts";
+import {
+  compareLists,
+  listChangedFolders,
+} from "../../../operations/schedules/folder_difference.ts";
+import { differenceBlock } from "../../../model/views/text/differences.ts";
 import type { CommandContext } from "../context.ts";
 import { repliesTo } from "../daemon_replies.ts";
 

@@ -6,7 +6,7 @@ import { isOlder } from "../../../base/features.ts";
 import { VERSION } from "../../../base/version.ts";
 import { quote } from "../../../base/quote.ts";
 import { findCode } from "../../../model/reason_patterns.ts";
-import { foldNames } from "../../../status/name_list.ts";
+import { foldNames } from "../../../model/views/name_list.ts";
 import { warn } from "../../safety_checks.ts";
 import type { Target } from "../../../model/target.ts";
 import {
@@ -17,10 +17,10 @@ import {
   makeMark,
   type ReleaseMark,
   RENEWALS,
-} from "../../../schedules/release_marks.ts";
-import type { Definition } from "../../../schedules/definition.ts";
-import { isTargeted } from "../../../status/member_selection.ts";
-import type { MemberInfo } from "../../../status/read_model.ts";
+} from "../../../operations/schedules/release_marks.ts";
+import type { Definition } from "../../../operations/schedules/definition.ts";
+import { isTargeted } from "../../../model/views/member_selection.ts";
+import type { MemberInfo } from "../../../model/views/read_model.ts";
 import type { Signer } from "../../signed_submission.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";

@@ -5,15 +5,15 @@
 import { equals } from "@std/bytes";
 import { UsageError } from "../../../base/errors.ts";
 import { encodeMessage } from "../../../base/msgpack_codec.ts";
-import { ORIGIN, ORIGINS } from "../../../deployments/origins.ts";
-import type { ScheduleOrigin } from "../../../status/schedule_model.ts";
+import { ORIGIN, ORIGINS } from "../../../operations/deployments/origins.ts";
+import type { ScheduleOrigin } from "../../../model/views/schedule_model.ts";
 import { warn } from "../../safety_checks.ts";
 import type { Signer } from "../../signed_submission.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { writerOf } from "../entries.ts";
 import type { ClusterFacts, Draft, Plan } from "./schedule_plan.ts";
-import type { GivenVariables } from "../../../language/files/load.ts";
+import type { GivenVariables } from "../../../checks/language/files/load.ts";
 
 /** Where a deployed file is. */
 export interface FileOrigin {

@@ -3,12 +3,12 @@
  * subcommands.
  * @module
  */
-import { STEP_DONE } from "../../../api/entry_changes.ts";
+import { STEP_DONE } from "../../../daemon/api/entry_changes.ts";
 import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
 import { nameProblem } from "../../../model/schedule_codec.ts";
-import type { ControlStep } from "../../../schedules/definition.ts";
-import { pauseWarning } from "../../../status/records/schedule_records.ts";
-import { decodeVersions, tryDecodeVersions } from "../../../schedules/versions.ts";
+import type { ControlStep } from "../../../operations/schedules/definition.ts";
+import { pauseWarning } from "../../../model/views/records/schedule_records.ts";
+import { decodeVersions, tryDecodeVersions } from "../../../operations/schedules/versions.ts";
 import { printOutput } from "../../output.ts";
 import { listOutput, printChange, showOutput } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
@@ -16,7 +16,7 @@ import { warn } from "../../safety_checks.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { removeEntry, writerOf } from "../entries.ts";
-import { unknownSchedule } from "../../../fleet/selection.ts";
+import { unknownSchedule } from "../../../monitoring/collectors/selection.ts";
 import { addSchedule } from "./schedule_add.ts";
 import { readSchedules, warnOfDropped } from "./schedule_plan.ts";
 import { rollBack } from "./schedule_rollback.ts";

@@ -2,7 +2,7 @@
  * The command `schedule add`: adds a schedule or replaces it, and shows the difference.
  * @module
  */
-import { explainEmptyTarget } from "../../../status/mistyped_condition.ts";
+import { explainEmptyTarget } from "../../../model/views/mistyped_condition.ts";
 import { SCHEDULE_COUNT_MAX } from "../../../base/limits.ts";
 import { checkType } from "../../../checks/registry.ts";
 import type { Check } from "../../../model/check.ts";
@@ -11,11 +11,11 @@ import { UnreachableError, UsageError } from "../../../base/errors.ts";
 import { inFlag } from "../../../base/flag_errors.ts";
 import { sameOf } from "../../../model/same.ts";
 import { CRON_MAX_BYTES } from "../../../model/schedule_codec.ts";
-import { zoneOffsets } from "../../../schedules/cron.ts";
-import { defaultAlertAfter, makeTimetable } from "../../../schedules/timing.ts";
-import type { MemberInfo } from "../../../status/read_model.ts";
+import { zoneOffsets } from "../../../operations/schedules/cron.ts";
+import { defaultAlertAfter, makeTimetable } from "../../../operations/schedules/timing.ts";
+import type { MemberInfo } from "../../../model/views/read_model.ts";
 import type { ScheduleSettings } from "../../../model/schedule_settings.ts";
-import { countsLines, type Timing } from "../../../status/schedule_model.ts";
+import { countsLines, type Timing } from "../../../model/views/schedule_model.ts";
 import { SCHEDULE_DEFAULTS } from "../../definitions/schedules.ts";
 import {
   changeStatus,
@@ -33,11 +33,11 @@ import { checkScheduleGuard } from "../guard.ts";
 import { reviewForMembers } from "../member_review.ts";
 import { type Draft, planChange, readFacts, withSignature } from "./schedule_plan.ts";
 import { carryOut, stagedMembers } from "./schedule_rollout.ts";
-import { isTargeted } from "../../../status/member_selection.ts";
+import { isTargeted } from "../../../model/views/member_selection.ts";
 import { uploadArtifacts } from "../upload.ts";
 import { awaitCopies } from "./artifact_copies.ts";
 import { withFirstResults } from "./first_results.ts";
-import { describeMissingReceiver } from "../../../status/receiver_model.ts";
+import { describeMissingReceiver } from "../../../model/views/receiver_model.ts";
 import { apiOf } from "../daemon_replies.ts";
 import type { Target } from "../../../model/target.ts";
 import { quoteWord } from "../../../base/quote.ts";

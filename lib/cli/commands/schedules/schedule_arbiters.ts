@@ -9,10 +9,10 @@ import {
   type ArbiterChoice,
   type Definition,
   hasNamedArbiters,
-} from "../../../schedules/definition.ts";
-import { chooseArbiters, quorumSize } from "../../../schedules/rosters.ts";
-import type { MemberInfo } from "../../../status/read_model.ts";
-import { lacksMajority, type ScheduleInfo } from "../../../status/schedule_model.ts";
+} from "../../../operations/schedules/definition.ts";
+import { chooseArbiters, quorumSize } from "../../../operations/schedules/rosters.ts";
+import type { MemberInfo } from "../../../model/views/read_model.ts";
+import { lacksMajority, type ScheduleInfo } from "../../../model/views/schedule_model.ts";
 import { warn } from "../../safety_checks.ts";
 import type { ContextWith } from "../context.ts";
 

@@ -2,10 +2,10 @@
  * Writes the entry of a schedule.
  * @module
  */
-import type { WrittenEntry } from "../../../api/entry_changes.ts";
-import type { ReplyOf } from "../../../api/protocol.ts";
-import { DEFINITIONS } from "../../../schedules/definition.ts";
-import { type DefinitionVersions, encodeVersions } from "../../../schedules/versions.ts";
+import type { WrittenEntry } from "../../../daemon/api/entry_changes.ts";
+import type { ReplyOf } from "../../../daemon/api/protocol.ts";
+import { DEFINITIONS } from "../../../operations/schedules/definition.ts";
+import { type DefinitionVersions, encodeVersions } from "../../../operations/schedules/versions.ts";
 import type { Signer } from "../../signed_submission.ts";
 import type { CommandContext } from "../context.ts";
 import { writerOf } from "../entries.ts";

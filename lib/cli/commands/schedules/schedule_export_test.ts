@@ -1,7 +1,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { loadChecks } from "../../../language/files/load.ts";
-import { encodeContent, entryOf } from "../../../cluster/replication/entry.ts";
-import { DEFINITIONS, encodeDefinition } from "../../../schedules/definition.ts";
+import { loadChecks } from "../../../checks/language/files/load.ts";
+import { encodeContent, entryOf } from "../../../gossip/replication/entry.ts";
+import { DEFINITIONS, encodeDefinition } from "../../../operations/schedules/definition.ts";
 import { parseClientArguments } from "../../client_settings.ts";
 import { exportSchedules } from "./schedule_export.ts";
 

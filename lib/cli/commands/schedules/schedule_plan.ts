@@ -13,9 +13,9 @@
  *   behind.
  * @module
  */
-import type { ApiClient } from "../../../api/api_client.ts";
-import type { ReplyOf } from "../../../api/protocol.ts";
-import { ENTRY_NAMES_MAX } from "../../../api/requests.ts";
+import type { ApiClient } from "../../../daemon/api/api_client.ts";
+import type { ReplyOf } from "../../../daemon/api/protocol.ts";
+import { ENTRY_NAMES_MAX } from "../../../daemon/api/requests.ts";
 import type { Check } from "../../../model/check.ts";
 import { checkForViewers } from "../../../checks/fields/private_fields.ts";
 import { HIDDEN } from "../../../model/passwords.ts";
@@ -24,8 +24,11 @@ import {
   type Definition,
   DEFINITIONS,
   encodeDefinition,
-} from "../../../schedules/definition.ts";
-import { diffDefinitions, mayHaveLostAlertAfter } from "../../../schedules/difference.ts";
+} from "../../../operations/schedules/definition.ts";
+import {
+  diffDefinitions,
+  mayHaveLostAlertAfter,
+} from "../../../operations/schedules/difference.ts";
 import {
   decodeVersions,
   type DefinitionVersions,
@@ -34,13 +37,13 @@ import {
   tryDecodeVersions,
   withoutStage,
   withStageAsPresent,
-} from "../../../schedules/versions.ts";
-import type { MemberInfo } from "../../../status/read_model.ts";
+} from "../../../operations/schedules/versions.ts";
+import type { MemberInfo } from "../../../model/views/read_model.ts";
 import { needsArbiters } from "../../../model/schedule_codec.ts";
 import type { ScheduleSettings } from "../../../model/schedule_settings.ts";
-import { isCommittedVersion, type ScheduleInfo } from "../../../status/schedule_model.ts";
-import { readBatchSignature } from "../../../trust/batch_signature.ts";
-import { verifySignature } from "../../../trust/signing.ts";
+import { isCommittedVersion, type ScheduleInfo } from "../../../model/views/schedule_model.ts";
+import { readBatchSignature } from "../../../operations/security/batch_signature.ts";
+import { verifySignature } from "../../../operations/security/signing.ts";
 import type { ScheduleChange } from "../../schedule_output.ts";
 import type { Signer } from "../../signed_submission.ts";
 import { isTooOld } from "../../../base/features.ts";
@@ -63,10 +66,10 @@ import {
   listLeftOnMembers,
   type TargetedChecks,
 } from "../../left_behind.ts";
-import type { LeftBehindRecord } from "../../../status/records/plan_records.ts";
-import { isTargeted } from "../../../status/member_selection.ts";
+import type { LeftBehindRecord } from "../../../model/views/records/plan_records.ts";
+import { isTargeted } from "../../../model/views/member_selection.ts";
 import { listUnableToRead, requireRoom } from "./schedule_size.ts";
-import type { EntryWriter, WrittenEntry } from "../../../api/entry_changes.ts";
+import type { EntryWriter, WrittenEntry } from "../../../daemon/api/entry_changes.ts";
 
 /** A schedule as an operator wants it; its arbiters are not chosen yet. */
 export interface Draft extends ScheduleSettings {

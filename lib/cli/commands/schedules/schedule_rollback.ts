@@ -9,12 +9,12 @@ import {
   decodeDefinition,
   type Definition,
   hasNamedArbiters,
-} from "../../../schedules/definition.ts";
+} from "../../../operations/schedules/definition.ts";
 import { printChange } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
 import { readCurrentVersions } from "../secrets/secret_requests.ts";
-import { unknownSchedule } from "../../../fleet/selection.ts";
+import { unknownSchedule } from "../../../monitoring/collectors/selection.ts";
 import { AUTO } from "./schedule_arbiters.ts";
 import {
   type ClusterFacts,
@@ -26,11 +26,11 @@ import {
   warnOfForeignVersion,
 } from "./schedule_plan.ts";
 import { carryOut, stagedMembers } from "./schedule_rollout.ts";
-import { diffDefinitions } from "../../../schedules/difference.ts";
+import { diffDefinitions } from "../../../operations/schedules/difference.ts";
 import { warn } from "../../safety_checks.ts";
-import { ADVICE_IF_UNRECOVERED } from "../deploy/deploy_output.ts";
-import { endUnfinished } from "../deploy/other_deployments.ts";
-import { readOpenDeployments } from "../deploy/session.ts";
+import { ADVICE_IF_UNRECOVERED } from "../../deploy/deploy_output.ts";
+import { endUnfinished } from "../../deploy/other_deployments.ts";
+import { readOpenDeployments } from "../../deploy/session.ts";
 
 /** Rolls the schedule `name` back. Returns the exit code. */
 export async function rollBack(context: ContextOf<"schedule">, name: string): Promise<number> {

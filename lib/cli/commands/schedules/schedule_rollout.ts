@@ -7,17 +7,17 @@
 import { UsageError } from "../../../base/errors.ts";
 import { isTooOld, OLDEST_PEER } from "../../../base/features.ts";
 import { rendezvous } from "../../../base/rendezvous.ts";
-import { pause } from "../../../runtime/on_abort.ts";
-import { diffDefinitions } from "../../../schedules/difference.ts";
-import type { DefinitionVersions, StagedVersion } from "../../../schedules/versions.ts";
-import { listAwaited } from "../../../status/fleet/awaited_runs.ts";
-import type { MemberStatus } from "../../../status/fleet_model.ts";
-import { isTargeted } from "../../../status/member_selection.ts";
-import { describeNames } from "../../../status/name_list.ts";
-import { findingsOf } from "../../../status/outcomes.ts";
-import { isUp } from "../../../status/read_model.ts";
-import { isStagedVersion } from "../../../status/schedule_model.ts";
-import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
+import { pause } from "../../../base/platform/on_abort.ts";
+import { diffDefinitions } from "../../../operations/schedules/difference.ts";
+import type { DefinitionVersions, StagedVersion } from "../../../operations/schedules/versions.ts";
+import { listAwaited } from "../../../model/views/fleet/awaited_runs.ts";
+import type { MemberStatus } from "../../../model/views/fleet_model.ts";
+import { isTargeted } from "../../../model/views/member_selection.ts";
+import { describeNames } from "../../../model/views/name_list.ts";
+import { findingsOf } from "../../../model/views/outcomes.ts";
+import { isUp } from "../../../model/views/read_model.ts";
+import { isStagedVersion } from "../../../model/views/schedule_model.ts";
+import type { StageFailureRecord } from "../../../model/views/records/schedule_records.ts";
 import { pollUntil } from "../../poll.ts";
 import { printDifference, printLine, type ScheduleChange } from "../../schedule_output.ts";
 import type { Signer } from "../../signed_submission.ts";
@@ -34,7 +34,7 @@ import {
   writePlan,
 } from "./schedule_plan.ts";
 import { judgeStage, pollMs, stopsRollout } from "./stage_verdict.ts";
-import type { MemberReceipt } from "../../../api/message_parts.ts";
+import type { MemberReceipt } from "../../../daemon/api/message_parts.ts";
 import { writeVersions } from "./schedule_entry.ts";
 import { type MemberStage, runStages } from "./stage_loop.ts";
 import { requireRoom } from "./schedule_size.ts";

@@ -2,15 +2,15 @@
  * The command `schedule run`: starts a run now, on all members of a schedule or on some.
  * @module
  */
-import type { WrittenEntry } from "../../../api/entry_changes.ts";
+import type { WrittenEntry } from "../../../daemon/api/entry_changes.ts";
 import { UnreachableError, UsageError } from "../../../base/errors.ts";
-import type { Entry } from "../../../cluster/replication/entry.ts";
+import type { Entry } from "../../../gossip/replication/entry.ts";
 import { isSuccess } from "../../../model/check.ts";
-import type { CheckState } from "../../../status/fleet_model.ts";
-import { describeNames } from "../../../status/name_list.ts";
-import { isTargeted } from "../../../status/member_selection.ts";
-import type { MemberInfo } from "../../../status/read_model.ts";
-import { allChecks, type ScheduleInfo } from "../../../status/schedule_model.ts";
+import type { CheckState } from "../../../model/views/fleet_model.ts";
+import { describeNames } from "../../../model/views/name_list.ts";
+import { isTargeted } from "../../../model/views/member_selection.ts";
+import type { MemberInfo } from "../../../model/views/read_model.ts";
+import { allChecks, type ScheduleInfo } from "../../../model/views/schedule_model.ts";
 import { printChange, printLine } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
 import { warn } from "../../safety_checks.ts";

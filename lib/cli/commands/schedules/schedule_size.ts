@@ -8,21 +8,21 @@
  *   `OLDEST_PEER` may be unable to read it.
  * @module
  */
-import { describeNames } from "../../../status/name_list.ts";
-import { isTargeted } from "../../../status/member_selection.ts";
+import { describeNames } from "../../../model/views/name_list.ts";
+import { isTargeted } from "../../../model/views/member_selection.ts";
 import { isTooOld, OLDEST_PEER } from "../../../base/features.ts";
 import { UsageError } from "../../../base/errors.ts";
 import { withSource } from "../../../base/flag_errors.ts";
 import { encodeChecks } from "../../../model/encoded_checks.ts";
 import type { Check } from "../../../model/check.ts";
-import { type Definition, SCHEDULE_MAX_BYTES } from "../../../schedules/definition.ts";
-import { isPacked, pack, PACKED_MAX_BYTES } from "../../../schedules/packing.ts";
+import { type Definition, SCHEDULE_MAX_BYTES } from "../../../operations/schedules/definition.ts";
+import { isPacked, pack, PACKED_MAX_BYTES } from "../../../operations/schedules/packing.ts";
 import {
   type DefinitionVersions,
   encodeVersions,
   listDefinitions,
-} from "../../../schedules/versions.ts";
-import type { MemberInfo } from "../../../status/read_model.ts";
+} from "../../../operations/schedules/versions.ts";
+import type { MemberInfo } from "../../../model/views/read_model.ts";
 
 /**
  * Raises `UsageError` if a schedule is too large even when compressed, or if it needs compression and a member

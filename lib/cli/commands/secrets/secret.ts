@@ -5,14 +5,14 @@
 import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
 import { SECRET_MAX_BYTES } from "../../../base/secret_text.ts";
 import { hasDefaultFor, namesSecret } from "../../../checks/secrets/named.ts";
-import { isSecretName, SECRET_NAME_RULE, SECRETS } from "../../../secrets/entry.ts";
+import { isSecretName, SECRET_NAME_RULE, SECRETS } from "../../../operations/secrets/entry.ts";
 import { printOutput } from "../../output.ts";
 import { signerOf } from "../../signed_submission.ts";
 import { mistypedCondition, warn } from "../../safety_checks.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { requireKnownNames } from "../members/list_members.ts";
-import { listDefinitions } from "../../../schedules/versions.ts";
+import { listDefinitions } from "../../../operations/schedules/versions.ts";
 import { readIfPossible, readSchedules, type Stored } from "../schedules/schedule_plan.ts";
 import { sendAhead } from "../send_ahead.ts";
 import {

@@ -5,22 +5,22 @@
 import { formatDuration } from "../../../base/duration.ts";
 import { EXIT_STATUS } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
-import { describeNames } from "../../../status/name_list.ts";
+import { describeNames } from "../../../model/views/name_list.ts";
 import {
   type SecretChangeRecord,
   secretMemberRecord,
   secretRecord,
-} from "../../../status/records/secret_records.ts";
+} from "../../../model/views/records/secret_records.ts";
 import {
   describeLoss,
   describeSecretMembers,
   OUTSIDE_MS,
   type SecretInfo,
   type SecretMember,
-} from "../../../status/secret_model.ts";
-import { plural } from "../../../status/text/counts.ts";
-import { table, type TextOptions } from "../../../status/text/table.ts";
-import { proseText } from "../../../status/text/wrap.ts";
+} from "../../../model/views/secret_model.ts";
+import { plural } from "../../../model/views/text/counts.ts";
+import { table, type TextOptions } from "../../../model/views/text/table.ts";
+import { proseText } from "../../../model/views/text/wrap.ts";
 import type { Output } from "../../output.ts";
 import type { SecretChange } from "./secret_plan.ts";
 

@@ -8,7 +8,7 @@
  * - If the target has members but none of them can receive a new value, nothing is sent.
  * @module
  */
-import type { ReplyOf } from "../../../api/protocol.ts";
+import type { ReplyOf } from "../../../daemon/api/protocol.ts";
 import { isLoopback } from "../../../base/address.ts";
 import { HostError, UsageError } from "../../../base/errors.ts";
 import { isTooOld } from "../../../base/features.ts";
@@ -16,7 +16,7 @@ import { decodeSecret, encodeExactSecret, SECRET_MAX_BYTES } from "../../../base
 import { utf8Length } from "../../../base/utf8.ts";
 import type { NamedVersion } from "../../../model/secret_versions.ts";
 import type { Target } from "../../../model/target.ts";
-import { DEFINITIONS } from "../../../schedules/definition.ts";
+import { DEFINITIONS } from "../../../operations/schedules/definition.ts";
 import {
   commitTo,
   encodeComparison,
@@ -24,12 +24,12 @@ import {
   readSecretDefinition,
   SALT_BYTES,
   SECRETS,
-} from "../../../secrets/entry.ts";
-import { isTargeted } from "../../../status/member_selection.ts";
-import { sortNames } from "../../../status/name_list.ts";
-import { isUp, type MemberInfo } from "../../../status/read_model.ts";
-import type { SecretChangeRecord } from "../../../status/records/secret_records.ts";
-import { formatTargetFlags, type SecretInfo } from "../../../status/secret_model.ts";
+} from "../../../operations/secrets/entry.ts";
+import { isTargeted } from "../../../model/views/member_selection.ts";
+import { sortNames } from "../../../model/views/name_list.ts";
+import { isUp, type MemberInfo } from "../../../model/views/read_model.ts";
+import type { SecretChangeRecord } from "../../../model/views/records/secret_records.ts";
+import { formatTargetFlags, type SecretInfo } from "../../../model/views/secret_model.ts";
 import type { Signer } from "../../signed_submission.ts";
 import type { CommandContext, ContextWith } from "../context.ts";
 import { apiOf, describeServer, Forbidden } from "../daemon_replies.ts";

@@ -4,13 +4,13 @@
  * command time out.
  * @module
  */
-import type { Request } from "../../../api/protocol.ts";
+import type { Request } from "../../../daemon/api/protocol.ts";
 import { hasLargeTemplate, listSecretNames } from "../../../checks/secrets/named.ts";
-import type { Entry } from "../../../cluster/replication/entry.ts";
+import type { Entry } from "../../../gossip/replication/entry.ts";
 import type { NamedVersion } from "../../../model/secret_versions.ts";
-import type { Definition } from "../../../schedules/definition.ts";
-import { type SaltedValue, SECRETS, valueVersion } from "../../../secrets/entry.ts";
-import type { SecretInfo } from "../../../status/secret_model.ts";
+import type { Definition } from "../../../operations/schedules/definition.ts";
+import { type SaltedValue, SECRETS, valueVersion } from "../../../operations/secrets/entry.ts";
+import type { SecretInfo } from "../../../model/views/secret_model.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf, repliesTo } from "../daemon_replies.ts";
 

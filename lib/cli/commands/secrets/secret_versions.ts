@@ -4,7 +4,7 @@
  */
 import { mayUseSecret } from "../../../checks/secrets/named.ts";
 import { findVersion, type NamedVersion } from "../../../model/secret_versions.ts";
-import { encodeDefinition } from "../../../schedules/definition.ts";
+import { encodeDefinition } from "../../../operations/schedules/definition.ts";
 import { findPresentNumber, type Plan } from "../schedules/schedule_plan.ts";
 
 /** A version of a secret that a command is about to send, or that it leaves as it is. */

@@ -2,10 +2,10 @@
  * Writes the entries by which a value of a secret is set, or is staged and then promoted or dropped.
  * @module
  */
-import { nextEntry } from "../../../api/entry_changes.ts";
-import type { ReplyOf } from "../../../api/protocol.ts";
+import { nextEntry } from "../../../daemon/api/entry_changes.ts";
+import type { ReplyOf } from "../../../daemon/api/protocol.ts";
 import { UsageError } from "../../../base/errors.ts";
-import { entryOf } from "../../../cluster/replication/entry.ts";
+import { entryOf } from "../../../gossip/replication/entry.ts";
 import type { Target } from "../../../model/target.ts";
 import {
   commitTo,
@@ -17,8 +17,8 @@ import {
   type SecretDefinition,
   SECRETS,
   valueVersion,
-} from "../../../secrets/entry.ts";
-import type { SecretInfo } from "../../../status/secret_model.ts";
+} from "../../../operations/secrets/entry.ts";
+import type { SecretInfo } from "../../../model/views/secret_model.ts";
 import type { Signer } from "../../signed_submission.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";

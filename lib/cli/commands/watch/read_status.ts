@@ -2,17 +2,17 @@
  * Reads the status of a cluster in as much detail as the output needs.
  * @module
  */
-import { statusIn } from "../../../api/api_client.ts";
-import type { Reply } from "../../../api/protocol.ts";
+import { statusIn } from "../../../daemon/api/api_client.ts";
+import type { Reply } from "../../../daemon/api/protocol.ts";
 import { GossipcheckError, UnreachableError, UsageError } from "../../../base/errors.ts";
 import { quoteWord } from "../../../base/quote.ts";
-import { statusOfName } from "../../../fleet/selection.ts";
+import { statusOfName } from "../../../monitoring/collectors/selection.ts";
 import { isPattern, matchesNames } from "../../../model/node_patterns.ts";
-import type { FleetStatus, MemberStatus } from "../../../status/fleet_model.ts";
+import type { FleetStatus, MemberStatus } from "../../../model/views/fleet_model.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf, follow, makeTimeoutError } from "../daemon_replies.ts";
 import { sendAhead } from "../send_ahead.ts";
-import { isTargeted } from "../../../status/member_selection.ts";
+import { isTargeted } from "../../../model/views/member_selection.ts";
 
 /** If `-nodes` selects at most this many members, they are asked for all their checks. */
 const DETAILS_MAX_MEMBERS = 10;

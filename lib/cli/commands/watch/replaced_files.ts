@@ -3,9 +3,9 @@
  * @module
  */
 import { EXIT_STATUS } from "../../../base/errors.ts";
-import { foldNames } from "../../../status/name_list.ts";
-import { periodOf } from "../../../status/since.ts";
-import { replacedFilesText } from "../../../status/text/differences.ts";
+import { foldNames } from "../../../model/views/name_list.ts";
+import { periodOf } from "../../../model/views/since.ts";
+import { replacedFilesText } from "../../../model/views/text/differences.ts";
 import { warn } from "../../safety_checks.ts";
 import type { ContextOf } from "../context.ts";
 import { repliesTo } from "../daemon_replies.ts";

@@ -2,26 +2,30 @@
  * The commands `silence`, `maintenance`, `ack` and `accept`, which all add and remove silences.
  * @module
  */
-import { checkOrder, SilenceChanges, type SilenceOrder } from "../../../api/silence_changes.ts";
+import {
+  checkOrder,
+  SilenceChanges,
+  type SilenceOrder,
+} from "../../../daemon/api/silence_changes.ts";
 import { formatDuration } from "../../../base/duration.ts";
 import { EXIT_STATUS, GossipcheckError, UsageError } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
-import { foldNames } from "../../../status/name_list.ts";
+import { foldNames } from "../../../model/views/name_list.ts";
 import {
   type SilenceChange,
   silenceChangeRecord,
   type SilenceInfo,
   type SilenceKind,
   silenceRecord,
-} from "../../../status/silence_model.ts";
+} from "../../../model/views/silence_model.ts";
 import {
   describeSilencedMembers,
   silenceOnScreen,
   silenceText,
-} from "../../../status/text/silences.ts";
-import { proseText } from "../../../status/text/wrap.ts";
-import { ageText } from "../../../status/text/times.ts";
-import { table, type TextOptions } from "../../../status/text/table.ts";
+} from "../../../model/views/text/silences.ts";
+import { proseText } from "../../../model/views/text/wrap.ts";
+import { ageText } from "../../../model/views/text/times.ts";
+import { table, type TextOptions } from "../../../model/views/text/table.ts";
 import { type Output, printOutput } from "../../output.ts";
 import { receiptsStatus, receiptsText } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";

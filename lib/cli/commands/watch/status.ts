@@ -3,26 +3,33 @@
  * @module
  */
 import { EXIT_STATUS, UnreachableError, UsageError } from "../../../base/errors.ts";
-import { CHECK_FILTER_MAX_BYTES } from "../../../fleet/codec.ts";
+import { CHECK_FILTER_MAX_BYTES } from "../../../monitoring/collectors/codec.ts";
 import { printable } from "../../../base/printable.ts";
-import type { History, TimelineEvent } from "../../../status/fleet_model.ts";
-import type { BatchInfo } from "../../../status/read_model.ts";
-import { historyRecord, statusLines, statusRecord } from "../../../status/records/fleet_records.ts";
-import { chooseNoteStyle, fleetReport } from "../../../status/fleet/fleet_report.ts";
-import { reportFormat } from "../../../status/formats/registry.ts";
-import { foldNames } from "../../../status/name_list.ts";
-import { timelineOf } from "../../../status/timeline.ts";
-import { isForScreen } from "../../../status/text/blocks.ts";
-import { fitHeight } from "../../../status/text/fit_height.ts";
-import { statusOnScreen, type StatusScreenOptions } from "../../../status/text/status_screen.ts";
-import type { TextOptions } from "../../../status/text/table.ts";
-import { historyText } from "../../../status/text/history.ts";
-import { timeText } from "../../../status/text/times.ts";
-import { pause } from "../../../runtime/on_abort.ts";
+import type { History, TimelineEvent } from "../../../model/views/fleet_model.ts";
+import type { BatchInfo } from "../../../model/views/read_model.ts";
+import {
+  historyRecord,
+  statusLines,
+  statusRecord,
+} from "../../../model/views/records/fleet_records.ts";
+import { chooseNoteStyle, fleetReport } from "../../../model/views/fleet/fleet_report.ts";
+import { reportFormat } from "../../../model/views/formats/registry.ts";
+import { foldNames } from "../../../model/views/name_list.ts";
+import { timelineOf } from "../../../model/views/timeline.ts";
+import { isForScreen } from "../../../model/views/text/blocks.ts";
+import { fitHeight } from "../../../model/views/text/fit_height.ts";
+import {
+  statusOnScreen,
+  type StatusScreenOptions,
+} from "../../../model/views/text/status_screen.ts";
+import type { TextOptions } from "../../../model/views/text/table.ts";
+import { historyText } from "../../../model/views/text/history.ts";
+import { timeText } from "../../../model/views/text/times.ts";
+import { pause } from "../../../base/platform/on_abort.ts";
 import { utf8Length } from "../../../base/utf8.ts";
 import { formatOutput, printOutput } from "../../output.ts";
-import { periodOf } from "../../../status/since.ts";
-import { explainEmptyTarget } from "../../../status/mistyped_condition.ts";
+import { periodOf } from "../../../model/views/since.ts";
+import { explainEmptyTarget } from "../../../model/views/mistyped_condition.ts";
 import { mistypedCondition, warn } from "../../safety_checks.ts";
 import type { CommandContext, ContextOf, ContextWith } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";

@@ -6,8 +6,8 @@
 import { listSome } from "../../../base/lists.ts";
 import { matchesPattern } from "../../../model/node_patterns.ts";
 import { findWaiting } from "../../../model/change_groups.ts";
-import { sharedDefinition } from "../../../schedules/versions.ts";
-import type { SilenceScope } from "../../../status/silence_model.ts";
+import { sharedDefinition } from "../../../operations/schedules/versions.ts";
+import type { SilenceScope } from "../../../model/views/silence_model.ts";
 import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";

@@ -2,7 +2,7 @@
  * A simulated Linux host: a shell, some programs and systemd, on the files of a `MemoryFolders`.
  * @module
  */
-import type { ShellOptions, ShellResult } from "../../../../lib/runtime/host.ts";
+import type { ShellOptions, ShellResult } from "../../../../lib/base/platform/host.ts";
 import type { MemoryFolders } from "../../../support/fakes/memory_folders.ts";
 import type { DaemonWorld, WorldDaemon } from "../daemons.ts";
 import { WALL_START_MS } from "../host.ts";

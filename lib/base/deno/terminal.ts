@@ -1,0 +1,78 @@
+/**
+ * The terminal and the environment of `gcheck`.
+ * @module
+ */
+import process from "node:process";
+import { EXIT_STATUS } from "../errors.ts";
+import { onAbort } from "../platform/on_abort.ts";
+import { readVariable } from "./startup/own_process.ts";
+
+/** The width of a terminal that reports none, such as a serial line. */
+const DEFAULT_COLUMNS = 80;
+/** The longest line that a terminal delivers. */
+const LINE_MAX_BYTES = 4_096;
+
+/** What the standard streams are connected to. */
+export interface Terminal {
+  /** Whether stdout is a terminal. */
+  readonly stdout: boolean;
+  /** The width of stdout's terminal; undefined if stdout is not a terminal. */
+  readonly columns: number | undefined;
+  /**
+   * Reads the current height of that terminal; undefined if stdout is not a terminal, or the height is
+   * unknown.
+   */
+  readonly rows: () => number | undefined;
+  /** Whether stdin and stderr are terminals. */
+  readonly interactive: boolean;
+  /** Whether stdout is a terminal with colors, and `NO_COLOR` is not set. */
+  readonly color: boolean;
+  /** Whether stderr is a terminal that can redraw a line. */
+  readonly redraws: boolean;
+}
+
+/** Inspects the standard streams and `TERM`. */
+export function describeTerminal(): Terminal {
+  const isDumb = readVariable("TERM") === "dumb";
+  const stdout = Deno.stdout.isTerminal();
+  return {
+    stdout,
+    columns: stdout ? Deno.consoleSize().columns || DEFAULT_COLUMNS : undefined,
+    rows: () => stdout && Deno.consoleSize().rows || undefined,
+    interactive: Deno.stdin.isTerminal() && Deno.stderr.isTerminal(),
+    color: stdout && !Deno.noColor && !isDumb,
+    redraws: Deno.stderr.isTerminal() && !isDumb,
+  };
+}
+
+/** Whether stdin is a regular file that is not empty. */
+export function stdinIsFile(): boolean {
+  try {
+    const status = process.getBuiltinModule("node:fs").fstatSync(0);
+    return status.isFile() && status.size > 0;
+  } catch {
+    // Stdin is closed.
+    return false;
+  }
+}
+
+/** Reads a line from the terminal of stdin. It is empty at the end of the input, and after an abort. */
+export async function readTypedLine(signal: AbortSignal): Promise<string> {
+  const buffer = new Uint8Array(LINE_MAX_BYTES);
+  const aborted = Promise.withResolvers<null>();
+  const removeListener = onAbort(signal, () => aborted.resolve(null));
+  const count = await Promise.race([aborted.promise, Deno.stdin.read(buffer)]).finally(
+    removeListener,
+  );
+  return new TextDecoder().decode(buffer.subarray(0, count ?? 0));
+}
+
+/** Returns a signal that aborts at the first Control-C; a second one exits at once. */
+export function interruptSignal(): AbortSignal {
+  const first = new AbortController();
+  Deno.addSignalListener("SIGINT", () => {
+    if (first.signal.aborted) Deno.exit(EXIT_STATUS.interrupted);
+    first.abort();
+  });
+  return first.signal;
+}

@@ -1,0 +1,35 @@
+/**
+ * Reads the value of a field, and preserves what the author meant by numbers such as `0o644` or `3.10`.
+ * @module
+ */
+import type { FieldValue } from "../../../model/check.ts";
+import {
+  BOUND_NAMES,
+  isLongInteger,
+  trailingZeroWarning,
+} from "../../../base/data_formats/numbers.ts";
+import { mapNode, type SourceNode } from "../../../base/data_formats/source.ts";
+
+/**
+ * Returns the value of a field. The caller puts the name of the field before each message that `warn` gets.
+ */
+export function fieldValueOf(
+  node: SourceNode,
+  { field, warn }: { readonly field: string; readonly warn?: (message: string) => void },
+): FieldValue {
+  return mapNode(node, ({ value, written }, key = "") => {
+    if (written === undefined) return value as FieldValue;
+    // A mode is compared digit by digit.
+    if (field === "mode" && /^0o[0-7]+$/.test(written)) return written.slice(2).padStart(4, "0");
+    if (BOUND_NAMES.includes(key)) {
+      // Send a number even if that rounds it: nodes before 0.2.0 would refuse a string.
+      if (isLongInteger(written) && BigInt(written) !== BigInt(value as number)) {
+        warn?.(`has ${written}, which is rounded; put it in quotes to compare it exactly`);
+      }
+      return value as number;
+    }
+    const warning = trailingZeroWarning(written);
+    if (warning !== undefined) warn?.(`has ${warning}`);
+    return isLongInteger(written) ? written : value as number;
+  });
+}

@@ -1,0 +1,102 @@
+/**
+ * Validates `reload_after` and `restart_after`, and marks the checks that they name. In the code, a service
+ * _follows_ the checks that it subscribes to with these fields.
+ * @module
+ */
+import { nearWord } from "../../../base/near_word.ts";
+import { quote } from "../../../base/quote.ts";
+import {
+  findChangeGroups,
+  findGroupCycle,
+  isFollower,
+  listPatterns,
+  namesCheck,
+  VERBS,
+} from "../../../model/change_groups.ts";
+import type { Check } from "../../../model/check.ts";
+import { isPattern } from "../../../model/node_patterns.ts";
+import { canMatch } from "../common.ts";
+import type { FieldProblem } from "../../fields/fields.ts";
+import { findType } from "../../registry.ts";
+
+/** An error in a field of a check. */
+export interface FollowingProblem extends FieldProblem {
+  readonly check: string;
+}
+
+/**
+ * Sets `isFollowed` on the checks that a service subscribes to. Patterns skip checks that cannot be followed.
+ */
+export function markFollowed(checks: readonly Check[]): readonly Check[] {
+  const patterns = checks.flatMap((check) => VERBS.flatMap((verb) => listPatterns(check, verb)));
+  if (patterns.length === 0) return checks;
+  const names = new Set(checks.map(({ name }) => name));
+  return checks.map((check) =>
+    !findObstacle(check) && patterns.some((pattern) => namesCheck(pattern, check.name, names))
+      ? { ...check, isFollowed: true }
+      : check
+  );
+}
+
+/** Validates the checks that `markFollowed` has returned. See `expandDependencies` for `unmade`. */
+export function findFollowingProblems(
+  checks: readonly Check[],
+  unmade: readonly string[],
+): FollowingProblem[] {
+  const byName = new Map(checks.map((check) => [check.name, check]));
+  const names = new Set(byName.keys());
+  const explain = (pattern: string): string | undefined => {
+    const named = byName.get(pattern);
+    if (named) {
+      return named.isFollowed ? undefined : `names ${quote(pattern)}, which ${findObstacle(named)}`;
+    }
+    if (!isPattern(pattern)) {
+      const nearest = nearWord(pattern, [...names]);
+      const hint = nearest
+        ? `the nearest is ${quote(nearest)}`
+        : "expected the name of another check";
+      return `names ${quote(pattern)}, but no check has that name; ${hint}`;
+    }
+    const matches = checks.some((each) => each.isFollowed && namesCheck(pattern, each.name, names));
+    if (matches || unmade.some((other) => canMatch(pattern, other))) return undefined;
+    return `has the pattern ${quote(pattern)}, which matches no check with a repair or an action`;
+  };
+  const unknown = checks.filter(isFollower).flatMap((check) =>
+    VERBS.flatMap((verb) =>
+      listPatterns(check, verb).flatMap((pattern) => explain(pattern) ?? [])
+        .map((message) => ({ check: check.name, field: `${verb}_after`, message }))
+    )
+  );
+  const apart = findChangeGroups(checks).flatMap(({ members }) => [...members]).flatMap((name) =>
+    (["serial", "detach"] as const).filter((field) => byName.get(name)![field]).map((field) => ({
+      check: name,
+      field,
+      message:
+        "is not allowed with reload_after or restart_after, whose repairs run as one action; remove it",
+    }))
+  );
+  return [...unknown, ...apart, ...findCycleProblem(checks) ?? []];
+}
+
+/** Returns why a service cannot subscribe to a check, or undefined if it can. */
+function findObstacle(check: Check): string | undefined {
+  if (isFollower(check)) {
+    return "itself has reload_after or restart_after; name the checks that it lists";
+  }
+  if (findType(check)?.reboots?.(check.fields)) return "reboots the host";
+  return check.action === undefined ? 'changes nothing; give it "repair: true"' : undefined;
+}
+
+function findCycleProblem(checks: readonly Check[]): [FollowingProblem] | undefined {
+  const cycle = findGroupCycle(checks);
+  const service = checks.find((check) => cycle?.includes(check.name) && isFollower(check));
+  if (cycle === undefined || service === undefined) return undefined;
+  const between = [...new Set(cycle)].filter((name) => name !== service.name).map(quote).join(", ");
+  return [{
+    check: service.name,
+    field: `${VERBS.find((verb) => `${verb}_after` in service.fields)}_after`,
+    message:
+      `names checks that are repaired as one change, but ${between} would have to run both before and ` +
+      "after that change; name it here too, or remove a dependency",
+  }];
+}

@@ -1,0 +1,121 @@
+/**
+ * Finds files, users and packages that two checks manage in conflicting ways, so that each repair would undo
+ * the other.
+ * @module
+ */
+import { join } from "@std/path";
+import { compileExclusions } from "../../../base/path_patterns.ts";
+import { isWithin } from "../../../base/paths.ts";
+import { isObject } from "../../../base/data_formats/json_values.ts";
+import type { Check } from "../../../model/check.ts";
+import type { ManagedPath } from "../../repairs/repair.ts";
+import { findManagedPath, keepsAbsent, listSubjects } from "../../repairs/traits.ts";
+
+const CONTENTS: readonly ManagedPath["extent"][] = ["file", "folder", "lines"];
+
+/** Two checks that write one path. */
+export interface Conflict<T> {
+  readonly path: string;
+  readonly first: T;
+  readonly second: T;
+}
+
+/**
+ * Finds each check that writes the same path as an earlier check. There is no conflict if:
+ * - both manage the same link;
+ * - both manage only a part, with no marker in common, and no setting with different values;
+ * - they have different `only_if`, and so are assumed to run on different members;
+ * - `shareMembers` returns false.
+ */
+export function managedTwice<T extends { readonly check: Check }>(
+  checks: readonly T[],
+  shareMembers: (first: T, second: T) => boolean = () => true,
+): Conflict<T>[] {
+  const writers = listWriters(checks).filter(({ item, managed }) =>
+    CONTENTS.includes(managed.extent) || "linked_to" in item.check.fields
+  );
+  const isSameLink = ({ fields: { linked_to: one } }: Check, { fields }: Check) =>
+    one !== undefined && one === fields.linked_to;
+  return [...Map.groupBy(writers, ({ managed }) => managed.path)].flatMap(([path, same]) =>
+    same.flatMap(({ item: second, managed }, index) => {
+      const first = same.slice(0, index).find((each) =>
+        (each.managed.extent !== "lines" || managed.extent !== "lines" ||
+          disagree(each.managed, managed) ||
+          !listMarkers(each.item.check).isDisjointFrom(listMarkers(second.check))) &&
+        !isSameLink(each.item.check, second.check) &&
+        !areAlternatives(each.item.check, second.check) && shareMembers(each.item, second)
+      );
+      return first === undefined ? [] : { path, first: first.item, second };
+    })
+  );
+}
+
+/**
+ * Finds each subject, such as `user "bob"`, that one check creates (`first`) and another removes (`second`).
+ * Removing only some versions of a package is not a conflict.
+ */
+export function madeAndRemoved<T extends { readonly check: Check }>(
+  checks: readonly T[],
+  shareMembers: (first: T, second: T) => boolean = () => true,
+): { readonly subject: string; readonly first: T; readonly second: T }[] {
+  const all = checks.flatMap((item) =>
+    listSubjects(item.check).map((subject) => ({ subject, item }))
+  );
+  const makers = Map.groupBy(
+    all.filter(({ item }) => !keepsAbsent(item.check)),
+    (each) => each.subject,
+  );
+  return all.flatMap(({ subject, item: second }) => {
+    const { version, versions } = second.check.fields;
+    if (!keepsAbsent(second.check) || (version ?? versions) !== undefined) return [];
+    const first = makers.get(subject)?.find(({ item }) =>
+      !areAlternatives(item.check, second.check) && shareMembers(item, second)
+    );
+    return first === undefined ? [] : { subject, first: first.item, second };
+  });
+}
+
+/**
+ * Finds each path that one check (`second`) manages inside a folder from which another check (`first`) would
+ * delete it.
+ */
+export function managedInPrunedFolder<T extends { readonly check: Check }>(
+  checks: readonly T[],
+  shareMembers: (first: T, second: T) => boolean,
+): Conflict<T>[] {
+  const writers = listWriters(checks).filter(({ managed }) => managed.extent !== "absence");
+  return writers.filter(({ managed }) => managed.deletes).flatMap(
+    ({ item: first, managed: { path: top } }) => {
+      const isExcluded = compileExclusions([first.check.fields.exclude ?? []].flat().map(String));
+      return writers.flatMap(({ item: second, managed: { path } }) => {
+        if (path === top || !isWithin(path, top) || !shareMembers(first, second)) return [];
+        const names = path.slice(top.length + 1).split("/");
+        const isSafe = names.some((_, index) => isExcluded(names.slice(0, index + 1).join("/")));
+        return isSafe ? [] : { path, first, second };
+      });
+    },
+  );
+}
+
+function listWriters<T extends { readonly check: Check }>(
+  checks: readonly T[],
+): { readonly item: T; readonly managed: ManagedPath }[] {
+  return checks.flatMap((item) => {
+    const managed = item.check.skip ? undefined : findManagedPath(item.check);
+    return managed ? { item, managed: { ...managed, path: join(managed.path, ".") } } : [];
+  });
+}
+
+/** Whether two checks want different values at one place of a data file. */
+function disagree({ settings = new Map() }: ManagedPath, other: ManagedPath): boolean {
+  return [...settings].some(([place, state]) => (other.settings?.get(place) ?? state) !== state);
+}
+
+/** The markers of the blocks that a check manages in a file. */
+function listMarkers({ fields: { lines = [] } }: Check): Set<unknown> {
+  return new Set([lines].flat().filter(isObject).flatMap(({ marker }) => marker ?? []));
+}
+
+function areAlternatives({ onlyIf: one }: Check, { onlyIf: other }: Check): boolean {
+  return one !== undefined && other !== undefined && JSON.stringify(one) !== JSON.stringify(other);
+}

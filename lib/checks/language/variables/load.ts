@@ -1,0 +1,125 @@
+/**
+ * Loads the variables of check files: those of files, and those of the command line.
+ * @module
+ */
+import { CheckFileError, type Problem } from "../../../base/errors.ts";
+import { CHECK_PROBLEMS_MAX } from "../../../base/limits.ts";
+import { shownPath } from "../../../base/paths.ts";
+import type { Language } from "../../../base/data_formats/format_names.ts";
+import { formatOfPath, formatOfText, parseSource } from "../../../base/data_formats/formats.ts";
+import { mistakesIn } from "../files/mistakes.ts";
+import type { FileAccess } from "../files/paths.ts";
+import { asWritten, SourceText, type Written } from "../../../base/data_formats/source.ts";
+import { mergeVariables } from "../../variables/sections.ts";
+import {
+  findNamesInValues,
+  findSectionMistakes,
+  listLoneNames,
+  listPlainNames,
+  type LoneName,
+  warnOfNameInValue,
+} from "./near_misses.ts";
+import { NO_VARIABLES, type Variables } from "../../variables/names.ts";
+
+/** Where variables come from. */
+export interface VariableSources {
+  /** Files in JSON, YAML or TOML; `-` is stdin. */
+  readonly variableFiles?: readonly string[];
+  /** Objects in JSON or YAML, whose variables replace those of files. */
+  readonly inlineVariables?: readonly string[];
+  /** The variables of `-var`, which replace all others. */
+  readonly variables?: Variables;
+  /** Gets each warning as it is found, also if the files are then refused. */
+  readonly warn?: (warning: Problem) => void;
+  /** Called with the variables of each file that may be misspelled, for `warnOfLoneNames`. */
+  readonly onLoneNames?: (names: readonly LoneName[]) => void;
+}
+
+/**
+ * Loads all variables. A later file overrides an earlier one. Rejects with a `CheckFileError` that names the
+ * file, or with `UsageError` if a file cannot be read.
+ */
+export async function loadVariables(
+  { variableFiles = [], inlineVariables = [], variables = {}, warn, onLoneNames }: VariableSources,
+  access: Pick<FileAccess, "read">,
+): Promise<Written<Variables>> {
+  const found: Written<Variables>[] = [];
+  for (const path of variableFiles) {
+    const content = await access.read(path);
+    const from = { file: shownPath(path), format: formatOfPath(path), warn, onLoneNames };
+    found.push(await variablesIn(() => SourceText.decode(content), from));
+  }
+  for (const text of inlineVariables) {
+    // Parse as YAML, which includes JSON. Scripts written for Goss rely on syntax that only YAML allows.
+    found.push(
+      await variablesIn(() => new SourceText(text), {
+        file: "-vars-inline",
+        format: "yaml",
+        warn,
+        onLoneNames,
+      }),
+    );
+  }
+  for (const [name, value] of Object.entries(variables)) {
+    const message = warnOfNameInValue(String(value)) ??
+      (/^\[\s*["'].*,.*\]$/.test(String(value))
+        ? 'is a string, not a list; for the items of "for" write a,b, or use -vars'
+        : undefined);
+    if (message !== undefined) warn?.({ file: "-var", message: `${name} ${message}` });
+  }
+  found.push({ value: variables, written: variables });
+  const merged = (form: "value" | "written") => mergeVariables(found.map((each) => each[form]));
+  return { value: merged("value"), written: merged("written") };
+}
+
+/** One source of variables: a file or a `-vars-inline`. */
+interface Origin {
+  /** Its name in messages. */
+  readonly file: string;
+  readonly format: Language | undefined;
+  readonly warn: VariableSources["warn"];
+  readonly onLoneNames: VariableSources["onLoneNames"];
+}
+
+/** Parses variables, and names their file in each error. */
+async function variablesIn(decode: () => SourceText, origin: Origin): Promise<Written<Variables>> {
+  const { file } = origin;
+  try {
+    return await parseVariables(decode(), origin);
+  } catch (error) {
+    if (!(error instanceof CheckFileError)) throw error;
+    const problems = error.problems.map((problem) => ({ file, ...problem }));
+    throw new CheckFileError("the variables have errors", { problems });
+  }
+}
+
+async function parseVariables(
+  source: SourceText,
+  { file, format, warn, onLoneNames }: Origin,
+): Promise<Written<Variables>> {
+  if (source.text.trim() === "") return NO_VARIABLES;
+  const root = await parseSource(source, format ?? formatOfText(source.text), { isPrivate: true });
+  if (root.type === "null") return NO_VARIABLES;
+  if (root.type !== "object") {
+    throw source.refusal(`is not an object; expected variables by name, such as "port: 80"`);
+  }
+  const names = new Set<unknown>();
+  for (const { offset, children: [key] = [] } of root.children ?? []) {
+    if (names.has(key?.value)) throw source.refusal(`has ${key?.value} twice; remove one`, offset);
+    names.add(key?.value);
+  }
+  let warnings = 0;
+  const mistakes = [
+    ...mistakesIn(root, { isPrivate: true }),
+    ...findSectionMistakes(root),
+    ...findNamesInValues(root),
+  ];
+  for (const { offset, message, isWarning } of mistakes) {
+    if (!isWarning) throw source.refusal(message, offset);
+    if (++warnings > CHECK_PROBLEMS_MAX) continue;
+    warn?.({ file, ...source.position(offset), message: `the file ${message}` });
+  }
+  const placeOf = (offset: number) => ({ file, ...source.position(offset) });
+  onLoneNames?.([...listPlainNames(root, placeOf), ...listLoneNames(root, placeOf)]);
+  return asWritten(root) as Written<Variables>;
+}

@@ -1,0 +1,143 @@
+/**
+ * The durable table of actions and restarts that are still owed after a repair. While a check has an entry,
+ * it fails even if its file is in the desired state, because a service may still be using the old file. The
+ * next repair then does what is owed.
+ *
+ * | kind | owed | until |
+ * | --- | --- | --- |
+ * | action | the `action` that follows a repair | it has exited with 0 |
+ * | `unread` | the restart after a repair that was not rolled back, as of a package | a change is verified |
+ * | `unstarted` | the first start of a service with its files | a change is verified |
+ * @module
+ */
+import { HostError } from "../../../base/errors.ts";
+import { encodeUtf8 } from "../../../base/utf8.ts";
+import type { CheckType } from "../../check_type.ts";
+import { sha256Of } from "../../probes/command_input.ts";
+import { findOwedAction, findRepair, followingAction } from "../../repairs/traits.ts";
+import type { Check } from "../../../model/check.ts";
+import type { Records } from "../../../base/platform/records.ts";
+
+const RESTART_KINDS = ["unstarted", "unread"] as const;
+
+/** Why a service still needs a restart. */
+export type OwedRestart = typeof RESTART_KINDS[number];
+
+/** The table entry for the action of a check. */
+interface ActionEntry {
+  /** The common prefix of the keys of all entries about the same subject. */
+  readonly prefix: string;
+  readonly key: string;
+  /** Applies whatever the check wants. A rollback does not know that of a secret or a template. */
+  readonly anyKey: string;
+  readonly reason: string;
+}
+
+/** Returns a hash that identifies what a check manages, such as its file, in durable records. */
+export function hashSubject(check: Check): string {
+  return sha256Of(findRepair(check)?.subject(check.fields) ?? check.name);
+}
+
+/**
+ * The actions and restarts that are still owed on one host. The entry for an action names a subject and its
+ * desired state, so the entry no longer applies once the old file is restored. The next successful action
+ * deletes all action entries of its subject.
+ */
+export class Owed {
+  readonly #records: Records | undefined;
+  /** By key: the reason for a restart. For an action, the value is unused. */
+  readonly #entries = new Map<string, string>();
+
+  /**
+   * Without `records`, the entries are lost when the process ends. Release 0.6.0 stored the restarts in
+   * `changes`, and they are moved from there. Raises `StoreError`.
+   */
+  constructor(records: Records | undefined, changes?: Records) {
+    this.#records = records;
+    const old = changes?.list().filter(([key]) => RESTART_KINDS.some((it) => key.startsWith(it)));
+    for (const [key, bytes] of [...old ?? [], ...records?.list() ?? []]) {
+      this.#entries.set(key, new TextDecoder().decode(bytes));
+    }
+    for (const [key, bytes] of old ?? []) {
+      void records?.put(key, bytes).then((error) => error ?? changes!.put(key, undefined));
+    }
+  }
+
+  /** Wraps the type of a check, so that its probe fails while the check's action is owed. */
+  guard(check: Check, type: CheckType): CheckType {
+    if (findOwedAction(check) === undefined) return type;
+    const probe: CheckType["probe"] = async (fields, context) => {
+      const outcome = await type.probe(fields, context);
+      if (outcome.status !== "pass" || !this.has(check)) return outcome;
+      return { status: "fail", reason: findActionEntry(check)!.reason };
+    };
+    return { ...type, probe };
+  }
+
+  /** Whether the action of a check is owed. */
+  has(check: Check): boolean {
+    const entry = this.#entries.size > 0 && findActionEntry(check);
+    return !!entry &&
+      (this.#entries.has(entry.key) || !!followingAction(check) && this.#entries.has(entry.anyKey));
+  }
+
+  /** Records the action of a check as owed. Call this before every action. Rejects with `HostError`. */
+  async starting(check: Check, by: "key" | "anyKey" = "key"): Promise<void> {
+    const entry = followingAction(check) && findActionEntry(check);
+    if (!entry) return;
+    const error = await this.#records?.put(entry[by], Uint8Array.of(1));
+    if (error !== undefined) {
+      throw new HostError(`not started: this node could not record the start: ${error.message}`);
+    }
+    this.#entries.set(entry[by], "");
+  }
+
+  /**
+   * Deletes the owed actions of a check's subject. Call this after every successful action. Never rejects.
+   */
+  async settle(check: Check): Promise<void> {
+    const entry = this.#entries.size > 0 && findActionEntry(check);
+    if (entry) {
+      await this.#delete([...this.#entries.keys()].filter((it) => it.startsWith(entry.prefix)));
+    }
+  }
+
+  /** Returns why a restart of one of these kinds is owed for a check; undefined if none is. */
+  findRestart(check: Check, kinds: readonly OwedRestart[] = RESTART_KINDS): string | undefined {
+    if (this.#entries.size === 0 || !check.isFollowed) return undefined;
+    return kinds.map((kind) => this.#entries.get(`${kind} ${hashSubject(check)}`)).find(Boolean);
+  }
+
+  /** Records that a restart is owed for some subjects. Never rejects. */
+  async oweRestart(kind: OwedRestart, subjects: readonly string[], reason: string): Promise<void> {
+    await Promise.all(subjects.map((subject) => {
+      this.#entries.set(`${kind} ${subject}`, reason);
+      return this.#records?.put(`${kind} ${subject}`, encodeUtf8(reason));
+    }));
+  }
+
+  /** Deletes the owed restarts of these subjects. Call this when their change is verified. Never rejects. */
+  settleRestarts(subjects: readonly string[]): Promise<void> {
+    return this.#delete(subjects.flatMap((it) => RESTART_KINDS.map((kind) => `${kind} ${it}`)));
+  }
+
+  async #delete(keys: readonly string[]): Promise<void> {
+    const deleted = keys.filter((key) => this.#entries.delete(key));
+    await Promise.all(deleted.map((key) => this.#records?.put(key, undefined)));
+  }
+}
+
+function findActionEntry(check: Check): ActionEntry | undefined {
+  const owed = findOwedAction(check);
+  if (owed === undefined) return undefined;
+  const subject = findRepair(check)!.subject(check.fields);
+  const { wanted, done, isPartial } = owed;
+  const prefix = `${sha256Of(isPartial ? `${subject} ${check.name}` : subject)} `;
+  const reason = `${subject} ${done}, but the action after that has not succeeded`;
+  return {
+    prefix,
+    key: prefix + sha256Of(wanted),
+    anyKey: prefix + sha256Of(`check ${check.name}`),
+    reason,
+  };
+}

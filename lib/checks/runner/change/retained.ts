@@ -1,0 +1,161 @@
+/**
+ * Retains what repairs replace beyond the end of their changes, and reverts it. A deployment needs that,
+ * because it can fail long after a change was verified. The writer saves the files as for any rollback, under
+ * one id for each check.
+ * @module
+ */
+import { HostError } from "../../../base/errors.ts";
+import { runOrder } from "../../repairs/calls.ts";
+import { planArchive } from "../../repairs/archive.ts";
+import { isProgram, type Operation } from "../../repairs/repair.ts";
+import { changesUnits, RELOAD_UNITS } from "../../repairs/unit_reload.ts";
+import type { Check } from "../../../model/check.ts";
+import type { ChangedPaths } from "../../../base/platform/writer.ts";
+import { hashSubject } from "../actions/owed.ts";
+import type { RunnerParts, Task } from "../task.ts";
+import { restartServices, runProgram } from "./rollback.ts";
+import type { RecordedService } from "./states.ts";
+
+const TIMEOUT_MS = 10 * 60_000;
+
+/**
+ * Whether an operation cannot be rolled back: a program, or a recursive change of attributes, for which the
+ * writer saves nothing.
+ */
+export function isLasting(operation: Operation): boolean {
+  return isProgram(operation) || operation.kind === "attributes" && !!operation.isRecursive;
+}
+
+/**
+ * Saves the original of the file that a repair takes over. Announces the repair to a run that retains its changes,
+ * and sets `task.retainAs`. Rejects with `HostError`.
+ */
+export async function announceRepair(
+  task: Task,
+  operations: readonly Operation[],
+  services: readonly RecordedService[] = [],
+): Promise<void> {
+  const { run, check, revealed, pipeline: { originals, purge, replaced } } = task;
+  const hasSaved = await originals?.keep(task, operations);
+  if (run.retain === undefined) return;
+  const describe = (each: Operation) => revealed.reason(each.words ?? "") || [];
+  task.retainAs = await run.retain({
+    check,
+    services,
+    writes: operations.filter((each) => !isLasting(each)).flatMap(describe),
+    lasting: operations.filter(isLasting).flatMap(describe),
+    changesUnits: changesUnits(operations),
+    originalsFolder: hasSaved ? purge?.archive : undefined,
+    recordedAtMs: replaced?.findStartMs(task),
+  });
+}
+
+/** Announces that the action of an announced repair starts. Rejects with `HostError`. */
+export async function announceAction({ run, check, retainAs }: Task): Promise<void> {
+  if (retainAs === undefined) return;
+  const nothing = { services: [], writes: [], lasting: [], changesUnits: false };
+  await run.retain?.({ ...nothing, check, startsAction: true });
+}
+
+/** The retained files of one host. The methods are safe to repeat, and reject with `HostError`. */
+export class RetainedFiles {
+  readonly #parts: RunnerParts;
+
+  constructor(parts: RunnerParts) {
+    this.#parts = parts;
+  }
+
+  /** Whether a change of one of these subjects, or its own rollback, may still write files. */
+  isChanging(subjects: readonly string[]): boolean {
+    return this.#parts.changes.listUnended().some(({ record, problem }) =>
+      problem === undefined && record.subjects?.some((each) => subjects.includes(each))
+    );
+  }
+
+  /** The paths that differ from what is retained under an id. */
+  async compare(id: string): Promise<ChangedPaths & { readonly edited: readonly string[] }> {
+    const { changed = { replaced: [], added: [] }, edited = [] } = await this.#order(id, "compare");
+    return { ...changed, edited };
+  }
+
+  /** Copies files to the folder of purged files. Resolves with that folder; undefined if none was copied. */
+  async archive(paths: readonly string[]): Promise<string | undefined> {
+    const { host, purge } = this.#parts;
+    if (purge?.archive === undefined) return undefined;
+    let folder: string | undefined;
+    for (const path of paths) {
+      if (await host.fileStatus(path, { follow: false }) === undefined) continue;
+      await runProgram(
+        newLimits(),
+        this.#parts,
+        planArchive(purge.archive, [path]),
+        `the copy of ${path}`,
+      );
+      folder = purge.archive;
+    }
+    return folder;
+  }
+
+  /** Puts the old files back. */
+  async restore(id: string): Promise<void> {
+    await this.#order(id, "restore");
+  }
+
+  /** As in `ReplacedFiles`. */
+  markRestored(schedule: string, checks: readonly string[], sinceMs: number): void {
+    this.#parts.replaced?.markRestored(schedule, checks, sinceMs);
+  }
+
+  /** As in `UnendedChanges`. */
+  onEditsReverted(listener: (paths: readonly string[]) => void): void {
+    this.#parts.changes.onEditsReverted(listener);
+  }
+
+  /** Deletes the old files. */
+  async discard(id: string): Promise<void> {
+    await this.#order(id, "discard");
+  }
+
+  /** Makes the next repair of a check run its action, although its file is as it should be. */
+  oweAction(check: Check): Promise<void> {
+    return this.#parts.owed.starting(check, "anyKey");
+  }
+
+  /** Makes the next run change the services that subscribe to a check. */
+  oweRestart(check: Check): Promise<void> {
+    const reason = "the old files are restored, but their service has not loaded them yet";
+    return this.#parts.owed.oweRestart("unread", [hashSubject(check)], reason);
+  }
+
+  /** Whether that change is still to come. */
+  owesRestart(check: Check): boolean {
+    return this.#parts.owed.findRestart(check, ["unread"]) !== undefined;
+  }
+
+  /** Makes systemd read its units again. */
+  reloadUnits(): Promise<void> {
+    return runProgram(newLimits(), this.#parts, RELOAD_UNITS, "systemctl daemon-reload");
+  }
+
+  /** Reloads or restarts services now, in place of the changes that the checks `owing` wait for. */
+  async restart(services: readonly RecordedService[], owing: readonly Check[] = []): Promise<void> {
+    const { units, owed } = this.#parts;
+    const restarts: RecordedService[] = [];
+    for (const service of services) {
+      const { state, invocation } = await units.read(service.unit);
+      if (!service.wasDown || state !== "stopped") restarts.push({ ...service, invocation });
+    }
+    await restartServices({ ...newLimits(), services, restarts }, this.#parts);
+    await owed.settleRestarts(owing.map(hashSubject));
+  }
+
+  async #order(change: string, kind: "compare" | "restore" | "discard") {
+    const end = await runOrder(this.#parts, { change, steps: [{ kind }] }, newLimits());
+    if (end.problem !== undefined) throw new HostError(end.problem);
+    return end;
+  }
+}
+
+function newLimits(): { id: string; timeoutMs: number } {
+  return { id: crypto.randomUUID(), timeoutMs: TIMEOUT_MS };
+}

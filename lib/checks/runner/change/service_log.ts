@@ -1,0 +1,75 @@
+/**
+ * Reads the journal of a service that has crashed after a change.
+ * @module
+ */
+import { truncateUtf8 } from "../../../base/utf8.ts";
+import { decodeJournalField } from "../../probes/logs/journal_log.ts";
+import { endText } from "../../../model/check.ts";
+import { ServiceOutput, type SortedOutput } from "../service_output.ts";
+import type { ChangedService } from "./services.ts";
+
+const LINES_MAX = 20;
+const LINE_MAX_BYTES = 400;
+/** The entries in which a crash is searched. systemd may have started the service again since. */
+const ENTRIES_MAX = 500;
+/** journald may store the last lines of a process after systemd's message about its end. */
+const ENTRIES_AFTER_CRASH = 5;
+/** The id of systemd's message about a process of a unit that has failed. */
+const PROCESS_EXIT = "98e322203f7a4ed290d09fe03c09fe15";
+/** The signals of Linux from 1 on. */
+const SIGNALS = "HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM".split(" ");
+
+/**
+ * Without `--reverse`, systemd before 254 prints the oldest entries after `--since`. The timeout is short,
+ * because the results of the change wait for this script. The rollback does not.
+ */
+const NEWEST_ENTRIES = "timeout -s KILL 3 journalctl --quiet --all --output=json --reverse " +
+  `--lines=${ENTRIES_MAX} --output-fields=MESSAGE,MESSAGE_ID,EXIT_CODE,EXIT_STATUS "$@" 2>/dev/null`;
+
+type Entry = Readonly<Record<string, unknown>>;
+
+/** What the journal says about a service. */
+export interface ServiceLog {
+  /** Its last lines up to its last crash. */
+  readonly output: ServiceOutput;
+  /** Such as `shop.service ended with exit 1`. It is built from numbers, so every role may read it. */
+  readonly exit: string | undefined;
+}
+
+/** A `ServiceLog` that may leave the member. */
+export type CrashLog = SortedOutput & Pick<ServiceLog, "exit"> & { readonly unit: string };
+
+/** Reads the journal between two Unix times. The output is empty if it cannot be read. Never rejects. */
+export async function readServiceLog(
+  { task, unit }: Pick<ChangedService, "task" | "unit">,
+  { sinceMs, untilMs }: { readonly sinceMs: number; readonly untilMs: number },
+): Promise<ServiceLog> {
+  const { pipeline: { host }, redactor, stopping: signal } = task;
+  const [since, until] = [sinceMs, untilMs].map((timeMs) => `@${(timeMs / 1000).toFixed(3)}`);
+  const args = [`--unit=${unit}`, `--since=${since}`, `--until=${until}`];
+  const newestFirst = await host.inspect(NEWEST_ENTRIES, { args, signal })
+    .then(({ output }) => parseEntries(output)).catch((): Entry[] => []);
+  const crash = newestFirst.find((entry) => entry.MESSAGE_ID === PROCESS_EXIT);
+  const newest = crash ? Math.max(0, newestFirst.indexOf(crash) - ENTRIES_AFTER_CRASH) : 0;
+  const entries = newestFirst.slice(newest, newest + LINES_MAX).reverse();
+  const messages = entries.map((entry) => decodeJournalField(entry.MESSAGE));
+  // Redact first, because a secret that is cut may not be recognized.
+  const lines = redactor.text(messages.join("\n")).split("\n").filter(Boolean).slice(-LINES_MAX);
+  const text = lines.map((line) => `${truncateUtf8(line, LINE_MAX_BYTES).text}\n`).join("");
+  return {
+    output: new ServiceOutput(unit, text),
+    exit: crash && `${redactor.text(unit)} ended with ${describeExit(crash)}`,
+  };
+}
+
+/** Leaves out a last line that the timeout has cut. */
+function parseEntries(output: string): Entry[] {
+  return output.split("\n").slice(0, -1).map((line) => JSON.parse(line));
+}
+
+function describeExit({ EXIT_CODE: kind, EXIT_STATUS: status }: Entry): string {
+  const code = Number(status);
+  if (kind === "exited") return endText({ type: "exited", code });
+  const name = SIGNALS[code - 1];
+  return endText({ type: "signaled", signal: name ? `SIG${name}` : String(code) });
+}

@@ -1,0 +1,80 @@
+/**
+ * The services that take part in a change. The trait `service` of a check type describes them.
+ * @module
+ */
+import { HostError } from "../../../base/errors.ts";
+import { CHECK_TIMEOUT_MS } from "../../../base/limits.ts";
+import { readUnitBefore, type UnitBefore, type UnitState } from "../../repairs/units.ts";
+import type { Verb } from "../../../model/change_groups.ts";
+import { pause } from "../../../base/platform/on_abort.ts";
+import type { Task } from "../task.ts";
+import { isWorking, type RecordedService } from "./states.ts";
+import { findServiceTraits } from "../../repairs/restarts.ts";
+
+/** A service counts as stable if it has not crashed for this time. */
+export const STABLE_MS: number = 5 * 60_000;
+
+/** The interval at which a service that is starting is read again. */
+export const START_POLL_MS: number = 1_000;
+
+/** A service as it was before its change. */
+export interface ChangedService extends UnitBefore {
+  readonly task: Task;
+  /** For each check that the service subscribes to: whether to reload or restart after its repair. */
+  readonly verbs: ReadonlyMap<string, Verb>;
+  /** Whether the service is a oneshot unit that runs after each change, and is inactive in between. */
+  readonly runsOnce: boolean;
+}
+
+/**
+ * Reads the state of a service. Rejects with `HostError` if it cannot be a part of a change now, for example
+ * because it is starting. With `waitsForStart`, it first waits for that start, up to the timeout of the check.
+ */
+export async function readService(
+  task: Task,
+  verbs: ChangedService["verbs"],
+  { waitsForStart }: { readonly waitsForStart: boolean },
+): Promise<ChangedService> {
+  const { name } = findServiceTraits(task.revealed.real)!;
+  const { clock, timers, units } = task.pipeline;
+  const untilMs = clock.nowMs() + (task.check.timeoutMs ?? CHECK_TIMEOUT_MS);
+  for (;;) {
+    const before = await units.ask((context) => readUnitBefore(name, [...verbs.values()], context));
+    if (!before.isStarting) return { ...before, task, verbs, runsOnce: isRunOnce(task, before) };
+    if (!waitsForStart || task.stopping.aborted || clock.nowMs() >= untilMs) {
+      throw new HostError(`${before.unit} is still starting`);
+    }
+    await pause(START_POLL_MS, timers, task.stopping);
+  }
+}
+
+/** As `runsOnce` of `ChangedService`, for any state of the unit. */
+export function isRunOnce({ check }: Task, { isOneshot }: UnitState): boolean {
+  return isOneshot && findServiceTraits(check)!.mustRun;
+}
+
+/**
+ * Chooses between reload and restart after the repairs of the `changed` checks. Returns undefined if the
+ * service subscribes to none of them.
+ */
+export function chooseVerb(
+  { verbs }: Pick<ChangedService, "verbs">,
+  changed: Iterable<string>,
+): Verb | undefined {
+  const all = [...changed].flatMap((name) => verbs.get(name) ?? []);
+  return all.includes("restart") ? "restart" : all[0];
+}
+
+/** Whether a service was running stably before the change, so that a later crash points to the change. */
+export function wasStable({ task, state, restarts, uptimeMs = 0 }: ChangedService): boolean {
+  const { allowsRestarts, mayRun } = findServiceTraits(task.check)!;
+  return mayRun && !allowsRestarts && state === "running" &&
+    (restarts === 0 || uptimeMs >= STABLE_MS);
+}
+
+/** Converts a service to the form that the record of a change stores. */
+export function recordService(service: ChangedService, verb: Verb): RecordedService {
+  const { unit, invocation, changedAt, dependents, runsOnce, sockets } = service;
+  const wasDown = !isWorking(service, service);
+  return { unit, verb, wasDown, invocation, changedAt, dependents, runsOnce, sockets };
+}

@@ -1,0 +1,221 @@
+/**
+ * The types `Task`, which is one check in the pipeline, and `RunnerParts`, which all tasks of a node share.
+ * @module
+ */
+import type { BoundedMap } from "../../base/bounded_map.ts";
+import { HostError } from "../../base/errors.ts";
+import type { CheckType } from "../check_type.ts";
+import type { ArtifactAccess } from "../artifact_access.ts";
+import { isChangingCommand } from "../effects.ts";
+import { digestFields } from "../fields/digest.ts";
+import type { Probe, Prober, ProberOptions } from "../probe.ts";
+import { sha256Of } from "../probes/command_input.ts";
+import { findType } from "../registry.ts";
+import type { Projection } from "../repairs/projection.ts";
+import type { Revealed, Secrets } from "../secrets/secrets.ts";
+import type { Slots } from "../slots.ts";
+import type { Witnesses } from "../witnesses/witnesses.ts";
+import {
+  type Check,
+  type CheckResult,
+  type Failure,
+  isFailure,
+  isSettled,
+} from "../../model/check.ts";
+import type { TargetedMember } from "../../model/target.ts";
+import type { DetachedActions, ReadSecrets } from "../../base/platform/host.ts";
+import { findPurgeScope, listPathManagers, type PurgeAccess } from "../purge_scope.ts";
+import type { Records } from "../../base/platform/records.ts";
+import type { WrittenFile } from "../../base/platform/writer.ts";
+import type { ActionPolicy } from "./authorize.ts";
+import type { UnendedChanges, UnendedChangesOptions } from "./change/changes.ts";
+import type { Units } from "./change/units.ts";
+import type { CheckMemories } from "./check_memories.ts";
+import type { TaskLocks } from "./locks.ts";
+import type { DetachedRunner } from "./actions/detached.ts";
+import type { ListMembers } from "./file_templates.ts";
+import type { Owed } from "./actions/owed.ts";
+import type { PathMarks } from "./path_marks.ts";
+import type { PrivateLog } from "./private_log.ts";
+import type { RunRedactor } from "./redaction.ts";
+import type { ReplacedFiles } from "./replaced_files.ts";
+import { findRequiredPackages } from "./required_packages.ts";
+import type { CallShare } from "./shared_calls.ts";
+import type { Run, RunContext } from "./types.ts";
+import type { PathHistory } from "../path_history.ts";
+import { findManagedPath } from "../repairs/traits.ts";
+import type { Originals } from "./originals.ts";
+
+/** Asks other members to open a connection to this one. */
+export interface PeerReach {
+  listAlive(): readonly string[];
+  /** Never rejects. */
+  connectsBack(member: string): Promise<boolean>;
+}
+
+export interface RunnerOptions extends Omit<UnendedChangesOptions, "closing" | "units" | "owed"> {
+  /** Maximum number of concurrent checks over all runs, and separately of concurrent actions. At least 1. */
+  readonly maxParallel: number;
+  /** Runs detached actions; without it they are refused. */
+  readonly detached?: DetachedActions | undefined;
+  /**
+   * Stores the actions that are owed after repairs. This field and the next six are absent without a daemon.
+   */
+  readonly owedActions?: Records;
+  readonly pathOrder?: Records;
+  readonly peers?: PeerReach;
+  readonly memories?: CheckMemories;
+  readonly replaced?: ReplacedFiles;
+  readonly marks?: PathMarks;
+  readonly privateLog?: PrivateLog | undefined;
+  /** Reads the files of `{{secrets.NAME}}`, and never rejects. Default: there are none. */
+  readonly readSecrets?: ReadSecrets | undefined;
+  /** Absent without a daemon. */
+  readonly listMembers?: ListMembers;
+  readonly purge?: PurgeAccess;
+  /** Present until this node has caught up with the cluster since its start, and resolves then. */
+  readonly findCatchUp?: () => Promise<void> | undefined;
+  readonly originals?: Originals;
+  /** Default: all check types and actions are allowed. */
+  readonly policy?: ActionPolicy;
+  /** This node as targets see it; absent without a daemon. */
+  readonly self?: () => TargetedMember;
+  readonly artifacts?: ArtifactAccess | undefined;
+  /** As in `ProberOptions`. */
+  readonly ownPaths?: (() => readonly string[]) | undefined;
+  readonly stalls?: ProberOptions["stalls"];
+}
+
+/** What all tasks of a node share. */
+export interface RunnerParts extends Omit<RunnerOptions, "detached"> {
+  readonly prober: Prober;
+  readonly witnesses: Witnesses;
+  readonly secrets: Secrets;
+  /** Checks have their own concurrency limit, so that hanging actions cannot delay them. */
+  readonly checkSlots: Slots;
+  readonly owed: Owed;
+  readonly changes: UnendedChanges;
+  readonly units: Units;
+  /** By the digest of a change that has cut this member off: the members that could connect before it. */
+  readonly lostPeers: BoundedMap<string, readonly string[]>;
+  readonly detached: DetachedRunner;
+  /** Aborts when the runner is closed. */
+  readonly closing: AbortSignal;
+}
+
+/** One check of one run. */
+export interface Task {
+  readonly pipeline: RunnerParts;
+  readonly run:
+    & RunContext
+    & Pick<Run, "retain" | "beforeAction" | "onRepair" | "onUnfetched" | "limits" | "isAccepted">;
+  /** The check with placeholders for its secrets. */
+  readonly check: Check;
+  readonly revealed: Revealed;
+  /**
+   * The redactor of the run. Results and audit entries are redacted automatically. Call it yourself before
+   * you truncate or store a string.
+   */
+  readonly redactor: RunRedactor;
+  /** The position of the check in its run, from 0. */
+  readonly index: number;
+  readonly locks: TaskLocks;
+  /** Aborts if the run is cancelled or the runner is closed. */
+  readonly stopping: AbortSignal;
+  /** As in `ProbeContext`. */
+  readonly precedesRestart?: boolean;
+  readonly isBulk?: boolean;
+  /** Whether needrestart must not restart any service after the action. */
+  readonly leavesRestarts?: boolean;
+  readonly managedPaths?: () => readonly string[];
+  /** All checks of the check file, including those that are not in this run. */
+  readonly allChecks?: () => readonly Check[];
+  /** In a dry run: what its services would do after its repair, such as `, then reload nginx`. */
+  readonly describeServiceSteps?: () => Promise<string>;
+  /** In a dry run: whether a check that it subscribes to would be repaired. */
+  followsChange?: boolean;
+  /** Whether its action was started in an earlier boot. */
+  readonly hasRebooted?: boolean;
+  /** In a dry run: what the earlier checks would have changed. After planning, it includes this check. */
+  projection?: Projection;
+  /** Its part in the calls that the repairs of its run share. */
+  share?: CallShare | undefined;
+  /** Returns the name of a check that must be repaired before this check can be expected to pass, if any. */
+  findAwaited?: () => string | undefined;
+  /** Whether the check has started a command. */
+  hasRunCommand?: boolean;
+  /** Whether the check has found a service in the middle of its start. */
+  isStarting?: boolean;
+  /** What the check has passed to the environment of its action. */
+  variables?: Readonly<Record<string, string>>;
+  /** What the last probe has observed, as input for the plan. */
+  seen?: unknown;
+  /** As `listWritten` in `ProbeContext`. */
+  written?: readonly WrittenFile[] | undefined;
+  /** As in `WriterOrder`. */
+  retainAs?: string | undefined;
+}
+
+/** The result of a check that needs its repair or its action. */
+export type FailedResult = CheckResult & { readonly outcome: Failure };
+
+/** Whether a check needs its repair or its action. */
+export function hasFailed(result: CheckResult): result is FailedResult {
+  return isFailure(result.outcome) && !isSettled(result.outcome);
+}
+
+/** Hashes the filled-in fields of a check, including its secrets. The hash does not reveal the secrets. */
+export function hashFingerprint({ revealed }: Pick<Task, "revealed">): string {
+  const { fingerprint } = revealed;
+  if (fingerprint === revealed.check.fields) return digestFields(revealed.check.fields);
+  return sha256Of(JSON.stringify(fingerprint));
+}
+
+/** Whether the runner was closed, and the run was not cancelled before that. */
+export function isClosed({ pipeline: { closing }, stopping }: Task): boolean {
+  return closing.aborted && stopping.reason === closing.reason;
+}
+
+/** Builds the prober's input for a task. The check must have no `checkProblem`. */
+export function makeProbe(
+  task: Task,
+  slot: Probe["slot"],
+  unguarded: CheckType = findType(task.check)!,
+): Probe {
+  const { pipeline: { self, memories, owed, boot, purge }, run, check, revealed, stopping } = task;
+  const options = {
+    node: self?.().name ?? "",
+    batchId: run.id ?? "",
+    origin: run.origin,
+    memory: memories?.forCheck(run.schedule, check.name, run.isReadOnly),
+    revealed,
+    beforeCommand(command: string) {
+      if (run.refusal !== undefined) throw new HostError(run.refusal);
+      run.audit?.before({ event: "command_started", check: check.name, command });
+      task.hasRunCommand = true;
+    },
+    onStarting: () => void (task.isStarting = true),
+    precedesRestart: task.precedesRestart,
+    isBulk: task.isBulk,
+    managedPaths: task.managedPaths,
+    hasRebooted: boot?.id === undefined ? undefined : !!task.hasRebooted,
+    findPurgeScope: purge && (() => findPurgeScope(check, task.allChecks?.() ?? [], purge)),
+    findRequiredPackages: purge && self && (() => findRequiredPackages(purge, self())),
+    findPathHistory: purge && ((schedule: string) => findPathHistory(task, schedule, purge)),
+    passToAction: (variables: Task["variables"]) => void (task.variables = variables),
+    keepSeen: (seen: unknown) => void (task.seen = seen),
+    listWritten: () => task.written ?? [],
+  };
+  const type = owed.guard(check, unguarded);
+  // A failure is confirmed only if it can cause a repair or an alert.
+  const mayRepeat = (check.action ?? run.schedule) !== undefined && !isChangingCommand(check);
+  return { check, type, stopping, slot, options, mayRepeat };
+}
+
+function findPathHistory(task: Task, name: string, access: PurgeAccess): PathHistory {
+  const { path } = findManagedPath(task.check)!;
+  return {
+    takeovers: task.pipeline.originals?.list(name, path) ?? [],
+    listManagers: () => listPathManagers(path, { name, checks: task.allChecks?.() ?? [] }, access),
+  };
+}

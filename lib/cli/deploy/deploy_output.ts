@@ -1,0 +1,253 @@
+/**
+ * What `deploy` prints about its results.
+ * @module
+ */
+import { OLDEST_PEER } from "../../base/features.ts";
+import { andMore, listSome } from "../../base/lists.ts";
+import { runsAtOnce } from "../../operations/schedules/timing.ts";
+import type {
+  DeployedScheduleRecord,
+  DeployRecord,
+  PlannedScheduleRecord,
+} from "../../model/views/records/plan_records.ts";
+import type { StageFailureRecord } from "../../model/views/records/schedule_records.ts";
+import { plural } from "../../model/views/text/counts.ts";
+import { paint, type TextOptions } from "../../model/views/text/table.ts";
+import { describeState, linesText, listNames } from "./plan_output.ts";
+import type { SchedulePreview } from "./preview.ts";
+import { isChange } from "./steps.ts";
+import { RedrawnLines } from "../redrawn_lines.ts";
+import type { CommandContext } from "../commands/context.ts";
+import { findProgress, type MemberAnswer } from "../../operations/deployments/report.ts";
+import { describeNames } from "../../model/views/name_list.ts";
+import { KEPT_DAYS } from "../../checks/repairs/archive.ts";
+import { describeFailedRollback, labelDeployment } from "../../model/views/deployment_story.ts";
+import type { FleetFile } from "../commands/schedules/apply.ts";
+
+/** Without `-v`, a line names at most this many things that stay on a member. */
+const SUBJECTS_MAX = 10;
+
+/** The line for a schedule that has not failed; undefined if it is unchanged. */
+export function describeResult(
+  { schedule, result, version, reached, state, too_old: tooOld }: DeployedScheduleRecord,
+  { draft }: SchedulePreview,
+): string | undefined {
+  if (result === "unchanged") return undefined;
+  if (result === "removed") return `schedule ${schedule} removed`;
+  if (result === "skipped") {
+    const absent = tooOld
+      ? `down, silenced or too old; upgrade ${describeNames(tooOld, { maxColumns: 200 })}`
+      : "down or silenced";
+    const why = state ? describeState(schedule, state) : `all its members are ${absent}`;
+    return `schedule ${schedule} was not sent, since no canary can test it: ${why}; -force stores it untested`;
+  }
+  if (version === undefined) return undefined;
+  return runsAtOnce(draft) && reached.length > 0
+    ? `schedule ${schedule} deployed to ${plural(reached.length, "member")}, version ${version}`
+    : `schedule ${schedule} stored, version ${version}`;
+}
+
+/** The line for an unchanged schedule that has repaired some members, according to the `final` plan. */
+export function describeRepairs(
+  { schedule, version, reached }: DeployedScheduleRecord,
+  final: SchedulePreview,
+): string | undefined {
+  const drifted = new Set(final.steps.filter(isChange).map(({ node }) => node));
+  const { length } = reached.filter((node) => !drifted.has(node));
+  if (version !== undefined || length === 0) return undefined;
+  return `schedule ${schedule} repaired on ${plural(length, "member")}`;
+}
+
+/** Says what a deployment does with the targeted members that are too old. */
+export function describeOldMembers(names: string): string {
+  return `older than ${OLDEST_PEER}: ${names}; they get the changes last, without a rollback: upgrade them`;
+}
+
+/** Lines such as `failed on web-1: check conf: …`. Members with the same failure share one. */
+export function failureText(
+  head: string,
+  failures: readonly StageFailureRecord[],
+  options: TextOptions,
+): string {
+  const byText = Map.groupBy(
+    failures,
+    ({ schedule, check, reason }) =>
+      check === undefined ? reason : `check ${schedule ? `${schedule}/` : ""}${check}: ${reason}`,
+  );
+  return Array.from(byText, ([text, same]) => {
+    const line = `${head} on ${listNames(same.map(({ node }) => node), options)}: ${text}`;
+    return `${
+      paint(linesText([line], options).trimEnd(), { style: "red", color: options.color })
+    }\n`;
+  }).join("");
+}
+
+/** The final text of `deploy`: rollbacks, skipped members and schedules, and the summary line. */
+export function endText(
+  record: DeployRecord,
+  options: TextOptions,
+  file: FleetFile,
+): string {
+  const { result, deployment, ending, plan, schedules } = record;
+  const rollback = file.rollback !== undefined;
+  const isIdle = result === "deployed" && plan.empty && !file.repeats?.length;
+  if (result === "refused" || isIdle) return "";
+  const rollbacks = schedules.map((each, index) => {
+    const { schedule, rollback_failures: failures = [], not_rolled_back: lasting = [] } = each;
+    if (each.result !== "rolled_back") return failureText("not rolled back", lasting, options);
+    const end = plan.schedules[index]!.change === "added"
+      ? "removed, since it was new"
+      : failures.length > 0
+      ? "is at its old version again, but not all members have recovered"
+      : lasting.length > 0
+      ? "rolled back, except for the changes named above"
+      : "rolled back";
+    return failureText("not recovered", failures, options) +
+      failureText("not rolled back", lasting, options) +
+      linesText(
+        [rollback ? describeFailedRollback(schedule) : `schedule ${schedule} ${end}`],
+        options,
+      );
+  });
+  const select = (wanted: DeployedScheduleRecord["result"]) =>
+    schedules.filter((each, index) =>
+      each.result === wanted &&
+      (wanted !== "skipped" || plan.schedules[index]!.change !== "unchanged")
+    ).map(({ schedule }) => schedule);
+  const list = (head: string, names: readonly string[]) =>
+    names.length === 0 ? [] : [`${head}: ${names.join(", ")}`];
+  const leftOut = [...new Set(schedules.flatMap((each) => each.left_out))];
+  const tooOld = [...new Set(schedules.flatMap((each) => each.too_old ?? []))];
+  const absent = leftOut.filter((node) => !tooOld.includes(node));
+  const hasDeployed = select("deployed").length > 0;
+  const { label } = labelDeployment({ outcome: "aborted", ending, rollback });
+  const notes = [
+    ...ending && (rollback || ending !== "recovered") ? [`deployment ${deployment}: ${label}`] : [],
+    ...schedules.flatMap(({ schedule, state, result }) =>
+      state && result !== "skipped"
+        ? `schedule ${schedule} does not repair: ${describeState(schedule, state)}`
+        : []
+    ),
+    ...absent.length > 0 && (result !== "failed" || hasDeployed)
+      ? [
+        `down or silenced: ${listNames(absent, options)}; they get the changes when they are back`,
+      ]
+      : [],
+    ...tooOld.length > 0 && hasDeployed ? [describeOldMembers(listNames(tooOld, options))] : [],
+    ...plan.schedules.flatMap(({ schedule, steps }) =>
+      steps.flatMap(({ kind, check, nodes }) => {
+        const accepted = kind === "silenced" ? nodes.filter((node) => !leftOut.includes(node)) : [];
+        if (result !== "deployed" || accepted.length === 0) return [];
+        return `not changed on ${
+          listNames(accepted, options)
+        }: ${schedule}/${check} is accepted; ` +
+          "it is repaired when the acceptance ends";
+      })
+    ),
+    ...schedules.flatMap((each) => describeNotPassing(each, options) ?? []),
+    ...schedules.flatMap((each, at) => describeLeavers(each, plan.schedules[at]!, options) ?? []),
+    ...result === "deployed" ? [] : list("these schedules stay deployed", select("deployed")),
+    ...list("not deployed", select("skipped")),
+    ...result === "deployed" ? [] : [adviseNext(record, file)],
+  ];
+  const command = rollback ? "Rollback" : "Deploy";
+  const [summary, style] = result === "deployed"
+    ? [`${command} complete.`, "green"] as const
+    : result === "failed"
+    ? [`${command} failed.`, "red"] as const
+    : [`${command} incomplete.`, "yellow"] as const;
+  return rollbacks.join("") + linesText(notes, options) +
+    `${paint(summary, { style, color: options.color })}\n`;
+}
+
+/** The next command after a rollback from which some members have not recovered. */
+export const ADVICE_IF_UNRECOVERED =
+  'next: see what still fails with "gcheck status", and deploy a fix';
+
+/** The next command after a deployment that has failed, or is incomplete. */
+function adviseNext({ result, ending, plan, schedules }: DeployRecord, file: FleetFile): string {
+  if (file.rollback !== undefined) {
+    return 'next: remove the cause and repeat the command; to go further back, give -to ID from "gcheck deployments"';
+  }
+  if (ending === "not_recovered") return ADVICE_IF_UNRECOVERED;
+  if (result === "incomplete") {
+    return 'next: see what is missing with "gcheck status", and then repeat the command';
+  }
+  const index = schedules.findIndex(({ failures }) => failures.length > 0);
+  const { schedule, change } = plan.schedules[index] ?? {};
+  const { checks = [] } = file.wanted.find(({ draft }) => draft.name === schedule)?.draft ?? {};
+  if (change === "added" && checks.every(({ action }) => action === undefined)) {
+    return "deploy keeps only checks that pass: to monitor ones that fail, use " +
+      `"gcheck schedule add ${schedule} -file FILE -every 5m"`;
+  }
+  return "next: correct the cause, and repeat the command";
+}
+
+function describeNotPassing(
+  { schedule, not_passing: all }: DeployedScheduleRecord,
+  options: TextOptions,
+): string | undefined {
+  if (all === undefined) return undefined;
+  const nodes = listNames([...new Set(all.map(({ node }) => node))], options);
+  const checks = listSome([...new Set(all.map(({ check }) => check!))], SUBJECTS_MAX);
+  return `schedule ${schedule} does not pass on ${nodes}; these checks could not verify the change: ${checks}`;
+}
+
+function describeLeavers(
+  { schedule, left_target: leavers }: DeployedScheduleRecord,
+  { left_behind: left }: PlannedScheduleRecord,
+  options: TextOptions,
+): string | undefined {
+  if (leavers === undefined) return undefined;
+  const head = `schedule ${schedule} no longer runs on ${listNames(leavers, options)}`;
+  if (left.length === 0) return head;
+  const subjects = left.map(({ subject }) => subject);
+  const named = listSome(subjects, options.verbose ? Infinity : SUBJECTS_MAX, { hint: " (-v)" });
+  return `${head}; left there unchanged: ${named}`;
+}
+
+/** Prints a line of progress, if the format is text. */
+export function printProgress(context: CommandContext, line: string): void {
+  if (context.settings.output === "text") context.print(linesText([line], context));
+}
+
+/** Prints failures as `failureText` does, if the format is text. */
+export function printFailures(
+  context: CommandContext,
+  head: string,
+  failures: readonly StageFailureRecord[],
+): void {
+  if (context.settings.output === "text") context.print(failureText(head, failures, context));
+}
+
+/** Shows a line with the elapsed time on a terminal, until it is disposed. */
+export function showProgress(
+  context: CommandContext,
+  describe: () => string,
+): Disposable & Pick<RedrawnLines, "above"> {
+  const { clock, live, timers, columns, printError: write } = context;
+  const startMs = clock.nowMs();
+  const lines = () => [`  ${Math.floor((clock.nowMs() - startMs) / 1_000)}s  ${describe()}`];
+  const line = new RedrawnLines({ live, timers, columns, write, lines });
+  line.start();
+  return { above: (print) => line.above(print), [Symbol.dispose]: () => line.stop() };
+}
+
+/** Says where the members of a stage have saved the files that nothing had managed before. */
+export function printOriginals(
+  context: CommandContext,
+  schedule: string,
+  members: readonly MemberAnswer[],
+): void {
+  for (const member of members) {
+    const { folder, first, count = 0 } = findProgress(member, schedule)?.originals ?? {};
+    const files = [first, ...andMore(count - 1)].join(" ");
+    const what = `${count > 1 ? "originals" : "original"} of ${files}`;
+    if (count > 0) {
+      printProgress(
+        context,
+        `  ${member.node} keeps the ${what} for ${KEPT_DAYS} days, below ${folder}`,
+      );
+    }
+  }
+}

@@ -1,0 +1,210 @@
+/**
+ * The members that fail before a schedule changes, and their place in its stages.
+ *
+ * A member is _broken_ if it is out of service, or fails a check that the change can mend. One broken member comes
+ * first, and the others follow without a watch once it has recovered. A broken member cannot show what a change
+ * breaks, so the first healthy one is a canary too.
+ * @module
+ */
+import {
+  nameCheck,
+  type OpenFailure,
+  spansStep,
+} from "../../operations/deployments/open_failure.ts";
+import { mayMend } from "../../operations/deployments/record.ts";
+import { findProgress, type OldFailure } from "../../operations/deployments/report.ts";
+import { findWaiting } from "../../model/change_groups.ts";
+import { isAtMostWarning } from "../../model/check.ts";
+import type { MemberStatus } from "../../model/views/fleet_model.ts";
+import { apiOf } from "../commands/daemon_replies.ts";
+import { findOldFailures, orderMembers } from "./canary.ts";
+import type { DeploymentJudge, PassedStage } from "./judge.ts";
+import { describeLaterStep } from "./later_step.ts";
+import { OBSERVERS_MAX } from "./new_record.ts";
+import type { SchedulePreview } from "./preview.ts";
+import { type DeploymentSession, untilAnswered } from "./session.ts";
+import { isChange } from "./steps.ts";
+
+/** Why a member is broken, if it is. */
+type Condition = "drained" | "damaged" | "out of service" | "failing" | "healthy";
+
+/** What the order of one step depends on. */
+export interface StepFacts {
+  readonly session: DeploymentSession;
+  readonly judge: DeploymentJudge;
+  readonly index: number;
+  readonly preview: SchedulePreview;
+  /** As `listHitMembers` returns them. */
+  readonly hit: readonly string[];
+  /** The members that an earlier version has mended. Their baselines are from before it. */
+  readonly keepers: readonly string[];
+}
+
+/** The members of one step. Checks are named `SCHEDULE/CHECK`, since any schedule may show a failure. */
+export class FailingMembers {
+  readonly #facts: StepFacts;
+  readonly #statuses: ReadonlyMap<string, MemberStatus>;
+  /** The members on which the step plans a repair. */
+  readonly #changing: ReadonlySet<string>;
+  /** The checks of the schedule that the step repairs, and those that wait for them. */
+  readonly #affected: ReadonlySet<string>;
+  readonly #isIrreversible: boolean;
+  /** The checks that the step has mended on some member. */
+  readonly #fixed = new Set<string>();
+  #hasBegun = false;
+
+  /** Reads the status, which has the drains, and the failures of members of 0.9.0. */
+  static async read(facts: StepFacts): Promise<FailingMembers> {
+    const { context } = facts.session;
+    if (facts.preview.targeted.length < 2) return new FailingMembers(facts, []);
+    const status = await untilAnswered(context, () => apiOf(context).status());
+    return new FailingMembers(facts, status.members);
+  }
+
+  constructor(facts: StepFacts, statuses: readonly MemberStatus[]) {
+    const changes = facts.preview.steps.filter(isChange);
+    const repaired = changes.map(({ check }) => check);
+    const waiting = findWaiting(facts.preview.draft!.checks, repaired).keys();
+    this.#facts = facts;
+    this.#statuses = new Map(statuses.map((member) => [member.name, member]));
+    this.#changing = new Set(changes.map(({ node }) => node));
+    this.#affected = new Set([...repaired, ...waiting]);
+    this.#isIrreversible = describeLaterStep(facts.index, facts.preview).isIrreversible;
+  }
+
+  /** Whether a member has recovered with the step. */
+  get hasMended(): boolean {
+    return this.#fixed.size > 0;
+  }
+
+  /** Whether a member was broken before its change. */
+  isBroken(node: string): boolean {
+    return this.#readCondition(node) !== "healthy";
+  }
+
+  /** Whether a member has nothing to lose by the step. A rollback may end its damage, but not that of a migration. */
+  isPastHarm(node: string): boolean {
+    return this.#isDamaged(node) && (this.#facts.hit.includes(node) || !this.#isIrreversible);
+  }
+
+  /** Whether an earlier step, or an earlier try, has broken a member. */
+  #isDamaged(node: string): boolean {
+    const { index, hit } = this.#facts;
+    return this.#listOpen(node).some(({ since }) => since < index || hit.includes(node));
+  }
+
+  /** Whether a member fails in a way that the step has mended elsewhere. */
+  hasProvenFix(node: string): boolean {
+    const failures = [...this.#listOld(node), ...this.#listOpen(node)];
+    return failures.some((failure) => this.#fixed.has(nameCheck(failure)));
+  }
+
+  /** Whether a member comes before the healthy ones. One that still serves waits if the change was no fix. */
+  isUrgent(node: string): boolean {
+    if (this.hasProvenFix(node)) return true;
+    const condition = this.#readCondition(node);
+    if (condition !== "failing") return condition !== "healthy";
+    // The fix may be a later step, which needs this one first.
+    const { mended } = this.#facts.judge;
+    if (this.#listOld(node).some((failure) => mended.has(nameCheck(failure)))) return true;
+    return !this.#hasBegun ||
+      !!this.#facts.session.deployment.isRollback;
+  }
+
+  /**
+   * Sorts members for the next stage. After the urgent ones comes the canary, if possible one that a failed try has
+   * reached. After the canary come the members with other failures, since the change may be their fix. A
+   * rollback is meant as a fix, so it begins with those.
+   */
+  sort(nodes: readonly string[], { needsCanary }: { readonly needsCanary: boolean }): string[] {
+    const { preview, judge, hit, session: { deployment: { isRollback } } } = this.#facts;
+    const counts = new Map(
+      nodes.map((
+        node,
+      ) => [node, judge.baselines.get(node)?.excusedChecks ?? this.#listOld(node).length]),
+    );
+    const usual = orderMembers(preview, findOldFailures(preview), counts);
+    const ranks = new Map(nodes.map((node) => [node, [
+      this.#rankUrgency(node),
+      // A member that has missed the plan takes its baseline late, which excuses what earlier steps have broken.
+      Number(!judge.baselines.has(node)),
+      Number(needsCanary && this.isBroken(node)),
+      hit.includes(node) && this.#changing.has(node) ? hit.indexOf(node) : hit.length,
+      // A failure that all members share must not hide the one that is down.
+      this.isUrgent(node) ? -this.#listOld(node).filter((it) => this.#canMend(it)).length : 0,
+      needsCanary && !isRollback ? 0 : -counts.get(node)!,
+    ]]));
+    const compare = (a: string, b: string) =>
+      ranks.get(a)!.map((rank, at) => rank - ranks.get(b)![at]!).find(Boolean) ?? 0;
+    return usual.filter((node) => ranks.has(node)).sort(compare);
+  }
+
+  /** Notes which checks an inspection has found mended. */
+  noteRecoveries({ members, open }: PassedStage): void {
+    const { index, preview: { plan: { name } } } = this.#facts;
+    const mended = members.flatMap((member) => findProgress(member, name)?.mended ?? []);
+    const ended = open.filter((it) => it.isFixProven && it.until === index).map(nameCheck);
+    for (const check of [...mended, ...ended]) this.#fixed.add(check);
+    this.#hasBegun = true;
+  }
+
+  #readCondition(node: string): Condition {
+    const { name, guard } = this.#facts.preview.draft!;
+    const { drain } = this.#statuses.get(node) ?? {};
+    const failures = this.#listOld(node);
+    if (drain?.schedule === name) return "drained";
+    if (this.#isDamaged(node)) return "damaged";
+    // The failures of a member that has missed the baseline may be those of an earlier step.
+    if (!this.#changing.has(node) || !this.#facts.judge.baselines.has(node)) return "healthy";
+    const health = guard?.schedule.split(",") ?? [];
+    if (failures.some(({ schedule }) => health.includes(schedule))) return "out of service";
+    return failures.some((failure) => this.#canMend(failure)) ? "failing" : "healthy";
+  }
+
+  /** A full disk is no reason to come first, and neither is a service that the file sets up before this one. */
+  #canMend(failure: OldFailure): boolean {
+    const { session: { deployment }, index } = this.#facts;
+    if (!mayMend(deployment, index, failure.schedule)) return false;
+    return failure.isOfService || this.#isAffected(failure) || this.#fixed.has(nameCheck(failure));
+  }
+
+  #isAffected({ schedule, check }: OldFailure): boolean {
+    return schedule === this.#facts.preview.plan.name && this.#affected.has(check);
+  }
+
+  /** A drained member may hold the lease that the others need. One that only sees others fail comes last. */
+  #rankUrgency(node: string): number {
+    if (!this.isUrgent(node)) return 5;
+    const condition = this.#readCondition(node);
+    if (condition === "drained") return 0;
+    // A member that an earlier step could not mend cannot show whether this one works.
+    if (this.#facts.judge.unmended.some((failure) => failure.node === node)) return 4;
+    if (condition === "damaged" && this.#facts.hit.includes(node)) return 1;
+    const isAffected = this.#listOld(node).some((failure) => this.#isAffected(failure));
+    if (condition === "out of service" || isAffected) return 2;
+    return condition === "damaged" ? 3 : 4;
+  }
+
+  #listOld(node: string): readonly OldFailure[] {
+    if (this.#facts.keepers.includes(node)) return [];
+    const reported = this.#facts.judge.baselines.get(node)?.oldFailures;
+    const { runs = [] } = this.#statuses.get(node) ?? {};
+    return reported ??
+      runs.flatMap(({ schedule, checks }) =>
+        checks.filter(({ result }) => !isAtMostWarning(result.outcome))
+          .map(({ result }) => ({ schedule, check: result.check, isOfService: true }))
+      );
+  }
+
+  /** The open failures that a member has, or may cause. */
+  #listOpen(node: string): OpenFailure[] {
+    const { session: { deployment: { open = [], observers } }, index, hit } = this.#facts;
+    return open.filter((failure) => {
+      const { nodes: sample = [] } = observers.find((it) => it.schedule === failure.schedule) ?? {};
+      const failing = sample.filter((it) => failure.nodes.includes(it) && this.#changing.has(it));
+      // If a whole sample of the step's members fails, the others presumably do.
+      const isHit = failure.nodes.includes(node) || failing.length === OBSERVERS_MAX;
+      return spansStep(failure, index) && (isHit || (failure.isIrreversible && hit.includes(node)));
+    });
+  }
+}

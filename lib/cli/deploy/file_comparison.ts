@@ -1,0 +1,136 @@
+/**
+ * The part that `plan` and `deploy` share: compares a file with the definitions, and then with the hosts.
+ * @module
+ */
+import type { Caller } from "../../operations/security/tokens/caller.ts";
+import { runsAtOnce } from "../../operations/schedules/timing.ts";
+import { warn } from "../safety_checks.ts";
+import { warnOfBroadMatches } from "../commands/batches/broad_matches.ts";
+import { warnOfSkippedChecks } from "../commands/batches/skipped_checks.ts";
+import type { CommandContext, ContextWith } from "../commands/context.ts";
+import { compareFleet, type FleetChange, type FleetFile } from "../commands/schedules/apply.ts";
+import { uploadArtifacts } from "../commands/upload.ts";
+import { listAdoptedFiles, listPlaceholders } from "./moved_files.ts";
+import {
+  type PreviewFacts,
+  previewSchedules,
+  type ScheduleEdit,
+  type SchedulePreview,
+} from "./preview.ts";
+import { type DeployInput, readState, readWanted } from "./role_file.ts";
+import { apiOf } from "../commands/daemon_replies.ts";
+import { requireRoom } from "../commands/schedules/schedule_size.ts";
+import { withStage } from "../commands/schedules/schedule_rollout.ts";
+import { hasNewDefinition } from "./planned_versions.ts";
+import { requireSharers, selectPart } from "./part_of_file.ts";
+import { listMistakes } from "../commands/schedules/origins.ts";
+
+/** A file, compared with the definitions of a cluster. */
+export interface FileComparison extends Pick<FleetChange, "secrets" | "signer" | "unlisted"> {
+  /** In the order in which they are sent. */
+  readonly edits: readonly ScheduleEdit[];
+  readonly file: FleetFile;
+  readonly caller: Caller;
+  readonly facts: PreviewFacts;
+}
+
+/**
+ * Reads the file of the argument, and compares it with the cluster. Returns undefined after it has
+ * printed the errors of check files. Raises `UsageError`.
+ */
+export async function compareFile(context: CommandContext): Promise<FileComparison | undefined> {
+  const read = await readWanted(context);
+  return read &&
+    await compareInput(context, { ...read, file: selectPart(read.file, context.settings) });
+}
+
+/** Compares the same file with the cluster as it is now. Raises `UsageError`. */
+export async function compareAgain(
+  context: CommandContext,
+  { file }: FileComparison,
+): Promise<FileComparison> {
+  const names = file.wanted.map(({ draft }) => draft.name);
+  return await compareInput(context, { file, ...await readState(context, names) });
+}
+
+/** Compares schedules with the cluster. Raises `UsageError`. */
+export async function compareInput(
+  context: CommandContext,
+  { file, cluster, caller, silences }: DeployInput,
+): Promise<FileComparison> {
+  const { steps, secrets, signer, unlisted } = await compareFleet(context, file, cluster, {
+    isDeployed: true,
+  });
+  requireSharers(file, secrets?.planned ?? []);
+  const drafts = new Map(file.wanted.map(({ draft }) => [draft.name, draft]));
+  const access = caller.role === "admin" || caller.role === "check" ? caller.role : "view";
+  return {
+    ...{ file, secrets, signer, unlisted, caller },
+    edits: steps.map(({ name, plan, recordOrigin }, index) => ({
+      plan,
+      recordOrigin,
+      draft: drafts.get(name),
+      placeholders: listPlaceholders(plan, steps.slice(index + 1).map((later) => later.plan)),
+      adopted: listAdoptedFiles(plan, steps.slice(0, index).map((earlier) => earlier.plan)),
+    })),
+    facts: { ...cluster, silences, secrets: secrets?.planned ?? [], signer, access },
+  };
+}
+
+/**
+ * Runs the dry runs for all schedules of the file. It first uploads the artifacts, which the members need.
+ */
+export async function previewFile(
+  context: ContextWith<"dryRun">,
+  { edits, facts }: FileComparison,
+): Promise<SchedulePreview[]> {
+  const checks = edits.flatMap(({ draft }) =>
+    draft && (runsAtOnce(draft) || !context.settings.dryRun) ? draft.checks : []
+  );
+  await uploadArtifacts(context, facts.access === "admin" ? checks : []);
+  const previews = await previewSchedules(context, edits, facts);
+  const auditErrors = new Map(previews.flatMap((preview) => [...preview.auditErrors]));
+  for (const [node, reason] of auditErrors) warn(context, `${node} is left out: ${reason}`);
+  for (const { plan, draft, results } of previews) {
+    const nodes = Array.from(results, ([node, own]) => (
+      { node, state: "done", about: "checks", results: [...own.values()] } as const
+    ));
+    warnOfBroadMatches(context, nodes);
+    const warning = draft && warnOfSkippedChecks(nodes, draft.checks);
+    if (warning !== undefined) warn(context, `schedule ${plan.name}: ${warning}`);
+  }
+  return previews;
+}
+
+/** Plans schedules again. `hasSecrets`: whether all members use the new values of the secrets. */
+export async function previewAgain(
+  context: CommandContext,
+  { edits, facts }: FileComparison,
+  { hasSecrets }: { readonly hasSecrets: boolean },
+): Promise<SchedulePreview[]> {
+  const api = apiOf(context);
+  const [members, schedules, silences] = await Promise.all([
+    api.members(),
+    api.schedules(),
+    api.silences(),
+  ]);
+  const now = { ...facts, members, schedules, silences, ...hasSecrets && { secrets: [] } };
+  return await previewSchedules(context, edits, now);
+}
+
+/** Raises `UsageError` if a schedule is too large for its stages, which store two versions in one entry. */
+export function requireStages({ edits, facts }: FileComparison): void {
+  for (const { plan, draft } of edits) {
+    if (!hasNewDefinition(plan) || !runsAtOnce(draft)) continue;
+    const stage = { definition: plan.next.present!, nodes: plan.change.runsOn ?? [] };
+    requireRoom(plan.name, withStage(plan, stage), facts.members);
+  }
+}
+
+/** Warns of what the operator has probably not intended. */
+export function warnOfMistakes(
+  context: CommandContext,
+  { file, edits, facts }: FileComparison,
+): void {
+  for (const each of listMistakes(file, edits.map(({ plan }) => plan), facts)) warn(context, each);
+}

@@ -1,0 +1,362 @@
+/**
+ * Collects the reports that `next` needs: during a stage, after it, and while a question waits for its answer.
+ * @module
+ */
+import { next, RECOVERY_MS } from "../../operations/deployments/next.ts";
+import type {
+  DeployDecision,
+  DeployFailure,
+  LaterStep,
+  MendedMembers,
+  Participant,
+  Situation,
+} from "../../operations/deployments/judge/situation.ts";
+import {
+  type DeploymentReport,
+  type DeploymentView,
+  findProgress,
+} from "../../operations/deployments/report.ts";
+import type { Definition } from "../../operations/schedules/definition.ts";
+import { Interrupted } from "../commands/interrupted.ts";
+import { assignPart, awaitEach, pollMembers, type PollOrder } from "./member_poll.ts";
+import { type DeploymentSession, EndedElsewhere, Overtaken } from "./session.ts";
+import { checkType } from "../../checks/registry.ts";
+import { describeAbsence } from "../../operations/deployments/absences.ts";
+import { INSPECTION_INTERVAL_MS } from "../../operations/deployments/member/rounds.ts";
+import { pause, within } from "../../base/platform/on_abort.ts";
+import type { ChecksByMember } from "./canary.ts";
+import { DeployNotices } from "./notices.ts";
+import { findSecretSpan } from "../../operations/deployments/judge/open_failures.ts";
+import { hasPartialOutage } from "../../operations/deployments/judge/outage.ts";
+import { type OpenFailure, spansStep } from "../../operations/deployments/open_failure.ts";
+import { isStopped } from "../../operations/deployments/record.ts";
+
+/** An inspection starts again at most this often, so that it ends even if members keep coming and going. */
+const RETURNS_MAX = 5;
+/** The pause between the inspections of that time. */
+export const RETRY_MS = 1_000;
+
+/** The deployment has failed, and must be rolled back from the step `from` on. */
+export class DeploymentFailed extends Error {
+  readonly failures: readonly DeployFailure[];
+  readonly from: number;
+  readonly mended?: MendedMembers | undefined;
+
+  constructor({ failures, from, mended }: Pick<DeploymentFailed, "failures" | "from" | "mended">) {
+    super("the deployment has failed");
+    this.failures = failures;
+    this.from = from;
+    this.mended = mended;
+  }
+}
+
+/** No check has failed, but the members that could verify the change are lost. */
+export class DeploymentUnverified extends DeploymentFailed {}
+
+/** A stage to judge. */
+export interface JudgedStage extends Pick<Situation, "step" | "ends" | "pending"> {
+  readonly nodes: readonly string[];
+  readonly definition?: Definition;
+}
+
+/** A decision to go on. `absentMs` is the time for which it has waited for absent members. */
+export type PassedStage = Extract<DeployDecision, { readonly untried: unknown }> & {
+  readonly members: Participant[];
+  readonly absentMs: number;
+};
+
+/** One poll for a decision. */
+interface Inquiry extends Omit<PollOrder, "definition">, Pick<Situation, "awaited"> {
+  /** Ends the poll without a decision. */
+  isOver?(members: readonly Participant[]): boolean;
+  /** Whether a failure that may recover ends the poll without a decision too. */
+  isPatient?(): boolean;
+}
+
+/** The judge of one deployment. Its methods reject with `DeploymentFailed`, `Overtaken` and `EndedElsewhere`. */
+export class DeploymentJudge {
+  readonly #session: DeploymentSession;
+  readonly #notices: DeployNotices;
+  readonly #listSteps: () => readonly LaterStep[];
+  #round: number;
+  /** Whether the last inspection has covered only the schedule of its stage. */
+  #isPartial = false;
+  /** The stage, the round and the end of the last inspection. */
+  #last: { readonly stage: JudgedStage; readonly round: number; readonly atMs: number } | undefined;
+
+  /** The members that the deployment has changed so far, each with the index of its last step. */
+  readonly changed: Map<string, number> = new Map();
+  /** By schedule with an adopted stage that has no baseline: the old failures of its members. */
+  readonly inherited: Map<string, ChecksByMember> = new Map();
+  /** By member that is to be changed: its report after its last `prepare`. */
+  readonly baselines: Map<string, DeploymentReport> = new Map();
+  /** As in `Situation`. */
+  readonly broken: Set<string> = new Set();
+  /** The old failures that any step has ended on some member, as `SCHEDULE/CHECK`. */
+  readonly mended: Set<string> = new Set();
+  /** As in the last decision to go on. */
+  unmended: readonly DeployFailure[] = [];
+  /** By schedule: the hash that its entry must keep. */
+  readonly entries: Map<string, string> = new Map();
+  /** As in `Situation`. */
+  readonly thresholds: Map<string, number> = new Map();
+
+  /** `listSteps` returns the steps that have work left. */
+  constructor(session: DeploymentSession, listSteps: () => readonly LaterStep[] = () => []) {
+    this.#notices = new DeployNotices(session.context);
+    this.#listSteps = listSteps;
+    this.#session = session;
+    this.#round = Math.floor(session.context.clock.wallMs());
+  }
+
+  /** Whether a failure or a warning may have been put off, and must be judged before the commit. */
+  get needsLastInspection(): boolean {
+    return this.#open.length > 0 || this.#isPartial;
+  }
+
+  /** The last step that a failure or a new secret of `step` waits for; `step` itself if there is none. */
+  findAwaitedStep(step: number): number {
+    const { until = step } = findSecretSpan(this.#session.deployment, step) ?? {};
+    return Math.max(until, ...this.#open.filter((it) => spansStep(it, step)).map((it) => it.until));
+  }
+
+  /** Those members of an adopted stage that fail with the version before it. */
+  listMended(step: number, nodes: readonly string[]): string[] {
+    const { schedule } = this.#session.deployment.steps[step]!;
+    const isNeeded = this.#open.some((it) =>
+      it.until === step && it.isIrreversible && it.isFixProven
+    );
+    return nodes.filter((node) =>
+      isNeeded || findProgress({ report: this.baselines.get(node) }, schedule)?.mended?.length
+    );
+  }
+
+  /** The first step that has not passed when `step` begins. A step whose failure is open has not. */
+  findTurn(step: number): number {
+    return Math.min(step, ...this.#open.filter((it) => spansStep(it, step)).map((it) => it.since));
+  }
+
+  /**
+   * Has members and the observers take or refresh their baselines. Resolves with those of the members that cannot
+   * be changed, each with the reason.
+   */
+  async prepare(
+    nodes: readonly string[],
+    { withWarnings = false } = {},
+  ): Promise<Map<string, string>> {
+    if (nodes.length === 0) return new Map();
+    const isFirst = this.baselines.size === 0;
+    const round = ++this.#round;
+    const unchanged = [...this.#observers].filter(([node]) => !this.changed.has(node));
+    const parts = new Map([...unchanged, ...assignPart(nodes, "changed")]);
+    const members = await awaitEach(
+      this.#session,
+      { parts, query: { round, prepares: true, withWarnings } },
+      ({ report }) => report!.round === round ? undefined : "it takes the baseline",
+    );
+    const prepared = members.filter(({ part }) => part !== "observer");
+    for (const { node, report } of prepared) {
+      if (report) this.baselines.set(node, report);
+    }
+    if (isFirst) await this.#recordStart(members);
+    return new Map(
+      prepared.flatMap((member) => {
+        const { node, lost, report: { storeError } = {} } = member;
+        if (storeError !== undefined) return [[node, `it cannot write its state: ${storeError}`]];
+        return lost === undefined ? [] : [[node, describeAbsence(member)]];
+      }),
+    );
+  }
+
+  /**
+   * Waits until the changed members are present, and judges them again if the last inspection is outdated.
+   * Resolves with those that an excuse keeps away. To be called before any further member gets a version.
+   */
+  async awaitChanged(step: number): Promise<readonly DeployFailure[]> {
+    if (this.changed.size === 0 || this.#session.deployment.state === "committed") return [];
+    const parts = assignPart(this.changed.keys(), "changed");
+    const passed = await this.#decide({ step, nodes: [], ends: "stage" }, { parts, query: {} });
+    const ageMs = this.#session.context.clock.nowMs() - (this.#last?.atMs ?? 0);
+    const isOutdated = passed!.absentMs > 0 || ageMs > INSPECTION_INTERVAL_MS;
+    if (isOutdated && this.#last) await this.inspect(this.#last.stage);
+    return passed!.unjudged;
+  }
+
+  /** Waits until the members of a stage have run an entry, and watches the `earlier` stages meanwhile. */
+  async awaitRepairs(
+    stage: JudgedStage,
+    awaited: NonNullable<Situation["awaited"]>,
+    earlier: Iterable<string>,
+  ): Promise<PassedStage> {
+    const local = stage.definition?.checks.filter(({ type }) => !checkType(type)?.seesOtherHosts);
+    const pending = [...stage.nodes, ...stage.pending ?? []];
+    return (await this.#decide({ ...stage, pending }, {
+      parts: new Map([...assignPart(earlier, "changed"), ...assignPart(stage.nodes, "stage")]),
+      query: { schedule: this.#session.deployment.steps[stage.step]!.schedule },
+      earlierRound: this.#last?.round,
+      awaited: { ...awaited, localChecks: new Set(local?.map(({ name }) => name)) },
+    }))!;
+  }
+
+  /** Compares the changed members and the observers with their baselines. On a terminal, it asks about warnings. */
+  async inspect(stage: JudgedStage, { withWarnings = false } = {}): Promise<PassedStage> {
+    const { interactive, settings } = this.#session.context;
+    const passed = (await this.#compare(stage, { withWarnings }))!;
+    if (stage.ends === "rollback") return passed;
+    const news = this.#notices.print(passed);
+    if (news.length === 0 || !interactive || settings.isConfirmed) return passed;
+    return await this.confirm("Continue? Otherwise the change is rolled back.", stage, news);
+  }
+
+  /**
+   * Asks the operator, and goes on judging. A failure withdraws the question. If the answer is no, the deployment
+   * fails with `objections`.
+   */
+  async confirm(
+    question: string,
+    stage: JudgedStage,
+    objections: readonly DeployFailure[],
+  ): Promise<PassedStage> {
+    const { context } = this.#session;
+    const asking = new AbortController();
+    const answer = context.confirm!(question, asking.signal).finally(() => asking.abort());
+    try {
+      while (!await within(answer, INSPECTION_INTERVAL_MS, context.timers)) {
+        await this.#compare(stage, { answered: asking.signal });
+      }
+    } catch (error) {
+      asking.abort();
+      context.printError("\n");
+      throw error;
+    }
+    this.#session.explainedAtMs = context.clock.nowMs();
+    if (await answer) return await this.inspect(stage);
+    if (context.interrupted.aborted) throw new Interrupted();
+    throw new DeploymentFailed({ failures: objections, from: stage.step });
+  }
+
+  /** Raises an error unless the deployment is still this client's to continue. */
+  requireOwn({ deployment, entries }: DeploymentView): void {
+    const isEnded = ["aborted", "continued"].includes(deployment.state) || isStopped(deployment);
+    if (isEnded) throw new EndedElsewhere(deployment);
+    for (const [index, { schedule, hash, isPaused }] of entries.entries()) {
+      if (!this.entries.has(schedule)) continue;
+      if (hash !== this.entries.get(schedule)) throw new Overtaken(schedule);
+      if (isPaused && index >= deployment.turn) throw new Overtaken(schedule, { isPaused });
+    }
+  }
+
+  get #open(): readonly OpenFailure[] {
+    return this.#session.deployment.open ?? [];
+  }
+
+  /** Records what the first baselines have shown. A member that is down has none, so nothing waits for it. */
+  async #recordStart(members: readonly Participant[]): Promise<void> {
+    const { deployment } = this.#session;
+    const lost = new Set(members.filter((each) => each.lost).map(({ node }) => node));
+    const hasOutage = hasPartialOutage(deployment, members);
+    if (!hasOutage && lost.isDisjointFrom(this.#observers)) return;
+    const observers = deployment.observers.map(({ schedule, nodes }) => (
+      { schedule, nodes: nodes.filter((node) => !lost.has(node)) }
+    ));
+    await this.#session.write({ observers, hasOutage });
+  }
+
+  get #observers(): Map<string, Participant["part"]> {
+    return assignPart(this.#session.deployment.observers.flatMap(({ nodes }) => nodes), "observer");
+  }
+
+  /** Runs one inspection. Resolves with undefined if a question is `answered` first. */
+  async #compare(
+    stage: JudgedStage,
+    { withWarnings, answered }: { withWarnings?: boolean; answered?: AbortSignal },
+  ): Promise<PassedStage | undefined> {
+    const { deployment, context: { clock } } = this.#session;
+    // Until all have the new secret, the other schedules may fail. Running them would only prolong that.
+    const { until = stage.step } = findSecretSpan(deployment, stage.step) ?? {};
+    this.#isPartial = (stage.ends === "stage" || stage.ends === "step") &&
+      until > stage.step && deployment.steps[stage.step]!.secrets.length > 0;
+    const schedule = this.#isPartial ? deployment.steps[stage.step]!.schedule : undefined;
+    const parts = new Map([
+      ...this.#isPartial ? [] : this.#observers,
+      ...assignPart(this.changed.keys(), "changed"),
+      ...assignPart(stage.nodes, "stage"),
+    ]);
+    const startMs = clock.nowMs();
+    let failedAtMs: number | undefined;
+    const isPatient = () => {
+      failedAtMs ??= clock.nowMs();
+      return stage.ends !== "rollback" && clock.nowMs() - failedAtMs < RECOVERY_MS;
+    };
+    for (let returns = 0; !answered?.aborted; returns++) {
+      const round = ++this.#round;
+      const waitedMs = returns > 0 ? clock.nowMs() - startMs : 0;
+      let wasAbsent = false;
+      // What the checks have found during an absence is outdated after it, so a return starts a new round.
+      const isOver = (members: readonly Participant[]) => {
+        const isAbsent = members.some(isAwaitedBack);
+        const hasReturned = wasAbsent && !isAbsent && returns < RETURNS_MAX;
+        wasAbsent = isAbsent;
+        return hasReturned || !!answered?.aborted;
+      };
+      const query = { schedule, round, withWarnings };
+      const passed = await this.#decide(stage, {
+        parts,
+        query,
+        isOver,
+        isPatient,
+        isQuiet: !!answered,
+      });
+      if (passed === undefined) continue;
+      const { open, unmended } = passed;
+      if (JSON.stringify(open) !== JSON.stringify(this.#open)) await this.#session.write({ open });
+      this.unmended = unmended;
+      const progress = passed.members.flatMap(({ report }) => report?.schedules ?? []);
+      for (const check of progress.flatMap(({ mended = [] }) => mended)) this.mended.add(check);
+      this.#last = { stage, round, atMs: clock.nowMs() };
+      return { ...passed, absentMs: waitedMs + passed.absentMs };
+    }
+    return undefined;
+  }
+
+  async #decide(
+    { step, ends, definition, pending }: JudgedStage,
+    { awaited, isOver, isPatient, ...inquiry }: Inquiry,
+  ): Promise<PassedStage | undefined> {
+    const { clock, timers, interrupted } = this.#session.context;
+    const goesOn = ends === "stage" || ends === "step";
+    const situation: Omit<Situation, "members"> = {
+      step,
+      ends,
+      awaited,
+      round: inquiry.query.round,
+      thresholds: this.thresholds,
+      pending,
+      later: goesOn ? this.#listSteps().filter(({ index }) => index > step) : [],
+      broken: ends === "rollback" ? undefined : this.broken,
+      isInherited: (node, it) => !!this.inherited.get(it.schedule)?.get(node)?.has(it.check),
+    };
+    const order = { ...inquiry, definition, needsChanged: ends !== "rollback" };
+    const startMs = clock.nowMs();
+    let absentMs = 0;
+    const decision = await pollMembers(this.#session, order, (answers, view) => {
+      if (ends !== "rollback") this.requireOwn(view);
+      if (isOver?.(answers)) return { type: "over" } as const;
+      if (answers.some(isAwaitedBack)) absentMs = clock.nowMs() - startMs;
+      const members = answers.map((each) =>
+        each.part === "changed" ? { ...each, lastStep: this.changed.get(each.node) } : each
+      );
+      return { ...next(view.deployment, { ...situation, members }), members, absentMs };
+    });
+    if (decision.type === "over") return undefined;
+    if (decision.type === "unverified") throw new DeploymentUnverified({ ...decision, from: step });
+    if (decision.type !== "abort") return decision;
+    if (!decision.mayRecover || !isPatient?.()) throw new DeploymentFailed(decision);
+    await pause(RETRY_MS, timers, interrupted);
+    return undefined;
+  }
+}
+
+function isAwaitedBack({ part, report, excuse, lost }: Participant): boolean {
+  return part !== "observer" && lost === undefined && (excuse !== undefined || !report);
+}

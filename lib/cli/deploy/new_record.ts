@@ -1,0 +1,142 @@
+/**
+ * Makes the record of a new deployment from its plan.
+ * @module
+ */
+import { UsageError } from "../../base/errors.ts";
+import { rendezvous } from "../../base/rendezvous.ts";
+import { checkType } from "../../checks/registry.ts";
+import { mayUseSecret } from "../../checks/secrets/named.ts";
+import {
+  type Deployment,
+  type DeploymentStep,
+  digestVersion,
+  type Observers,
+} from "../../operations/deployments/record.ts";
+import type { DeploymentView } from "../../operations/deployments/report.ts";
+import { newBatchId } from "../../model/id.ts";
+import { runsAtOnce } from "../../operations/schedules/timing.ts";
+import { isUp } from "../../model/views/read_model.ts";
+import type { ContextWith } from "../commands/context.ts";
+import { authorOf } from "../commands/entries.ts";
+import type { Plan } from "../commands/schedules/schedule_plan.ts";
+import { selectMembers } from "../commands/secrets/secret_plan.ts";
+import type { FileComparison } from "./file_comparison.ts";
+import { isSilenced } from "./steps.ts";
+import { findKey } from "./stored_versions.ts";
+import { findRecordedOrigin } from "../commands/schedules/origins.ts";
+import { isTooOld } from "../../base/features.ts";
+import { inheritFailures } from "../../operations/deployments/failed_tries.ts";
+import { hashCheck } from "../../operations/schedules/repair_log.ts";
+
+/** The most unchanged members that run the checks of one schedule for the judge. */
+export const OBSERVERS_MAX = 3;
+/** A step names this many of its changed checks. */
+const CHANGED_CHECKS_MAX = 50;
+
+/** Raises `UsageError` if a value of `-ignore` names nothing, since it would then excuse nothing. */
+export function checkIgnored(
+  { settings }: ContextWith<"ignored">,
+  { edits, facts }: FileComparison,
+): void {
+  const schedules = [...edits.flatMap(({ draft }) => draft ?? []), ...facts.schedules];
+  const unknown = settings.ignored?.find((value) =>
+    !schedules.some(({ name, checks }) =>
+      value === name || checks.some((check) => value === `${name}/${check.name}`)
+    )
+  );
+  if (unknown === undefined) return;
+  throw new UsageError(
+    `flag -ignore: ${
+      JSON.stringify(unknown)
+    } is neither a schedule nor SCHEDULE/CHECK of the file or ` +
+      'the cluster: see "gcheck schedule list"; nothing was sent',
+  );
+}
+
+/** The record for `plans`, which will change the members `changing`. `known` are all deployments. */
+export function makeDeployment(
+  context: ContextWith<"ignored" | "judgesAll">,
+  compared: FileComparison,
+  { plans, changing, known }: {
+    readonly plans: readonly Plan[];
+    readonly changing: ReadonlySet<string>;
+    readonly known: readonly DeploymentView[];
+  },
+): Deployment {
+  const { random, settings: { argument = "", ignored = [], judgesAll = false } } = context;
+  const author = authorOf(context);
+  const all = known.map(({ deployment }) => deployment);
+  const continued = all
+    .filter(({ id }) => plans.some(({ versions }) => versions.stage?.deployment === id));
+  const deployment: Deployment = {
+    id: newBatchId({ wallMs: author.atMs, random }),
+    number: (known[0]?.deployment.number ?? 0) + 1,
+    author: { ...author, token: compared.caller.token },
+    source: compared.file.rollback ?? argument,
+    commit: compared.file.origin?.commit,
+    isRollback: compared.file.rollback !== undefined,
+    steps: plans.map((plan) => makeStep(plan, compared)),
+    secrets: compared.secrets?.toStage ?? [],
+    observers: [],
+    ignored,
+    siblings: listSiblings(compared),
+    judgesAll,
+    continues: continued.flatMap(({ id, continues }) => [...continues, id]),
+    turn: 0,
+    state: "running",
+    rolledBack: [],
+  };
+  const open = inheritFailures(all, deployment);
+  const damaged = new Set(open.flatMap(({ nodes }) => nodes));
+  return { ...deployment, open, observers: chooseObservers(compared, { changing, damaged }) };
+}
+
+function makeStep(plan: Plan, { secrets, file }: FileComparison): DeploymentStep {
+  const { name, current, versions: { present: old }, next: { present } } = plan;
+  const { rollout, watchMs } = plan.context.settings;
+  const staged = secrets?.toStage.map((it) => it.name) ?? [];
+  const oldHashes = new Set(old?.checks.map(hashCheck));
+  const changed = present?.checks.filter((check) => !oldHashes.has(hashCheck(check))) ?? [];
+  return {
+    schedule: name,
+    counter: current.entry?.counter ?? 0,
+    from: old && digestVersion(old),
+    to: present && digestVersion(present),
+    oldKey: old && findKey(plan, old),
+    newKey: present && findKey(plan, present),
+    isChanged: present !== old,
+    secrets: staged.filter((it) => present && mayUseSecret(present, it)),
+    batchSizes: rollout && [...rollout.firstSizes ?? [], rollout.size],
+    stageDelayMs: watchMs && Math.ceil(watchMs),
+    restoredKey: file.wanted.find(({ draft }) => draft.name === name)?.restoredKey,
+    changedChecks: changed.slice(0, CHANGED_CHECKS_MAX).map((check) => check.name),
+  };
+}
+
+function listSiblings(
+  { file: { wanted, omitted, rollback }, facts }: FileComparison,
+): string[] | undefined {
+  if (rollback === undefined) return omitted?.map(({ draft }) => draft.name);
+  const paths = wanted.map(({ draft }) => findRecordedOrigin(facts, draft.name)?.path);
+  return facts.schedules.filter(({ origin }) => origin && paths.includes(origin.path)).map((it) =>
+    it.name
+  );
+}
+
+function chooseObservers(
+  { facts }: FileComparison,
+  { changing, damaged }: Record<"changing" | "damaged", ReadonlySet<string>>,
+): Observers[] {
+  return facts.schedules.filter((each) =>
+    runsAtOnce(each) && !each.paused && each.checks.some((it) => checkType(it.type)?.seesOtherHosts)
+  ).map(({ name: schedule, target }) => {
+    const up = selectMembers(facts.members, target).filter(isUp).filter((member) =>
+      !isTooOld(member)
+    ).map(({ name }) => name);
+    const rank = (node: string) =>
+      4 * Number(!damaged.has(node)) + 2 * Number(isSilenced(facts.silences, { node, schedule })) +
+      Number(changing.has(node));
+    const nodes = rendezvous(schedule, up).sort((a, b) => rank(a) - rank(b));
+    return { schedule, nodes: nodes.slice(0, OBSERVERS_MAX) };
+  });
+}

@@ -1,0 +1,510 @@
+/**
+ * One step of a deployment: gives a schedule's new version to a canary, and then to the other members in
+ * stages. If the definition is unchanged, it runs the schedule on the members that have drifted.
+ * @module
+ */
+import type { MemberReceipt } from "../../daemon/api/message_parts.ts";
+import { findProgress } from "../../operations/deployments/report.ts";
+import { resolveAmount } from "../../model/amount.ts";
+import { runsAtOnce } from "../../operations/schedules/timing.ts";
+import {
+  type AssignedVersion,
+  type DefinitionVersions,
+  selectAssigned,
+  type StagedVersion,
+  withoutStage,
+} from "../../operations/schedules/versions.ts";
+import { sortNames } from "../../model/views/name_list.ts";
+import { isUp, type MemberInfo } from "../../model/views/read_model.ts";
+import type { DeployedScheduleRecord } from "../../model/views/records/plan_records.ts";
+import { DEPLOY_STAGES } from "../definitions/deploy.ts";
+import { warn } from "../safety_checks.ts";
+import type { Signer } from "../signed_submission.ts";
+import { apiOf } from "../commands/daemon_replies.ts";
+import { askReceipts, writerOf } from "../commands/entries.ts";
+import { awaitCopies } from "../commands/schedules/artifact_copies.ts";
+import { writeVersions } from "../commands/schedules/schedule_entry.ts";
+import {
+  type Plan,
+  readStored,
+  warnOfForeignVersion,
+  writePlan,
+} from "../commands/schedules/schedule_plan.ts";
+import { listRefusals, withStage } from "../commands/schedules/schedule_rollout.ts";
+import { type MemberStage, runStages } from "../commands/schedules/stage_loop.ts";
+import { findOldFailures } from "./canary.ts";
+import { printOriginals, printProgress } from "./deploy_output.ts";
+import {
+  DeploymentFailed,
+  type DeploymentJudge,
+  type JudgedStage,
+  type PassedStage,
+} from "./judge.ts";
+import { FailingMembers } from "./failing_members.ts";
+import { listNames } from "./plan_output.ts";
+import { hasNewDefinition, withPlaceholders, withStagedMark } from "./planned_versions.ts";
+import type { SchedulePreview } from "./preview.ts";
+import { type DeploymentSession, Overtaken, untilAnswered } from "./session.ts";
+import { isChange, isSilenced } from "./steps.ts";
+import { isTargeted } from "../../model/views/member_selection.ts";
+import { isTooOld } from "../../base/features.ts";
+import { describeAbsence } from "../../operations/deployments/absences.ts";
+import type { DeployFailure } from "../../operations/deployments/judge/situation.ts";
+import { chooseWatchMs, listJudged } from "./stage_watch.ts";
+import { listHitMembers } from "../../operations/deployments/failed_tries.ts";
+import {
+  type Deployment,
+  hasChanges,
+  isWithdrawnFrom,
+} from "../../operations/deployments/record.ts";
+import { listKeptFixes, listResumed, withKeptFixes } from "./adopted_stage.ts";
+import { fitsStage } from "./untested_steps.ts";
+import { StepWatch } from "./step_watch.ts";
+
+/** A deployment in progress. */
+export interface RunningDeployment {
+  readonly session: DeploymentSession;
+  readonly judge: DeploymentJudge;
+  readonly steps: readonly ScheduleStep[];
+  /** The earlier deployments, the newest first. */
+  readonly history: readonly Deployment[];
+}
+
+/** The step of one schedule. Its methods reject as those of `DeploymentJudge` do. */
+export class ScheduleStep {
+  readonly #index: number;
+  readonly #signer: Signer | undefined;
+  /** The members that have answered the first plan. */
+  readonly #present: ReadonlySet<string>;
+  /** The entry as this client has last seen or written it. */
+  #current: Plan["current"];
+  /** The members in the stage of the entry. */
+  #staged = new Set<string>();
+  /** The members that were given the change, in that order. */
+  readonly #reached = new Set<string>();
+  readonly #leftOut = new Set<string>();
+  /** Those of them that are too old. */
+  readonly #tooOld = new Set<string>();
+  /** The members that get the change in a further `run`, after a later step has had its turn. */
+  readonly #postponed = new Set<string>();
+  /** Whether this `run` must change no further healthy member, because of a failure that only a later step can end. */
+  #isDeferred = false;
+  /** The number of the last stage that has passed. */
+  #passedStage = 0;
+  /** Present from the first `run` on. */
+  #failing: FailingMembers | undefined;
+  #watch: StepWatch | undefined;
+  /** Whether no healthy member has been watched to the end yet. */
+  #needsCanary = true;
+  /** The members of the first stage, if they have this very version from an interrupted command. */
+  #resumed: readonly string[] = [];
+  /** As `listKeptFixes` returns them. */
+  #fixes: readonly AssignedVersion[] = [];
+
+  readonly plan: Plan;
+  /** What an unchanged schedule had to repair before the deployment. */
+  readonly drift: SchedulePreview["steps"];
+  /** The newest plan of what the step does to the members. */
+  preview: SchedulePreview;
+  /** `staged`: its entry has a stage of the deployment. `stored`: its final entry is written. */
+  state: "unsent" | "staged" | "stored" = "unsent";
+  /** Whether its new version replaces one that has broken a member, or has halted the repairs. */
+  replacesFailure = false;
+  outcome: Omit<DeployedScheduleRecord, "schedule" | "reached" | "left_out"> = {
+    result: "skipped",
+    failures: [],
+  };
+
+  constructor(index: number, preview: SchedulePreview, signer: Signer | undefined) {
+    this.#index = index;
+    this.#signer = signer;
+    this.#present = new Set(preview.results.keys());
+    this.#current = preview.plan.current;
+    this.plan = preview.steps.some(isChange) ? withStagedMark(preview.plan) : preview.plan;
+    this.preview = preview;
+    this.drift = hasNewDefinition(this.plan) ? [] : preview.steps;
+  }
+
+  /** What it has done so far. A stage is followed by one more version, which ends it. */
+  get record(): DeployedScheduleRecord {
+    const { preview: { unreached, silenced, state }, outcome: { result, ...rest } } = this;
+    const version = (this.#current.entry?.counter ?? 0) + Number(this.state === "staged");
+    const leaving = result === "deployed" ? this.plan.leaving ?? [] : [];
+    return {
+      schedule: this.plan.name,
+      result,
+      ...this.hasWritten && { version },
+      reached: [...this.#reached],
+      left_out: sortNames(new Set([...unreached, ...silenced, ...this.#leftOut])),
+      ...this.#tooOld.size > 0 && { too_old: sortNames(this.#tooOld) },
+      ...leaving.length > 0 && { left_target: sortNames(leaving.map(({ name }) => name)) },
+      ...state && { state },
+      ...rest,
+    };
+  }
+
+  /** Whether it has changed the entry of the schedule. */
+  get hasWritten(): boolean {
+    return this.#current.entry?.hash !== this.plan.current.entry?.hash;
+  }
+
+  /** The members that it is going to change. */
+  get members(): string[] {
+    const { preview, record: { left_out: leftOut } } = this;
+    if (!runsAtOnce(preview.draft) || preview.state !== undefined) return [];
+    const drifted = new Set(preview.steps.filter(isChange).map(({ node }) => node));
+    return preview.targeted
+      .filter((node) => !leftOut.includes(node) && (this.#isNew || drifted.has(node)));
+  }
+
+  /** Whether a member has recovered with it. */
+  get hasMended(): boolean {
+    return this.#failing?.hasMended ?? false;
+  }
+
+  get #isNew(): boolean {
+    return hasNewDefinition(this.plan) && this.state !== "stored";
+  }
+
+  /** Whether `run` must be called again. */
+  get isPostponed(): boolean {
+    return this.#postponed.size > 0;
+  }
+
+  /** The members that have an earlier fix, to which they return if this version is withdrawn. */
+  get keepers(): string[] {
+    return this.#fixes.flatMap(({ nodes }) => nodes);
+  }
+
+  /** Takes over the stage that an interrupted command has left, so that an abort withdraws it too. */
+  async adopt(running: RunningDeployment): Promise<void> {
+    const { name, versions: { stage } } = this.plan;
+    if (stage === undefined || !this.#isNew) return;
+    const earlier = running.history.find(({ id }) => id === stage.deployment);
+    const isStaged = (node: string) => !earlier || !isWithdrawnFrom(earlier, name, node);
+    const kept = stage.kept && selectAssigned(stage.kept, isStaged);
+    await this.#writeStage(running, { ...stage, nodes: stage.nodes.filter(isStaged), kept });
+    this.#resumed = listResumed(stage, this.#definition);
+    const { changed, inherited } = running.judge;
+    // This version may be why one of its members is down. A corrected version must not wait for that member.
+    const suspects = new Set(this.#resumed).intersection(new Set(this.preview.targeted));
+    for (const node of stage.nodes) {
+      if (this.#present.has(node) || suspects.has(node)) changed.set(node, this.#index);
+    }
+    if (stage.deployment !== undefined) return;
+    const everywhere = [...findOldFailures(this.preview)];
+    const failures = new Map(everywhere.filter(([node]) => stage.nodes.includes(node)));
+    inherited.set(name, failures);
+    const checks = new Set(failures.values().flatMap((names) => names));
+    if (checks.size > 0) await running.session.noteOldFailures(this.#index, [...checks]);
+  }
+
+  /** Finds the members of an adopted stage that keep its fix. To be called once they have their baselines. */
+  keepFixes({ judge }: RunningDeployment): void {
+    const { context, name, versions: { stage } } = this.plan;
+    if (stage === undefined || !this.#isNew) return;
+    const definition = this.#definition;
+    const fixes = listKeptFixes(stage, definition, judge.listMended(this.#index, stage.nodes));
+    const nodes = fixes.flatMap((each) => each.nodes);
+    const largest = { definition, nodes: this.preview.targeted, kept: fixes };
+    if (nodes.length === 0) return;
+    if (fitsStage(this.plan, largest)) return void (this.#fixes = fixes);
+    this.#resumed = [...this.#resumed, ...nodes];
+    const names = listNames(nodes, context);
+    warn(
+      context,
+      `schedule ${name} is too large for three versions: ${names} get this one together`,
+    );
+  }
+
+  /** Runs the stages, or those that were postponed. Resolves with whether a member has passed. */
+  async run(running: RunningDeployment): Promise<boolean> {
+    const {
+      plan,
+      members: order,
+      plan: { context, name, versions: { stage }, next: { present } },
+    } = this;
+    const due = new Set(this.isPostponed ? this.#postponed : order);
+    if (order.length === 0) return false;
+    if (this.isPostponed) await this.finishWatch({ step: this.#index, ends: "stage" });
+    else {
+      const { failWhen } = present!;
+      if (failWhen) running.judge.thresholds.set(name, resolveAmount(failWhen, order.length));
+      if (this.#isNew) warnOfForeignVersion(plan, this.#signer);
+      // The file has the version from before an interrupted roll-out, whose members must first return to it.
+      else if (stage && this.state === "unsent") await this.store();
+      this.#staged = new Set(this.#resumed);
+      this.#passedStage = 0;
+      this.#needsCanary = true;
+      const index = this.#index;
+      const { preview, keepers } = this;
+      const hit = listHitMembers(running.history, running.session.deployment, index);
+      this.#failing = await FailingMembers.read({ ...running, index, preview, hit, keepers });
+      this.#watch = new StepWatch(running, plan, this.#failing);
+      const hasBroken = order.some((node) => this.#failing!.isBroken(node));
+      // A repair of the old version may still fail on a silenced member, and halt the new one there.
+      const mayHalt = preview.silenced.length > 0 && present!.brakes.maxFailures !== undefined;
+      this.replacesFailure = this.#isNew && (preview.isHalted || hasBroken || mayHalt);
+    }
+    this.#postponed.clear();
+    this.#isDeferred = false;
+    const failing = this.#failing!;
+    await runStages({
+      order,
+      isUrgent: (node) => failing.isUrgent(node),
+      isCanary: (node) => this.#isCanary(node),
+      sizes: context.settings.rollout ?? DEPLOY_STAGES,
+      resumed: this.#resumed,
+      passed: this.#passedStage,
+      select: async (queue) => {
+        if (await this.#isStuckBeside(running)) return [];
+        const able = await this.#selectAble(running, queue.filter((node) => due.has(node)));
+        return failing.sort(able, { needsCanary: this.#needsCanary });
+      },
+      run: (each) => this.#runStage(running, { ...each, isLast: each.isLast && !this.isPostponed }),
+    });
+    return this.#passedStage > 0;
+  }
+
+  /** As `StepWatch.finish`. */
+  async finishWatch(now: Pick<JudgedStage, "step" | "ends">): Promise<void> {
+    const isJudged = await this.#watch?.finish({ ...now, pending: [...this.#postponed] });
+    if (isJudged === false) this.#needsCanary = true;
+  }
+
+  /** Takes its version from the members that have it. Resolves with those members as a stage, if there are any. */
+  async withdraw(
+    running: RunningDeployment,
+    { except }: { readonly except: readonly string[] },
+  ): Promise<StagedVersion | undefined> {
+    const nodes = [...this.#staged.difference(new Set(except))];
+    if (this.state !== "staged" || nodes.length === 0) return undefined;
+    for (const node of nodes) this.#staged.delete(node);
+    await this.#start(running, [], false);
+    return { definition: this.#definition, nodes };
+  }
+
+  /** Leaves out those of its members that have the change, and cannot be judged. */
+  leaveOutUnjudged(unjudged: readonly DeployFailure[]): void {
+    for (const { node, reason } of unjudged) {
+      if (this.#reached.has(node) && !this.#leftOut.has(node)) this.#leaveOut(node, reason);
+    }
+  }
+
+  /** Stages the version for no further member, so that the record's commit gives it to all. */
+  async stageForCommit(running: RunningDeployment): Promise<void> {
+    const version = { definition: this.plan.next.present!, nodes: this.#resumed };
+    await this.#writeStage(running, withKeptFixes(version, this.#fixes));
+    // A pause stops only a step that members must run.
+    running.judge.entries.delete(this.plan.name);
+  }
+
+  /** Gives the final version to all members. */
+  async store(): Promise<void> {
+    if (!this.hasWritten) await this.preview.recordOrigin?.();
+    const isKept = this.plan.change.change === "unchanged" && !this.plan.corrected;
+    // Receipts also prove that nobody has replaced the entry.
+    const receipts = isKept
+      ? await askReceipts(this.plan.context, this.#current.entry!)
+      : undefined;
+    const current = receipts ? this.#current : await this.#requireOwnEntry();
+    const plan = { ...this.plan, current, receipts, isLeftBehindShown: true };
+    const change = await writePlan(plan, this.#signer);
+    if (!receipts) this.#current = (await readStored(plan.context, plan.name)).current;
+    this.state = "stored";
+    this.#resumed = [];
+    if (this.hasWritten) await awaitCopies(plan, change);
+    this.#failIfRefused(change.receipts ?? []);
+  }
+
+  /** Restores the old version of a schedule that was stored without stages, unless someone has changed it. */
+  async restore(): Promise<boolean> {
+    const { context, name, versions } = this.plan;
+    const { current } = await readStored(context, name);
+    if (current.entry?.hash !== this.#current.entry?.hash) return false;
+    printProgress(context, `rolling back schedule ${name}`);
+    await this.#write(withoutStage(versions));
+    return true;
+  }
+
+  get #definition(): StagedVersion["definition"] {
+    return withPlaceholders(this.plan, this.preview).next.present!;
+  }
+
+  #isCanary(node: string): boolean {
+    return this.#needsCanary && !this.#failing!.isBroken(node) &&
+      !this.#failing!.hasProvenFix(node);
+  }
+
+  async #runStage(
+    running: RunningDeployment,
+    { number, added, isLast, waiting }: MemberStage,
+  ): Promise<"passed" | "untried"> {
+    const [{ judge }, { context, name }] = [running, this.plan];
+    const isFirst = this.#passedStage === 0 || added.some((node) => this.#isCanary(node));
+    for (const [node, why] of await judge.prepare(added, { withWarnings: isFirst })) {
+      this.#leaveOut(node, why);
+    }
+    const able = added.filter((node) => !this.#leftOut.has(node));
+    if (able.length === 0) return "untried";
+    await judge.awaitChanged(this.#index);
+    const pending = [...waiting, ...this.#postponed];
+    for (const node of [...able, ...pending]) {
+      if (this.#failing!.isBroken(node)) judge.broken.add(node);
+      else if (!judge.unmended.some((it) => it.node === node)) judge.broken.delete(node);
+    }
+    const title = isFirst && able.length === 1 ? "canary" : `stage ${number}`;
+    running.session.announce(`${title} of ${name}: ${listNames(able, context)}`);
+    await running.session.noteStage(this.#index, able);
+    for (const node of able) this.#reached.add(node);
+    const runsBefore = await this.#start(running, able, isLast);
+    const ends = isLast ? "step" : "stage";
+    const stage = {
+      step: this.#index,
+      nodes: able,
+      definition: this.#definition,
+      ends,
+      pending,
+    } as const;
+    const awaited = { entry: this.#current.entry!.hash, runsBefore };
+    const { untried, members } = await judge.awaitRepairs(stage, awaited, this.#reached);
+    for (const member of members.filter(({ node }) => untried.includes(node))) {
+      const usual = member.excuse ? describeAbsence(member) : "the schedule no longer targets it";
+      const [{ reason = usual } = {}] = findProgress(member, name)!.failures;
+      this.#leaveOut(member.node, reason);
+      for (const all of [this.#reached, this.#staged]) all.delete(member.node);
+    }
+    // Otherwise these members would apply the version as soon as they can, and nobody would judge them.
+    if (untried.length > 0 && this.#isNew) await this.#start(running, [], false);
+    const nodes = able.filter((node) => !untried.includes(node));
+    if (nodes.length === 0) return "untried";
+    for (const node of nodes) judge.changed.set(node, this.#index);
+    const own = members.filter(({ part }) => part === "stage");
+    printOriginals(context, name, own);
+    const hasRestarted = own.some((member) => findProgress(member, name)?.hasRestarted);
+    const watchMs = chooseWatchMs({ isFirst, isLast, hasRestarted }, context.settings.watchMs);
+    const changed = { ...stage, nodes };
+    const passed = await this.#watch!.judge(changed, { isFirst, watchMs, waiting });
+    this.leaveOutUnjudged(passed.unjudged);
+    if (passed.deferred.length > 0 && !this.#isDeferred) this.#defer(running, passed);
+    const judged = listJudged(changed, passed);
+    if (judged.length === 0) return "untried";
+    if (isFirst && judged.some((node) => this.#isCanary(node))) this.#needsCanary = false;
+    this.#passedStage = number;
+    return "passed";
+  }
+
+  #defer({ session, judge, steps }: RunningDeployment, { deferred }: PassedStage): void {
+    const { node, schedule, check } = deferred[0]!;
+    const { name } = steps[judge.findAwaitedStep(this.#index)]!.plan;
+    this.#isDeferred = true;
+    session.announce(
+      `  ${schedule}/${check} fails on ${node}, and a later step may fix it: going on to ${name}`,
+    );
+  }
+
+  /** Makes members run the version. Resolves with their earlier runs, if those have the same entry. */
+  async #start(
+    running: RunningDeployment,
+    nodes: readonly string[],
+    isLast: boolean,
+  ): Promise<Map<string, number> | undefined> {
+    const { context, name: schedule, leaving = [] } = this.plan;
+    if (this.#isNew) {
+      // The members that leave the target must stop now, since a later schedule may take over their files.
+      for (const node of [...nodes, ...isLast ? leaving.map(({ name }) => name) : []]) {
+        this.#staged.add(node);
+      }
+      const version = { definition: this.#definition, nodes: [...this.#staged] };
+      await this.#writeStage(running, withKeptFixes(version, this.#fixes));
+      return undefined;
+    }
+    running.judge.entries.set(schedule, this.#current.entry!.hash);
+    const { answers, view } = await running.session.ask(nodes, { isChanged: true, schedule });
+    running.judge.requireOwn(view);
+    await writerOf(context, this.#signer).requestRun(schedule, {
+      atMs: Math.floor(context.clock.wallMs()),
+      target: { nodes },
+      endsBackOff: true,
+      skipsRepairs: false,
+    });
+    return new Map(answers.map((each) => [each.node, findProgress(each, schedule)?.runs ?? 0]));
+  }
+
+  /**
+   * Leaves out the members that have gone down or were silenced since the plan, and those that have missed an
+   * earlier step: a release must not start before its migration. Postpones those that are still to get that step.
+   */
+  async #selectAble({ steps }: RunningDeployment, queue: readonly string[]): Promise<string[]> {
+    const [api, schedule] = [apiOf(this.plan.context), this.plan.name];
+    const [members, silences] = await Promise.all([api.members(), api.silences()]);
+    const up = new Map(members.filter(isUp).map((member) => [member.name, member]));
+    for (const node of queue) {
+      const member = isSilenced(silences, { node, schedule }) ? undefined : up.get(node);
+      const missed = member && steps.slice(0, this.#index).find((step) => step.#hasMissed(member));
+      if (member === undefined) this.#leftOut.add(node);
+      else if (isTooOld(member)) {
+        this.#tooOld.add(node);
+        this.#leaveOut(node, describeAbsence({ excuse: "unsupported", isUp: true }));
+      } else if (
+        (this.#isDeferred && !this.#failing!.isPastHarm(node)) ||
+        steps.slice(0, this.#index).some((step) => step.#postponed.has(node))
+      ) {
+        this.#postponed.add(node);
+      } else if (missed) this.#leaveOut(node, `it must first get schedule ${missed.plan.name}`);
+    }
+    return queue.filter((node) => !this.#leftOut.has(node) && !this.#postponed.has(node));
+  }
+
+  /** Whether a failed repair of an unchanged schedule keeps the lease, for which the real changes must not wait. */
+  async #isStuckBeside({ session }: RunningDeployment): Promise<boolean> {
+    const { context, name } = this.plan;
+    const isBeside = !this.#isNew && hasChanges(session.deployment);
+    if (!isBeside || this.#passedStage === 0 || !this.#definition.guard) return false;
+    const { members } = await untilAnswered(context, () => apiOf(context).status());
+    return members.some(({ drain }) => drain?.schedule === name && !drain.isChanging);
+  }
+
+  #hasMissed(member: MemberInfo): boolean {
+    return this.#reached.size > 0 && this.state === "staged" && !this.#staged.has(member.name) &&
+      isTargeted(member, this.#definition.target);
+  }
+
+  #leaveOut(node: string, why: string): void {
+    this.#leftOut.add(node);
+    warn(this.plan.context, `${node} is left out of the stages of ${this.plan.name}: ${why}`);
+  }
+
+  async #writeStage({ session, judge }: RunningDeployment, stage: StagedVersion): Promise<void> {
+    if (!this.hasWritten) await this.preview.recordOrigin?.();
+    const { id: deployment, isRollback } = session.deployment;
+    const isFix = this.replacesFailure || isRollback;
+    const receipts = await this.#write(withStage(this.plan, { ...stage, deployment, isFix }));
+    this.state = "staged";
+    judge.entries.set(this.plan.name, this.#current.entry!.hash);
+    this.#failIfRefused(receipts);
+  }
+
+  async #write(versions: DefinitionVersions): Promise<readonly MemberReceipt[]> {
+    const [{ context, name }, current] = [this.plan, await this.#requireOwnEntry()];
+    const { entry, receipts } = await writeVersions(
+      context,
+      { name, current },
+      versions,
+      this.#signer,
+    );
+    this.#current = { ...current, entry };
+    return receipts;
+  }
+
+  #failIfRefused(receipts: readonly MemberReceipt[]): void {
+    const failures = listRefusals(receipts);
+    if (failures.length > 0) throw new DeploymentFailed({ failures, from: this.#index });
+  }
+
+  async #requireOwnEntry(): Promise<Plan["current"]> {
+    const { current } = await readStored(this.plan.context, this.plan.name);
+    if (current.entry?.hash === this.#current.entry?.hash) return current;
+    throw new Overtaken(this.plan.name);
+  }
+}

@@ -1,0 +1,49 @@
+/**
+ * Says what a deploy waits for when a request keeps it silent. A poll of the members explains its own waits.
+ * @module
+ */
+import type { RequestSource } from "../../daemon/api/client.ts";
+import type { CommandContext } from "../commands/context.ts";
+import { deriveContext } from "../commands/derived_context.ts";
+
+const SILENT_MS = 9_000;
+/** A request that has taken less is not the cause of a silence. */
+const SLOW_MS = 1_000;
+
+/** A context whose slow requests print a line, once in each silence. */
+export function explainSlowRequests<Context extends CommandContext>(context: Context): Context {
+  const { client, clock, timers } = context;
+  let printedAtMs = clock.nowMs();
+  let isExplained = false;
+  const noting = (print: (text: string) => void) => (text: string) => {
+    [printedAtMs, isExplained] = [clock.nowMs(), false];
+    print(text);
+  };
+  const watch = (what: string): Disposable => {
+    const review = () => {
+      const leftMs = printedAtMs + SILENT_MS - clock.nowMs();
+      if (leftMs <= 0 && !isExplained) context.printError(`  waiting for the members ${what}\n`);
+      isExplained ||= leftMs <= 0;
+      cancel = timers.after(Math.max(SLOW_MS, leftMs), review);
+    };
+    let cancel = timers.after(SLOW_MS, review);
+    return { [Symbol.dispose]: () => cancel() };
+  };
+  return deriveContext(context, {
+    print: noting(context.print),
+    printError: noting(context.printError),
+    client: {
+      async *request(request, options) {
+        const what = describeWait(request);
+        using _watch = what === undefined ? undefined : watch(what);
+        yield* client.request(request, options);
+      },
+    },
+  });
+}
+
+function describeWait(request: RequestSource): string | undefined {
+  const type = typeof request === "function" ? undefined : request.type;
+  if (type === "deployment_reports" || type === "renew_deployment") return undefined;
+  return type === "put_entry" ? "to confirm that they have the change" : "to report their state";
+}

@@ -1,0 +1,73 @@
+/**
+ * The watch over a stage whose members have made their change.
+ * @module
+ */
+import { formatDuration } from "../../base/duration.ts";
+import { INSPECTION_INTERVAL_MS } from "../../operations/deployments/member/rounds.ts";
+import { pause } from "../../base/platform/on_abort.ts";
+import { CANARY_WATCH_MS, LAST_WATCH_MS } from "../definitions/deploy.ts";
+import { showProgress } from "./deploy_output.ts";
+import type { DeploymentJudge, JudgedStage, PassedStage } from "./judge.ts";
+import { listNames } from "./plan_output.ts";
+import type { DeploymentSession } from "./session.ts";
+import { REPEAT_MS } from "./member_poll.ts";
+import { printable } from "../../base/printable.ts";
+
+/** How long a stage is watched. `delayMs` is `-stage-delay`, if that is given. */
+export function chooseWatchMs(
+  { isFirst, isLast, hasRestarted }: Readonly<
+    Record<"isFirst" | "isLast" | "hasRestarted", boolean>
+  >,
+  delayMs: number | undefined,
+): number {
+  if (isFirst) return delayMs ?? (hasRestarted ? CANARY_WATCH_MS : 0);
+  if (!isLast) return delayMs ?? 0;
+  return hasRestarted ? Math.min(LAST_WATCH_MS, delayMs ?? Infinity) : 0;
+}
+
+/** The members of a stage that an inspection has judged. */
+export function listJudged({ nodes }: JudgedStage, { unjudged }: PassedStage): string[] {
+  return nodes.filter((node) => !unjudged.some((each) => each.node === node));
+}
+
+/**
+ * Inspects again and again. The wait for an absent member does not count as watching. Ends early if no member of the
+ * stage is left, or if `isCutShort`. Resolves with the last inspection, if there was one.
+ */
+export async function watchStage(
+  { judge, session }: { readonly judge: DeploymentJudge; readonly session: DeploymentSession },
+  stage: JudgedStage,
+  durationMs: number,
+  isCutShort?: (passed: PassedStage) => boolean,
+): Promise<PassedStage | undefined> {
+  if (durationMs <= 0) return undefined;
+  const { context, context: { clock, timers, interrupted } } = session;
+  session.announce(
+    `  watching ${listNames(stage.nodes, context)} for ${formatDuration(durationMs)}`,
+  );
+  let endMs = clock.nowMs() + durationMs;
+  const leftMs = () => Math.max(0, endMs - clock.nowMs());
+  let saidAtMs = clock.nowMs();
+  while (true) {
+    if (!context.live && clock.nowMs() - saidAtMs >= REPEAT_MS && durationMs > CANARY_WATCH_MS) {
+      saidAtMs = clock.nowMs();
+      const left = formatDuration(Math.ceil(leftMs() / 1_000) * 1_000);
+      context.printError(
+        `  still watching ${printable(listNames(stage.nodes, context))} for ${left}\n`,
+      );
+    }
+    {
+      using _line = showProgress(
+        context,
+        () => `watching for ${Math.ceil(leftMs() / 1_000)}s more`,
+      );
+      await pause(Math.min(INSPECTION_INTERVAL_MS, leftMs()), timers, interrupted);
+    }
+    // The watch explains a slow inspection, unless its last line is almost a minute old.
+    if (context.live || clock.nowMs() - saidAtMs < REPEAT_MS) session.explainedAtMs = clock.nowMs();
+    const passed = await judge.inspect(stage);
+    endMs += passed.absentMs;
+    const isMoot = listJudged(stage, passed).length === 0;
+    if (isCutShort?.(passed) || leftMs() === 0 || isMoot) return passed;
+  }
+}

@@ -1,0 +1,109 @@
+/**
+ * Decides when the stages of one step are watched. A watch must not prolong an outage, so it is put off while
+ * broken members wait for a proven fix, or while the system is down until a later step.
+ * @module
+ */
+import { printable } from "../../base/printable.ts";
+import type { Plan } from "../commands/schedules/schedule_plan.ts";
+import type { FailingMembers, StepFacts } from "./failing_members.ts";
+import type { JudgedStage, PassedStage } from "./judge.ts";
+import { listNames } from "./plan_output.ts";
+import { listJudged, watchStage } from "./stage_watch.ts";
+
+type Running = Pick<StepFacts, "session" | "judge">;
+
+/** What a stage needs beside an inspection. */
+export interface WatchOrder {
+  /** Whether it is a canary. */
+  readonly isFirst: boolean;
+  readonly watchMs: number;
+  /** The members of the later stages. */
+  readonly waiting: readonly string[];
+}
+
+/** The watches of one step. Its methods reject as those of `DeploymentJudge` do. */
+export class StepWatch {
+  readonly #running: Running;
+  readonly #plan: Plan;
+  readonly #failing: FailingMembers;
+  /** A watch that was put off. Its time runs on beside the later stages and steps. */
+  #open: { readonly nodes: readonly string[]; readonly endMs: number } | undefined;
+  /** The length of a watch that moves to the next stage. */
+  #owedMs = 0;
+
+  constructor(running: Running, plan: Plan, failing: FailingMembers) {
+    this.#running = running;
+    this.#plan = plan;
+    this.#failing = failing;
+  }
+
+  /** Inspects and watches a stage, and asks about a canary. Resolves with the last inspection. */
+  async judge(stage: JudgedStage, order: WatchOrder): Promise<PassedStage> {
+    const { judge } = this.#running;
+    const { context, name } = this.#plan;
+    const first = await judge.inspect(stage, { withWarnings: order.isFirst });
+    if (listJudged(stage, first).length === 0) return first;
+    const passed = await this.#watch(stage, order, first);
+    const judged = listJudged(stage, passed);
+    if (!order.isFirst || !context.settings.confirmsCanary || judged.length === 0) return passed;
+    const names = printable(listNames(judged, context));
+    const question =
+      `Schedule ${name} has passed on ${names}. Continue? Otherwise it is rolled back.`;
+    const reason = "the operator has rejected it";
+    const objections = judged.map((node) => ({ node, reason, summary: reason }));
+    return await judge.confirm(question, stage, objections);
+  }
+
+  /** Makes up for what is left of a watch. Resolves with false if none of its members could be judged to the end. */
+  async finish(now: Omit<JudgedStage, "nodes">): Promise<boolean> {
+    if (this.#open === undefined || this.#listAwaitingFix(now).length > 0) return true;
+    const { nodes, endMs } = this.#open;
+    this.#open = undefined;
+    const seconds = Math.ceil((endMs - this.#plan.context.clock.nowMs()) / 1_000);
+    const stage = { ...now, nodes };
+    const passed = await watchStage(this.#running, stage, seconds * 1_000);
+    return passed === undefined || listJudged(stage, passed).length > 0;
+  }
+
+  async #watch(stage: JudgedStage, order: WatchOrder, first: PassedStage): Promise<PassedStage> {
+    const { context } = this.#plan;
+    const watchMs = Math.max(order.watchMs, this.#owedMs);
+    const endMs = context.clock.nowMs() + watchMs;
+    const isPutOff = (last: PassedStage) => {
+      this.#failing.noteRecoveries(last);
+      return this.#findHurry(stage, order, last) !== undefined;
+    };
+    const passed = isPutOff(first)
+      ? first
+      : await watchStage(this.#running, stage, watchMs, isPutOff) ?? first;
+    const hurry = watchMs > 0 ? this.#findHurry(stage, order, passed) : undefined;
+    if (hurry !== undefined) this.#open = { nodes: stage.nodes, endMs };
+    this.#owedMs = hurry === "proven fix" || hurry === "not mended" ? watchMs : 0;
+    if (hurry === "proven fix") {
+      const names = listNames(this.#listAwaitingFix(stage), context);
+      this.#running.session.announce(
+        `  the fix works; going on at once, because the failure lasts on ${names}`,
+      );
+    }
+    return passed;
+  }
+
+  #listAwaitingFix({ pending = [] }: Pick<JudgedStage, "pending">): string[] {
+    return pending.filter((node) => this.#failing.hasProvenFix(node));
+  }
+
+  /** The reason to go on without a watch, if there is one. */
+  #findHurry(
+    stage: JudgedStage,
+    { waiting }: WatchOrder,
+    { unmended, deferred }: PassedStage,
+  ): "proven fix" | "not mended" | "later step" | undefined {
+    const { step, ends, nodes } = stage;
+    const isFutile = nodes.every((node) => unmended.some((failure) => failure.node === node));
+    if (this.#listAwaitingFix(stage).length > 0) return "proven fix";
+    if (isFutile && waiting.length > 0) return "not mended";
+    if (deferred.length > 0) return "later step";
+    if (ends === "step" && this.#running.judge.findAwaitedStep(step) > step) return "later step";
+    return undefined;
+  }
+}

@@ -1,0 +1,396 @@
+/**
+ * Deploys the schedules and secrets of a file as one transaction of the cluster (`lib/operations/deployments`).
+ *
+ * Invariants:
+ * - The record is stored, and the members have their baselines, before any schedule or secret changes.
+ * - Schedules get their stages in the order of the file. After a failure, no later schedule is sent.
+ *   If a step needs a later one, the two take turns, and each member still gets them in order.
+ * - The record says how the deployment ends before any stage is closed, so any client can finish the job.
+ * - A secret's new value becomes current only if all schedules of the file that use it stay deployed. If no
+ *   member can compare the value with the current one, it is set at once.
+ * - If someone else changes a schedule meanwhile, that change is neither overwritten nor rolled back.
+ * - After any change, the result is `deployed` only if a new plan finds nothing left to do.
+ * @module
+ */
+import { printable } from "../../base/printable.ts";
+import { describeCause } from "../../operations/deployments/cause.ts";
+import { summarizeCommit, UNVERIFIED } from "../../operations/deployments/commit_end.ts";
+import { runsAtOnce } from "../../operations/schedules/timing.ts";
+import type {
+  DeployedScheduleRecord,
+  DeployRecord,
+} from "../../model/views/records/plan_records.ts";
+import type { ContextWith } from "../commands/context.ts";
+import { apiOf } from "../commands/daemon_replies.ts";
+import { selectMembers } from "../commands/secrets/secret_plan.ts";
+import { printNextRuns } from "../commands/schedules/schedule_add.ts";
+import { describeRepairs, describeResult, printFailures, printProgress } from "./deploy_output.ts";
+import { awaitFinalRun } from "./ending.ts";
+import { type FileComparison, previewAgain } from "./file_comparison.ts";
+import { findResult, hasFilesToPurge, makeFinalPlan, withFinalPlan } from "./final_plan.ts";
+import { DeploymentFailed, DeploymentJudge, DeploymentUnverified } from "./judge.ts";
+import { makeDeployment } from "./new_record.ts";
+import { findRunning } from "./other_deployments.ts";
+import { hasNewDefinition } from "./planned_versions.ts";
+import type { SchedulePreview } from "./preview.ts";
+import { type RunningDeployment, ScheduleStep } from "./schedule_step.ts";
+import {
+  DeploymentSession,
+  EndedElsewhere,
+  Overtaken,
+  readOpenDeployments,
+  untilAnswered,
+  writeDeployment,
+} from "./session.ts";
+import { storeVersions } from "./stored_versions.ts";
+import { withSecretsAsStage } from "./adoption.ts";
+import { type AbortOrder, abortTransaction } from "./abort.ts";
+import { toFailureRecords } from "./verified_rollback.ts";
+import { describeLaterStep } from "./later_step.ts";
+import { stopTransaction } from "./stop.ts";
+import type { DeployFailure, LaterStep } from "../../operations/deployments/judge/situation.ts";
+import { hasChanges, isDeployed, isStopped } from "../../operations/deployments/record.ts";
+import { resetFailures } from "./halts.ts";
+import { withUnmetGoals } from "./rollback_repeat.ts";
+import { canAwaitCommit, findFirstSuccessor } from "./untested_steps.ts";
+
+type Result = DeployRecord["result"];
+
+/** Another client has begun to deploy the same schedules at the same time. Nothing was changed. */
+export class DeploymentCollision extends Error {}
+
+/** The deployment of one file. */
+export class DeployTransaction {
+  readonly #context: ContextWith<"forces">;
+  readonly #compared: FileComparison;
+  readonly #steps: readonly ScheduleStep[];
+  /** The index of the step in progress. */
+  #turn = 0;
+  /** The steps that have had a turn. */
+  readonly #begun = new Set<ScheduleStep>();
+  #finalRecords: DeployedScheduleRecord[] | undefined;
+  #session: DeploymentSession | undefined;
+
+  constructor(
+    context: ContextWith<"forces">,
+    compared: FileComparison,
+    previews: readonly SchedulePreview[],
+  ) {
+    this.#context = context;
+    this.#compared = compared;
+    this.#steps = previews.map((preview, index) =>
+      new ScheduleStep(index, withSecretsAsStage(preview, compared.facts.secrets), compared.signer)
+    );
+  }
+
+  /** What has happened to each schedule. */
+  get records(): DeployedScheduleRecord[] {
+    return this.#finalRecords ?? this.#steps.map(({ record }) => record);
+  }
+
+  /** Its record; undefined if there was nothing to do. */
+  get deployment(): DeploymentSession["deployment"] | undefined {
+    return this.#session?.deployment;
+  }
+
+  /** The last schedule that has a stage, unless all have passed. */
+  get unfinished(): string | undefined {
+    if (this.deployment?.state === "committed") return undefined;
+    return this.#steps.findLast(({ state }) => state === "staged")?.plan.name;
+  }
+
+  /** Rejects with `DeploymentCollision` and `Overtaken`. */
+  async run(): Promise<Result> {
+    const [context, steps, { signer, secrets }] = [this.#context, this.#steps, this.#compared];
+    if (!steps.some(hasWork) && secrets?.isUnchanged !== false) return await this.#resend();
+    const changing = new Set(steps.flatMap(({ members }) => members));
+    const [plans, known] = [
+      steps.map(({ plan }) => plan),
+      await readOpenDeployments(context, { all: true }),
+    ];
+    const deployment = makeDeployment(context, this.#compared, { plans, changing, known });
+    await using session = new DeploymentSession(context, signer, deployment);
+    this.#session = session;
+    const planned = steps.flatMap(({ plan, preview }, index): LaterStep[] =>
+      hasNewDefinition(plan) && runsAtOnce(preview.draft) ? [describeLaterStep(index, preview)] : []
+    );
+    // Before its first stage, the step in progress is still to come for a repeated inspection of an earlier one.
+    const listSteps = () =>
+      planned.filter(({ index }) => index === this.#turn || !this.#isDone(steps[index]!));
+    const judge = new DeploymentJudge(session, listSteps);
+    const running = { session, steps, judge, history: known.map((view) => view.deployment) };
+    await this.#begin(session);
+    await storeVersions(session, plans, known[0]?.deployment);
+    try {
+      await this.#takeOver(running);
+      await running.judge.prepare([...changing]);
+      for (const step of steps) step.keepFixes(running);
+      await secrets?.set();
+      if (!await this.#runSteps(running)) {
+        await this.#abort(running, { from: this.#turn, cause: "no member could test a schedule" });
+        return "incomplete";
+      }
+      running.judge.requireOwn(await session.read());
+      const commitEnd = deployment.isRollback ? UNVERIFIED : undefined;
+      await session.write({ state: "committed", turn: steps.length, commitEnd });
+    } catch (error) {
+      await this.#fail(running, error);
+      return error instanceof DeploymentUnverified ? "incomplete" : "failed";
+    }
+    this.#noteUnmended(judge.unmended);
+    const result = await this.#commit(running).catch((error) => this.#report(error));
+    const commitEnd = summarizeCommit(result, this.records);
+    if (commitEnd || deployment.isRollback) await session.write({ commitEnd });
+    return result;
+  }
+
+  /** Without any work there is no deployment. Sending the schedules again finds the members that lack them. */
+  async #resend(): Promise<Result> {
+    await this.#compared.secrets?.set();
+    try {
+      for (const [index, step] of this.#steps.entries()) {
+        this.#turn = index;
+        await step.store();
+        this.#pass(step);
+      }
+    } catch (error) {
+      return this.#report(error);
+    }
+    return this.#conclude(this.#steps.map(({ preview }) => preview));
+  }
+
+  /** Of two clients that begin at once, at least one sees the record of the other. */
+  async #begin(session: DeploymentSession): Promise<void> {
+    await session.write();
+    const names = this.#steps.map(({ plan }) => plan.name);
+    const views = await readOpenDeployments(this.#context);
+    if (!findRunning(views, names, session.deployment.id)) return;
+    await session.write({
+      state: "aborted",
+      cause: "another deploy came first",
+      rolledBack: names,
+    });
+    throw new DeploymentCollision();
+  }
+
+  async #takeOver(running: RunningDeployment): Promise<void> {
+    const { context, signer, deployment: { continues } } = running.session;
+    const earlier = continues.length > 0 ? await readOpenDeployments(context) : [];
+    for (const step of this.#steps) await step.adopt(running);
+    for (const { deployment, entries } of earlier) {
+      const isTaken = continues.includes(deployment.id) &&
+        entries.every(({ schedule, hasStage }) =>
+          !hasStage || this.#steps.some(({ plan }) => plan.name === schedule)
+        );
+      if (!isTaken) continue;
+      await writeDeployment(context, { ...deployment, state: "continued" }, signer);
+    }
+  }
+
+  /** Resolves with false if it has stopped at a new version that no member could test. */
+  async #runSteps(running: RunningDeployment): Promise<boolean> {
+    const steps = this.#steps;
+    const { judge } = running;
+    for (let index = 0; index < steps.length;) {
+      const step = steps[index]!;
+      if (!this.#isDone(step) && !await this.#runStep(running, index)) return false;
+      const postponed = steps.findIndex(({ isPostponed }) => isPostponed);
+      index = postponed >= 0 && index >= judge.findAwaitedStep(index) ? postponed : index + 1;
+    }
+    this.#turn = Math.max(0, steps.findLastIndex(({ record }) => record.reached.length > 0));
+    const end = { step: this.#turn, ends: "deployment" } as const;
+    if (judge.needsLastInspection) {
+      await judge.inspect({ ...end, nodes: [] }, { withWarnings: true });
+    }
+    for (const step of steps) await step.finishWatch(end);
+    const unjudged = await judge.awaitChanged(this.#turn);
+    for (const step of steps) step.leaveOutUnjudged(unjudged);
+    return true;
+  }
+
+  #isDone(step: ScheduleStep): boolean {
+    return this.#begun.has(step) && !step.isPostponed;
+  }
+
+  /** Records the members that a rollback has gone past. */
+  #noteUnmended(failures: readonly DeployFailure[]): void {
+    const findStep = ({ schedule }: DeployFailure) =>
+      this.#steps.find(({ plan }) => plan.name === schedule) ?? this.#steps[this.#turn]!;
+    for (const [step, own] of Map.groupBy(failures, findStep)) {
+      const records = toFailureRecords(own, step.plan.name);
+      step.outcome = { ...step.outcome, failures: [...step.outcome.failures, ...records] };
+      printFailures(this.#context, "not recovered", records);
+    }
+  }
+
+  /** As `#runSteps`, for one step. */
+  async #runStep(running: RunningDeployment, index: number): Promise<boolean> {
+    const context = this.#context;
+    const steps = this.#steps;
+    const step = steps[index]!;
+    this.#turn = index;
+    if (hasWork(step) && !this.#begun.has(step)) await this.#beginStep(running, index);
+    this.#begun.add(step);
+    const hasPassed = await step.run(running);
+    if (step.isPostponed) return true;
+    const { draft, targeted } = step.preview;
+    const needsTest = hasNewDefinition(step.plan) && runsAtOnce(draft) && targeted.length > 0;
+    if (needsTest && !hasPassed && !context.settings.forces) {
+      printProgress(context, describeResult(step.record, step.preview)!);
+      return false;
+    }
+    if (step.state === "unsent") await this.#sendUntested(running, index);
+    // The stage that it has taken over may have another version.
+    else if (step.state === "staged" && !hasPassed) await step.stageForCommit(running);
+    if (step.state !== "unsent") this.#pass(step);
+    return true;
+  }
+
+  async #sendUntested(running: RunningDeployment, index: number): Promise<void> {
+    const step = this.#steps[index]!;
+    const later = this.#steps.slice(index + 1).map(({ preview }) => preview);
+    if (canAwaitCommit(step.preview, later, this.#compared.facts.members)) {
+      return await step.stageForCommit(running);
+    }
+    // A removal, and a version that names a staged secret, wait for the commit unless a later step needs them.
+    const awaitsCommit = step.preview.draft
+      ? running.session.deployment.steps[index]!.secrets.length > 0
+      : later.every(({ draft }) => !draft);
+    if (awaitsCommit) return;
+    await step.store();
+    running.judge.entries.delete(step.plan.name);
+  }
+
+  /** Plans a step again, since earlier changes may affect it, and records which steps have passed. */
+  async #beginStep({ session, judge }: RunningDeployment, index: number): Promise<void> {
+    const step = this.#steps[index]!;
+    const earlier = this.#steps.slice(0, index);
+    const hasChanged = this.#compared.secrets?.isUnchanged === false ||
+      earlier.some(({ outcome }) => outcome.result !== "unchanged");
+    if (hasChanged && step.preview.results.size > 0) {
+      const part = { ...this.#compared, edits: [this.#compared.edits[index]!] };
+      step.preview = (await previewAgain(this.#context, part, { hasSecrets: false }))[0]!;
+    }
+    const successor = findFirstSuccessor(this.#steps.map(({ preview }) => preview));
+    const turn = Math.min(judge.findTurn(index), successor);
+    if (session.deployment.turn >= turn || earlier.some(({ isPostponed }) => isPostponed)) return;
+    judge.requireOwn(await session.read());
+    await session.write({ turn });
+  }
+
+  #pass(step: ScheduleStep): void {
+    const { plan: { change, next }, record: { reached } } = step;
+    const isIdle = change.change === "unchanged" && reached.length === 0;
+    step.outcome = {
+      result: !next.present ? "removed" : isIdle ? "unchanged" : "deployed",
+      failures: [],
+    };
+    const line = describeResult(step.record, step.preview);
+    if (line !== undefined) printProgress(this.#context, line);
+  }
+
+  async #commit(running: RunningDeployment): Promise<Result> {
+    const context = this.#context;
+    const steps = this.#steps;
+    const { secrets } = this.#compared;
+    running.judge.entries.clear();
+    await this.#resetFailures(running.session);
+    await this.#store(steps);
+    await secrets?.promote();
+    await secrets?.prune();
+    await this.#awaitFinalRuns(running.session);
+    await printNextRuns(context, steps.map(({ plan }) => plan.change));
+    const planAgain = () => makeFinalPlan(context, this.#compared, steps);
+    const previews = await planAgain();
+    if (!previews.some(hasFilesToPurge)) return this.#conclude(previews);
+    // Only now does no schedule manage these files any more.
+    for (const [index, step] of steps.entries()) {
+      if (!hasFilesToPurge(previews[index]!)) continue;
+      this.#turn = index;
+      step.preview = { ...step.preview, steps: previews[index]!.steps };
+      await step.run(running);
+      this.#pass(step);
+    }
+    return this.#conclude(await planAgain());
+  }
+
+  async #resetFailures(session: DeploymentSession): Promise<void> {
+    for (const { replacesFailure, plan, preview } of this.#steps) {
+      if (replacesFailure && isDeployed(session.deployment, plan.name)) {
+        await resetFailures(session, preview);
+      }
+    }
+  }
+
+  async #store(steps: readonly ScheduleStep[]): Promise<void> {
+    for (const step of steps.filter(({ state }) => state !== "stored")) {
+      this.#turn = this.#steps.indexOf(step);
+      await step.store();
+      if (step.outcome.result === "skipped") this.#pass(step);
+    }
+  }
+
+  /** Also waits for the members that have joined too late for a stage, and get the version now. */
+  async #awaitFinalRuns(session: DeploymentSession): Promise<void> {
+    const members = await untilAnswered(this.#context, () => apiOf(this.#context).members());
+    for (const { hasWritten, preview: { draft, state }, record } of this.#steps) {
+      if (!hasWritten || state || draft === undefined) continue;
+      const targeted = selectMembers(members, draft.target).map(({ name }) => name);
+      const nodes = targeted.filter((node) => !record.left_out.includes(node));
+      await awaitFinalRun(session, record.schedule, nodes);
+    }
+  }
+
+  async #conclude(previews: readonly SchedulePreview[]): Promise<Result> {
+    // An outage that the deployment has neither caused nor touched does not fail its changes.
+    const excusesDrift = this.deployment !== undefined && hasChanges(this.deployment);
+    const records = this.#steps.map((step, at) =>
+      withFinalPlan(step, previews[at]!, excusesDrift ? step.drift : [])
+    );
+    for (const [at, record] of records.entries()) {
+      const line = describeRepairs(record, previews[at]!);
+      if (line !== undefined) printProgress(this.#context, line);
+    }
+    this.#finalRecords = await withUnmetGoals(this.#context, this.#compared, { records, previews });
+    return findResult(this.#finalRecords, this.#compared);
+  }
+
+  /** Records and prints the failures of the step in progress. Raises any other error. */
+  #report(error: unknown): "failed" {
+    if (!(error instanceof DeploymentFailed)) throw error;
+    const step = this.#steps[this.#turn]!;
+    step.outcome = { result: "failed", failures: toFailureRecords(error.failures, step.plan.name) };
+    printFailures(this.#context, "failed", step.outcome.failures);
+    return "failed";
+  }
+
+  async #fail(running: RunningDeployment, error: unknown): Promise<void> {
+    if (error instanceof DeploymentFailed) {
+      this.#report(error);
+      const failing = new Set(error.failures.map(({ node }) => node));
+      this.#noteUnmended(running.judge.unmended.filter(({ node }) => !failing.has(node)));
+      const order = { ...error, cause: describeCause(error.failures) };
+      if (await stopTransaction({ ...running, turn: this.#turn }, order, error.mended)) return;
+      return await this.#abort(running, order);
+    }
+    if (!(error instanceof EndedElsewhere || error instanceof Overtaken && !error.isPaused)) {
+      throw error;
+    }
+    this.#context.printError(`gcheck: ${printable(error.message)}\n`);
+    const { deployment } = running.session;
+    if (deployment.state === "continued" || isStopped(deployment)) return;
+    await this.#abort(running, { from: this.#turn, cause: error.message });
+  }
+
+  async #abort(running: RunningDeployment, order: AbortOrder): Promise<void> {
+    const { secrets } = this.#compared;
+    const store = (steps: readonly ScheduleStep[]) => this.#store(steps);
+    await abortTransaction({ ...running, secrets, store, turn: this.#turn }, order);
+    await this.#resetFailures(running.session);
+    await this.#awaitFinalRuns(running.session);
+  }
+}
+
+function hasWork({ plan, preview }: ScheduleStep): boolean {
+  return plan.change.change !== "unchanged" || preview.steps.length > 0;
+}

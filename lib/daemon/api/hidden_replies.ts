@@ -1,0 +1,162 @@
+/**
+ * Redacts replies for every role except `admin`, according to the table in `visibility.ts`. All such replies
+ * pass through this filter, whether they go to `gcheck` or to the HTTP API.
+ * @module
+ */
+import { createHmac } from "node:crypto";
+import { equals } from "@std/bytes";
+import { BoundedMap } from "../../base/bounded_map.ts";
+import { WireError } from "../../base/errors.ts";
+import { encodeContent, entryOf, HASH_BYTES } from "../../gossip/replication/entry.ts";
+import type { ActionResult, CommandOutput } from "../../model/check.ts";
+import { readPublicOutput, withLineEnd } from "../../model/excerpts.ts";
+import { withoutContent, withoutDifference } from "../../model/reason_patterns.ts";
+import { checkForViewers } from "../../checks/fields/private_fields.ts";
+import { HIDDEN, hiddenCommand } from "../../model/passwords.ts";
+import { decodeReport, encodeReport } from "../../model/report.ts";
+import {
+  decodeDefinition,
+  type Definition,
+  DEFINITIONS,
+  encodeDefinition,
+} from "../../operations/schedules/definition.ts";
+import { decodeVersions, encodeVersions } from "../../operations/schedules/versions.ts";
+import type { Reply, ReplyOf } from "./protocol.ts";
+import { type Hiding, type Shape, VISIBILITY } from "./visibility.ts";
+import { type Coded, withoutStaleCodes } from "../../model/outcome_code.ts";
+import { hidePrivateSpan } from "../../model/private_span.ts";
+
+/** The hash at the start of a version or an id; a mark may follow it. */
+const ENTRY_HASH = new RegExp(`^[0-9a-f]{${2 * HASH_BYTES}}`);
+
+/** Replaces a string that only `admin` may read. */
+const NOTICE = `${HIDDEN}; a token of the role admin shows it`;
+
+/** The line that replaces each kind of excerpt. */
+const NOTICES = {
+  difference: `difference: ${NOTICE}`,
+  service_log: `log of the service: ${NOTICE}\n`,
+};
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** Redacts the replies of one daemon. */
+export class ReplyFilter {
+  /**
+   * The HMAC key for the hashes that other roles get. They can compare these hashes, but cannot use them to
+   * guess content.
+   */
+  readonly #key = crypto.randomUUID();
+  readonly #hashes = new BoundedMap<string, string>({ max: 1_000 });
+
+  readonly #hidings: { readonly [H in Hiding]: (value: never) => unknown } = {
+    all: (value: unknown) => Array.isArray(value) ? [] : undefined,
+    notice: (text: string) => text === "" ? undefined : NOTICE,
+    passwords: hiddenCommand,
+    content: withoutContent,
+    difference: withoutDifference,
+    output: hiddenOutput,
+    digest: (hash: string) => this.#keyed(hash),
+    report: (report: Uint8Array) => this.#report(report),
+    // `hiddenEntry` redacts this later, because it must also set `hidden` on the reply.
+    definition: (entry: unknown) => entry,
+  };
+
+  /** A reply as a role other than `admin` gets it. */
+  apply(reply: Reply): Reply {
+    const hidden = this.#shaped(reply, VISIBILITY[`${reply.type} reply`]) as Reply;
+    return hidden.type === "entry" ? hiddenEntry(hidden) : hidden;
+  }
+
+  /**
+   * Redacts a value, copying only the parts that change. The status of a large fleet has many results, and
+   * few need redaction.
+   */
+  #shaped(value: unknown, shape: Shape | undefined): unknown {
+    if (shape === undefined || (!shape.parts && !shape.admin)) return value;
+    if (Array.isArray(value)) {
+      const items = value.map((each) => this.#shaped(each, shape));
+      return items.some((each, index) => each !== value[index]) ? items : value;
+    }
+    let result =
+      (shape === VISIBILITY.Action ? withoutExcerpts(value as ActionResult) : value) as Fields;
+    if (shape === VISIBILITY.Outcome) result = hidePrivateSpan(result);
+    const change = (field: string, hide: (value: never) => unknown) => {
+      if (result[field] === undefined) return;
+      const hidden = hide(result[field] as never);
+      if (hidden !== result[field]) result = { ...result, [field]: hidden };
+    };
+    const { parts = {}, admin = {} } = shape;
+    for (const field in parts) {
+      change(field, (part) => this.#shaped(part, VISIBILITY[parts[field]!]));
+    }
+    for (const field in admin) change(field, this.#hidings[admin[field]!]);
+    return shape === VISIBILITY.Outcome ? withoutStaleCodes(result as Coded) : result;
+  }
+
+  #report(bytes: Uint8Array): Uint8Array {
+    try {
+      const report = decodeReport(bytes);
+      const hidden = this.#shaped(report, VISIBILITY.Report) as typeof report;
+      return hidden === report ? bytes : encodeReport(hidden);
+    } catch (error) {
+      if (!(error instanceof WireError)) throw error;
+      return encodeReport({ type: "batch", outcome: { status: "error", reason: error.message } });
+    }
+  }
+
+  #keyed(text: string): string {
+    return text.replace(ENTRY_HASH, (hash) => {
+      const keyed = this.#hashes.get(hash) ??
+        createHmac("sha256", this.#key).update(hash).digest("hex").slice(0, hash.length);
+      this.#hashes.set(hash, keyed);
+      return keyed;
+    });
+  }
+}
+
+function withoutExcerpts(action: ActionResult): ActionResult {
+  const { excerpts, ...open } = action;
+  if (excerpts === undefined) return action;
+  const notices = [...new Set(excerpts.map(({ kind }) => NOTICES[kind]))];
+  const output = notices.reduce(
+    (text, notice) => withLineEnd(text) + notice,
+    readPublicOutput(action),
+  );
+  return { ...open, output };
+}
+
+/**
+ * Removes a file's diff from an output, keeping only the lines before it. The digest is dropped too, because
+ * it would reveal the file.
+ */
+function hiddenOutput(output: CommandOutput): CommandOutput {
+  const text = withoutDifference(output.text);
+  return text === output.text ? output : { text, droppedBytes: 0, status: output.status };
+}
+
+function hiddenEntry(reply: ReplyOf<"entry">): ReplyOf<"entry"> {
+  if (reply.entry?.collection !== DEFINITIONS) return reply;
+  // The hashes of earlier versions are digests of their values.
+  const { ancestors: _, ...entry } = reply.entry;
+  if (entry.value === undefined) return { ...reply, entry };
+  const { present, previous, stage, ...rest } = decodeVersions(entry.value);
+  const encoded = (map: (definition: Definition) => Definition) =>
+    encodeVersions({
+      ...rest,
+      present: present && map(present),
+      previous: previous && encodeDefinition(map(decodeDefinition(previous))),
+      stage: stage && {
+        ...stage,
+        definition: map(stage.definition),
+        kept: stage.kept?.map(({ definition, nodes }) => ({ definition: map(definition), nodes })),
+      },
+    });
+  const value = encoded(({ checks, restoration, ...rest }) => ({
+    ...rest,
+    checks: checks.map(checkForViewers),
+    restoration: restoration && { ...restoration, checks: restoration.checks.map(checkForViewers) },
+  }));
+  if (equals(value, encoded((each) => each))) return { ...reply, entry };
+  return { ...reply, entry: entryOf(encodeContent({ ...entry, value })), hidden: true };
+}

@@ -1,0 +1,420 @@
+/**
+ * The codecs of the parts of requests and replies. Ids, names and targets are validated; the bodies
+ * and reports of batches pass through undecoded.
+ * @module
+ */
+import { type Role, ROLES } from "../../operations/security/tokens/caller.ts";
+import {
+  GRANT_FIELDS,
+  receivedGrant,
+  type SentGrant,
+  sentGrant,
+  type TokenInfo,
+} from "../../operations/security/tokens/token_entry.ts";
+import {
+  AWAY_MAX_MS,
+  CHECK_NAME_MAX_BYTES,
+  CHECK_TYPE_MAX_BYTES,
+  DESCRIPTION_MAX_BYTES,
+  META_MAX_BYTES,
+  NAME_MAX_BYTES,
+  PATH_MAX_BYTES,
+  REASON_MAX_BYTES,
+  REFUSAL_REASON_MAX_BYTES,
+  REPORT_BODY_MAX_BYTES,
+  ROLLOUT_MAX_FAILURES_MAX,
+  STAGE_DELAY_MAX_MS,
+  TITLE_MAX_BYTES,
+  WAIT_REASON_MAX_BYTES,
+} from "../../base/limits.ts";
+import {
+  boolean,
+  bytes,
+  type Codec,
+  count,
+  dictionary,
+  type Fields,
+  list,
+  mapped,
+  oneOf,
+  optional,
+  record,
+  row,
+  tagged,
+  text,
+} from "../../base/msgpack_codec.ts";
+import { ENTRY_NAME } from "../../gossip/replication/entry.ts";
+import { SUMMARY_FIELDS, TIME } from "../../monitoring/collectors/codec.ts";
+import { AMOUNT, PERCENT } from "../../model/amount.ts";
+import { ADDRESS } from "../../model/batch.ts";
+import type { BodySummary } from "../../model/body.ts";
+import { GUARD_SCHEDULE } from "../../model/guard.ts";
+import { BATCH_ID_TEXT } from "../../model/id_codec.ts";
+import {
+  MEMBER_STATES,
+  type RolloutOptions,
+  type RolloutStanding,
+  SKIP_REASONS,
+  type SkipReason,
+} from "../../model/progress.ts";
+import { AUTHOR, SENDER } from "../../model/sender.ts";
+import { STAGE_SIZES_MAX } from "../../model/stage_sizes.ts";
+import { TARGET } from "../../model/target.ts";
+import { SILENCE_INFO_FIELDS } from "../../monitoring/silences/codec.ts";
+import type { Address } from "../../base/platform/runtime.ts";
+import { SCHEDULE_NAME, TOKEN } from "../../model/schedule_codec.ts";
+import { SETTINGS_FIELDS } from "../../model/schedule_settings.ts";
+import { type Drain, type MemberStatus, STANDINGS } from "../../model/views/fleet_model.ts";
+import type {
+  BatchEnd,
+  BatchInfo,
+  BatchState,
+  MemberInfo,
+  NameConflict,
+  NodeProgress,
+} from "../../model/views/read_model.ts";
+import type {
+  AssignedChecks,
+  DeploymentWarning,
+  ScheduledCheck,
+  ScheduleInfo,
+  ScheduleStage,
+  ScheduleVersion,
+} from "../../model/views/schedule_model.ts";
+import { RECEIVER_KINDS, type ReceiverKind } from "../../model/views/receiver_model.ts";
+import type { SilenceInfo } from "../../model/views/silence_model.ts";
+import { type Same, SAME_PATH_MAX_BYTES } from "../../model/same.ts";
+import {
+  SECRET_STATES,
+  type SecretInfo,
+  type SecretMember,
+} from "../../model/views/secret_model.ts";
+import { CHECK_RESULT } from "../../model/check.ts";
+import { ORIGIN } from "../../operations/deployments/origins.ts";
+
+/** The name of a member or of the daemon's own node. */
+export const NODE_NAME: Codec<string> = text({ min: 1, max: NAME_MAX_BYTES });
+/** A human-readable string from a daemon. */
+export const FREE_TEXT: Codec<string> = text({ max: 64 * 1024 });
+
+/** The stages and the failure limit of a roll-out. */
+export const ROLLOUT = record<RolloutOptions>({
+  size: AMOUNT,
+  maxFailures: count(ROLLOUT_MAX_FAILURES_MAX),
+  firstSizes: optional(list(AMOUNT, STAGE_SIZES_MAX)),
+  maxFailuresPercent: optional(PERCENT),
+  delayMs: optional(count(STAGE_DELAY_MAX_MS)),
+  healthy: optional(GUARD_SCHEDULE),
+  reboots: optional(boolean),
+  patches: optional(boolean),
+});
+
+/** With `-follow`, a longer line is split. */
+export const LINE_MAX_LENGTH = 4_096;
+/** Maximum lines in one message of `-follow`. */
+export const LINES_MAX = 1_024;
+
+/** The lines in one message of `-follow`. */
+export const LINES: Codec<readonly string[]> = list(text({ max: 3 * LINE_MAX_LENGTH }), LINES_MAX);
+
+/** One member's part in a batch, with its report once it is done. */
+export const PROGRESS = tagged<NodeProgress, "state">("state", {
+  pending: { node: NODE_NAME },
+  running: {
+    node: NODE_NAME,
+    awayMs: optional(count(AWAY_MAX_MS)),
+    waitsFor: optional(text({ max: WAIT_REASON_MAX_BYTES })),
+    phase: optional(text({ max: WAIT_REASON_MAX_BYTES })),
+    phaseMs: optional(count()),
+  },
+  done: {
+    node: NODE_NAME,
+    passed: boolean,
+    report: bytes({ max: REPORT_BODY_MAX_BYTES }),
+    provisional: optional(boolean),
+  },
+  unreached: { node: NODE_NAME, memberState: oneOf(MEMBER_STATES) },
+  skipped: { node: NODE_NAME, reason: oneOf(SKIP_REASONS) },
+  refused: { node: NODE_NAME, reason: text({ max: REFUSAL_REASON_MAX_BYTES }) },
+});
+
+/** The role of a token. */
+export const ROLE = oneOf<Role>(ROLES);
+
+/** A row of the member list. */
+export const MEMBER_INFO = record<MemberInfo>({
+  name: NODE_NAME,
+  address: record<Address>({ host: FREE_TEXT, port: count() }),
+  state: oneOf(["alive", "suspect", "left", "failed"]),
+  tags: dictionary(text({ max: META_MAX_BYTES })),
+  facts: optional(dictionary(text({ max: META_MAX_BYTES }))),
+  version: optional(text({ max: META_MAX_BYTES })),
+  runsGossipcheck: boolean,
+  ephemeral: optional(boolean),
+  unsupported: optional(text({ max: REFUSAL_REASON_MAX_BYTES })),
+  degraded: optional(oneOf(["udp", "tcp"])),
+  indirect: optional(boolean),
+  unreachable: optional(boolean),
+  conflict: optional(ADDRESS),
+  self: boolean,
+});
+
+const CONFLICT = record<NameConflict>({
+  name: NODE_NAME,
+  member: ADDRESS,
+  other: ADDRESS,
+});
+
+/** The fields that the state of a batch shares with its row in the list. */
+export const STATE_FIELDS: Fields<BatchState> = {
+  origin: optional(NODE_NAME),
+  partial: optional(boolean),
+  originUnreached: optional(boolean),
+  command: optional(FREE_TEXT),
+  isCompared: optional(boolean),
+  sender: optional(SENDER),
+  held: optional(boolean),
+  target: TARGET,
+  expiresAtMs: optional(count()),
+  cancelled: boolean,
+  signer: optional(FREE_TEXT),
+  rollout: optional(record<RolloutStanding>({
+    stage: count(),
+    stages: count(),
+    failures: count(),
+    maxFailures: count(),
+    stopped: boolean,
+    paused: optional(boolean),
+    objection: optional(FREE_TEXT),
+  })),
+  left: optional(list(NODE_NAME)),
+  conflicts: optional(list(CONFLICT)),
+  unjoinedPeers: optional(list(FREE_TEXT)),
+};
+
+/** The state of a batch as a whole. */
+export const BATCH_STATE = record<BatchState>(STATE_FIELDS);
+
+const SUMMARY = tagged<BodySummary, "type">("type", {
+  checks: {
+    names: list(text({ min: 1, max: CHECK_NAME_MAX_BYTES })),
+    dryRun: optional(boolean),
+    hasActions: optional(boolean),
+  },
+  keys: { step: optional(oneOf(["install", "use", "remove", "list"])) },
+  unreadable: {},
+});
+
+/** The counts of a batch in the list. */
+export const BATCH_COUNTS = record<
+  NonNullable<BatchInfo["counts"]>
+>({
+  targeted: count(),
+  answered: count(),
+  unreached: count(),
+  owed: count(),
+  skipped: count(),
+  refused: count(),
+  notPassing: count(),
+  repaired: optional(count()),
+  hasActed: optional(boolean),
+  planned: optional(count()),
+  changes: optional(count()),
+  provisional: optional(count()),
+  skippedFor: optional(record<Partial<Record<SkipReason, number>>>({
+    rollout_stopped: optional(count()),
+    cancelled: optional(count()),
+    expired: optional(count()),
+    not_targeted: optional(count()),
+    not_alive: optional(count()),
+  })),
+});
+
+/** The list of batches names the members of a batch if the names fit in this length. */
+export const RAN_ON_MAX_LENGTH = 60;
+
+/** The names of those members. */
+export const RAN_ON = optional(text({ max: 3 * RAN_ON_MAX_LENGTH }));
+
+/** Maximum number of checks whose reasons are included in a row of the list of batches. */
+export const CAUSES_MAX = 3;
+
+/** The checks that explain a batch's verdict. */
+export const CAUSES = optional(list(CHECK_RESULT, CAUSES_MAX));
+
+/** A row of the list of batches. */
+export const BATCH_INFO = record<BatchInfo>({
+  ...STATE_FIELDS,
+  batchId: BATCH_ID_TEXT,
+  issuedAtMs: count(),
+  origin: NODE_NAME,
+  summary: SUMMARY,
+  counts: optional(BATCH_COUNTS),
+  ranOn: RAN_ON,
+  causes: CAUSES,
+});
+
+/** Why `cancel` found nothing to stop. */
+export const BATCH_END = record<BatchEnd>({
+  reason: oneOf(["reported", "expired"]),
+  reported: count(),
+});
+
+const SCHEDULED_CHECKS = list(row<ScheduledCheck>({
+  name: text({ min: 1, max: CHECK_NAME_MAX_BYTES }),
+  type: text({ min: 1, max: CHECK_TYPE_MAX_BYTES }),
+  title: optional(text({ max: TITLE_MAX_BYTES })),
+  severity: oneOf(["warning", "critical"]),
+  hasAction: boolean,
+  description: optional(text({ max: DESCRIPTION_MAX_BYTES })),
+  same: optional(row<Same>({
+    tag: optional(text({ max: CHECK_NAME_MAX_BYTES })),
+    path: optional(text({ max: SAME_PATH_MAX_BYTES })),
+  })),
+}));
+
+/** A schedule's settings and state, and the names of its checks. */
+export const SCHEDULE_INFO = record<ScheduleInfo>({
+  ...SETTINGS_FIELDS,
+  name: SCHEDULE_NAME,
+  version: record<ScheduleVersion>({ counter: count(), hash: TOKEN }),
+  writer: NODE_NAME,
+  signer: optional(FREE_TEXT),
+  author: optional(AUTHOR),
+  controlAuthor: optional(AUTHOR),
+  checks: SCHEDULED_CHECKS,
+  stage: optional(record<ScheduleStage>({
+    nodes: list(NODE_NAME),
+    checks: SCHEDULED_CHECKS,
+    kept: optional(
+      list(record<AssignedChecks>({ nodes: list(NODE_NAME), checks: SCHEDULED_CHECKS })),
+    ),
+  })),
+  origin: optional(ORIGIN),
+  deployWarning: optional(
+    record<DeploymentWarning>({
+      nodes: list(NODE_NAME),
+      reason: text({ max: 4 * PATH_MAX_BYTES }),
+    }),
+  ),
+  paused: boolean,
+  haltedBy: optional(list(NODE_NAME)),
+  arbitersNamed: optional(boolean),
+  missingArbiters: optional(list(NODE_NAME)),
+  nextRunAtMs: optional(count()),
+  awaitsRun: optional(boolean),
+  isRollback: optional(boolean),
+  lacksReceiver: optional(boolean),
+  unmatched: optional(boolean),
+  unmatchedChecks: optional(list(FREE_TEXT)),
+  unmatchedNodes: optional(list(NODE_NAME)),
+});
+
+/** A member's summary, and how current it is. */
+export const MEMBER_STATUS = record<Omit<MemberStatus, "stamp" | "repairNotes">>({
+  ...SUMMARY_FIELDS,
+  degraded: optional(list(FREE_TEXT)),
+  isSlow: optional(boolean),
+  name: NODE_NAME,
+  state: oneOf(["alive", "suspect", "left", "failed"]),
+  tags: dictionary(FREE_TEXT),
+  version: optional(FREE_TEXT),
+  standing: oneOf(STANDINGS),
+  why: optional(FREE_TEXT),
+  stale: boolean,
+  heardAtMs: optional(TIME),
+  failedAtMs: optional(TIME),
+  drain: optional(record<Drain>({
+    isChanging: boolean,
+    failure: optional(FREE_TEXT),
+    schedule: optional(SCHEDULE_NAME),
+    isJob: optional(boolean),
+  })),
+  schedules: list(SCHEDULE_NAME),
+});
+
+/** A silence with its id. */
+export const SILENCE_INFO = record<SilenceInfo>(SILENCE_INFO_FIELDS);
+
+/**
+ * A copy of the type in `lib/monitoring/alerts`. The web UI's type check must not reach that module through this file.
+ */
+type ReceiverTest = { name: string; kind: ReceiverKind | "heartbeat"; error?: string };
+
+/** The result of a test notification at one receiver. */
+export const RECEIVER_TEST = record<ReceiverTest>({
+  name: ENTRY_NAME,
+  kind: oneOf([...RECEIVER_KINDS, "heartbeat"]),
+  error: optional(text({ max: 1024 })),
+});
+
+/** A row of the list of tokens, which has no secret. */
+export const TOKEN_INFO = mapped<TokenInfo, SentGrant & Pick<TokenInfo, "name" | "refusal">>(
+  record({ name: ENTRY_NAME, ...GRANT_FIELDS, refusal: optional(text({ max: 8 * 1024 })) }),
+  { write: sentGrant, read: receivedGrant },
+);
+
+/** Whether a member has stored an entry. `replaced`: it has a newer version. */
+export interface MemberReceipt {
+  readonly node: string;
+  readonly state: "held" | "replaced" | "refused" | "unreached" | "too_old";
+  /** Why it refuses the entry. */
+  readonly reason?: string;
+}
+
+/** One member's answer to a written entry. */
+export const RECEIPT = record<MemberReceipt>({
+  node: ENTRY_NAME,
+  state: oneOf(["held", "replaced", "refused", "unreached", "too_old"]),
+  reason: optional(text({ max: REASON_MAX_BYTES })),
+});
+
+/** A secret, and its state on each member. */
+export const SECRET_INFO = record<SecretInfo>({
+  name: ENTRY_NAME,
+  version: count(),
+  stagedVersion: optional(count()),
+  hasPrevious: optional(boolean),
+  lostOrigin: optional(ENTRY_NAME),
+  target: optional(TARGET),
+  fleetFile: optional(FREE_TEXT),
+  origin: ENTRY_NAME,
+  isSigned: boolean,
+  signer: optional(FREE_TEXT),
+  author: optional(AUTHOR),
+  members: list(record<SecretMember>({
+    node: ENTRY_NAME,
+    state: oneOf(SECRET_STATES),
+    version: optional(count()),
+    reason: optional(text({ max: REASON_MAX_BYTES })),
+    untilMs: optional(count(8.64e15)),
+    changedAtMs: optional(count(8.64e15)),
+  })),
+});
+
+/** Why a daemon cannot answer a request; stable, for programs. */
+export const REPLY_ERROR_CODES = [
+  /** The daemon remembers no batch with that id. */
+  "unknown_batch",
+  /** The request is malformed, or breaks one of the daemon's rules. */
+  "bad_request",
+  /** The daemon is at a limit, or is stopping. */
+  "busy",
+  /** The node's policy forbids the request. */
+  "refused",
+  /** The role of the caller's token does not allow the request. */
+  "forbidden",
+  /** The reply is longer than `CLIENT_FRAME_MAX_BYTES`. */
+  "too_large",
+  /** An internal error; the daemon's log has the details. */
+  "internal",
+] as const;
+
+/** One of `REPLY_ERROR_CODES`. */
+export type ReplyErrorCode = typeof REPLY_ERROR_CODES[number];
+
+/** A code of a later release is read as `refused`, so that its message reaches the user. */
+export const ERROR_CODE: Codec<ReplyErrorCode> = mapped(FREE_TEXT, {
+  write: (code) => code,
+  read: (code) => REPLY_ERROR_CODES.find((known) => known === code) ?? "refused",
+});

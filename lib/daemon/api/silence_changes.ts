@@ -1,0 +1,237 @@
+/**
+ * What `gcheck` and the HTTP API do to add a silence of any kind, and to end maintenance.
+ * @module
+ */
+import { UsageError } from "../../base/errors.ts";
+import { ACCEPT_MAX_MS, SILENCE_MAX_MS } from "../../base/limits.ts";
+import { isPattern } from "../../model/node_patterns.ts";
+import { divideNames, newSilenceId, periodAt } from "../../monitoring/silences/entry.ts";
+import type { Clock, Random } from "../../base/platform/runtime.ts";
+import { isTargeted } from "../../model/views/member_selection.ts";
+import type { MemberInfo } from "../../model/views/read_model.ts";
+import {
+  coversMember,
+  DRAIN_END,
+  type Hold,
+  type ListedScope,
+  type SilenceChange,
+  type SilenceInfo,
+  type SilenceKind,
+  type SilenceScope,
+  withEffect,
+} from "../../model/views/silence_model.ts";
+import { scopeOfAck } from "../../monitoring/silences/acks.ts";
+import { findUnmatchedScope, problemsIn, resolveScope } from "../../monitoring/silences/scope.ts";
+import { type From, fromTimeMs } from "../../model/views/since.ts";
+import { describeSilencedMembers } from "../../model/views/text/silences.ts";
+import { isoTime } from "../../model/views/text/times.ts";
+import type { ApiClient } from "./api_client.ts";
+import type { EntryWriter } from "./entry_changes.ts";
+
+export { newSilenceId };
+
+const DAY_MS = 86_400_000;
+/** The duration of a silence that is given none. */
+const DEFAULT_MS: Readonly<Partial<Record<SilenceKind, number>>> = {
+  maintenance: 3_600_000,
+  ack: SILENCE_MAX_MS,
+};
+/** A silence with windows lasts until it is removed. */
+const RECURRING_MS = 100 * 365 * DAY_MS;
+
+/** A silence as an operator asks for it. The names are those of the flags, and of the API's fields. */
+export interface SilenceOrder extends SilenceScope {
+  readonly kind: SilenceKind;
+  readonly hold?: Hold;
+  /** In milliseconds. */
+  readonly for?: number;
+  readonly from?: From;
+  readonly cron?: string;
+  readonly time_zone?: string;
+  readonly comment?: string;
+}
+
+/** The fields that each kind does not accept. */
+const UNUSED: Readonly<Record<SilenceKind, readonly (keyof SilenceOrder)[]>> = {
+  silence: [],
+  maintenance: ["schedule", "check", "hold"],
+  ack: ["hold", "from", "cron"],
+  accept: ["hold", "from", "cron"],
+};
+
+export interface SilenceChangesOptions {
+  readonly api: ApiClient;
+  readonly writer: EntryWriter;
+  readonly author: string;
+  readonly clock: Clock;
+  readonly random: Pick<Random, "bytes">;
+  /** Called with each name that matches nothing, before anything is written. It may throw. */
+  readonly warn: (problem: string) => void;
+}
+
+/**
+ * Raises `UsageError` if the fields are inconsistent. `named` formats a field name as the user wrote it, such
+ * as `-for`.
+ */
+export function checkOrder(order: SilenceOrder, named: (field: string) => string): void {
+  const { kind, nodes, target, schedule, check, cron, comment } = order;
+  const refuse = (problem: string) => {
+    throw new UsageError(`${kind} ${problem.replace(/<(\w+)>/g, (_, field) => named(field))}`);
+  };
+  const unused = UNUSED[kind].find((field) => order[field] !== undefined);
+  if (unused) refuse(`takes no <${unused}>: leave it out`);
+  if (kind === "accept" && !check) refuse("needs a check, such as cis/rule_12");
+  if (kind !== "maintenance" && !(nodes ?? target ?? schedule ?? check)) {
+    refuse("needs <nodes>, <target>, <schedule> or <check>: the name * matches all");
+  }
+  const durationMs = order.for ?? DEFAULT_MS[kind];
+  const maxMs = kind === "accept" ? ACCEPT_MAX_MS : SILENCE_MAX_MS;
+  if (durationMs === undefined) refuse(`needs <for>, such as ${kind === "accept" ? "90d" : "2h"}`);
+  else if (durationMs > maxMs) refuse(`lasts at most ${maxMs / DAY_MS}d: shorten <for>`);
+  if (kind === "accept" && !comment?.trim()) refuse("needs <comment> with the reason");
+  if (order.time_zone && cron === undefined) refuse("takes <time_zone> only with <cron>");
+}
+
+/** Changes silences through a daemon. Its methods reject with `UsageError`, and as `ApiClient` does. */
+export class SilenceChanges {
+  readonly #options: SilenceChangesOptions;
+
+  constructor(options: SilenceChangesOptions) {
+    this.#options = options;
+  }
+
+  /** Adds the silence of an order that `checkOrder` has passed. */
+  async add(order: SilenceOrder): Promise<SilenceChange> {
+    return await (await this.plan(order))();
+  }
+
+  /** Compares an order with the cluster. Returns the function that adds its silence. */
+  async plan(order: SilenceOrder, id?: string): Promise<() => Promise<SilenceChange>> {
+    const { api, clock, warn } = this.#options;
+    const { kind, hold, comment = "" } = order;
+    const times = timesOf(order, Math.floor(clock.wallMs()));
+    const members = await api.members();
+    const schedules = order.schedule || order.check ? await api.schedules() : [];
+    const { nodes, target, schedule, check } = resolveScope(order, schedules);
+    const named = kind === "maintenance" ? orSelf(order, members) : { nodes, target };
+    let scope: ListedScope = { ...withMembers(named, members), schedule, check };
+    // A script may silence a member or a schedule that it is about to add.
+    for (const problem of findUnmatchedScope(scope, members, schedules)) warn(problem);
+    if (kind === "ack") scope = await this.#withProblem(scope);
+    const fields = { ...scope, ...times, kind: kind === "silence" ? undefined : kind, hold };
+    return () => this.#write({ ...fields, comment }, id);
+  }
+
+  /** Ends a silence that `ApiClient.silences` has listed. */
+  async remove(silence: SilenceInfo): Promise<SilenceChange> {
+    const { receipts } = await this.#options.writer.removeSilence(silence);
+    return { silence, change: "removed", receipts };
+  }
+
+  /**
+   * Ends the maintenance of some members, by default of the daemon's own member. If a silence also covers
+   * other members, they first get a new silence, or several if there are many members.
+   */
+  async endMaintenance(given: Pick<SilenceScope, "nodes" | "target">): Promise<SilenceChange[]> {
+    const { api, clock, warn } = this.#options;
+    const members = await api.members();
+    const scope = withMembers(orSelf(given, members), members);
+    const silences = withEffect(await api.silences(), "drain");
+    // A member ends the drain from a failed roll-out when a maintenance that names it is removed. So add one
+    // and remove it.
+    const drained = (await api.status()).members
+      .filter(({ name, drain }) => drain?.isChanging === false && coversMember(scope, name));
+    const ofDrains: SilenceInfo[] = [];
+    for (const nodes of divideNames(drained.map(({ name }) => name))) {
+      ofDrains.push((await this.add({ ...DRAIN_END, nodes })).silence);
+    }
+    const ending = [...silences, ...ofDrains].flatMap((silence) => {
+      const exact = silence.target ? [] : silence.nodes?.filter((name) => !isPattern(name)) ?? [];
+      const names = [...new Set([...exact, ...members.map(({ name }) => name)])]
+        .filter((name) => coversMember(silence, name));
+      const staying = names.filter((name) => !coversMember(scope, name));
+      const isMeant = staying.length < names.length ||
+        describeSilencedMembers(silence) === describeSilencedMembers(scope);
+      return isMeant ? [{ silence, staying }] : [];
+    });
+    const { id } = ending.find(({ silence }) => silence.windows)?.silence ?? {};
+    if (id) throw new UsageError(`this maintenance recurs: "gcheck silence remove ${id}" ends it`);
+    if (ending.length === 0) warn(`there is no maintenance of ${describeSilencedMembers(scope)}`);
+    const changes = [];
+    for (const { silence, staying } of ending) {
+      const { kind, comment, endsAtMs } = silence;
+      const times = { createdAtMs: Math.floor(clock.wallMs()), endsAtMs };
+      for (const nodes of divideNames(staying)) {
+        changes.push(await this.#write({ kind, nodes, comment, ...times }));
+      }
+      changes.push({ ...await this.remove(silence), endsDrain: ofDrains.includes(silence) });
+    }
+    return changes;
+  }
+
+  /**
+   * Narrows the scope to the problems and members that fail now, so that later problems are not acknowledged.
+   */
+  async #withProblem(scope: ListedScope): Promise<ListedScope> {
+    const { schedule, check } = scope;
+    const { problems } = problemsIn(scope, await this.#options.api.status());
+    if (problems.length === 0) {
+      const what = schedule ?? check ? ` with ${schedule ?? "*"}/${check ?? "*"}` : "";
+      const where = scope.nodes ?? scope.target ? describeSilencedMembers(scope) : "any member";
+      throw new UsageError(
+        `nothing to acknowledge: there is no problem${what} on ${where} now; ` +
+          `"gcheck status" shows what fails`,
+      );
+    }
+    return scopeOfAck(scope, problems);
+  }
+
+  async #write(
+    fields: Omit<SilenceInfo, "id" | "author">,
+    id = newSilenceId(this.#options.random),
+  ): Promise<SilenceChange> {
+    const { writer, author } = this.#options;
+    const silence = { id, ...fields, author };
+    const { receipts } = await writer.addSilence(silence);
+    return { silence, change: "added", receipts };
+  }
+}
+
+function orSelf({ nodes, target }: SilenceScope, members: readonly MemberInfo[]): SilenceScope {
+  if (nodes ?? target) return { nodes, target };
+  return { nodes: members.filter(({ self }) => self).map(({ name }) => name) };
+}
+
+function withMembers(scope: SilenceScope, all: readonly MemberInfo[]): ListedScope {
+  if (scope.target === undefined) return scope;
+  const target = { where: scope.target, nodes: scope.nodes };
+  const matched = all.filter((each) => isTargeted(each, target)).map(({ name }) => name);
+  return { ...scope, matched };
+}
+
+function timesOf(order: SilenceOrder, createdAtMs: number) {
+  const { kind, from, cron, time_zone: zone = "UTC" } = order;
+  const durationMs = order.for ?? DEFAULT_MS[kind]!;
+  const startMs = from ? fromTimeMs(from, createdAtMs) : createdAtMs;
+  if (startMs > createdAtMs + ACCEPT_MAX_MS) {
+    throw new UsageError(
+      `the start is more than ${ACCEPT_MAX_MS / DAY_MS}d ahead: give an earlier one`,
+    );
+  }
+  const windows = cron === undefined ? undefined : { cron, zone, durationMs };
+  const endsAtMs = startMs + (windows ? RECURRING_MS : durationMs);
+  if (endsAtMs <= createdAtMs) {
+    throw new UsageError(
+      `the silence would have ended at ${isoTime(endsAtMs)}: give a later start`,
+    );
+  }
+  const times = {
+    createdAtMs,
+    endsAtMs,
+    windows,
+    ...(startMs > createdAtMs && { startsAtMs: startMs }),
+  };
+  const period = periodAt({ ...times, author: "", comment: "" }, createdAtMs);
+  if (period !== undefined) return { ...times, ...period };
+  throw new UsageError(`the cron expression ${JSON.stringify(cron)} names no time in the future`);
+}

@@ -1,0 +1,197 @@
+/** Every field of a reply is declared, and the table hides what it declares as for admin only. */
+import {
+  assert,
+  assertEquals,
+  assertNotEquals,
+  assertNotMatch,
+  assertStrictEquals,
+  assertStringIncludes,
+} from "@std/assert";
+import { MEMBER_SAMPLE, RUN_SAMPLE } from "../../../tests/support/samples/fleet_samples.ts";
+import { type Codec, encodeMessage, tryDecode } from "../../base/msgpack_codec.ts";
+import { checkNamed } from "../../../tests/support/samples/batches.ts";
+import { definitionWith } from "../../../tests/support/samples/schedules.ts";
+import { encodeContent, entryOf } from "../../gossip/replication/entry.ts";
+import { DEFINITIONS, encodeDefinition } from "../../operations/schedules/definition.ts";
+import { encodeVersions } from "../../operations/schedules/versions.ts";
+import { CHECK_RESULT } from "../../model/check.ts";
+import { wholeOutput } from "../../model/excerpts.ts";
+import { decodeReport, encodeReport, REPORT } from "../../model/report.ts";
+import { describeFailure } from "../../model/views/failure_text.ts";
+import { ReplyFilter } from "./hidden_replies.ts";
+import { REPLIES } from "./requests.ts";
+import { VISIBILITY } from "./visibility.ts";
+
+Deno.test("every field of a reply is declared as open or as for admin only", () => {
+  const missing = new Set<string>();
+  const used = new Set<string>();
+  const visit = (name: string, properties: NonNullable<Codec<unknown>["properties"]>) => {
+    const shape = VISIBILITY[name];
+    if (shape === undefined) {
+      const open = new Set(properties.map(({ key }) => key));
+      return missing.add(`add the line  "${name}": { open: "${[...open].join(" ")}" },`);
+    }
+    for (const { key, codec } of properties) {
+      used.add(`${name}.${key}`);
+      if (shape.admin?.[key]) continue;
+      if (codec.properties === undefined) {
+        if (shape.open?.split(" ").includes(key)) continue;
+        missing.add(`in "${name}", add ${key} to open, or  ${key}: "all"  to admin`);
+      } else if (shape.parts?.[key]) visit(shape.parts[key], codec.properties);
+      else missing.add(`in "${name}", add  ${key}: "NameOfItsShape"  to parts`);
+    }
+  };
+  for (const [type, codecs] of Object.entries(REPLIES)) {
+    visit(`${type} reply`, Object.entries(codecs).map(([key, codec]) => ({ key, codec })));
+  }
+  visit("Report", REPORT.properties);
+  for (const [name, { open, parts, admin }] of Object.entries(VISIBILITY)) {
+    for (const key of [...open?.split(" ") ?? [], ...Object.keys({ ...parts, ...admin })]) {
+      if (!used.has(`${name}.${key}`)) missing.add(`in "${name}", remove ${key}: no reply has it`);
+    }
+  }
+  assert(missing.size === 0, ["change lib/daemon/api/visibility.ts:", ...missing].join("\n  "));
+});
+
+const DIGEST = "ab".repeat(32);
+const DIFFERENCE = "would change: content\n--- old\n+++ new\n@@ -1 +1 @@\n-hunter2\n+hunter3";
+
+/** Results as earlier releases store them, and what other roles get in their place. */
+const RESULTS = [
+  [
+    { output: { text: DIFFERENCE, end: "+hunter4", droppedBytes: 9, digest: DIGEST, status: 0 } },
+    { output: { text: "would change: content\ndifference: (hidden)", droppedBytes: 0, status: 0 } },
+  ],
+  ...[
+    ['/f: content is "a\\"…hunter2", expected "x"', '/f: content is (hidden), expected "x"'],
+    [
+      '/f: mode is "0600", expected "0644"; content is "hunter2\\…, expected "x"',
+      '/f: mode is "0600", expected "0644"; content is (hidden), expected "x"',
+    ],
+    ['/f: content is "hunter2', "/f: content is (hidden)"],
+    [
+      '/f: content cannot be compared: "hunter2" is not valid JSON',
+      "/f: content cannot be compared: (hidden)",
+    ],
+    ...[
+      'the change of "a" was undone: the restart failed with exit 1: ',
+      'on n1 the change of "a" was undone: the start of b.service timed out: ',
+      'its service has not started with it: the repair of "it: runs" failed with exit 1: ',
+      "app/runs failed on n1: its repair ended with exit 1: ",
+      "app/a failed on n1: validate wrote: ",
+    ].map((start) => [`${start}hunter2 (a); b`, `${start}(hidden)`]),
+  ].map((reasons) => reasons.map((reason) => ({ outcome: { status: "fail", reason } }))),
+  [`stdin:${DIGEST} copy`, "stdin:(hidden) copy"].map((command) => ({
+    action: { end: { type: "would_run", command }, output: "", droppedBytes: 0, durationMs: 0 },
+  })),
+].map((pair) =>
+  pair.map((each) => ({ check: "a", outcome: { status: "pass" }, durationMs: 1, ...each }))
+);
+
+Deno.test("no reply with a result has the content, the difference or the digest of a file", () => {
+  const filter = new ReplyFilter();
+  for (const [result, hidden] of RESULTS) {
+    const report = encodeReport({ type: "checks", results: [result] });
+    const progress = { type: "progress", members: [{ state: "done", node: "a", report }] };
+    assertEquals(decodeReport(filter.apply(progress).members[0].report).results, [hidden]);
+    const run = { ...RUN_SAMPLE, checks: [{ ...RUN_SAMPLE.checks[0], result }] };
+    assertEquals(filter.apply({ type: "run", run }).run.checks[0].result, hidden);
+    const member = { ...MEMBER_SAMPLE, runs: [run], repairs: [{ result }] };
+    const [{ runs, repairs }] = filter.apply({ type: "status", members: [member] }).members;
+    assertEquals([runs[0].checks[0].result, repairs[0].result], [hidden, hidden]);
+    assertEquals(filter.apply({ type: "history", events: [{ result }] }).events, [{
+      result: hidden,
+    }]);
+  }
+  const output = { text: "up 3 days", droppedBytes: 0 };
+  const open = { type: "history", events: [{ result: { ...RESULTS[0][0], output } }] };
+  assertStrictEquals(filter.apply(open), open);
+});
+
+Deno.test("no version in the entry of a schedule has a password", () => {
+  const check = { ...checkNamed("login"), action: "mysql --password=hunter2" };
+  const definition = definitionWith({ checks: [check] });
+  const assigned = { definition, nodes: ["a"] };
+  const value = encodeVersions({
+    present: definition,
+    previous: encodeDefinition(definition),
+    stage: { ...assigned, kept: [assigned] },
+  });
+  const content = {
+    collection: DEFINITIONS,
+    key: "db",
+    removals: 0,
+    counter: 1,
+    writer: "a",
+    value,
+  };
+  const { entry } = new ReplyFilter().apply({
+    type: "entry",
+    entry: entryOf(encodeContent(content)),
+  });
+  assertEquals(new TextDecoder().decode(value).match(/hunter2/g).length, 4);
+  assertNotMatch(new TextDecoder().decode(entry.content), /hunter2/);
+});
+
+Deno.test("the line of a journal that 0.9.0 has copied into the output of a repair is hidden", () => {
+  const excerpts = [{ kind: "service_log", text: "starting\nerror: hunter2\n" }];
+  const events = [{
+    result: { action: { output: "error: hunter2\n", excerpts, droppedBytes: 0 } },
+  }];
+  const { action } = new ReplyFilter().apply({ type: "history", events }).events[0].result;
+  assertEquals(action.output, "log of the service: (hidden); a token of the role admin shows it\n");
+});
+
+Deno.test("the journal that 0.9.0 has stored for a service with an action is hidden", () => {
+  const journal = "Starting shop.service - Shop...\nerror: hunter2\n";
+  const problem =
+    "Job for shop.service failed because the control process exited with error code.\n";
+  const read = (output: string, droppedBytes = 0) => {
+    const action = { end: { type: "exited", code: 1 }, output, droppedBytes, durationMs: 1 };
+    const stored = {
+      check: "runs",
+      outcome: { status: "fail", reason: "no" },
+      action,
+      durationMs: 1,
+    };
+    const result = tryDecode(CHECK_RESULT, encodeMessage(CHECK_RESULT, stored));
+    const [event] = new ReplyFilter().apply({ type: "history", events: [{ result }] }).events;
+    assertStringIncludes(wholeOutput(result.action), output, "admin still reads all of it");
+    return `${JSON.stringify(event)} ${describeFailure(result)}`;
+  };
+  assertNotMatch(read(`error: hunter2\n${problem}`), /hunter2/);
+  assertNotMatch(read(journal, 100), /hunter2/);
+  // This is the output of an action that calls systemctl itself.
+  assertStringIncludes(read(`${problem}See "systemctl status shop.service".\n`), "Job for");
+});
+
+Deno.test("the hashes of versions can be compared, and are no digest of the schedule", () => {
+  const filter = new ReplyFilter();
+  const hash = "ab".repeat(12);
+  const shown = (hash: string, by = filter) =>
+    by.apply({ type: "run", run: { version: { counter: 1, hash } } }).run.version.hash;
+  const { schedule } = filter.apply({ type: "schedule", schedule: { version: { hash } } });
+  assertEquals([shown(hash), shown(`${hash}+`)], [schedule.version.hash, `${shown(hash)}+`]);
+  for (const other of [hash, shown("cd".repeat(12)), shown(hash, new ReplyFilter())]) {
+    assertNotEquals(shown(hash), other);
+  }
+});
+
+Deno.test("the codes of an outcome go if a text of theirs is hidden, and stay otherwise", () => {
+  const shown = (command: string) => {
+    const reason = `${command}: status is 1 (no), expected 0`;
+    const codes = [{ type: "command_failed", text: reason, command, status: 1, line: "no" }];
+    const events = [{ result: { outcome: { status: "fail", reason, codes } } }];
+    return new ReplyFilter().apply({ type: "history", events }).events[0].result.outcome;
+  };
+  const reason = '"stdin:(hidden)": status is 1 (no), expected 0';
+  assertEquals(shown(`"stdin:${DIGEST}"`), { status: "fail", reason });
+  assertEquals(shown('"true"').codes.length, 1);
+});
+
+Deno.test("the reason why a roll-out has paused quotes no file", () => {
+  const rollout = { objection: 'no longer passes: a: /f: content is "hunter2", expected "x"' };
+  assertEquals(new ReplyFilter().apply({ type: "state", state: { rollout } }).state.rollout, {
+    objection: 'no longer passes: a: /f: content is (hidden), expected "x"',
+  });
+});

@@ -1,0 +1,70 @@
+/**
+ * The status of the fleet. It is read once for the browser's tab and for the view.
+ * @module
+ */
+import type { StatusRecord } from "../../../../model/views/records/fleet_records.ts";
+import { statusHeadline } from "../../../../model/views/fleet/headline.ts";
+import {
+  type ComponentChildren,
+  createContext,
+  h,
+  useContext,
+  useEffect,
+  useMemo,
+  type VNode,
+} from "../../../../base/npm/preact.ts";
+import type { HostsRecord } from "../../api/types.ts";
+import { type ApiResource, useResource } from "./resource.ts";
+import { type PageQuery, withQuery } from "./route.ts";
+import { useConnectionState, useShell } from "./shell.ts";
+import { showState } from "./tab.ts";
+
+/** The interval at which a hidden tab, which has no stream of events, reads the status. */
+const HIDDEN_POLL_MS = 20_000;
+/** Querying the hosts contacts every member, so it is done at most this often. */
+const HOSTS_PAUSE_MS = 30_000;
+const PATH = "status?passing=false";
+const TOPICS = ["status", "members", "schedules", "silences"] as const;
+const LOST = { tone: "unknown", text: "Not connected" } as const;
+
+const FLEET = createContext<ApiResource<StatusRecord>>({ stale: false });
+
+/** Reads the status of all members for `useStatus`, and shows it in the browser's tab. */
+export function FleetStatus({ children }: { children?: ComponentChildren }): VNode {
+  const { connection } = useShell();
+  const isLost = useConnectionState(connection) === "lost";
+  const { data, error, stale } = useResource<StatusRecord>(PATH, TOPICS);
+  useEffect(() => {
+    if (isLost || error || stale && !document.hidden) showState(LOST);
+    else if (data && !stale) showState(statusHeadline(data));
+  }, [isLost, data, error, stale]);
+  useEffect(() => {
+    const poll = () =>
+      connection.request<StatusRecord>(PATH).then(statusHeadline, () => LOST).then(showState);
+    const timer = setInterval(() => document.hidden && poll(), HIDDEN_POLL_MS);
+    return () => {
+      clearInterval(timer);
+      showState(LOST);
+    };
+  }, [connection]);
+  const resource = useMemo(() => ({ data, error, stale }), [data, error, stale]);
+  return <FLEET.Provider value={resource}>{children}</FLEET.Provider>;
+}
+
+/** The status of the members that `target` and `nodes` of a query select. */
+export function useStatus({ target, nodes }: PageQuery): ApiResource<StatusRecord> {
+  const path = target || nodes ? withQuery("status", { passing: "false", target, nodes }) : "";
+  const all = useContext(FLEET);
+  const selected = useResource<StatusRecord>(path, TOPICS);
+  return path === "" ? all : selected;
+}
+
+/** The status of one check, with its output on some members. */
+export function useCheckStatus(schedule: string, check: string): ApiResource<StatusRecord> {
+  return useResource(withQuery("status", { schedule, check }), TOPICS);
+}
+
+/** The members that `target` and `nodes` of a query select, with their uptime and pending updates. */
+export function useHosts({ target, nodes }: PageQuery): ApiResource<HostsRecord> {
+  return useResource(withQuery("hosts", { target, nodes }), ["status", "members"], HOSTS_PAUSE_MS);
+}

@@ -1,0 +1,144 @@
+/**
+ * The buttons and dialogs that change something.
+ * @module
+ */
+import {
+  type ComponentChildren,
+  h,
+  useLayoutEffect,
+  useRef,
+  useState,
+  type VNode,
+} from "../../../../base/npm/preact.ts";
+import type { Ability } from "../../api/types.ts";
+import { ApiError, describeError, type Write } from "../data/request.ts";
+import { type Shell, useConnectionState, useShell } from "../data/shell.ts";
+import { groupsOf, listText } from "../model/words.ts";
+import { Caution } from "./layout.tsx";
+
+/** The response to a change. For a replicated change, `members` says whether each member has received it. */
+interface Changed {
+  readonly members?: readonly { node: string; state: string; reason?: string }[];
+  readonly warnings?: readonly string[];
+}
+
+/**
+ * Sends a change. Shows the message `done`, and lists any members that did not receive the change. Rejects
+ * with `ApiError`.
+ */
+export async function send(
+  shell: Shell,
+  path: string,
+  write: Write & { done: string },
+): Promise<void> {
+  const { members = [], warnings = [] } = await shell.connection.request<Changed>(path, write)
+    .catch((error) => {
+      if (error.status !== 0) throw error;
+      throw new ApiError(0, "the daemon did not answer: the change may or may not have been made");
+    });
+  const lacking = members.filter(({ state }) => state !== "held");
+  const notes = groupsOf(lacking, ({ state, reason }) => [state, reason]).map((same) => {
+    const { state, reason } = same[0];
+    const why = [state.replace("_", " "), reason].filter((part) => part).join(": ");
+    return `Not on ${listText(same.map(({ node }) => node))} (${why}).`;
+  });
+  notes.push(...warnings.map((warning) => `But ${warning}.`));
+  shell.notify([write.done, ...notes].join(" "), notes.length === 0 ? "done" : "problem");
+}
+
+/**
+ * A button that needs a permission and a live connection. If either is missing, a click explains why nothing
+ * happens.
+ */
+export function Guarded(
+  { right, label, onClick }: { right: Ability; label: string; onClick: () => void },
+): VNode {
+  const { session, connection, notify } = useShell();
+  const isLive = useConnectionState(connection) === "live";
+  const refusal = session.may[right]
+    ? isLive ? undefined : "The daemon is unreachable."
+    : describeError(session.why_not[right] ?? "this token may not do that");
+  return (
+    <button
+      type="button"
+      aria-disabled={refusal !== undefined}
+      title={refusal}
+      onClick={() => refusal === undefined ? onClick() : notify(refusal, "problem")}
+    >
+      {label}
+    </button>
+  );
+}
+
+/** A button that sends one request. With `question`, a dialog asks first. */
+export function Action(
+  { right, label, submit = label, path, method = "POST", body, done, question }: {
+    right: Ability;
+    label: string;
+    /** The title and the button of the dialog, if they differ from `label`. */
+    submit?: string;
+    path: string;
+    method?: Write["method"];
+    body?: object;
+    done: string;
+    question?: string;
+  },
+): VNode {
+  const shell = useShell();
+  const isSending = useRef(false);
+  const act = () => send(shell, path, { method, body, done });
+  const actAtOnce = async () => {
+    if (isSending.current) return;
+    isSending.current = true;
+    await act().catch((error) => shell.notify(describeError(error), "problem"));
+    isSending.current = false;
+  };
+  const ask = () =>
+    shell.showDialog(
+      <Dialog title={`${submit}?`} submit={submit} onSubmit={act}>
+        <p>{question}</p>
+      </Dialog>,
+    );
+  return <Guarded right={right} label={label} onClick={question ? ask : actAtOnce} />;
+}
+
+/** A modal form. It stays open, with the error, if `onSubmit` fails. */
+export function Dialog(
+  { title, submit, onSubmit, children }: {
+    title: string;
+    submit: string;
+    onSubmit: (form: FormData) => Promise<void>;
+    children?: ComponentChildren;
+  },
+): VNode {
+  const { showDialog } = useShell();
+  const dialog = useRef<HTMLDialogElement>(null);
+  const [isSending, setSending] = useState(false);
+  const [problem, setProblem] = useState("");
+  useLayoutEffect(() => dialog.current?.showModal(), []);
+  const close = () => dialog.current?.close();
+  const trySubmit = async (event: Event) => {
+    event.preventDefault();
+    setSending(true);
+    try {
+      await onSubmit(new FormData(event.target as HTMLFormElement));
+      close();
+    } catch (error) {
+      setProblem(describeError(error));
+      setSending(false);
+    }
+  };
+  return (
+    <dialog ref={dialog} aria-labelledby="dialog-title" onClose={() => showDialog(undefined)}>
+      <form onSubmit={trySubmit}>
+        <h2 id="dialog-title">{title}</h2>
+        {children}
+        <div role="alert">{problem && <Caution>{problem}</Caution>}</div>
+        <div class="controls">
+          <button type="button" onClick={close}>Close</button>
+          <button type="submit" class="primary" disabled={isSending}>{submit}</button>
+        </div>
+      </form>
+    </dialog>
+  );
+}

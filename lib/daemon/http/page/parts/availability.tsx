@@ -1,0 +1,109 @@
+/**
+ * The availability of a schedule or a check, as a bar and a percentage.
+ * @module
+ */
+import { type AvailabilityRecord, PERIODS } from "../../../../model/views/availability.ts";
+import type { MemberStatusRecord } from "../../../../model/views/records/fleet_records.ts";
+import { h, type VNode } from "../../../../base/npm/preact.ts";
+import { type ApiResource, useResource } from "../data/resource.ts";
+import { type PageQuery, type Route, withQuery } from "../data/route.ts";
+import { useShell } from "../data/shell.ts";
+import { countRecordedSteps, listSteps, STEP_TONES, trimSteps } from "../model/bars.ts";
+import { TONES } from "../model/tones.ts";
+import { clockText, listText, percentText, stepText } from "../model/words.ts";
+import { rangeOf } from "./history.tsx";
+
+/** Reading the availability queries every member, so it is done at most this often. */
+const PAUSE_MS = 60_000;
+
+/**
+ * The availability in the route's time range, starting at the first data. If no range is selected and the
+ * cluster is less than an hour old, the finer steps of the hour are used. `query` may have `schedule` and
+ * `check`.
+ */
+export function useAvailability(
+  route: Route,
+  query: PageQuery = {},
+): ApiResource<AvailabilityRecord> {
+  const usePeriod = (period: string) =>
+    useResource<AvailabilityRecord>(
+      period && withQuery("availability", { period, ...query }),
+      ["status"],
+      PAUSE_MS,
+    );
+  const chosen = usePeriod(rangeOf(route).period);
+  // The last hour may lie in two steps of the day.
+  const isNew = !route.query.since && chosen.data && countRecordedSteps(chosen.data) <= 2;
+  const hour = usePeriod(isNew ? "hour" : "");
+  const fits = isNew && (!hour.data || countRecordedSteps(hour.data) < PERIODS.hour.steps);
+  const shown = fits ? hour : chosen;
+  return { ...shown, data: shown.data && trimSteps(shown.data) };
+}
+
+/** The bar of a schedule, or of one of its checks. An empty placeholder is shown while the data loads. */
+export function Bar(
+  { of: { data }, schedule, check, members }: {
+    of: ApiResource<AvailabilityRecord>;
+    schedule: string;
+    check?: string;
+    members: readonly MemberStatusRecord[];
+  },
+): VNode {
+  const nowMs = useShell().connection.now();
+  const whole = data?.schedules.find((each) => each.schedule === schedule);
+  const row = check === undefined ? whole : whole?.checks?.find((each) => each.check === check);
+  if (data === undefined || row === undefined) return <div class="past" />;
+  const figure = row.availability === null ? "no data" : percentText(row.availability);
+  const applied = members.filter(({ schedules }) => schedules.includes(schedule));
+  const steps = listSteps(data, row.bar, { members: applied.length, nowMs });
+  const startMs = Date.parse(data.from);
+  return (
+    <div class="past" role="img" aria-label={`Availability in the last ${data.period}: ${figure}`}>
+      <div class="steps">
+        {steps.map(({ fromMs, length, filled, parts }, index) => {
+          const from = clockText(fromMs, nowMs);
+          const texts = parts.map(({ tone, share }) =>
+            `${percentText(share)} ${TONES[tone]}`
+          );
+          return (
+            <span
+              key={index}
+              title={`From ${from}: ${texts.join(", ") || "no data"}`}
+              style={{ flexGrow: length }}
+            >
+              {parts.map(({ tone, share }) => (
+                <span
+                  key={tone}
+                  class={tone}
+                  style={{ flexGrow: 100 * share, width: `${100 * filled}%` }}
+                />
+              ))}
+            </span>
+          );
+        })}
+      </div>
+      <b>{figure}</b>
+      <div class="times">
+        <span>{stepText(startMs, data.period)}</span>
+        <span>{stepText((startMs + nowMs) / 2, data.period)}</span>
+        <span>now</span>
+      </div>
+    </div>
+  );
+}
+
+/** Explains the bars, and says what they lack. */
+export function Legend({ of: { data, error } }: { of: ApiResource<AvailabilityRecord> }): VNode {
+  return (
+    <p class="counts legend">
+      {error && `The availability could not be loaded: ${error.message}.`}
+      {!!data?.unanswered.length && `The history of ${listText(data.unanswered)} is missing.`}
+      {data && STEP_TONES.map((tone) => (
+        <span key={tone}>
+          <span class={`swatch ${tone}`} />
+          {tone === "fail" ? "failing or error" : TONES[tone]}
+        </span>
+      ))}
+    </p>
+  );
+}

@@ -1,0 +1,45 @@
+/**
+ * A deployment in a few lines, for the overview and for the list of deployments.
+ * @module
+ */
+import { labelDeployment, listAftermath } from "../../../../model/views/deployment_story.ts";
+import type { DeploymentRecord } from "../../../../model/views/records/deployment_records.ts";
+import { Fragment, h, type VNode } from "../../../../base/npm/preact.ts";
+import { href } from "../data/route.ts";
+import { Card } from "./layout.tsx";
+import { Badge } from "./marks.tsx";
+import { Elapsed } from "./time.tsx";
+
+/** Who has deployed what, why it has failed, and what it has left. */
+export function DeploymentSummary({ record }: { record: DeploymentRecord }): VNode {
+  const { id, comment, source, user, commit, cause, schedules } = record;
+  const facts = [user, comment && source, commit, schedules.map((it) => it.schedule).join(", ")];
+  return (
+    <>
+      <p class="muted">
+        <code>{id}</code> · <Elapsed at={record.started_at} /> ago ·{" "}
+        {facts.filter(Boolean).join(" · ")}
+      </p>
+      {cause && <p>{cause}</p>}
+      {listAftermath(record).map((line) => <p key={line}>{line}</p>)}
+    </>
+  );
+}
+
+/** The card of a running or failed deployment. */
+export function DeploymentCard({ record }: { record: DeploymentRecord }): VNode {
+  const { id, comment, source, outcome } = record;
+  const title = `${outcome === "aborted" ? "Failed deployment" : "Deployment"}: ${
+    comment ?? source
+  }`;
+  return (
+    <Card title={title} aside={<Badge {...labelDeployment(record)} />}>
+      <div class="lines padded">
+        <DeploymentSummary record={record} />
+        <p>
+          <a href={href({ view: "deployments", name: id })}>See its details</a>
+        </p>
+      </div>
+    </Card>
+  );
+}

@@ -1,0 +1,132 @@
+/**
+ * The members as a table to sort and to export.
+ * @module
+ */
+import type { MemberStatusRecord } from "../../../../model/views/records/fleet_records.ts";
+import type { SilenceRecord } from "../../../../model/views/silence_model.ts";
+import { Fragment, h, useState, type VNode } from "../../../../base/npm/preact.ts";
+import { href, hrefWith, type Route } from "../data/route.ts";
+import { useHosts } from "../data/status.tsx";
+import { exportHosts, HOST_COLUMNS, type HostRow, sortHosts } from "../model/hosts.ts";
+import { isInMaintenance } from "../model/silences.ts";
+import { memberTone } from "../model/tones.ts";
+import { counted, numberText } from "../model/words.ts";
+import { Card, Caution } from "./layout.tsx";
+import { Badge } from "./marks.tsx";
+
+/** The rows that are shown at first, and that each click adds. The export has all. */
+const ROWS_STEP = 200;
+const COLUMNS = Object.entries(HOST_COLUMNS);
+
+/** The table of some members, in the order of the parameter `sort`. */
+export function HostTable(
+  { route, members, silences }: {
+    route: Route;
+    members: readonly MemberStatusRecord[];
+    silences: readonly SilenceRecord[];
+  },
+): VNode {
+  const { data, error } = useHosts(route.query);
+  const [shown, setShown] = useState(ROWS_STEP);
+  const { sort = "name" } = route.query;
+  const hosts = new Map(data?.hosts.map((host) => [host.name, host]));
+  const rows = sortHosts(
+    members.map((status) => ({
+      status,
+      host: hosts.get(status.node),
+      isInMaintenance: isInMaintenance(silences, status.node),
+    })),
+    sort,
+  );
+  const button = (
+    <button
+      type="button"
+      disabled={!data}
+      onClick={() => download("members.csv", exportHosts(rows))}
+    >
+      Export CSV
+    </button>
+  );
+  const lacksUpdates = data?.hosts.every(({ updates_at }) => updates_at === undefined);
+  return (
+    <>
+      {error && <Caution>The facts of the members could not be loaded: {error.message}.</Caution>}
+      <Card title={counted(rows.length, "member")} aside={button}>
+        <div class="table">
+          <table>
+            <thead>
+              <tr>
+                {COLUMNS.map(([name, { head }]) => (
+                  <th
+                    key={name}
+                    scope="col"
+                    aria-sort={sort === name
+                      ? "ascending"
+                      : sort === `-${name}`
+                      ? "descending"
+                      : undefined}
+                  >
+                    <a href={hrefWith(route, { sort: sort === name ? `-${name}` : name })}>
+                      {head}
+                    </a>
+                  </th>
+                ))}
+              </tr>
+            </thead>
+            <tbody>
+              {rows.slice(0, shown).map((row) => <Row key={row.status.node} row={row} />)}
+            </tbody>
+          </table>
+        </div>
+        {rows.length > shown && (
+          <p class="padded">
+            <button type="button" class="link" onClick={() => setShown(shown + ROWS_STEP)}>
+              {numberText(rows.length - shown)} more
+            </button>
+          </p>
+        )}
+      </Card>
+      {lacksUpdates && (
+        <p class="muted">
+          To see pending updates here, add a check of the type <code>updates</code> to a schedule.
+        </p>
+      )}
+    </>
+  );
+}
+
+function Row({ row, row: { status, host } }: { row: HostRow }): VNode {
+  const counted = host?.updates_at && `Counted at ${new Date(host.updates_at)}`;
+  return (
+    <tr>
+      {COLUMNS.map(([name, { text }]) =>
+        name === "name"
+          ? (
+            <th key={name} scope="row">
+              <a href={href({ view: "members", name: status.node })}>{status.node}</a>
+            </th>
+          )
+          : (
+            <td key={name} title={name === "updates" ? counted : undefined}>
+              {name === "state"
+                ? (
+                  <Badge
+                    tone={row.isInMaintenance ? "paused" : memberTone(status)}
+                    label={text(row)}
+                  />
+                )
+                : text(row) || <span class="muted">–</span>}
+            </td>
+          )
+      )}
+    </tr>
+  );
+}
+
+function download(name: string, text: string): void {
+  const link = document.createElement("a");
+  link.download = name;
+  link.href = URL.createObjectURL(new Blob([text], { type: "text/csv" }));
+  link.click();
+  URL.revokeObjectURL(link.href);
+}

@@ -1,0 +1,324 @@
+/**
+ * One batch: its stages and progress, and its results and outputs grouped with their differences.
+ * @module
+ */
+import { issueTimeOf } from "../../../../model/id.ts";
+import type {
+  BatchesRecord,
+  ReportRecord,
+  RolloutRecord,
+} from "../../../../model/views/records/json_types.ts";
+import { DOWN } from "../../../../model/views/view/labels.ts";
+import { Fragment, h, useMemo, useState, type VNode } from "../../../../base/npm/preact.ts";
+import { useResource } from "../data/resource.ts";
+import {
+  type BatchPhase,
+  describeDuration,
+  differences,
+  nodeState,
+  reportState,
+  type ResultGroup,
+  resultGroups,
+  resultTone,
+  titleBatch,
+} from "../model/batches.ts";
+import { compareTones, TONES } from "../model/tones.ts";
+import {
+  compareNaturally,
+  counted,
+  describeTarget,
+  describeWork,
+  groupsOf,
+  hasFurtherLines,
+  listText,
+  numberText,
+} from "../model/words.ts";
+import { Action } from "../parts/actions.tsx";
+import { Card, Caution, Fields, Heading, Loaded, Members, Output, Some } from "../parts/layout.tsx";
+import { Badge, Counts, Mark, Shares } from "../parts/marks.tsx";
+import { Difference, Reason } from "../parts/results.tsx";
+import { Tiles } from "../parts/tiles.tsx";
+import { Clock, Elapsed } from "../parts/time.tsx";
+import { describeSender } from "./batches.tsx";
+
+/** A roll-out with more stages has only the number of its stage. */
+const STEPS_MAX = 20;
+const LABELS = {
+  pass: "passed",
+  fail: "failed",
+  repaired: "changed",
+  busy: "running",
+  unknown: "waiting",
+  down: DOWN,
+  error: "error or refused",
+};
+
+/** The view `#/batches/ID`. */
+export function BatchView({ id }: { id: string }): VNode {
+  const resource = useResource<ReportRecord>(`batches/${encodeURIComponent(id)}`, ["batches"]);
+  const report = resource.data;
+  const state = report && reportState(report);
+  // A report has no check names until the first result arrives, so take them from the list.
+  const listed = useResource<BatchesRecord>("batches", []).data?.batches
+    .find(({ batch }) => batch === id);
+  const subject = shorten(report?.command ?? "") || titleBatch({ ...listed, ...report });
+  const kind = listed?.dry_run ? "Dry run" : report?.rollout ? "Roll-out" : "Batch";
+  const badge = state && !resource.stale && <Badge {...state} />;
+  return (
+    <>
+      <Heading
+        kind={subject ? `${kind} ${id}` : kind}
+        title={subject || id}
+        {...badge && { badge }}
+      >
+        {report && state?.isOpen && <Steps report={report} state={state} />}
+      </Heading>
+      <Loaded resource={resource}>
+        {(report) => (
+          <>
+            {cautionsOf(report).map((line) => <Caution key={line}>{line}</Caution>)}
+            <div class="columns">
+              <div class="stack">
+                <Progress report={report} state={state!} />
+                <Some of={sortByWorst(resultGroups(report.nodes))} first={20}>
+                  {([check, groups]) => (
+                    <Results
+                      key={check}
+                      title={report.command === undefined ? check : "Output"}
+                      groups={groups}
+                      command={report.command}
+                    />
+                  )}
+                </Some>
+              </div>
+              <Details report={report} />
+            </div>
+          </>
+        )}
+      </Loaded>
+    </>
+  );
+}
+
+/** The checks that fail, then those that change, then those that pass; otherwise in their order. */
+function sortByWorst(checks: ReadonlyMap<string, ResultGroup[]>): [string, ResultGroup[]][] {
+  const worst = (groups: readonly ResultGroup[]) =>
+    groups.map(({ result }) => result.planned ? "pass" : resultTone(result)).sort(compareTones)[0]!;
+  return [...checks].sort(([, a], [, b]) => compareTones(worst(a), worst(b)));
+}
+
+/** The start of a command's first line. */
+function shorten(command: string): string {
+  const start = /^.{0,60}/u.exec(command)![0];
+  return start === command ? start : `${start}…`;
+}
+
+function cautionsOf(report: ReportRecord): string[] {
+  const { partial, origin = "the sender", left, unjoined_peers, nodes } = report;
+  const notes = nodes.flatMap(({ node, reason, provisional, notes = [] }) =>
+    [
+      ...notes,
+      ...reason ? [`refused: ${reason}`] : [],
+      ...provisional ? ["the results could not be stored, and may change"] : [],
+    ].map((note) => ({ node, note }))
+  );
+  return [
+    partial &&
+    `These results are partial, because ${origin}, which collects them, did not respond.`,
+    unjoined_peers && `The daemon has not joined its cluster: ${listText(unjoined_peers)}.`,
+    left && `Skipped, because they left the cluster: ${listText(left)}.`,
+    ...report.name_conflicts?.map(({ node }) => `Two live members are named ${node}.`) ?? [],
+    ...groupsOf(notes, ({ note }) => [note]).slice(0, 10)
+      .map((same) => `On ${listText(same.map(({ node }) => node))}: ${same[0].note}.`),
+  ].filter((line) => line !== undefined);
+}
+
+function Steps({ report, state }: { report: ReportRecord; state: BatchPhase }): VNode {
+  const path = `batches/${report.batch}`;
+  return (
+    <>
+      {report.rollout && state.tone === "busy" && (
+        <Action
+          right="pause"
+          label="Pause"
+          path={`${path}/pause`}
+          done="The roll-out is paused: running members finish, and no further stage starts."
+        />
+      )}
+      {report.rollout?.stopped && (
+        <Action
+          right="pause"
+          label="Resume"
+          path={`${path}/resume`}
+          question="The roll-out continues on the members that it has skipped."
+          done="The roll-out continues."
+        />
+      )}
+      <Action
+        right="cancel"
+        label="Cancel batch"
+        path={`${path}/cancel`}
+        question="Running actions are killed, and no further member starts. This cannot be undone."
+        done="The batch is cancelled."
+      />
+    </>
+  );
+}
+
+function Progress({ report, state }: { report: ReportRecord; state: BatchPhase }): VNode {
+  const tiles = report.nodes.map((node) => ({
+    name: node.node,
+    ...nodeState(node, report.command),
+  }))
+    .sort((a, b) => compareNaturally(a.name, b.name));
+  const tones = tiles.map(({ tone }) => tone);
+  const { answered = 0 } = report.summary;
+  const aside = (
+    <span class="muted">{numberText(answered)} of {numberText(tiles.length)} reported</span>
+  );
+  return (
+    <Card title="Progress" aside={aside}>
+      <div class="lines padded progress">
+        {report.command !== undefined && <Output text={`$ ${report.command}`} isExact />}
+        {report.rollout && <Stages rollout={report.rollout} state={state} />}
+        <Shares tones={tones} />
+        <Counts tones={tones} labels={LABELS} />
+      </div>
+      <Tiles tiles={tiles} total={tiles.length} />
+    </Card>
+  );
+}
+
+function Stages({ rollout, state }: { rollout: RolloutRecord; state: BatchPhase }): VNode {
+  const { stage, stages } = rollout;
+  if (stages > STEPS_MAX) return <b>Stage {stage} of {stages}</b>;
+  const isOver = state.tone !== "busy" && !rollout.stopped && state.label !== "cancelled";
+  return (
+    <ol class="stages" aria-label="Stages">
+      {Array.from({ length: stages }, (_, index) => {
+        const isCurrent = index + 1 === stage && !isOver;
+        return (
+          <li
+            key={index}
+            class={isCurrent ? state.tone : index < stage ? "ended" : "ahead"}
+            aria-current={isCurrent ? "step" : undefined}
+          >
+            {isCurrent && <Mark tone={state.tone} />}
+            Stage {index + 1}
+          </li>
+        );
+      })}
+    </ol>
+  );
+}
+
+function Details({ report }: { report: ReportRecord }): VNode {
+  const { target, origin, expires_at, rollout, batch } = report;
+  const sentMs = issueTimeOf(batch!);
+  return (
+    <Card title="Details">
+      <Fields
+        of={{
+          Target: target && describeTarget(target),
+          Sender: describeSender(report),
+          "Sent via": origin && <Members names={[origin]} />,
+          Sent: (
+            <>
+              <Clock at={sentMs} />{" "}
+              <span class="muted">
+                (<Elapsed at={sentMs} /> ago)
+              </span>
+            </>
+          ),
+          Duration: describeDuration(report.nodes),
+          Expires: expires_at
+            ? <Clock at={expires_at} />
+            : expires_at === null
+            ? "never"
+            : "expired",
+          Failures: rollout && `${rollout.failures} (${rollout.max_failures} tolerated)`,
+        }}
+      />
+    </Card>
+  );
+}
+
+/** What the command of a check wrote, or else its action. */
+function outputOf({ result }: ResultGroup): string {
+  const { action } = result;
+  return result.output ?? (action && hasFurtherLines(action) ? action.output : "");
+}
+
+function Results(
+  { title, groups, command }: {
+    title: string;
+    groups: readonly ResultGroup[];
+    command: string | undefined;
+  },
+): VNode {
+  const usual = groups[0]!;
+  const aside = groups.length > 1 && <span class="muted">{groups.length} different results</span>;
+  return (
+    <Card title={title} aside={aside}>
+      <div class="rows">
+        <Some of={groups} first={10}>
+          {(group) => {
+            const { result, nodes } = group;
+            const { action, output, dropped_bytes = action?.dropped_bytes } = result;
+            const tone = resultTone(result, command);
+            return (
+              <div class="item" key={nodes[0]}>
+                <Mark tone={tone} label={TONES[tone]} />
+                <div class="lines">
+                  <div class="inline">
+                    <h3>{counted(nodes.length, "member")}</h3>
+                    <Members names={nodes} />
+                  </div>
+                  <Reason of={result} />
+                  {action && <p class="muted">{describeWork(result, action)}</p>}
+                  {outputOf(group) && (tone === "planned" && output === undefined
+                    ? (
+                      <Difference
+                        lines={outputOf(group).replace(/^--- old\n\+\+\+ new\n/m, "").replace(
+                          /\n$/,
+                          "",
+                        ).split(
+                          "\n",
+                        )}
+                      />
+                    )
+                    : <Compared group={group} usual={usual} />)}
+                  {output !== undefined && action?.output && <Output text={action.output} />}
+                  {result.validate_output && <Output text={result.validate_output} />}
+                  {!!dropped_bytes && (
+                    <p class="muted">{counted(dropped_bytes, "byte")} of output were truncated.</p>
+                  )}
+                </div>
+              </div>
+            );
+          }}
+        </Some>
+      </div>
+    </Card>
+  );
+}
+
+/** Shows an output as a diff against the most common output, or in full. */
+function Compared({ group, usual }: { group: ResultGroup; usual: ResultGroup }): VNode {
+  const [isWhole, setWhole] = useState(false);
+  const text = outputOf(group);
+  const usualText = outputOf(usual);
+  const lines = useMemo(() => differences(usualText, text), [usualText, text]);
+  if (lines === undefined) return <Output text={text} />;
+  return (
+    <>
+      {isWhole ? <Output text={text} /> : <Difference lines={lines} />}
+      <p class="muted">
+        {!isWhole && "Diff against the first output. "}
+        <button type="button" class="link" onClick={() => setWhole(!isWhole)}>
+          {isWhole ? "Show the diff" : "Show the whole output"}
+        </button>
+      </p>
+    </>
+  );
+}

@@ -1,0 +1,391 @@
+/**
+ * The overview: is anything wrong; what, where and since when; what was done about it.
+ * @module
+ */
+import { mergeMeasurements } from "../../../../model/views/display_patterns.ts";
+import type { AvailabilityRecord } from "../../../../model/views/availability.ts";
+import type {
+  MemberStatusRecord,
+  StatusRecord,
+} from "../../../../model/views/records/fleet_records.ts";
+import type { BatchesRecord } from "../../../../model/views/records/json_types.ts";
+import { NAMED_MEMBERS_MAX, statusHeadline } from "../../../../model/views/fleet/headline.ts";
+import { receiverProblems } from "../../../../model/views/receiver_model.ts";
+import { Fragment, h, useMemo, useState, type VNode } from "../../../../base/npm/preact.ts";
+import { describeError } from "../data/request.ts";
+import { type ApiResource, useResource } from "../data/resource.ts";
+import { href, type Route } from "../data/route.ts";
+import { useShell } from "../data/shell.ts";
+import { useStatus } from "../data/status.tsx";
+import { flappingTexts, type Section, sectionsOf } from "../model/overview.ts";
+import { describeExpired } from "../../../../model/views/view/expired.ts";
+import { absences, type FailingCheck, openAbsences } from "../model/problems.ts";
+import { finds, foundMembers } from "../model/search.ts";
+import { memberLabel, memberTone, type Tone, TONES } from "../model/tones.ts";
+import { counted, groupsOf, timingText } from "../model/words.ts";
+import { Bar, Legend, useAvailability } from "../parts/availability.tsx";
+import { LatestChanges } from "../parts/changes.tsx";
+import { Deploys, PastDeploys } from "../parts/deploys.tsx";
+import { Filter } from "../parts/controls.tsx";
+import { Range } from "../parts/history.tsx";
+import { JobRuns } from "../parts/jobs.tsx";
+import {
+  Card,
+  Caution,
+  CheckLink,
+  Empty,
+  Heading,
+  Loaded,
+  Members,
+  Some,
+} from "../parts/layout.tsx";
+import { Badge, Counts, Mark, Shares } from "../parts/marks.tsx";
+import { Receivers } from "../parts/receivers.tsx";
+import { Reason, Remedies } from "../parts/results.tsx";
+import {
+  Acknowledge,
+  AcknowledgeAbsence,
+  REQUEST_MEMBERS_MAX,
+  Silence,
+  SilenceBadges,
+  Silences,
+} from "../parts/silences.tsx";
+import { memberTile, type Tile, Tiles } from "../parts/tiles.tsx";
+import { Clock, Since } from "../parts/time.tsx";
+import { Rollouts } from "./batches.tsx";
+import { FirstSchedule, RunNow, ScheduleNotice } from "./schedules.tsx";
+import { describeDegradations } from "../../../../model/views/degradation.ts";
+
+type Past = ApiResource<AvailabilityRecord>;
+
+/** The view `#/`. */
+export function Overview({ route }: { route: Route }): VNode {
+  const resource = useStatus(route.query);
+  const past = useAvailability(route);
+  const { batches = [] } = useResource<BatchesRecord>("batches", ["batches"]).data ?? {};
+  // The list of batches does not say on which members each has run.
+  const isFiltered = Boolean(route.query.target || route.query.nodes);
+  return (
+    <>
+      <Heading title="Overview">
+        <Range route={route} />
+        <Filter route={route} />
+      </Heading>
+      <Loaded resource={resource}>
+        {(status) => {
+          const { schedules, problems, nodes, silences = [] } = status;
+          const inMaintenance = silences.filter(({ kind, active }) =>
+            kind === "maintenance" && active
+          );
+          return (
+            <>
+              <Headline status={status} stale={resource.stale} />
+              <Deploys schedules={schedules} />
+              {schedules.length === 0
+                ? <FirstSchedule />
+                : problems.map((line) => <Caution key={line}>Incomplete: {line}.</Caution>)}
+              {describeExpired(status.expired_members).map((line) => (
+                <Caution key={line}>Members {line}.</Caution>
+              ))}
+              <div class="columns">
+                <Sections status={status} text={route.query.text} past={past} />
+                <div class="stack">
+                  <Rollouts batches={batches} />
+                  <Drained members={nodes} />
+                  <PastDeploys />
+                  <LatestChanges
+                    members={nodes}
+                    batches={isFiltered ? [] : batches}
+                    query={route.query}
+                  />
+                  <Silences title="In maintenance" silences={inMaintenance} />
+                  <Silences silences={silences.filter((each) => !inMaintenance.includes(each))} />
+                  {schedules.length > 0 && <Receivers />}
+                </div>
+              </div>
+            </>
+          );
+        }}
+      </Loaded>
+    </>
+  );
+}
+
+function Headline({ status, stale }: { status: StatusRecord; stale: boolean }): VNode {
+  const { tone, text } = stale
+    ? { tone: "unknown" as const, text: "The current state is unknown" }
+    : statusHeadline(status);
+  const tones = status.nodes.map(memberTone);
+  return (
+    <section class={`card headline ${tone}`}>
+      <Mark tone={tone} />
+      <h2 aria-live="polite">{text.replaceAll(/(?<=^|\s)([\d,]+) /g, "$1\u00a0")}</h2>
+      {tone !== "pass" && status.schedules.length > 0 && (
+        <div class="lines">
+          <Shares tones={tones} />
+          <Counts tones={tones} unit="member" labels={{ skipped: "without a schedule" }} />
+        </div>
+      )}
+    </section>
+  );
+}
+
+/**
+ * The main column. Unacknowledged absences and failures come first, then other problems of members, then the
+ * remaining schedules.
+ */
+function Sections(
+  { status, text, past }: { status: StatusRecord; text: string | undefined; past: Past },
+): VNode {
+  const { connection } = useShell();
+  const sections = useMemo(() => sectionsOf(status, connection.now(), text), [status, text]);
+  const urgent = sections.filter(({ failing }) => failing[0]?.isKnown === false).length;
+  const cards = sections.map((each) => (
+    <Schedule
+      key={each.schedule.name}
+      section={each}
+      members={status.nodes}
+      past={past}
+      isFound={!!text}
+    />
+  ));
+  const members = foundMembers(text, status.nodes);
+  const named = text ? members.filter(({ node }) => finds(text, { node })) : [];
+  const open = openAbsences(members, status.silences);
+  const absent = <Absences key="/absences" members={members} open={open} />;
+  return (
+    <div class="stack">
+      {named.length > 0 && (
+        <Card title="Members">
+          <Tiles tiles={named.map(memberTile)} total={named.length} />
+        </Card>
+      )}
+      {cards.toSpliced(urgent, 0, <Troubles key="/troubles" members={members} />)
+        .toSpliced(open.length > 0 ? 0 : urgent, 0, absent)}
+      {sections.length > 0 && <Legend of={past} />}
+      {text && sections.length + members.length === 0 && (
+        <Empty>No check, reason or member matches this filter.</Empty>
+      )}
+    </div>
+  );
+}
+
+function Schedule(
+  { section, members, past, isFound }: {
+    section: Section;
+    members: readonly MemberStatusRecord[];
+    past: Past;
+    isFound: boolean;
+  },
+): VNode {
+  const { schedule, tone, tones, failing, listed, accepted, tolerated, others, waiting } = section;
+  const { name, checks } = schedule;
+  const [isOpen, setOpen] = useState(false);
+  const isAudit = listed.length < failing.length;
+  const rest = failing.filter((each) => !listed.includes(each));
+  const row = (each: FailingCheck) => <Check key={`${each.check} ${each.tone}`} failing={each} />;
+  return (
+    <section class="card rows">
+      <div class="summary">
+        <div class="item">
+          <Mark tone={tone} label={TONES[tone]} />
+          <div class="lines">
+            <div class="inline">
+              <h2>
+                <a href={href({ view: "schedules", name })}>{name}</a>
+              </h2>
+              <span class="muted">
+                {schedule.job && "job, "}
+                {counted(checks.length, "check")} on {counted(tones.length, "member")},{" "}
+                {timingText(schedule)}
+                {accepted > 0 && `, ${counted(accepted, "check")} accepted`}
+                {tolerated > 0 && `, ${counted(tolerated, "check")} tolerated`}
+              </span>
+            </div>
+            {failing.length === 0 && tone !== "pass" && <Counts tones={tones} unit="member" />}
+            {(failing.length === 0 || isFound) && others.length > 0 && (
+              <span class="chips checks">
+                <Some of={others} first={6}>
+                  {({ name: check }) => <CheckLink key={check} schedule={name} check={check} />}
+                </Some>
+              </span>
+            )}
+          </div>
+        </div>
+        {schedule.job
+          ? <JobRuns job={schedule} members={members} />
+          : <Bar of={past} members={members} schedule={name} />}
+      </div>
+      <ScheduleNotice schedule={schedule} />
+      {waiting > 0 && (
+        <div class="item repair-limit">
+          <Mark tone="unknown" />
+          <p class="lines">Waiting for a run on {counted(waiting, "member")}.</p>
+          <RunNow name={name} members={tones.length} />
+        </div>
+      )}
+      {listed.map(row)}
+      {isAudit && (
+        <div class="inline audit">
+          <b>{counted(rest.length, listed.length > 0 ? "other finding" : "finding")}</b>
+          <Counts
+            tones={rest.map(({ tone, isKnown }): Tone =>
+              isKnown && tone !== "skipped" ? "paused" : tone
+            )}
+            unit="check"
+            labels={{ paused: "silenced" }}
+          />
+          <button
+            type="button"
+            class="link"
+            aria-expanded={isOpen}
+            onClick={() => setOpen(!isOpen)}
+          >
+            {isOpen ? "Hide" : "Show"}
+          </button>
+        </div>
+      )}
+      {isOpen && <Some of={rest} first={20}>{row}</Some>}
+    </section>
+  );
+}
+
+function Check({ failing }: { failing: FailingCheck }): VNode {
+  const { schedule, check, tone, since, failures, causes } = failing;
+  const { title } = failures[0]!.result;
+  return (
+    <div class="item problem">
+      <div class="lines">
+        <div class="inline">
+          <Mark tone={tone} label={TONES[tone]} />
+          <h3>
+            <CheckLink schedule={schedule} check={check} />
+          </h3>
+          {title && <span class="muted">{title}</span>}
+          <SilenceBadges failures={failures} />
+        </div>
+        <p class="muted">
+          On {counted(failures.length, "member")} <Since at={since} />
+        </p>
+      </div>
+      <Acknowledge failures={failures} />
+      <div class="causes">
+        <Some of={causes} first={3}>
+          {(cause) => (
+            <div class={`cause ${tone}`} key={cause[0]!.result.reason}>
+              <div class="inline">
+                <Reason
+                  of={{
+                    ...cause[0]!.result,
+                    reason: mergeMeasurements(cause.flatMap(({ result }) => result.reason ?? [])),
+                  }}
+                />
+                <Members names={cause.map(({ node }) => node)} />
+              </div>
+              <Remedies failures={cause} />
+            </div>
+          )}
+        </Some>
+      </div>
+    </div>
+  );
+}
+
+function Absences(
+  { members, open }: { members: readonly MemberStatusRecord[]; open: readonly string[] },
+): VNode | null {
+  const groups = absences(members);
+  if (groups.length === 0) return null;
+  return (
+    <Card title="Members without current results">
+      <div class="rows">
+        <Some of={groups} first={10}>
+          {(same) => {
+            const [first] = same;
+            const nodes = same.map(({ node }) => node);
+            const unseen = nodes.filter((node) => open.includes(node));
+            const heard = same.flatMap(({ stale, heard_at }) => stale ? heard_at ?? [] : []).sort();
+            const isFailing = first.standing === "failing";
+            const isNamed = nodes.length <= NAMED_MEMBERS_MAX;
+            return (
+              <div class="item" key={first.node}>
+                <div class="lines">
+                  <div class="inline">
+                    {(isNamed ? nodes : []).map((name) => (
+                      <h3 key={name} class="absent">
+                        <a href={href({ view: "members", name })}>{name}</a>
+                      </h3>
+                    ))}
+                    {!isNamed && <h3 class="absent">{counted(same.length, "member")}</h3>}
+                    <Badge
+                      tone={isFailing ? "unknown" : memberTone(first)}
+                      label={isFailing ? "incomplete" : memberLabel(first)}
+                    />
+                  </div>
+                  <p class="muted">
+                    {first.reason && describeError(first.reason)}
+                    {heard.length > 0 && (
+                      <>
+                        {" "}Last results at <Clock at={heard.at(-1)!} />.
+                      </>
+                    )}
+                  </p>
+                  {!isNamed && <Members names={nodes} />}
+                </div>
+                {unseen.length > 0
+                  ? <AcknowledgeAbsence nodes={unseen} />
+                  : nodes.length <= REQUEST_MEMBERS_MAX && <Silence scope={{ nodes }} />}
+              </div>
+            );
+          }}
+        </Some>
+      </div>
+    </Card>
+  );
+}
+
+/** The members that a roll-out has taken out of their load balancers. */
+function Drained({ members }: { members: readonly MemberStatusRecord[] }): VNode | null {
+  const tiles = members.filter(({ drain }) => drain).map(({ node: name, drain }): Tile =>
+    drain === "failed"
+      ? { name, tone: "down", label: "stays drained" }
+      : { name, tone: "busy", label: "changing" }
+  );
+  if (tiles.length === 0) return null;
+  return (
+    <Card title="Drained by a roll-out">
+      <Tiles tiles={tiles} total={tiles.length} />
+    </Card>
+  );
+}
+
+/** Problems that do not change the headline: degraded daemons, checks that flap, and receivers that are down. */
+function Troubles({ members }: { members: readonly MemberStatusRecord[] }): VNode | null {
+  const all = members.filter(({ stale }) => !stale).flatMap((
+    { node, results, receivers, daemon_degraded: degraded, daemon_slow: isSlow },
+  ) =>
+    [
+      ...describeDegradations({ degraded, isSlow }).map((text) => `The ${text}`),
+      ...flappingTexts(results),
+      ...receivers.flatMap(receiverProblems).map((text) => `The ${text}`),
+    ].map((text) => ({ node, text }))
+  );
+  if (all.length === 0) return null;
+  return (
+    <Card title="Warnings">
+      <div class="rows">
+        <Some of={groupsOf(all, ({ text }) => [text])} first={5}>
+          {(same) => (
+            <div class="item" key={same[0].text}>
+              <Mark tone="warning" />
+              <div class="lines">
+                <p>{same[0].text}</p>
+                <Members names={same.map(({ node }) => node)} />
+              </div>
+            </div>
+          )}
+        </Some>
+      </div>
+    </Card>
+  );
+}

@@ -1,0 +1,343 @@
+/**
+ * Accepts or refuses batches, remembers them, pushes them on, and emits the event by which the
+ * application runs each once. Also handles `cancel` and `start`.
+ * @module
+ */
+import type { NodeReference } from "../../base/address.ts";
+import { type Batch, type BatchCopy, lifetimeMs } from "../../model/batch.ts";
+import type { BatchId } from "../../model/id.ts";
+import { matchesTarget } from "../../model/target.ts";
+import { BoundedMap } from "../../base/bounded_map.ts";
+import type { Random } from "../../base/platform/runtime.ts";
+import type { Announcements } from "./second_phase/announcements.ts";
+import type { AntiEntropy } from "./second_phase/anti_entropy.ts";
+import { encodeGossip } from "./codec.ts";
+import {
+  agesValidUntilMs,
+  currentReference,
+  dropUnexpected,
+  type GossipContext,
+  selfReference,
+} from "./context.ts";
+import type { BatchHistory } from "./history.ts";
+import { type IssuedBatch, openCollection } from "./issue.ts";
+import type { LocalRuns } from "./local_runs.ts";
+import type { BatchMessage, CancelMessage, DigestMessage, StartMessage } from "./messages.ts";
+import { OriginRates } from "./origin_rates.ts";
+import type { Outbox } from "./outbox.ts";
+import { push, type PushSource } from "./burst/push_tree.ts";
+import type { BatchRefusals } from "./refusals.ts";
+import type { Results } from "./results.ts";
+import type { Rollouts } from "./rollouts.ts";
+import { SeenIds } from "./seen_ids.ts";
+import type { RestoredState } from "./types.ts";
+import { beginsNarrow, type NarrowBatches } from "./burst/narrow_batches.ts";
+
+/** Cancelled ids that are remembered, because the batch may come later. */
+const MAX_CANCELLED_IDS = 10_000;
+/** A batch is remembered for this many rounds of anti-entropy before a new one may evict it. */
+const REMEMBERED_PERIODS = 5;
+/** Maximum `start` messages to remember that arrived before their batch. The oldest is evicted. */
+const MAX_EARLY_STARTS = 1_000;
+
+/** The parts of the machine that an `Intake` uses; none of them uses the intake. */
+export interface IntakeParts {
+  readonly history: BatchHistory;
+  readonly runs: LocalRuns;
+  readonly announcements: Announcements;
+  readonly antiEntropy: AntiEntropy;
+  readonly narrow: NarrowBatches;
+  readonly outbox: Outbox;
+  readonly refusals: BatchRefusals;
+  readonly results: Results;
+  readonly rollouts: Rollouts;
+}
+
+/** The batches that one node receives or issues. */
+export class Intake {
+  readonly #context: GossipContext;
+  readonly #parts: IntakeParts;
+  readonly #history: BatchHistory;
+  /** Cancelled ids, including those of batches that have not arrived. */
+  readonly #cancelled: SeenIds;
+  readonly #rates: OriginRates;
+  /** For each batch that has not arrived, by id: the node that has sent `start` for it. */
+  readonly #earlyStarts = new BoundedMap<BatchId, string>({ max: MAX_EARLY_STARTS });
+  /** This node's own batches that are not durable yet. */
+  readonly #unstored = new Set<BatchId>();
+
+  constructor(context: GossipContext, parts: IntakeParts) {
+    this.#context = context;
+    this.#parts = parts;
+    this.#history = parts.history;
+    this.#rates = new OriginRates(context);
+    this.#cancelled = new SeenIds({ maxIds: MAX_CANCELLED_IDS, seed: hashSeed(context.random) });
+  }
+
+  /** Restores the batches that the journal remembers. */
+  restore({ batches, resumed }: Pick<RestoredState, "batches" | "resumed">): void {
+    for (const { batchId, origin } of resumed) this.#parts.runs.started(batchId, origin);
+    for (const { batch, ageMs, cancelled, released } of batches) {
+      if (ageMs >= lifetimeMs(batch)) continue;
+      if (cancelled) this.#cancelled.add(batch.id);
+      this.#history.keep({ batch, ageMs }, { cancelled, released });
+    }
+  }
+
+  /** Whether this node must not issue a batch now, because too many were issued here or elsewhere. */
+  get busy(): boolean {
+    const { advertiseIntervalMs } = this.#context.settings;
+    return this.#rates.busy || this.#history.isCrowded(REMEMBERED_PERIODS * advertiseIntervalMs);
+  }
+
+  /**
+   * Issues this node's own batch once it is durable. Nothing is sent before that, so if the journal fails,
+   * the batch was never issued.
+   */
+  acceptOwn({ batch, collection }: IssuedBatch): void {
+    const { effects } = this.#context;
+    this.#rates.issued();
+    this.#unstored.add(batch.id);
+    const targeted = this.#isTargeted(batch) && !batch.held;
+    const cancelled = this.isCancelled(batch.id);
+    const copy = { batch, ageMs: 0 };
+    effects.persist({ type: "accepted", ...copy, targeted, cancelled, collection }, (reason) => {
+      this.#unstored.delete(batch.id);
+      if (reason !== undefined) {
+        // If the disk failed late, the journal may contain the batch. A restart must not issue it.
+        effects.persist({ type: "expired", batchId: batch.id });
+        effects.persist({ type: "results_forgotten", batchId: batch.id });
+        return effects.emit({ type: "batch_not_stored", batchId: batch.id, reason });
+      }
+      this.#remember(copy, { targeted, asked: false });
+      const { results, rollouts } = this.#parts;
+      const collected = results.open(openCollection(this.#context, { batch, collection }));
+      this.#push(batch.id, { from: batch.origin.name, heads: [] });
+      if (beginsNarrow(batch)) this.#parts.narrow.watch(batch.id);
+      this.#emitAccepted(batch, targeted);
+      rollouts.advance(collected);
+    });
+  }
+
+  /** Whether the batch was accepted here before, or waits for the journal, as far as is remembered. */
+  knows(batchId: BatchId): boolean {
+    return this.#unstored.has(batchId) || this.#history.hasSeen(batchId);
+  }
+
+  /**
+   * Accepts new batches of other nodes, and pushes them on unless they were asked for. `bytes`: the
+   * size of the message.
+   */
+  takeBatches(message: BatchMessage, bytes: number): void {
+    const { from, asked, heads } = message;
+    const copyBytes = Math.floor(bytes / message.copies.length);
+    const waitedMs = Math.round(this.#context.ages.waitedMs());
+    for (const { batch, ageMs } of message.copies) {
+      const copy = { batch, ageMs: ageMs + waitedMs };
+      const isNew = this.#isAcceptable(copy, from, copyBytes);
+      const targeted = isNew && this.#accept(copy, asked);
+      // A refused batch stays marked as requested. Otherwise every member that announces it would be asked at
+      // once.
+      if (isNew || this.knows(batch.id)) this.#parts.antiEntropy.came(batch.id);
+      // Push even a batch that was already fetched, because this node's part of the tree is waiting for it.
+      if (!asked) this.#push(batch.id, { from: from.name, heads });
+      if (!isNew) continue;
+      if (asked) this.#missed(batch.id);
+      this.#emitAccepted(batch, targeted);
+      this.#startIfEarly(batch);
+    }
+  }
+
+  /** Handles a digest. The cancelled ids come first, so that none of those batches runs when it arrives. */
+  takeDigest(message: DigestMessage): void {
+    for (const id of message.cancelled) {
+      if (!this.#history.hasSeen(id)) this.#cancelled.add(id);
+      else if (this.#cancel(id)) this.#missed(id);
+    }
+    for (const id of message.ids) this.#parts.narrow.widen(id);
+    this.#parts.antiEntropy.takeDigest(message);
+  }
+
+  /** Handles `cancel`: cancels the batch, and pushes that on along the tree. */
+  takeCancel({ batchId, from: { name }, heads }: Omit<CancelMessage, "type">): void {
+    const pushes = this.#history.whole(batchId)?.pushes;
+    // Without the batch, there is no record of earlier pushes, so only the first copy is pushed on.
+    if (!this.#cancel(batchId) && pushes === undefined) return;
+    const from = selfReference(this.#context.peers);
+    const covered = push(this.#context, {
+      batchId,
+      from: name,
+      heads,
+      covered: pushes?.cancel,
+      encode: (heads) => encodeGossip({ type: "cancel", from, heads, batchId }),
+    });
+    if (pushes !== undefined) pushes.cancel = covered;
+  }
+
+  /** Whether the batch was cancelled, even if it has not arrived. */
+  isCancelled(batchId: BatchId): boolean {
+    return this.#cancelled.size > 0 && this.#cancelled.has(batchId);
+  }
+
+  /** Handles `start`, which the origin sends again until this node reports. */
+  takeStart(message: StartMessage): void {
+    const { batchId, from } = message;
+    if (from.name === this.#context.peers.self.name) {
+      // This node starts its own batches without a message; a sender with its name is forging.
+      const detail = `a start of batch ${batchId} in this node's own name`;
+      return dropUnexpected(this.#context, from.name, detail);
+    }
+    const { outbox, antiEntropy, runs } = this.#parts;
+    const entry = this.#history.whole(batchId);
+    if (entry === undefined) {
+      if (outbox.resend(batchId) || this.#history.hasSeen(batchId)) return;
+      this.#earlyStarts.set(batchId, from.name);
+      return antiEntropy.ask(currentReference(this.#context.peers, from), [batchId]);
+    }
+    if (!this.#mayStart(entry.batch, from.name)) {
+      const detail = `a start of batch ${batchId}, which the sender may not start on this node`;
+      return dropUnexpected(this.#context, from.name, detail);
+    }
+    if (entry.released) outbox.resend(batchId);
+    else runs.release(batchId);
+  }
+
+  /** Cancels a batch on this node; false if it was cancelled already. */
+  #cancel(batchId: BatchId): boolean {
+    if (this.#cancelled.has(batchId)) return false;
+    const { effects } = this.#context;
+    const entry = this.#history.whole(batchId);
+    this.#cancelled.add(batchId);
+    if (entry !== undefined) {
+      entry.cancelled = true;
+      entry.isNarrow = false;
+      this.#parts.announcements.add(entry);
+    }
+    if (this.#history.hasSeen(batchId)) {
+      effects.emit({ type: "batch_cancelled", batchId });
+      effects.persist({ type: "cancelled", batchId });
+    }
+    this.#parts.rollouts.cancel(batchId);
+    return true;
+  }
+
+  #missed(batchId: BatchId): void {
+    const entry = this.#history.whole(batchId);
+    if (entry !== undefined) this.#parts.announcements.missed(entry);
+  }
+
+  /** Whether a copy is new, has not expired and is not refused. */
+  #isAcceptable({ batch, ageMs }: BatchCopy, from: NodeReference, copyBytes: number): boolean {
+    if (this.knows(batch.id)) return false;
+    if (ageMs >= lifetimeMs(batch)) {
+      this.#context.effects.emit({
+        type: "dropped",
+        reason: "timed_out",
+        from: from.name,
+        detail: `batch ${batch.id} had expired when it came`,
+      });
+      return false;
+    }
+    // Check the refusal before the rate. Otherwise forged batches could use up an origin's rate.
+    const refusal = this.#context.admit(batch);
+    if (refusal !== undefined) this.#parts.antiEntropy.refused(batch.id, from);
+    // A batch beyond its origin's rate gets no refusal message. It is fetched later, and the origin waits for
+    // its report.
+    const reason = refusal?.reason ?? this.#tooMany(batch, from);
+    if (reason === undefined) return true;
+    // The id is not remembered: a forged copy must not keep the genuine one out.
+    this.#context.effects.emit({
+      type: "batch_refused",
+      batchId: batch.id,
+      origin: batch.origin.name,
+      from: from.name,
+      reason,
+    });
+    if (refusal?.toOrigin !== undefined) {
+      this.#parts.refusals.send(batch, refusal.toOrigin, copyBytes);
+    }
+    return false;
+  }
+
+  #tooMany(batch: Batch, from: NodeReference): string | undefined {
+    const detail = this.#rates.refusal(batch.origin.name);
+    if (detail === undefined) return undefined;
+    this.#context.effects.emit({ type: "dropped", reason: "too_many", from: from.name, detail });
+    return detail;
+  }
+
+  /**
+   * Remembers a batch, and returns whether it runs here. This does not wait for the journal: a node that
+   * crashes before the record is durable has run no action, and receives the batch again.
+   */
+  #accept(copy: BatchCopy, asked: boolean): boolean {
+    const { batch } = copy;
+    const targeted = this.#isTargeted(batch) && !this.#isOwn(batch) && !batch.held;
+    const cancelled = this.isCancelled(batch.id);
+    this.#remember(copy, { targeted, asked });
+    this.#context.effects.persist({ type: "accepted", ...copy, targeted, cancelled });
+    return targeted;
+  }
+
+  #remember(copy: BatchCopy, { targeted, asked }: { targeted: boolean; asked: boolean }): void {
+    const { batch } = copy;
+    const cancelled = this.isCancelled(batch.id);
+    const isNarrow = !asked && !cancelled && beginsNarrow(batch);
+    const entry = this.#history.keep(copy, { cancelled, released: targeted, isNarrow });
+    if (!isNarrow) this.#parts.announcements.add(entry);
+    if (targeted) this.#parts.runs.started(batch.id, batch.origin);
+  }
+
+  #emitAccepted(batch: Batch, targeted: boolean): void {
+    const cancelled = this.isCancelled(batch.id);
+    this.#context.effects.emit({ type: "batch_accepted", batch, cancelled, targeted });
+  }
+
+  /** Pushes a remembered batch further along the tree. */
+  #push(batchId: BatchId, source: PushSource): void {
+    const entry = this.#history.whole(batchId);
+    if (entry === undefined) return;
+    const { batch, pushes } = entry;
+    pushes.batch = push(this.#context, {
+      ...source,
+      batchId,
+      origin: batch.origin.name,
+      among: entry.isNarrow ? batch.target : undefined,
+      covered: pushes.batch,
+      untilMs: agesValidUntilMs(this.#context),
+      encode: (heads) => {
+        const from = selfReference(this.#context.peers);
+        const copies = [{ batch, ageMs: this.#history.ageMs(entry) }];
+        return encodeGossip({ type: "batch", from, asked: false, heads, copies });
+      },
+    });
+  }
+
+  #startIfEarly(batch: Batch): void {
+    const starter = this.#earlyStarts.get(batch.id);
+    if (starter === undefined) return;
+    this.#earlyStarts.delete(batch.id);
+    if (this.#mayStart(batch, starter)) this.#parts.runs.release(batch.id);
+  }
+
+  #mayStart(batch: Batch, sender: string): boolean {
+    return batch.held && sender === batch.origin.name && this.#isTargeted(batch);
+  }
+
+  #isTargeted(batch: Batch): boolean {
+    return matchesTarget(batch.target, this.#context.peers.self);
+  }
+
+  /**
+   * Whether this node issued a batch. If it does not know such a batch, it has lost its state since it ran
+   * the batch. Peers send the batch back, but it must not run again.
+   */
+  #isOwn(batch: Batch): boolean {
+    return batch.origin.name === this.#context.peers.self.name;
+  }
+}
+
+/** A random number of 32 bits, as the seed of a hash. */
+export function hashSeed(random: Random): number {
+  return Math.floor(random.next() * 2 ** 32);
+}

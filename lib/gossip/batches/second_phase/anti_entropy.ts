@@ -1,0 +1,206 @@
+/**
+ * Anti-entropy: in each round, a node sends a random member checksums of the ids of its batches. If the
+ * member's checksums differ, the two exchange the ids in question, and each asks for the batches that it
+ * lacks (Demers et al., "Epidemic algorithms for replicated database maintenance", 1987).
+ * @module
+ */
+import type { NodeReference } from "../../../base/address.ts";
+import type { BatchCopy } from "../../../model/batch.ts";
+import type { BatchId } from "../../../model/id.ts";
+import type { DigestMessage, SumsMessage, WantMessage } from "../messages.ts";
+import { BoundedMap } from "../../../base/bounded_map.ts";
+import { DIGEST_MAX_IDS } from "../../../base/limits.ts";
+import { encodeGossip } from "../codec.ts";
+import { agesValidUntilMs, dropUnexpected, type GossipContext, selfReference } from "../context.ts";
+import { differingBuckets, idsOf, idSums, isInBuckets } from "./digests.ts";
+import type { BatchHistory, RememberedBatch } from "../history.ts";
+import { choosePeers } from "../sample.ts";
+
+/** A `want` is answered in messages of about this size, so that none delays the others. */
+const ANSWER_BYTES = 1024 * 1024;
+/** Batches in one answer. */
+const ANSWER_COPIES = 500;
+
+/**
+ * After a refusal, the same member is not asked for the batch for this long: it would send the same bytes.
+ */
+const REFUSED_RETRY_MS = 5 * 60_000;
+/** Maximum refusals to remember. The oldest is evicted, which costs one more transfer. */
+const MAX_REFUSED = 20_000;
+
+/** Anti-entropy of one node. */
+export class AntiEntropy {
+  readonly #context: GossipContext;
+  readonly #history: BatchHistory;
+  /** By id: until when no other member is asked for the batch. */
+  readonly #askedUntilMs = new Map<BatchId, number>();
+  /** By `refusalKey`: until when a member is not asked again for a batch. */
+  readonly #refusedUntilMs = new BoundedMap<string, number>({ max: MAX_REFUSED });
+
+  constructor(context: GossipContext, history: BatchHistory) {
+    this.#context = context;
+    this.#history = history;
+  }
+
+  /**
+   * Compares the batches of this node with those of a random member. If that member does not answer,
+   * another takes its place, `gossipGroup` times at most.
+   */
+  advertise(): void {
+    this.#forgetUnanswered();
+    const { transport, settings } = this.#context;
+    const message = this.#sums();
+    const tried = new Set<string>();
+    const send = (): void => {
+      const [to] = tried.size > settings.gossipGroup ? [] : choosePeers(this.#context, 1, tried);
+      if (to === undefined) return;
+      tried.add(to.name);
+      transport.send({ to, message, done: (ok) => ok || send() });
+    };
+    send();
+  }
+
+  /**
+   * Called when a member becomes alive. A few random nodes compare their batches with that member, so that it
+   * learns at once what it has missed. A node without batches has nothing to offer, so it does this only with
+   * the first members that it sees.
+   */
+  greet(member: NodeReference, aliveMembers: number): void {
+    const { settings, random } = this.#context;
+    if (this.#history.batchCount === 0 && aliveMembers > settings.gossipGroup) return;
+    if (random.next() * aliveMembers >= settings.gossipGroup) return;
+    this.#context.transport.send({ to: member, message: this.#sums() });
+  }
+
+  /** Sends the ids in the buckets that differ, if there are any, and asks for the member's own. */
+  takeSums({ from, sums }: SumsMessage): void {
+    const known = this.#member(from);
+    if (known === undefined) return;
+    const compare = differingBuckets(sums, idSums(this.#listOffered()));
+    if (compare !== 0) this.#sendDigest(known, this.#digest(compare, compare));
+  }
+
+  /** Asks for the batches that are missing here, and answers with ids if that was asked for. */
+  takeDigest(message: DigestMessage): void {
+    const known = this.#member(message.from);
+    if (known === undefined) return;
+    const nowMs = this.#context.clock.nowMs();
+    const lacking = [...message.ids, ...message.cancelled].filter((id) =>
+      !this.#history.hasSeen(id) && nowMs >= (this.#askedUntilMs.get(id) ?? -Infinity) &&
+      nowMs >= (this.#refusedUntilMs.get(refusalKey(id, known)) ?? -Infinity)
+    );
+    this.ask(known, lacking);
+    if (message.compare === 0) return;
+    const mine = this.#digest(message.compare);
+    const cancelled = new Set(message.cancelled);
+    const theirs = new Set([...message.ids, ...message.cancelled]);
+    if (
+      mine.ids.some((id) => !theirs.has(id)) || mine.cancelled.some((id) => !cancelled.has(id))
+    ) this.#sendDigest(known, mine);
+  }
+
+  /** Asks a member for batches. No other member is asked for them until `wantTimeoutMs` has passed. */
+  ask(member: NodeReference, ids: readonly BatchId[]): void {
+    if (ids.length === 0) return;
+    const untilMs = this.#context.clock.nowMs() + this.#context.settings.wantTimeoutMs;
+    if (this.#askedUntilMs.size + ids.length > DIGEST_MAX_IDS) this.#forgetUnanswered();
+    const asked = ids.slice(0, DIGEST_MAX_IDS - this.#askedUntilMs.size);
+    if (asked.length === 0) return;
+    asked.forEach((id) => this.#askedUntilMs.set(id, untilMs));
+    this.#context.transport.send({
+      to: member,
+      message: encodeGossip({ type: "want", from: selfReference(this.#context.peers), ids: asked }),
+      done: (ok) => ok || asked.forEach((id) => this.came(id)),
+    });
+  }
+
+  /** Sends the requested batches that are still stored whole, in the order of their issue. */
+  takeWant(message: WantMessage): void {
+    const known = this.#member(message.from);
+    if (known === undefined) return;
+    const { transport } = this.#context;
+    const untilMs = agesValidUntilMs(this.#context);
+    let copies: BatchCopy[] = [];
+    let bytes = 0;
+    const flush = (): void => {
+      if (copies.length > 0) transport.send({ to: known, message: this.#answer(copies), untilMs });
+      copies = [];
+      bytes = 0;
+    };
+    for (const id of [...new Set(message.ids)].sort()) {
+      const entry = this.#history.whole(id);
+      if (entry === undefined) continue;
+      const size = entry.batch.body.length;
+      if (bytes + size > ANSWER_BYTES || copies.length === ANSWER_COPIES) flush();
+      copies.push({ batch: entry.batch, ageMs: this.#history.ageMs(entry) });
+      bytes += size;
+    }
+    flush();
+  }
+
+  /** To be called when a batch has come, or will not come from the member that was asked. */
+  came(id: BatchId): void {
+    this.#askedUntilMs.delete(id);
+  }
+
+  /**
+   * Call this when a member's copy of a batch was refused. Other members are still asked, because their copy
+   * may be genuine.
+   */
+  refused(id: BatchId, from: NodeReference): void {
+    const untilMs = this.#context.clock.nowMs() + REFUSED_RETRY_MS;
+    this.#refusedUntilMs.set(refusalKey(id, from), untilMs);
+  }
+
+  #answer(copies: readonly BatchCopy[]): Uint8Array {
+    const from = selfReference(this.#context.peers);
+    return encodeGossip({ type: "batch", from, asked: true, heads: [], copies });
+  }
+
+  #listOffered(): RememberedBatch[] {
+    return this.#history.newestFirst().filter(({ isNarrow }) => !isNarrow);
+  }
+
+  #sums(): Uint8Array {
+    const from = selfReference(this.#context.peers);
+    return encodeGossip({ type: "sums", from, sums: idSums(this.#listOffered()) });
+  }
+
+  #digest(buckets: number, compare = 0): DigestMessage {
+    const batches = this.#listOffered()
+      .filter(({ hash }) => isInBuckets(hash, buckets)).slice(0, DIGEST_MAX_IDS);
+    const from = selfReference(this.#context.peers);
+    return { type: "digest", from, compare, ...idsOf(batches) };
+  }
+
+  /** The sender as the membership knows it; only members that run gossipcheck are sent batches. */
+  #member(from: NodeReference): NodeReference | undefined {
+    const peer = this.#context.peers.peer(from.name);
+    if (peer !== undefined && peer.runsGossipcheck) {
+      return { name: peer.name, address: peer.address };
+    }
+    const detail = "a digest or request came from a node that does not run gossipcheck";
+    dropUnexpected(this.#context, from.name, detail);
+    return undefined;
+  }
+
+  /**
+   * Sends a digest, unless one is already queued for the member. Otherwise cheap requests could pile up
+   * expensive answers.
+   */
+  #sendDigest(to: NodeReference, digest: DigestMessage): void {
+    const key = `digest ${digest.compare === 0 ? "answer" : "question"} ${to.name}`;
+    this.#context.transport.send({ to, message: encodeGossip(digest), key });
+  }
+
+  #forgetUnanswered(): void {
+    const nowMs = this.#context.clock.nowMs();
+    for (const [id, untilMs] of this.#askedUntilMs) {
+      if (untilMs <= nowMs) this.#askedUntilMs.delete(id);
+    }
+  }
+}
+
+function refusalKey(id: BatchId, { name }: NodeReference): string {
+  return `${id} ${name}`;
+}

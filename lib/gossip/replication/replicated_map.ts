@@ -1,0 +1,348 @@
+/**
+ * One node's copy of a replicated map: the newest version of each key. A removal is a version too.
+ * @module
+ */
+import { createHash } from "node:crypto";
+import { equals } from "@std/bytes";
+import { BoundedMap } from "../../base/bounded_map.ts";
+import { UsageError } from "../../base/errors.ts";
+import { REASON_MAX_BYTES } from "../../base/limits.ts";
+import { decodeMessage, encodeMessage } from "../../base/msgpack_codec.ts";
+import type { Records } from "../../base/platform/records.ts";
+import type { Log } from "../../base/platform/runtime.ts";
+import { truncateUtf8 } from "../../base/utf8.ts";
+import {
+  encodeContent,
+  ENTRY,
+  type Entry,
+  entryOf,
+  following,
+  isConcurrent,
+  isNewer,
+  nextContent,
+  type Version,
+} from "./entry.ts";
+
+/** Maximum keys of a map, unless it has one for each member. */
+export const KEYS_MAX = 3_000;
+/** Maximum size of all entries of a map. */
+const MAP_MAX_BYTES = 32 * 1024 * 1024;
+
+/** The rules of one map. They should give the same answers on all nodes. */
+export interface MapRules {
+  /** The name of the collection; part of the protocol between nodes, and of the state. */
+  readonly name: string;
+  /** Maximum keys, removed ones included: `KEYS_MAX` at most, or `MEMBER_RECORDS_MAX` for names of members. */
+  readonly maxKeys: number;
+  /**
+   * Whether operators write the entries: clients may read and write them, and a node with trusted
+   * keys accepts only signed ones. Default: only the daemons write them.
+   */
+  readonly byOperators?: boolean;
+  /** Why this node neither keeps nor forwards an entry, such as an invalid value. */
+  refusal(entry: Entry): string | undefined;
+  /** Why an entry may not be written here, such as a limit; entries from peers are not asked. */
+  writeRefusal?(entry: Entry): string | undefined;
+  /** Whether an entry is no longer needed and is deleted everywhere. Default: all are kept. */
+  isObsolete?(entry: Entry): boolean;
+  /** Whether this node has a use for a key now. It deletes the others, and fetches them when it has. */
+  needs?(key: string): boolean;
+  /**
+   * If the owner of the map merges concurrent versions itself: the value that holds for a key, which
+   * clients read. It logs lost edits itself, and a client may raise `removals` to overrule all versions
+   * that it does not know.
+   */
+  merged?(key: string): Uint8Array | undefined;
+}
+
+/** What a node has made of an entry. `replaced`: it holds a newer version. */
+export interface Receipt {
+  readonly state: "held" | "replaced" | "refused" | "missing";
+  /** Why it is refused. */
+  readonly reason?: string;
+}
+
+/**
+ * Called with a new version, with whether it was written on this node, and with the version that it
+ * replaces if that is concurrent and has another value.
+ */
+export type ChangeListener = (entry: Entry, isLocal: boolean, lost?: Entry) => void;
+
+/** What a map needs of its node. */
+export interface MapHost {
+  /** The name of this node. */
+  readonly self: string;
+  readonly records: Records;
+  readonly log: Log;
+  /** Why this node does not trust an operator's entry. */
+  distrust(entry: Entry): string | undefined;
+  /** Sends an entry that was written here to the other members. */
+  spread(entry: Entry): void;
+}
+
+/** Reads and writes a replicated map. Get one from `Replication.map`. */
+export class ReplicatedMap {
+  readonly #rules: MapRules;
+  readonly #host: MapHost;
+  readonly #entries = new Map<string, Entry>();
+  /** Why entries were refused, by hash, so that they are not fetched in every round. */
+  readonly #refused: BoundedMap<string, string>;
+  /** The keys whose present versions the disk has refused. */
+  readonly #unstored = new Set<string>();
+  #trusted = new WeakMap<Entry, boolean>();
+  readonly #listeners: ChangeListener[] = [];
+  /** Changes wait for each other, so that the disk gets the versions of a key in their order. */
+  #lastChange: Promise<unknown> = Promise.resolve();
+  #digest: string | undefined;
+  /** The size of the contents of all entries. */
+  #bytes = 0;
+
+  /** Reads the stored entries. Raises `StoreError` and `WireError`. */
+  constructor(rules: MapRules, host: MapHost) {
+    this.#rules = rules;
+    this.#host = host;
+    this.#refused = new BoundedMap({ max: Math.max(KEYS_MAX, rules.maxKeys) });
+    for (const [key, bytes] of host.records.list()) {
+      this.#set(key, decodeMessage(bytes, { codec: ENTRY, what: "a stored entry" }));
+    }
+  }
+
+  /** The number of keys, removed ones included. */
+  get size(): number {
+    return this.#entries.size;
+  }
+
+  /** The newest version of a key, which may be a removal. */
+  get(key: string): Entry | undefined {
+    return this.#entries.get(key);
+  }
+
+  /** The version on which a client bases the next one, and whether that may overrule. */
+  base(key: string): { readonly entry?: Entry; readonly mayOverrule?: boolean } {
+    const held = this.get(key);
+    const value = this.#rules.merged?.(key);
+    const none = { collection: this.#rules.name, key, removals: 0, counter: 0, writer: key };
+    const isHeld = value === undefined || held?.value !== undefined && equals(held.value, value);
+    const entry = isHeld ? held : entryOf(encodeContent({ ...held ?? none, value }));
+    return { ...(entry && { entry }), ...(this.#rules.merged && { mayOverrule: true }) };
+  }
+
+  /** The newest version of each key, removals included. */
+  entries(): Entry[] {
+    return [...this.#entries.values()];
+  }
+
+  /** Whether clients may read and write this map. */
+  get byOperators(): boolean {
+    return this.#rules.byOperators ?? false;
+  }
+
+  /** What this node has made of a version. */
+  receipt(version: Version): Receipt {
+    const held = this.get(version.key);
+    if (held?.hash === version.hash) return { state: "held" };
+    if (!isNewer(version, held)) return { state: "replaced" };
+    const reason = this.#refused.get(version.hash);
+    if (reason === undefined) return { state: "missing" };
+    return { state: "refused", reason: truncateUtf8(reason, REASON_MAX_BYTES).text };
+  }
+
+  /** Calls back with each new version, from here or from a peer. */
+  onChange(listener: ChangeListener): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Writes the next version of a key, unsigned; `undefined` removes the key. Rejects as `put`. */
+  write(key: string, value: Uint8Array | undefined): Promise<Entry> {
+    return this.#inTurn(() => this.#put(this.#next(key, value)));
+  }
+
+  /**
+   * Writes as `write`, but the version takes effect on all nodes before it is durable here: for what
+   * must be known even if the disk is full. It then still rejects, and the disk is tried again later.
+   */
+  announce(key: string, value: Uint8Array | undefined): Promise<Entry> {
+    return this.#inTurn(async () => {
+      const entry = this.#accept(this.#next(key, value));
+      this.#apply(entry, true);
+      this.#host.spread(entry);
+      const error = await this.#store(entry);
+      if (error === undefined) return entry;
+      this.#unstored.add(key);
+      throw error;
+    });
+  }
+
+  /**
+   * Writes an entry that a client of this node has made, and sends it to all members once it is
+   * durable. Rejects with `UsageError` if it is refused or not the next version, and with `StoreError`.
+   */
+  put(entry: Entry): Promise<Entry> {
+    return this.#inTurn(() => this.#put(entry));
+  }
+
+  /** Takes an entry from a peer if it is newer. Resolves with whether this node holds it now. */
+  merge(entry: Entry): Promise<boolean> {
+    return this.#inTurn(async () => {
+      if (!this.lacks(entry)) return this.get(entry.key)?.hash === entry.hash;
+      const obsolete = this.#rules.isObsolete?.(entry) ?? false;
+      const refusal = obsolete ? undefined : this.#refusal(entry);
+      if (obsolete && this.#entries.has(entry.key) && this.#refusal(entry) === undefined) {
+        // The older version must not outlive the one that replaced it.
+        this.#apply(entry, false);
+        this.prune();
+        return false;
+      }
+      if (obsolete || refusal !== undefined) {
+        this.#refused.set(entry.hash, refusal ?? "it has expired");
+        if (refusal !== undefined) this.#logRefusal(entry, refusal);
+        return false;
+      }
+      // A removal must take effect even if the disk is full.
+      const error = await this.#store(entry);
+      if (error !== undefined) {
+        this.#host.log.write("error", "store_failed", error.message);
+        this.#unstored.add(entry.key);
+      }
+      this.#apply(entry, false, this.#lostAgainst(entry));
+      return true;
+    });
+  }
+
+  /** Whether a version that a peer holds is worth fetching. */
+  lacks(version: Version): boolean {
+    return isNewer(version, this.get(version.key)) &&
+      this.#refused.get(version.hash) === undefined && this.#rules.needs?.(version.key) !== false;
+  }
+
+  /** Whether this node still trusts an operator's entry that it holds: its keys may have changed. */
+  trusts(entry: Entry): boolean {
+    const trusted = this.#trusted.get(entry) ?? this.#host.distrust(entry) === undefined;
+    this.#trusted.set(entry, trusted);
+    return trusted;
+  }
+
+  /** Judges refused entries again when peers offer them: call it after the rules have changed. */
+  reconsider(): void {
+    this.#trusted = new WeakMap();
+    this.#refused.clear();
+  }
+
+  /** Equal on two nodes if they hold the same versions; empty if there are no entries. */
+  get digest(): string {
+    if (this.#entries.size === 0) return "";
+    this.#digest ??= createHash("sha256")
+      .update(this.entries().map(({ hash }) => hash).sort().join("")).digest("hex").slice(0, 24);
+    return this.#digest;
+  }
+
+  /** Deletes the entries that are obsolete or not needed, and stores those that the disk has refused. */
+  prune(): void {
+    this.#storeAgain();
+    for (const entry of this.#entries.values()) {
+      if (!this.#rules.isObsolete?.(entry) && this.#rules.needs?.(entry.key) !== false) continue;
+      this.#set(entry.key, undefined);
+      void this.#host.records.put(entry.key, undefined, { lazy: true });
+    }
+  }
+
+  #storeAgain(): void {
+    if (this.#unstored.size === 0) return;
+    void this.#inTurn(async () => {
+      for (const key of this.#unstored) {
+        const entry = this.get(key);
+        if (entry !== undefined && await this.#store(entry) !== undefined) return;
+        this.#unstored.delete(key);
+      }
+    });
+  }
+
+  #next(key: string, value: Uint8Array | undefined): Entry {
+    const change = { collection: this.#rules.name, key, writer: this.#host.self };
+    const content = nextContent(this.get(key), { ...change, ...(value && { value }) });
+    return entryOf(encodeContent(content));
+  }
+
+  #inTurn<T>(change: () => Promise<T>): Promise<T> {
+    const result = this.#lastChange.then(change);
+    this.#lastChange = result.catch(() => {});
+    return result;
+  }
+
+  /** A new entry of this node with its ancestors. Raises `UsageError` if it is refused. */
+  #accept(written: Entry): Entry {
+    const entry = following(this.get(written.key), written);
+    const { counter, removals } = nextContent(this.get(entry.key), entry);
+    const overrules = this.#rules.merged !== undefined && entry.removals === removals + 1;
+    const refusal = entry.counter === counter && (entry.removals === removals || overrules)
+      ? this.#refusal(entry) ?? this.#rules.writeRefusal?.(entry)
+      : `${JSON.stringify(entry.key)} was changed meanwhile; try again`;
+    if (refusal === undefined) return entry;
+    const isUnsigned = entry.signature.length === 0 && refusal === this.#host.distrust(entry);
+    throw new UsageError(refusal, { kind: isUnsigned ? "unsigned" : undefined });
+  }
+
+  async #put(written: Entry): Promise<Entry> {
+    const entry = this.#accept(written);
+    const error = await this.#store(entry);
+    if (error !== undefined) throw error;
+    this.#apply(entry, true);
+    this.#host.spread(entry);
+    return entry;
+  }
+
+  #refusal(entry: Entry): string | undefined {
+    const { name, maxKeys } = this.#rules;
+    if (entry.collection !== name) return `the entry belongs to ${entry.collection}, not ${name}`;
+    if (!this.#entries.has(entry.key) && this.#entries.size >= maxKeys) {
+      return `there are ${maxKeys} ${name} already, removed ones included; reuse a name`;
+    }
+    const bytes = this.#bytesWith(entry.key, entry);
+    if (entry.value !== undefined && bytes > MAP_MAX_BYTES) {
+      return `all ${name} would be ${bytes} bytes long; maximum ${MAP_MAX_BYTES}`;
+    }
+    return (this.byOperators ? this.#host.distrust(entry) : undefined) ??
+      this.#rules.refusal(entry);
+  }
+
+  #lostAgainst(winner: Entry): Entry | undefined {
+    const held = this.get(winner.key);
+    if (held === undefined || !this.byOperators || !isConcurrent(winner, held)) return undefined;
+    const { collection, key, writer, value, counter: version } = held;
+    if (value && winner.value ? equals(value, winner.value) : value === winner.value) {
+      return undefined;
+    }
+    if (this.#rules.merged === undefined) {
+      const fields = { collection, key, version, writer, winner: winner.writer };
+      this.#host.log.write("warn", "edit_lost", "an edit lost against a concurrent one", fields);
+    }
+    return held;
+  }
+
+  #logRefusal({ collection, key, writer }: Entry, refusal: string): void {
+    const message = `refused a replicated entry: ${refusal}`;
+    this.#host.log.write("warn", "entry_refused", message, { collection, key, writer });
+  }
+
+  #store(entry: Entry): ReturnType<Records["put"]> {
+    return this.#host.records.put(entry.key, encodeMessage(ENTRY, entry));
+  }
+
+  #bytesWith(key: string, entry: Entry | undefined): number {
+    return this.#bytes - (this.get(key)?.content.length ?? 0) + (entry?.content.length ?? 0);
+  }
+
+  #set(key: string, entry: Entry | undefined): void {
+    this.#bytes = this.#bytesWith(key, entry);
+    if (entry === undefined) this.#entries.delete(key);
+    else this.#entries.set(key, entry);
+    this.#digest = undefined;
+  }
+
+  #apply(entry: Entry, isLocal: boolean, lost?: Entry): void {
+    this.#set(entry.key, entry);
+    // An entry that was refused for a limit may fit after a removal.
+    if (entry.value === undefined) this.reconsider();
+    for (const listener of this.#listeners) listener(entry, isLocal, lost);
+  }
+}

@@ -1,0 +1,77 @@
+/**
+ * Finds what a batch has changed, or would change in a dry run. The terminal and the web UI show this instead
+ * of "passed" and "failed". It does not affect the verdict or the exit code.
+ * @module
+ */
+import type { CheckResult } from "../check.ts";
+import { readCopyOutput } from "../reason_patterns.ts";
+import { plural } from "./text/counts.ts";
+
+/** What `findEffect` needs of a result. A JSON record of an outcome has it. */
+export interface EffectSource {
+  readonly status: string;
+  readonly action?: { readonly end: string } | undefined;
+  readonly output?: string | undefined;
+  readonly copy?: ChangeEffect | undefined;
+}
+
+/** `changed`: a repair has succeeded, or a file was copied. `planned`: a dry run would do that. */
+export type ChangeEffect = "changed" | "planned";
+
+/** The number of changes that a batch has made or would make. */
+export interface ChangeCounts {
+  /** `planned` for a dry run. */
+  readonly effect: ChangeEffect;
+  /** The number of members with at least one change. */
+  readonly members: number;
+  /**
+   * The number of changes by outcome. In a dry run, a planned repair is `fail` and a planned copy is `pass`.
+   */
+  readonly results: Readonly<Record<string, number>>;
+}
+
+/** A result as `findEffect` needs it. */
+export function toEffectSource({ outcome, action, output, copy }: CheckResult): EffectSource {
+  return {
+    status: outcome.status,
+    action: action && { end: action.end.type },
+    output: output?.text,
+    copy,
+  };
+}
+
+/** Whether a batch's command was sent by `gcheck copy`. */
+export function isCopy(command = ""): boolean {
+  return command.startsWith("copy ");
+}
+
+/** Whether a result is a change or a planned change. `command` is the command of its batch, if any. */
+export function findEffect(
+  { status, action, output = "", copy }: EffectSource,
+  command?: string,
+): ChangeEffect | undefined {
+  if (status === "repaired") return "changed";
+  if (action?.end === "would_run") return "planned";
+  if (status !== "pass") return undefined;
+  // An older member reports a copy only in its output.
+  return copy ?? (isCopy(command) ? readCopyOutput(output) : undefined);
+}
+
+/** Counts the effects in the results of each member; undefined if there are none. */
+export function countChanges(
+  members: readonly (readonly EffectSource[])[],
+  command?: string,
+): ChangeCounts | undefined {
+  const changes = members.map((results) => results.filter((each) => findEffect(each, command)))
+    .filter((results) => results.length > 0);
+  if (changes.length === 0) return undefined;
+  const results: Record<string, number> = {};
+  for (const { status } of changes.flat()) results[status] = (results[status] ?? 0) + 1;
+  return { effect: findEffect(changes[0]![0]!, command)!, members: changes.length, results };
+}
+
+/** `5 members would change`, or `2 of 5 members changed` for a batch with this many members. */
+export function describeChanges({ effect, members }: ChangeCounts, total = members): string {
+  const verb = effect === "planned" ? "would change" : "changed";
+  return `${members === total ? "" : `${members} of `}${plural(total, "member")} ${verb}`;
+}

@@ -1,0 +1,166 @@
+/**
+ * A secret of `gcheck secret set` as clients see it: its target, and which members have which version.
+ * @module
+ */
+import { TOO_OLD } from "../../base/features.ts";
+import { quoteWord } from "../../base/quote.ts";
+import type { Author } from "../sender.ts";
+import type { Target } from "../target.ts";
+import { describeNames } from "./name_list.ts";
+import { timeText } from "./text/times.ts";
+import { DOWN } from "./view/labels.ts";
+
+/** How long a member keeps a value after it has dropped out of the target. */
+export const OUTSIDE_MS: number = 24 * 3_600_000;
+
+/** How long a member keeps the value that a new one has replaced. */
+export const PREVIOUS_MS: number = 24 * 3_600_000;
+
+/** The width at which a line of the status cuts its names. */
+const NAMES_MAX_COLUMNS = 1_000;
+
+/** The states of a secret on a member; `SecretMemberRecord` explains them. */
+export const SECRET_STATES = [
+  "held",
+  "own_file",
+  "lacking",
+  "refused",
+  "outside",
+  "removed",
+  "replaced",
+  "unreached",
+  "left",
+  "too_old",
+] as const;
+
+/** A member that is in the target of a secret, or still has its value. */
+export interface SecretMember {
+  readonly node: string;
+  readonly state: typeof SECRET_STATES[number];
+  /** The version of the value that it has. */
+  readonly version?: number | undefined;
+  readonly reason?: string | undefined;
+  /** For `outside`: when it will delete the value, in Unix milliseconds. */
+  readonly untilMs?: number | undefined;
+  /**
+   * When the member last received or lost a version, by its own clock. Absent if that was before its daemon
+   * started.
+   */
+  readonly changedAtMs?: number | undefined;
+}
+
+/** A secret, without its value. */
+export interface SecretInfo {
+  readonly name: string;
+  /** The version of the current value. */
+  readonly version: number;
+  /** The version of a value that `deploy` is rolling out. */
+  readonly stagedVersion?: number | undefined;
+  /** Whether a member has the value that a rollback would restore. */
+  readonly hasPrevious?: boolean | undefined;
+  /** The node through which a concurrent value was set. The current value has replaced that value. */
+  readonly lostOrigin?: string | undefined;
+  /** Absent if the secret is removed. */
+  readonly target?: Target | undefined;
+  /** The argument of the `gcheck apply` that has set it. */
+  readonly fleetFile?: string | undefined;
+  /** The node through which it was set. */
+  readonly origin: string;
+  readonly isSigned: boolean;
+  /** The name of the trusted key that signed it. */
+  readonly signer?: string | undefined;
+  readonly author?: Author | undefined;
+  /** In the order of their names. */
+  readonly members: readonly SecretMember[];
+}
+
+/** A target as the flags of a command. */
+export function formatTargetFlags({ where, nodes }: Target): string {
+  return [where && `-target ${quoteWord(where)}`, nodes && `-nodes ${quoteWord(nodes.join(","))}`]
+    .filter(Boolean).join(" ");
+}
+
+/** The command that sends a secret again. */
+export function formatRepeatCommand(secret: SecretInfo): string {
+  const { name, target = {}, fleetFile, isSigned } = secret;
+  const step = fleetFile === undefined
+    ? `secret set ${name} ${formatTargetFlags(target)}`
+    : `apply ${quoteWord(fleetFile)}`;
+  return `gcheck ${step}${isSigned ? " -sign KEYFILE" : ""}`;
+}
+
+/** Describes a member's problem with a secret, to follow its name. Undefined if there is no problem. */
+export function describeSecretMember(
+  { state, version, reason, untilMs }: SecretMember,
+  secret: SecretInfo,
+  terminal = false,
+): string | undefined {
+  const unreached = terminal ? DOWN : "unreached";
+  const left = terminal ? "left" : "stopped";
+  const uses = version === undefined ? "" : `; still has version ${version}`;
+  switch (state) {
+    case "held":
+    case "removed":
+      return undefined;
+    case "own_file":
+      return `uses its own file ${secret.name} in secrets-dir instead`;
+    case "lacking":
+      return `lacks version ${secret.stagedVersion ?? secret.version}${
+        reason ? `: ${reason}` : ""
+      }${uses}; ` +
+        `to send it, repeat "${formatRepeatCommand(secret)}"`;
+    case "refused":
+      return `refused${secret.target ? "" : " the removal"}: ${reason}${uses}`;
+    case "outside":
+      return `outside the target; keeps version ${version}` +
+        (untilMs ? ` until ${timeText(untilMs)}` : "");
+    case "replaced":
+      return "a newer change replaces it";
+    case "unreached":
+    case "left":
+      return `${state === "left" ? left : unreached}; when it returns, it ` +
+        (secret.target ? "gets the value from the other members" : "deletes its value");
+    case "too_old":
+      return TOO_OLD;
+  }
+}
+
+/** Lines such as `web-3: lacks version 2`. Members with the same problem share a line. */
+export function describeSecretMembers(
+  secret: SecretInfo,
+  formatNames: (names: readonly string[]) => string,
+  { terminal }: { readonly terminal?: boolean | undefined } = {},
+): string[] {
+  const groups = Map.groupBy(
+    secret.members,
+    (member) => describeSecretMember(member, secret, terminal),
+  );
+  return [...groups].flatMap(([text, members]) =>
+    text === undefined ? [] : `${formatNames(members.map(({ node }) => node))}: ${text}`
+  );
+}
+
+/** The line about a value that was lost after a partition; none if there is no such value. */
+export function describeLoss(secret: SecretInfo): string[] {
+  const { name, lostOrigin, origin } = secret;
+  if (lostOrigin === undefined) return [];
+  return [
+    `secret ${name}: the value that was set through ${lostOrigin} is lost, since another one was ` +
+    `set through ${origin} during a network partition; to choose one, repeat "${
+      formatRepeatCommand(secret)
+    }"`,
+  ];
+}
+
+/** The lines in the status about a lost value, and about live members that lack the newest value. */
+export function describeGaps(secret: SecretInfo): string[] {
+  const members = secret.members.filter(({ state }) =>
+    state === "lacking" || state === "refused" || state === "too_old"
+  );
+  const gaps = describeSecretMembers(
+    { ...secret, members },
+    (names) =>
+      `secret ${secret.name} on ${describeNames(names, { maxColumns: NAMES_MAX_COLUMNS })}`,
+  );
+  return [...describeLoss(secret), ...gaps];
+}

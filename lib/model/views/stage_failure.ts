@@ -1,0 +1,56 @@
+/**
+ * Describes why a check has failed in a stage, with what its repair has printed.
+ * @module
+ */
+import { failureLine } from "../action_line.ts";
+import { type CheckResult, endText, isSuccess } from "../check.ts";
+import { wholeOutput } from "../excerpts.ts";
+import { withoutHeldPrefix } from "../reason_patterns.ts";
+import { printableCell } from "./text/cell_text.ts";
+
+/** The last lines of a failed action that a failure quotes. */
+const ACTION_LINES = 3;
+
+/** A run whose repair is blocked no longer has the output of the failed `repair`, so this adds it. */
+export function describeStageFailure(
+  result: CheckResult,
+  isBlocked: boolean,
+  repair: CheckResult | undefined,
+): string {
+  const { isUndone, outcome: { reason = "" } } = result;
+  if (isUndone) {
+    const words = quoteService(result) || repair?.isUndone && quoteService(repair);
+    if (words && !reason.includes(words)) return `${reason}: ${words}`;
+  }
+  return failureText(
+    isBlocked && !isUndone && repair && !isSuccess(repair.outcome) ? repair : result,
+  );
+}
+
+/**
+ * The output of `validate`, or the service's log line, for a change that was rolled back. Only an admin
+ * token gets this output, and later runs no longer include it.
+ */
+function quoteService({ action, validateOutput }: CheckResult): string {
+  const log = action?.excerpts?.find(({ kind }) => kind === "service_log");
+  return printableCell(validateOutput ?? failureLine(log?.text ?? ""));
+}
+
+/** The reason of a failure, with how its action ended and the action's last lines of output. */
+function failureText(
+  { outcome: { reason = "" }, action, validateOutput, isUndone }: CheckResult,
+): string {
+  if (validateOutput) return `${reason}: ${printableCell(validateOutput)}`;
+  // After a rollback the repair is blocked. That is a consequence and not the cause, so do not mention it.
+  if (action === undefined || isUndone && action.end.type === "refused") return reason;
+  if (action.end.type === "refused") {
+    const why = withoutHeldPrefix(action.end.reason);
+    return `${reason}; ${action.end.blocked ? "repair blocked" : "no repair"}: ${why}`;
+  }
+  const lines = wholeOutput(action).split(/[\r\n]+/).map((line) => line.trim())
+    .filter((line) => line !== "" && !reason.includes(line)).slice(-ACTION_LINES);
+  const words = lines.length === 0
+    ? ""
+    : `: ${lines.map((line) => printableCell(line)).join("; ")}`;
+  return `${reason}; its action ended with ${endText(action.end)}${words}`;
+}

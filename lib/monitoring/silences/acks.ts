@@ -1,0 +1,106 @@
+/**
+ * Computes what an acknowledgement covers. It starts with the problems that exist when it is given, and loses
+ * each problem that is resolved or has become more severe. All functions are pure.
+ * @module
+ */
+import { decodeMessage, encodeMessage, row } from "../../base/msgpack_codec.ts";
+import { isPattern } from "../../model/node_patterns.ts";
+import type { FleetStatus } from "../../model/views/fleet_model.ts";
+import type {
+  AcknowledgedProblemRecord,
+  ListedScope,
+  Silenced,
+} from "../../model/views/silence_model.ts";
+import { SILENCE_INFO_FIELDS } from "./codec.ts";
+import { problemsIn } from "./scope.ts";
+
+/**
+ * Maximum size of an acknowledgement's lists, so that they fit in its entry. A larger one is stored in less
+ * detail, and so covers more.
+ */
+const ACK_MAX_BYTES = 12_000;
+
+/** What an acknowledgement still covers. It has ended if `problems` is empty. */
+export type OpenProblems = Pick<ListedScope, "nodes" | "problems">;
+
+const OPEN_PROBLEMS = row<OpenProblems>({
+  nodes: SILENCE_INFO_FIELDS.nodes,
+  problems: SILENCE_INFO_FIELDS.problems,
+});
+
+/** Encodes an entry of the map `acks.open`. */
+export function encodeOpenProblems(open: OpenProblems): Uint8Array {
+  return encodeMessage(OPEN_PROBLEMS, open);
+}
+
+/** Decodes an entry of the map `acks.open`. Raises `WireError`. */
+export function decodeOpenProblems(value: Uint8Array): OpenProblems {
+  return decodeMessage(value, { codec: OPEN_PROBLEMS, what: "the problems of an acknowledgement" });
+}
+
+/** The scope of a new acknowledgement: only the problems that were `found` in the operator's scope. */
+export function scopeOfAck(scope: ListedScope, found: readonly Silenced[]): ListedScope {
+  const { schedule, check } = scope;
+  const listed = { nodes: [...new Set(found.map(({ node }) => node))], schedule, check };
+  const subjectOf = (each: Silenced) => `${each.schedule}/${each.check}`;
+  const group = (key: (each: Silenced) => string) => [...Map.groupBy(found, key).values()];
+  const problems = group((each) => `${isWarning(each)} ${subjectOf(each)}`)
+    .map((same) => ({ ...recordOf(same), nodes: same.map(({ node }) => node) }));
+  const subjects = group(subjectOf).map(recordOf);
+  const isOneCheck = [schedule, check].every((name) => name !== undefined && !isPattern(name));
+  const choices: ListedScope[] = isOneCheck && !found.some(isWarning) ? [listed] : [
+    { ...listed, problems },
+    { ...listed, problems: subjects },
+    { ...scope, problems: subjects },
+    listed,
+  ];
+  const fits = (each: ListedScope) =>
+    new TextEncoder().encode(JSON.stringify({ ...each, matched: [] })).length <= ACK_MAX_BYTES;
+  return choices.find(fits) ?? scope;
+}
+
+/**
+ * Removes from an acknowledgement the problems that a status of the whole fleet shows to be resolved or more
+ * severe. A problem stays while the state of its member is unknown.
+ */
+export function narrowAck(ack: ListedScope, status: FleetStatus): OpenProblems {
+  const { problems: found, unknown } = problemsIn(ack, status);
+  const names = new Set([...found, ...unknown].map(({ node }) => node));
+  const nodes = ack.nodes?.filter((name) => isPattern(name) || names.has(name));
+  const problems = ack.problems?.flatMap((problem) => {
+    const having = new Set(
+      [...found.filter((each) => each.check === problem.check), ...unknown]
+        .filter((each) => each.schedule === problem.schedule).map(({ node }) => node),
+    );
+    const left = problem.nodes?.filter((name) => having.has(name));
+    return (left?.length ?? having.size) === 0 ? [] : [{ ...problem, nodes: left }];
+  });
+  return (problems?.length ?? names.size) === 0 ? { problems: [] } : { nodes, problems };
+}
+
+/**
+ * Restores the original severities of an acknowledgement's open problems. An entry of `acks.open` that was
+ * stored before 0.4.0 lacks them.
+ */
+export function withSeverities(open: OpenProblems, given: ListedScope): OpenProblems {
+  const warnings = given.problems?.filter(isWarning) ?? [];
+  if (warnings.length === 0) return open;
+  const wasWarning = ({ schedule, check, nodes: [first] = [] }: AcknowledgedProblemRecord) =>
+    warnings.some((each) =>
+      each.schedule === schedule && each.check === check && (each.nodes?.includes(first!) ?? true)
+    );
+  const problems = open.problems?.map((each) =>
+    wasWarning(each) ? { ...each, severity: "warning" as const } : each
+  );
+  return { ...open, problems };
+}
+
+/** The record of some problems of one check, schedule or member, without their members. */
+function recordOf(same: readonly Silenced[]): AcknowledgedProblemRecord {
+  const { schedule, check } = same[0]!;
+  return { schedule, check, ...(same.every(isWarning) && { severity: "warning" }) };
+}
+
+function isWarning({ severity }: Pick<Silenced, "severity">): boolean {
+  return severity === "warning";
+}

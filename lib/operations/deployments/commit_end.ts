@@ -1,0 +1,54 @@
+/**
+ * What a committed deployment has left undone, according to its client's final plan.
+ * @module
+ */
+import { type Codec, oneOf, record } from "../../base/msgpack_codec.ts";
+import type { DeploymentRemarkRecord } from "../../model/views/records/deployment_records.ts";
+import type {
+  DeployedScheduleRecord,
+  DeployRecord,
+} from "../../model/views/records/plan_records.ts";
+import { DEPLOYMENT_REMARKS, groupRemarks, type MemberRemark } from "./recovery.ts";
+
+/** The findings of all schedules, as the record stores them. */
+export interface CommitEnd {
+  readonly result: DeployRecord["result"];
+  readonly failures: readonly DeploymentRemarkRecord[];
+  readonly leftOut: readonly DeploymentRemarkRecord[];
+  /** The changes that `gcheck rollback` could not revert. */
+  readonly lasting: readonly DeploymentRemarkRecord[];
+}
+
+/** An end in a record. */
+export const COMMIT_END: Codec<CommitEnd> = record<CommitEnd>({
+  result: oneOf(["deployed", "refused", "failed", "incomplete"]),
+  failures: DEPLOYMENT_REMARKS,
+  leftOut: DEPLOYMENT_REMARKS,
+  lasting: DEPLOYMENT_REMARKS,
+});
+
+/** The end of a rollback from its commit to its final plan. If its client dies, a repeat goes no further back. */
+export const UNVERIFIED: CommitEnd = {
+  result: "incomplete",
+  failures: [],
+  leftOut: [],
+  lasting: [],
+};
+
+/** Condenses what the command reports; undefined if nothing is left undone. */
+export function summarizeCommit(
+  result: DeployRecord["result"],
+  schedules: readonly DeployedScheduleRecord[],
+): CommitEnd | undefined {
+  const collect = (read: (each: DeployedScheduleRecord) => readonly MemberRemark[]) =>
+    groupRemarks(
+      schedules.flatMap((own) =>
+        read(own).map((it) => ({ ...it, schedule: it.schedule ?? own.schedule }))
+      ),
+    );
+  const lasting = collect((each) => each.not_rolled_back ?? []);
+  if (result === "deployed" && lasting.length === 0) return undefined;
+  const failures = collect((each) => each.failures);
+  const leftOut = collect((each) => each.left_out.map((node) => ({ node })));
+  return { result, failures, leftOut, lasting };
+}

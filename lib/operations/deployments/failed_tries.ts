@@ -1,0 +1,81 @@
+/**
+ * What a deployment inherits from the failed tries of the same change, so that repeating a command is safe.
+ * @module
+ */
+import type { StageFailureRecord } from "../../model/views/records/schedule_records.ts";
+import { findStep } from "./lineage.ts";
+import { nameCheck, type OpenFailure } from "./open_failure.ts";
+import { type Deployment, type DeploymentStep, findStepIndex, isDeployed } from "./record.ts";
+
+/**
+ * The tries that have reached a member since the same change last succeeded. A change is the same if it makes the
+ * same version, or touches one of the same checks. Like `all`, the result has the newest first.
+ */
+export function listFailedTries(all: readonly Deployment[], step: DeploymentStep): Deployment[] {
+  const tries: Deployment[] = [];
+  for (const deployment of step.isChanged ? all : []) {
+    const tried = findStep(deployment, step.schedule);
+    if (!tried?.isChanged) continue;
+    const isSame = tried.to === step.to ||
+      tried.changedChecks?.some((check) => step.changedChecks?.includes(check));
+    if (!isSame) continue;
+    if (isDeployed(deployment, step.schedule)) break;
+    if (tried.stages !== undefined) tries.push(deployment);
+  }
+  return tries;
+}
+
+/** A rollback is no further try of the deploy that it follows, nor is a deploy one of a rollback. */
+function isSameCommand(one: Deployment, other: Deployment): boolean {
+  return !one.isRollback === !other.isRollback;
+}
+
+/** The members that the failed tries of a step have reached, the latest first. */
+export function listHitMembers(
+  all: readonly Deployment[],
+  deployment: Deployment,
+  index: number,
+): string[] {
+  const step = deployment.steps[index]!;
+  const stages = listFailedTries(all, step).filter((tried) => isSameCommand(tried, deployment))
+    .flatMap((tried) => findStep(tried, step.schedule)!.stages!.toReversed());
+  return [...new Set(stages.flatMap(({ nodes }) => nodes))];
+}
+
+/** The changes that the last failed try has left on the members. A retry does not make them again. */
+export function listLeftovers(
+  all: readonly Deployment[],
+  step: DeploymentStep,
+): StageFailureRecord[] {
+  const { lasting = [] } = listFailedTries(all, step)[0]?.rollbackEnd ?? {};
+  return lasting.filter(({ schedule }) => schedule === step.schedule)
+    .flatMap(({ nodes, check, reason = "an earlier try has changed it" }) =>
+      nodes.map((node) => ({ node, ...check && { check }, reason }))
+    );
+}
+
+/** The failures that a new deployment must end: the damage of its last try, and those of one that it continues. */
+export function inheritFailures(all: readonly Deployment[], deployment: Deployment): OpenFailure[] {
+  const continued = all.find(({ id }) => deployment.continues.includes(id));
+  const inherited = continued ? moveOpenFailures(continued, deployment) : [];
+  const byCheck = new Map(inherited.map((failure) => [nameCheck(failure), failure]));
+  for (const [index, step] of deployment.steps.entries()) {
+    const last = listFailedTries(all, step)
+      .find((it) => it.rollbackEnd && isSameCommand(it, deployment));
+    for (const { schedule, check, nodes } of last?.rollbackEnd?.failures ?? []) {
+      if (check === undefined) continue;
+      const name = nameCheck({ schedule, check });
+      const { since = index, until = index } = byCheck.get(name) ?? {};
+      const span = { since, until: Math.max(until, index), isIrreversible: true };
+      byCheck.set(name, { schedule, check, nodes, ...span });
+    }
+  }
+  return [...byCheck.values()];
+}
+
+/** The steps of two deployments may have other indexes. */
+function moveOpenFailures({ open = [], steps }: Deployment, to: Deployment): OpenFailure[] {
+  const move = (index: number) => findStepIndex(to, steps[index]?.schedule ?? "");
+  return open.map((each) => ({ ...each, since: move(each.since), until: move(each.until) }))
+    .filter(({ since, until }) => since >= 0 && since <= until);
+}

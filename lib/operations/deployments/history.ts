@@ -1,0 +1,190 @@
+/**
+ * Describes deployments for `gcheck deployments`, the web UI and notifications.
+ * @module
+ */
+import { truncateUtf8 } from "../../base/utf8.ts";
+import { withoutContent } from "../../model/reason_patterns.ts";
+import { type ComparedFile, listVersionChanges } from "../schedules/file_difference.ts";
+import { REPAIR_NEWS_MS } from "../../model/views/fleet_model.ts";
+import type {
+  DeploymentRecord,
+  DeploymentScheduleRecord,
+  DeploymentShortfall,
+} from "../../model/views/records/deployment_records.ts";
+import type { DeploymentEnd } from "../../model/views/schedule_model.ts";
+import { isoTime } from "../../model/views/text/times.ts";
+import type { CommitEnd } from "./commit_end.ts";
+import { findById } from "./lineage.ts";
+import type { DeploymentHost } from "./member/host.ts";
+import {
+  type Deployment,
+  type DeploymentStep,
+  isDeployed,
+  isStopped,
+  shortenId,
+} from "./record.ts";
+import { RECENT } from "./store.ts";
+import { decodeStoredVersion } from "./versions.ts";
+import {
+  abridgeDeployment,
+  hasDeploymentEnded,
+  labelDeployment,
+  summarizeDeployment,
+} from "../../model/views/deployment_story.ts";
+import { awaitsFinalEntry, findOutcome, type OutcomeHost } from "./outcome.ts";
+import { withoutReasons } from "./recovery.ts";
+import { ignoreHostError } from "../../base/errors.ts";
+import { decodeList } from "../../model/artifact.ts";
+import {
+  type ChangedFolder,
+  compareLists,
+  listChangedFolders,
+} from "../schedules/folder_difference.ts";
+
+/** The schedules of a deployment share this many lines of diffs. */
+const DIFF_LINES = 2_000;
+const LINE_BYTES = 300;
+/** How long a diff waits for the lists of files that only other members have. */
+const LISTS_MS = 3_000;
+
+type Host = OutcomeHost & Pick<DeploymentHost, "versions" | "clock" | "timers" | "artifacts">;
+
+/** The last deployments, or the one with this id and its details. Raises `UsageError`. */
+export async function listHistory(host: Host, id: string | undefined): Promise<DeploymentRecord[]> {
+  const all = host.store.all();
+  if (id === undefined) return all.slice(0, RECENT).map((each) => describe(each, host));
+  const deployment = findById(all, id);
+  const summary = describe(deployment, host);
+  const steps = listActive(deployment);
+  const schedules = await Promise.all(summary.schedules.map(async (each, index) => {
+    const diff = await readDiff(steps[index]!, host, Math.floor(DIFF_LINES / steps.length));
+    return { ...each, stages: steps[index]!.stages ?? [], ...diff && { diff } };
+  }));
+  return [{ ...summary, log: deployment.log, schedules }];
+}
+
+/** The deployments that have ended lately, and had reached a member. */
+export function listEnds(host: Host): DeploymentEnd[] {
+  return host.store.all().flatMap((deployment) => {
+    // The time of the decision identifies the message, also for a sender of 0.8.0.
+    const { endedAtMs: atMs = 0, steps, cause, errorLine, rollbackEnd, commitEnd } = deployment;
+    if (host.clock.wallMs() - atMs > REPAIR_NEWS_MS) return [];
+    // Its client is still making the final plan.
+    if (deployment.state === "committed" && host.store.isLive(deployment.id)) return [];
+    const [node] = steps.flatMap(({ stages }) => stages?.[0]?.nodes ?? []);
+    const open = {
+      ...deployment,
+      cause: cause && withoutContent(cause),
+      rollbackEnd: rollbackEnd && withoutReasons(rollbackEnd),
+      commitEnd: commitEnd && withoutReasons(commitEnd),
+    };
+    const record = describe(open, host);
+    const hasStopped = isStopped(deployment) && record.outcome === "abandoned";
+    if (node === undefined || !(hasDeploymentEnded(record) || hasStopped)) return [];
+    const isRoutine = labelDeployment(record).tone === "pass";
+    const brief = abridgeDeployment(record);
+    return { atMs, node, reason: summarizeDeployment(record), brief, isRoutine, errorLine };
+  });
+}
+
+function describe(deployment: Deployment, host: Host): DeploymentRecord {
+  const { id, author: { atMs, user, token, comment }, source, commit, cause, rollbackEnd } =
+    deployment;
+  const { isRollback } = deployment;
+  // While its client makes the final plan, a rollback counts as incomplete.
+  const commitEnd = host.store.isLive(id) ? undefined : deployment.commitEnd;
+  const state = findOutcome(deployment, host);
+  const hasEnded = hasDeploymentEnded(state);
+  const endedAtMs = rollbackEnd?.atMs ?? deployment.endedAtMs;
+  return {
+    id: shortenId(id),
+    started_at: isoTime(atMs),
+    ended_at: hasEnded && endedAtMs !== undefined ? isoTime(endedAtMs) : undefined,
+    ...{ user, token, source, commit, comment, ...state, cause },
+    error_line: deployment.errorLine,
+    not_recovered: rollbackEnd?.failures,
+    not_rolled_back: (rollbackEnd ?? commitEnd)?.lasting,
+    ...isRollback && { rollback: true },
+    ...commitEnd &&
+      {
+        shortfall: nameShortfall(commitEnd),
+        failures: commitEnd.failures,
+        left_out: commitEnd.leftOut,
+      },
+    schedules: listActive(deployment).map((step) => ({
+      schedule: step.schedule,
+      change: nameChange(step),
+      state: findStepState(deployment, step, { host, hasEnded }),
+    })),
+  };
+}
+
+function nameShortfall({ result }: CommitEnd): DeploymentShortfall {
+  if (result === "deployed") return "changes_stay";
+  return result === "incomplete" ? "incomplete" : "failed";
+}
+
+function listActive({ steps }: Deployment): DeploymentStep[] {
+  return steps.filter(({ isChanged, stages }) => isChanged || stages !== undefined);
+}
+
+function nameChange({ isChanged, from, to }: DeploymentStep): DeploymentScheduleRecord["change"] {
+  if (!isChanged) return "unchanged";
+  if (to === undefined) return "removed";
+  return from === undefined ? "added" : "replaced";
+}
+
+function findStepState(
+  deployment: Deployment,
+  step: DeploymentStep,
+  { host, hasEnded }: { readonly host: Host; readonly hasEnded: boolean },
+): DeploymentScheduleRecord["state"] {
+  const isWithdrawn = deployment.rolledBack.includes(step.schedule);
+  if (isWithdrawn) return step.stages ? "rolled_back" : "skipped";
+  if (isDeployed(deployment, step.schedule) && !awaitsFinalEntry(deployment, step, host)) {
+    return "deployed";
+  }
+  if (step.stages) return "staged";
+  return hasEnded ? "skipped" : "waiting";
+}
+
+async function readDiff(
+  { oldKey, newKey }: DeploymentStep,
+  host: Host,
+  maxLines: number,
+): Promise<string[] | undefined> {
+  const [before, after] = [oldKey, newKey].map((key = "") =>
+    decodeStoredVersion(host.versions.get(key))
+  );
+  if (after === undefined || oldKey !== undefined && before === undefined) return undefined;
+  const folders = await compareFolders(
+    listChangedFolders(before?.checks ?? [], after.checks),
+    host,
+  );
+  const lines = listVersionChanges(before, after, folders);
+  const more = lines.splice(maxLines).length;
+  return [
+    ...lines.map((line) => truncateUtf8(line, LINE_BYTES).text),
+    ...more > 0 ? [` ${more} more lines`] : [],
+  ];
+}
+
+/** By check: the changed paths of each folder, unless it is secret or has left the caches. */
+async function compareFolders(
+  folders: readonly ChangedFolder[],
+  { artifacts, timers }: Host,
+): Promise<Map<string, ComparedFile>> {
+  const compared = new Map<string, ComparedFile>();
+  if (artifacts === undefined) return compared;
+  const late = new AbortController();
+  const cancel = timers.after(LISTS_MS, () => late.abort());
+  const read = async (list: string | undefined) =>
+    list === undefined ? [] : [...decodeList(await artifacts.list({ list }, late.signal))];
+  for (const { check, head, from, to } of folders.filter(({ isSecret }) => !isSecret)) {
+    if (late.signal.aborted) break;
+    const lists = await ignoreHostError(Promise.all([read(from), read(to)]));
+    if (lists !== undefined) compared.set(check, { head, lines: compareLists(...lists) });
+  }
+  cancel();
+  return compared;
+}

@@ -1,0 +1,62 @@
+/**
+ * The encoding of `DeploymentRecord` in replies.
+ * @module
+ */
+import { PATH_MAX_BYTES } from "../../base/limits.ts";
+import {
+  boolean,
+  type Codec,
+  list,
+  oneOf,
+  optional,
+  record,
+  text,
+} from "../../base/msgpack_codec.ts";
+import { SCHEDULE_NAME } from "../../model/schedule_codec.ts";
+import type {
+  DeploymentRecord,
+  DeploymentScheduleRecord,
+} from "../../model/views/records/deployment_records.ts";
+import { STAGE } from "./record.ts";
+import { DEPLOYMENT_REMARKS } from "./recovery.ts";
+
+const TEXT = text({ max: PATH_MAX_BYTES });
+
+/** A map with the fields of the JSON record. */
+export const DEPLOYMENT_RECORD: Codec<DeploymentRecord> = record<DeploymentRecord>({
+  id: TEXT,
+  started_at: TEXT,
+  ended_at: optional(TEXT),
+  user: optional(TEXT),
+  token: optional(TEXT),
+  source: TEXT,
+  commit: optional(TEXT),
+  comment: optional(TEXT),
+  outcome: oneOf(["running", "abandoned", "continued", "deployed", "aborted"]),
+  ending: optional(
+    oneOf([
+      "rolling_back",
+      "recovered",
+      "not_recovered",
+      "changes_stay",
+      "replaced",
+      "interrupted",
+    ]),
+  ),
+  cause: optional(TEXT),
+  error_line: optional(TEXT),
+  log: optional(list(TEXT)),
+  not_recovered: optional(DEPLOYMENT_REMARKS),
+  not_rolled_back: optional(DEPLOYMENT_REMARKS),
+  rollback: optional(boolean),
+  shortfall: optional(oneOf(["failed", "incomplete", "changes_stay"])),
+  failures: optional(DEPLOYMENT_REMARKS),
+  left_out: optional(DEPLOYMENT_REMARKS),
+  schedules: list(record<DeploymentScheduleRecord>({
+    schedule: SCHEDULE_NAME,
+    change: oneOf(["added", "replaced", "removed", "unchanged"]),
+    state: oneOf(["waiting", "staged", "deployed", "rolled_back", "skipped"]),
+    stages: optional(list(STAGE)),
+    diff: optional(list(TEXT)),
+  })),
+});

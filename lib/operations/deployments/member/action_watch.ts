@@ -1,0 +1,53 @@
+/**
+ * Watches the services that the action of a file has restarted. Its text need not name them, so they are found by
+ * comparing all services before and after it. systemd restarts a crashed service too fast for a check to see that.
+ * @module
+ */
+import { ignoreHostError } from "../../../base/errors.ts";
+import type { ServiceStarts } from "../../../checks/probes/service_starts.ts";
+import type { Runner } from "../../../checks/runner/runner.ts";
+
+/** The watch over the actions of one schedule. It reads the services at once, so create it before the first action. */
+export class ActionWatch {
+  readonly #runner: Pick<Runner, "listServiceStarts">;
+  #restarted: Promise<string[]> | undefined;
+
+  /** The check that has the first action. */
+  readonly check: string;
+  /** The services before that action. */
+  readonly before: Promise<ServiceStarts>;
+
+  constructor(runner: Pick<Runner, "listServiceStarts">, check: string) {
+    this.#runner = runner;
+    this.check = check;
+    this.before = this.#read();
+  }
+
+  /** To be called when the actions have ended. */
+  noteEnd(): void {
+    this.#restarted ??= this.#listRestarted();
+  }
+
+  /** A service that systemd has had to restart since. */
+  async findCrashed(): Promise<string | undefined> {
+    const units = await this.#restarted ?? [];
+    if (units.length === 0) return undefined;
+    const now = await this.#read(units);
+    return units.find((unit) => now.get(unit)?.restarts);
+  }
+
+  async #listRestarted(): Promise<string[]> {
+    const before = await this.before;
+    if (before.size === 0) return [];
+    const after = await this.#read();
+    // A worker that exits after each job is restarted all the time.
+    const steady = [...before].filter(([, { restarts }]) => restarts === 0);
+    return steady.flatMap(([unit, { invocation }]) =>
+      (after.get(unit)?.invocation ?? invocation) === invocation ? [] : unit
+    );
+  }
+
+  async #read(units?: readonly string[]): Promise<ServiceStarts> {
+    return await ignoreHostError(this.#runner.listServiceStarts(units)) ?? new Map();
+  }
+}

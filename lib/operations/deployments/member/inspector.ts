@@ -1,0 +1,479 @@
+/**
+ * Runs a member's checks for one deployment: for the baseline, and then in _inspections_, which find the
+ * checks that fail because of the deployment. These runs repair nothing.
+ * @module
+ */
+import { encodeMessage, tryDecode } from "../../../base/msgpack_codec.ts";
+import { truncateUtf8 } from "../../../base/utf8.ts";
+import { type Check, type CheckResult, isAtMostWarning, isSuccess } from "../../../model/check.ts";
+import { findWaiting } from "../../../model/change_groups.ts";
+import { findCode } from "../../../model/reason_patterns.ts";
+import { matchesTarget } from "../../../model/target.ts";
+import { readRecord, type Records } from "../../../base/platform/records.ts";
+import { findDeployment, type Schedule } from "../../schedules/catalog.ts";
+import { hashCheck } from "../../schedules/repair_log.ts";
+import { runsAtOnce } from "../../schedules/timing.ts";
+import { type Deployment, findStepIndex, hasChanges, isIgnored, mayMend } from "../record.ts";
+import type { NewFailure, OldFailure, ReportQuery } from "../report.ts";
+import {
+  BASELINES,
+  listWarned,
+  makeBaseline,
+  type ScheduleBaseline,
+  selectJudged,
+  withMended,
+  withPasses,
+} from "./baseline.ts";
+import { type DeploymentHost, sleep } from "./host.ts";
+import type { RecentRuns } from "./recent_runs.ts";
+import { readPublicReason } from "../../../model/private_span.ts";
+import { StatusFeed } from "./status_feed.ts";
+import type { FailureEvidence } from "../cause.ts";
+import { FailureStreaks, LASTING_MS } from "./streaks.ts";
+import { nameCheck, selectOpen } from "../open_failure.ts";
+import { checkType } from "../../../checks/registry.ts";
+import { wantsRunningService } from "../../../checks/repairs/restarts.ts";
+
+/** The collection of the baselines, by the id of their deployment. */
+export const BASELINE_RECORDS = "deployments.baselines";
+/** The pause before a failing check is run again. */
+export const CONFIRM_MS = 3_000;
+/** An inspection ends after this many runs, even if its checks keep changing. */
+const RUNS_MAX = LASTING_MS / CONFIRM_MS + 4;
+/** A report has this many failures of each schedule. Those that are certain to count come first. */
+const FAILURES_MAX = 20;
+const REASON_BYTES = 2_048;
+
+/** What an inspection has found in one schedule. */
+export interface InspectionFindings {
+  readonly failures: readonly NewFailure[];
+  readonly warnings: readonly NewFailure[];
+}
+
+/** A result to judge. `details` replaces its reason. `isRejected`: the member has not kept this change. */
+type JudgedResult = Pick<CheckResult, "check" | "outcome"> & {
+  readonly details?: string;
+  readonly evidence?: FailureEvidence;
+  readonly isRejected?: boolean | undefined;
+};
+
+/** The baseline and the inspections of one deployment on this member. */
+export class Inspector {
+  readonly #deployment: Deployment;
+  readonly #host: DeploymentHost;
+  readonly #runs: RecentRuns;
+  readonly #records: Records;
+  readonly #baselines = new Map<string, ScheduleBaseline>();
+  /** The failures in scheduled runs whose checks have since passed an inspection. */
+  readonly #recovered = new WeakSet<CheckResult>();
+  /** By schedule: the checks that have passed since its baseline was taken or refreshed. */
+  readonly #passes = new Map<string, Set<string>>();
+  readonly #streaks = new Map<string, FailureStreaks>();
+  readonly #feeds = new Map<string, StatusFeed>();
+  /** The warnings that a second run has confirmed, as `SCHEDULE/CHECK`. */
+  readonly #warned = new Set<string>();
+
+  /** Why the last write of the baseline has failed. The member could then record no repair either. */
+  storeError: string | undefined;
+
+  /** Reads the stored baseline, or that of a deployment that this one continues. Raises `StoreError`. */
+  constructor(deployment: Deployment, host: DeploymentHost, runs: RecentRuns) {
+    this.#deployment = deployment;
+    this.#host = host;
+    this.#runs = runs;
+    this.#records = host.records(BASELINE_RECORDS);
+    for (const id of [...deployment.continues, deployment.id]) {
+      const stored = readRecord(this.#records, id);
+      for (const each of stored && tryDecode(BASELINES, stored) || []) {
+        this.#baselines.set(each.schedule, each);
+      }
+    }
+  }
+
+  /** Takes or refreshes the baseline, and stores it. The client asks for that just before each change. */
+  async prepare(query: ReportQuery): Promise<void> {
+    await Promise.all(this.#listSchedules(query.isChanged).map((it) => this.#prepare(it, query)));
+    await this.store();
+  }
+
+  /** To be called with new results. A pass ends an old failure at the next `prepare`. */
+  notePasses(schedule: string, results: readonly CheckResult[]): void {
+    const { failing = [], warned = [] } = this.#baselines.get(schedule) ?? {};
+    const open = new Set([...failing, ...warned]);
+    const passes = this.#passes.get(schedule) ?? new Set();
+    for (const { check, outcome } of results) {
+      if (open.has(check) && isSuccess(outcome)) passes.add(check);
+    }
+    this.#passes.set(schedule, passes);
+  }
+
+  /** Writes the baseline, and so finds out whether the state can be written. */
+  async store(): Promise<void> {
+    const value = encodeMessage(BASELINES, [...this.#baselines.values()]);
+    this.storeError = (await this.#records.put(this.#deployment.id, value))?.message;
+  }
+
+  /** The schedules that an inspection covers. */
+  listInspected({ isChanged, schedule: only }: ReportQuery): Schedule[] {
+    return this.#listSchedules(isChanged).filter(({ name }) => name === (only ?? name))
+      .filter((schedule) => this.#baselines.has(schedule.name) || this.isStaged(schedule));
+  }
+
+  /** Whether this member runs a version of this deployment. */
+  isStaged(schedule: Schedule): boolean {
+    return findDeployment(schedule) === this.#deployment.id;
+  }
+
+  /** Whether a check did not pass in the baseline, and the deployment has left it as it was. */
+  hasFailedBefore(schedule: Schedule, check: string): boolean {
+    return !!this.#baselines.get(schedule.name)?.failing.includes(check) &&
+      this.#compare(schedule, check) === "same";
+  }
+
+  /** The checks, in all schedules, that an inspection would judge if they had not failed before. */
+  listOldFailures(): OldFailure[] {
+    return [...this.#baselines.values()].flatMap(({ schedule: name, failing }) => {
+      const schedule = this.#host.catalog.get(name);
+      if (schedule === undefined || failing.length === 0) return [];
+      const failed = new Set(failing);
+      const judged = selectJudged(schedule, { isWhole: true });
+      return judged.filter((check) => failed.has(check.name)).map((check) => ({
+        schedule: name,
+        check: check.name,
+        isOfService: checkType(check.type)?.seesOtherHosts ?? wantsRunningService(check),
+      }));
+    });
+  }
+
+  /** Whether an old failure shows that this member is broken, rather than that it is still being set up. */
+  isBrokenBy({ schedule: name, check }: OldFailure): boolean {
+    const { catalog, schedules, isAccepted } = this.#host;
+    if (isAccepted(name, check)) return false;
+    const { last } = this.#runs.of(name);
+    const isSynced = !last?.held.some(({ why }) => why === "not_synced");
+    const hasRun = last !== undefined && !last.provisional && isSynced;
+    return hasRun || !schedules.isNew(catalog.get(name)!, check);
+  }
+
+  /** As `ScheduleProgress.mended`. */
+  listMended(by: string): string[] {
+    return this.#baselines.values().flatMap(({ schedule, mended = [] }) =>
+      mended.filter((each) => each.by === by).map(({ check }) => nameCheck({ schedule, check }))
+    ).take(FAILURES_MAX).toArray();
+  }
+
+  /**
+   * Whether a check may fail after its schedule has repaired: it is ignored, or has failed all along. A member
+   * that an earlier failure has drained returns only with the failures that it had in service.
+   */
+  tolerates(schedule: Schedule, check: string): boolean {
+    const { name } = schedule;
+    const isOut = this.#host.drains.of(this.#host.members.self)?.failure !== undefined;
+    if (isOut && !this.#runs.of(name).servedWith.has(check)) return false;
+    if (isIgnored(this.#deployment, name, check)) return true;
+    const step = this.#record.steps.find((it) => it.schedule === name);
+    const oldFailures = this.#baselines.get(name)?.lasting ?? step?.oldFailures ?? [];
+    return oldFailures.includes(check) && this.#compare(schedule, check) === "same";
+  }
+
+  /**
+   * The failures that count. If the schedule `hasRepaired`, a check that had only drifted is no longer
+   * excused.
+   */
+  judge(
+    schedule: Schedule,
+    results: readonly JudgedResult[],
+    { hasRepaired }: { readonly hasRepaired: boolean },
+  ): NewFailure[] {
+    const { name } = schedule;
+    const { failing = [], lasting = [], flaky = [], mended = [] } = this.#baselines.get(name) ?? {};
+    const failed = results.filter(({ outcome }) => !isAtMostWarning(outcome));
+    // A failed repair of old drift must not keep back the change of another schedule.
+    const isBystander = !this.isStaged(schedule) && hasChanges(this.#deployment);
+    const excused = hasRepaired && !isBystander ? lasting : failing;
+    if (failed.length === 0) return [];
+    const { checks } = schedule.definition;
+    const services = checks.filter(wantsRunningService).map((check) => check.name);
+    const ofServices = findWaiting(checks, services);
+    const found = failed.flatMap(
+      ({ check, outcome, details = outcome.reason ?? "", evidence, isRejected }): NewFailure[] => {
+        if (isIgnored(this.#deployment, name, check) && !isRejected) return [];
+        if (this.#host.isAccepted(name, check)) return [];
+        const change = this.#compare(schedule, check);
+        // The baseline of a retry has the damage of the try before it.
+        const isOpen = this.#isOpen(name, check);
+        // A fix must last.
+        const hasRelapsed = hasRepaired && mended.some((each) => each.check === check);
+        // A check is skipped because another one fails, and that one decides.
+        const isOld = outcome.status === "skipped" ||
+          (!isOpen && !hasRelapsed && excused.includes(check));
+        if (change === "same" && isOld) return [];
+        return [{
+          schedule: name,
+          check,
+          reason: truncateUtf8(details, REASON_BYTES).text,
+          summary: truncateUtf8(readPublicReason(outcome), REASON_BYTES).text,
+          ...evidence,
+          isNew: change === "added" || (!isOpen && failing.includes(check)),
+          isFlaky: !isOpen && (hasRelapsed || flaky.includes(check)),
+          hasRepair: checks.some((it) => it.name === check && it.action !== undefined),
+          isOfOwnService: ofServices.has(check),
+        }];
+      },
+    );
+    const doubt = ({ isNew, isFlaky }: NewFailure) => 2 * Number(isNew) + Number(isFlaky);
+    if (found.length > FAILURES_MAX) found.sort((a, b) => doubt(a) - doubt(b));
+    return found.slice(0, FAILURES_MAX);
+  }
+
+  /** Finds the checks that fail or warn now and after a pause, and that the baseline does not excuse. */
+  async inspect(schedule: Schedule, query: ReportQuery): Promise<InspectionFindings> {
+    const { name } = schedule;
+    const hasRepaired = this.isStaged(schedule);
+    const { checks, counting } = this.#selectChecks(schedule, query);
+    const failures = new Map<string, number>();
+    const streaks = this.#streaks.get(name) ?? new FailureStreaks();
+    this.#streaks.set(name, streaks);
+    let warnedBefore: readonly string[] = [];
+    // Each run has all checks, since one that recovers lets its dependents run for the first time.
+    for (let run = 1;; run++) {
+      const probed = await this.#host.schedules.probe(schedule, checks);
+      const results = probed.results.filter((result) =>
+        counting.has(result.check) && (query.isChanged || !isUnaudited(result))
+      );
+      const found = this.judge(schedule, results, { hasRepaired });
+      const before = new Map(failures);
+      failures.clear();
+      for (const { check } of found) failures.set(check, (before.get(check) ?? 0) + 1);
+      const failedLast = this.#trackLastFailures(schedule, results);
+      const retried = hasRepaired ? listLongRetried(checks, [...failedLast, ...results]) : [];
+      streaks.note(results, found, this.#host.clock.nowMs());
+      const confirmed = found.map((each) => ({ ...each, isLasting: streaks.isLasting(each.check) }))
+        .filter((each) => {
+          if (this.#mayFailByChance(schedule, each)) return each.isLasting;
+          return failures.get(each.check)! >= 2 || retried.includes(each.check);
+        });
+      // If someone else has replaced the version, the baseline does not apply.
+      const isReplaced = this.#host.catalog.get(name)?.entry !== schedule.entry && !hasRepaired;
+      if (isReplaced || this.#host.schedules.isStopping) return { failures: [], warnings: [] };
+      this.notePasses(name, probed.results);
+      this.#noteMended(schedule, results);
+      const warning = this.#findWarnings(schedule, probed.results);
+      const warnings = warning.filter(({ check, isNew }) =>
+        isNew || warnedBefore.includes(check) || this.#warned.has(`${name}/${check}`)
+      );
+      warnedBefore = warning.map(({ check }) => check);
+      // Neither a warning nor a flaky check must delay a rollback, so they count only while nothing fails.
+      const hasSteadyFailure = confirmed.some(({ check, isNew }) =>
+        !isNew && !this.#isOpen(name, check)
+      );
+      const awaited = found.filter((it) =>
+        !hasSteadyFailure || !this.#mayFailByChance(schedule, it)
+      );
+      const isCertain = found.length > 0
+        ? awaited.every(({ check }) => confirmed.some((each) => each.check === check))
+        : warning.length === warnings.length && !streaks.hasNewHiccup;
+      if (isCertain || run >= RUNS_MAX) {
+        for (const { check } of warnings) this.#warned.add(`${name}/${check}`);
+        this.#feed(name).show(schedule, probed, [...confirmed, ...warnings].map((it) => it.check));
+        const intermittent = this.#findIntermittent(schedule, streaks);
+        return { failures: confirmed, warnings: [...intermittent, ...warnings] };
+      }
+      await sleep(this.#host, CONFIRM_MS);
+    }
+  }
+
+  /** The record as it is now. */
+  get #record(): Deployment {
+    return this.#host.store.get(this.#deployment.id) ?? this.#deployment;
+  }
+
+  /** Whether the record says that the deployment has broken a check on this member. */
+  #isOpen(schedule: string, check: string): boolean {
+    const { self } = this.#host.members;
+    return selectOpen(this.#record, { schedule, check }).some((it) => it.nodes.includes(self));
+  }
+
+  /** Whether a failure counts only if it lasts: its check is flaky, or may reach a member that was broken before. */
+  #mayFailByChance({ name, definition }: Schedule, failure: NewFailure): boolean {
+    const { check, isFlaky, isOfOwnService } = failure;
+    if (isFlaky) return true;
+    if (!this.#record.hasOutage || isOfOwnService || this.#isOpen(name, check)) return false;
+    const { type } = definition.checks.find((each) => each.name === check)!;
+    return checkType(type)?.seesOtherHosts === true;
+  }
+
+  #noteMended({ name, definition: { checks } }: Schedule, results: readonly CheckResult[]): void {
+    const known = this.#baselines.get(name);
+    const changed = this.#deployment.steps.flatMap((it) =>
+      this.#host.catalog.get(it.schedule) ?? []
+    )
+      .findLast((schedule) => this.isStaged(schedule));
+    if (known === undefined || changed === undefined) return;
+    // The reason for a rollback may show in any schedule.
+    const step = findStepIndex(this.#deployment, changed.name);
+    if (!this.#deployment.isRollback && !mayMend(this.#deployment, step, name)) return;
+    const baseline = withMended(known, results, { by: changed.name, checks });
+    this.#baselines.set(name, baseline);
+    if (baseline !== known) void this.store();
+  }
+
+  /** The checks that were steady before, and now fail and pass in turns. */
+  #findIntermittent(schedule: Schedule, streaks: FailureStreaks): NewFailure[] {
+    const outcome = {
+      status: "fail",
+      reason: "it fails now and then, and passes on a retry",
+    } as const;
+    const results = schedule.definition.checks
+      .filter(({ name }) => streaks.isIntermittent(name) && !this.#isOpen(schedule.name, name))
+      .map(({ name: check }) => ({ check, outcome }));
+    return this.judge(schedule, results, { hasRepaired: false }).filter((it) => !it.isFlaky);
+  }
+
+  async #prepare(schedule: Schedule, { isChanged, withWarnings }: ReportQuery): Promise<void> {
+    const { name, definition, isStaged } = schedule;
+    const isStep = findStepIndex(this.#deployment, name) >= 0;
+    if (isStaged && isStep) return;
+    this.#feed(name);
+    const known = this.#baselines.get(name);
+    if (known && (known.isWhole || !isChanged)) {
+      return await this.#refresh(schedule, known, !!withWarnings && !known.withWarnings);
+    }
+    // A schedule that is going to repair must also know which of its files could not be repaired before.
+    const runsAll = isChanged && isStep;
+    const scope = { isWhole: isChanged, withWarnings: runsAll || withWarnings };
+    const checks = runsAll ? definition.checks : selectJudged(schedule, scope);
+    const { results } = await this.#host.schedules.probe(schedule, checks);
+    const baseline = makeBaseline(schedule, { ...scope, results }, this.#runs.of(name));
+    this.#baselines.set(name, baseline);
+    this.#passes.delete(name);
+    if (isStep) this.#runs.forgetRepairs(name);
+    // One unlucky run must not make a member broken, which would put it first. A slow failure has lasted.
+    const failed = results.filter(({ check }) => baseline.lasting.includes(check));
+    const isBrief = failed.length > 0 && failed.every(({ durationMs }) => durationMs < CONFIRM_MS);
+    if (isBrief) await this.#refresh(schedule, baseline, false);
+  }
+
+  /** Runs the old failures again. It adds none, since an earlier stage may have caused them. */
+  async #refresh(
+    schedule: Schedule,
+    known: ScheduleBaseline,
+    addsWarnings: boolean,
+  ): Promise<void> {
+    const { name } = schedule;
+    const failing = new Set(known.failing);
+    const checks = selectJudged(schedule, { isWhole: known.isWhole, withWarnings: addsWarnings })
+      .filter((check) => failing.has(check.name) || check.severity === "warning");
+    const { results } = await this.#host.schedules.probe(schedule, checks);
+    this.notePasses(name, results);
+    const warning = listWarned(results);
+    // An old failure that has become a warning no longer excuses a failure.
+    const moved = withPasses(known, new Set([...this.#passes.get(name)!, ...warning]));
+    this.#passes.delete(name);
+    this.#baselines.set(name, {
+      ...moved,
+      warned: moved.warned && [...moved.warned, ...warning],
+      withWarnings: known.withWarnings || addsWarnings,
+    });
+  }
+
+  /**
+   * The checks of an inspection, and those whose failures are `counting`. An error of a check with
+   * `severity: warning` counts only against the step of its own schedule.
+   */
+  #selectChecks(
+    schedule: Schedule,
+    query: ReportQuery,
+  ): { checks: Check[]; counting: Set<string> } {
+    const baseline = this.#baselines.get(schedule.name);
+    const { turn } = this.#record;
+    const isOnTrial = schedule.isStaged && findStepIndex(this.#deployment, schedule.name) >= turn;
+    const checks = selectJudged(schedule, {
+      isWhole: query.isChanged && baseline?.isWhole !== false,
+      withWarnings: isOnTrial || query.withWarnings && baseline?.withWarnings,
+    });
+    const counting = checks.filter(({ severity }) => isOnTrial || severity !== "warning");
+    return { checks, counting: new Set(counting.map(({ name }) => name)) };
+  }
+
+  #findWarnings(schedule: Schedule, results: readonly CheckResult[]): NewFailure[] {
+    const { name } = schedule;
+    // An adopted stage has no baseline. The client then knows the old warnings from other members.
+    const { warned, failing } = this.#baselines.get(name) ?? { warned: [], failing: [] };
+    const old = new Set([...warned ?? [], ...failing]);
+    return results.values().flatMap(({ check, outcome }) => {
+      const isLost = outcome.status === "skipped" && outcome.planned &&
+        this.#hasVerified(schedule, check);
+      if (outcome.status !== "warning" && !isLost || old.has(check)) return [];
+      if (isIgnored(this.#deployment, name, check) || this.#host.isAccepted(name, check)) return [];
+      const isNew = this.#compare(schedule, check) === "added";
+      const text = `${isLost ? "it no longer runs: " : ""}${outcome.reason}`;
+      const reason = truncateUtf8(text, REASON_BYTES).text;
+      return warned || isNew ? [{ schedule: name, check, reason, isNew }] : [];
+    }).take(FAILURES_MAX).toArray();
+  }
+
+  /** Whether an unchanged check ran in the baseline. One with an action may stop applying when its work is done. */
+  #hasVerified(schedule: Schedule, name: string): boolean {
+    const { skipped } = this.#baselines.get(schedule.name) ?? {};
+    if (skipped === undefined || skipped.includes(name)) return false;
+    const { action, severity } = schedule.definition.checks.find((it) => it.name === name)!;
+    return action === undefined && severity !== "warning" &&
+      this.#compare(schedule, name) === "same";
+  }
+
+  #feed(name: string): StatusFeed {
+    const feed = this.#feeds.get(name) ?? new StatusFeed(name, this.#host, this.#runs);
+    this.#feeds.set(name, feed);
+    return feed;
+  }
+
+  /** Notes which failures of this version's last scheduled run have recovered, and returns the others. */
+  #trackLastFailures({ name, version }: Schedule, probed: readonly CheckResult[]): CheckResult[] {
+    const { last } = this.#runs.of(name);
+    if (last?.version.hash !== version.hash) return [];
+    const passed = new Set(
+      probed.filter((it) => isAtMostWarning(it.outcome)).map((it) => it.check),
+    );
+    for (const result of last.results) if (passed.has(result.check)) this.#recovered.add(result);
+    return last.results.filter((result) => !this.#recovered.has(result));
+  }
+
+  #listSchedules(isChanged: boolean): Schedule[] {
+    const { catalog, schedules, members } = this.#host;
+    const { steps, observers } = this.#deployment;
+    return catalog.all().filter(({ name, definition, control }) =>
+      schedules.findActive(name) && runsAtOnce(definition) && !control.paused &&
+      !steps.some(({ schedule, to }) => schedule === name && to === undefined) &&
+      (isChanged || observers.some((it) => it.schedule === name && it.nodes.includes(members.self)))
+    );
+  }
+
+  /** How the deployment has changed a check for this member. */
+  #compare(schedule: Schedule, check: string): "same" | "changed" | "added" {
+    if (!this.isStaged(schedule)) return "same";
+    const { definition, versions: { present } } = schedule;
+    const wasTargeted = present && matchesTarget(present.target, this.#host.members.asTarget());
+    const [old, now] = [present, definition].map((it) => it?.checks.find((c) => c.name === check));
+    if (!wasTargeted || old === undefined) return "added";
+    return now && hashCheck(old) !== hashCheck(now) ? "changed" : "same";
+  }
+}
+
+/** Whether a check did not run, because the audit log is full. On an unchanged member, no change has caused that. */
+function isUnaudited({ outcome }: CheckResult): boolean {
+  return outcome.status === "error" && findCode(outcome, "unaudited") !== undefined;
+}
+
+/**
+ * The checks whose own attempts, in all these results together, have outlasted the pause. Another run would
+ * only prolong an outage.
+ */
+function listLongRetried(checks: readonly Check[], results: readonly CheckResult[]): string[] {
+  const totalsMs = new Map<string, number>();
+  for (const { check, durationMs } of results) {
+    totalsMs.set(check, (totalsMs.get(check) ?? 0) + durationMs);
+  }
+  return checks.filter(({ retry }) => retry && retry.attempts > 1).map(({ name }) => name)
+    .filter((name) => (totalsMs.get(name) ?? 0) >= CONFIRM_MS);
+}

@@ -1,0 +1,141 @@
+/**
+ * Remembers the newest results and repairs of each schedule on this member, and tells how far the member is
+ * with the version that it runs.
+ * @module
+ */
+import { type CheckResult, isAtMostWarning } from "../../../model/check.ts";
+import { withoutHeldPrefix } from "../../../model/reason_patterns.ts";
+import type { Schedule } from "../../schedules/catalog.ts";
+import { isWaiting } from "../../schedules/run_progress.ts";
+import type { HeldRepair, RepairEvent, ScheduleRan } from "../../../model/views/schedule_model.ts";
+import { digestVersion } from "../record.ts";
+import type { DeploymentHost } from "./host.ts";
+
+/** A check that has failed within this time counts as flaky. */
+const FLAKY_MS = 3_600_000;
+
+/** What a member remembers of one schedule. */
+export class RunMemory {
+  /** The number of published runs. */
+  count = 0;
+  /** The newest run, with only the results that do not pass or whose repairs were blocked. */
+  last: ScheduleRan | undefined;
+  /** Whether a run has been due since the daemon's start. */
+  isStarted = false;
+  /** The `digestVersion` of the version that `repairs` belong to. */
+  digest: string | undefined;
+  /** By check: the result of its last repair, or what it has found if that repair is running. */
+  readonly repairs: Map<string, CheckResult> = new Map();
+  readonly repairing: Set<string> = new Set();
+  /** By check: when it last failed outside a deployment. */
+  readonly failedAtMs: Map<string, number> = new Map();
+  /** The checks that failed in the last run for which the member was in service, and needed no repair. */
+  servedWith: ReadonlySet<string> = new Set();
+}
+
+/** The state of the run of a schedule's current version. */
+export type RunPhase =
+  | {
+    readonly phase: "running" | "waiting";
+    readonly activity?: string | undefined;
+    readonly isLastServer?: boolean | undefined;
+  }
+  | { readonly phase: "finished"; readonly ran: ScheduleRan };
+
+/** The recent runs of one member. */
+export class RecentRuns {
+  readonly #host: DeploymentHost;
+  readonly #memories = new Map<string, RunMemory>();
+
+  constructor(host: DeploymentHost) {
+    this.#host = host;
+    host.catalog.onChange(({ entry: { key }, before, after }) => {
+      if (after === undefined) this.#memories.delete(key);
+      else if (before?.entry !== after.entry) this.of(key).isStarted = true;
+    });
+  }
+
+  /** The memory of a schedule. */
+  of(name: string): RunMemory {
+    const memory = this.#memories.get(name) ?? new RunMemory();
+    const schedule = this.#host.schedules.findActive(name);
+    if (this.#host.catalog.get(name) !== undefined) this.#memories.set(name, memory);
+    const digest = schedule && digestVersion(schedule.definition);
+    if (memory.digest !== digest) memory.repairs.clear();
+    memory.digest = digest;
+    return memory;
+  }
+
+  /** Records a run. Its failures make a check flaky unless a deployment may have caused them. */
+  noteRun(ran: ScheduleRan, isDeploying: () => boolean): void {
+    const memory = this.of(ran.schedule);
+    const nowMs = this.#host.clock.nowMs();
+    const results = ran.results.filter(({ outcome, action }) =>
+      !isAtMostWarning(outcome) || action?.end.type === "refused"
+    );
+    memory.count++;
+    memory.last = { ...ran, results };
+    memory.isStarted = true;
+    if (this.#isServing(memory.last)) memory.servedWith = new Set(results.map((it) => it.check));
+    for (const [check, atMs] of memory.failedAtMs) {
+      if (nowMs - atMs > FLAKY_MS) memory.failedAtMs.delete(check);
+    }
+    const retried = ran.results.filter(({ isRetried }) => isRetried);
+    const failed = [...results, ...retried].filter(({ check, outcome }) =>
+      outcome.status !== "skipped" && !ran.pending?.has(check)
+    );
+    if (failed.length === 0 || isDeploying()) return;
+    for (const { check } of failed) memory.failedAtMs.set(check, nowMs);
+  }
+
+  #isServing({ schedule, results }: ScheduleRan): boolean {
+    const { drains, members, catalog } = this.#host;
+    if (drains.of(members.self) !== undefined) return false;
+    if (results.length === 0) return true;
+    const { checks = [] } = catalog.get(schedule)?.definition ?? {};
+    const repairable = new Set(checks.filter(({ action }) => action).map(({ name }) => name));
+    return !results.some(({ check }) => repairable.has(check));
+  }
+
+  /** Records the start or the end of a repair. */
+  noteRepair({ type, schedule, check, result }: RepairEvent): void {
+    const { repairs, repairing } = this.of(schedule);
+    // A repair that began under an earlier version says nothing about this one.
+    if (type === "repair_started" || repairs.has(check)) repairs.set(check, result);
+    if (type === "repair_started") repairing.add(check);
+    else repairing.delete(check);
+  }
+
+  /** Forgets the repairs so far, because a new deployment has not asked for them. */
+  forgetRepairs(name: string): void {
+    this.of(name).repairs.clear();
+  }
+
+  /** How far a schedule is. After a restart of the daemon, this starts the run that answers that. */
+  readPhase({ name, version }: Schedule): RunPhase {
+    const memory = this.of(name);
+    const { last: ran, repairing: [repairing] } = memory;
+    if (!memory.isStarted) this.#host.schedules.runSoon(name);
+    memory.isStarted = true;
+    if (repairing !== undefined) {
+      return { phase: "running", activity: `it repairs check ${repairing}` };
+    }
+    if (ran?.version.hash !== version.hash) return { phase: "running" };
+    const held = ran.held.find(({ why }) => isWaiting(why) || why === "booting");
+    if (held !== undefined) {
+      return {
+        phase: "waiting",
+        activity: describeHold(ran, held),
+        isLastServer: held.isLastServer,
+      };
+    }
+    return ran.provisional || ran.awaitsRepair ? { phase: "running" } : { phase: "finished", ran };
+  }
+}
+
+function describeHold({ results }: ScheduleRan, { check, isLastServer }: HeldRepair): string {
+  const end = results.find((each) => each.check === check)?.action?.end;
+  const why = end?.type === "refused" ? `: ${withoutHeldPrefix(end.reason)}` : "";
+  if (!isLastServer) return `the repair of check ${check} is queued${why}`;
+  return `it is the last server in service${why}; bring another one back, or remove -drain from the schedule`;
+}

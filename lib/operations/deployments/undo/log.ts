@@ -1,0 +1,154 @@
+/**
+ * A member's durable record of what it has changed under the staged version of one schedule.
+ * @module
+ */
+import { HostError } from "../../../base/errors.ts";
+import {
+  boolean,
+  count,
+  encodeMessage,
+  list,
+  oneOf,
+  optional,
+  record,
+  text,
+  tryDecode,
+} from "../../../base/msgpack_codec.ts";
+import { CHECK, type Check } from "../../../model/check.ts";
+import { RECORDED_SERVICES, type RecordedService } from "../../../checks/runner/change/states.ts";
+import type { Records } from "../../../base/platform/records.ts";
+import type { ChangedPaths } from "../../../base/platform/writer.ts";
+import type { ServicePorts } from "./staged_changes.ts";
+
+/** The stage that a log belongs to, and the state of its rollback. */
+export interface UndoHead {
+  readonly deployment: string;
+  /** The version number and the `digestVersion` of the old version; absent for a new schedule. */
+  readonly baseNumber?: number | undefined;
+  readonly base?: string | undefined;
+  readonly listeners?: readonly ServicePorts[] | undefined;
+  /**
+   * - `restoring`: the stage is withdrawn, and the old files are not all back yet.
+   * - `restored`: the member runs the old version, which ends the rollback.
+   * - `ended`: only the retained files remain to be deleted.
+   */
+  readonly state: "staged" | "restoring" | "restored" | "ended";
+}
+
+/** The repairs of one check. */
+export interface UndoEntry {
+  /** The id under which the writer retains the old files. */
+  readonly id: string;
+  readonly check: string;
+  /** As `hashCheck` and `hashSubject` return them. */
+  readonly hash: string;
+  readonly subject: string;
+  /** As `listSubjects` and `keepsAbsent` return them. */
+  readonly subjects: readonly string[];
+  readonly removes: boolean;
+  /** The file or folder that it manages. */
+  readonly path?: string | undefined;
+  readonly isFolder: boolean;
+  /** As in `StartingRepair`. */
+  readonly writes: string;
+  readonly lasting: string;
+  readonly changesUnits: boolean;
+  readonly recordedAtMs?: number | undefined;
+  readonly services: readonly RecordedService[];
+  /** Its action for people. */
+  readonly action?: string | undefined;
+  /** Whether that action has started in the change of a service. */
+  readonly hasActed?: boolean | undefined;
+  /** A check that always runs that action, if the action restarts or reloads something. */
+  readonly restart?: Check | undefined;
+  /** What differed when the rollback began. It is stored before any file is restored. */
+  readonly changed?: ChangedPaths | undefined;
+  /** Says where the files are that somebody had edited since. */
+  readonly edited?: string | undefined;
+}
+
+const TEXT = text({ max: 1024 * 1024 });
+const HEAD = record<UndoHead>({
+  deployment: TEXT,
+  baseNumber: optional(count()),
+  base: optional(TEXT),
+  listeners: optional(list(record<ServicePorts>({ unit: TEXT, ports: list(TEXT) }))),
+  state: oneOf(["staged", "restoring", "restored", "ended"]),
+});
+const ENTRY = record<UndoEntry>({
+  id: TEXT,
+  check: TEXT,
+  hash: TEXT,
+  subject: TEXT,
+  subjects: list(TEXT),
+  removes: boolean,
+  path: optional(TEXT),
+  isFolder: boolean,
+  writes: TEXT,
+  lasting: TEXT,
+  changesUnits: boolean,
+  recordedAtMs: optional(count()),
+  services: RECORDED_SERVICES,
+  action: optional(TEXT),
+  hasActed: optional(boolean),
+  restart: optional(CHECK),
+  changed: optional(record<ChangedPaths>({ replaced: list(TEXT), added: list(TEXT) })),
+  edited: optional(TEXT),
+});
+
+/** One log. Its head has the key `SCHEDULE/ID`, and its entries `SCHEDULE/ID/NUMBER`. */
+export class UndoLog {
+  readonly #records: Records;
+  readonly #key: string;
+
+  readonly schedule: string;
+  head: UndoHead;
+  /** In the order of their first repairs. */
+  readonly entries: UndoEntry[] = [];
+
+  /** Reads all logs. Raises `StoreError`. */
+  static readAll(records: Records): UndoLog[] {
+    const logs: UndoLog[] = [];
+    for (const [key, bytes] of records.list()) {
+      const last = logs.at(-1);
+      const entry = last && key.startsWith(`${last.#key}/`) && tryDecode(ENTRY, bytes);
+      const head = entry ? undefined : tryDecode(HEAD, bytes);
+      if (entry) last.entries[Number(key.split("/")[2])] = entry;
+      if (head) logs.push(new UndoLog(records, key, head));
+    }
+    for (const { entries } of logs) entries.splice(0, Infinity, ...entries.filter(Boolean));
+    return logs;
+  }
+
+  constructor(records: Records, key: string, head: UndoHead) {
+    this.#records = records;
+    this.#key = key;
+    this.schedule = key.split("/")[0]!;
+    this.head = head;
+  }
+
+  /** Changes the head. A rollback goes on even if the disk refuses that, and is then repeated after a restart. */
+  async move(change: Partial<UndoHead>): Promise<void> {
+    this.head = { ...this.head, ...change };
+    await this.#records.put(this.#key, encodeMessage(HEAD, this.head));
+  }
+
+  /** Adds an entry, or replaces the one with its id. Rejects with `HostError` if that is not durable. */
+  async put(entry: UndoEntry): Promise<void> {
+    const known = this.entries.findIndex(({ id }) => id === entry.id);
+    const index = known < 0 ? this.entries.length : known;
+    this.entries[index] = entry;
+    const [error] = (await Promise.all([
+      this.#records.put(this.#key, encodeMessage(HEAD, this.head)),
+      this.#records.put(`${this.#key}/${index}`, encodeMessage(ENTRY, entry)),
+    ])).filter(Boolean);
+    if (error) {
+      throw new HostError(`not started: this node could not record the change: ${error.message}`);
+    }
+  }
+
+  /** Deletes the stored log. */
+  async delete(): Promise<void> {
+    await this.#records.deleteRange({ from: this.#key, before: `${this.#key}0` });
+  }
+}

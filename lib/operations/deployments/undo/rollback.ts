@@ -1,0 +1,227 @@
+/**
+ * The rollback of one withdrawn stage on this member. It first restores the retained files. The old version
+ * then runs: it repeats the actions of those files, and restarts their services. The rollback itself restarts
+ * only the services that the old version does not subscribe to, or is blocked from changing.
+ *
+ * Like the rollback of a change, it obeys no silence, repair limit or allowlist: it only takes back what was
+ * allowed. The methods are safe to repeat, and reject with `HostError`.
+ * @module
+ */
+import { type Check, isSuccess } from "../../../model/check.ts";
+import { hasSucceeded } from "../../../checks/runner/actions/ended_action.ts";
+import type { RecordedService } from "../../../checks/runner/change/states.ts";
+import { runsAtOnce } from "../../schedules/timing.ts";
+import type { DeploymentHost } from "../member/host.ts";
+import type { RunMemory } from "../member/recent_runs.ts";
+import type { UndoEntry, UndoLog } from "./log.ts";
+import {
+  describeLasting,
+  findSubscribed,
+  isReverted,
+  listOldActions,
+  listOldSubscribed,
+  listServices,
+} from "./scope.ts";
+import type { CheckRemark, StageRollback } from "./staged_changes.ts";
+import type { ChangedPaths } from "../../../base/platform/writer.ts";
+import { shortenId } from "../record.ts";
+import { withShortReason } from "../../../checks/outcomes.ts";
+
+/** The most paths, and the most lasting changes, in a report. */
+const LISTED_MAX = 100;
+
+/** The entries of the other schedules that are rolled back with this one. They may edit the same file. */
+export interface Neighbours {
+  readonly earlier: readonly UndoEntry[];
+  readonly later: readonly UndoEntry[];
+}
+
+/** The steps of one rollback. */
+export class UndoSteps {
+  readonly #log: UndoLog;
+  readonly #host: DeploymentHost;
+  readonly #old: readonly Check[];
+  readonly #failures: CheckRemark[] = [];
+
+  /** Whether the member runs the old version now, and repairs in that run. */
+  readonly runsOld: boolean;
+
+  constructor(log: UndoLog, host: DeploymentHost) {
+    const { definition, control } = host.schedules.findActive(log.schedule) ?? {};
+    this.#log = log;
+    this.#host = host;
+    this.#old = host.fillPlain(definition?.checks ?? []);
+    this.runsOld = runsAtOnce(definition) && !control!.paused;
+  }
+
+  get #reverted(): UndoEntry[] {
+    return this.#log.entries.filter((entry) => isReverted(entry, this.#old));
+  }
+
+  /** The files and folders that `restore` puts back. */
+  get restoredPaths(): string[] {
+    return this.#reverted.map(({ path }) => path!);
+  }
+
+  /** Restores the files, and arranges for their actions and restarts. */
+  async restore({ earlier, later }: Neighbours): Promise<void> {
+    const { retained } = this.#host.runner;
+    const old = this.#old;
+    const isRestored = ({ path }: UndoEntry) =>
+      earlier.some((it) => it.path === path && it.changed?.replaced.length);
+    for (const [index, entry] of this.#log.entries.entries()) {
+      if (entry.path === undefined || entry.changed !== undefined) continue;
+      const isShared = isRestored(entry) ||
+        [...this.#log.entries.slice(index + 1), ...later].some(({ path }) => path === entry.path);
+      await this.#compare(entry, { isShared });
+    }
+    const reverted = this.#reverted;
+    const { own, owing } = this.#divideRestarts();
+    // A failed change has restored its own files, but not what its actions have built from them.
+    const rebuilding = this.#log.entries.filter(({ hasActed }) => hasActed)
+      .flatMap((entry) => listOldActions(entry, old)).filter(({ isFollowed }) => isFollowed);
+    const following = reverted.flatMap((entry) => listOldActions(entry, old));
+    for (const check of new Set([...following, ...rebuilding])) {
+      // A full disk must not keep the files from being restored.
+      await retained.oweAction(check).catch(() => {});
+    }
+    const subscribed = reverted.flatMap((entry) =>
+      entry.services.length > 0 ? [] : listOldSubscribed(entry, old)
+    );
+    for (const check of new Set([...owing.values(), ...subscribed])) {
+      await retained.oweRestart(check);
+    }
+    for (const entry of reverted.toReversed().filter((each) => !isRestored(each))) {
+      await this.#audited(entry.check, `restore ${entry.path}`, retained.restore(entry.id));
+    }
+    if (reverted.some(({ changesUnits }) => changesUnits)) await retained.reloadUnits();
+    await this.#restart(own);
+    // Stored first, so that no action runs twice.
+    await this.#log.move({ state: "restored" });
+    this.#addToHistory(reverted);
+    await this.#repeatRestartActions();
+  }
+
+  /** Ends the rollback after the run of the old version, whose repairs are given. */
+  async finish({ repairs }: RunMemory, warnings: readonly string[]): Promise<StageRollback> {
+    const { retained } = this.#host.runner;
+    const old = this.#old;
+    const reverted = this.#reverted;
+    const owing = new Map(
+      this.#divideRestarts().owing.entries().filter(([, it]) => retained.owesRestart(it)),
+    );
+    await this.#restart([...owing.keys()], [...owing.values()]);
+    if (owing.size > 0) this.#host.schedules.runSoon(this.#log.schedule);
+    const repaired = old.filter(({ name }) =>
+      repairs.has(name) && isSuccess(repairs.get(name)!.outcome)
+    );
+    const lasting: CheckRemark[] = [];
+    for (const entry of this.#log.entries) {
+      const { id, check, path, changed } = entry;
+      // If a failed change has restored its own file, any later difference is the work of the old version.
+      const mayDiffer = !reverted.includes(entry) && (changed === undefined || hasPaths(changed));
+      const hasFiles = path === undefined || mayDiffer && hasPaths(await retained.compare(id));
+      const reason = describeLasting(entry, { old, repaired, hasFiles });
+      if (reason !== undefined) lasting.push({ check, reason });
+    }
+    const more = lasting.splice(LISTED_MAX).length;
+    const list = (select: (entry: UndoEntry) => boolean) =>
+      reverted.filter(select).map(({ path }) => path!).slice(0, LISTED_MAX);
+    return {
+      state: "done",
+      restored: list((entry) => !isRemoved(entry)),
+      removed: list(isRemoved),
+      lasting: more > 0 ? [...lasting, { reason: `the changes of ${more} more checks` }] : lasting,
+      failures: this.#failures,
+      edited: [...warnings, ...this.#log.entries.flatMap(({ edited }) => edited ?? [])].slice(
+        0,
+        LISTED_MAX,
+      ),
+    };
+  }
+
+  #addToHistory(reverted: readonly UndoEntry[]): void {
+    const { schedule, head } = this.#log;
+    const deployment = shortenId(head.deployment);
+    const sinceMs = Math.min(...reverted.flatMap(({ recordedAtMs }) => recordedAtMs ?? []));
+    this.#host.runner.retained.markRestored(schedule, reverted.map(({ check }) => check), sinceMs);
+    for (const entry of reverted) {
+      const { check, path } = entry;
+      const verb = isRemoved(entry) ? "removed" : "restored";
+      const reason = `${verb} ${path}, since deployment ${deployment} was rolled back`;
+      const outcome = withShortReason({ status: "repaired", reason });
+      const result = { check, outcome, durationMs: 0, isUndone: true } as const;
+      this.#host.recordRestore({ type: "repair_ended", schedule, check, result, deployment });
+    }
+  }
+
+  /** Records what differs, and saves the files that somebody has edited since the repair. */
+  async #compare(entry: UndoEntry, { isShared }: { readonly isShared: boolean }): Promise<void> {
+    const { retained } = this.#host.runner;
+    const { edited: paths, ...changed } = await retained.compare(entry.id);
+    let edited: string | undefined;
+    if (paths.length > 0 && !isShared && isReverted({ ...entry, changed }, this.#old)) {
+      const folder = await retained.archive(paths);
+      const copy = folder
+        ? `the edited version is saved below ${folder}`
+        : "the edit is overwritten";
+      edited = `${paths[0]}${
+        paths.length > 1 ? " and more were" : " was"
+      } edited meanwhile; ${copy}`;
+    }
+    await this.#log.put({ ...entry, changed, edited }).catch(() => {});
+  }
+
+  /** The services that the rollback restarts itself, and the others, each with the old check that does it. */
+  #divideRestarts(): { own: RecordedService[]; owing: Map<RecordedService, Check> } {
+    const reverted = this.#reverted;
+    const owing = new Map<RecordedService, Check>();
+    const services = listServices(reverted);
+    for (const service of this.runsOld ? services : []) {
+      const check = findSubscribed(service, reverted, this.#old);
+      if (check !== undefined) owing.set(service, check);
+    }
+    return { own: services.filter((each) => !owing.has(each)), owing };
+  }
+
+  async #restart(services: readonly RecordedService[], owing?: readonly Check[]): Promise<void> {
+    if (services.length === 0) return;
+    const command = services.map(({ verb, unit }) => `systemctl ${verb} ${unit}`).join("\n");
+    await this.#audited(
+      this.#reverted[0]!.check,
+      command,
+      this.#host.runner.retained.restart(services, owing),
+    );
+  }
+
+  /** A restored file needs the restart in the failed version's action, if the old version has no action for it. */
+  async #repeatRestartActions(): Promise<void> {
+    const { runner, schedules, fill } = this.#host;
+    const due = this.#reverted.filter((entry) => listOldActions(entry, this.#old).length === 0)
+      .flatMap(({ restart }) => restart ?? []);
+    for (const [check] of Map.groupBy(due, ({ action }) => action).values()) {
+      const context = schedules.createRunContext(this.#log.schedule);
+      const [result] = await runner.run({ ...context, mode: "repair", checks: fill([check!]) });
+      if (result?.action && hasSucceeded(result.action)) continue;
+      this.#failures.push({
+        check: check!.name,
+        reason: "its action has failed with the restored file",
+      });
+    }
+  }
+
+  async #audited(check: string, command: string, work: Promise<void>): Promise<void> {
+    const outcome = await work.then(() => "exit 0", (error: Error) => error.message);
+    const { audit } = this.#host.schedules.createRunContext(this.#log.schedule);
+    audit?.after({ event: "action_ended", check, command, outcome });
+    await work;
+  }
+}
+
+function hasPaths({ added, replaced }: ChangedPaths): boolean {
+  return added.length + replaced.length > 0;
+}
+
+function isRemoved({ changed, isFolder }: UndoEntry): boolean {
+  return !isFolder && changed!.replaced.length === 0;
+}

@@ -1,0 +1,336 @@
+/**
+ * Lets a member undo its own changes. While it runs the stage of a deployment, it retains what its repairs
+ * replace. When the stage ends, it deletes those files or rolls back, whoever has ended the stage, and even if
+ * the member was down at the time.
+ *
+ * Invariants:
+ * - A repair is recorded durably before it starts. If it cannot be, it is refused.
+ * - A rollback survives a restart, and is retried until it works or a newer version replaces it.
+ * - The schedule does not run between the withdrawal and the first attempt to restore its files.
+ * - The retained files are deleted only after the end of the stage is recorded.
+ * @module
+ */
+import { HostError, ignoreHostError } from "../../../base/errors.ts";
+import { truncateUtf8 } from "../../../base/utf8.ts";
+import { hasRestartAction } from "../../../checks/repairs/restarts.ts";
+import {
+  findManagedPath,
+  findRepair,
+  isPurging,
+  keepsAbsent,
+  listSubjects,
+  shownAction,
+} from "../../../checks/repairs/traits.ts";
+import { namesSecret } from "../../../checks/secrets/named.ts";
+import type { Check } from "../../../model/check.ts";
+import { matchesTarget } from "../../../model/target.ts";
+import type { StartingRepair } from "../../../checks/runner/types.ts";
+import { hashSubject } from "../../../checks/runner/actions/owed.ts";
+import { backoffMs } from "../../../base/platform/backoff.ts";
+import type { Records } from "../../../base/platform/records.ts";
+import type { Schedule } from "../../schedules/catalog.ts";
+import { hashCheck } from "../../schedules/repair_log.ts";
+import { type DeploymentHost, sleep } from "../member/host.ts";
+import type { RecentRuns } from "../member/recent_runs.ts";
+import { digestVersion, findStepIndex } from "../record.ts";
+import { UndoLog } from "./log.ts";
+import { type Neighbours, UndoSteps } from "./rollback.ts";
+import type { SavedOriginals, StagedChanges, StageRollback } from "./staged_changes.ts";
+import { awaitSharers, type PathSharer, runSharers } from "./shared_paths.ts";
+import { listRestartedUnits } from "../member/listeners.ts";
+
+const POLL_MS = 200;
+/** How long the old version has for its run, such as for a lease, before the rollback ends without it. */
+const OLD_RUN_MS = 30 * 60_000;
+const WORDS_BYTES = 500;
+const PENDING: StageRollback = {
+  state: "pending",
+  restored: [],
+  removed: [],
+  lasting: [],
+  failures: [],
+};
+
+interface Undo {
+  readonly log: UndoLog;
+  rollback?: StageRollback | undefined;
+  originals?: SavedOriginals;
+  /** Present while the schedule must not run. */
+  gate?: PromiseWithResolvers<void> | undefined;
+}
+
+/** The undo logs of one member. */
+export class StageUndo {
+  readonly #host: DeploymentHost;
+  readonly #runs: RecentRuns;
+  readonly #awaitTurn: (id: string, schedule: string) => Promise<void>;
+  readonly #records: Records;
+  /** By schedule: its newest log. */
+  readonly #undos = new Map<string, Undo>();
+
+  /** `awaitTurn` resolves when the rollback of a schedule may begin. Raises `StoreError`. */
+  constructor(
+    host: DeploymentHost,
+    runs: RecentRuns,
+    awaitTurn: (id: string, schedule: string) => Promise<void>,
+  ) {
+    this.#host = host;
+    this.#runs = runs;
+    this.#awaitTurn = awaitTurn;
+    this.#records = host.records("deployments.undo");
+    for (const log of UndoLog.readAll(this.#records)) {
+      if (log.head.state === "ended") void this.#discard(log);
+      else this.#undos.set(log.schedule, { log });
+    }
+    const review = () => this.#undos.forEach((undo) => this.#review(undo));
+    host.catalog.onChange(review);
+    host.store.onChange(review);
+    host.runner.retained.onEditsReverted((paths) => runSharers(host, paths));
+    review();
+  }
+
+  /** What this member has changed under the newest stage of a schedule. */
+  findChanges(name: string): StagedChanges | undefined {
+    const { log, rollback, originals } = this.#undos.get(name) ?? {};
+    return log &&
+      {
+        deployment: log.head.deployment,
+        checks: log.entries.map((it) => it.check),
+        listeners: log.head.listeners?.filter(({ ports }) => ports.length > 0),
+        rollback,
+        originals,
+      };
+  }
+
+  /** Resolves when a schedule may run; undefined if it may now. */
+  findGate(name: string): Promise<void> | undefined {
+    return this.#undos.get(name)?.gate?.promise;
+  }
+
+  /** Lets the waiting runs end, because the daemon stops. */
+  close(): void {
+    for (const undo of this.#undos.values()) openGate(undo);
+  }
+
+  /** Records a repair of a staged schedule. Resolves with the id for its old files. Rejects with `HostError`. */
+  async retain(schedule: Schedule, repair: StartingRepair): Promise<string | undefined> {
+    const { check, changesUnits } = repair;
+    const sent = schedule.definition.checks.find(({ name }) => name === check.name)!;
+    if (this.#isDrift(schedule, sent)) return undefined;
+    const undo = this.#open(schedule);
+    const { log } = undo;
+    const hash = hashCheck(sent);
+    const managed = findManagedPath(check);
+    const join = (words: readonly string[]) => truncateUtf8(words.join(", "), WORDS_BYTES).text;
+    const action = shownAction(check);
+    // A service that an earlier repair of this stage has started or broken counts as it was before that.
+    const services = repair.services.map((now) => {
+      const first = log.entries.flatMap((it) => it.services).find(({ unit }) => unit === now.unit);
+      return { ...first ?? now, verb: now.verb };
+    });
+    const entry = log.entries.find((each) => each.check === check.name && each.hash === hash) ?? {
+      ...{ id: this.#newId(), check: check.name, hash, changesUnits, services },
+      ...{
+        subject: hashSubject(check),
+        subjects: listSubjects(check),
+        removes: keepsAbsent(check),
+      },
+      ...{ path: managed?.path, isFolder: managed?.extent === "folder" },
+      recordedAtMs: repair.recordedAtMs,
+      writes: join(repair.writes),
+      lasting: join(repair.lasting),
+      action: action && join([action]),
+      restart: managed && hasRestartAction(sent) ? toBareAction(sent) : undefined,
+    };
+    const stored = log.put(repair.startsAction ? { ...entry, hasActed: true } : entry);
+    // The stage may have ended while this repair was waiting to start.
+    this.#review(this.#undos.get(schedule.name)!);
+    await stored;
+    if (repair.originalsFolder !== undefined) {
+      const { first = managed!.path, count = 0 } = undo.originals ?? {};
+      undo.originals = { folder: repair.originalsFolder, first, count: count + 1 };
+    }
+    for (const unit of listRestartedUnits(repair)) await this.#savePorts(log, unit);
+    return managed && entry.id;
+  }
+
+  async #savePorts(log: UndoLog, unit: string): Promise<void> {
+    const isKnown = () => log.head.listeners?.some((each) => each.unit === unit);
+    if (isKnown()) return;
+    const found = await ignoreHostError(this.#host.runner.readPorts(unit));
+    if (found === undefined || isKnown()) return;
+    await log.move({ listeners: [...log.head.listeners ?? [], { unit, ports: found.own }] });
+  }
+
+  /** Whether the old version would make the same repair, so that there is nothing to undo. */
+  #isDrift({ versions: { present } }: Schedule, sent: Check): boolean {
+    const old = present?.checks.find(({ name }) => name === sent.name);
+    return old !== undefined && hashCheck(old) === hashCheck(sent) &&
+      findRepair(sent) !== undefined &&
+      !isPurging(sent) && !namesSecret([sent]) &&
+      matchesTarget(present!.target, this.#host.members.asTarget());
+  }
+
+  #open({ name, versions: { present, presentNumber: baseNumber, stage } }: Schedule): Undo {
+    const known = this.#undos.get(name);
+    // A gate means that this repair belongs to the withdrawn stage, whose rollback waits for it.
+    if (known && (known.log.head.state === "staged" || known.gate)) return known;
+    const deployment = stage!.deployment!;
+    const base = present && digestVersion(present);
+    const head = { deployment, baseNumber, base, state: "staged" } as const;
+    const undo = { log: new UndoLog(this.#records, `${name}/${this.#newId()}`, head) };
+    if (known?.log.head.state === "restoring") {
+      // The files of a rollback that has not worked are still the ones to go back to.
+      undo.log = known.log;
+      void undo.log.move(head);
+    } else if (known?.log.head.state === "restored") void this.#discard(known.log);
+    this.#undos.set(name, undo);
+    return undo;
+  }
+
+  #review(undo: Undo): void {
+    const { log } = undo;
+    if (undo.rollback !== undefined) return;
+    const end = log.head.state === "staged" ? this.#findEnd(log) : "restore";
+    if (end === "restore") void this.#rollBack(undo);
+    if (end !== "discard") return;
+    this.#undos.delete(log.schedule);
+    void this.#discard(log);
+  }
+
+  /** How the stage of a log has ended for this member, if it has. */
+  #findEnd(log: UndoLog): "restore" | "discard" | undefined {
+    const { store, catalog } = this.#host;
+    const { schedule: name, head: { deployment: id, base, baseNumber } } = log;
+    const { isStaged, versions: { present, stage, presentNumber, isRollback } = {} } =
+      catalog.get(name) ?? {};
+    const hasSameBase = stage !== undefined && presentNumber === baseNumber;
+    if (store.isRolledBack(id, name)) return "restore";
+    if (isStaged && hasSameBase) {
+      if (stage.deployment && stage.deployment !== id) {
+        void log.move({ deployment: stage.deployment });
+      }
+      return undefined;
+    }
+    const last =
+      store.all().find((it) => it.continues.includes(id) && findStepIndex(it, name) >= 0) ??
+        store.get(id);
+    if (last?.state === "committed" || last?.state === "aborted") {
+      return last.rolledBack.includes(name) ? "restore" : "discard";
+    }
+    // A command that knows no deployments has written the entry, or a corrected version has fewer members.
+    const isOld = present ? isRollback && digestVersion(present) === base : base === undefined;
+    return hasSameBase || isOld ? "restore" : "discard";
+  }
+
+  async #rollBack(undo: Undo): Promise<void> {
+    const host = this.#host;
+    const { log, log: { schedule: name } } = undo;
+    const version = () => this.#runs.of(name).digest;
+    undo.rollback = PENDING;
+    if (log.head.state !== "restored") undo.gate = Promise.withResolvers();
+    if (log.head.state === "staged") await log.move({ state: "restoring" });
+    await sleep(host, 0);
+    while (this.#isRepairing(log)) await sleep(host, POLL_MS);
+    if (undo.gate) await this.#awaitTurn(log.head.deployment, name);
+    for (let attempt = 0, first = version(); this.#undos.get(name) === undo; attempt++) {
+      if (host.schedules.isStopping) return;
+      // After a newer version, the old files are no longer wanted.
+      if (version() !== first && !host.catalog.get(name)?.isStaged) return await this.#discard(log);
+      try {
+        if (version() === first) return await this.#attempt(undo);
+      } catch (error) {
+        if (!(error instanceof HostError)) throw error;
+        undo.rollback = { ...PENDING, state: "failed", failures: [{ reason: error.message }] };
+        const message = `cannot roll back a deployment yet: ${error.message}`;
+        host.log.write("error", "rollback_failed", message, { schedule: name });
+        openGate(undo);
+      }
+      await sleep(
+        host,
+        backoffMs({ attempt, firstMs: 5_000, maxMs: 600_000, random: host.random }),
+      );
+    }
+  }
+
+  async #attempt(undo: Undo): Promise<void> {
+    const host = this.#host;
+    const { log, log: { schedule: name } } = undo;
+    const steps = new UndoSteps(log, host);
+    let sharers: PathSharer[];
+    try {
+      if (log.head.state === "restoring") await steps.restore(this.#findNeighbours(log));
+    } finally {
+      // A rollback that fails at a restart has restored its files too.
+      sharers = runSharers(host, steps.restoredPaths, name);
+    }
+    const { count } = this.#runs.of(name);
+    openGate(undo);
+    host.schedules.runSoon(name);
+    const isRunning = () => {
+      const schedule = host.schedules.findActive(name);
+      return steps.runsOld && schedule !== undefined &&
+        (this.#runs.of(name).count === count ||
+          this.#runs.readPhase(schedule).phase !== "finished");
+    };
+    const deadlineMs = host.clock.nowMs() + OLD_RUN_MS;
+    while (isRunning() && host.clock.nowMs() < deadlineMs) await sleep(host, POLL_MS);
+    // The later schedules of the same deployment wait for this rollback.
+    const others = sharers.filter(({ schedule }) => this.findGate(schedule) === undefined);
+    const warnings = await awaitSharers(host, this.#runs, others);
+    if (host.schedules.isStopping || this.#undos.get(name) !== undo) return;
+    const rollback = await steps.finish(this.#runs.of(name), warnings);
+    await this.#discard(log);
+    undo.rollback = rollback;
+  }
+
+  #isRepairing({ schedule, entries }: UndoLog): boolean {
+    const { schedules, runner } = this.#host;
+    return schedules.isRepairing(schedule) ||
+      runner.retained.isChanging(entries.map((it) => it.subject));
+  }
+
+  #findNeighbours({ schedule, head: { deployment: id } }: UndoLog): Neighbours {
+    const { rolledBack = [] } = this.#host.store.get(id) ?? {};
+    const list = (names: readonly string[]) =>
+      names.flatMap((name) => this.#undos.get(name)?.log ?? [])
+        .flatMap(({ head, entries }) => head.deployment === id ? entries : []);
+    const index = rolledBack.indexOf(schedule);
+    return {
+      earlier: list(rolledBack.slice(0, Math.max(0, index))),
+      later: list(rolledBack.slice(index + 1)),
+    };
+  }
+
+  /** If this fails, the next session tries again. */
+  async #discard(log: UndoLog): Promise<void> {
+    await log.move({ state: "ended" });
+    while (this.#isRepairing(log)) await sleep(this.#host, POLL_MS);
+    try {
+      for (const { id, path } of log.entries) {
+        if (path) await this.#host.runner.retained.discard(id);
+      }
+      await log.delete();
+    } catch (error) {
+      if (!(error instanceof HostError)) throw error;
+    }
+  }
+
+  #newId(): string {
+    return this.#host.random.bytes(12).toHex();
+  }
+}
+
+function openGate(undo: Undo): void {
+  undo.gate?.resolve();
+  undo.gate = undefined;
+}
+
+/** A check that always fails, and has only the action of another one. */
+function toBareAction({ name, action, actionUser, actionTimeoutMs, templates }: Check): Check {
+  return {
+    ...{ name, type: "file_exists", fields: { path: "/", absent: true } },
+    ...{ action: action!, actionTimeoutMs, ...actionUser && { actionUser } },
+    ...templates?.includes("action") && { templates: ["action"] },
+  };
+}

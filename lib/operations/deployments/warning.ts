@@ -1,0 +1,66 @@
+/**
+ * Finds the deployments that need an operator. `gcheck status` shows them, and they raise a warning.
+ * @module
+ */
+import { withoutContent } from "../../model/reason_patterns.ts";
+import type { DeploymentWarning } from "../../model/views/schedule_model.ts";
+import type { DeploymentHost } from "./member/host.ts";
+import { type Deployment, isStopped } from "./record.ts";
+
+/** The time in which an operator who has lost a connection can repeat the command without a warning. */
+const GRACE_MS = 60_000;
+/** How long an abort that has lost against the commit is reported. */
+const OVERRULED_MS = 3_600_000;
+/** The most members that a warning names. */
+const WARNED_MEMBERS_MAX = 100;
+
+/** By schedule. Each deployment has at most one warning, at the last schedule that it has reached. */
+export function findWarnings(
+  host: Pick<DeploymentHost, "store" | "catalog">,
+): Map<string, DeploymentWarning> {
+  const { store, catalog } = host;
+  const warnings = new Map<string, DeploymentWarning>();
+  for (const deployment of store.all().toReversed()) {
+    const { id, steps } = deployment;
+    const names = steps.map(({ schedule }) => schedule).filter((name) => catalog.get(name));
+    if (deployment.state === "committed") { for (const name of names) warnings.delete(name); }
+    const open = names.filter((name) => catalog.findStage(name)?.deployment === id);
+    const staged = open.findLast((name) => catalog.findStage(name)!.nodes.length > 0) ?? open[0];
+    const overruled = store.silentForMs(id) < OVERRULED_MS && store.findOverruledAbort(id);
+    const isDue = deployment.state === "aborted" || isStopped(deployment)
+      ? !store.isLive(id)
+      : store.silentForMs(id) > GRACE_MS;
+    if (staged !== undefined && isDue) {
+      const nodes = catalog.findStage(staged)!.nodes.slice(0, WARNED_MEMBERS_MAX);
+      warnings.set(staged, { nodes, reason: describeAbandoned(deployment, staged) });
+    } else if (overruled && names.length > 0) {
+      const reason = `${nameDeployment(deployment)} was completed while a member was rolling it ` +
+        `back, because ${withoutContent(overruled.cause ?? "")}; all members have the new version`;
+      warnings.set(names.at(-1)!, { nodes: [overruled.node], reason });
+    }
+  }
+  return warnings;
+}
+
+function describeAbandoned(deployment: Deployment, schedule: string): string {
+  const { state } = deployment;
+  const cause = withoutContent(deployment.cause ?? "");
+  if (isStopped(deployment)) {
+    return `${nameDeployment(deployment)} has stopped because ${cause}; the members that it has ` +
+      "fixed keep the new version: remove the cause, and repeat the command";
+  }
+  if (state === "committed") {
+    return `${
+      nameDeployment(deployment)
+    } has lost its client after its commit: repeat the command to close it`;
+  }
+  const end = `run "gcheck schedule rollback ${schedule}"`;
+  return `${nameDeployment(deployment)} has lost its client` +
+    (state === "aborted"
+      ? `, and was rolled back because ${cause}: deploy a corrected version, or ${end} to close it`
+      : `: repeat the command, or ${end}`);
+}
+
+function nameDeployment({ source, author: { user } }: Deployment): string {
+  return `the deploy of ${source}${user === undefined ? "" : ` by ${user}`}`;
+}

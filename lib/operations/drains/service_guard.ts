@@ -1,0 +1,236 @@
+/**
+ * Lets only one guarded change at a time take this member out of service, and only while another member is
+ * serving.
+ *
+ * A member first marks itself as changing, and then asks the others. So if two members begin together, at
+ * least one of them sees the other, whichever roll-outs or schedules they belong to. If both are still
+ * asking, the member with the lower name continues, and the other steps back. A member that has stepped back
+ * marks itself as changing again only after it has found a serving member, so that it does not disturb the
+ * first.
+ * @module
+ */
+import { GossipcheckError } from "../../base/errors.ts";
+import { sample } from "../../gossip/batches/sample.ts";
+import type { Peer, PeerView } from "../../gossip/batches/types.ts";
+import type { PeerCalls } from "../../gossip/transport/peer_calls.ts";
+import { matchesTarget, type Target } from "../../model/target.ts";
+import { backoffMs } from "../../base/platform/backoff.ts";
+import { LinkedAbort, pause } from "../../base/platform/on_abort.ts";
+import type { Runtime } from "../../base/platform/runtime.ts";
+import type { Drains } from "./drains.ts";
+import { askHealth, CHANGE_WAIT_MS, isServing } from "./member_health.ts";
+import type { StoredDrain } from "./states.ts";
+
+/** Maximum number of members that are asked at once. */
+const PARALLEL = 16;
+/** How often a member asks again while it expects another member to step back. */
+const CONTEST_ROUNDS = 10;
+/** The delay before it asks again. */
+const CONTEST_PAUSE_MS = 250;
+
+/** The schedule that serves as the health check of a member. */
+export interface HealthSource {
+  readonly schedule: string;
+  /** The target of the schedule; undefined if this node does not have the schedule. */
+  readonly target: Target | undefined;
+  /** If `schedule` names several schedules: each of them that applies to this node. */
+  readonly parts?: readonly HealthSource[];
+  /** Runs the schedule on this node. Resolves with the problem, if there is one. */
+  check(): Promise<string | undefined>;
+}
+
+/** Why a member must not go out of service. */
+export interface Objection {
+  readonly reason: string;
+  /** Whether the objection may end when the change of another member ends. */
+  readonly isTemporary: boolean;
+  /** Whether a member with a higher name is asking too, and so is about to step back. */
+  readonly isContested?: boolean;
+  /** Whether another member is in maintenance, and so is out of service by an operator's choice. */
+  readonly awaitsMaintenance?: boolean;
+}
+
+/** The right to take this member out of service. One roll-out or schedule holds it at a time. */
+export interface ServiceLock {
+  /** Describes the roll-out or the schedule that holds the lock, such as `schedule web`. */
+  readonly holder: string | undefined;
+  readonly drain: StoredDrain | undefined;
+  /**
+   * Tries to take the lock, and returns whether `holder` has it. Pass `isChanging` if the change is already
+   * running, as after a restart.
+   */
+  lock(holder: string, options?: { readonly isChanging?: boolean }): boolean;
+  unlock(holder: string): void;
+  /** Resolves with an objection if the other members of `target` cannot do without this member. */
+  objection(target: Target, health: HealthSource): Promise<Objection | undefined>;
+  /** Like `objection`. If there is no objection, this member counts as changing until `unlock`. */
+  takeOut(target: Target, health: HealthSource): Promise<Objection | undefined>;
+  /** Replaces or ends the drain. Resolves with the reason if it could not be stored. */
+  setDrain(drain: StoredDrain | undefined): Promise<string | undefined>;
+}
+
+export interface ServiceGuardOptions extends Runtime {
+  readonly peers: PeerView;
+  readonly calls: PeerCalls;
+  readonly drains: Pick<Drains, "of" | "set">;
+  /** Whether the health endpoints of this node answer 503. */
+  readonly isDrained: () => boolean;
+  readonly isInMaintenance: (member: string) => boolean;
+}
+
+/** The guard of one member. */
+export class ServiceGuard implements ServiceLock {
+  readonly #options: ServiceGuardOptions;
+  #holder: string | undefined;
+  #released = new AbortController();
+  #isChanging = false;
+  #isAsking = false;
+
+  constructor(options: ServiceGuardOptions) {
+    this.#options = options;
+  }
+
+  /** Whether this member is out of service for a change, is about to be, or has just returned. */
+  get isChanging(): boolean {
+    return this.#isChanging;
+  }
+
+  /** Whether this member counts as changing only because it is asking the others. */
+  get isAsking(): boolean {
+    return this.#isAsking;
+  }
+
+  get holder(): string | undefined {
+    return this.#holder;
+  }
+
+  get drain(): StoredDrain | undefined {
+    const { drains, peers } = this.#options;
+    return drains.of(peers.self.name);
+  }
+
+  async setDrain(drain: StoredDrain | undefined): Promise<string | undefined> {
+    const { drains, peers } = this.#options;
+    try {
+      await drains.set(peers.self.name, drain);
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof GossipcheckError)) throw error;
+      return error.message;
+    }
+  }
+
+  lock(holder: string, { isChanging = false } = {}): boolean {
+    if ((this.#holder ??= holder) !== holder) return false;
+    this.#isChanging ||= isChanging;
+    return true;
+  }
+
+  unlock(holder: string): void {
+    if (this.#holder !== holder) return;
+    this.#holder = undefined;
+    this.#isChanging = false;
+    const released = this.#released;
+    this.#released = new AbortController();
+    released.abort();
+  }
+
+  /** Waits up to `CHANGE_WAIT_MS` for the lock. Resolves with whether `holder` has it. */
+  async waitForLock(holder: string, signal: AbortSignal): Promise<boolean> {
+    const { clock, timers } = this.#options;
+    const untilMs = clock.nowMs() + CHANGE_WAIT_MS;
+    while (!this.lock(holder)) {
+      if (signal.aborted || clock.nowMs() >= untilMs) return false;
+      using woken = new LinkedAbort([this.#released.signal, signal]);
+      await pause(untilMs - clock.nowMs(), timers, woken.signal);
+    }
+    return true;
+  }
+
+  async takeOut(target: Target, health: HealthSource): Promise<Objection | undefined> {
+    if (this.#isChanging) return undefined;
+    this.#isChanging = this.#isAsking = true;
+    let objection = await this.objection(target, health);
+    for (let round = 0; objection?.isContested && round < CONTEST_ROUNDS; round++) {
+      await new Promise<void>((resolve) => this.#options.timers.after(CONTEST_PAUSE_MS, resolve));
+      objection = await this.objection(target, health);
+    }
+    this.#isAsking = false;
+    this.#isChanging = objection === undefined;
+    return objection;
+  }
+
+  /** Repeats `takeOut` while other members are changing. Resolves with the reason if it does not succeed. */
+  async waitToTakeOut(
+    target: Target,
+    health: HealthSource,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    const { clock, random, timers } = this.#options;
+    const untilMs = clock.nowMs() + CHANGE_WAIT_MS;
+    for (let attempt = 0;; attempt++) {
+      const standing = attempt === 0 ? undefined : await this.objection(target, health);
+      const objection = standing ?? await this.takeOut(target, health);
+      if (!objection?.isTemporary || clock.nowMs() >= untilMs) return objection?.reason;
+      const delayMs = backoffMs({ attempt, firstMs: 1_000, maxMs: 10_000, random });
+      if (!signal.aborted) await pause(delayMs, timers, signal);
+      if (signal.aborted) return objection.reason;
+    }
+  }
+
+  async objection(target: Target, health: HealthSource): Promise<Objection | undefined> {
+    // Each service needs a serving member of its own.
+    for (const part of health.parts ?? [health]) {
+      const objection = await this.#objection(target, part, health.parts && part.target);
+      if (objection !== undefined) return objection;
+    }
+    return undefined;
+  }
+
+  /** `within` narrows the members of `target` that count. */
+  async #objection(
+    target: Target,
+    health: HealthSource,
+    within: Target = {},
+  ): Promise<Objection | undefined> {
+    const { isDrained, isInMaintenance, peers, random } = this.#options;
+    const others = (of: Target | undefined) =>
+      [...peers.peers()].filter((peer) => of && peer.runsGossipcheck && matchesTarget(of, peer));
+    // If this member is the only target, it may be meant to go down. It must still wait while another member
+    // of the health check's target is being changed.
+    const targeted = others(target).filter((peer) => matchesTarget(within, peer));
+    const members = targeted.length > 0 ? targeted : others(health.target);
+    if (members.length === 0 || isDrained()) return undefined;
+    const queue = sample(members, members.length, random);
+    let changing: Peer | undefined;
+    let isContested = false;
+    // The first answer usually decides.
+    for (let size = 1; queue.length > 0; size = Math.min(PARALLEL, 2 * size)) {
+      const asked = queue.splice(0, size);
+      const answers = await Promise.all(
+        asked.map((member) => askHealth(member, health.schedule, this.#options)),
+      );
+      if (answers.some(isServing)) return undefined;
+      changing ??= asked.find((_, index) => answers[index]!.isChanging);
+      isContested ||= asked.some(({ name }, at) => answers[at]!.isAsking && name > peers.self.name);
+    }
+    if (changing === undefined && targeted.length === 0) return undefined;
+    // If this member is unhealthy too, taking it out of service loses nothing.
+    if (await health.check() !== undefined) return undefined;
+    const reason = `no other member of the target is healthy by schedule ${health.schedule}`;
+    if (changing !== undefined) {
+      return {
+        reason: `${reason} while ${changing.name} is being changed`,
+        isTemporary: true,
+        isContested,
+      };
+    }
+    const absent = members.find(({ name }) => isInMaintenance(name));
+    if (absent === undefined) return { reason, isTemporary: false };
+    return {
+      reason: `${reason} while ${absent.name} is in maintenance`,
+      isTemporary: false,
+      awaitsMaintenance: true,
+    };
+  }
+}

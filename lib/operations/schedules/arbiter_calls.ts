@@ -1,0 +1,196 @@
+/**
+ * The calls between the arbiters of a schedule: they compare their leases (`arbiter.ts`), and agree
+ * on their successors (`succession.ts`).
+ * @module
+ */
+import { SCHEDULE_COUNT_MAX } from "../../base/limits.ts";
+import {
+  boolean,
+  type Codec,
+  count,
+  type Fields,
+  list,
+  optional,
+  row,
+} from "../../base/msgpack_codec.ts";
+import type { Method, PeerCalls } from "../../gossip/transport/peer_calls.ts";
+import type { Schedule } from "./catalog.ts";
+import { MEMBER, SCHEDULE_NAME, TOKEN } from "../../model/schedule_codec.ts";
+import { LEASE_MAX_MS, type LeaseRequest, LEASES_MAX, SLOTS_MAX } from "./lease_calls.ts";
+import { quorumSize, type Roster, type Seat, SEATS } from "./rosters.ts";
+
+/**
+ * The version, epoch and roster of a schedule as the caller knows them. If any of them differs at the callee,
+ * it refuses the call.
+ */
+export interface CallScope extends Pick<LeaseRequest, "schedule" | "version" | "epoch"> {
+  /** The id of the roster. */
+  readonly roster: string;
+}
+
+/** A lease that an arbiter has granted. */
+export interface LeaseTableEntry
+  extends Pick<LeaseRequest, "id" | "epoch" | "slot" | "durationMs"> {
+  readonly holder: string;
+  readonly expired: boolean;
+  /** Whether the lease expired so long ago that a holder that is up would have released it. */
+  readonly overdue: boolean;
+}
+
+/** An arbiter's leases and reported failures for one schedule. */
+export interface LeaseTable {
+  readonly leases: readonly LeaseTableEntry[];
+  /** The members that have reported a failed repair in this epoch. */
+  readonly failed: readonly string[];
+}
+
+/** Seats that are proposed as the next roster. */
+export interface Proposal {
+  readonly ballot: number;
+  readonly seats: readonly Seat[];
+}
+
+/** Asks an arbiter to grant no more leases, and to accept no proposal with a lower ballot. */
+export interface SealRequest extends CallScope {
+  readonly ballot: number;
+  /** A random id. Of two attempts with the same ballot, an arbiter follows only the first. */
+  readonly attempt: string;
+}
+
+/** An arbiter's answer to a `SealRequest`. */
+export interface SealResponse {
+  /** The highest ballot that the arbiter has seen. */
+  readonly ballot: number;
+  /** The arbiter's lease table; present if the seal with the caller's ballot is durable. */
+  readonly table?: LeaseTable | undefined;
+  /** The last proposal that the arbiter has accepted. */
+  readonly accepted?: Proposal | undefined;
+}
+
+const SCOPE: Fields<CallScope> = {
+  schedule: SCHEDULE_NAME,
+  version: TOKEN,
+  epoch: TOKEN,
+  roster: TOKEN,
+};
+
+const LEASE_TABLE = row<LeaseTable>({
+  leases: list(
+    row<LeaseTableEntry>({
+      holder: MEMBER,
+      id: TOKEN,
+      epoch: TOKEN,
+      slot: optional(count(SLOTS_MAX)),
+      durationMs: count(LEASE_MAX_MS),
+      expired: boolean,
+      overdue: boolean,
+    }),
+    LEASES_MAX,
+  ),
+  failed: list(MEMBER, SCHEDULE_COUNT_MAX),
+});
+
+/** A proposal, in a call and on an arbiter's disk. */
+export const PROPOSAL: Codec<Proposal> = row<Proposal>({ ballot: count(), seats: SEATS });
+
+/** Reads the lease table of an arbiter. */
+export const INSPECT: Method<CallScope, LeaseTable | undefined> = {
+  name: "arbiters.inspect",
+  request: row<CallScope>(SCOPE),
+  response: optional(LEASE_TABLE),
+};
+
+/** Maximum number of leases that one call asks about. */
+export const ASKED_LEASES_MAX = 256;
+
+/** Identifies a lease among those of all members. */
+export type LeaseName = Pick<LeaseTableEntry, "holder" | "id">;
+
+const LEASE_NAMES = list(row<LeaseName>({ holder: MEMBER, id: TOKEN }), ASKED_LEASES_MAX);
+
+/** Asks an arbiter which of the given leases were released, and which failures were reported. */
+export const FIND_RELEASED: Method<
+  CallScope & { readonly leases: readonly LeaseName[] },
+  { readonly released: readonly LeaseName[]; readonly failed: readonly string[] } | undefined
+> = {
+  name: "arbiters.released",
+  request: row({ ...SCOPE, leases: LEASE_NAMES }),
+  response: optional(row({ released: LEASE_NAMES, failed: list(MEMBER, SCHEDULE_COUNT_MAX) })),
+};
+
+/** Seals an arbiter: the first phase of Paxos. */
+export const SEAL: Method<SealRequest, SealResponse | undefined> = {
+  name: "arbiters.seal",
+  request: row<SealRequest>({ ...SCOPE, ballot: count(), attempt: TOKEN }),
+  response: optional(
+    row<SealResponse>({
+      ballot: count(),
+      table: optional(LEASE_TABLE),
+      accepted: optional(PROPOSAL),
+    }),
+  ),
+};
+
+/**
+ * Sends a lease table to a future arbiter. It answers with its state id, once the table and the id are
+ * durable. Without a table, the call only tests whether the member can be an arbiter.
+ */
+export const COPY: Method<
+  CallScope & { readonly table?: LeaseTable | undefined },
+  string | undefined
+> = {
+  name: "arbiters.copy",
+  request: row({ ...SCOPE, table: optional(LEASE_TABLE) }),
+  response: optional(TOKEN),
+};
+
+/** The second phase of Paxos; the response is true if the proposal is accepted and durable. */
+export const ACCEPT: Method<CallScope & { readonly proposal: Proposal }, boolean> = {
+  name: "arbiters.accept",
+  request: row({ ...SCOPE, proposal: PROPOSAL }),
+  response: boolean,
+};
+
+/** Builds the scope of a call about a schedule. */
+export function callScope({ name, entry, epoch }: Schedule, roster: Roster): CallScope {
+  return { schedule: name, version: entry.hash, epoch, roster: roster.id };
+}
+
+/** Calls members in parallel. Resolves with the responses of those that did not refuse, by name. */
+export async function callAll<Request, Response>(
+  calls: PeerCalls,
+  names: readonly string[],
+  method: Method<Request, Response | undefined>,
+  request: Request,
+): Promise<Map<string, Response>> {
+  const responses = new Map<string, Response>();
+  await Promise.all(names.map(async (name) => {
+    const answer = await calls.call(name, method, request);
+    if (answer.ok && answer.response) responses.set(name, answer.response);
+  }));
+  return responses;
+}
+
+/** The key of a lease among those of all members. */
+export function leaseKey({ holder, id }: LeaseName): string {
+  return `${holder}/${id}`;
+}
+
+/**
+ * Merges the lease tables of some arbiters of a roster. A lease that a majority lacks is left
+ * out: it was released, or never granted. A lease is overdue if it is overdue at a majority.
+ */
+export function mergeLeaseTables(tables: readonly LeaseTable[], { seats }: Roster): LeaseTable {
+  const majority = quorumSize(seats);
+  const unanswered = seats.length - tables.length;
+  const copies = [...Map.groupBy(tables.flatMap(({ leases }) => leases), leaseKey).values()];
+  return {
+    leases: copies.filter(({ length }) => length + unanswered >= majority).map((each) => ({
+      ...each[0]!,
+      durationMs: Math.max(...each.map(({ durationMs }) => durationMs)),
+      expired: each.every(({ expired }) => expired),
+      overdue: each.filter(({ overdue }) => overdue).length >= majority,
+    })),
+    failed: [...new Set(tables.flatMap(({ failed }) => failed))].slice(0, SCHEDULE_COUNT_MAX),
+  };
+}

@@ -1,0 +1,246 @@
+/**
+ * The replicated values of a schedule, their encodings and their limits.
+ *
+ * A schedule consists of three entries under its name:
+ * - The _definition_ has the checks and the settings.
+ * - The _control_ says whether the schedule is paused. It is separate, so that `pause` need not sign
+ *   commands.
+ * - The _halt_ is written by the nodes when too many repairs have failed.
+ * @module
+ */
+import { decodeChecks, encodeChecks } from "../../model/encoded_checks.ts";
+import { CHECK, type Check } from "../../model/check.ts";
+import type { Entry } from "../../gossip/replication/entry.ts";
+import { BATCH_BODY_MAX_BYTES, SCHEDULE_COUNT_MAX } from "../../base/limits.ts";
+import {
+  boolean,
+  bytes,
+  type Codec,
+  count,
+  decodeMessage,
+  encodeMessage,
+  list,
+  mapped,
+  optional,
+  row,
+  type ValueType,
+} from "../../base/msgpack_codec.ts";
+import { exactRow, MEMBER, TOKEN } from "../../model/schedule_codec.ts";
+import { type ScheduleSettings, storedFields } from "../../model/schedule_settings.ts";
+import { RELEASE_MARK, type ReleaseMark } from "./release_marks.ts";
+import { NAMED_VERSIONS, type NamedVersion } from "../../model/secret_versions.ts";
+import { unpack, UNPACKED_MAX_BYTES } from "./packing.ts";
+
+/** The collection of definitions. */
+export const DEFINITIONS = "schedules";
+/** The collection of controls. */
+export const CONTROLS = "schedule_controls";
+/** The collection of halts. */
+export const HALTS = "schedule_halts";
+
+/** Maximum schedules of a cluster. */
+export const SCHEDULES_MAX = 100;
+/** Maximum size of an entry in the plain form, which all releases read (`packing.ts`). */
+export const SCHEDULE_MAX_BYTES: number = 256 * 1024;
+/** How the arbiters of a definition were chosen. */
+export interface ArbiterChoice {
+  /** Whether an operator has named the arbiters. */
+  readonly named: boolean;
+  /** The counter of the version that last replaced the arbiters; 0 if none did. */
+  readonly since: number;
+}
+
+/** The checks and settings of a schedule. `brakes.arbiters` are the first arbiters (`rosters.ts`). */
+export interface Definition extends ScheduleSettings {
+  readonly checks: readonly Check[];
+  /** How the arbiters were chosen; absent without arbiters, and if release 0.2.0 wrote it. */
+  readonly choice?: ArbiterChoice;
+  /**
+   * Set if the schedule has a `log` check, and an operator has explicitly given an `-alert-after` that equals
+   * the default. The default does not delay the alert about a log line, but an explicit number does.
+   */
+  readonly isAlertAfterGiven?: boolean;
+  /** The release that sent it; absent before 0.7.0. */
+  readonly mark?: ReleaseMark | undefined;
+  /** The versions of the secrets that it was sent with; absent before 0.7.0. */
+  readonly secrets?: readonly NamedVersion[] | undefined;
+  /** Present if a rollback has sent the version, and has files to restore. */
+  readonly restoration?: Restoration | undefined;
+  /** While `checks` include those of `restoration`: the checks of the version itself. It is not stored. */
+  readonly ownChecks?: readonly Check[] | undefined;
+}
+
+/** The checks that restore what newer versions have replaced (`restoration.ts`). */
+export interface Restoration {
+  /** The number of the version that the rollback has replaced, and the last number of the restored one. */
+  readonly from: number;
+  readonly to: number;
+  readonly checks: readonly Check[];
+}
+
+/** The state of a schedule that `schedule pause`, `resume` and `run` change. */
+export interface Control {
+  /** How often the definition was removed: a schedule that is added again gets a new control. */
+  readonly removals: number;
+  readonly paused: boolean;
+  /** How often the schedule was resumed. */
+  readonly resumes: number;
+  /** When a run was last asked for, in Unix milliseconds by the operator's clock; 0 if never. */
+  readonly runAtMs: number;
+}
+
+/** A change of the control of a schedule. */
+export type ControlStep = "pause" | "resume" | "run";
+
+/** The record that repairs have failed on too many members. */
+export interface Halt {
+  /** The halt lasts until the schedule's epoch changes. */
+  readonly epoch: string;
+  readonly members: readonly string[];
+}
+
+/** An exact row, so that a node refuses a schedule with a setting that its release does not know. */
+const SETTINGS_AND_CHECKS = exactRow<
+  ScheduleSettings & Pick<Definition, "checks">
+>(
+  storedFields(
+    mapped<readonly Check[], Uint8Array>(bytes({ max: BATCH_BODY_MAX_BYTES }), {
+      write: encodeChecks,
+      read: decodeChecks,
+    }),
+  ),
+);
+
+const CHOICE = optional(row<ArbiterChoice>({ named: boolean, since: count() }));
+/** The index of the choice in the row of the timing. */
+const CHOICE_AT = 3;
+const GIVEN = optional(boolean);
+/** The index of `isAlertAfterGiven` in that row. */
+const GIVEN_AT = 5;
+const MARK = optional(RELEASE_MARK);
+/** The index of the mark in that row. */
+const MARK_AT = 6;
+const SECRETS = optional(NAMED_VERSIONS);
+/** The index of the versions of its secrets in that row. */
+const SECRETS_AT = 7;
+const RESTORATION = optional(row<Restoration>({ from: count(), to: count(), checks: list(CHECK) }));
+/** The index of the restoration in that row. */
+const RESTORATION_AT = 8;
+
+/**
+ * The encoding of a definition. Newer fields are appended to the row of the timing, because release 0.2.0
+ * ignores unknown items there, but refuses them in the definition itself.
+ */
+export const DEFINITION: Codec<Definition> = {
+  encode: (definition) => {
+    const { choice, isAlertAfterGiven, mark, secrets, restoration } = definition;
+    const items = SETTINGS_AND_CHECKS.encode(definition) as ValueType[];
+    const encoded = items.slice(0, items.findLastIndex((item) => item !== null) + 1);
+    const chosen = choice ? withTimingItem(encoded, CHOICE_AT, CHOICE.encode(choice)) : encoded;
+    const given = isAlertAfterGiven ? withTimingItem(chosen, GIVEN_AT, true) : chosen;
+    const marked = mark ? withTimingItem(given, MARK_AT, MARK.encode(mark)) : given;
+    const whole = secrets ? withTimingItem(marked, SECRETS_AT, SECRETS.encode(secrets)) : marked;
+    if (restoration === undefined) return whole;
+    return withTimingItem(whole, RESTORATION_AT, RESTORATION.encode(restoration));
+  },
+  decode: (value, at) => {
+    const definition = SETTINGS_AND_CHECKS.decode(value, at);
+    const [timing] = value as [unknown[]];
+    const choice = CHOICE.decode(timing[CHOICE_AT], `${at}.choice`);
+    const isAlertAfterGiven = GIVEN.decode(timing[GIVEN_AT], `${at}.isAlertAfterGiven`);
+    const mark = MARK.decode(timing[MARK_AT], `${at}.mark`);
+    const secrets = SECRETS.decode(timing[SECRETS_AT], `${at}.secrets`);
+    const restoration = RESTORATION.decode(timing[RESTORATION_AT], `${at}.restoration`);
+    return {
+      ...definition,
+      ...(restoration && { restoration }),
+      ...(choice && { choice }),
+      ...(isAlertAfterGiven && { isAlertAfterGiven }),
+      ...(mark && { mark }),
+      ...(secrets && { secrets }),
+    };
+  },
+};
+
+/** Sets an item in the timing row of an encoded definition, where older releases ignore it. */
+export function withTimingItem(definition: ValueType, index: number, item: ValueType): ValueType {
+  const [timing, ...rest] = definition as [ValueType[], ValueType];
+  const length = Math.max(index + 1, timing.length);
+  return [Array.from({ length }, (_, at) => at === index ? item : timing[at] ?? null), ...rest];
+}
+
+const CONTROL = exactRow<Control>({
+  removals: count(),
+  paused: boolean,
+  resumes: count(),
+  runAtMs: count(),
+});
+
+const HALT = row<Halt>({ epoch: TOKEN, members: list(MEMBER, SCHEDULE_COUNT_MAX) });
+
+/**
+ * Whether an operator has named the arbiters. Release 0.2.0 did not record that, but it never chose two or
+ * four arbiters by itself.
+ */
+export function hasNamedArbiters({ brakes: limits, choice }: Definition): boolean {
+  return choice?.named ?? [2, 4].includes(limits.arbiters.length);
+}
+
+/** Encodes a definition. Drops its release mark if only that keeps it from fitting in a plain entry. */
+export function encodeDefinition(definition: Definition): Uint8Array {
+  const encoded = encodeMessage(DEFINITION, definition);
+  if (encoded.length <= SCHEDULE_MAX_BYTES || !definition.mark) return encoded;
+  const unmarked = encodeMessage(DEFINITION, { ...definition, mark: undefined });
+  return unmarked.length <= SCHEDULE_MAX_BYTES ? unmarked : encoded;
+}
+
+/**
+ * Decodes a definition. For an entry with several versions, returns the shared definition. Raises
+ * `WireError`.
+ */
+export function decodeDefinition(value: Uint8Array): Definition {
+  const what = "the schedule";
+  return decodeMessage(unpack(value), { codec: DEFINITION, what, maxBytes: UNPACKED_MAX_BYTES });
+}
+
+/** Decodes a control. Raises `WireError`. */
+export function decodeControl(value: Uint8Array): Control {
+  return decodeMessage(value, { codec: CONTROL, what: "the control", maxBytes: 64 });
+}
+
+/**
+ * Returns the control in effect for a definition, given its entry in `CONTROLS`. Raises
+ * `WireError`.
+ */
+export function currentControl({ removals }: Entry, entry: Entry | undefined): Control {
+  const control = entry?.value && decodeControl(entry.value);
+  if (control?.removals === removals) return control;
+  return { removals, paused: false, resumes: 0, runAtMs: 0 };
+}
+
+/** Encodes the control that results from a step at the time `wallMs`. */
+export function encodeNextControl(control: Control, step: ControlStep, wallMs: number): Uint8Array {
+  const changes = {
+    pause: { paused: true },
+    resume: { paused: false, resumes: control.resumes + 1 },
+    run: { runAtMs: Math.floor(wallMs) },
+  };
+  return encodeMessage(CONTROL, { ...control, ...changes[step] });
+}
+
+/**
+ * Formats the epoch of a control. Repair limits count per epoch, and `resume` and `remove` start a new epoch.
+ */
+export function formatEpoch({ removals, resumes }: Control): string {
+  return `${removals}.${resumes}`;
+}
+
+/** Encodes a halt. */
+export function encodeHalt(halt: Halt): Uint8Array {
+  return encodeMessage(HALT, halt);
+}
+
+/** Decodes a halt. Raises `WireError`. */
+export function decodeHalt(value: Uint8Array): Halt {
+  return decodeMessage(value, { codec: HALT, what: "the halt" });
+}

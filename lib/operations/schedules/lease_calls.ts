@@ -1,0 +1,157 @@
+/**
+ * The calls between a member that wants to repair and the voters (arbiters) of its schedule.
+ *
+ * `-max-repairing N` creates N slots. A member repairs only while a majority of the arbiters lease it the
+ * same slot. Any two majorities share an arbiter, and an arbiter leases a slot only once. So each slot has at
+ * most one holder, even in a network partition. The shared arbiter also knows how the previous lease ended,
+ * so failed repairs are counted before the next repair starts.
+ *
+ * If a lease expires without a release, either the repair has taken its holder down, or the arbiter has
+ * missed the release. Such a lease keeps its slot, and blocks further repairs as a failed repair does. It
+ * halts the schedule only if a majority still has it (`arbiter.ts`). `succession.ts` explains how the
+ * arbiters change.
+ *
+ * A member that stays out of service after a failed repair keeps its lease, so that the failure does not spread.
+ * A member that is getting a fix may _borrow_ that slot: each arbiter first asks the holder, which promises to
+ * start no repair without a new grant. A holder that does not answer may be repairing, and lends nothing.
+ * @module
+ */
+import { REASON_MAX_BYTES, SCHEDULE_COUNT_MAX } from "../../base/limits.ts";
+import type { Amount } from "../../model/amount.ts";
+import type { Method } from "../../gossip/transport/peer_calls.ts";
+import {
+  boolean,
+  type Codec,
+  count,
+  list,
+  optional,
+  row,
+  text,
+  trailing,
+} from "../../base/msgpack_codec.ts";
+import { MEMBER, SCHEDULE_NAME, TOKEN } from "../../model/schedule_codec.ts";
+
+/** Maximum slots of a schedule. */
+export const SLOTS_MAX = 10_000;
+/** Maximum leases of all schedules at one arbiter. */
+export const LEASES_MAX: number = 2 * SLOTS_MAX;
+/** Maximum duration of a lease; timers cannot wait much longer. */
+export const LEASE_MAX_MS: number = 20 * 24 * 3_600_000;
+
+/** Asks for a lease, or extends the lease with this id. */
+export interface LeaseRequest {
+  readonly schedule: string;
+  /** The hash of the definition. An arbiter with another version or epoch refuses. */
+  readonly version: string;
+  readonly epoch: string;
+  /** A random id, which is not used again after its release. */
+  readonly id: string;
+  /** The index of the slot, from 0; absent without `maxRepairing`. */
+  readonly slot?: number;
+  readonly durationMs: number;
+  /** The id of the roster whose votes are counted; absent before 0.3.0. */
+  readonly roster?: string;
+}
+
+/** An arbiter's answer. */
+export interface LeaseResponse {
+  /** Whether the lease is durable at the arbiter. */
+  readonly granted: boolean;
+  /** The slots of other leases. */
+  readonly taken: readonly number[];
+  /** The members whose repairs have failed in this epoch, or whose leases have expired. */
+  readonly failed: readonly string[];
+  /** The members in `failed` that have reported their failure. */
+  readonly reported?: readonly string[];
+  /** The holders of other leases that have not expired. */
+  readonly holders?: readonly string[];
+  /** Whether the arbiter refuses because the arbiters are changing, or it knows another roster. */
+  readonly changing?: boolean;
+  /** Why the arbiter could not store the lease. */
+  readonly problem?: string;
+  /** The holders of expired leases that keep their slots. */
+  readonly late?: readonly string[];
+  /** True if the holder has already released this lease. */
+  readonly isReleased?: boolean | undefined;
+}
+
+/** Ends a lease. */
+export interface LeaseRelease {
+  readonly schedule: string;
+  readonly epoch: string;
+  readonly id: string;
+  /** Whether a repair failed under the lease. */
+  readonly failed: boolean;
+}
+
+/** An arbiter's answer to a release. */
+export interface ReleaseResponse {
+  /** The members that have reported a failed repair in the epoch. */
+  readonly failed: readonly string[];
+  /** Whether the arbiter may have handed the lease over to new arbiters that the holder does not know yet. */
+  readonly changing: boolean;
+}
+
+const RELEASE_FIELDS = { schedule: SCHEDULE_NAME, epoch: TOKEN, id: TOKEN, failed: boolean };
+const FAILED = list(MEMBER, SCHEDULE_COUNT_MAX);
+
+/** A request for a lease, in a call and on an arbiter's disk. */
+export const LEASE_REQUEST: Codec<LeaseRequest> = row<LeaseRequest>({
+  schedule: SCHEDULE_NAME,
+  version: TOKEN,
+  epoch: TOKEN,
+  id: TOKEN,
+  slot: optional(count(SLOTS_MAX)),
+  durationMs: count(LEASE_MAX_MS),
+  roster: optional(TOKEN),
+});
+
+/** Asks an arbiter for a lease. */
+export const LEASE: Method<LeaseRequest, LeaseResponse> = {
+  name: "repair.lease",
+  request: LEASE_REQUEST,
+  response: row<LeaseResponse>({
+    granted: boolean,
+    taken: list(count(SLOTS_MAX), SLOTS_MAX),
+    failed: FAILED,
+    reported: optional(FAILED),
+    holders: optional(FAILED),
+    changing: optional(boolean),
+    problem: optional(text({ max: REASON_MAX_BYTES })),
+    late: optional(FAILED),
+    isReleased: trailing(boolean),
+  }),
+};
+
+/** Asks the holder of an expired lease whether it still has the lease with this id. */
+export const HAS_LEASE: Method<string, boolean> = {
+  name: "repair.holds",
+  request: TOKEN,
+  response: boolean,
+};
+
+/** Asks the holder of the lease with this id to lend its slot. It agrees only if it is idle. */
+export const LEND: Method<string, boolean> = {
+  name: "repair.lend",
+  request: TOKEN,
+  response: boolean,
+};
+
+/** Ends a lease. `roster` is the id of the newest roster that the holder knows. */
+export const END: Method<LeaseRelease & { readonly roster?: string | undefined }, ReleaseResponse> =
+  {
+    name: "repair.end",
+    runsLate: true,
+    request: row({ ...RELEASE_FIELDS, roster: optional(TOKEN) }),
+    response: row<ReleaseResponse>({ failed: FAILED, changing: boolean }),
+  };
+
+/**
+ * Counts the slots of `-max-repairing`. A percentage of the targeted members is rounded down, to at least 1.
+ */
+export function countSlots(maxRepairing: Amount, targeted: () => number): number {
+  const slots = maxRepairing.type === "count"
+    ? maxRepairing.count
+    : Math.floor(Number((targeted() * maxRepairing.percent / 100).toFixed(6)));
+  return Math.min(SLOTS_MAX, Math.max(1, slots));
+}

@@ -1,0 +1,38 @@
+/**
+ * The request of `schedule run` with flags. It is an entry in a separate map under the schedule's name,
+ * because a release before 0.5.0 could not read a control with these fields.
+ * @module
+ */
+import { boolean, count, decodeMessage, encodeMessage } from "../../base/msgpack_codec.ts";
+import { TARGET, type Target } from "../../model/target.ts";
+import { exactRow } from "../../model/schedule_codec.ts";
+
+/** The collection of the requests. */
+export const RUN_REQUESTS = "schedule_runs";
+
+/** What an operator asks of one run. */
+export interface RunRequest {
+  /** In Unix milliseconds by the operator's clock. */
+  readonly atMs: number;
+  /** The members that run the schedule, if it applies to them. */
+  readonly target: Target;
+  readonly endsBackOff: boolean;
+  readonly skipsRepairs: boolean;
+}
+
+const RUN_REQUEST = exactRow<RunRequest>({
+  atMs: count(),
+  target: TARGET,
+  endsBackOff: boolean,
+  skipsRepairs: boolean,
+});
+
+/** Encodes a request. */
+export function encodeRunRequest(request: RunRequest): Uint8Array {
+  return encodeMessage(RUN_REQUEST, request);
+}
+
+/** Decodes a request. Raises `WireError`. */
+export function decodeRunRequest(value: Uint8Array): RunRequest {
+  return decodeMessage(value, { codec: RUN_REQUEST, what: "the request of a run" });
+}

@@ -1,0 +1,163 @@
+/**
+ * A secret's entry in a replicated map, which every member stores. The key is the name of the secret.
+ *
+ * The entry contains the target and a _commitment_ to the value, but not the value. The commitment is an HMAC
+ * whose key, the salt, is sent and stored only together with the value. So a member can verify a value
+ * against the signed entry, while a member without the value cannot test guesses.
+ *
+ * Besides the current value, an entry may commit to the previous value and to a staged one. A member
+ * identifies its values by these commitments, so an entry can stage, promote or restore a value without
+ * sending the other values again.
+ * @module
+ */
+import { createHmac, timingSafeEqual } from "node:crypto";
+import { PATH_MAX_BYTES } from "../../base/limits.ts";
+import {
+  bytes,
+  type Codec,
+  count,
+  encodeMessage,
+  oneOf,
+  optional,
+  row,
+  text,
+  tryDecode,
+} from "../../base/msgpack_codec.ts";
+import { isBinarySecret, SECRET_MAX_BYTES } from "../../base/secret_text.ts";
+import { type Entry, ENTRY_NAME } from "../../gossip/replication/entry.ts";
+import { NAMED_VERSIONS, type NamedVersion } from "../../model/secret_versions.ts";
+import { TARGET, type Target } from "../../model/target.ts";
+import { memoize } from "../../base/memoize.ts";
+
+/** The collection of secrets. */
+export const SECRETS = "secrets";
+/** Maximum number of secrets. */
+export const SECRETS_MAX = 256;
+/** Maximum number of names, including the names of removed secrets. */
+export const SECRET_NAMES_MAX = 1_000;
+/** Length of a salt, and of a commitment. */
+export const SALT_BYTES = 32;
+/** What `isSecretName` accepts, for messages. */
+export const SECRET_NAME_RULE = "up to 64 letters, digits, _, . and -, without . or - at the start";
+
+/** A domain separator, so that the signature of a comparison is not valid for anything else. */
+const COMPARISON_CONTEXT = "gossipcheck secret comparison 1";
+
+/** The value of an entry. */
+export interface SecretDefinition {
+  readonly target: Target;
+  /** As `commitTo` makes it. */
+  readonly commitment: Uint8Array;
+  /** The argument of the `gcheck apply` that has set it; absent after `gcheck secret set`. */
+  readonly fleetFile?: string | undefined;
+  /** The version of the current value, if it differs from the counter of the entry. */
+  readonly version?: number | undefined;
+  /** The commitment to the value that `secret rollback` restores. */
+  readonly previous?: Uint8Array | undefined;
+  /**
+   * The commitment to a staged value. A schedule uses that value only if it names this entry's counter as the
+   * version of the secret.
+   */
+  readonly staged?: Uint8Array | undefined;
+  /** The other secrets and the schedules that one command has sent with the current value. */
+  readonly withSecrets?: readonly NamedVersion[] | undefined;
+  readonly withSchedules?: readonly NamedVersion[] | undefined;
+}
+
+/** A secret's value with the key of its commitment. */
+export interface SaltedValue {
+  readonly salt: Uint8Array;
+  readonly value: string;
+}
+
+/** Asks a member whether its value of a secret has this commitment with this salt. */
+export interface SecretComparison {
+  readonly name: string;
+  readonly salt: Uint8Array;
+  readonly commitment: Uint8Array;
+}
+
+/** An encoded `SecretComparison`, and its signature, which is empty if it is not signed. */
+export type SignedComparison = Pick<Entry, "content" | "signature">;
+
+const DIGEST = bytes({ min: SALT_BYTES, max: SALT_BYTES });
+
+const DEFINITION = row<SecretDefinition>({
+  target: TARGET,
+  commitment: DIGEST,
+  fleetFile: optional(text({ max: PATH_MAX_BYTES })),
+  version: optional(count()),
+  previous: optional(DIGEST),
+  staged: optional(DIGEST),
+  withSecrets: optional(NAMED_VERSIONS),
+  withSchedules: optional(NAMED_VERSIONS),
+});
+
+const COMPARISON = row<SecretComparison & { readonly context: typeof COMPARISON_CONTEXT }>({
+  context: oneOf([COMPARISON_CONTEXT]),
+  name: ENTRY_NAME,
+  salt: DIGEST,
+  commitment: DIGEST,
+});
+
+/** A value in a request and in a call. Its errors do not quote it. */
+export const SALTED_VALUE: Codec<SaltedValue> = row<SaltedValue>({
+  salt: DIGEST,
+  value: text({ min: 1, max: SECRET_MAX_BYTES }),
+});
+
+/** A comparison in a request and in a call. */
+export const SIGNED_COMPARISON: Codec<SignedComparison> = row<SignedComparison>({
+  content: bytes({ max: 1_024 }),
+  signature: bytes({ max: 256 }),
+});
+
+/**
+ * Whether a string is a valid name for a secret. The name is used for its file, and in `{{secrets.NAME}}`.
+ */
+export function isSecretName(name: string): boolean {
+  return /^\w[\w.-]{0,63}$/.test(name);
+}
+
+/** The commitment to a value: HMAC-SHA-256 with the salt as its key. */
+export function commitTo({ salt, value }: SaltedValue): Uint8Array {
+  // A member before 0.7.0 would treat a binary value as text. The suffix makes it refuse the
+  // value.
+  const suffix = isBinarySecret(value) ? "\0binary" : "";
+  return new Uint8Array(createHmac("sha256", salt).update(value + suffix).digest());
+}
+
+/** Whether a value matches a commitment. */
+export function matchesCommitment(
+  salted: SaltedValue,
+  commitment: Uint8Array | undefined,
+): boolean {
+  return commitment !== undefined && timingSafeEqual(commitTo(salted), commitment);
+}
+
+/** Encodes the value of an entry. */
+export function encodeSecretDefinition(definition: SecretDefinition): Uint8Array {
+  return encodeMessage(DEFINITION, definition);
+}
+
+/** The definition in an entry; undefined for no entry, a removal, or a malformed value. */
+export function readSecretDefinition(entry: Entry | undefined): SecretDefinition | undefined {
+  return entry?.value && decodeOnce(entry.value);
+}
+
+const decodeOnce = memoize((value: Uint8Array) => tryDecode(DEFINITION, value));
+
+/** The version of the current value of an entry. */
+export function valueVersion(entry: Entry): number {
+  return readSecretDefinition(entry)?.version ?? entry.counter;
+}
+
+/** Encodes a comparison: these bytes are signed. */
+export function encodeComparison(comparison: SecretComparison): Uint8Array {
+  return encodeMessage(COMPARISON, { context: COMPARISON_CONTEXT, ...comparison });
+}
+
+/** Decodes a comparison; undefined if it is malformed. */
+export function readComparison({ content }: SignedComparison): SecretComparison | undefined {
+  return tryDecode(COMPARISON, content);
+}

@@ -1,0 +1,110 @@
+/**
+ * The calls that transfer the values of secrets, and that ask which members have them.
+ * @module
+ */
+import { REASON_MAX_BYTES } from "../../base/limits.ts";
+import { boolean, count, list, oneOf, optional, row, text } from "../../base/msgpack_codec.ts";
+import { ENTRY_NAME, HASH_BYTES, type Version } from "../../gossip/replication/entry.ts";
+import type { Method } from "../../gossip/transport/peer_calls.ts";
+import {
+  SALTED_VALUE,
+  type SaltedValue,
+  SECRET_NAMES_MAX,
+  SIGNED_COMPARISON,
+  type SignedComparison,
+} from "./entry.ts";
+
+const STATES = [
+  /** The member is in the target, and has this version. */
+  "held",
+  /** The member is in the target, and would accept this version. */
+  "lacking",
+  /** The member refuses the entry or the value, or cannot delete a value. */
+  "refused",
+  /** The member is not in the target, but still has a value. */
+  "outside",
+  /** The member is not in the target, and has no value. */
+  "none",
+  /** The member has not received the entry. */
+  "behind",
+  /** The member has a newer entry. */
+  "replaced",
+] as const;
+
+/** A member's answer about one version of a secret. */
+export interface Holding {
+  readonly state: typeof STATES[number];
+  /** The version of the value that it has. */
+  readonly version?: number | undefined;
+  readonly reason?: string | undefined;
+  /** For `outside`: when it will delete the value, in Unix milliseconds. */
+  readonly untilMs?: number | undefined;
+  /** Whether the member is in the target, but its checks use a file in its `-secrets-dir` instead. */
+  readonly hasOwnFile?: boolean | undefined;
+  /** Whether the member has deleted a value, but cannot remove its file. */
+  readonly isUndeleted?: boolean | undefined;
+  /**
+   * When the member last received or lost a version, by its own clock. Absent if that was before its start.
+   */
+  readonly changedAtMs?: number | undefined;
+  /** Whether it has the value that a rollback would restore. */
+  readonly hasPrevious?: boolean | undefined;
+  /** The origin of a concurrent version that this one has replaced here. */
+  readonly lostOrigin?: string | undefined;
+}
+
+const VERSION = row<Version>({
+  key: ENTRY_NAME,
+  removals: count(),
+  counter: count(),
+  hash: text({ max: 2 * HASH_BYTES }),
+});
+
+const HOLDING = row<Holding>({
+  state: oneOf(STATES),
+  version: optional(count()),
+  reason: optional(text({ max: REASON_MAX_BYTES })),
+  untilMs: optional(count(8.64e15)),
+  hasOwnFile: optional(boolean),
+  isUndeleted: optional(boolean),
+  changedAtMs: optional(count(8.64e15)),
+  hasPrevious: optional(boolean),
+  lostOrigin: optional(ENTRY_NAME),
+});
+
+/** Asks a member about some versions. The answers are in the same order. */
+export const HOLDINGS: Method<readonly Version[], readonly Holding[]> = {
+  name: "secret.holdings",
+  request: list(VERSION, SECRET_NAMES_MAX),
+  response: list(HOLDING, SECRET_NAMES_MAX),
+};
+
+/** The origin gives a value to a member that has said that it lacks it. */
+export const GIVE: Method<{ readonly version: Version; readonly salted: SaltedValue }, Holding> = {
+  name: "secret.give",
+  request: row({ version: VERSION, salted: SALTED_VALUE }),
+  response: HOLDING,
+};
+
+/**
+ * A member of the target asks another member for a value. The response is empty if that member lacks the
+ * value, or does not pass secrets on.
+ */
+export const PULL: Method<Version, SaltedValue | undefined> = {
+  name: "secret.pull",
+  request: VERSION,
+  response: optional(SALTED_VALUE),
+};
+
+/** As `PULL`, for the staged value. */
+export const PULL_STAGED: typeof PULL = { ...PULL, name: "secret.pull_staged" };
+
+/**
+ * Asks whether a member's value matches a comparison. The response is empty if it lacks the value, or
+ * refuses.
+ */
+export const COMPARE_VALUE: Method<SignedComparison, boolean | undefined> = {
+  name: "secret.compare",
+  request: SIGNED_COMPARISON,
+  response: optional(boolean),
+};

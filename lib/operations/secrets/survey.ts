@@ -1,0 +1,295 @@
+/**
+ * Runs on the node that `gcheck` talks to. It finds out which members have which secrets, and sends a new
+ * value to the members that lack it.
+ *
+ * This node keeps the value in memory only during that time. It sends the value only to a member that is in
+ * the target by this node's view, and that has answered that it would accept the value.
+ * @module
+ */
+import { HostError } from "../../base/errors.ts";
+import type { Peer, PeerView } from "../../gossip/batches/types.ts";
+import type { Entry } from "../../gossip/replication/entry.ts";
+import type { ReplicatedMap } from "../../gossip/replication/replicated_map.ts";
+import type { Replication } from "../../gossip/replication/replication.ts";
+import { askThroughDelegates } from "../../gossip/transport/delegated_calls.ts";
+import { askEach } from "../../gossip/transport/parallel_calls.ts";
+import type { PeerCalls } from "../../gossip/transport/peer_calls.ts";
+import { matchesTarget, type Target, type TargetedMember } from "../../model/target.ts";
+import { within } from "../../base/platform/on_abort.ts";
+import type { Timers } from "../../base/platform/runtime.ts";
+import { compareNames } from "../../model/views/name_list.ts";
+import {
+  describeGaps,
+  type SecretInfo,
+  type SecretMember,
+} from "../../model/views/secret_model.ts";
+import type { Trust } from "../security/trust.ts";
+import {
+  readComparison,
+  readSecretDefinition,
+  type SaltedValue,
+  type SignedComparison,
+  valueVersion,
+} from "./entry.ts";
+import { COMPARE_VALUE, GIVE, type Holding, HOLDINGS } from "./methods.ts";
+
+/** The longest time that a status waits for the members. */
+const STATUS_WAIT_MS = 1_000;
+/** Maximum number of members that are asked, one after another, to compare a value. */
+const COMPARERS_MAX = 5;
+
+/** The states in which a member needs nothing. */
+const COMPLETE: readonly Holding["state"][] = ["held", "outside", "none"];
+
+export interface SurveyOptions {
+  readonly map: ReplicatedMap;
+  readonly replication: Pick<Replication, "confirm">;
+  readonly peers: PeerView;
+  readonly members: { readonly asTarget: () => TargetedMember };
+  readonly calls: PeerCalls;
+  readonly trust: Pick<Trust, "secretMoving" | "signerOf">;
+  readonly timers: Timers;
+}
+
+/** A member's holdings in the order of the entries, or why there are none. */
+type Answer = readonly Holding[] | "unreached" | "too_old" | "left";
+
+/** What to ask, and of whom. */
+interface Question {
+  readonly entries: readonly Entry[];
+  readonly members: readonly Peer[];
+  /** Gets each answer as it comes. */
+  readonly answers: Map<string, Answer>;
+}
+
+/** Asks the members about secrets. */
+export class SecretSurvey {
+  readonly #options: SurveyOptions;
+  /** The members known to have all their secrets. A change of a member or of the map resets this. */
+  #complete = new Set<string>();
+
+  constructor(options: SurveyOptions) {
+    this.#options = options;
+    options.map.onChange(() => this.#complete = new Set());
+  }
+
+  /** To be called when a member, which may be this node, has changed in any way. */
+  memberChanged(name: string): void {
+    this.#complete.delete(name);
+  }
+
+  /**
+   * Lists all secrets by name, including removed secrets that a member still has. With `name`, lists only
+   * that secret, even if it was removed. A member that has not answered within `waitMs` counts as
+   * unreachable.
+   */
+  async list(name?: string, waitMs?: number): Promise<SecretInfo[]> {
+    const entries = name === undefined
+      ? this.#entries()
+      : [this.#options.map.get(name) ?? []].flat();
+    if (entries.length === 0) return [];
+    const question = { entries, members: this.#members(), answers: new Map() };
+    await this.#waitFor(this.#ask(question), waitMs);
+    return this.#describe(question).filter(({ target, members }) =>
+      name !== undefined || target !== undefined || members.some(({ state }) => state === "refused")
+    );
+  }
+
+  /**
+   * Sends the value of a stored entry to the members of its target. Resolves after `waitMs` at the latest,
+   * while the sending continues.
+   */
+  async deliver(entry: Entry, salted: SaltedValue, waitMs?: number): Promise<SecretInfo> {
+    const { target } = readSecretDefinition(entry)!;
+    const question = { entries: [entry], members: this.#members(), answers: new Map() };
+    const giving = this.#ask(question, async (member, holdings) => {
+      const isDue = holdings[0]!.state === "lacking" && matchesTarget(target, member);
+      return isDue ? await this.#give(member.name, entry, salted) : holdings;
+    });
+    await this.#waitFor(giving, waitMs);
+    return this.#describe(question)[0]!;
+  }
+
+  /** Whether the members' value matches a comparison; undefined if no member answers. */
+  async compare(comparison: SignedComparison): Promise<boolean | undefined> {
+    const { map, calls } = this.#options;
+    const entry = map.get(readComparison(comparison)?.name ?? "");
+    const target = readSecretDefinition(entry)?.target;
+    if (entry === undefined || target === undefined) return undefined;
+    const members = this.#members().filter((member) => matchesTarget(target, member));
+    const decided = Promise.withResolvers<boolean | undefined>();
+    let left = COMPARERS_MAX;
+    let last: Promise<void> = Promise.resolve();
+    const ask = async (name: string) => {
+      if (left-- <= 0) return;
+      const compared = await calls.call(name, COMPARE_VALUE, comparison);
+      if (!compared.ok || compared.response === undefined) return;
+      left = 0;
+      decided.resolve(compared.response);
+    };
+    // The first holder that answers decides, so a member that has just crashed delays nothing.
+    const question = { entries: [entry], members, answers: new Map() };
+    const asking = this.#ask(question, async ({ name }, holdings) => {
+      const isHolder = holdings[0]!.state === "held" ||
+        holdings[0]!.version === valueVersion(entry);
+      if (isHolder) await (last = last.then(() => ask(name)));
+      return holdings;
+    });
+    return await Promise.race([decided.promise, asking.then(() => undefined)]);
+  }
+
+  /**
+   * Returns the status lines about selected members that lack a secret, or still have a removed one. Members
+   * that were complete are not asked again until something changes. Members that are down or slow are left
+   * out, because the status shows them anyway.
+   */
+  async findGaps(selection: Target = {}): Promise<string[]> {
+    const entries = this.#entries();
+    const complete = this.#complete;
+    if (entries.length === 0) return [];
+    const targets = entries.map((entry) => readSecretDefinition(entry)?.target ?? {});
+    const members = this.#members().filter((member) =>
+      member.state === "alive" && !complete.has(member.name) && matchesTarget(selection, member) &&
+      targets.some((target) => matchesTarget(target, member))
+    );
+    const question = { entries, members, answers: new Map<string, Answer>() };
+    const asking = this.#ask(question, (member, holdings) => {
+      const needsNothing = (holding: Holding, index: number) =>
+        COMPLETE.includes(holding.state) && holding.lostOrigin === undefined ||
+        entries[index]!.value === undefined && hasNoValue(holding);
+      if (holdings.every(needsNothing)) complete.add(member.name);
+      return holdings;
+    });
+    await within(asking, STATUS_WAIT_MS, this.#options.timers);
+    return this.#describe(question).flatMap(describeGaps);
+  }
+
+  #waitFor(asking: Promise<void>, waitMs: number | undefined): Promise<unknown> {
+    return waitMs === undefined ? asking : within(asking, waitMs, this.#options.timers);
+  }
+
+  #entries(): Entry[] {
+    return this.#options.map.entries().toSorted((a, b) => compareNames(a.key, b.key));
+  }
+
+  #members(): Peer[] {
+    const { peers, members } = this.#options;
+    const self = { ...peers.self, ...members.asTarget() };
+    return [self, ...peers.peers()].filter((member) => member === self || member.runsGossipcheck);
+  }
+
+  /**
+   * Asks the members. `next` can act on each member's holdings, and returns the final answer for that member.
+   */
+  async #ask(
+    { entries, members, answers }: Question,
+    next?: (member: Peer, holdings: readonly Holding[]) => Answer | Promise<Answer>,
+  ): Promise<void> {
+    const { calls, peers } = this.#options;
+    const asked = members.filter((member) => {
+      const { name, state } = member;
+      const isOld = name !== peers.self.name &&
+        !calls.supports(name);
+      if (state === "dead" || state === "left") {
+        answers.set(name, state === "left" ? "left" : "unreached");
+      } else if (isOld) answers.set(name, "too_old");
+      return !answers.has(name);
+    });
+    const early = new Map<string, readonly Holding[]>();
+    await askThroughDelegates(asked.map(({ name }) => name), {
+      calls,
+      method: HOLDINGS,
+      request: () => entries,
+      onResponse: (name, holdings) => early.set(name, holdings),
+    });
+    await askEach(asked, async (member) => {
+      const answer = await this.#askOne(member.name, entries, early.get(member.name));
+      const isLast = next === undefined || typeof answer === "string";
+      answers.set(member.name, isLast ? answer : await next(member, answer));
+    });
+  }
+
+  /** Asks one member. If it lacks entries, sends them to it and asks again. */
+  async #askOne(name: string, entries: readonly Entry[], early?: Answer): Promise<Answer> {
+    const { calls, replication } = this.#options;
+    const call = async (): Promise<Answer> => {
+      const result = await calls.call(name, HOLDINGS, entries);
+      if (!result.ok) return result.failure === "unsupported" ? "too_old" : "unreached";
+      return result.response.length === entries.length ? result.response : "unreached";
+    };
+    const answer = early?.length === entries.length ? early : await call();
+    if (typeof answer === "string") return answer;
+    const missed = entries.filter((_, index) => answer[index]!.state === "behind");
+    for (const entry of missed) if (!await replication.confirm(name, entry)) return "unreached";
+    return missed.length === 0 ? answer : await call();
+  }
+
+  async #give(to: string, entry: Entry, salted: SaltedValue): Promise<Answer> {
+    const { calls, trust } = this.#options;
+    try {
+      trust.secretMoving({ event: "secret_given", secret: entry.key, version: entry.counter, to });
+    } catch (error) {
+      if (!(error instanceof HostError)) throw error;
+      return [{ state: "lacking", reason: "the origin cannot write its audit log" }];
+    }
+    const given = await calls.call(to, GIVE, { version: entry, salted });
+    return given.ok ? [given.response] : "unreached";
+  }
+
+  #describe({ entries, members, answers }: Question): SecretInfo[] {
+    return entries.map((entry, index) => {
+      const { target, fleetFile, staged } = readSecretDefinition(entry) ?? {};
+      const described = members.flatMap((member) => {
+        const answer = answers.get(member.name) ?? "unreached";
+        const holding = typeof answer === "string" ? { state: answer } : answer[index]!;
+        return describeMember(member, holding, target) ?? [];
+      });
+      const holdings = [...answers.values()].flatMap((each) =>
+        typeof each === "string" ? [] : each[index]!
+      );
+      return {
+        name: entry.key,
+        version: valueVersion(entry),
+        stagedVersion: staged && entry.counter,
+        hasPrevious: holdings.some(({ hasPrevious }) => hasPrevious) || undefined,
+        lostOrigin: holdings.find(({ lostOrigin }) => lostOrigin)?.lostOrigin,
+        target,
+        fleetFile,
+        origin: entry.writer,
+        isSigned: entry.signature.length > 0,
+        signer: this.#options.trust.signerOf(entry),
+        author: entry.author,
+        members: described.sort((a, b) => compareNames(a.node, b.node)),
+      };
+    });
+  }
+}
+
+function hasNoValue({ version, isUndeleted }: Omit<Holding, "state">): boolean {
+  return version === undefined && !isUndeleted;
+}
+
+/**
+ * Describes a member's state for one secret; undefined if the secret does not concern it. A removed secret
+ * has no target, and concerns all members.
+ */
+function describeMember(
+  member: Peer,
+  holding: Omit<Holding, "state"> & { readonly state: Holding["state"] | Extract<Answer, string> },
+  target: Target | undefined,
+): SecretMember | undefined {
+  const { state, version, reason, untilMs, changedAtMs, hasOwnFile } = holding;
+  const node = member.name;
+  if (target === undefined) {
+    // A member that refuses the removal, or is too old, may never have had the value.
+    const hasNone = ["none", "too_old"].includes(state) ||
+      state === "refused" && hasNoValue(holding);
+    if (hasNone) return { node, state: "removed" };
+  }
+  const isConcerned = target === undefined || matchesTarget(target, member) ||
+    version !== undefined || holding.isUndeleted;
+  if (state === "none" || !isConcerned) return undefined;
+  if (hasOwnFile) return { node, state: "own_file", version };
+  const shown = state === "behind" ? "unreached" : state;
+  return { node, state: shown, version, reason, untilMs, changedAtMs };
+}

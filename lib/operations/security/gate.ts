@@ -1,0 +1,135 @@
+/**
+ * Authorization of batches by their signature: if the node has trusted keys, a batch must be signed by
+ * one of them and be valid by this node's clock.
+ * @module
+ */
+import { NOT_SIGNED_BY } from "../../base/errors.ts";
+import { equals } from "@std/bytes";
+import { formatDuration } from "../../base/duration.ts";
+import type { Batch } from "../../model/batch.ts";
+import { SIGNED_CLOCK_TOLERANCE_MS } from "../../base/limits.ts";
+import { inFlag } from "../../base/flag_errors.ts";
+import type { Refusal } from "../../gossip/batches/types.ts";
+import type { Clock } from "../../base/platform/runtime.ts";
+import { type AllowedSigner, fingerprint, parseAllowedSigners } from "./allowed_signers.ts";
+import { readBatchSignature } from "./batch_signature.ts";
+import { verifySignature } from "./signing.ts";
+
+export interface TrustGateOptions {
+  /** The file of `-trusted-keys`; undefined if every batch is accepted. */
+  readonly file: string | undefined;
+  /** Reads it; raises `UsageError`. */
+  readonly readRulesFile: (path: string) => string;
+  /** Signed batches are valid for a time. */
+  readonly clock: Clock;
+}
+
+/** Content with its signature, which is empty if it is not signed. */
+export type Signed = Pick<Batch, "content" | "signature">;
+
+/** The decision about a batch. */
+export interface Admission {
+  /** Why it is refused; absent if it is accepted. */
+  readonly refusal?: Refusal;
+  /** The name of the trusted key that signed it, verified. */
+  readonly signer?: string;
+}
+
+/** Judges batches by the trusted keys as they were last read. */
+export class TrustGate {
+  readonly #options: TrustGateOptions;
+  #signers: readonly AllowedSigner[] | undefined;
+
+  /** Reads the file. Raises `UsageError` that names it. */
+  constructor(options: TrustGateOptions) {
+    this.#options = options;
+    this.reload();
+  }
+
+  /** How many keys are trusted; undefined if every batch is accepted. */
+  get size(): number | undefined {
+    return this.#signers?.length;
+  }
+
+  /** Reads the file again. Raises `UsageError` that names it; the keys then stay as they were. */
+  reload(): void {
+    const { file, readRulesFile } = this.#options;
+    if (file === undefined) return;
+    this.#signers = inFlag(
+      "-trusted-keys",
+      () => parseAllowedSigners(readRulesFile(file), { source: file }),
+    );
+  }
+
+  /** Whether a batch is accepted, and which key signed it. */
+  judge(batch: Batch): Admission {
+    const verdict = this.judgeSignature(batch);
+    const untimely = verdict.signer === undefined ? undefined : this.#untimely(batch);
+    return untimely === undefined ? verdict : { ...verdict, ...told(untimely) };
+  }
+
+  /**
+   * Whether a trusted key has signed a batch or a replicated entry. The time of the signature is not checked.
+   */
+  judgeSignature(batch: Signed): Admission {
+    const signers = this.#signers;
+    if (signers === undefined) return {};
+    const { file = "" } = this.#options;
+    const keys = `a key in this node's trusted keys (${file})`;
+    const trusted = "a key that this node trusts";
+    if (batch.signature.length === 0) {
+      const reason = `${NOT_SIGNED_BY} ${keys}`;
+      return { refusal: { reason, toOrigin: `${NOT_SIGNED_BY} ${trusted}`, kind: "unsigned" } };
+    }
+    const read = readBatchSignature(batch.signature);
+    if (read === undefined) return told("its signature has a format that this node does not know");
+    const signer = signers.find(({ publicKey }) => equals(publicKey, read.publicKey));
+    if (signer === undefined) {
+      const claimed = `its signer, ${fingerprint(read.publicKey)}, is not`;
+      return { refusal: { reason: `${claimed} ${keys}`, toOrigin: `${claimed} ${trusted}` } };
+    }
+    if (!verifySignature(batch.content, read)) {
+      const claimed = JSON.stringify(signer.name);
+      const reason = `invalid signature for key ${claimed}`;
+      // A forged batch was not sent by the origin that it names, so the origin is not notified.
+      return { refusal: { reason } };
+    }
+    return { signer: signer.name };
+  }
+
+  /** The name of the key that an accepted batch is signed by. */
+  signerOf(batch: Pick<Batch, "signature">): string | undefined {
+    const read = readBatchSignature(batch.signature);
+    return read &&
+      this.#signers?.find(({ publicKey }) => equals(publicKey, read.publicKey))?.name;
+  }
+
+  /**
+   * Returns why a signature is not currently valid by this node's clock. The time limit prevents later
+   * replays.
+   */
+  #untimely({ issuedAtMs, expiresAtMs }: Batch): string | undefined {
+    const nowMs = this.#options.clock.wallMs();
+    const aheadMs = issuedAtMs - nowMs;
+    if (aheadMs > SIGNED_CLOCK_TOLERANCE_MS) {
+      return `by this node's clock it was signed ${seconds(aheadMs)} from now: ` +
+        `this clock and the signer's differ by that; maximum ` +
+        formatDuration(SIGNED_CLOCK_TOLERANCE_MS);
+    }
+    if (expiresAtMs === 0 || nowMs < expiresAtMs) return undefined;
+    return `by this node's clock its signature expired ${seconds(nowMs - expiresAtMs)} ago: ` +
+      `it was signed ${seconds(nowMs - issuedAtMs)} ago to be valid for ` +
+      `${
+        formatDuration(expiresAtMs - issuedAtMs)
+      }; send it again, or correct the clock that is wrong`;
+  }
+}
+
+/** A refusal whose reason is the same for the origin. */
+function told(reason: string): Pick<Admission, "refusal"> {
+  return { refusal: { reason, toOrigin: reason } };
+}
+
+function seconds(durationMs: number): string {
+  return formatDuration(Math.ceil(durationMs / 1000) * 1000);
+}

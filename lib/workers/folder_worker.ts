@@ -1,9 +1,0 @@
-/**
- * The worker thread that compares folders. It is a separate script, since the libraries of `worker.ts` would
- * nearly double its memory use.
- * @module
- */
-import { runFolderJob } from "../artifacts/folders/jobs.ts";
-import { serveFolderJobs } from "../deno/host/folder_thread.ts";
-
-serveFolderJobs(runFolderJob);

@@ -1,9 +1,0 @@
-/**
- * The worker thread of both programs. It runs the costly computations of checks: regular expressions,
- * matchers and the parsers of data files.
- * @module
- */
-import { COMPUTATIONS } from "../checks/computations.ts";
-import { serveComputations } from "../deno/host/worker_thread.ts";
-
-serveComputations(COMPUTATIONS);

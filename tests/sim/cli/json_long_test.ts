@@ -1,0 +1,76 @@
+/** All JSON has one style, and is what its reference says. */
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { newNameOf, OLD_NAMES } from "../../../lib/model/views/records/old_names.ts";
+import { Ajv2020 } from "../../../lib/base/npm/ajv.ts";
+import { jsonRecords, recordSchema } from "../../../scripts/docs/json_records.ts";
+import { DaemonWorld, notifying, repaired } from "../simulator/daemons.ts";
+
+const SNAKE_CASE = /^[a-z][a-z0-9]*(_[a-z0-9]+)*$/;
+const OLD = new Set<string>(Object.values(OLD_NAMES).flat());
+const SCHEMAS = Object.fromEntries(jsonRecords().map((each) => [each.title, recordSchema(each)]));
+
+/** Parses JSON in which each name is in `snake_case`, or is old and has the value of the new one. */
+function parsed(text: string) {
+  return JSON.parse(text, function (name, value) {
+    if (OLD.has(name)) assertEquals(this[newNameOf(name)], value, name);
+    else if (name !== "" && !Array.isArray(this)) assertMatch(name, SNAKE_CASE);
+    return value;
+  });
+}
+
+Deno.test("each field of a record is in snake_case, or is a deprecated name of 0.2.0", () => {
+  for (const { properties } of Object.values(SCHEMAS)) {
+    for (const [name, { deprecated = false }] of Object.entries(properties)) {
+      assertEquals(deprecated, OLD.has(name), name);
+      assertMatch(deprecated ? newNameOf(name) : name, SNAKE_CASE);
+    }
+  }
+  for (const [title, names] of Object.entries(OLD_NAMES)) {
+    for (const name of names) assert(name in SCHEMAS[title].properties, `${title}.${name}`);
+  }
+});
+
+Deno.test("gcheck prints the records of the reference, and notifications have their style", async () => {
+  const close = (_, value) => value?.properties ? { ...value, additionalProperties: false } : value;
+  const components = { schemas: JSON.parse(JSON.stringify(SCHEMAS), close) };
+  const ajv = new Ajv2020({ strict: false, validateFormats: false }).addSchema(
+    { components },
+    "all",
+  );
+  using world = await DaemonWorld.of(3, { settings: notifying() });
+  const [n0, n1] = world.daemons;
+  const print = async (line: string, title?: string) => {
+    const { stdout, stderr } = await n0.gcheck(`-output json ${line}`, { file: repaired("motd") });
+    assert(stdout !== "", `${line}: ${stderr}`);
+    const document = parsed(stdout);
+    const isValid = !title || ajv.validate(`all#/components/schemas/${title}`, document);
+    assert(isValid, `${line}: ${JSON.stringify(ajv.errors)}`);
+    return document;
+  };
+
+  const add = "schedule add base -file checks.json -every 10s -max-repairing 1 -max-failures 2";
+  assertEquals((await print(`${add} -dry-run`, "ScheduleChange")).dryRun, true);
+  await print(`${add} -alert-when 1 -arbiters n0,n1,n2`, "ScheduleChange");
+  n1.break("motd");
+  await world.pass(30_000);
+  const schedule = await print("schedule show base", "Schedule");
+  assertEquals([schedule.every_ms, schedule.everyMs], [10_000, 10_000]);
+  assertEquals([schedule.arbiters_named, schedule.arbitersNamed], [true, undefined]);
+  await print("schedule list", "Schedules");
+  await print("silence add -nodes n0 -for 1h", "SilenceChange");
+  await print("silence list", "Silences");
+  await print("token create ci -role view", "TokenChange");
+  await print("token list");
+  await print("token revoke ci", "TokenChange");
+  const { batch } = await print("-file checks.json check", "Report");
+  await print("results", "Batches");
+  await print(`cancel ${batch}`, "Cancellation");
+  await print("list-members", "Members");
+  await print("notify test");
+
+  world.daemons[2].kill();
+  await world.passUntil(() => world.web.notifications.some(({ test }) => !test), 600_000, 5_000);
+  await print("status", "Status");
+  await print("history", "History");
+  for (const { body } of world.web.requests) if (body !== "") parsed(body);
+});

@@ -1,0 +1,258 @@
+/**
+ * Draws the story of a seed. Those of even seeds have a command in or just after an outage.
+ * @module
+ */
+import { SeededRandom } from "../../simulator/time.ts";
+import {
+  ACTIVITIES,
+  CLIENT_ENDS,
+  type Disturbance,
+  FLAWS,
+  involves,
+  MEMBER_FAULTS,
+  type Outage,
+  type Round,
+  SCHEDULES,
+  type Story,
+} from "./story.ts";
+
+/** The edits and flaws that combine with each other, and with every disturbance. */
+const MIXED_EDITS = [
+  "release",
+  "tuning",
+  "password",
+  "port",
+  "migration",
+  "site",
+  "takeover",
+  "rename",
+  "warning",
+  "wobble",
+  "job",
+] as const;
+const MIXED_FLAWS = [
+  "no start",
+  "no answer",
+  "late crash",
+  "second member",
+  "port alone",
+  "misread password",
+  "local database",
+  "bad migration",
+  "bad proxy",
+  "kills its member",
+] as const;
+
+/** The rounds of a story, and the settings that they need. */
+type Plot = Partial<Story> & Pick<Story, "rounds">;
+
+/** The story of a seed. */
+export function drawStory(seed: number): Story {
+  const random = new SeededRandom(`deploys ${seed}`);
+  const size = random.pick([2, 2, 3]);
+  const plots = seed % 2 === 0
+    ? [
+      drawFix,
+      drawFix,
+      drawFix,
+      drawRollback,
+      drawRollback,
+      drawRollback,
+      drawUnrelated,
+      drawAfterOutage,
+      drawAfterOutage,
+      drawLastingDamage,
+    ]
+    : random.chance(0.7)
+    ? [drawMixed]
+    : [drawCommit, drawOutsideView, drawLastingDamage];
+  const story: Story = {
+    seed,
+    size,
+    drains: random.chance(0.3),
+    limit: random.pick([undefined, undefined, "max-repairing", "max-failures"]),
+    balancer: random.pick([undefined, undefined, undefined, "random", "each"]),
+    hasThreshold: random.chance(0.2),
+    restartsItself: random.chance(0.5),
+    failing: random.chance(0.2) ? random.pick(SCHEDULES) : undefined,
+    flaky: random.chance(0.3) ? random.pick(SCHEDULES) : undefined,
+    hasSlowSchedule: random.chance(0.05),
+    sharesFile: random.chance(0.15),
+    ...random.pick(plots)(random, size),
+  };
+  // That flaw needs two members to show, even if a third is left out.
+  return involves(story, "second member") ? { ...story, size: 3 } : story;
+}
+
+/** A good deploy without disturbances, in which each run of one check fails by chance. */
+export function drawFlakyStory(seed: number): Story {
+  const random = new SeededRandom(`flaky deploys ${seed}`);
+  return {
+    seed,
+    size: random.pick([2, 3]),
+    flaky: random.pick(["db", "app", "proxy"]),
+    flakeRate: random.pick([0.05, 0.1, 0.2, 0.3]),
+    rounds: [{ edits: [random.pick(["release", "release", "migration", "port"])], watches: true }],
+  };
+}
+
+/** One or two rounds on a healthy fleet, each with up to two disturbances. */
+function drawMixed(random: SeededRandom): Plot {
+  if (random.chance(0.04)) {
+    const flaw = random.pick(["port alone", "no answer"]);
+    // -drain refuses to take out the last server that passes its health check.
+    const settings = { balancer: undefined, ...flaw === "no answer" && { drains: false } };
+    return { ...settings, rounds: [{ edits: [], flaw, ignores: true }] };
+  }
+  const first = drawRound(random);
+  const isLast = first.disturbances!.some(({ kind }) => kind === "apply") || random.chance(0.8);
+  return { rounds: isLast ? [first] : [first, drawRound(random)] };
+}
+
+/** A new release during an outage. A bad one can only be told from the outage on a healthy member. */
+function drawFix(random: SeededRandom, size: number): Plot {
+  const outage = drawOutage(random, size);
+  const edits = [
+    "release",
+    ...random.pick([[], [], ["migration"], ["site"], ["tuning"], ["rename"]]),
+  ];
+  if (random.chance(0.25)) {
+    const flaw = outage.nodes.length < size ? random.pick(["no start", "no answer"]) : "no start";
+    return { rounds: [{ outage, edits: [], flaw, retries: random.below(2) }] };
+  }
+  const disturbances = drawDisturbances(random, [CLIENT_ENDS, MEMBER_FAULTS], 0.2);
+  const watches = random.chance(0.25);
+  return { rounds: [{ outage, edits, disturbances, watches, staysAway: random.chance(0.5) }] };
+}
+
+/** A release passes its deploy, fails later, and is rolled back. */
+function drawRollback(random: SeededRandom, size: number): Plot {
+  const edits = random.pick([["release"], ["interface"], ["release", "migration"], [
+    "release",
+    "port",
+  ]]);
+  const outage = drawOutage(random, size);
+  const stuck = random.chance(0.3) ? random.pick(outage.nodes) : undefined;
+  const rollback: Round = {
+    edits: [],
+    rollsBack: true,
+    outage: { ...outage, stuck },
+    retries: stuck ? random.below(2) : 0,
+    watches: random.chance(0.2),
+    disturbances: stuck ? [] : drawDisturbances(random, [CLIENT_ENDS], 0.25),
+  };
+  return { rounds: [{ edits }, rollback] };
+}
+
+/** A key is revoked during an outage. */
+function drawUnrelated(random: SeededRandom, size: number): Plot {
+  return { rounds: [{ edits: ["revocation"], outage: drawOutage(random, size) }] };
+}
+
+/** Any deploy, when the checks have failed in the last minutes. */
+function drawAfterOutage(random: SeededRandom, size: number): Plot {
+  const { rounds: [first], ...settings } = random.pick([drawMixed, drawOutsideView])(random);
+  const outage: Outage = { ...drawOutage(random, size), kind: "over", ageMs: 65_000 };
+  return { ...settings, rounds: [{ ...first!, outage }] };
+}
+
+/** Only the balancer can judge the release, or only a check of the next schedule. */
+function drawOutsideView(random: SeededRandom): Plot {
+  const flaw = random.pick(["loopback", "loopback", "port alone", undefined]);
+  const edits = random.pick([["release"], ["release", "interval"]]);
+  const disturbances = drawDisturbances(random, [["balancer lost"]], 0.4)
+    .map((each) => ({ ...each, at: "restart", skips: 0 }));
+  return { balancer: random.pick(["random", "each"]), rounds: [{ edits, flaw, disturbances }] };
+}
+
+/** A change whose rollback may leave a member broken is repeated, and then other changes follow. */
+function drawLastingDamage(random: SeededRandom): Plot {
+  const flaw = random.pick(["new file", "rename alone", "rename alone", "late proxy"]);
+  if (flaw === "late proxy") {
+    return { hasPlainAction: true, rounds: [{ edits: [], flaw, watches: true }] };
+  }
+  const first = { edits: [], flaw, retries: 1 + random.below(2) };
+  if (flaw === "new file") return { hasPlainAction: true, rounds: [first] };
+  return { rounds: [first, { edits: [random.pick(["migration", "migration", "revocation"])] }] };
+}
+
+/** A commit has to prune a schedule or to store a job, and its client may die in it. */
+function drawCommit(random: SeededRandom): Plot {
+  const edits = [
+    "release",
+    ...random.pick([["new name"], ["job"], ["new name", "job"], ["password"]]),
+  ];
+  const disturbances = random.chance(0.6)
+    ? [{ kind: "client dies", at: "commit", skips: random.below(2) }]
+    : [];
+  const flaw = disturbances.length === 0 && random.chance(0.4) ? "no answer" : undefined;
+  const round = { edits, flaw, disturbances, staysAway: true, gainsMember: random.chance(0.6) };
+  return { hasSlowSchedule: false, rounds: [round] };
+}
+
+function drawOutage(random: SeededRandom, size: number): Outage {
+  const first = random.below(size);
+  const length = 1 + random.below(size);
+  return {
+    kind: random.pick(["sick", "crash"]),
+    nodes: Array.from({ length }, (_, index) => `n${(first + index) % size + 1}`),
+    ageMs: random.pick([2_000, 70_000, 70_000]),
+  };
+}
+
+function drawDisturbances(
+  random: SeededRandom,
+  groups: readonly (readonly Disturbance["kind"][])[],
+  chance: number,
+): Disturbance[] {
+  const drawn = groups.filter(() => random.chance(chance)).slice(0, 2);
+  return drawn.map((kinds) => drawDisturbance(random, random.pick(kinds)));
+}
+
+function drawRound(random: SeededRandom): Round {
+  const flaw = random.chance(0.55) ? random.pick(MIXED_FLAWS) : undefined;
+  const length = random.below(3) + Number(flaw === undefined);
+  const edits = [...new Set(Array.from({ length }, () => random.pick(MIXED_EDITS)))];
+  const disturbances = drawDisturbances(random, [CLIENT_ENDS, MEMBER_FAULTS, ACTIVITIES], 0.4);
+  const isOfApp = (FLAWS[flaw] ?? "app") === "app" && flaw !== "misread password" &&
+    edits.every((edit) => ["release", "site", "takeover", "warning"].includes(edit));
+  const confirms = random.chance(0.1);
+  const isLate = flaw === "late crash" || flaw === "kills its member";
+  const round: Round = {
+    edits,
+    flaw,
+    watches: isLate && !confirms || random.chance(0.05),
+    confirms,
+    isPartial: isOfApp && random.chance(0.3),
+    hasHiccup: edits.includes("tuning") && FLAWS[flaw] !== "db" && random.chance(0.5),
+    followsApply: disturbances.length === 0 && (isOfApp || FLAWS[flaw] === "app") &&
+      random.chance(0.5),
+    isRegretted: isOfApp && disturbances.length === 0 && random.chance(0.7),
+    retries: Number(flaw !== undefined && disturbances.length === 0 && random.chance(0.4)),
+    disturbances,
+    staysAway: random.chance(0.4),
+    sequel: random.pick(["repeat", "rollback", "old files"]),
+  };
+  const hasNewPassword = flaw === "misread password" || edits.includes("password");
+  // `gcheck rollback` restores neither a password nor a column.
+  const isReversible = !hasNewPassword && !edits.includes("rename");
+  const isStored = round.sequel !== "repeat" && isReversible && length !== 2;
+  // After the database's new password, the health check would never pass before the member's change.
+  const hasHiccup = round.hasHiccup && !hasNewPassword;
+  return { ...round, hasHiccup, sequel: isStored ? "stored rollback" : round.sequel };
+}
+
+function drawDisturbance(random: SeededRandom, kind: Disturbance["kind"]): Disturbance {
+  const isOfClient = CLIENT_ENDS.includes(kind);
+  const at = kind === "apply"
+    ? "restart"
+    : random.pick(["entry", "restart", isOfClient ? "entry" : "before"] as const);
+  return {
+    kind,
+    at,
+    skips: random.below({ before: 1, entry: random.pick([6, 18]), restart: 3 }[at]),
+    afterMs: at === "before" ? 0 : random.below(random.pick([15, 400, 5_000])),
+    isElsewhere: random.chance(0.3),
+    forMs: random.pick([3_000, 25_000, undefined]),
+  };
+}

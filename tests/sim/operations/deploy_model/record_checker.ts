@@ -1,0 +1,68 @@
+/**
+ * A part of guarantee 6: `gcheck deployments` agrees with the hosts and with the commands at the end of a round.
+ * @module
+ */
+import type { DeploymentRecord } from "../../../../lib/model/views/records/deployment_records.ts";
+import type { Violation } from "./checker.ts";
+import { mayDiffer } from "./end_checker.ts";
+import { includes, NEW_NAME, type Source } from "./fleet.ts";
+import { findApply } from "./queries.ts";
+import { type Command, describeState, type Trace } from "./trace.ts";
+
+/** Judges the records of the deployments of a round. */
+export function* checkRecords(trace: Trace): Generator<Violation> {
+  for (const detail of listErrors(trace)) {
+    yield { guarantee: 6, rule: "the record is wrong", detail };
+  }
+}
+
+/** Whether a deployment has not ended. */
+export function isUnfinished({ outcome, ending }: DeploymentRecord): boolean {
+  return ["running", "abandoned", "rolling_back"].includes(ending ?? outcome);
+}
+
+function* listErrors(trace: Trace): Generator<string> {
+  const { records, hasStages, commands, after, job } = trace;
+  for (const { id, outcome } of records!.filter(isUnfinished)) {
+    if (outcome !== "abandoned" || !hasStages) yield `${id} never ends`;
+  }
+  // After `apply`, the hosts have what no deployment has sent.
+  if (records!.length === 0 || findApply(trace)) return;
+  for (const state of after!.services.filter((it) => !mayDiffer(trace, after!, it))) {
+    const source = findRecorded(trace, state.schedule);
+    if (source && !includes(state.files, source[state.schedule])) yield describeState(state);
+  }
+  if (job !== (findRecorded(trace, "backup")?.backup.script ?? job)) yield `the job has ${job}`;
+  const last = commands.at(-1)!;
+  const record = records!.find(({ id }) => id === last.record?.deployment);
+  if (record) yield* compareEndings(last, record);
+}
+
+/** The files of the newest deployment that says `deployed`, or else the old ones. Undefined if none has sent any. */
+function findRecorded({ records, commands, old }: Trace, schedule: string): Source | undefined {
+  const names = schedule === "keys" ? [NEW_NAME, schedule] : [schedule];
+  const says = (state: string) => (record: DeploymentRecord) =>
+    record.schedules.some((each) => names.includes(each.schedule) && each.state === state);
+  const deployed = records!.find(says("deployed"));
+  if (!deployed) return records!.some(says("rolled_back")) ? old : undefined;
+  // Only the first command can end without a result.
+  const command = commands.find(({ record }) => record?.deployment === deployed.id) ?? commands[0];
+  return command!.source;
+}
+
+function* compareEndings({ record: own }: Command, record: DeploymentRecord): Generator<string> {
+  const { outcome, ending, shortfall } = record;
+  const { result, schedules } = own!;
+  if (result === "deployed" && outcome !== "deployed") yield `it says ${outcome} after exit code 0`;
+  if (result !== "deployed" && outcome === "deployed" && !shortfall) {
+    yield `it omits that it is ${result}`;
+  }
+  if (!schedules.some((it) => it.result === "rolled_back")) return;
+  if (ending === undefined) yield "its rollback has no end";
+  if (schedules.some((it) => it.rollback_failures?.length) !== (ending === "not_recovered")) {
+    yield `it says ${ending}, unlike the command`;
+  }
+  if (ending === "recovered" && schedules.some((it) => it.not_rolled_back?.length)) {
+    yield "it omits what stays";
+  }
+}

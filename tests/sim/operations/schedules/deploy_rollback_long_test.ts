@@ -1,0 +1,168 @@
+/** What a rollback of `gcheck deploy` restores and what it admits, `purge` across schedules, and refusals. */
+import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
+import { check, repaired } from "../../simulator/daemons.ts";
+import { shopRole } from "../../simulator/service.ts";
+import { fleetOf, managed, OLD, startHosts, states } from "./deploy_lab.ts";
+
+const PURGE = {
+  purge: {
+    type: "file_exists",
+    path: "/srv/shop",
+    filetype: "directory",
+    purge: "*",
+    repair: true,
+  },
+};
+const file = (name, text = "one") => ({ [name]: managed(`/srv/shop/${name}`, text) });
+const UNSUBSCRIBED = { restart_after: undefined, validate: undefined };
+
+for (
+  const [name, service] of Object.entries({
+    "does not subscribe": shopRole({}, UNSUBSCRIBED).runs,
+    "is only checked": { type: "service", name: "shop" },
+    "is not named": undefined,
+  })
+) {
+  Deno.test(`a rollback restarts a service that ${name} in the old version`, async () => {
+    using lab = await startHosts(1);
+    const { files, run } = lab;
+    files["shop.json"] = { ...file("a"), runs: service };
+    await run("deploy shop.json -nodes n0");
+    files["shop.json"] = { ...shopRole({ a: "two" }), ...check("late", { after: "runs" }) };
+    assertNotMatch(await run("deploy shop.json", 1), /not rolled back|not recovered|removed/);
+    assertEquals(lab.services[0].starts, ["two one", "one one"]);
+  });
+}
+
+Deno.test("a rollback restarts a service whatever its old dependencies, and names an action that it cannot revert", async () => {
+  using lab = await startHosts(1);
+  const { files, run } = lab;
+  const b = { type: "file_exists", path: "/srv/shop/b", mode: "0644", repair: true };
+  files["shop.json"] = {
+    ...file("a"),
+    b,
+    ...check("between", { depends_on: "a" }),
+    runs: shopRole({}, { ...UNSUBSCRIBED, depends_on: "between" }).runs,
+  };
+  await run("deploy shop.json -nodes n0");
+  files["shop.json"] = {
+    ...shopRole({ a: "two" }),
+    b: { ...b, mode: "0600", action: "repair cache" },
+    ...check("late", { after: ["runs", "b"] }),
+  };
+  const text = await run("deploy shop.json", 1);
+  assertEquals(lab.services[0].starts, ["two one", "one one"]);
+  assertStringIncludes(text, "check b: the file is restored, but not the effect of its action");
+  assertStringIncludes(text, "schedule shop rolled back, except for the changes named above");
+});
+
+Deno.test("a member that only the failed version targets loses its new files, and gets its own back", async () => {
+  using lab = await startHosts(2);
+  const { files, run } = lab;
+  files["shop.json"] = shopRole({ ...OLD, c: "new" });
+  await run("deploy shop.json -nodes n0 -stage-delay 0s");
+  files["shop.json"] = {
+    ...shopRole({ a: "two", c: "bad", d: "bad" }),
+    ...check("late", { after: "runs" }),
+  };
+  const text = await run("deploy shop.json -nodes n0,n1 -batch-size 2", 1);
+  assertNotMatch(text, /not (rolled )?back/);
+  assertEquals(states(lab), ["one one new/one one new", "one one/one one"]);
+});
+
+Deno.test("a rollback restores a purged file, and names no file that the old purge has removed", async () => {
+  using lab = await startHosts(1);
+  const { files, run } = lab;
+  files["app.json"] = file("a");
+  await run("deploy app.json -nodes n0");
+  files["app.json"] = { ...file("a"), ...PURGE, ...check("late", { after: "purge" }) };
+  assertNotMatch(await run("deploy app.json", 1), /not rolled back/);
+  assertEquals(lab.services[0].files, "one one");
+  files["app.json"] = { ...file("a"), ...PURGE };
+  await run("deploy app.json");
+  files["app.json"] = { ...file("c", "bad"), ...PURGE, ...check("late", { after: "c" }) };
+  assertNotMatch(await run("deploy app.json", 1), /not rolled back/);
+  assertEquals(lab.services[0].files, "one");
+});
+
+Deno.test("a file that moves to a later schedule is not purged, also if that schedule fails", async () => {
+  using lab = await startHosts(2);
+  const { files, run } = lab;
+  files["fleet.json"] = fleetOf({ first: {}, second: {} });
+  files["first.json"] = { ...file("a"), ...file("b"), ...PURGE };
+  files["second.json"] = check("ok");
+  await run("deploy fleet.json");
+  files["first.json"] = { ...file("a"), ...PURGE };
+  files["second.json"] = { ...file("b"), ...check("late") };
+  assertNotMatch(await run("deploy fleet.json", 1), /remove the file|warning|left behind/);
+  await run("schedule run first");
+  assertEquals(lab.texts("/srv/shop/b"), ["one", "one"]);
+  files["second.json"] = file("b");
+  assertNotMatch(await run("deploy fleet.json"), /remove the file|write/);
+  await run("plan fleet.json -strict");
+});
+
+for (const prunes of [false, true]) {
+  Deno.test(`a file that one schedule drops is purged by another: prune ${prunes}`, async () => {
+    using lab = await startHosts(2);
+    const { files, run } = lab;
+    files["fleet.json"] = fleetOf({ first: {}, second: {} });
+    files["first.json"] = { ...file("a"), ...PURGE };
+    files["second.json"] = file("b");
+    assertNotMatch(await run("deploy fleet.json"), /remove the file|write/);
+    files["second.json"] = check("ok");
+    if (prunes) files["fleet.json"] = fleetOf({ first: {} });
+    const text = await run("deploy fleet.json -prune");
+    assertStringIncludes(text, "another schedule will purge /srv/shop/b (check b)");
+    assertMatch(
+      text,
+      /canary of first: n\d\n.*\nschedule first repaired on 2 members\nDeploy complete/,
+    );
+    assertEquals(lab.texts("/srv/shop/b"), [undefined, undefined]);
+    await run("plan fleet.json -strict");
+  });
+}
+
+Deno.test("a member whose daemon was stopped is named, with exit status 3", async () => {
+  using lab = await startHosts(2);
+  const { files, run, world } = lab;
+  files["app.json"] = file("a");
+  await run("deploy app.json -nodes n*");
+  await world.until(world.daemons[1].stop({ graceMs: 0 }), 10_000);
+  await world.pass(5_000);
+  assertStringIncludes(await run("list-members"), "1 left");
+  files["app.json"] = file("a", "two");
+  assertStringIncludes(await run("deploy app.json", 3), "down or silenced: n1;");
+  assertStringIncludes(await run("plan app.json", 3), "unreachable: n1");
+  await run("forget n1");
+  await run("plan app.json -strict");
+});
+
+Deno.test("a mistyped target, and one that loses all members, need -force", async () => {
+  using lab = await startHosts(1);
+  const { files, run } = lab;
+  files["app.json"] = { motd: managed("/srv/{{node.name}}", "x") };
+  await run("deploy app.json -nodes n0");
+  for (const flags of ["-target rloe=web", "-target rloe!=db", "-target rloe=web -name new"]) {
+    assertStringIncludes(await run(`deploy app.json -yes ${flags}`, 1), "seems to be mistyped");
+  }
+  const text = await run("deploy app.json -nodes m*", 1);
+  assertStringIncludes(text, "from 1 member to none, so nothing was sent");
+  assertStringIncludes(text, "left behind, unmanaged on n0: /srv/n0 (check motd)");
+  await run("plan app.json -strict");
+  await run("deploy app.json -target rloe=web -force");
+  await run("deploy app.json");
+});
+
+Deno.test("a check that times out in the plan does not stop a deployment", async () => {
+  using lab = await startHosts(1);
+  const { files, run, world: { daemons: [{ machine }] } } = lab;
+  const fileStatus = machine.fileStatus.bind(machine);
+  machine.fileStatus = (path, call) => {
+    if (path !== "/checks/slow") return fileStatus(path, call);
+    machine.fileStatus = fileStatus;
+    return new Promise(() => {});
+  };
+  files["app.json"] = repaired("slow", { timeout: "2s" });
+  assertStringIncludes(await run("deploy app.json -nodes n0"), "? slow is not planned: timed out");
+});
