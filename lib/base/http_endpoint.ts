@@ -19,6 +19,6 @@ export function formatEndpoint(endpoint: HttpEndpoint): string {
 /** Parses the output of `formatEndpoint`; undefined for any other string. */
 export function parseEndpoint(text: string): HttpEndpoint | undefined {
   const [, secure, ipv6, name = "", port] = ENDPOINT.exec(text) ?? [];
-  if (port === undefined || Number(port) > 65_535 || ipv6 && !isIp(ipv6)) return undefined;
+  if (port === undefined || Number(port) > 65_535 || (ipv6 && !isIp(ipv6))) return undefined;
   return { tls: secure === "s", hostname: ipv6 ?? name, port: Number(port) };
 }

@@ -115,7 +115,7 @@ function findFolderPrefix(pattern: string, folder: readonly string[]): string | 
     const isWhole = matchesAll(start, folder, "**", matchesName);
     const isPrefix = start.some(hasWildcard)
       ? isWhole && rest.length > 0 && pattern.startsWith("/") && !hasWildcard(start[0]!)
-      : isWhole || rest.length > 0 && matchesAll(["**", ...start], folder, "**", matchesName);
+      : isWhole || (rest.length > 0 && matchesAll(["**", ...start], folder, "**", matchesName));
     if (!isPrefix) continue;
     const inner = [...start.at(-1) === "**" ? ["**"] : [], ...rest].join("/") || "NAME";
     return `begins with the folder itself, but a pattern starts inside it: write /${inner}, ` +

@@ -298,7 +298,7 @@ function requiredRows(pattern: string): string[] {
       const isOptional = repetitions.some((each) => OPTIONAL.test(each));
       if (!isOptional) consider(inner);
       const source = LITERAL.test(token) ? hexEscape(token.at(-1)!) : token;
-      if (isOptional || !LITERAL.test(token) && !ASCII_CLASS.test(token)) {
+      if (isOptional || (!LITERAL.test(token) && !ASCII_CLASS.test(token))) {
         row = [];
         continue;
       }

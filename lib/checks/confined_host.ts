@@ -141,11 +141,15 @@ export class Confinement {
   #getOwn(): Promise<OwnFiles> {
     const nowMs = this.#walkClock?.nowMs();
     if (nowMs === undefined) {
-      return this.#reading ??= this.#readOwn().finally(() => this.#reading = undefined);
+      this.#reading ??= this.#readOwn().finally(() => {
+        this.#reading = undefined;
+      });
+      return this.#reading;
     }
     if (this.#reading !== undefined && nowMs - this.#readMs < WALK_MEMORY_MS) return this.#reading;
     this.#readMs = nowMs;
-    return this.#reading = this.#readOwn();
+    this.#reading = this.#readOwn();
+    return this.#reading;
   }
 
   /** Resolves the links of a path as the kernel does, up to the first name that does not exist. */
@@ -176,7 +180,7 @@ export class Confinement {
       if (file === undefined) return { real: next };
       if (file.identity !== undefined && own.identities.has(file.identity)) throw refused();
       if (
-        next === "/proc" || PROC_ROOT.test(file.identity ?? "") && await this.#isProc(next, call)
+        next === "/proc" || (PROC_ROOT.test(file.identity ?? "") && await this.#isProc(next, call))
       ) {
         // Links in /proc lead to open files and other root directories, and cannot be resolved by their text.
         if (rest.includes("..") || !OPEN_IN_PROC.test(rest[0] ?? "")) throw refused();

@@ -29,7 +29,13 @@ export async function probeWithCorrection(
   context: ProbeContext,
 ): Promise<ProbeOutcome> {
   let hasNewRead = false;
-  const outcome = await probe(fields, { ...context, allowsNewRead: () => hasNewRead = true });
+  const outcome = await probe(fields, {
+    ...context,
+    allowsNewRead: () => {
+      hasNewRead = true;
+      return true;
+    },
+  });
   const paths = pathFields.flatMap((name) => {
     const path = fields[name];
     return typeof path === "string" && needsLookup(path) ? [{ name, path }] : [];
@@ -37,7 +43,7 @@ export async function probeWithCorrection(
   if (paths.length === 0 && !hasNewRead) return outcome;
   const corrected = { ...outcome, correctedIn: READS_CORRECTED_IN } as const;
   // A repair must not turn to another file, even if the check has failed before.
-  if (!isRepeatable || fields.repair === true && outcome.status === "fail") {
+  if (!isRepeatable || (fields.repair === true && outcome.status === "fail")) {
     for (const { path } of paths) {
       if (await namesOtherFile(literalPath(path), context)) return corrected;
     }

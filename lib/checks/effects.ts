@@ -19,7 +19,7 @@ export function mayChangeHost({ action, type, fields }: Check): boolean {
 
 /** Whether a batch may change a host: by an action, a command of `gcheck run`, or tags. */
 export function changesHost(body: ReadBody): boolean {
-  return body.type === "tags" || body.type === "checks" && body.checks.some(mayChangeHost);
+  return body.type === "tags" || (body.type === "checks" && body.checks.some(mayChangeHost));
 }
 
 /** Whether the command of a check is meant to change the host, so that it must not run twice. */

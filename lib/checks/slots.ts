@@ -71,7 +71,7 @@ export class Slots {
     for (const share of this.#shares.values()) {
       if (share.waiting.size > 0 && share.held < (next?.held ?? Infinity)) next = share;
     }
-    if (next === undefined || this.#free <= 0 && next.held > 0) return;
+    if (next === undefined || (this.#free <= 0 && next.held > 0)) return;
     const [onSlot] = next.waiting;
     next.waiting.delete(onSlot!);
     this.#free--;

@@ -267,7 +267,7 @@ function checkStdin(settings: ClientFlagSettings): void {
 
 /** Whether a batch is rolled out to one member at a time even without `-batch-size`. */
 function goesOneByOne(command: Command, { healthy }: Pick<ClientFlagSettings, "healthy">): boolean {
-  return command.rollout !== undefined || healthy !== undefined && !command.describesSchedule;
+  return command.rollout !== undefined || (healthy !== undefined && !command.describesSchedule);
 }
 
 /** Combines flags into `target` and `rollout`; the other fields are unchanged. */

@@ -190,7 +190,7 @@ export async function parseFleetSecrets(
       texts,
       sourceOf,
     );
-    if (!where && !targetNodes || (file === undefined) === (env === undefined)) {
+    if ((!where && !targetNodes) || (file === undefined) === (env === undefined)) {
       throw new LineError(
         place,
         `expected target or nodes, and either file or env, as in ${SECRET_EXAMPLE}`,

@@ -15,7 +15,9 @@ async function secondsWaited(state, args) {
     ]],
   });
   let status;
-  const running = bench.run(...args).then((code) => status = code);
+  const running = bench.run(...args).then((code) => {
+    status = code;
+  });
   while (bench.requests.length === 0) await Promise.race([settle(), running]);
   await settle();
   let seconds = 0;

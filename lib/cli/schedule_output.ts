@@ -283,7 +283,7 @@ export function receiptsStatus(receipts: readonly MemberReceipt[]): number {
 
 /** A new schedule is shown in full only in a dry run. */
 function shownDifference(change: ScheduleChange, options: TextOptions): string {
-  const isLeftOut = change.isDifferenceShown || change.change === "added" && !change.dryRun;
+  const isLeftOut = change.isDifferenceShown || (change.change === "added" && !change.dryRun);
   return isLeftOut ? "" : differenceText(change.differences ?? [], options);
 }
 

@@ -267,7 +267,7 @@ export function suggestFlag(
   if (flag === undefined && meanings.includes("dry-run") && ["plan", "deploy"].includes(command)) {
     return adviseWithout("dry-run", command);
   }
-  const selects = flag === "target" || flag === undefined && meanings.includes("target");
+  const selects = flag === "target" || (flag === undefined && meanings.includes("target"));
   return selects ? explainSelection(name, flags, next) : flag && `use -${flag}`;
 }
 

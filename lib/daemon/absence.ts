@@ -43,7 +43,7 @@ export function membersBefore(options: MembersBeforeOptions): MembersBefore {
       const meta = metas.get(name);
       // A member that still has the same session has been running all the time.
       return metas.size === 0 ||
-        meta !== undefined && decodeMeta(meta).presence?.session === peers.peer(name)?.session;
+        (meta !== undefined && decodeMeta(meta).presence?.session === peers.peer(name)?.session);
     },
     end: () => {
       known?.caughtUp();

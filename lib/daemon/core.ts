@@ -99,7 +99,8 @@ export class Core {
     this.resources = resources;
     this.forgetAfterMs = settings.forgetAfterMs ?? LAN_SETTINGS.failedKeptMs;
 
-    const envelope = this.#envelope = clusterEnvelope(settings, runtime);
+    const envelope = clusterEnvelope(settings, runtime);
+    this.#envelope = envelope;
     const former = {
       members: known?.formerOrRemoved() ?? [],
       upCount: known?.lastAlive().length ?? 0,
@@ -118,7 +119,7 @@ export class Core {
 
     const awaited = new AwaitedMembers(known?.former() ?? [], clock);
     this.tags = new OwnTags(settings.tags, records("tags"), log);
-    const node = this.node = this.tags.withTags(settings.tags, (tags) =>
+    const node = this.tags.withTags(settings.tags, (tags) =>
       new Node({
         name,
         address: bound.address,
@@ -144,6 +145,7 @@ export class Core {
               : event,
           ),
       }));
+    this.node = node;
     this.tags.configure(settings.tags);
 
     const { membership, peers, calls, lag } = node;
@@ -176,22 +178,25 @@ export class Core {
       distrust: (entry) => trust.judgeEntry(entry).refusal?.reason,
     });
     this.common = { ...common, replication };
-    const forgotten = this.forgotten = new ForgottenMembers({
+    const forgotten = new ForgottenMembers({
       ...this.common,
       membership,
       onForget: (entry, { user }) => trust.memberForgotten(entry, user),
     });
+    this.forgotten = forgotten;
     const { formerNames } = state;
-    const renamed = this.renamed = new RenamedMembers({ ...this.common, membership, formerNames });
-    const expired = this.expired = new ExpiredMembers({
+    const renamed = new RenamedMembers({ ...this.common, membership, formerNames });
+    this.renamed = renamed;
+    const expired = new ExpiredMembers({
       ...common,
       isAccountedFor: (name, address) =>
         membership.member(name) !== undefined || forgotten.isForgotten(name) ||
         renamed.isFormer(name, address),
     });
+    this.expired = expired;
     // The membership has not restored the members whose time had run out.
     for (const member of known?.former() ?? []) expired.add(member);
-    const cluster = this.cluster = new ClusterIdentity({
+    const cluster = new ClusterIdentity({
       name: settings.clusterName,
       own: claim,
       node,
@@ -200,6 +205,7 @@ export class Core {
       timers,
       log,
     });
+    this.cluster = cluster;
     events.on("member_changed", ({ name }) => cluster.memberChanged(name));
     events.on("member_changed", ({ name }) => forgotten.memberChanged(name));
     events.on("member_changed", ({ name }) => renamed.memberChanged(name));

@@ -63,7 +63,8 @@ export class Stores {
       versions: openVersions(common.replication, this.deployments, this.catalog),
       origins: openOrigins(common.replication),
     };
-    const timers = this.#bootTimers = new TimerSet(common.timers);
+    const timers = new TimerSet(common.timers);
+    this.#bootTimers = timers;
     this.boot = new Boot(
       { ...common, timers, host: runtime.host, bootId: runtime.machine?.bootId },
       this.catalog.all().map((schedule) => schedule.name),

@@ -240,7 +240,7 @@ export function encodeListEntries(entries: readonly ListEntry[]): Uint8Array {
   let view = new DataView(encoded.buffer);
   const scratch = new Uint8Array(PACKED_ENTRY_MAX_BYTES);
   for (const entry of entries) {
-    const body = entry.type === "file" && writePackedEntry(entry, scratch) ||
+    const body = (entry.type === "file" && writePackedEntry(entry, scratch)) ||
       encoder.encodeSharedRef(LIST_ENTRY.encode(entry));
     const end = at + 4 + body.length;
     if (end > encoded.length) {
@@ -333,9 +333,9 @@ export function* decodeList(
     if (parent) parent.last = name;
     if (entry.type === "directory") open.push({ path: entry.path, last: "" });
     const isWhole = entry.type !== "file" ||
-      entry.digests.length === Math.ceil(entry.size / CHUNK_BYTES) &&
+      (entry.digests.length === Math.ceil(entry.size / CHUNK_BYTES) &&
         (entry.pack === undefined ||
-          entry.size > 0 && entry.pack.offset + entry.size <= CHUNK_BYTES);
+          (entry.size > 0 && entry.pack.offset + entry.size <= CHUNK_BYTES)));
     if (!isWhole) throw malformed(what, "a digest for each chunk of a file");
     yield entry;
   }

@@ -39,7 +39,7 @@ export function isFollower(check: Pick<Check, "fields">): boolean {
  */
 export function namesCheck(pattern: string, name: string, names: ReadonlySet<string>): boolean {
   return pattern === name ||
-    isPattern(pattern) && !names.has(pattern) && matchesPattern(pattern, name);
+    (isPattern(pattern) && !names.has(pattern) && matchesPattern(pattern, name));
 }
 
 const GROUPS = new WeakMap<readonly Check[], readonly ChangeGroup[]>();

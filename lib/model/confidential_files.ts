@@ -114,7 +114,7 @@ function hasPasswordSetting(line: string): boolean {
 function isPasswordSetting(written: string, rest: string, isFirstWord: boolean): boolean {
   const name = toSnakeCase(written);
   const isNamed = PASSWORD_NAME.test(name);
-  if (!isNamed && !POSSIBLE_NAME.test(name) || OTHER_NAME.test(name)) return false;
+  if ((!isNamed && !POSSIBLE_NAME.test(name)) || OTHER_NAME.test(name)) return false;
   const separator = SEPARATOR.exec(rest)?.[0];
   if (separator === undefined && !/^\s/.test(rest)) return false;
   const after = rest.slice(separator?.length).trimStart();

@@ -186,7 +186,10 @@ function mapForms(
   map: (form: FieldValue, replace: Replace) => FieldValue,
 ): FieldValue {
   const found: boolean[] = [];
-  const collect = unlessReference((text, isPassword) => (found.push(isPassword), text));
+  const collect = unlessReference((text, isPassword) => {
+    found.push(isPassword);
+    return text;
+  });
   let leftLength: number | undefined;
   for (const form of listForms(value)) {
     map(form, collect);
@@ -277,7 +280,10 @@ function unlessReference(replace: Replace): Replace {
 
 /** Wraps `replace` so that it sees each value, but changes none. */
 function keeping(replace: Replace): Replace {
-  return (text, isPassword) => (replace(text, isPassword), text);
+  return (text, isPassword) => {
+    replace(text, isPassword);
+    return text;
+  };
 }
 
 function mapValues(

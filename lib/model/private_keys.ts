@@ -41,7 +41,7 @@ export function privateKeyWarnings(
 
 /** Binary content and the template of a file travel in base64. */
 function holdsKey(value: FieldValue, key = ""): boolean {
-  if (value === null || typeof value !== "object" && typeof value !== "string") return false;
+  if (value === null || (typeof value !== "object" && typeof value !== "string")) return false;
   if (typeof value === "object") {
     return Object.entries(value).some(([key, each]) => holdsKey(each, key));
   }

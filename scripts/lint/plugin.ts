@@ -1,8 +1,9 @@
 /**
- * The lint plugin that deno.json names. A new rule is a function in `rules.ts`, a line here and a
+ * The lint plugin that deno.json names. A new rule is a function in this folder, a line here and a
  * case in `plugin_test.ts`.
  * @module
  */
+import { noEffectAsValue, noMixedLogic } from "./expression_rules.ts";
 import {
   documentedExports,
   errorWording,
@@ -20,6 +21,8 @@ export const plugin: Deno.lint.Plugin = {
     "documented-exports": { create: documentedExports },
     "error-wording": { create: errorWording },
     "no-default-export": { create: noDefaultExport },
+    "no-effect-as-value": { create: noEffectAsValue },
+    "no-mixed-logic": { create: noMixedLogic },
     "no-module-state": { create: noModuleState },
     "no-platform": { create: noPlatform },
     "positional-parameters": { create: positionalParameters },

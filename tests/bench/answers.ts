@@ -51,7 +51,9 @@ export const ANSWERS: Section = {
       /** The time of the slowest `list-members`, with its handshake, until `work` has ended. */
       const slowestDuring = async (work: Promise<unknown>) => {
         let [hasEnded, slowestMs] = [false, 0];
-        const ended = work.finally(() => hasEnded = true);
+        const ended = work.finally(() => {
+          hasEnded = true;
+        });
         while (!hasEnded) {
           const startMs = performance.now();
           await client.members();

@@ -158,7 +158,12 @@ function startSender(fleet, time) {
   const map = () => {
     let entry;
     let hash = 0;
-    return { get: () => entry, write: (_, value) => entry = { value, hash: ++hash } };
+    return {
+      get: () => entry,
+      write: (_, value) => {
+        entry = { value, hash: ++hash };
+      },
+    };
   };
   const published = map();
   const dispatcher = new Dispatcher(receiver, {

@@ -67,7 +67,10 @@ async function measure(
       token,
     });
     const running = server.run();
-    servers.defer(() => (server.close(), running));
+    servers.defer(() => {
+      server.close();
+      return running;
+    });
     const file = `server: 127.0.0.1:${listener.local.port}\ntoken-file: token\n`;
     Deno.writeTextFileSync(`${files}/site-${index}.yaml`, file);
   }

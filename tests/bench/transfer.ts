@@ -94,7 +94,9 @@ async function measure(cluster: TestCluster, args: readonly string[]) {
     TICK_MS;
   const [beforeMb, beforeMs] = [ownMb(pid), spentMs()];
   let peakMb = beforeMb;
-  const sampling = setInterval(() => peakMb = Math.max(peakMb, ownMb(pid)), SAMPLE_MS);
+  const sampling = setInterval(() => {
+    peakMb = Math.max(peakMb, ownMb(pid));
+  }, SAMPLE_MS);
   const { code, stdout, stderr } = await cluster.origin
     .gcheck(["-nodes", name, ...args], { timeoutMs: TIMEOUT_MS })
     .finally(() => clearInterval(sampling));

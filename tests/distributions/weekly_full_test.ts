@@ -89,7 +89,12 @@ Deno.test({
         });
       }),
     ]);
-    await using _ = { [Symbol.asyncDispose]: () => (load.isOver = true, loops) };
+    await using _ = {
+      [Symbol.asyncDispose]: () => {
+        load.isOver = true;
+        return loops;
+      },
+    };
 
     for (const week of [0, 1, 2, 3, 4]) {
       const passed = await test.step(week === 0 ? "a library" : `kernel ${week}`, async () => {

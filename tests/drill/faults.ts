@@ -173,7 +173,8 @@ async function cutOffReceivers({ lab }: Target): Promise<Lift> {
 function stopNameServer({ lab }: Target): Lift {
   lab.note("the name server does not answer");
   const end = lab.refusal();
-  const unanswered = lab.names.unanswered = new Map<string, number>();
+  const unanswered = new Map<string, number>();
+  lab.names.unanswered = unanswered;
   const lastMs = Date.now() + 45_000;
   return async () => {
     while (Date.now() < (unanswered.get("mail") ?? lastMs) + ATTEMPT_OVER_MS) await sleep(500);

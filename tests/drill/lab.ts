@@ -136,7 +136,9 @@ export class Lab {
   refusal(): () => void {
     const span: Span = { fromMs: Date.now() };
     this.evidence.refusals.push(span);
-    return () => void (span.untilMs = Date.now());
+    return () => {
+      span.untilMs = Date.now();
+    };
   }
 
   /** Applies the CPU quota, if the drill has one, to each member until the returned function is called. */
@@ -173,8 +175,9 @@ export class Lab {
     // Rules of loss, unlike the cuts of the network, may overlap.
     const rules = some.flatMap((a) => others.flatMap((b) => [[a, b], [b, a]]))
       .map(([from, to]) => ({ percent: 100, from: from!, to: to!, ...only }));
-    const apply = () =>
+    const apply = () => {
       this.#filtering = this.#filtering.then(() => this.network.setLoss([...this.#drops].flat()));
+    };
     this.#drops.add(rules);
     await apply();
     return () => {

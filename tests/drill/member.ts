@@ -172,7 +172,9 @@ export class Member {
   ): () => void {
     const outage: Outage = { node: this.name, kind, fromMs: Date.now(), ...cut };
     this.#lab.evidence.outages.push(outage);
-    return () => void (outage.untilMs ??= Date.now());
+    return () => {
+      outage.untilMs ??= Date.now();
+    };
   }
 
   #on(line: CommandLine): CommandLine {

@@ -140,7 +140,11 @@ testRelease("hosts behind HAProxy are patched and rebooted without an outage", a
       }),
       "the further steps build on this one",
     );
-  const nextRebooted = () => eventually(() => (assert(rebooted[0]), rebooted[0]), WAIT);
+  const nextRebooted = () =>
+    eventually(() => {
+      assert(rebooted[0]);
+      return rebooted[0];
+    }, WAIT);
   /** Waits for an alert. A host without a network misses the others, which does not count. */
   const alerted = (about: Container, text: string) =>
     eventually(async () => {

@@ -264,7 +264,7 @@ export class Trial implements Disposable {
           each.node === daemon.name && each.kind !== "full" && each.untilMs === undefined
         );
         const hasEnded = daemon.host.process !== process;
-        if (!(error instanceof UnreachableError) || !isAway && !hasEnded) throw error;
+        if (!(error instanceof UnreachableError) || (!isAway && !hasEnded)) throw error;
       }
     }
     return statuses;
@@ -352,7 +352,7 @@ function readChanges(changes: readonly AlertChange[]): Notice[] {
         other.alert.labels[it] === labels[it]
       )
     );
-    if (kind === "test" || kind === "repair" && !fires) return [];
+    if (kind === "test" || (kind === "repair" && !fires)) return [];
     if (kind !== "repair" && (isRelabelled || count !== Number(fires))) return [];
     const notice = { atMs, receiver: "alertmanager", sender, kind, about, nodes: [node] };
     return [{ ...notice, state: fires ? "firing" : "resolved", isExpired: sender === undefined }];

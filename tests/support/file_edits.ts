@@ -24,7 +24,13 @@ export async function editFile(name: string, given: object, before?: string, sen
     check: { name, type: name, fields, action: ":", sentWith },
     type,
     stopping: new AbortController().signal,
-    options: { node: "a", batchId: "1", keepSeen: (each) => seen = each },
+    options: {
+      node: "a",
+      batchId: "1",
+      keepSeen: (each) => {
+        seen = each;
+      },
+    },
   });
   if (outcome.status === "error" && seen === undefined) {
     return { outcome, after: before, refusal: outcome.reason };

@@ -16,7 +16,10 @@ export const PATH = "/log/app.log";
 export function logBench(fields = {}) {
   const files = new Map();
   const disk = { files, wallMs: 1e12, nowMs: 0, callMs: 0, opened: 0, between() {} };
-  const call = () => (disk.nowMs += disk.callMs, disk.between());
+  const call = () => {
+    disk.nowMs += disk.callMs;
+    return disk.between();
+  };
   const create = (path, text = "", more = {}) => {
     const used = new Set([...files.values()].map(({ inode }) => inode));
     let inode = 1;
@@ -30,7 +33,10 @@ export function logBench(fields = {}) {
   const host = {
     services: { clock: { wallMs: () => disk.wallMs, nowMs: () => disk.nowMs } },
     realPath: (path) => Promise.resolve(files.has(path) ? path : undefined),
-    list: () => (call(), Promise.resolve([...files.keys()].map((path) => path.slice(5)))),
+    list: () => {
+      call();
+      return Promise.resolve([...files.keys()].map((path) => path.slice(5)));
+    },
     fileStatus(path) {
       call();
       const { inode, text, modifiedMs, isTouched, error } = files.get(path) ?? {};

@@ -44,6 +44,12 @@ export function table(
 /** Runs a check on a fake host. `seen` is what its plan gets. */
 export async function probeOn(host: FakeHost, type: string, fields: object) {
   let seen;
-  const context = { host, signal: new AbortController().signal, keepSeen: (each) => seen = each };
+  const context = {
+    host,
+    signal: new AbortController().signal,
+    keepSeen: (each) => {
+      seen = each;
+    },
+  };
   return { outcome: await checkType(type)!.probe(fields, context), seen };
 }

@@ -50,7 +50,11 @@ export class TerminalSession implements AsyncDisposable {
     }).spawn();
     this.#keys = this.#child.stdin.getWriter();
     this.#read = this.#child.stdout.pipeThrough(new TextDecoderStream()).pipeTo(
-      new WritableStream({ write: (text) => void (this.raw += text) }),
+      new WritableStream({
+        write: (text) => {
+          this.raw += text;
+        },
+      }),
     );
   }
 

@@ -44,7 +44,11 @@ class Reader {
     if (this.failure !== undefined) throw this.failure;
     if (this.room <= 0) throw new Error("no space left on device");
     this.room -= this.perWrite;
-    if (this.#stalls) await new Promise<void>((resolve) => this.#stalled = resolve);
+    if (this.#stalls) {
+      await new Promise<void>((resolve) => {
+        this.#stalled = resolve;
+      });
+    }
     const taken = bytes.subarray(0, this.perWrite);
     this.writes.push(taken.length);
     this.text += new TextDecoder().decode(taken);
@@ -167,7 +171,9 @@ Deno.test("closing waits until all is written", async () => {
   reader.stall();
   reader.output.write("last\n");
   let closed = false;
-  const closing = reader.output.close(1_000).then(() => closed = true);
+  const closing = reader.output.close(1_000).then(() => {
+    closed = true;
+  });
   await reader.time.pass(500);
   assertEquals(closed, false);
   await reader.resume();

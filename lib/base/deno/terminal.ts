@@ -38,7 +38,7 @@ export function describeTerminal(): Terminal {
   return {
     stdout,
     columns: stdout ? Deno.consoleSize().columns || DEFAULT_COLUMNS : undefined,
-    rows: () => stdout && Deno.consoleSize().rows || undefined,
+    rows: () => (stdout && Deno.consoleSize().rows) || undefined,
     interactive: Deno.stdin.isTerminal() && Deno.stderr.isTerminal(),
     color: stdout && !Deno.noColor && !isDumb,
     redraws: Deno.stderr.isTerminal() && !isDumb,

@@ -77,7 +77,7 @@ function sleep(durationMs: number): void {
 /** The width of stderr's terminal; undefined if stderr is not a terminal, or the width is unknown. */
 export function messageColumns(): number | undefined {
   try {
-    return Deno.stderr.isTerminal() && Deno.consoleSize().columns || undefined;
+    return (Deno.stderr.isTerminal() && Deno.consoleSize().columns) || undefined;
   } catch {
     // The terminal has been closed.
     return undefined;

@@ -18,7 +18,11 @@ Deno.test("a text is written whole, in parts and past a full pipe", () => {
 
 Deno.test("a write is not longer than what a pipe takes at once", () => {
   const lengths: number[] = [];
-  const target = { writeSync: (bytes: Uint8Array) => lengths[lengths.length] = bytes.length };
+  const target = {
+    writeSync: (bytes: Uint8Array) => {
+      lengths[lengths.length] = bytes.length;
+    },
+  };
   writeAll(target, "x".repeat(10_000));
   assertEquals(lengths, [4096, 4096, 1808]);
 });

@@ -154,7 +154,7 @@ export function warnOfDirection(
 export function canWarn(field: string, warn: Quantity, limit: Quantity | undefined): boolean {
   return warn.comparisons?.some(({ unit, operator, bound }) => {
     const limits = limit?.comparisons?.filter((each) => each.unit === unit) ?? [];
-    const isWhole = unit === "bytes" || unit === "number" && !FRACTIONAL.test(field);
+    const isWhole = unit === "bytes" || (unit === "number" && !FRACTIONAL.test(field));
     const step = isWhole ? 1 : 1e-4;
     // The outcome changes only at a bound.
     return [bound, ...limits.map((each) => each.bound)]

@@ -21,7 +21,7 @@ export type Clause = boolean | FilledCondition;
  */
 export function readBoolean(value: FieldValue): boolean | undefined {
   if (typeof value === "boolean") return value;
-  const [, not, word] = typeof value === "string" && /^(not +)?(true|false)$/.exec(value) || [];
+  const [, not, word] = (typeof value === "string" && /^(not +)?(true|false)$/.exec(value)) || [];
   return word === undefined ? undefined : (word === "true") === (not === undefined);
 }
 

@@ -174,7 +174,7 @@ export async function judge(
       differences.push(label + difference);
     } catch (error) {
       // Any error of a parser may quote what it has read.
-      if (secret || isHidden && actual !== undefined) {
+      if (secret || (isHidden && actual !== undefined)) {
         differences.push(new HostError(`${subject}: ${name} cannot be compared`));
       } else if (!(error instanceof HostError)) throw error;
       else if (isContent && actual !== undefined) {

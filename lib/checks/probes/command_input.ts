@@ -30,7 +30,7 @@ export const INPUT: Kind<Input> = {
   isSearched: true,
   read(value) {
     if (typeof value === "string") return encodeUtf8(value);
-    const fields = (typeof value === "object" && value || {}) as FieldValues;
+    const fields = ((typeof value === "object" && value) || {}) as FieldValues;
     const { base64, sha256, size } = fields;
     const count = Object.keys(fields).length;
     if (count === 1 && typeof base64 === "string") return fromBase64(base64);

@@ -196,7 +196,8 @@ class Reader {
         const target = (size - 0xc0) * 256 + this.number(1);
         after ??= this.at;
         if (target >= start) throw malformed("a name points forward");
-        start = this.at = target;
+        this.at = target;
+        start = this.at;
         continue;
       }
       if (size >= 0x40) throw malformed("a name has an unknown label");

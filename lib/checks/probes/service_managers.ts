@@ -269,7 +269,7 @@ export async function serviceStatus(
   const [exitStatus] = values("IsEnabled");
   const startsAtBoot = unitFileState === "enabled" || isLinked;
   const isStarting = state === "starting" ||
-    state === "activating" && !values("SubState")[0]?.includes("auto-restart");
+    (state === "activating" && !values("SubState")[0]?.includes("auto-restart"));
   const unit = values("Id").length > 0
     ? Object.fromEntries([...SHOWN, "Uptime"].map((key) => [key, values(key)[0]]))
     : undefined;
@@ -280,7 +280,7 @@ export async function serviceStatus(
     state,
     ...(isElapsed && { isElapsed }),
     ...(downInstance && { downInstance }),
-    ...((isStarting || downInstance?.state === "activating" && !downInstance.isPausing) &&
+    ...((isStarting || (downInstance?.state === "activating" && !downInstance.isPausing)) &&
       { isStarting: true }),
     isEnabled: isUnknown
       ? programError(`it is not known whether ${name} is enabled`, output)

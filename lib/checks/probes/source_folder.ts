@@ -122,7 +122,7 @@ async function findSpared(tops: readonly string[], context: ProbeContext): Promi
     return real === undefined ? [managed] : [managed, joinEntryPath(real, name)];
   }));
   return all.flat().flatMap((managed) =>
-    tops.flatMap((top) => isWithin(managed, top) && managed.slice(top.length + 1) || [])
+    tops.flatMap((top) => (isWithin(managed, top) && managed.slice(top.length + 1)) || [])
   );
 }
 

@@ -166,7 +166,7 @@ type Properties = Readonly<Partial<Record<string, string>>>;
 
 /** Whether a unit is a job that ends by itself. Restarting it would run a backup or a similar task twice. */
 function endsByItself({ Type, ActiveState, TriggeredBy = "" }: Properties): boolean {
-  return Type === "oneshot" && ActiveState === "activating" || /\.timer\b/.test(TriggeredBy);
+  return (Type === "oneshot" && ActiveState === "activating") || /\.timer\b/.test(TriggeredBy);
 }
 
 /**
@@ -178,7 +178,7 @@ function isProtected(properties: Properties, isOwn: boolean): boolean {
     properties;
   const restarted = [Unit, RequiredBy, BoundBy, ConsistsOf, Dependents].join(" ").split(" ");
   return !Unit.endsWith(".service") || restarted.some((unit) => PROTECTED.test(unit)) ||
-    Spared !== undefined || Type === "oneshot" || Transient === "yes" && !isOwn ||
+    Spared !== undefined || Type === "oneshot" || (Transient === "yes" && !isOwn) ||
     [properties.RefuseManualStart, properties.RefuseManualStop].includes("yes");
 }
 

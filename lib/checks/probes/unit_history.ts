@@ -128,7 +128,7 @@ export async function lastRun(
 function replaces(run: UnitRun, other: UnitRun): boolean {
   if (!run.invocation || run.invocation !== other.invocation) return run.endedMs > other.endedMs;
   return other.result === CUT_OFF ||
-    other.result === "success" && [STOPPED, KILLED].includes(run.result);
+    (other.result === "success" && [STOPPED, KILLED].includes(run.result));
 }
 
 function shownRun(unit: UnitProperties): UnitRun | undefined {
@@ -199,7 +199,7 @@ function judgeMessages(
   }
   if (hasStarted && unit.Type === "oneshot") return end(started, "success");
   const last = messages.at(-1)!;
-  const isOpen = last.invocation !== undefined && (hasStarted || !started && find(UNIT_STARTING));
+  const isOpen = last.invocation !== undefined && (hasStarted || (!started && find(UNIT_STARTING)));
   return isOpen && boot !== undefined && last.boot !== boot ? end(last, CUT_OFF) : undefined;
 }
 

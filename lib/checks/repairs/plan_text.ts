@@ -19,7 +19,7 @@ export function describeCall(operation: Operation): string {
     const { script, command, operands = [] } = operation;
     return [...script ? [script.name] : [], ...command, ...operands].map(quoteWord).join(" ");
   }
-  const { mode, ...accounts } = "set" in operation && operation.set || {};
+  const { mode, ...accounts } = ("set" in operation && operation.set) || {};
   const details = Object.entries({
     mode: mode?.toString(8),
     ...accounts,

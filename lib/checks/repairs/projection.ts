@@ -101,10 +101,10 @@ function mayExist({ kind, name }: Provision, { expected, isOpen }: Projection): 
     if (kind === "unit") {
       const files = [name, name.replace(/@.*\./, "@.")];
       return files.some((file) => each.name.endsWith(`/${file}`)) ||
-        each.kind === "tree" && each.name.includes("/systemd");
+        (each.kind === "tree" && each.name.includes("/systemd"));
     }
     return kind === "path" &&
-      (isWithin(each.name, name) || each.kind === "tree" && isWithin(name, each.name));
+      (isWithin(each.name, name) || (each.kind === "tree" && isWithin(name, each.name)));
   });
 }
 
@@ -147,8 +147,8 @@ async function requireAccounts(
   projection: Projection,
 ): Promise<void> {
   const all: Attributes[] = [
-    "set" in operation && operation.set || {},
-    "ifNew" in operation && operation.ifNew || {},
+    ("set" in operation && operation.set) || {},
+    ("ifNew" in operation && operation.ifNew) || {},
   ];
   const named = all.flatMap(({ owner, group }) => [["user", owner], ["group", group]] as const);
   for (const [kind, name] of named) {

@@ -18,7 +18,7 @@ export function listRestarted(checks: readonly Check[], { name }: Pick<Check, "n
   const services = findChangeGroups(checks).flatMap((group) => [...group.services])
     .filter(([, verbs]) => verbs.has(name)).map(([service]) => service);
   return checks.filter((each) =>
-    services.includes(each.name) || each.name === name && wantsRunningService(each)
+    services.includes(each.name) || (each.name === name && wantsRunningService(each))
   );
 }
 

@@ -107,7 +107,7 @@ function setsContent(check: Check): boolean {
 
 function needsRestore(writers: readonly Check[], old: readonly Check[]): boolean {
   if (writers.some((each) => findExtent(each) === "folder")) return false;
-  return old.length === 0 || writers.some(setsContent) && !old.some(setsContent);
+  return old.length === 0 || (writers.some(setsContent) && !old.some(setsContent));
 }
 
 /** Of the newer actions, only a restart or a reload runs again, as after an abort. */
@@ -118,7 +118,7 @@ function toRestoring(
 ): Check {
   const restarting = writers.find(hasRestartAction);
   const { fields, actionTimeoutMs, recheckMs, templates = [] } = restarting ?? writers[0]!;
-  const filled = templates.filter((it) => it === "path" || it === "action" && restarting);
+  const filled = templates.filter((it) => it === "path" || (it === "action" && restarting));
   const secret = writers.some(hasSecretFile) || namesSecret(writers);
   return {
     name,

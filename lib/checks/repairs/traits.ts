@@ -41,7 +41,7 @@ export function managesPartOf(check: Check, path: string): boolean {
   const managed = check.skip ? undefined : findManagedPath(check);
   if (managed === undefined || restoresOriginal(check)) return false;
   return isWithin(managed.path, path) ||
-    managed.extent === "folder" && isWithin(path, managed.path);
+    (managed.extent === "folder" && isWithin(path, managed.path));
 }
 
 /**
@@ -149,7 +149,7 @@ export function isRechecked(
   const { recheckMs = 0 } = check;
   const end = action?.end;
   if (recheckMs === 0 || end === undefined || end.type === "refused") return false;
-  if (hasRebooted || end.type === "exited" && end.code === 0) return true;
+  if (hasRebooted || (end.type === "exited" && end.code === 0)) return true;
   const isCutShort = end.type === "exited"
     ? end.code === SIGTERM_STATUS
     : end.type === "interrupted";

@@ -47,6 +47,6 @@ export function isInUnitFolder(path: string): boolean {
 export function changesUnits(operations: readonly Operation[]): boolean {
   return operations.some((it) =>
     "path" in it &&
-    (isInUnitFolder(it.path) || UNIT_SOURCE.test(it.path) && !it.path.includes("/systemd/user/"))
+    (isInUnitFolder(it.path) || (UNIT_SOURCE.test(it.path) && !it.path.includes("/systemd/user/")))
   );
 }

@@ -65,7 +65,7 @@ export class CheckMemories {
       },
       write: async (value) => {
         const text = JSON.stringify(value);
-        if (isReadOnly || !this.#unwritten.has(key) && text === stored()) return;
+        if (isReadOnly || (!this.#unwritten.has(key) && text === stored())) return;
         this.#unwritten.set(key, text);
         const error = await this.#records.put(key, encodeUtf8(text), { lazy: true });
         if (error === undefined && this.#unwritten.get(key) === text) this.#unwritten.delete(key);

@@ -21,7 +21,7 @@ async function listStarts(attempts, fields = {}) {
   parts.host.runShell = async (_, { id, environment }) => {
     const name = environment.GOSSIPCHECK_COMMAND ?? "action";
     const { code = 0, stallMs = 0, stderr = "", error, hangs } =
-      name === "probe" && attempts[starts.length] || {};
+      (name === "probe" && attempts[starts.length]) || {};
     starts.push(name);
     parts.clock.lostMs += stallMs;
     if (error) throw error;
@@ -112,7 +112,10 @@ Deno.test("after a long stall, a service has more time to answer, but not for ev
 Deno.test("a stall repeats a warning only if it may have caused it, or an action follows", async () => {
   const countRuns = async (check, type = {}) => {
     const parts = makeParts();
-    const probe = () => (parts.clock.lostMs += 2_000, { status: "fail", reason: "missing" });
+    const probe = () => {
+      parts.clock.lostMs += 2_000;
+      return { status: "fail", reason: "missing" };
+    };
     const found = new Prober(parts).find({
       check: { name: "audit", type: "file_exists", fields: {}, severity: "warning", ...check },
       type: { probe, ...type },

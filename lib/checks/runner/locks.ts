@@ -141,7 +141,8 @@ export class TaskLocks implements Disposable {
       }));
       if (!await this.#serialEntry.wait(stopping)) return this.notStarted();
     }
-    const turn = this.#turn = this.newTurn(found);
+    const turn = this.newTurn(found);
+    this.#turn = turn;
     const blocked = await turn.wait();
     if (blocked !== undefined) return blocked;
     const queue = findRepair(check)?.queue;
@@ -166,7 +167,8 @@ export class TaskLocks implements Disposable {
     const entry = this.#enterQueue(SERVICE_CHANGES);
     const isFirst = entry.isReady;
     if (!await entry.wait(stopping) || stopping.aborted) return this.notStarted();
-    const turn = this.#turn = this.newTurn(found);
+    const turn = this.newTurn(found);
+    this.#turn = turn;
     const blocked = await turn.wait();
     if (blocked !== undefined) return blocked;
     const paths = await Promise.all(all.map((each) => each.#path?.acquire(stopping, this)));

@@ -104,7 +104,7 @@ export class Originals {
     const operation = operations.find((each) => "path" in each && each.path === realPath);
     const setsAttributes = operation?.kind === "attributes";
     const state = operation && findWrittenState(operation);
-    if (operation === undefined || state === undefined && !setsAttributes) return false;
+    if (operation === undefined || (state === undefined && !setsAttributes)) return false;
 
     const all = this.list(schedule, path);
     const last = all.findLast(({ attributes }) => (attributes !== undefined) === setsAttributes);

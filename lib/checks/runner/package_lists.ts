@@ -69,7 +69,8 @@ async function renewLists(
     });
     if (end.type === "exited" && end.code === 0) return undefined;
     if (end.type === "aborted") return { status: "skipped", reason: abortReason(stopping) };
-    const cause = end.type === "exited" && lastOutput.trimEnd().split("\n").at(-1) || endText(end);
+    const cause = (end.type === "exited" && lastOutput.trimEnd().split("\n").at(-1)) ||
+      endText(end);
     const reason = `cannot refresh the package index: ${cause}`;
     return withShortReason({ status: "error", reason });
   } catch (error) {

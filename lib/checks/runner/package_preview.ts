@@ -29,7 +29,7 @@ export async function resolvePlan(
   if (plan.notInLists) {
     // An earlier change may add a repository.
     const mayChange = before.isOpen || before.expected.length > 0;
-    return !mayChange && plan.notInLists.refusal || plan;
+    return (!mayChange && plan.notInLists.refusal) || plan;
   }
   const unresolved = (why: string): RepairPlan => ({
     ...plan,

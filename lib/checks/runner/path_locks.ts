@@ -224,8 +224,8 @@ export class PathLocks {
 
   async #overlap(one: LockRequest, other: LockRequest): Promise<boolean> {
     const [a, b] = await Promise.all([this.#resolve(one), this.#resolve(other)]);
-    return a === b || one.managed.extent === "folder" && isWithin(b, a) ||
-      other.managed.extent === "folder" && isWithin(a, b);
+    return a === b || (one.managed.extent === "folder" && isWithin(b, a)) ||
+      (other.managed.extent === "folder" && isWithin(a, b));
   }
 
   /**
@@ -251,7 +251,8 @@ export class PathLocks {
       const found = find();
       return await within(found, CHECK_TIMEOUT_MS, timers) ? found : join("", names);
     };
-    return request.realPath ??= findInTime();
+    request.realPath ??= findInTime();
+    return request.realPath;
   }
 }
 

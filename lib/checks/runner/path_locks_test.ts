@@ -22,7 +22,9 @@ function setUp(pathOrder?: Records) {
 
 async function hasResolved(promise: Promise<unknown>): Promise<boolean> {
   let isResolved = false;
-  void promise.then(() => isResolved = true);
+  void promise.then(() => {
+    isResolved = true;
+  });
   for (let turn = 0; turn < 100; turn++) await Promise.resolve();
   return isResolved;
 }

@@ -109,14 +109,16 @@ export class PathMarks {
     const hasText = extent === "file" || extent === "lines";
     for (const given of changed ?? (hasText ? [managed!] : [])) {
       const path = join(given, ".");
-      if (passes && (extent === "absence" || extent === "file" && !isSecret)) {
+      if (passes && (extent === "absence" || (extent === "file" && !isSecret))) {
         if (this.#marks.delete(path)) await this.#options.records.put(path, undefined);
         continue;
       }
       if (isSecret) await this.#mark(task, path);
       const mark = this.#marks.get(path);
       const fingerprint = JSON.stringify(revealed.fingerprint);
-      if (mark === undefined || changed === undefined && mark.searchedFor === fingerprint) continue;
+      if (mark === undefined || (changed === undefined && mark.searchedFor === fingerprint)) {
+        continue;
+      }
       mark.searchedFor = passes ? fingerprint : undefined;
       await this.#search(path, mark, { wanted: revealed.values, isFinal: passes });
     }
@@ -129,8 +131,11 @@ export class PathMarks {
     const open = [...this.#marks].filter(([, mark]) => mark.values.length < mark.positions.length);
     if (open.length === 0) return undefined;
     const searches = Promise.all(open.map(([path, mark]) => this.#search(path, mark)))
-      .finally(() => this.#loading = undefined);
-    return this.#loading = within(searches, LOAD_WAIT_MS, this.#options.timers);
+      .finally(() => {
+        this.#loading = undefined;
+      });
+    this.#loading = within(searches, LOAD_WAIT_MS, this.#options.timers);
+    return this.#loading;
   }
 
   /** Marks a path. A path whose name contains a secret is not stored. */

@@ -78,7 +78,10 @@ export class RunRedactor {
   readonly #known: KnownValues = {
     secrets: () => [...this.#secrets],
     lines: () => this.#listLines(),
-    passwords: () => this.#passwords ??= this.#listChecks().flatMap(listSharedPasswords),
+    passwords: () => {
+      this.#passwords ??= this.#listChecks().flatMap(listSharedPasswords);
+      return this.#passwords;
+    },
   };
 
   /** `listChecks` gives all checks of the schedule or the batch. */
@@ -215,7 +218,8 @@ export class RunRedactor {
   }
 
   #listConfidential(): readonly Check[] {
-    return this.#confidential ??= this.#listChecks().filter((check) => isWhollySecret({ check }));
+    this.#confidential ??= this.#listChecks().filter((check) => isWhollySecret({ check }));
+    return this.#confidential;
   }
 
   #listLines(): Redacted[] {

@@ -33,7 +33,9 @@ Deno.test("a wait for a repair ends when its signal aborts, and lets nobody over
   cancelling.abort();
   assertEquals([await waiting, await c.acquire(cancelling.signal)], [false, false]);
   let isGranted = false;
-  void d.acquire(NEVER).then(() => isGranted = true);
+  void d.acquire(NEVER).then(() => {
+    isGranted = true;
+  });
   b[Symbol.dispose]();
   c[Symbol.dispose]();
   await settle();

@@ -161,7 +161,7 @@ export class ReplacedFiles {
       if (now.withheld === "unreadable") return;
       const hasStayed = found.withheld ? now.stamp === found.stamp : now.text === found.text;
       const wasTried = hasNewText || file.withheld !== undefined;
-      if (wasTried && (result.isUndone || hasStayed && hasActionFailed(task, result))) {
+      if (wasTried && (result.isUndone || (hasStayed && hasActionFailed(task, result)))) {
         return this.#put(key, { ...file, isUndone: true });
       }
       if (hasStayed) return this.#put(key, undefined);

@@ -152,7 +152,9 @@ Deno.test("a check runs again after its detached action; if the runner is closed
   const { host, runner, again, run } = bench(detached);
   const rechecked = check("a", { recheckMs: 60_000 });
   let ended = false;
-  const running = run([rechecked]).finally(() => ended = true);
+  const running = run([rechecked]).finally(() => {
+    ended = true;
+  });
   await settle();
   detached.end("b1-0");
   await settle();

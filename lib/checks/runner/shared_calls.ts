@@ -149,7 +149,7 @@ export class SharedCalls {
         else failed.add(key);
         // After a failure each step runs alone, so that one broken package fails only its own check.
         const isSwap = calls.length === 2 && isRemoval(calls[0]!) !== isRemoval(calls[1]!);
-        const isFinal = !status || status !== REFUSED_STATUS && (calls.length === 1 || isSwap);
+        const isFinal = !status || (status !== REFUSED_STATUS && (calls.length === 1 || isSwap));
         for (const each of some) {
           each.isRefused = status === REFUSED_STATUS;
           if (isFinal || some.length === 1) each.result = divide(result, each, calls);

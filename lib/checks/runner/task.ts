@@ -194,7 +194,9 @@ export function makeProbe(
       run.audit?.before({ event: "command_started", check: check.name, command });
       task.hasRunCommand = true;
     },
-    onStarting: () => void (task.isStarting = true),
+    onStarting: () => {
+      task.isStarting = true;
+    },
     precedesRestart: task.precedesRestart,
     isBulk: task.isBulk,
     managedPaths: task.managedPaths,
@@ -202,8 +204,12 @@ export function makeProbe(
     findPurgeScope: purge && (() => findPurgeScope(check, task.allChecks?.() ?? [], purge)),
     findRequiredPackages: purge && self && (() => findRequiredPackages(purge, self())),
     findPathHistory: purge && ((schedule: string) => findPathHistory(task, schedule, purge)),
-    passToAction: (variables: Task["variables"]) => void (task.variables = variables),
-    keepSeen: (seen: unknown) => void (task.seen = seen),
+    passToAction: (variables: Task["variables"]) => {
+      task.variables = variables;
+    },
+    keepSeen: (seen: unknown) => {
+      task.seen = seen;
+    },
     listWritten: () => task.written ?? [],
   };
   const type = owed.guard(check, unguarded);

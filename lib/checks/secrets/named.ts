@@ -44,7 +44,7 @@ const findSecretUse = memoize((checks: readonly Check[]) => {
 export function hasDefaultFor(checks: readonly Check[], name: string): boolean {
   const pattern = new RegExp(String.raw`\bsecrets\.${name.replaceAll(".", "\\.")} *\| *default\b`);
   return checks.some((check) =>
-    check.templates && pattern.test(JSON.stringify([check.fields, check.action, check.onlyIf])) ||
+    (check.templates && pattern.test(JSON.stringify([check.fields, check.action, check.onlyIf]))) ||
     templatesOf(check).some((packed) => pattern.test(readTemplate(packed)))
   );
 }

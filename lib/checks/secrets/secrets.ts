@@ -92,7 +92,8 @@ export class Secrets {
     const key = JSON.stringify([names, versions]);
     const reading = this.#reading.get(key) ?? this.#read(names, versions).then((files) => {
       this.#reading.delete(key);
-      return this.#last = this.#last.after(files);
+      this.#last = this.#last.after(files);
+      return this.#last;
     });
     this.#reading.set(key, reading);
     return reading;
@@ -272,7 +273,8 @@ export class Revealed {
 
   /** The fields that every token may read, as JSON. */
   get openText(): string {
-    return this.#openText ??= JSON.stringify(probedValues(checkForViewers(this.check)));
+    this.#openText ??= JSON.stringify(probedValues(checkForViewers(this.check)));
+    return this.#openText;
   }
 
   /** Registers the values of its run, which are then redacted before the probe truncates or stores a text. */

@@ -94,7 +94,7 @@ const compare: TemplateFunction = (name, values) => {
   );
   const isByValue = !numbers.includes(undefined) && (
     isBySize || values.some((each) => typeof each !== "string" && typeof each !== "object") ||
-    isOrder && values.every((each) => each instanceof SpelledNumber)
+    (isOrder && values.every((each) => each instanceof SpelledNumber))
   );
   if (!isByValue) return PURE_FUNCTIONS[name]!(name, values.map(unspelled));
   const areWhole = numbers.every((each) => typeof each === "bigint");

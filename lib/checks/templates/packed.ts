@@ -104,5 +104,5 @@ export function listTemplates({ fields, onlyIf }: Check): FileTemplate[] {
 /** Whether a check, or the one of its `only_if`, has the template of a file. */
 export function hasFileTemplate(check: Check): boolean {
   return templateField(check) !== undefined ||
-    check.onlyIf?.type === "check" && templateField(check.onlyIf.check) !== undefined;
+    (check.onlyIf?.type === "check" && templateField(check.onlyIf.check) !== undefined);
 }

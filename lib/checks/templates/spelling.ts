@@ -14,7 +14,7 @@ const JSON_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]?\d+)?$/i;
 /** Marks the numbers in a value: `true` for a number that is sent as a string, or nested marks by key. */
 export function markNumbers({ value, written }: Written<FieldValue>): FieldValue | undefined {
   if (typeof value === "number") {
-    return typeof written === "string" && JSON_NUMBER.test(written) || undefined;
+    return (typeof written === "string" && JSON_NUMBER.test(written)) || undefined;
   }
   if (value === null || typeof value !== "object") return undefined;
   const marks = Object.entries(value).flatMap(([key, each]) => {

@@ -140,7 +140,7 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
     const capture = fields.output && !secret ? new OutputCapture() : undefined;
     const follower = fields.follow && !secret ? context.origin?.follow?.() : undefined;
     const isHidden = (stream: OutputStream) =>
-      context.hasSecret?.(stream) || stream === "stdout" && context.hasSecret?.("value");
+      context.hasSecret?.(stream) || (stream === "stdout" && context.hasSecret?.("value"));
     const passOn = (stream: OutputStream) => {
       const isDropped = context.isOutputUnasked && isHidden(stream);
       const write = (chunk: Uint8Array) => {
@@ -152,11 +152,19 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
     };
     const streams = { stdout: passOn("stdout"), stderr: passOn("stderr") };
     const flush = () => Object.values(streams).forEach((stream) => stream.end());
-    if (capture !== undefined) context.keepOutput?.(() => (flush(), capture.output()));
+    if (capture !== undefined) {
+      context.keepOutput?.(() => {
+        flush();
+        return capture.output();
+      });
+    }
     const onOutput = (capture ?? follower) &&
       ((chunk: Uint8Array, stream: OutputStream) => streams[stream].write(chunk));
     const whole = await runCommand(fields, context, onOutput)
-      .finally(() => (flush(), follower?.end()));
+      .finally(() => {
+        flush();
+        return follower?.end();
+      });
     const end = {
       ...whole,
       stdout: withoutLineEnds(whole.stdout),

@@ -245,7 +245,7 @@ class Search {
     }
     this.#resolved = this.found((process) =>
       this.#isProgram(process, { path, real }) ||
-      this.#roles.of(process) !== "own" && same.has(scriptOf(process) ?? "")
+      (this.#roles.of(process) !== "own" && same.has(scriptOf(process) ?? ""))
     );
     return this.#resolved;
   }

@@ -230,7 +230,10 @@ class Filler {
     const reduced = joined(parts).map((part) => this.#piece(part));
     const pieces = reduced.map(({ piece }) => piece);
     const quote = place.key === this.#urlKey ? quoteForUrl : this.#quote;
-    const texts = quote?.(pieces, (message) => this.warning ??= message);
+    const texts = quote?.(pieces, (message) => {
+      this.warning ??= message;
+      return this.warning;
+    });
     if (mode !== "template") return texts?.join("") ?? withSecretsAsText(pieces, place.syntax);
     return writeTemplate(reduced.map(({ piece, later }, at) => later ?? texts?.[at] ?? piece.text));
   }

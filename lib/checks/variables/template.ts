@@ -178,7 +178,7 @@ function termAt(
   const end = at + all.length;
   if (name !== undefined) {
     VALUES.lastIndex = end;
-    const [list = "", inside] = name.startsWith("vars.") && VALUES.exec(text) || [];
+    const [list = "", inside] = (name.startsWith("vars.") && VALUES.exec(text)) || [];
     const values = inside === undefined ? undefined : readMemberValues(inside);
     return values ? { term: { name, values }, end: end + list.length } : { term: { name }, end };
   }

@@ -40,7 +40,12 @@ Deno.test("a value that is a piece of a URL stays, with a warning where that is 
   ] as const;
   for (const [url, value, isGuess] of cases) {
     let isWarned = false;
-    assertEquals(fill(url, value, () => isWarned = true), url.replace("{{vars.x}}", value));
+    assertEquals(
+      fill(url, value, () => {
+        isWarned = true;
+      }),
+      url.replace("{{vars.x}}", value),
+    );
     assertEquals(isWarned, isGuess, url);
   }
   assertEquals(fill("http://h/?q={{vars.x}}", "p%41ss"), "http://h/?q=p%2541ss");

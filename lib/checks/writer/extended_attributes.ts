@@ -32,7 +32,7 @@ export function copyExtended(
   const inherited = file.readExtended();
   if (inherited.has(ACL) && !old.has(ACL)) file.setExtended(ACL, undefined);
   for (const [name, value] of old) {
-    const applies = !OF_CONTENT.includes(name) || isCopy && name === CAPABILITIES;
+    const applies = !OF_CONTENT.includes(name) || (isCopy && name === CAPABILITIES);
     if (!applies || inherited.get(name)?.toHex() === value.toHex()) continue;
     try {
       file.setExtended(name, value);

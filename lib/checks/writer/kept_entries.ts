@@ -461,7 +461,8 @@ export class KeptEntries {
         inner.readMountId?.() !== outer.readMountId?.();
       if (isMountPoint) mount = path;
     }
-    return this.#last = { folder, entry, mount, anchor: { path, identity: entry.status.identity } };
+    this.#last = { folder, entry, mount, anchor: { path, identity: entry.status.identity } };
+    return this.#last;
   }
 }
 

@@ -47,7 +47,8 @@ export class Leftovers {
     if (added.length === 0) return;
     for (const path of added) this.#paths.add(path);
     try {
-      const { file } = this.#record ??= await this.#createRecord();
+      this.#record ??= await this.#createRecord();
+      const { file } = this.#record;
       file.write(encodeUtf8(`${JSON.stringify(added)}\n`));
       file.sync();
     } catch (error) {

@@ -79,7 +79,7 @@ export function walkPath<E extends WalkedEntry>(
       const isLast = index === names.length - 1;
       const next = await step(place, name, isLast ? undefined : how.createParent);
       const target = next.entry?.status.linkTarget;
-      if (target === undefined || isLast && !how.follow) place = next;
+      if (target === undefined || (isLast && !how.follow)) place = next;
       else if (index >= linksEnd) throw new UnsafePathError(`${next.path} is a symbolic link`);
       else place = await followLink(next, target, { isLast, createParent: how.createParent });
     }

@@ -179,7 +179,8 @@ export class OrderContext {
 
   /** Returns a function that reads a chunk, unverified. Its result is valid until its next call. */
   async openStore(): Promise<(digest: string) => Uint8Array> {
-    const store = this.#store ??= await this.openDirectory(this.order.store!);
+    this.#store ??= await this.openDirectory(this.order.store!);
+    const store = this.#store;
     const buffer = new Uint8Array(CHUNK_BYTES);
     let last: { readonly digest: string; readonly bytes: Uint8Array } | undefined;
     // Cache the last chunk, since the files of one pack are read consecutively.

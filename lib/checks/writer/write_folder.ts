@@ -89,7 +89,7 @@ export async function writeFolder(
   const { losses, writtenMs } = new FolderWriter({ ...parts, onStaged }).write(entries);
   const { store, fingerprints, sentAtMs } = host.order;
   const counts = entries.map((each) =>
-    each.type !== "file" || each.pack && sealed.has(splitEntryPath(each.path).folder)
+    each.type !== "file" || (each.pack && sealed.has(splitEntryPath(each.path).folder))
       ? 0
       : each.digests.length
   );
@@ -304,7 +304,8 @@ class FolderWriter {
   #stageOf(folder: OpenFolder): OpenEntry {
     if (this.#hidden.has(folder.inner)) return folder.entry;
     this.#staged.add(folder.inner);
-    return folder.stage ??= openStage(folder, this.#parts.host);
+    folder.stage ??= openStage(folder, this.#parts.host);
+    return folder.stage;
   }
 
   /** Calls back with the directory of an entry that is to change, and with the entry's name. */

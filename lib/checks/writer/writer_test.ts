@@ -80,7 +80,9 @@ Deno.test("a crash at any step leaves the old file or the new one, and a sweep a
     const ask = () => Promise.resolve({ status: 0, output: "" });
     const order = [write("/etc/a", "new", { validate: "true" }), { kind: "shell", undoes: true }];
     await carryOut({ records: "/state/writes", steps: order }, disk.system({ ask }))
-      .then(() => hasEnded = true, () => {});
+      .then(() => {
+        hasEnded = true;
+      }, () => {});
     left = Infinity;
     await carryOut({ records: "/state/writes", steps: [{ kind: "sweep" }] }, disk.system());
     assertEquals([disk.names("/etc"), disk.names("/state/writes")], [["a"], []], `${steps}`);

@@ -38,7 +38,7 @@ export async function saveFingerprints(step: FingerprintStep, host: OrderContext
       // its time.
       const isPrivate = status.userId === system.userId && !(status.mode & WRITABLE_BY_OTHERS);
       const isVerified = isPrivate ||
-        entry.size <= CHUNK_BYTES && readDigest(file) === entry.digests[0];
+        (entry.size <= CHUNK_BYTES && readDigest(file) === entry.digests[0]);
       if (isVerified) known.note(known.keyOf(roundTimes(status)), entry.digests.join(""));
     }
   }

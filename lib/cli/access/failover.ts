@@ -53,7 +53,9 @@ export class FailoverClient {
   /** Chooses a daemon. Concurrent requests share one attempt to connect. */
   #choose(signal: AbortSignal): Promise<ListedDaemon> {
     signal.throwIfAborted();
-    this.#choosing ??= this.#connect().finally(() => this.#choosing = undefined);
+    this.#choosing ??= this.#connect().finally(() => {
+      this.#choosing = undefined;
+    });
     const aborted = Promise.withResolvers<never>();
     const removeListener = onAbort(signal, () => aborted.reject(signal.reason));
     return Promise.race([this.#choosing, aborted.promise]).finally(removeListener);

@@ -101,7 +101,9 @@ function collectReport(
         jsonLines(resultLines(arrived).map((line) => ({ cluster, ...line }))),
       );
     },
-    report: (whole: BatchReport) => void (report = whole),
+    report: (whole: BatchReport) => {
+      report = whole;
+    },
     output() {},
   };
   const live = context.live && rollout !== undefined;
@@ -177,7 +179,7 @@ class JointProgress {
 
   constructor(context: ContextWith<"dryRun" | "quiet" | "rollout">) {
     const { live, clock, timers, columns, print, printError, settings } = context;
-    const line = this.#line = new ProgressLine({
+    const line = new ProgressLine({
       live: live && !settings.quiet && settings.rollout === undefined,
       clock,
       timers,
@@ -187,6 +189,7 @@ class JointProgress {
       rollout: () => undefined,
       isDryRun: settings.dryRun,
     });
+    this.#line = line;
     this.context = deriveContext(context, {
       print: (text) => line.above(() => print(text)),
       printError: (text) => line.above(() => printError(text)),

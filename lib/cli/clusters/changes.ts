@@ -88,7 +88,9 @@ async function planAll<T>(change: ClustersChange<T>): Promise<FirstPlan<T>[]> {
     const { cluster, report: identity, gap } = identities[index]!;
     if (identity === undefined) return { cluster, gap: findLost(site)?.gap ?? gap, lines: [] };
     let text = "";
-    let printError = (more: string): void => void (text += more);
+    let printError = (more: string): void => {
+      text += more;
+    };
     const part = await attempt(site, async (context) => {
       const own = deriveContext(context, { printError: (more) => printError(more) });
       const plan = await planSite(cluster, own, change);

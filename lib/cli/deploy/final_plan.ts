@@ -35,8 +35,8 @@ export async function makeFinalPlan(
     before.filter(isOpen).flatMap((it) => [...it.targeted, ...it.targetedBefore]),
   );
   const mayDiffer = (preview: SchedulePreview) =>
-    isOpen(preview) || preview.targeted.some((node) => touched.has(node)) &&
-      preview.draft?.checks.some(({ action }) => action !== undefined);
+    isOpen(preview) || (preview.targeted.some((node) => touched.has(node)) &&
+      preview.draft?.checks.some(({ action }) => action !== undefined));
   const edits = compared.edits.filter((_, index) => mayDiffer(before[index]!));
   const fresh = await previewAgain(context, { ...compared, edits }, { hasSecrets: true });
   return before.map((old) => fresh.find(({ plan }) => plan.name === old.plan.name) ?? old);

@@ -179,7 +179,7 @@ function describeReplaced(
   { plan: { current: { entry }, versions, change: { change } } }: SchedulePreview,
 ): string[] {
   const { user = "another operator", atMs, comment } = entry?.author ?? {};
-  if (atMs === undefined || change !== "replaced" && change !== "removed") return [];
+  if (atMs === undefined || (change !== "replaced" && change !== "removed")) return [];
   if (versions.isRollback) return [`  last rolled back by ${user} at ${timeText(atMs)}`];
   return [`  last changed by ${user} at ${timeText(atMs)}${comment ? `: ${comment}` : ""}`];
 }

@@ -196,7 +196,7 @@ function listNewSecrets(secrets: readonly SecretChange[], node: string): string[
   return secrets.filter(({ change, targeted = [], secret, isSame }) => {
     const state = secret.members.find((member) => member.node === node)?.state;
     if (!targeted.includes(node) || state === "own_file") return false;
-    if (change === "resent" || change === "changed" && isSame) return state !== "held";
+    if (change === "resent" || (change === "changed" && isSame)) return state !== "held";
     return change === "added" || change === "changed";
   }).map(({ secret }) => secret.name);
 }

@@ -86,7 +86,7 @@ function chooseStages(
   { schedule, version, later }: RollbackGoal,
 ): Pick<SettingsFor<"rollback">, "rollout" | "watchMs"> {
   const steps = later.flatMap(({ deployment }) =>
-    deployment && findStep(deployment, schedule) || []
+    (deployment && findStep(deployment, schedule)) || []
   );
   // `apply` leaves no record, so the stages of the restored version are the best that is known.
   const step = steps.findLast(({ from, to }) => from !== to) ?? steps.at(-1) ??

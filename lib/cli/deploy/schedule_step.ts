@@ -208,7 +208,10 @@ export class ScheduleStep {
     const nodes = fixes.flatMap((each) => each.nodes);
     const largest = { definition, nodes: this.preview.targeted, kept: fixes };
     if (nodes.length === 0) return;
-    if (fitsStage(this.plan, largest)) return void (this.#fixes = fixes);
+    if (fitsStage(this.plan, largest)) {
+      this.#fixes = fixes;
+      return;
+    }
     this.#resumed = [...this.#resumed, ...nodes];
     const names = listNames(nodes, context);
     warn(

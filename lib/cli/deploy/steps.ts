@@ -99,7 +99,7 @@ export function listSteps(run: MemberDryRun): PlanStep[] {
   return checks.flatMap((check): PlanStep[] => {
     const subject = { node, schedule, check: check.name };
     const found = classes.get(check.name) ??
-      (following.has(check.name) || run.followsChange && run.isNew(check.name)
+      (following.has(check.name) || (run.followsChange && run.isNew(check.name))
         ? describePossible(check, run)
         : undefined);
     if (found === undefined) return [];

@@ -373,7 +373,7 @@ export class DeployTransaction {
       if (await stopTransaction({ ...running, turn: this.#turn }, order, error.mended)) return;
       return await this.#abort(running, order);
     }
-    if (!(error instanceof EndedElsewhere || error instanceof Overtaken && !error.isPaused)) {
+    if (!(error instanceof EndedElsewhere || (error instanceof Overtaken && !error.isPaused))) {
       throw error;
     }
     this.#context.printError(`gcheck: ${printable(error.message)}\n`);

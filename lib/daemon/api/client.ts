@@ -92,6 +92,7 @@ export class Client {
     this.#lastRequestMs = nowMs;
     if (this.#shared?.takesRequests) return this.#shared;
     const staysOpen = this.#clock !== undefined;
-    return this.#shared = new ClientConnection(this.#dialer, { staysOpen });
+    this.#shared = new ClientConnection(this.#dialer, { staysOpen });
+    return this.#shared;
   }
 }

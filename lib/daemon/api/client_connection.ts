@@ -143,10 +143,15 @@ export class ClientConnection {
 
   /** Passes each reply to its request, until the connection ends. */
   async #read({ channel, daemon }: DialedConnection): Promise<void> {
-    const frames = this.#frames = new RequestFrames(channel, { isMultiplexed: true });
+    const frames = new RequestFrames(channel, { isMultiplexed: true });
+    this.#frames = frames;
     await daemon.grant;
     for (;;) {
-      while (!this.#mayRead()) await new Promise<void>((resolve) => this.#resumeReading = resolve);
+      while (!this.#mayRead()) {
+        await new Promise<void>((resolve) => {
+          this.#resumeReading = resolve;
+        });
+      }
       const frame = await frames.receive({ maxBytes: CLIENT_FRAME_MAX_BYTES });
       if (frame === undefined) throw this.#dialer.lost();
       const open = this.#open.get(frame.id);

@@ -35,7 +35,10 @@ Deno.test("gcheck learns the daemon's release, and works with a later one", asyn
 
 Deno.test("a request that the daemon is too old for is not sent, and names the version", async () => {
   let handled = 0;
-  const handle = () => (handled++, answerDone());
+  const handle = () => {
+    handled++;
+    return answerDone();
+  };
   await using served = new TestServer({ release: "0.7.0", handle });
   const asking = () => collect(served.client().request(MEMBERS));
   const error = await assertRejects(asking, UnreachableError);

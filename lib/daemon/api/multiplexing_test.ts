@@ -47,7 +47,10 @@ function holding(options: ConstructorParameters<typeof TestServer>[0] = {}) {
     },
   });
   const connect = served.network.connect.bind(served.network);
-  served.network.connect = (to, limits) => (counts.connects++, connect(to, limits));
+  served.network.connect = (to, limits) => {
+    counts.connects++;
+    return connect(to, limits);
+  };
   return Object.assign(served, { counts });
 }
 

@@ -33,7 +33,9 @@ async function read(
       replies.push(reply);
       onReply(reply, network);
     }
-  })().finally(() => isOver = true);
+  })().finally(() => {
+    isOver = true;
+  });
   while (!isOver) {
     await time.pass(100);
     await settle();
@@ -67,7 +69,9 @@ Deno.test("results come back whole, whatever the number of members and the size 
 Deno.test("results are a part until the last page, and stay one if the origin stops answering", async () => {
   const members = Array.from({ length: 300 }, (_, at) => done(`n${at}`, 1));
   const got = await read(() => ({ state: STATE, settled: true, members }), {
-    onReply: (_, network) => void (network.delivers = () => false),
+    onReply: (_, network) => {
+      network.delivers = () => false;
+    },
   });
   assertEquals(got.members.length, 200);
   assertEquals(got.states, [
@@ -83,7 +87,12 @@ Deno.test("a reader that waits gets late results, and each final one once", asyn
     settled: late.state === "done",
     members: [done("a", 1), late],
   });
-  const got = await read(collected, { wait: true, onReply: () => void (late = done("b", 1)) });
+  const got = await read(collected, {
+    wait: true,
+    onReply: () => {
+      late = done("b", 1);
+    },
+  });
   assertEquals(got.members.map(({ node, state }) => `${node} ${state}`), [
     "a done",
     "b pending",

@@ -108,7 +108,7 @@ function listMembers(members: Members, peers: MembershipPeers): MemberInfo[] {
       self: member.name === self,
       degraded: degraded === "indirect" ? undefined : degraded,
       indirect: degraded === "indirect" || undefined,
-      unreachable: unreachable && member.state !== "left" || undefined,
+      unreachable: (unreachable && member.state !== "left") || undefined,
       conflict: members.conflict?.(member.name),
     };
   });

@@ -62,7 +62,9 @@ export class ProgressFeed {
           continue;
         }
         if (this.#settled) return;
-        await new Promise<void>((resolve) => this.#wake = resolve);
+        await new Promise<void>((resolve) => {
+          this.#wake = resolve;
+        });
         this.#wake = undefined;
       }
     } finally {

@@ -78,7 +78,8 @@ export class ServedConnection {
    */
   async run(): Promise<void> {
     const { frames, stream, timers } = this.#options;
-    const first = this.#idle = closeAfter(stream, CLIENT_FRAME_TIMEOUT_MS, timers);
+    const first = closeAfter(stream, CLIENT_FRAME_TIMEOUT_MS, timers);
+    this.#idle = first;
     try {
       for (let count = 0;; count++) {
         const frame = await frames.receive({ maxBytes: CLIENT_REQUEST_MAX_BYTES });
@@ -101,7 +102,9 @@ export class ServedConnection {
     if (this.#running.has(id)) throw new WireError("unexpected", "two open requests have one id");
     const request = await this.#decode({ id, payload });
     while (this.#running.size >= PARALLEL_REQUESTS_MAX) {
-      await new Promise<void>((resolve) => this.#onRequestEnded = resolve);
+      await new Promise<void>((resolve) => {
+        this.#onRequestEnded = resolve;
+      });
     }
     if (this.#isClosed) return;
     this.#idle?.[Symbol.dispose]();

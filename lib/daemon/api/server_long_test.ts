@@ -366,8 +366,12 @@ Deno.test("a client behind a full backlog of silent ones is served in half the t
   await Promise.all(Array.from({ length }, () => served.connect()));
   let replies: unknown;
   collect(served.client().request(MEMBERS)).then(
-    (got) => replies = got,
-    (error) => replies = error,
+    (got) => {
+      replies = got;
+    },
+    (error) => {
+      replies = error;
+    },
   );
   for (
     let ms = 0;

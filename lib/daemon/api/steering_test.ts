@@ -8,7 +8,10 @@ const batchId = "01MARDTD1B7A5SNQHK4TAFWWTP";
 function pair(steer, deliver) {
   let handler;
   const calls = {
-    serve: (_, serve) => handler ??= serve,
+    serve: (_, serve) => {
+      handler ??= serve;
+      return handler;
+    },
     call: (_to, _method, request) => Promise.resolve(deliver(() => handler(request))),
   };
   const batches = { batch: () => ({ origin: { name: "origin" } }), steer };

@@ -193,7 +193,9 @@ export class BatchRuns {
   /** Waits until all reports are settled, at most `timeoutMs`. */
   async reportsSettled(timeoutMs: number): Promise<void> {
     if (this.#unsettled.size === 0) return;
-    const settled = new Promise<void>((resolve) => this.#allSettled = resolve);
+    const settled = new Promise<void>((resolve) => {
+      this.#allSettled = resolve;
+    });
     await within(settled, timeoutMs, this.#options.timers);
   }
 

@@ -176,7 +176,9 @@ Deno.test("drain waits for the runs, and stops them after the grace period", asy
   begin(accepted(Y));
   await settle();
   let drained = false;
-  const draining = batches.drain(10_000).then(() => drained = true);
+  const draining = batches.drain(10_000).then(() => {
+    drained = true;
+  });
   await time.pass(9_000);
   runs.get(X)?.end(PASS);
   await time.pass(999);

@@ -95,11 +95,13 @@ export class GuardedRuns {
       return notChanged(run.checks, `${service.holder} is changing this member`);
     }
     let drained: Promise<string | undefined> | undefined;
-    const beforeAction = () =>
+    const beforeAction = () => {
       drained ??= this.#takeOut(run, stopping.signal).then((failure) => {
         if (failure === undefined && !stopping.signal.aborted) run.enter("changing");
         return failure;
       });
+      return drained;
+    };
     return await this.#finish(run, async () => {
       // A copy is not included: the runner calls `beforeAction` for it, once it knows that the file differs.
       const alwaysChanges = (check: Check) => isRunCommand(check) && !findRepair(check);

@@ -119,7 +119,9 @@ Deno.test("a report is sent when the journal has answered, also with an error, a
     assertEquals(reports.map(({ state }) => state), ["running"]);
     assertEquals([journal.held, runs.running], [1, 1]);
     let drained = false;
-    const draining = runs.drain(10_000).then(() => drained = true);
+    const draining = runs.drain(10_000).then(() => {
+      drained = true;
+    });
     await time.pass(19_000);
     assertEquals([drained, reports.length], [false, 1], "drain waits for the journal too");
     journal.answer();
@@ -136,7 +138,9 @@ Deno.test("a drain does not wait for ever for a journal that never answers", asy
   await time.pass(1_000);
   assertEquals([journal.types.includes("action_starting"), journal.held], [true, 1]);
   let drained = false;
-  const draining = runs.drain(10_000).then(() => drained = true);
+  const draining = runs.drain(10_000).then(() => {
+    drained = true;
+  });
   await time.pass(19_999);
   assertEquals(drained, false);
   await time.pass(1);

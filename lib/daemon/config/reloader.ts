@@ -64,7 +64,7 @@ export class Reloader {
   reload(): Promise<void> {
     if (this.#isQueued) return this.#last;
     this.#isQueued = true;
-    return this.#last = this.#last.then(async () => {
+    this.#last = this.#last.then(async () => {
       this.#isQueued = false;
       try {
         await this.#reload();
@@ -73,6 +73,7 @@ export class Reloader {
         this.#options.log.write("error", "reload_failed", message);
       }
     });
+    return this.#last;
   }
 
   async #reload(): Promise<void> {

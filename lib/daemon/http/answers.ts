@@ -31,7 +31,8 @@ export class Body {
 
   /** Compressed in another thread, at the first call. */
   gzipped(): Promise<Bytes> {
-    return this.#gzipped ??= promisify(gzip)(this.bytes).then((bytes) => new Uint8Array(bytes));
+    this.#gzipped ??= promisify(gzip)(this.bytes).then((bytes) => new Uint8Array(bytes));
+    return this.#gzipped;
   }
 }
 

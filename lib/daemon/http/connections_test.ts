@@ -78,7 +78,8 @@ Deno.test("endless headers and HTTP/2 end a connection, and many answered reques
   const time = new VirtualTime();
   const sending = (...parts: string[]) => {
     const [client, pipe] = [new End(), new End()];
-    client.onWrite = pipe.onWrite = () => Promise.resolve();
+    pipe.onWrite = () => Promise.resolve();
+    client.onWrite = pipe.onWrite;
     client.onRead = (buffer) =>
       new Promise((done) => {
         const part = parts.shift();

@@ -38,7 +38,12 @@ export function storedRecords(store: Store): { open: OpenRecords; close(): void 
         { lazy: true },
       ),
   });
-  return { open, close: () => closed = true };
+  return {
+    open,
+    close: () => {
+      closed = true;
+    },
+  };
 }
 
 /** Records that last as long as the returned function. */

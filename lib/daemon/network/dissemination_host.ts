@@ -71,7 +71,8 @@ export class DisseminationHost {
     this.#options = options;
     this.#timers = timers;
     const drop: LinkEffects["drop"] = (reason, input) => drops.add({ reason, ...input });
-    const lag = this.#lag = options.lag ?? new Lag(options);
+    const lag = options.lag ?? new Lag(options);
+    this.#lag = lag;
     this.transport = new Transport({
       ...options,
       lag,

@@ -97,7 +97,9 @@ class Merged<T> {
         return slot.item;
       }
       if (this.#slots.every((one) => one === "ended")) return undefined;
-      await new Promise<void>((resolve) => this.#wake = resolve);
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve;
+      });
     }
   }
 

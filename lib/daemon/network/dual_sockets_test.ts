@@ -27,7 +27,9 @@ class QueueSocket implements DatagramSocket {
     this.receives++;
     const next = this.#queue.shift();
     if (next !== undefined || this.#closed) return Promise.resolve(next);
-    return new Promise((resolve) => this.#waiting = resolve);
+    return new Promise((resolve) => {
+      this.#waiting = resolve;
+    });
   }
   close(): void {
     this.#closed = true;

@@ -497,11 +497,14 @@ export class Node {
       case "own_reachability":
         return this.#publish({ unreachable: event.isUnreachable });
       case "refuted":
-        return void (this.#hasRefuted = true);
+        this.#hasRefuted = true;
+        return;
       case "join_failed":
-        return void (this.#joinFailure = `${event.reason} (peer ${formatAddress(event.address)})`);
+        this.#joinFailure = `${event.reason} (peer ${formatAddress(event.address)})`;
+        return;
       case "join_succeeded":
-        return void (this.#joinFailure = undefined);
+        this.#joinFailure = undefined;
+        return;
       case "name_conflict":
         return;
       default:

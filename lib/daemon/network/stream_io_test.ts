@@ -27,7 +27,9 @@ function streamOf(bytes: Uint8Array, options: { mostPerRead?: number } = {}) {
       return Promise.resolve(count === 0 ? undefined : count);
     },
     write: () => Promise.resolve(),
-    close: () => void (state.closed = true),
+    close: () => {
+      state.closed = true;
+    },
   };
   return { stream, sizes, state };
 }

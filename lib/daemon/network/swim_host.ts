@@ -67,7 +67,7 @@ export class SwimHost implements SwimEffects {
   setTimer(delayMs: number, timer: SwimTimer): () => void {
     // A probe or a final check whose timer comes late is abandoned, so with longer timers it would never end.
     const isLengthened = timer.type === "suspicion" && !timer.isFinalCheck;
-    const factor = isLengthened && this.#options.lag?.recentFactor || 1;
+    const factor = (isLengthened && this.#options.lag?.recentFactor) || 1;
     return this.#timers.after(delayMs * factor, () => this.#options.machine.fire(timer));
   }
 

@@ -99,16 +99,20 @@ export class Dissemination {
     const madeAtMs = clock.nowMs();
     const context = { settings, peers, transport, effects, clock, random, ages, admit, madeAtMs };
     this.#context = context;
-    const history = this.#history = new BatchHistory({
+    const history = new BatchHistory({
       maxIds: settings.maxIds,
       maxBatches: settings.maxBatches,
       maxBytes: settings.maxBatchBytes,
       clock: ages,
       seed: hashSeed(random),
     });
-    const runs = this.#runs = new LocalRuns(context, history);
-    const relays = this.#relays = new Relays(context);
-    const results = this.#results = new Results(context);
+    this.#history = history;
+    const runs = new LocalRuns(context, history);
+    this.#runs = runs;
+    const relays = new Relays(context);
+    this.#relays = relays;
+    const results = new Results(context);
+    this.#results = results;
     this.#antiEntropy = new AntiEntropy(context, history);
     this.#announcements = new Announcements(context, history, results);
     this.#narrow = new NarrowBatches(context, {

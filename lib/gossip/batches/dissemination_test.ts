@@ -181,7 +181,8 @@ Deno.test("what was asked for is answered in order of issue, each once, and anno
   const copies = batches.map((batch) => ({ batch, ageMs: 0 }));
   node.receive({ type: "batch", from: referenceOf("b"), asked: true, heads: [], copies });
   assertEquals(node.takeSends(), []);
-  const told: NonNullable<GossipRecorder["datagrams"]> = node.datagrams = [];
+  const told: NonNullable<GossipRecorder["datagrams"]> = [];
+  node.datagrams = told;
   node.fireLast("announce");
   assertEquals(told.map(({ message }) => message.type), ["digest", "digest"]);
   assert(told[0]?.message.type === "digest" && told[0].message.ids.length === 3);

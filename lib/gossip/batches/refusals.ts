@@ -140,7 +140,8 @@ export class BatchRefusals {
 
   #mayRetry(entry: Undelivered): boolean {
     const retrying = [...this.#undelivered.values()].filter((each) => each.retrying);
-    return entry.retrying ||= retrying.length < MAX_RETRYING;
+    entry.retrying ||= retrying.length < MAX_RETRYING;
+    return entry.retrying;
   }
 
   #hasRoom(origin: string): boolean {

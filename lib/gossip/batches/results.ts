@@ -148,11 +148,15 @@ export class Results {
     const { node, state, passed, report: bytes } = report;
     const before = collected?.members.get(node);
     if (before === undefined && this.#context.peers.peer(node) === undefined) return false;
-    if (collected === undefined) return this.#saveLate(report, saved), true;
+    if (collected === undefined) {
+      this.#saveLate(report, saved);
+      return true;
+    }
     if (state === "provisional") {
       const provisional = { state: "done", passed, report: bytes, provisional: true } as const;
       if (before?.state !== "done") this.set(collected, { node, progress: provisional });
-      return saved(), true;
+      saved();
+      return true;
     }
     if (state !== "done") {
       const known = before?.state === "done" ||

@@ -184,9 +184,10 @@ export class ForgottenMembers {
 
   #oldestKeptMs(): number {
     if (this.#forgotten.size < FORGOTTEN_KEPT) return 0;
-    return this.#oldestKeptCacheMs ??= this.#forgotten.entries()
+    this.#oldestKeptCacheMs ??= this.#forgotten.entries()
       .map((entry) => decodeValue(entry, FORGET_RECORD)?.atMs ?? 0)
       .sort((a, b) => b - a)[FORGOTTEN_KEPT - 1]!;
+    return this.#oldestKeptCacheMs;
   }
 
   /** Whether an operator has forgotten a member, and it has not returned. */

@@ -118,7 +118,7 @@ export class MissedForgetting {
     const joinedMeanwhile = !wasKnown(peer) && answer.runningMs > clock.nowMs() - this.#startMs;
     const unlisted = answer.unlisted.filter((name) =>
       answer.runningMs > keptMs ||
-      joinedMeanwhile && wasKnown(name) && membership.member(name)?.state === "dead"
+      (joinedMeanwhile && wasKnown(name) && membership.member(name)?.state === "dead")
     );
     return { ...answer, unlisted: answer.keptMs < keptMs ? [] : unlisted };
   }

@@ -116,7 +116,7 @@ export class OwnClaim {
     const stored = readIdentity(records);
     const claim = configuredId === undefined ? options.claim : fixedClaim(configuredId);
     const wasMoved = options.wasMoved ||
-      stored !== undefined && stored.id === claim?.id && stored.wasMoved;
+      (stored !== undefined && stored.id === claim?.id && stored.wasMoved);
     this.#stored = claim
       ? { ...claim, ...keysAndLabel, ...NO_FORMER, wasMoved }
       : stored
@@ -193,7 +193,7 @@ export class OwnClaim {
   /** Replaces the claim. */
   adopt(claim: ClusterClaim): void {
     const keepsFormer = isUnverified(claim) ||
-      claim.state === "carried" && this.#stored.state !== "rekeyed";
+      (claim.state === "carried" && this.#stored.state !== "rekeyed");
     this.#change({ ...this.#stored, ...claim, ...(!keepsFormer && NO_FORMER) });
   }
 

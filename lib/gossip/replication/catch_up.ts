@@ -83,7 +83,7 @@ export class CatchUp {
   async #fetchFrom(peer: string): Promise<Currency | undefined> {
     const { calls, absence, fetch } = this.#options;
     const asked = await calls.call(peer, CURRENCY, true);
-    if (!asked.ok && asked.failure === "unanswered" || !await fetch(peer)) return undefined;
+    if ((!asked.ok && asked.failure === "unanswered") || !await fetch(peer)) return undefined;
     const presumed = absence?.isPresumedCurrent(peer) ?? true ? "current" : "ready";
     const theirs = asked.ok ? asked.response : presumed;
     if (theirs === "current") this.#end();

@@ -122,7 +122,7 @@ export class ReplicatedMap {
     const held = this.get(key);
     const value = this.#rules.merged?.(key);
     const none = { collection: this.#rules.name, key, removals: 0, counter: 0, writer: key };
-    const isHeld = value === undefined || held?.value !== undefined && equals(held.value, value);
+    const isHeld = value === undefined || (held?.value !== undefined && equals(held.value, value));
     const entry = isHeld ? held : entryOf(encodeContent({ ...held ?? none, value }));
     return { ...(entry && { entry }), ...(this.#rules.merged && { mayOverrule: true }) };
   }

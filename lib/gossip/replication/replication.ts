@@ -211,7 +211,10 @@ export class Replication {
     const peers = this.#peers();
     for (let left = attempts; left > 0 && peers.length > 0; left--) {
       const [peer] = peers.splice(Math.floor(this.#options.random.next() * peers.length), 1);
-      if (await this.#catchUp.fetch(peer!)) return this.#hasFetched = true;
+      if (await this.#catchUp.fetch(peer!)) {
+        this.#hasFetched = true;
+        return this.#hasFetched;
+      }
     }
     return false;
   }
@@ -230,7 +233,8 @@ export class Replication {
       const [peer] = peers.splice(Math.floor(this.#options.random.next() * peers.length), 1);
       const asking = this.#catchUp.fetch(peer!).then((hasAnswered) => {
         if (!hasAnswered) return;
-        isFetched = this.#hasFetched = true;
+        isFetched = true;
+        this.#hasFetched = true;
         fetched.resolve();
       });
       asked.push(asking);

@@ -50,7 +50,9 @@ Deno.test("the receipts of 500 members arrive soon after their entry", async () 
   const names = nodes.map((_, index) => `n${index}`);
   let count = 0;
   nodes[0]!.replication.receipts(names, entry, new AbortController().signal)
-    .then(({ size }) => count = size);
+    .then(({ size }) => {
+      count = size;
+    });
   await time.pass(100);
   assertEquals(count, 500);
 });
@@ -60,7 +62,9 @@ Deno.test("a large entry is sent again only to a member that its push has missed
   const confirm = async (names: string[], entry, withinMs: number) => {
     let receipts;
     Promise.all(names.map((name) => nodes[0]!.replication.confirm(name, entry)))
-      .then((all) => receipts = all);
+      .then((all) => {
+        receipts = all;
+      });
     await time.pass(withinMs);
     assertEquals(receipts, names.map(() => ({ state: "held" })));
     return calls.called.splice(0).filter((name) => name === "replica.push").length;

@@ -7,7 +7,11 @@ function makeConnection(stepBytes: number) {
   const inboxes = [0, 1].map(() => ({ bytes: new Uint8Array(), wake() {} }));
   return inboxes.map((own, side) => ({
     async read(buffer: Uint8Array) {
-      while (own.bytes.length === 0) await new Promise((wake) => own.wake = wake);
+      while (own.bytes.length === 0) {
+        await new Promise((wake) => {
+          own.wake = wake;
+        });
+      }
       const part = own.bytes.subarray(0, Math.min(stepBytes, buffer.length));
       buffer.set(part);
       own.bytes = own.bytes.subarray(part.length);
@@ -31,7 +35,9 @@ Deno.test("frames arrive whole and in order, however reads divide or join them",
     let answer;
     const streams = new BulkStreams({
       calls: {
-        serve: (_, handler) => answer = handler,
+        serve: (_, handler) => {
+          answer = handler;
+        },
         call: async () => ({ ok: true, response: await answer() }),
       },
       timers: { after: () => () => {} },

@@ -83,7 +83,7 @@ export class Reaper {
     if (table.deadOrLeftCount === 0) return;
     for (const member of table.members()) {
       const { name, state, stateSinceMs } = member;
-      if (state !== "dead" && state !== "left" || !isEphemeral(member)) continue;
+      if ((state !== "dead" && state !== "left") || !isEphemeral(member)) continue;
       if (now - stateSinceMs > EPHEMERAL_KEPT_MS[state]) this.#node.remove(table.get(name)!);
     }
   }

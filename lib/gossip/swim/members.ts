@@ -141,7 +141,8 @@ export class MembershipTable {
 
   /** All members; the same array until one of them changes. */
   members(): readonly Member[] {
-    return this.#members ??= Array.from(this.#byName.values(), ({ member }) => member);
+    this.#members ??= Array.from(this.#byName.values(), ({ member }) => member);
+    return this.#members;
   }
 
   /** The alive and suspect members without this node, in no order. */

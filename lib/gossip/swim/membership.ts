@@ -83,7 +83,8 @@ export class Membership {
       pingStream: (record, timeoutMs) => this.#streams.ping({ record, timeoutMs }),
     });
     this.#names = new NameCheck({ node });
-    const answers = this.#answers = new Answers(node);
+    const answers = new Answers(node);
+    this.#answers = answers;
     this.#stateMessages = new StateMessages({
       node,
       answers,

@@ -184,7 +184,10 @@ Deno.test("the timeouts are exact: 5 s to the first ack, 15 s to the next, 300 s
   assertEquals([306_999, 307_000].map((atMs) => total.fireAt(atMs)), [0, 1]);
   const loss = new Bench({ timersRun: false });
   loss.send(100);
-  const sentBy = (atMs: number) => (loss.fireAt(atMs), loss.packets.length);
+  const sentBy = (atMs: number) => {
+    loss.fireAt(atMs);
+    return loss.packets.length;
+  };
   assertEquals([99, 100].map(sentBy), [1, 2], "the retransmission timeout");
 });
 
@@ -308,7 +311,10 @@ Deno.test("the round-trip time is that of the youngest packet that an ack acknow
   // Sent at 0 and at 20: the sample is 20, the timeout 20 + 4 * 7.5, at least 60.
   bench.ack(1, range(0, 17));
   bench.sent();
-  const sentAt = (atMs: number) => (bench.fireAt(atMs), bench.sent().length > 0);
+  const sentAt = (atMs: number) => {
+    bench.fireAt(atMs);
+    return bench.sent().length > 0;
+  };
   assertEquals([99, 100].map(sentAt), [false, true]);
 });
 

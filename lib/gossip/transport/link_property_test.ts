@@ -67,8 +67,12 @@ class Run {
     const actions: (() => void)[] = [
       ...new Array<() => void>(12).fill(() => this.send(node)),
       () => this.#restart(node),
-      () => node.peer = random.pick([{}, { degraded: "udp" }, { degraded: "tcp" }]),
-      () => node.peer = { state: random.pick(["alive", "suspect", "dead"]) },
+      () => {
+        node.peer = random.pick([{}, { degraded: "udp" }, { degraded: "tcp" }]);
+      },
+      () => {
+        node.peer = { state: random.pick(["alive", "suspect", "dead"]) };
+      },
       () => pair.network.cutStreams(node.host.address),
       () => pair.network.cutPackets(node.host.address),
       () => pair.network.cut(node.host.address, this.#other(node).host.address),

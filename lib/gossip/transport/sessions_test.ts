@@ -135,7 +135,10 @@ Deno.test("the ack of another message on a stream does not acknowledge this one"
   const pair = new LinkPair({ seed: 8 });
   const { a, b } = pair;
   let ack: Uint8Array | undefined;
-  const answer = (bytes: Uint8Array) => ack ??= b.link.receiveStream(b.host.address, bytes);
+  const answer = (bytes: Uint8Array) => {
+    ack ??= b.link.receiveStream(b.host.address, bytes);
+    return ack;
+  };
   a.endStreams((bytes) => ({ type: "closed", answer: answer(bytes)! }));
   a.send("b", MESSAGE);
   a.send("b", MESSAGE);

@@ -105,7 +105,7 @@ export class Transport implements MessageSender {
       sendPacket: (to, payload) => members.sendUserPacket(to, payload),
       setTimer: (delayMs, timer) => {
         const isRetry = timer.type === "retransmit" || timer.type === "incomplete";
-        const factor = isRetry && options.lag?.factor || 1;
+        const factor = (isRetry && options.lag?.factor) || 1;
         return timers.after(delayMs * factor, () => this.#link.fire(timer));
       },
       sent: (id, ok) => this.#sent(id, ok),

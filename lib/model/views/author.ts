@@ -87,11 +87,11 @@ export function findSilenceEdit(
  * output, in which scripts expect `silence added` for a plain silence.
  */
 export function editLabel(change: string, silence: SilenceEdit | undefined, atMs?: number): string {
-  if (silence === undefined || silence.kind === "silence" && atMs === undefined) {
+  if (silence === undefined || (silence.kind === "silence" && atMs === undefined)) {
     return `${silence ? "silence" : "schedule"} ${change.replaceAll("_", " ")}`;
   }
   const { kind, fromMs = 0 } = silence;
-  const labels = fromMs > (atMs ?? Infinity) && PLANNED_LABELS[kind] || SILENCE_LABELS[kind];
+  const labels = (fromMs > (atMs ?? Infinity) && PLANNED_LABELS[kind]) || SILENCE_LABELS[kind];
   return labels[change === "removed" ? 1 : 0];
 }
 

@@ -169,7 +169,7 @@ export function selectNoteworthy(
     for (const name of reached) changedLater.add(name);
     const isRecent = nowMs - Date.parse(ended_at) < NEWS_MS;
     const hasFailed = outcome === "aborted" || record.shortfall === "failed";
-    return !hasDeploymentEnded(record) || hasFailed && isLatest && isRecent;
+    return !hasDeploymentEnded(record) || (hasFailed && isLatest && isRecent);
   });
 }
 

@@ -88,7 +88,7 @@ export function isCritical({ status }: Outcome): boolean {
 export function isGrave(
   { outcome, isCriticalFlapping }: Pick<Finding, "outcome"> & Partial<Finding>,
 ): boolean {
-  return isCriticalFlapping || !isSuccess(outcome) && outcome.status !== "warning";
+  return isCriticalFlapping || (!isSuccess(outcome) && outcome.status !== "warning");
 }
 
 /** The counts of the runs of a check that were worse than a warning. */

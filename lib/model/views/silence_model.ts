@@ -172,7 +172,7 @@ export interface Silenced {
 export function covers(scope: ListedScope, subject: Silenced): boolean {
   const { node, schedule, check, severity } = subject;
   const matches = (pattern: string | undefined, name: string | undefined) =>
-    pattern === undefined || name !== undefined && matchesPattern(pattern, name);
+    pattern === undefined || (name !== undefined && matchesPattern(pattern, name));
   return matches(scope.schedule, schedule) && matches(scope.check, check) &&
     coversMember(scope, node) &&
     (scope.problems?.some((each) =>

@@ -19,7 +19,7 @@ export function describeStageFailure(
 ): string {
   const { isUndone, outcome: { reason = "" } } = result;
   if (isUndone) {
-    const words = quoteService(result) || repair?.isUndone && quoteService(repair);
+    const words = quoteService(result) || (repair?.isUndone && quoteService(repair));
     if (words && !reason.includes(words)) return `${reason}: ${words}`;
   }
   return failureText(
@@ -42,7 +42,7 @@ function failureText(
 ): string {
   if (validateOutput) return `${reason}: ${printableCell(validateOutput)}`;
   // After a rollback the repair is blocked. That is a consequence and not the cause, so do not mention it.
-  if (action === undefined || isUndone && action.end.type === "refused") return reason;
+  if (action === undefined || (isUndone && action.end.type === "refused")) return reason;
   if (action.end.type === "refused") {
     const why = withoutHeldPrefix(action.end.reason);
     return `${reason}; ${action.end.blocked ? "repair blocked" : "no repair"}: ${why}`;

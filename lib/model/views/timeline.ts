@@ -87,6 +87,6 @@ function mayChangeHosts(batch: BatchInfo): boolean {
   if (summary.type !== "checks" || summary.dryRun) return false;
   const isUnknown = counts === undefined ||
     counts.answered + counts.skipped + counts.refused < counts.targeted;
-  const mayHaveActed = counts?.repaired || counts?.hasActed || summary.hasActions && isUnknown;
+  const mayHaveActed = counts?.repaired || counts?.hasActed || (summary.hasActions && isUnknown);
   return Boolean(command || rollout || held || mayHaveActed || changesTags(batch));
 }

@@ -32,7 +32,7 @@ export function nextParts(
   before: CheckState | undefined,
   { result: { outcome, parts: names }, atMs, runs, alertAfter }: PartsRun,
 ): Pick<CheckState, "news" | "parts"> {
-  if (isSuccess(outcome) || names === undefined && before?.parts === undefined) return {};
+  if (isSuccess(outcome) || (names === undefined && before?.parts === undefined)) return {};
   // A critical part also counts as a warning, so it is not reported again if it improves to a warning.
   const severities = isCritical(outcome) ? ["critical", "warning"] : ["warning"];
   const failing = new Set(
@@ -44,8 +44,8 @@ export function nextParts(
   // The alert is raised now, and includes these parts. Assume the same for an alert that began under an
   // earlier release, which did not track parts.
   const areTold = runs === alertAfter ||
-    runs > alertAfter && before?.parts === undefined &&
-      before?.result.outcome.status === outcome.status;
+    (runs > alertAfter && before?.parts === undefined &&
+      before?.result.outcome.status === outcome.status);
   let news = before?.news;
   const present = Array.from(failing, (id): FailedPart => {
     const { runs: last = 0, goodRuns } = earlier.get(id) ?? {};

@@ -152,7 +152,8 @@ export class Fleet implements FleetView {
     this.#options = options;
     this.#name = name;
     this.#startMs = clock.nowMs();
-    const timers = this.#timers = new TimerSet(options.timers);
+    const timers = new TimerSet(options.timers);
+    this.#timers = timers;
     this.#log = new EventLog(records("fleet.history"), clock, name);
     this.#own = new OwnChecks({
       self: name,
@@ -278,7 +279,7 @@ export class Fleet implements FleetView {
     // members causes few new summaries.
     const hasFindings = state.overdue.length > 0 ||
       runs.some(({ checks }) => checks.some(isFinding));
-    const heldBy = hasFindings && this.#options.heldBy?.() || [];
+    const heldBy = (hasFindings && this.#options.heldBy?.()) || [];
     const degraded = this.#monitor.list();
     const rollingOut = this.#rollouts.listAffected(this.#schedules.values());
     return {

@@ -132,7 +132,7 @@ export function dropUnrelatedEdits(
 ): HistoryEvent[] {
   const recorders = events.filter(({ type }) => type !== "edited").map(({ node }) => node);
   // A member that is no longer known can still be asked for by its name.
-  const named = check === undefined && nodes || [];
+  const named = (check === undefined && nodes) || [];
   const selected = [...new Set([...members, ...recorders, ...named])]
     .filter((name) => !nodes || matchesNames(nodes, name));
   // Each member may have had its own silences, so cache the result for each name and pattern.

@@ -234,7 +234,8 @@ export class OwnChecks {
       const before = this.#runs.get(schedule)?.checks.find((each) => each.result.check === check);
       const isDue = this.#applied.get(schedule)?.info.job && !this.#hasFailed(schedule, before);
       const shown = isDue ? { ...repair, result: dueResult(repair.result) } : repair;
-      return void (this.#repairing = [...this.#repairing, shown]);
+      this.#repairing = [...this.#repairing, shown];
+      return;
     }
     if (result.action?.end.type === "refused") return;
     this.#repairs = [...this.#repairs, repair].slice(-REPAIRS_KEPT);
@@ -423,7 +424,7 @@ export class OwnChecks {
   /** Whether a `log` check has read its log, and has found matching lines or lost lines. */
   #isAboutLines(schedule: string, { check, outcome, performance }: CheckResult): boolean {
     const isLoss = outcome.status === "error" && findCode(outcome, "lines_lost");
-    if (!isFailure(outcome) && !isLoss || !performance) return false;
+    if ((!isFailure(outcome) && !isLoss) || !performance) return false;
     return countsLines(checkOf([this.#applied.get(schedule)?.info ?? []].flat(), schedule, check));
   }
 

@@ -26,7 +26,7 @@ export class RepairNotes {
     this.#records = records;
     this.#clock = clock;
     const stored = new Map(records.list()).get(KEY);
-    this.#notes = stored && tryDecode(NOTES, stored) || [];
+    this.#notes = (stored && tryDecode(NOTES, stored)) || [];
   }
 
   /** The notes that are recent enough to be reported, oldest first. */

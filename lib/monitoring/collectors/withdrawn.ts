@@ -9,7 +9,7 @@ import { isStagedVersion, type ScheduleInfo } from "../../model/views/schedule_m
 export function isWithdrawn({ version }: RunState, info: ScheduleInfo | undefined): boolean {
   return info?.isRollback === true &&
     (version.counter < info.version.counter ||
-      version.counter === info.version.counter && isStagedVersion(version));
+      (version.counter === info.version.counter && isStagedVersion(version)));
 }
 
 /**

@@ -78,14 +78,14 @@ export function problemsIn(
     const { name: schedule, haltedBy = [], missingArbiters = [] } = info;
     const applies = member.schedules.includes(schedule);
     const isNamed = [...haltedBy, ...missingArbiters].includes(node) ||
-      applies && (overdue.includes(schedule) || stale && standing === "overdue");
+      (applies && (overdue.includes(schedule) || (stale && standing === "overdue")));
     const whole = isNamed ? [{ node, schedule }] : [];
     if (!applies) return whole;
     const run = runs.find((each) => each.schedule === schedule);
     const found = run && findingsOf(run, info);
     if (stale || !found?.isComplete) unknown.push({ node, schedule });
     const failing = found?.findings.filter(({ flapping, outcome }) =>
-      flapping || !isSuccess(outcome) || isTolerated(outcome) && awaiting.has(info)
+      flapping || !isSuccess(outcome) || (isTolerated(outcome) && awaiting.has(info))
     );
     const problemOf = (finding: Finding) => ({
       node,

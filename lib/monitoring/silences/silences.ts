@@ -106,7 +106,8 @@ export class Silences {
   constructor(options: SilencesOptions) {
     this.#options = options;
     this.#timers = new TimerSet(options.timers);
-    const ages = this.#ages = new SilenceAges(options);
+    const ages = new SilenceAges(options);
+    this.#ages = ages;
     this.#maps = SILENCE_COLLECTIONS.map((name) =>
       options.replication.map({
         name,
@@ -189,7 +190,7 @@ export class Silences {
       const isByAge = (isExact || this.#asking.has(entry.key)) &&
         (fields.startsAtMs ?? fields.windows) === undefined;
       const period = periodOf(held, wallMs);
-      if (!isByAge && endsAtMs <= wallMs || !period || !map.trusts(entry)) return [];
+      if ((!isByAge && endsAtMs <= wallMs) || !period || !map.trusts(entry)) return [];
       const errorMs = isByAge ? wallMs + leftMs - endsAtMs : 0;
       const shiftMs = Math.abs(errorMs) < SAME_TIME_MS ? 0 : Math.round(errorMs / 1_000) * 1_000;
       const times = {

@@ -130,7 +130,8 @@ export class Artifacts {
   constructor(options: ArtifactsOptions) {
     const { calls, bulk, timers } = options;
     this.#options = options;
-    const store = this.store = new ChunkStore({ ...options, evict: (bytes) => this.#evict(bytes) });
+    const store = new ChunkStore({ ...options, evict: (bytes) => this.#evict(bytes) });
+    this.store = store;
     bulk.serve(PULL_CHUNKS, async ({ list, relays }) => {
       await within(this.#untilKnown(list), NAMING_MS, timers);
       const known = this.#known.get(list);
@@ -280,7 +281,9 @@ export class Artifacts {
     };
     tell?.(0);
     const workers = Promise.all(Array.from({ length: 2 * ASKED_MAX }, work));
-    workers.catch(() => hasFailed = true);
+    workers.catch(() => {
+      hasFailed = true;
+    });
     await unlessAborted(workers, signal);
   }
 
@@ -402,9 +405,15 @@ export class Artifacts {
 
   #loadIndex(known: KnownArtifact): Promise<ArtifactIndex> {
     if (known.index !== undefined) return Promise.resolve(known.index);
-    return known.loading ??= readIndex(known.list, (digest) => this.#read(known, digest))
-      .then((index) => known.index = index)
-      .finally(() => known.loading = undefined);
+    known.loading ??= readIndex(known.list, (digest) => this.#read(known, digest))
+      .then((index) => {
+        known.index = index;
+        return index;
+      })
+      .finally(() => {
+        known.loading = undefined;
+      });
+    return known.loading;
   }
 
   /** Lists the chunks of an artifact, as far as that is possible without asking another member. */
@@ -437,7 +446,10 @@ export class Artifacts {
     let buffer: Uint8Array | undefined;
     const lacking: string[] = [];
     for (const digest of digests) {
-      const isHeld = await this.store.verify(digest, () => buffer ??= new Uint8Array(CHUNK_BYTES));
+      const isHeld = await this.store.verify(digest, () => {
+        buffer ??= new Uint8Array(CHUNK_BYTES);
+        return buffer;
+      });
       if (!isHeld) lacking.push(digest);
     }
     return lacking;
@@ -449,7 +461,7 @@ export class Artifacts {
     const intervalMs = 1_000 * Math.max(0.5, others().length / PROGRESS_RATE);
     let toldMs = -Infinity;
     return (bytes) => {
-      if (origin === undefined || bytes < neededBytes && clock.nowMs() - toldMs < intervalMs) {
+      if (origin === undefined || (bytes < neededBytes && clock.nowMs() - toldMs < intervalMs)) {
         return;
       }
       toldMs = clock.nowMs();

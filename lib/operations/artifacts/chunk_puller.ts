@@ -179,9 +179,16 @@ export class ChunkPuller {
       const [digest] = asked;
       if (digest === undefined) {
         if (this.#wanted.size > 0) return true;
-        await within(new Promise<void>((resolve) => this.#onWanted = resolve), LINGER_MS, timers);
+        await within(
+          new Promise<void>((resolve) => {
+            this.#onWanted = resolve;
+          }),
+          LINGER_MS,
+          timers,
+        );
         if (this.#wanted.size === 0) return true;
-        this.#progressMs = chunkMs = clock.nowMs();
+        chunkMs = clock.nowMs();
+        this.#progressMs = chunkMs;
         period = { sinceMs: chunkMs, chunks: 0 };
         continue;
       }
@@ -229,7 +236,7 @@ export class ChunkPuller {
     // Switch only if a relay already has the last wanted chunk. Otherwise the slow link is further up the
     // tree. The origin has every chunk, so it is not asked.
     const isAhead = await this.#holds(source.name, last) ||
-      next.relays && await this.#holds(next.name, last);
+      (next.relays && await this.#holds(next.name, last));
     if (isAhead) choice.leave(source.name, rate);
     return isAhead;
   }

@@ -56,8 +56,10 @@ export class Deployments {
 
   /** Raises `StoreError`. */
   constructor(given: DeploymentHost) {
-    const timers = this.#timers = new TimerSet(given.timers);
-    const host = this.#host = { ...given, timers };
+    const timers = new TimerSet(given.timers);
+    this.#timers = timers;
+    const host = { ...given, timers };
+    this.#host = host;
     this.#runs = new RecentRuns(host);
     this.#order = new StepOrder(host, this.#runs, (nodes, query) => this.ask(nodes, query));
     this.#undo = new StageUndo(
@@ -175,7 +177,7 @@ export class Deployments {
   #isDeploying(): boolean {
     const { store } = this.#host;
     return store.all().some(({ id, state }) =>
-      store.isLive(id) || state !== "committed" && store.silentForMs(id) < UNATTENDED_MS
+      store.isLive(id) || (state !== "committed" && store.silentForMs(id) < UNATTENDED_MS)
     );
   }
 

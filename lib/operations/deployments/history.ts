@@ -156,7 +156,7 @@ async function readDiff(
   const [before, after] = [oldKey, newKey].map((key = "") =>
     decodeStoredVersion(host.versions.get(key))
   );
-  if (after === undefined || oldKey !== undefined && before === undefined) return undefined;
+  if (after === undefined || (oldKey !== undefined && before === undefined)) return undefined;
   const folders = await compareFolders(
     listChangedFolders(before?.checks ?? [], after.checks),
     host,

@@ -293,5 +293,5 @@ export function listTiedSteps(
 export function promotesSecret({ state, steps, rolledBack }: Deployment, secret: string): boolean {
   const users = steps.filter(({ secrets }) => secrets.includes(secret));
   return state === "committed" ||
-    users.length > 0 && !users.some(({ schedule }) => rolledBack.includes(schedule));
+    (users.length > 0 && !users.some(({ schedule }) => rolledBack.includes(schedule)));
 }

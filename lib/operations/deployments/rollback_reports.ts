@@ -15,7 +15,7 @@ export function describeRollbackWait(
   old: Definition | undefined,
 ): string | undefined {
   if (isStaged) return "it has not received the abort";
-  const isOpen = rollback?.state === "pending" || runsAtOnce(old) && rollback?.state !== "failed";
+  const isOpen = rollback?.state === "pending" || (runsAtOnce(old) && rollback?.state !== "failed");
   const isBusy = isOpen && (phase === "running" || phase === "waiting");
   return isBusy ? activity ?? "it runs the old version" : undefined;
 }

@@ -281,14 +281,14 @@ export class DeploymentStore {
   #isObsolete(deployment: Deployment | undefined): boolean {
     if (deployment === undefined || this.#deployments.size < RECENT) return false;
     const newer = [...this.#deployments.values()].filter((it) => it.number > deployment.number);
-    return newer.length >= KEYS_MAX / 3 || newer.length >= RECENT &&
-        deployment.steps.every(({ schedule, to, isChanged }) =>
-          to === undefined ||
-          newer.filter((it) =>
-              isDeployed(it, schedule) &&
-              (!isChanged || it.steps[findStepIndex(it, schedule)]!.isChanged)
-            ).length >= (isChanged ? VERSIONS_STORED : 1)
-        );
+    return newer.length >= KEYS_MAX / 3 || (newer.length >= RECENT &&
+      deployment.steps.every(({ schedule, to, isChanged }) =>
+        to === undefined ||
+        newer.filter((it) =>
+            isDeployed(it, schedule) &&
+            (!isChanged || it.steps[findStepIndex(it, schedule)]!.isChanged)
+          ).length >= (isChanged ? VERSIONS_STORED : 1)
+      ));
   }
 }
 

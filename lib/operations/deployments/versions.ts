@@ -85,8 +85,12 @@ export function openVersions(
   catalog: Catalog,
 ): ReplicatedMap {
   let needed: Set<string> | undefined;
-  store.onChange(() => needed = undefined);
-  catalog.onChange(() => needed = undefined);
+  store.onChange(() => {
+    needed = undefined;
+  });
+  catalog.onChange(() => {
+    needed = undefined;
+  });
   return replication.map({
     name: VERSIONS,
     maxKeys: KEYS_MAX,

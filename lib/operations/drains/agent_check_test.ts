@@ -27,7 +27,9 @@ async function ask(...connections: (readonly [string, number])[]): Promise<strin
           after(delayMs, () => resolve(new TextEncoder().encodeInto(request, buffer).written))
         ),
       write: (bytes) => answers.push(`${new TextDecoder().decode(bytes).trim()} at ${nowMs}`),
-      close: () => isOpen = false,
+      close: () => {
+        isOpen = false;
+      },
     };
   };
   await serveAgentCheck({ accept }, () => false, { after });

@@ -149,7 +149,8 @@ export class ServiceGuard implements ServiceLock {
 
   async takeOut(target: Target, health: HealthSource): Promise<Objection | undefined> {
     if (this.#isChanging) return undefined;
-    this.#isChanging = this.#isAsking = true;
+    this.#isChanging = true;
+    this.#isAsking = true;
     let objection = await this.objection(target, health);
     for (let round = 0; objection?.isContested && round < CONTEST_ROUNDS; round++) {
       await new Promise<void>((resolve) => this.#options.timers.after(CONTEST_PAUSE_MS, resolve));

@@ -228,13 +228,14 @@ export class ArchiveReader {
         { path: from, maxBytes },
         this.#call,
       );
-      const file = this.#file = await this.#attempt(
+      const file = await this.#attempt(
         from,
         opening.then((file) => {
           if (file === undefined) this.#notes.push(`${from} was removed meanwhile`);
           return file;
         }),
       );
+      this.#file = file;
       if (file === undefined) continue;
       if (this.#call.signal?.aborted) return file.close();
       yield { type: "file", path };

@@ -137,8 +137,11 @@ export class FilePuller {
     workers.then(abort, abort);
     try {
       while (!stop.signal.aborted && !pull.signal.aborted) {
-        if (ready.length === 0) await new Promise<void>((resolve) => wake = resolve);
-        else {
+        if (ready.length === 0) {
+          await new Promise<void>((resolve) => {
+            wake = resolve;
+          });
+        } else {
           yield ready[0]!.event;
           ready.shift()!.taken();
         }

@@ -223,7 +223,9 @@ class Transfer {
     this.#reader?.close();
     this.#blocks.length = 0;
     this.#recordEnd(failure.end);
-    return this.#failure ??= failure;
+    const first = this.#failure ?? failure;
+    this.#failure = first;
+    return first;
   }
 
   #recordEnd({ status, reason, sha256 }: FetchEnd): void {

@@ -58,8 +58,9 @@ export class PartStream {
 
   /** Requests a part. If the stream fails or is too slow, closes it and resolves with undefined. */
   async ask(request: PartRequest, timeoutMs: number): Promise<PartAnswer | undefined> {
-    const sent = this.#sent = this.#sent
+    const sent = this.#sent
       .then(() => this.#channel.send(0, encodeMessage(READ_PART.request, request)));
+    this.#sent = sent;
     const answer = Promise.all([this.#received, sent]).then(() => this.#receive());
     this.#received = answer;
     try {

@@ -445,7 +445,7 @@ export class BlockedChanges {
 
   #isNew(schedule: Schedule, change: ChangeSubject): boolean {
     const { good } = this.#own.get(makeKey(schedule, change)) ?? {};
-    return good !== undefined && good !== change.digest() ||
+    return (good !== undefined && good !== change.digest()) ||
       change.differing.some((check) => this.#options.serving.isNew(schedule, check));
   }
 

@@ -47,7 +47,7 @@ export function checkValues(
 
 /** Formats a check's value as a check file would write it; undefined for a value that is only internal. */
 export function writtenValue(name: string, text: string | undefined): string | undefined {
-  if (name === "templates" || name === "action" && text === NO_COMMAND) return undefined;
+  if (name === "templates" || (name === "action" && text === NO_COMMAND)) return undefined;
   if (!text?.startsWith("{")) return text;
   if (name === "retry") return formatValue(writtenRetry(JSON.parse(text)));
   return name === "only_if" ? formatValue(writtenCondition(JSON.parse(text))) : text;

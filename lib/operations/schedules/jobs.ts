@@ -148,7 +148,7 @@ export function findDue(
   }));
   const skipped = checks.filter(({ name }, index) => {
     const { outcome } = results[index]!;
-    return due.has(name) || outcome.status === "skipped" && !outcome.planned;
+    return due.has(name) || (outcome.status === "skipped" && !outcome.planned);
   });
   for (const name of findWaiting(skipped, due).keys()) due.add(name);
   return due;

@@ -94,7 +94,8 @@ export class Planner {
    * schedule no longer runs here. For a cron schedule, this run has no actions.
    */
   runNow(): Promise<ScheduleRan | undefined> {
-    const { promise } = this.#runNowResult ??= Promise.withResolvers();
+    this.#runNowResult ??= Promise.withResolvers();
+    const { promise } = this.#runNowResult;
     this.update();
     return promise;
   }
@@ -121,7 +122,9 @@ export class Planner {
     if (schedule === undefined) {
       this.#isCheckAsked = false;
       this.#runNowResult?.resolve(undefined);
-      return this.#due = this.#runNowResult = undefined;
+      this.#due = undefined;
+      this.#runNowResult = undefined;
+      return this.#due;
     }
     if (this.#runNowResult !== undefined) return this.#arm(0, () => this.#startDue(schedule));
     const { timetable, definition: { timing }, control: { paused } } = schedule;
@@ -130,7 +133,7 @@ export class Planner {
       this.#phase * Math.min(spreadMs(schedule), timetable.intervalMs(wallMs));
     if (this.#isCheckAsked) return this.#arm(spreadDelayMs(), () => this.#startCheck());
     const isDue = this.#due !== undefined && (this.#due !== "changed" || timing.type === "every");
-    if (this.#due === "asked" || isDue && !paused) {
+    if (this.#due === "asked" || (isDue && !paused)) {
       return this.#arm(spreadDelayMs(), () => this.#startDue(schedule));
     }
     this.#due = undefined;
@@ -167,7 +170,7 @@ export class Planner {
   /** Starts the run that is due at once. A cron schedule or a job repairs only at its times, or if asked to. */
   #startDue({ definition }: Schedule): void {
     const repairs = this.#due === "asked" || this.#due === "undecided";
-    const isOutOfTurn = definition.timing.type === "cron" || !!definition.job && !this.#due;
+    const isOutOfTurn = definition.timing.type === "cron" || (!!definition.job && !this.#due);
     if (this.#due === "asked") this.#host.jobs.advance(this.#name);
     this.#start({ probesOnly: isOutOfTurn && !repairs, isAsked: this.#due === "asked" });
   }

@@ -18,7 +18,9 @@ function member(schedule = SCHEDULE) {
   const node = {
     nowMs: 0,
     disk: new MemoryRecords(),
-    restart: (boot = "b1") => node.log = new RepairLog(node.disk.open, clock, boot),
+    restart: (boot = "b1") => {
+      node.log = new RepairLog(node.disk.open, clock, boot);
+    },
     start: (found = FAILED) => node.log.recordStart(schedule, { ...REPAIR, found }),
     repair(...results) {
       for (const result of results) {

@@ -141,7 +141,7 @@ export class RunProgress {
     if (!this.isPublished) return undefined;
     const all = [...this.#latest.values()];
     const isOpen = all.some(({ state, held }) =>
-      state === "pending" || held === "postponed" || held === "not_synced" && this.catchUp
+      state === "pending" || held === "postponed" || (held === "not_synced" && this.catchUp)
     );
     return isOpen ? undefined : all.map(({ result }) => result);
   }
@@ -217,7 +217,7 @@ export class RunProgress {
     const state = fails && (this.isBooting || awaitsCatchUp) ? "pending" : "new";
     const action = fails ? this.#undecided.waiting.get(check)?.action : undefined;
     const before = fails && !isOwn ? this.#latest.get(check) : undefined;
-    const isQueued = wait?.isQueued || !isOwn && this.#undecided.names.has(check);
+    const isQueued = wait?.isQueued || (!isOwn && this.#undecided.names.has(check));
     // A run without actions learns nothing about a repair, so keep the earlier state. In a stage, such a run
     // comes before the first repair.
     const other = isOwn ? wait && "other" : before ? before.awaits : "other";

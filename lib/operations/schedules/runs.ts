@@ -110,7 +110,7 @@ export class Runs {
           for (const { check } of interrupted) this.#undecided.acting.delete(check.name);
           // An upgrade may have restarted the daemon before the checks that depend on it have run.
           const hasUpgraded = interrupted.some(({ check }) => isUpgradeStep(check));
-          if (this.#kept || hasUpgraded || interrupted.length > 0 && this.#last) {
+          if (this.#kept || hasUpgraded || (interrupted.length > 0 && this.#last)) {
             listener.undecided();
           } else if (this.#drain.isChanging) listener.undecided(true);
         },
@@ -134,7 +134,7 @@ export class Runs {
     const { applies, catalog, isAccepted } = this.#host;
     this.#keptResults = results;
     const passes = results?.every(({ check, outcome }) =>
-      isSuccess(outcome) || outcome.status === "warning" && check !== rebootedBy ||
+      isSuccess(outcome) || (outcome.status === "warning" && check !== rebootedBy) ||
       isAccepted?.(this.#name, check)
     );
     if (!passes && applies(this.#name) && catalog.get(this.#name)?.epoch === epoch) return;
@@ -209,10 +209,12 @@ export class Runs {
     const isBooting = await boot.isBooting();
     const atMs = Math.floor(clock.wallMs());
     const startMs = clock.nowMs();
-    const secrets = this.#lastSecrets = new RunSecrets(this.#host, schedule, probesOnly);
+    const secrets = new RunSecrets(this.#host, schedule, probesOnly);
+    this.#lastSecrets = secrets;
     const shared = { secrets: secrets.key, undecided: this.#undecided, previous: this.#last };
     const start = { atMs, isBooting, catchUp: this.#host.findCatchUp(), probesOnly };
-    const run = this.#last = new RunProgress(schedule, { ...start, ...shared });
+    const run = new RunProgress(schedule, { ...start, ...shared });
+    this.#last = run;
     const publication = new Publication(run, timers, () => {
       if (run === this.#last) run.durationMs = Math.round(clock.nowMs() - startMs);
       onPublished(this.#publish());
@@ -222,7 +224,7 @@ export class Runs {
     if (catalog.get(this.#name)?.entry === schedule.entry) this.#triedEntry = schedule.entry;
     publication.finish();
     const last = this.#last!;
-    if (run.leavesChecks(last) || last.isEarly && rerunsAfterRepair(last.schedule)) {
+    if (run.leavesChecks(last) || (last.isEarly && rerunsAfterRepair(last.schedule))) {
       this.#listener.undecided(probesOnly);
     }
     this.#drain.review();
@@ -274,7 +276,10 @@ export class Runs {
 
   #runAfter(event: Promise<void>, probesOnly: boolean): void {
     const planned = this.#later.get(event);
-    if (planned) return void (planned.probesOnly &&= probesOnly);
+    if (planned) {
+      planned.probesOnly &&= probesOnly;
+      return;
+    }
     const due = { probesOnly };
     this.#later.set(event, due);
     void event.then(() => this.#listener.undecided(due.probesOnly));
@@ -304,8 +309,8 @@ export class Runs {
     const { results, held, pending, due } = joint;
     repairs.update(name, active(name), results);
     if (due && due.size + pending.size === 0) this.#host.jobs.close(name);
-    const provisional = isEarly && repairsInStage(schedule) ||
-      pending.size > 0 && schedule.definition.timing.type === "every";
+    const provisional = (isEarly && repairsInStage(schedule)) ||
+      (pending.size > 0 && schedule.definition.timing.type === "every");
     const awaitsRepair = results.some(({ check, outcome, action }, index) =>
       unrepaired.has(check) && isFailure(outcome) && action === undefined &&
       schedule.definition.checks[index]!.action !== undefined && !held.some((it) =>
@@ -395,7 +400,7 @@ function listEchoes({ definition }: Schedule, results: readonly CheckResult[]): 
 /** Whether the first repair of each check is followed by a further run of all checks. */
 function rerunsAfterRepair(schedule: Schedule): boolean {
   const { versions, definition } = schedule;
-  return repairsInStage(schedule) || !!versions.isRollback && definition.timing.type === "every";
+  return repairsInStage(schedule) || (!!versions.isRollback && definition.timing.type === "every");
 }
 
 /** Whether this node repairs as part of a stage. A stage of a cron schedule runs no actions. */

@@ -481,5 +481,5 @@ function hasFailed(
   }
   const isWarning = severity !== "warning" &&
     [found.outcome, outcome].every(({ status }) => status === "warning");
-  return recheckMs > 0 && !isWarning || action.end.type !== "exited" || action.end.code !== 0;
+  return (recheckMs > 0 && !isWarning) || action.end.type !== "exited" || action.end.code !== 0;
 }

@@ -159,9 +159,11 @@ export class Schedules implements ScheduleView {
     this.#startMs = clock.nowMs();
     this.#ownRecords = records("schedules.own");
     this.#own = new Map(this.#ownRecords.list().map(([name, hash]) => [name, hash.toHex()]));
-    const timers = this.#timers = new TimerSet(options.timers);
+    const timers = new TimerSet(options.timers);
+    this.#timers = timers;
     const self = members.self;
-    const rosters = this.#rosters = new Rosters({ self, replication, catalog });
+    const rosters = new Rosters({ self, replication, catalog });
+    this.#rosters = rosters;
     this.#catalog = catalog;
     const targeted = ({ versions }: Schedule) => {
       const { target } = sharedDefinition(versions);
@@ -169,8 +171,10 @@ export class Schedules implements ScheduleView {
     };
     const isUp = (name: string) => members.isUp(name);
     const shared = { ...options, self, rosters, timers, targeted, isUp };
-    const seats = this.#seats = new Seats(shared);
-    const arbiter = this.#arbiter = new Arbiter({ ...shared, seats });
+    const seats = new Seats(shared);
+    this.#seats = seats;
+    const arbiter = new Arbiter({ ...shared, seats });
+    this.#arbiter = arbiter;
     this.#succession = new Succession({ ...shared, seats, arbiter });
     const grantsFixes = (name: string) =>
       isUp(name) && supports(members.member(name) ?? {}, "fixStages");
@@ -671,7 +675,7 @@ export class Schedules implements ScheduleView {
     if (change === undefined) return;
     const { signer } = this.#verdict(entry);
     const version = (after?.entry ?? entry).counter;
-    const { present, stage } = entry.collection === DEFINITIONS && after?.versions || {};
+    const { present, stage } = (entry.collection === DEFINITIONS && after?.versions) || {};
     const checks = (stage?.definition ?? present)?.checks.map(({ name }) => name);
     const fields = { schedule, change, version, origin, ...(signer !== undefined && { signer }) };
     trust.scheduleChanged({ ...fields, checks, author: author && authorRecord(author) });

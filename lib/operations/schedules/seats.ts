@@ -59,7 +59,8 @@ export class Seats {
 
   /** Stores the id of this node's state and resolves with it; with `undefined` if the disk fails. */
   async stateId(): Promise<string | undefined> {
-    const id = this.#stateId ??= this.#options.random.bytes(8);
+    this.#stateId ??= this.#options.random.bytes(8);
+    const id = this.#stateId;
     return await this.#idRecords.put(STATE_ID, id) ? undefined : id.toHex();
   }
 

@@ -14,14 +14,15 @@ function acceptor() {
     disk: new MemoryRecords(),
     schedule: SCHEDULE,
     roster: { id: "l/0", lineage: "l", generation: 0, seats: [{ name: "a" }] },
-    restart: () =>
+    restart: () => {
       node.seats = new Seats({
         self: "a",
         catalog: { get: () => node.schedule },
         rosters: { current: () => node.roster },
         records: node.disk.open,
         random,
-      }),
+      });
+    },
     promise: (ballot, attempt = "x") => node.seats.promise(SCHEDULE, { ballot, attempt }),
     accept: (ballot) => node.seats.accept(SCHEDULE, proposal(ballot)),
   };

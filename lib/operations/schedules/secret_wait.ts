@@ -76,7 +76,7 @@ export class RunSecrets {
    */
   findBlock(check: string, isNew: () => boolean): RepairBlock | undefined {
     const found = this.#listAwaited().find(({ secret, hasValue }) =>
-      this.#needs(check, secret) || hasValue && isNew()
+      this.#needs(check, secret) || (hasValue && isNew())
     );
     if (found === undefined) return undefined;
     this.#held.add(check);
@@ -159,8 +159,12 @@ export class SecretWait {
   update(secrets: RunSecrets, waiting: ReadonlySet<string>): void {
     const { probesOnly } = secrets;
     this.#cancel();
-    if (waiting.size === 0) return this.#wait = undefined;
-    const wait = this.#wait ??= { sinceMs: this.#host.clock.nowMs(), probesOnly };
+    if (waiting.size === 0) {
+      this.#wait = undefined;
+      return this.#wait;
+    }
+    this.#wait ??= { sinceMs: this.#host.clock.nowMs(), probesOnly };
+    const wait = this.#wait;
     wait.probesOnly &&= probesOnly;
     const wasOverdue = this.isOverdue;
     const poll = () => {

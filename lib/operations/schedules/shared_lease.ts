@@ -27,8 +27,12 @@ export class SharedLease {
     const user: LeaseUser = {
       cover: (repairMs) => {
         this.#users.add(user);
-        const call = async () => refused ??= await this.#cover(schedule, repairMs);
-        return this.#lastCall = this.#lastCall.then(call);
+        const call = async () => {
+          refused ??= await this.#cover(schedule, repairMs);
+          return refused;
+        };
+        this.#lastCall = this.#lastCall.then(call);
+        return this.#lastCall;
       },
       lease: () => this.#lease,
       keep: () => this.#lease && this.keep(this.#lease),

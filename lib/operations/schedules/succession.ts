@@ -125,7 +125,7 @@ export class Succession {
     });
     calls.serve(COPY, async ({ table, ...scope }) => {
       const schedule = seats.matchingSchedule(scope);
-      if (schedule === undefined || table && !await arbiter.adopt(schedule, table)) {
+      if (schedule === undefined || (table && !await arbiter.adopt(schedule, table))) {
         return undefined;
       }
       return await seats.stateId();
@@ -221,8 +221,9 @@ export class Succession {
     const plan = await this.#plan(schedule, roster, watch);
     if (plan === undefined) return false;
 
-    const ballot = watch.ballot = Math.max(watch.ballot, seats.currentSeal(schedule)?.ballot ?? 0) +
+    const ballot = Math.max(watch.ballot, seats.currentSeal(schedule)?.ballot ?? 0) +
       1;
+    watch.ballot = ballot;
     const attempt = random.bytes(8).toHex();
     const seals = [...await callAll(calls, plan.voters, SEAL, { ...scope, ballot, attempt })];
     watch.ballot = Math.max(ballot, ...seals.map(([, seal]) => seal.ballot));

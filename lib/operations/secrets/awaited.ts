@@ -32,7 +32,7 @@ export function findAwaited(
   const describeMissing = (name: string, version: number): string | undefined => {
     const { entry, used = 0, isTargeted, hasOwnFile } = view(name);
     const isKnown = entry !== undefined && entry.counter >= version;
-    if (hasOwnFile || used >= version || isKnown && !isTargeted) return undefined;
+    if (hasOwnFile || used >= version || (isKnown && !isTargeted)) return undefined;
     const isStaged = entry?.counter === version && readSecretDefinition(entry)?.staged;
     const isDropped = isKnown && valueVersion(entry) < version && !isStaged;
     return `version ${version} of secret ${name}` +
@@ -53,7 +53,7 @@ export function findAwaited(
     const wanted = findVersion(withSchedules, schedule.name) ?? 0;
     const missing = [
       ...withSecrets.flatMap(({ name, version }) =>
-        schedule.uses(name) && describeMissing(name, version) || []
+        (schedule.uses(name) && describeMissing(name, version)) || []
       ),
       ...schedule.version < wanted ? [`version ${wanted} of the schedule`] : [],
     ];

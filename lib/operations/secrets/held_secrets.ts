@@ -125,7 +125,8 @@ export class HeldSecrets {
    */
   digest(text: string): string {
     if (this.#key === undefined) {
-      const key = this.#key = crypto.getRandomValues(new Uint8Array(KEY_BYTES)).toBase64();
+      const key = crypto.getRandomValues(new Uint8Array(KEY_BYTES)).toBase64();
+      this.#key = key;
       this.#inTurn(async () => await this.#store?.write(KEY_FILE, key))
         .catch((error) => this.#logFailure(error));
     }

@@ -124,7 +124,8 @@ export class SecretKeeper {
   constructor(options: KeeperOptions) {
     const { calls, map, log } = options;
     this.#options = options;
-    const timers = this.#timers = new TimerSet(options.timers);
+    const timers = new TimerSet(options.timers);
+    this.#timers = timers;
     this.#held = new HeldSecrets(options.store, log);
     this.#records = options.records("secrets.outside");
     this.#lossRecords = options.records("secrets.lost");
@@ -266,7 +267,7 @@ export class SecretKeeper {
     const definition = readSecretDefinition(this.#options.map.get(name));
     const isNamed = findVersion(named, name) === staged.counter;
     const isUsed = matchesCommitment(staged, definition?.commitment) ||
-      isNamed && matchesCommitment(staged, definition?.staged);
+      (isNamed && matchesCommitment(staged, definition?.staged));
     return isUsed ? staged : this.#held.get(name);
   }
 
@@ -415,7 +416,7 @@ export class SecretKeeper {
         ...holding,
         version: this.#held.get(version.key)?.counter,
         reason: reason && truncateUtf8(reason, REASON_MAX_BYTES).text,
-        hasOwnFile: targeted.includes(version) && own?.files.has(version.key) || undefined,
+        hasOwnFile: (targeted.includes(version) && own?.files.has(version.key)) || undefined,
         changedAtMs: changedAtMs && Math.min(changedAtMs, Math.floor(clock.wallMs())),
         isUndeleted: this.#held.whyUndeleted(version.key) !== undefined || undefined,
         hasPrevious: this.#findCommitted(map.get(version.key), "previous") && true,

@@ -69,10 +69,11 @@ export class SecretPuller {
   /** Starts a round, unless one is under way. Resolves at its end. */
   pullNow(): Promise<void> {
     const { lacking } = this.#options;
-    return this.#round ??= Promise.all(lacking().map((each) => this.#pull(each))).then(() => {
+    this.#round ??= Promise.all(lacking().map((each) => this.#pull(each))).then(() => {
       this.#round = undefined;
       if (lacking().length > 0) this.#pause();
     });
+    return this.#round;
   }
 
   #pause(): void {

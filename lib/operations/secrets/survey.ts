@@ -70,7 +70,9 @@ export class SecretSurvey {
 
   constructor(options: SurveyOptions) {
     this.#options = options;
-    options.map.onChange(() => this.#complete = new Set());
+    options.map.onChange(() => {
+      this.#complete = new Set();
+    });
   }
 
   /** To be called when a member, which may be this node, has changed in any way. */
@@ -155,8 +157,8 @@ export class SecretSurvey {
     const question = { entries, members, answers: new Map<string, Answer>() };
     const asking = this.#ask(question, (member, holdings) => {
       const needsNothing = (holding: Holding, index: number) =>
-        COMPLETE.includes(holding.state) && holding.lostOrigin === undefined ||
-        entries[index]!.value === undefined && hasNoValue(holding);
+        (COMPLETE.includes(holding.state) && holding.lostOrigin === undefined) ||
+        (entries[index]!.value === undefined && hasNoValue(holding));
       if (holdings.every(needsNothing)) complete.add(member.name);
       return holdings;
     });
@@ -283,7 +285,7 @@ function describeMember(
   if (target === undefined) {
     // A member that refuses the removal, or is too old, may never have had the value.
     const hasNone = ["none", "too_old"].includes(state) ||
-      state === "refused" && hasNoValue(holding);
+      (state === "refused" && hasNoValue(holding));
     if (hasNone) return { node, state: "removed" };
   }
   const isConcerned = target === undefined || matchesTarget(target, member) ||

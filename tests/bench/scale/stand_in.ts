@@ -72,7 +72,8 @@ export class StandIn {
   constructor(index: number, host: StandInHost) {
     const { envelope, plan } = host;
     this.#host = host;
-    const self = this.#self = standInPeer(index, plan.port);
+    const self = standInPeer(index, plan.port);
+    this.#self = self;
     host.byName.set(self.name, this);
     const { address, session = "" } = self;
     const peers = {
@@ -81,7 +82,7 @@ export class StandIn {
       peer: (name: string) => [self, host.daemon].find((peer) => peer?.name === name),
     };
     this.#socket = RUNTIME.network.listenDatagrams(address);
-    const { calls, dissemination } = this.#gossip = new DisseminationHost({
+    this.#gossip = new DisseminationHost({
       ...RUNTIME,
       envelope,
       session,
@@ -98,6 +99,7 @@ export class StandIn {
       onEvent: (event) => this.#onEvent(event),
       onSession() {},
     });
+    const { calls, dissemination } = this.#gossip;
     const receive = dissemination.receive.bind(dissemination);
     const confirmed = Promise.withResolvers<void>();
     this.receiveBatch = (message) => {
@@ -171,7 +173,9 @@ export class StandIn {
     const summary = summaryOf(state, new Map([[name, schedule]]), detailsBytes(plan.size));
     this.#summary = encodeValue(SUMMARY, summary);
     this.#publisher.changed();
-    return new Promise((resolve) => this.#onPublished = resolve);
+    return new Promise((resolve) => {
+      this.#onPublished = resolve;
+    });
   }
 
   /** Sends the daemon the entry that drains this member. Resolves with whether it has accepted it. */

@@ -37,7 +37,8 @@ const host: StandInHost = {
   exchange({ nodes: [sender] }: PushPull) {
     const { name, address, meta } = sender!;
     if (host.daemon === undefined) tell({ type: "daemon", name, address, meta: meta.toHex() });
-    return known.reply ??= sealState();
+    known.reply ??= sealState();
+    return known.reply;
   },
   pushed: (message) => tell({ type: "batch", message: message.toHex() }),
 };

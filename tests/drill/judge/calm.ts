@@ -165,7 +165,7 @@ function untold(receiver: ReceiverRule, told: Beliefs, moment: Moment): string[]
     const { node } = failure;
     const belief = told.get(failure);
     const absence = truth.absence(node, atMs);
-    if (belief?.named.has(node) || absence !== undefined && absence !== "narrow") return true;
+    if (belief?.named.has(node) || (absence !== undefined && absence !== "narrow")) return true;
     if (absence === "narrow" && (isUnheard(node) || isExcused(node, moment))) return true;
     return belief !== undefined && !receiver.perMember && mayHaveJoined(failure, belief, moment);
   };
@@ -216,7 +216,7 @@ function dueEnds(receiver: ReceiverRule, belief: Belief, moment: Moment): string
   const hasFlapped = truth.hasFlapped(belief);
   const named = Array.from(belief.named.keys(), (node) => ({ ...belief, node }));
   const over = named.filter((each) => isOver(each, moment));
-  if (over.length === 0 || receiver.perMember && !hasFlapped) return over.map(caseText);
+  if (over.length === 0 || (receiver.perMember && !hasFlapped)) return over.map(caseText);
   const unnamed = members.map((node) => ({ ...belief, node })).filter((each) =>
     hasFlapped || truth.failures(each).some((failure) => mayHaveJoined(failure, belief, moment))
   );
@@ -263,8 +263,8 @@ function isOver(item: Case, { evidence, truth, atMs, members, views }: Moment): 
 /** Whether the schedule and the check of a case exist, and apply to its member. */
 function applies(view: StatusView, { about, node }: Case): boolean {
   const [schedule, check] = about.split("/");
-  return about === "" || (shownIn(view, node)?.schedules.includes(schedule!) ?? true) &&
-      (check === undefined || view.checks.has(about));
+  return about === "" || ((shownIn(view, node)?.schedules.includes(schedule!) ?? true) &&
+    (check === undefined || view.checks.has(about)));
 }
 
 function shownIn({ members }: StatusView, node: string): StatusView["members"][number] | undefined {

@@ -21,7 +21,12 @@ async function node(): Promise<{
     name: "one",
     wrap: (line) => call?.(line) ?? line,
   });
-  return { daemon, callThrough: (next) => call = next };
+  return {
+    daemon,
+    callThrough: (next) => {
+      call = next;
+    },
+  };
 }
 
 /** A shell word that stands for exactly this text. */

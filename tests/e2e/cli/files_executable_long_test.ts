@@ -88,7 +88,9 @@ Deno.test("the first Control-C ends the wait for a check file", () =>
       let writer: Deno.FsFile | undefined;
       await ends(
         [command, "-file", fifo],
-        async () => writer = await Deno.open(fifo, { write: true }),
+        async () => {
+          writer = await Deno.open(fifo, { write: true });
+        },
       );
       writer?.close();
     }

@@ -102,7 +102,7 @@ function matcherOf(random: SeededRandom, value: FieldValue): FieldValue {
   for (;;) {
     const matcher = randomMatcher(random, value);
     // The real Goss crashes if a text stands for a number, and finds no list of texts equal.
-    const isKnownFault = typeof value === "number" && typeof matcher === "string" ||
+    const isKnownFault = (typeof value === "number" && typeof matcher === "string") ||
       JSON.stringify(matcher).includes('"equal":[');
     if (!isKnownFault) return matcher;
   }

@@ -85,9 +85,18 @@ const FAILURES = {
   "validate": () => changed("refused"),
   "a restart": () => changed("dies"),
   "a service after its restart": () => changed("crashes"),
-  "a start within a change": (service) => (breakService(service), changed("two")),
-  "a start": (service) => (breakService(service), plain()),
-  "a start before an action": (service) => (breakService(service), plain({ action: "true" })),
+  "a start within a change": (service) => {
+    breakService(service);
+    return changed("two");
+  },
+  "a start": (service) => {
+    breakService(service);
+    return plain();
+  },
+  "a start before an action": (service) => {
+    breakService(service);
+    return plain({ action: "true" });
+  },
   "an action": () => repaired("migrated"),
 };
 

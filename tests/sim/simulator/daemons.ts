@@ -154,7 +154,9 @@ export class DaemonWorld implements Disposable {
   /** Lets time pass until a promise is settled. Rejects if that takes over `atMostMs`. */
   async until<T>(promise: Promise<T>, atMostMs: number): Promise<T> {
     let settled = false;
-    const done = () => settled = true;
+    const done = () => {
+      settled = true;
+    };
     promise.then(done, done);
     for (let passedMs = 0; !settled; passedMs += 10) {
       if (passedMs > atMostMs) throw new Error(`not within ${atMostMs} ms (seed ${this.seed})`);

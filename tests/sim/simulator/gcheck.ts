@@ -77,8 +77,12 @@ export async function startCommand(
       ...parts,
       settings,
       verbose: settings.verbose,
-      print: (text) => void (printed.stdout += text),
-      printError: (text) => void (printed.stderr += text),
+      print: (text) => {
+        printed.stdout += text;
+      },
+      printError: (text) => {
+        printed.stderr += text;
+      },
       interrupted: new AbortController().signal,
       client: noticed(client),
       clusters: clusters && Array.from(clusters, ([cluster, client]) => (

@@ -139,7 +139,8 @@ export class GossipWorld implements Disposable {
 
   /** How the members see all nodes, as of the last `peersChanged`. */
   get peers(): readonly Peer[] {
-    return this.#peers ??= Array.from(this.nodes.values(), ({ peer }) => peer);
+    this.#peers ??= Array.from(this.nodes.values(), ({ peer }) => peer);
+    return this.#peers;
   }
 
   /** To be called when a node was added or removed, or is seen differently. */

@@ -115,7 +115,9 @@ export class LinkNode {
       deliver: (message, from) => this.delivered.push({ from, message }),
       drop: (drop) => this.drops.push(drop),
       reachable: (name, ok) => this.reachable.push([name, ok]),
-      sessionChanged: (next) => this.session = next,
+      sessionChanged: (next) => {
+        this.session = next;
+      },
       packet: (_to, payload) => {
         this.packets.push(payload);
         return this.holdsPackets ? undefined : payload;

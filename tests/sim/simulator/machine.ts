@@ -150,7 +150,9 @@ export class WorldMachine extends FakeHost {
   /** Does what the process of the writer does. */
   override async runWriter(order: WriterOrder, _options: ShellOptions): Promise<OrderResult> {
     let output = "";
-    const print = (line: string) => void (output += `${line}\n`);
+    const print = (line: string) => {
+      output += `${line}\n`;
+    };
     await this.beforeOrder(order.steps.map(({ kind }) => kind));
     const system = this.folders.system({ print, ...this.writerPrograms });
     const answer = await carryOut(JSON.parse(JSON.stringify(order)), system)

@@ -57,7 +57,8 @@ export class MemoryDisk implements Disposable {
 
   /** Opens the store, with the tables that `schema` makes. A store opened before is of no more use. */
   open(schema: readonly string[], timers: Timers): Store {
-    const database = this.#database ??= SPARE.take(schema);
+    this.#database ??= SPARE.take(schema);
+    const database = this.#database;
     this.#schema = schema;
     const queue: Commit[] = [];
     let writing = false;
@@ -107,7 +108,8 @@ export class MemoryDisk implements Disposable {
     }));
     return () => {
       this.wipe();
-      const database = this.#database = SPARE.take(schema);
+      const database = SPARE.take(schema);
+      this.#database = database;
       for (const { name, rows } of tables) {
         for (const row of rows) {
           const places = Object.keys(row).map(() => "?").join();

@@ -15,7 +15,9 @@ function pair(seed = 1) {
   /** Lets time pass until `promise` is settled; returns what it gave, or its error. */
   const until = async <T>(promise: Promise<T>): Promise<T> => {
     let settled = false;
-    promise.finally(() => settled = true).catch(() => {});
+    promise.finally(() => {
+      settled = true;
+    }).catch(() => {});
     while (!settled) await network.schedule.passSettled(10);
     return await promise;
   };

@@ -45,7 +45,9 @@ export class OrderWorld extends DaemonWorld {
         if (action.startsWith("fix")) machine.files.set(`/${action}`, "");
         shell.end();
       });
-      return ended.finally(() => run.endMs = Math.min(run.endMs, this.nowMs));
+      return ended.finally(() => {
+        run.endMs = Math.min(run.endMs, this.nowMs);
+      });
     };
     return daemon;
   }

@@ -65,7 +65,8 @@ export class WorldPackages {
         if (machine.boots !== boots) return detached.end(id, { end: { type: "interrupted" } });
         if (names.includes("kernel")) this.#kernelBoot = boots;
         if (names.includes("libssl")) this.#libraryBoot = boots;
-        this.#listed = this.published = [];
+        this.published = [];
+        this.#listed = this.published;
         detached.end(id, { output: names.map((name) => `${name} 1 -> 2\n`).join("") });
       });
     };

@@ -279,7 +279,9 @@ export class Recorder {
         assert(delayMs >= 0 && Number.isFinite(delayMs), `a ${timer.type} timer of ${delayMs} ms`);
         const set = { dueMs: this.#nowMs + delayMs, order: this.#order++, timer };
         this.#timers.push(set);
-        return () => this.#timers = this.#timers.filter((each) => each !== set);
+        return () => {
+          this.#timers = this.#timers.filter((each) => each !== set);
+        };
       },
       emit: (event) => this.events.push(event),
     };

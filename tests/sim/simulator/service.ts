@@ -48,7 +48,8 @@ export class WorldService {
 
   /** The service runs with `texts`, or is down without them. */
   constructor(member: WorldDaemon, world: DaemonWorld, texts?: Record<string, string>) {
-    const { machine } = this.member = member;
+    this.member = member;
+    const { machine } = this.member;
     machine.folders.put(FOLDER, { type: "directory", mode: 0o755 });
     for (const [name, text] of Object.entries(texts ?? {})) {
       machine.folders.put(`${FOLDER}/${name}`, text);

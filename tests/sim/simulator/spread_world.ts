@@ -126,7 +126,9 @@ export class SpreadWorld {
     void Promise.all(members.map(({ artifacts }) =>
       artifacts.pull(artifact, digests, { signal })
         .then(() => (this.time.nowMs - startMs) / 1_000, ({ message }) => message)
-    )).then((all) => ends = all);
+    )).then((all) => {
+      ends = all;
+    });
     while (ends === undefined) await this.pass(100);
     return ends;
   }
@@ -155,13 +157,20 @@ export class SpreadWorld {
             member.onSend();
           }
           if (isClosed) throw new StreamError("closed");
-          this.time.after(DELAY_MS, () => (other.frames.push(frame), other.wake()));
+          this.time.after(DELAY_MS, () => {
+            other.frames.push(frame);
+            return other.wake();
+          });
         },
         async sendEach(kind, contents) {
           for (const data of contents) await channel.send(kind, data);
         },
         async receive() {
-          while (own.frames.length === 0 && !isClosed) await new Promise((wake) => own.wake = wake);
+          while (own.frames.length === 0 && !isClosed) {
+            await new Promise((wake) => {
+              own.wake = wake;
+            });
+          }
           if (isClosed) throw new StreamError("closed");
           return own.frames.shift();
         },

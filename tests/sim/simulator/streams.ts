@@ -37,7 +37,9 @@ class Inbox<T> {
   next(): Promise<T | undefined> {
     const item = this.#items.shift();
     if (item !== undefined || this.#closed) return Promise.resolve(item);
-    return new Promise((resolve) => this.#waiting = resolve);
+    return new Promise((resolve) => {
+      this.#waiting = resolve;
+    });
   }
 
   /** Drops and returns what nobody has read. */

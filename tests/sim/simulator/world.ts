@@ -174,7 +174,10 @@ export class World {
       onGossipEvent() {},
     });
     this.#sharing.adopt(made);
-    made.run().catch((error) => this.#failure ??= error);
+    made.run().catch((error) => {
+      this.#failure ??= error;
+      return this.#failure;
+    });
     return made;
   }
 

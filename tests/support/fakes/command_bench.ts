@@ -79,8 +79,12 @@ export class CommandBench {
     };
     const context: CommandContext = {
       settings,
-      print: (text) => void (this.stdout += text),
-      printError: (text) => void (this.stderr += text),
+      print: (text) => {
+        this.stdout += text;
+      },
+      printError: (text) => {
+        this.stderr += text;
+      },
       color: false,
       terminal: false,
       columns: undefined,

@@ -130,7 +130,7 @@ export class GossipRecorder {
       const inner = message.type === "relay" ? decodeGossip(message.carried[0]!.message) : message;
       if (inner.type === "report") this.#nonce = inner.nonce;
     };
-    const queue = this.#queue = new SendQueue({
+    const queue = new SendQueue({
       limits: settings,
       clock: options.machine?.ages ?? clock,
       transmit: (id, request) => {
@@ -140,6 +140,7 @@ export class GossipRecorder {
       },
       drop: (reason, input) => this.#events.push({ type: "dropped", reason, ...input }),
     });
+    this.#queue = queue;
     const roundTripMs = () => this.roundTripMs;
     this.machine = new Dissemination({
       settings,

@@ -94,7 +94,9 @@ class MemoryListener implements StreamListener {
   accept(): Promise<ByteStream | undefined> {
     const stream = this.#waiting.shift();
     if (stream !== undefined || this.#closed) return Promise.resolve(stream);
-    return new Promise((resolve) => this.#accepting = resolve);
+    return new Promise((resolve) => {
+      this.#accepting = resolve;
+    });
   }
 
   close(): void {

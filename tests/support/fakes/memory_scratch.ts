@@ -17,7 +17,9 @@ export function memoryScratch(start: Uint8Array = new Uint8Array()): ScratchFile
       buffer.set(part);
       return buffer.subarray(0, part.length);
     },
-    append: (more) => void (bytes = concat([bytes, more])),
+    append: (more) => {
+      bytes = concat([bytes, more]);
+    },
   };
 }
 

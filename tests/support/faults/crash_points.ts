@@ -61,14 +61,18 @@ class CrashCounter {
   /** Makes each transaction one step. */
   #patchDatabase(): void {
     const { exec } = DatabaseSync.prototype;
-    const begin = () => this.#writes = [];
+    const begin = () => {
+      this.#writes = [];
+    };
     const end = () => {
       const writes = this.#writes;
       this.#writes = undefined;
       return writes ?? [];
     };
     const step = (what: string, action: () => void) => this.#step(what, action);
-    const written = () => this.#unflushed = true;
+    const written = () => {
+      this.#unflushed = true;
+    };
     DatabaseSync.prototype.exec = function (this: DatabaseSync, sql: string): void {
       if (/^BEGIN/.test(sql)) begin();
       const writes = /^(COMMIT|ROLLBACK)/.test(sql) ? end() : [];

@@ -76,7 +76,7 @@ export async function judgeByConsumer(
       const hasPassed = /^(?:pass|repaired)/.test(lines[name]);
       expect(hasPassed || EXCUSED.test(lines[name]), `${name} was not repaired`);
       if (hasPassed) passed.push(wanted);
-      if (wanted.locked === false && hasPassed || wanted.absent && hasPassed) shut.delete(name);
+      if ((wanted.locked === false && hasPassed) || (wanted.absent && hasPassed)) shut.delete(name);
       const wrong = wanted.type === "user"
         ? await tryLogins(host, wanted, {
           hasPassed,
@@ -200,9 +200,9 @@ async function tryLogins(
   const isClosed = wanted.absent || wanted.locked === true || isShut;
   for (const [index, key] of keys.entries()) {
     const isWanted = wanted.ssh_keys?.includes(key);
-    const expected = isClosed || !isWanted && wanted.only_these_keys
+    const expected = isClosed || (!isWanted && wanted.only_these_keys)
       ? false
-      : isWanted && hasPassed || undefined;
+      : (isWanted && hasPassed) || undefined;
     if (expected === undefined || await logsIn(`-o BatchMode=yes -i /keys/${index}`) === expected) {
       continue;
     }

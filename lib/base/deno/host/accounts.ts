@@ -146,7 +146,10 @@ function cachedFile<T>(path: string, parse: (text: string) => T): () => Promise<
       throw new HostError(`${path} cannot be read: ${reason}`, { cause });
     }
   };
-  return () => next ??= Promise.resolve().then(read);
+  return () => {
+    next ??= Promise.resolve().then(read);
+    return next;
+  };
 }
 
 /** The first account with a name or id counts, as for the C library. */

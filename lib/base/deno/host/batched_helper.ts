@@ -42,7 +42,8 @@ export class Frame {
 
   /** The output as UTF-8, decoded once for all checks that share the frame. */
   get text(): string {
-    return this.#text ??= DECODER.decode(this.output);
+    this.#text ??= DECODER.decode(this.output);
+    return this.#text;
   }
 }
 

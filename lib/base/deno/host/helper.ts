@@ -49,7 +49,7 @@ const NO_PROGRAM = 125;
  */
 function helperPath(): string {
   const mayRead = Deno.permissions.querySync({ name: "env", variable: "PATH" }).state === "granted";
-  const own = (mayRead && Deno.env.get("PATH") || "").split(":")
+  const own = ((mayRead && Deno.env.get("PATH")) || "").split(":")
     .filter((directory) => directory.startsWith("/"));
   const standard = ["/usr/sbin", "/usr/bin", "/sbin", "/bin"];
   return [...new Set([...standard, ...own, "/run/current-system/sw/bin"])].join(":");

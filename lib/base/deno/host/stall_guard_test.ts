@@ -43,7 +43,11 @@ class TestCall {
     calls.run(call, {
       stalled: () => this.stalls++,
       ...(more.signal && { signal: more.signal }),
-    }).then((end) => this.end = end, (error) => this.end = error.message);
+    }).then((end) => {
+      this.end = end;
+    }, (error) => {
+      this.end = error.message;
+    });
     return this;
   }
 }
@@ -113,7 +117,9 @@ Deno.test("calls that wait for the helper of their path stall too", async () => 
   const stalls = [0, 0];
   const found = stalls.map((_, index) =>
     calls.run({ path: "/m/x", helper: () => new Promise(() => {}) }, {
-      stalled: () => stalls[index] = (stalls[index] ?? 0) + 1,
+      stalled: () => {
+        stalls[index] = (stalls[index] ?? 0) + 1;
+      },
     }).catch((error) => error.message)
   );
   await time.pass(1_000);
@@ -188,7 +194,9 @@ Deno.test("a process that was busy does not take its own delay for that of the f
   const calls = new StallGuard({
     after(_ms, callback) {
       due.push(callback);
-      return () => due = due.filter((each) => each !== callback);
+      return () => {
+        due = due.filter((each) => each !== callback);
+      };
     },
   });
   const call = new TestCall("/a").run(calls);

@@ -13,7 +13,11 @@ export async function untilAnswered(path: string): Promise<void> {
   for (let hasStalled = true; hasStalled;) {
     hasStalled = false;
     try {
-      return (await files.open(path, { stalled: () => hasStalled = true }))?.close();
+      return (await files.open(path, {
+        stalled: () => {
+          hasStalled = true;
+        },
+      }))?.close();
     } catch {
       // An error without a stall also shows that the file system responds.
     }

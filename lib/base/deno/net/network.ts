@@ -160,7 +160,8 @@ export class DenoNetwork implements Network {
    */
   #readInterfaces(): readonly InterfaceAddress[] {
     try {
-      return this.#interfaces = readInterfaces();
+      this.#interfaces = readInterfaces();
+      return this.#interfaces;
     } catch (error) {
       if (this.#interfaces === undefined) throw error;
       return this.#interfaces;

@@ -21,8 +21,12 @@ Deno.test("of the first 256 descriptors, the UDP sockets with less than 2 MiB ge
   };
   // In place of the C library, which unit tests may not open.
   using cleanup = new DisposableStack();
-  cleanup.adopt(Deno.dlopen, (real) => Deno.dlopen = real);
-  cleanup.adopt(Deno.permissions.querySync, (real) => Deno.permissions.querySync = real);
+  cleanup.adopt(Deno.dlopen, (real) => {
+    Deno.dlopen = real;
+  });
+  cleanup.adopt(Deno.permissions.querySync, (real) => {
+    Deno.permissions.querySync = real;
+  });
   Object.assign(Deno, { dlopen: () => ({ symbols }) });
   Object.assign(Deno.permissions, { querySync: () => ({ state: "granted" }) });
   receiveBufferEnlarger()();

@@ -44,7 +44,9 @@ export class Relay {
     this.#listener.close();
     // A service that no longer reads may still have sent its answer.
     pass(client, this.#service).catch(() => {});
-    await pass(this.#service, client).catch((error) => this.failure = error);
+    await pass(this.#service, client).catch((error) => {
+      this.failure = error;
+    });
     await client.closeWrite();
   }
 }

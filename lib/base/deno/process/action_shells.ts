@@ -137,7 +137,7 @@ export class ActionShells {
     }
     own.push(...inputs.map(([descriptor, { length }]) => inputScript(descriptor, length)));
     const line = `${own.join("")}set -- ${mark} "$1" ${quoted(command)}\n`;
-    const shell = others.length === 0 && !separateErrors && this.#takeSpare() ||
+    const shell = (others.length === 0 && !separateErrors && this.#takeSpare()) ||
       this.#spawn(Object.fromEntries(others), separateErrors);
     // If the shell has ended, its status says why.
     for (const bytes of [encodeUtf8(line), ...inputs.map(([, input]) => input)]) {

@@ -96,7 +96,10 @@ export class BoundedOutput {
   /** Takes a chunk; returns whether it contains the end mark. */
   #take(chunk: Uint8Array<ArrayBuffer>): boolean {
     const mark = this.#endMark;
-    if (mark === undefined) return this.#keep(chunk), false;
+    if (mark === undefined) {
+      this.#keep(chunk);
+      return false;
+    }
     const bytes = this.#held.length === 0 ? chunk : concat([this.#held, chunk]);
     const at = indexOfNeedle(bytes, mark);
     const end = at === -1 ? startOfCutMark(bytes, mark) : at;

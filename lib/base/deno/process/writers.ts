@@ -151,7 +151,9 @@ class WriterChild {
     this.#input = this.#child.stdin.getWriter();
     this.#messages = readJsonLines(this.#child.stdout);
     this.#errors = new BoundedOutput(this.#child.stderr, { limitBytes: ERRORS_MAX_BYTES });
-    this.started = this.receive().then(() => this.#isStarting = false);
+    this.started = this.receive().then(() => {
+      this.#isStarting = false;
+    });
     void this.#child.status.then(() => this.close());
   }
 

@@ -46,7 +46,9 @@ export function readEnvironment(): Variables {
   hideFromLibraries();
   const text = askShell("/usr/bin/env -0", { subject: "the environment", permission });
   const pairs = text.matchAll(/([^=\0]+)=([^\0]*)\0/g).map(([, name, value]) => [name, value]);
-  return FROM_SHELL.variables = Object.fromEntries(pairs);
+  const variables: Variables = Object.fromEntries(pairs);
+  FROM_SHELL.variables = variables;
+  return variables;
 }
 
 /** One environment variable. Raises `UsageError`. */
@@ -72,9 +74,10 @@ function hideFromLibraries(): void {
 export function readUserId(): number | null {
   const permission = { name: "sys", kind: "uid" } as const;
   if (isGranted(permission)) return Deno.uid();
-  return FROM_SHELL.userId ??= Number(
+  FROM_SHELL.userId ??= Number(
     askShell("command -p id -u", { subject: "the user id", permission }),
   );
+  return FROM_SHELL.userId;
 }
 
 /** The name of this host. Raises `UsageError`. */

@@ -103,7 +103,8 @@ export class RotatingFile implements AppendFile {
    */
   #status(): Deno.FileInfo {
     const atPath = statusAt(this.#path);
-    const opened = this.#opened ??= this.#file.statSync();
+    this.#opened ??= this.#file.statSync();
+    const opened = this.#opened;
     return atPath?.ino === opened.ino && atPath.dev === opened.dev ? atPath : this.#file.statSync();
   }
 

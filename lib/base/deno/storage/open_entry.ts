@@ -325,7 +325,8 @@ class Descriptor implements OpenEntry {
   }
 
   readAt(offset: number, buffer: Uint8Array): Uint8Array {
-    const fd = this.#dataFd ??= this.#reopen();
+    this.#dataFd ??= this.#reopen();
+    const fd = this.#dataFd;
     let filled = 0;
     for (let count = 1; count > 0 && filled < buffer.length; filled += count) {
       const rest = buffer.subarray(filled) as Bytes;
@@ -390,7 +391,8 @@ class Descriptor implements OpenEntry {
   }
 
   lock(): boolean {
-    const fd = this.#dataFd ??= this.#reopen();
+    this.#dataFd ??= this.#reopen();
+    const fd = this.#dataFd;
     return this.#call((c) => c.flock(fd, LOCK_EXCLUSIVE_NOW), [EAGAIN]) === 0;
   }
 

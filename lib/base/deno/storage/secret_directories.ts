@@ -70,7 +70,10 @@ class SecretsReader {
     const unanswered = () => new HostError(`${path} cannot be read: its file system hangs`);
     const wasHung = this.#hung.has(path);
     const result = call().then(
-      (value) => (this.#hung.delete(path), value),
+      (value) => {
+        this.#hung.delete(path);
+        return value;
+      },
       (error) => error instanceof HostError ? error : new HostError(`${path}: ${errorText(error)}`),
     );
     if (isNeeded) return await result;

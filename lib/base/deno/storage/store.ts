@@ -292,7 +292,10 @@ export class SqliteStore implements Store {
     // Clear this synchronously, so that the next commit sees that no flush is running.
     this.#syncing = undefined;
     if (!this.#mayEmpty(LOG_LARGE_BYTES)) return;
-    this.#cancelIdle = startTimer(this.#emptyAfterMs, () => this.#syncing ??= this.#sync(true));
+    this.#cancelIdle = startTimer(this.#emptyAfterMs, () => {
+      this.#syncing ??= this.#sync(true);
+      return this.#syncing;
+    });
   }
 
   #mayEmpty(fromBytes: number): boolean {

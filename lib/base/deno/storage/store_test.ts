@@ -32,7 +32,11 @@ function withFlush(flush: (real: () => Promise<void>) => Promise<void>): Disposa
   Deno.FsFile.prototype.syncData = function (this: Deno.FsFile) {
     return flush(() => syncData.call(this));
   };
-  return { [Symbol.dispose]: () => void (Deno.FsFile.prototype.syncData = syncData) };
+  return {
+    [Symbol.dispose]: () => {
+      Deno.FsFile.prototype.syncData = syncData;
+    },
+  };
 }
 
 /** Opens files whose database `flush` flushes; it gets the real flush. */
@@ -123,7 +127,9 @@ Deno.test("closing waits for the commits", () =>
     });
     const store = new SqliteStore({ path, schema: SCHEMA });
     let done = false;
-    void store.commit([thing(store, "a")]).then(() => done = true);
+    void store.commit([thing(store, "a")]).then(() => {
+      done = true;
+    });
     await store.close();
     assertEquals(done, true);
   }));

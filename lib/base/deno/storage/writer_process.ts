@@ -130,7 +130,9 @@ function openProcess() {
 /** During a shell step, SIGTERM only marks the step as stopped, so that the writer can still tidy up. */
 async function watchStop(step: () => Promise<StepEnd>): Promise<StepEnd> {
   let isAsked = false;
-  const stop = () => void (isAsked = true);
+  const stop = () => {
+    isAsked = true;
+  };
   Deno.addSignalListener("SIGTERM", stop);
   try {
     const { status, isStopped } = await step();

@@ -44,11 +44,11 @@ export function splitFile(root: SourceNode): FileParts {
     if (value === undefined || has("type")) children.push(property);
     else if (key?.value === "defaults" && /^(?:object|null)$/.test(value.type)) {
       defaults.push(value);
-    } else if (key?.value !== "include" || value.type === "object" && !has("file")) {
+    } else if (key?.value !== "include" || (value.type === "object" && !has("file"))) {
       children.push(property);
     } else includes.push(...value.type === "array" ? value.children ?? [] : [value]);
   }
-  const isWhole = children.length === (root.type === "object" && root.children?.length || 0);
+  const isWhole = children.length === ((root.type === "object" && root.children?.length) || 0);
   const checks = isWhole ? root : children.length > 0 ? { ...root, children } : undefined;
   return { includes, defaults, checks };
 }

@@ -52,7 +52,8 @@ export function runTrial(
   const { names } = runTemplate(template.text, {
     isTrial: true,
     value({ source, rest }) {
-      const isKnown = source === "item" || source === "vars" && !differing.has(rest.split(".")[0]!);
+      const isKnown = source === "item" ||
+        (source === "vars" && !differing.has(rest.split(".")[0]!));
       return isKnown
         ? clientValue({ source, rest }, template)
         : new UnknownValue({ name: `${source}.${rest}` });
@@ -73,7 +74,7 @@ export function runTrial(
       const isString = (value: Value) =>
         isMemberText(value) || possibleValues(value).some((each) => typeof each === "string");
       const isText = (value: Value) =>
-        isString(value) || value instanceof SpelledNumber && !value.isSize;
+        isString(value) || (value instanceof SpelledNumber && !value.isSize);
       if (!values.every(isText) || !values.some(isString)) return;
       const version = values.flatMap(possibleValues).map(String).find((each) => VERSION.test(each));
       if (version === undefined) return;

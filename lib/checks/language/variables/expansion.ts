@@ -69,7 +69,8 @@ export class Expansion {
    * `UsageError`.
    */
   findNodeName({ value }: SourceNode, scope: Scope): string | undefined {
-    const [, name] = typeof value === "string" && /^\{\{\s*([^\s|{}"']+)\s*\}\}$/.exec(value) || [];
+    const [, name] = (typeof value === "string" && /^\{\{\s*([^\s|{}"']+)\s*\}\}$/.exec(value)) ||
+      [];
     const meaning = name === undefined ? undefined : clientNames(scope)(name);
     return meaning?.type === "later" && !meaning.values ? meaning.name ?? name : undefined;
   }

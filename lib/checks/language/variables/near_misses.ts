@@ -32,7 +32,7 @@ export function findSectionMistakes({ children = [] }: SourceNode): Mistake[] {
   return children.flatMap(({ offset, children: [key, value] = [] }) => {
     const name = String(key?.value);
     const isSection = SECTION_KEY.test(name) && value?.type === "object";
-    const inner = (isSection && value.children || [])
+    const inner = ((isSection && value.children) || [])
       .filter(({ children: [each] = [] }) => SECTION_KEY.test(String(each?.value)))
       .map(({ offset }) => ({
         offset,
@@ -60,7 +60,7 @@ function whyUnused(key: string, { type, children = [] }: SourceNode): string | u
     );
     const [, target, member, rest] = SECTION_LIKE.exec(corrected) ?? [];
     const isCondition = CONDITION.test(rest ?? key);
-    if (type !== "object" || !target && !member && !isCondition) return undefined;
+    if (type !== "object" || (!target && !member && !isCondition)) return undefined;
     const form = isCondition
       ? `target ${rest ?? key}`
       : member
@@ -103,7 +103,7 @@ export function listPlainNames(
 ): LoneName[] {
   const plain = children.filter((each) => !/\s/.test(nameOf(each)));
   const inSections = children.filter((each) => SECTION_KEY.test(nameOf(each)))
-    .flatMap(({ children: [, body] = [] }) => body?.type === "object" && body.children || []);
+    .flatMap(({ children: [, body] = [] }) => (body?.type === "object" && body.children) || []);
   const siblings = new Set([...plain, ...inSections].map(nameOf));
   return plain.map((each) => ({ name: nameOf(each), siblings, place: () => placeOf(each.offset) }));
 }
@@ -121,7 +121,7 @@ export function listLoneNames(
   return children.flatMap((property) => {
     const section = nameOf(property);
     const body = property.children?.[1];
-    const own = SECTION_KEY.test(section) && body?.type === "object" && body.children || [];
+    const own = (SECTION_KEY.test(section) && body?.type === "object" && body.children) || [];
     const siblings = new Set(own.map(nameOf));
     return own.filter((each) => !plain.has(nameOf(each)))
       .map((each) => ({

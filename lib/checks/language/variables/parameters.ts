@@ -53,7 +53,8 @@ export class VariableLayers {
 
   /** The merged values for `{{vars.NAME}}`. */
   get variables(): ScopeVariables {
-    return this.#variables ??= overlay(overlay(this.#defaults, this.#user), this.#parameters);
+    this.#variables ??= overlay(overlay(this.#defaults, this.#user), this.#parameters);
+    return this.#variables;
   }
 
   /** Copies the layers, so that the same file can be used again with the same variables. */

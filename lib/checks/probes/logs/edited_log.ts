@@ -61,7 +61,7 @@ export function findEditedPlace(
     if (!last.includes(hash)) continue;
     const count = countInOrder(lines.slice(Math.max(0, index + 1 - last.length), index + 1), last);
     // Lines without timestamps are weak evidence, since a job may repeat them. If in doubt, count them again.
-    const isProof = hash < 0 || hasGrown && 2 * count >= last.length;
+    const isProof = hash < 0 || (hasGrown && 2 * count >= last.length);
     if (isProof && count > (best?.count ?? 0)) best = { count, end };
   }
   return best?.end ?? (start === first && first < 0 ? "lost" : undefined);

@@ -221,14 +221,14 @@ class FileRun {
     this.#carry = Uint8Array.fromBase64(place.carry ?? "");
     const isKept = (mark: Mark) =>
       !this.#options.isRewritten ||
-      current?.identity === mark.identity && isUnchanged(current, mark);
+      (current?.identity === mark.identity && isUnchanged(current, mark));
     const left = new Set(place.marks.filter(isKept));
     const own = new Map<LogFile, Mark>();
     for (const file of this.#all) {
       const mark = [...left].find(({ identity }) => identity === file.identity);
       if (mark === undefined) continue;
       const isOwn = isUnchanged(file, mark) ||
-        !mark.isCopy && file.decompressor === undefined && await this.#continues(file, mark);
+        (!mark.isCopy && file.decompressor === undefined && await this.#continues(file, mark));
       if (isOwn && left.delete(mark)) own.set(file, mark);
     }
     const isUncut = current !== undefined && (own.get(current)?.offset ?? 0) > 0;
@@ -499,7 +499,8 @@ class FileRun {
 
   /** Sets the encoding of what is searched next. Rejects if no pattern can match in it. */
   async #findEncoding(file: LogFile): Promise<LogEncoding> {
-    return this.#encoding = findEncoding(file.path, await this.#head(file), this.#encoding);
+    this.#encoding = findEncoding(file.path, await this.#head(file), this.#encoding);
+    return this.#encoding;
   }
 
   /** A mark at the end of a file, which skips its existing lines. */

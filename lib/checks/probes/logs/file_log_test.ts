@@ -47,7 +47,9 @@ function* rotation(disk, { isCopied, compression, kept }, reopen) {
 async function story(seed) {
   let state = Math.imul(seed, 0x9e3779b1) | 1;
   const below = (bound) => {
-    state ^= state << 13, state ^= state >>> 17, state ^= state << 5;
+    state ^= state << 13;
+    state ^= state >>> 17;
+    state ^= state << 5;
     return (state >>> 0) % bound;
   };
   const disk = logBench({ within: "24h" });
@@ -56,8 +58,16 @@ async function story(seed) {
   disk.write("ERROR of last year\n".repeat(below(2) * 90));
   await disk.run();
   let [open, written, rest, steps, isPaused] = [disk.files.get(PATH), 0, "", undefined, false];
-  const finish = () => (rest && disk.write(rest, open), rest = "");
-  const reopen = () => (finish(), open = disk.files.get(PATH));
+  const finish = () => {
+    rest && disk.write(rest, open);
+    rest = "";
+    return rest;
+  };
+  const reopen = () => {
+    finish();
+    open = disk.files.get(PATH);
+    return open;
+  };
   let rotations = 0;
   const act = () => {
     const choice = below(10);
@@ -90,7 +100,7 @@ async function story(seed) {
   const about = `seed ${seed}, ${JSON.stringify(options)}, ${written} lines: ${
     outcome.reason?.replace(/: ".*"/, "")
   }`;
-  assert(countOf(outcome) === written || isReported && countOf(outcome) < written, about);
+  assert(countOf(outcome) === written || (isReported && countOf(outcome) < written), about);
   // Two rotations of an empty log without older files look like any greater number.
   assert(!isReported || options.kept === 2 || /more often/.test(outcome.reason), about);
 }
@@ -219,7 +229,12 @@ Deno.test("log reads a file again that a job has rewritten with the same words",
   const text = "backup started\nERROR no space\n";
   assertEquals(await countAfter(text, () => {}), 2);
   assertEquals(await countAfter(text, (disk) => disk.create(PATH, text)), 2);
-  assertEquals(await countAfter(text, (_, file) => file.isTouched = true), 1);
+  assertEquals(
+    await countAfter(text, (_, file) => {
+      file.isTouched = true;
+    }),
+    1,
+  );
   assertEquals(await countAfter(`03:00 ${text}`, () => {}), 1);
   // The size follows the time of an append.
   const append = (disk) => {

@@ -212,7 +212,7 @@ export class PartReader {
   async #seek(file: LogFile, offset: number): Promise<boolean> {
     const { path, decompressor } = file;
     const distance = this.#open?.file === file ? offset - this.#open.position : -1;
-    if (distance < 0 || distance > SKIP_MAX_BYTES && decompressor === undefined) {
+    if (distance < 0 || (distance > SKIP_MAX_BYTES && decompressor === undefined)) {
       this.close();
       const position = decompressor === undefined ? offset : 0;
       const call = { ...this.#context, fromByte: position, decompressor };

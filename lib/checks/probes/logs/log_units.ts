@@ -94,6 +94,6 @@ function listMembers(unit: Properties): string[] {
 function isDiverted(unit: Properties): boolean {
   const isElsewhere = (output = "") => /^(?:null|file|append|truncate)$/.test(output);
   const { StandardOutput: output, StandardError: errors } = unit;
-  return unit.File !== undefined || isElsewhere(errors === "inherit" ? output : errors) &&
-      isElsewhere(output);
+  return unit.File !== undefined || (isElsewhere(errors === "inherit" ? output : errors) &&
+    isElsewhere(output));
 }

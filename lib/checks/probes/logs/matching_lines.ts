@@ -118,7 +118,7 @@ function findMessages(
     const sender = line.slice(0, line.indexOf(" ") + 1);
     const message = line.slice(sender.length).replace(/\r$/, "");
     const finds = ({ candidate, matches }: LineFinder) =>
-      candidate(line, 0) !== -1 && (matches(message) || matches(line) && !matches(sender));
+      candidate(line, 0) !== -1 && (matches(message) || (matches(line) && !matches(sender)));
     return sender !== "" && finders.some(finds) && !exceptions.some(finds) ? [message] : [];
   });
 }

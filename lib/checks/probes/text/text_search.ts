@@ -113,8 +113,8 @@ class TextSearch {
   push({ raw, narrow }: TextChunk, cleaned: Uint8Array | undefined): boolean {
     const finds = (form: "raw" | "narrow" | "cleaned", bytes: Uint8Array) =>
       (this.#finders[form] ??= new ByteFinder(this.#needle)).push(bytes);
-    return finds("raw", raw) || narrow !== raw && finds("narrow", narrow) ||
-      this.needsCleaning && cleaned !== undefined && finds("cleaned", cleaned);
+    return finds("raw", raw) || (narrow !== raw && finds("narrow", narrow)) ||
+      (this.needsCleaning && cleaned !== undefined && finds("cleaned", cleaned));
   }
 }
 

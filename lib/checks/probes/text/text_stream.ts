@@ -86,7 +86,7 @@ export class BinaryDetector {
 
   /** Whether the decoded text has an invalid unit or a NUL, or no ASCII character, not even a line end. */
   get mayBeBinary(): boolean {
-    return this.#isBroken || this.#hasText && !this.#hasAscii;
+    return this.#isBroken || (this.#hasText && !this.#hasAscii);
   }
 
   /** Examines the next piece. */

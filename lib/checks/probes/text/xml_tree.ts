@@ -56,7 +56,8 @@ export class XmlNode {
     this.#type = type;
     this.nodeName = name;
     this.localName = name.slice(name.indexOf(":") + 1);
-    this.prefix = this.namespaceURI = name.includes(":") ? name.split(":", 1)[0]! : null;
+    this.namespaceURI = name.includes(":") ? name.split(":", 1)[0]! : null;
+    this.prefix = this.namespaceURI;
     this.nodeValue = value;
     this.parentNode = isInner ? parent : null;
     this.ownerDocument = isInner ? parent.ownerDocument : this;

@@ -43,7 +43,7 @@ export class DetachedRunner {
    * by default runs attached instead.
    */
   runs(check: Check): boolean {
-    return check.detach === true || this.#actions !== undefined && isDetached(check);
+    return check.detach === true || (this.#actions !== undefined && isDetached(check));
   }
 
   /** Why the action of a check cannot run here; `undefined` if it can, or is not detached. */

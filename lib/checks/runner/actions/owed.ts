@@ -78,7 +78,8 @@ export class Owed {
   has(check: Check): boolean {
     const entry = this.#entries.size > 0 && findActionEntry(check);
     return !!entry &&
-      (this.#entries.has(entry.key) || !!followingAction(check) && this.#entries.has(entry.anyKey));
+      (this.#entries.has(entry.key) ||
+        (!!followingAction(check) && this.#entries.has(entry.anyKey)));
   }
 
   /** Records the action of a check as owed. Call this before every action. Rejects with `HostError`. */

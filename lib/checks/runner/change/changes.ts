@@ -179,11 +179,14 @@ export class UnendedChanges {
   }
 
   #attempt(change: LiveChange): Promise<void> {
-    return change.attempt ??= this.#takeSteps(change).catch((error) => {
+    change.attempt ??= this.#takeSteps(change).catch((error) => {
       change.problem = messageOf(error);
       change.isStuck = error instanceof LostFileError && change.failures >= STUCK_FAILURES;
       void this.#retryLater(change);
-    }).finally(() => change.attempt = undefined);
+    }).finally(() => {
+      change.attempt = undefined;
+    });
+    return change.attempt;
   }
 
   async #takeSteps(change: LiveChange): Promise<void> {

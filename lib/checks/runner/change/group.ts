@@ -124,7 +124,8 @@ class GroupChange {
     const { members, services } = this.group;
     const ordered = dependencyOrder(checks).order.map((index) => checks[index]!.name);
     this.#members = await Promise.all(ordered.filter((name) => members.has(name)).map(taskOf));
-    const files = this.#files = this.#members.filter(({ check }) => !services.has(check.name));
+    const files = this.#members.filter(({ check }) => !services.has(check.name));
+    this.#files = files;
     const { run: { limits }, pipeline: { owed } } = this.#members[0]!;
     await this.#resumeRollbacks();
     await Promise.all(files.map(async (task) => {
@@ -297,7 +298,7 @@ class GroupChange {
     // may have failed here.
     const isStopped = () => {
       const block = run.limits?.findBlock(subject);
-      if (!block || retried && block.retry) {
+      if (!block || (retried && block.retry)) {
         return this.#waitForRollback(differing, planned, subject);
       }
       this.#block(differing, block);
@@ -356,8 +357,8 @@ class GroupChange {
     const serves = (each: ChangedService) => isWorking(each, each) || each.sockets.length > 0;
     if (affected.length === 0 || affected.some(serves)) return true;
     return this.#listUnended().length > 0 ||
-      !this.#parts.some(({ check }) => owed.findRestart(check, ["unstarted"])) &&
-        affected.some(({ task }) => limits?.hasPassed(task.check.name));
+      (!this.#parts.some(({ check }) => owed.findRestart(check, ["unstarted"])) &&
+        affected.some(({ task }) => limits?.hasPassed(task.check.name)));
   }
 
   async #informLimits(
@@ -467,9 +468,11 @@ class GroupChange {
       checks: tasks.map(({ check }) => check.name),
       differing: differing.map(({ check }) => check.name),
       leftOut: this.#listLeftOut(),
-      digest: () =>
+      digest: () => {
         digest ??= createHash("sha256")
-          .update(JSON.stringify(tasks.map(({ revealed }) => revealed.fingerprint))).digest("hex"),
+          .update(JSON.stringify(tasks.map(({ revealed }) => revealed.fingerprint))).digest("hex");
+        return digest;
+      },
       isVerified: () =>
         this.#parts.every((it) => changes.isVerified(hashSubject(it.check), hashFingerprint(it))),
     };

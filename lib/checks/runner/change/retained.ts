@@ -23,7 +23,7 @@ const TIMEOUT_MS = 10 * 60_000;
  * writer saves nothing.
  */
 export function isLasting(operation: Operation): boolean {
-  return isProgram(operation) || operation.kind === "attributes" && !!operation.isRecursive;
+  return isProgram(operation) || (operation.kind === "attributes" && !!operation.isRecursive);
 }
 
 /**

@@ -205,7 +205,7 @@ export function listRollbackRestarts(
     }
     // If systemd has loaded an invalid file, such a unit stays active but no longer triggers anything.
     const hasLoaded = record.changesUnits && record.restarts.length > 0;
-    if (hasLoaded && (unit.endsWith(".timer") || restarted && /\.(?:socket|path)$/.test(unit))) {
+    if (hasLoaded && (unit.endsWith(".timer") || (restarted && /\.(?:socket|path)$/.test(unit)))) {
       return service;
     }
     const isUntouched = now.invocation === before.invocation && now.changedAt === before.changedAt;
@@ -220,7 +220,7 @@ export function isWorking(
   { runsOnce }: Pick<RecordedService, "runsOnce">,
   { state }: Pick<UnitState, "state">,
 ): boolean {
-  return state === "running" || !!runsOnce && state === "stopped";
+  return state === "running" || (!!runsOnce && state === "stopped");
 }
 
 /** Whether a service is running, and was started by anybody since `service` was recorded. */
@@ -234,5 +234,5 @@ export function hasStartedSince(service: RecordedService, now: UnitState): boole
  * counter.
  */
 export function hasCrashedSince(before: UnitState, now: UnitState): boolean {
-  return now.isAwaitingRestart || now.restarts > 0 && now.invocation !== before.invocation;
+  return now.isAwaitingRestart || (now.restarts > 0 && now.invocation !== before.invocation);
 }

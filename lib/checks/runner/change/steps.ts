@@ -294,7 +294,7 @@ export class ChangeSteps {
       // The service's check is not required to pass if it failed before for another reason, such as
       // `enabled`. The service must still be running.
       for (const [service, { state, isAwaitingRestart }] of after) {
-        const isDown = state === "stopped" || state === "crashed" && !isAwaitingRestart;
+        const isDown = state === "stopped" || (state === "crashed" && !isAwaitingRestart);
         if (!isDown || !this.#running.has(service)) continue;
         const { unit, task: { check } } = service;
         throw StepError.with(`afterwards ${unit} did not run`, { check: check.name });
@@ -348,7 +348,7 @@ export class ChangeSteps {
     const stopsServices = !hasWorked && error !== undefined && change.record.restarts.length > 0 &&
       (error.isLockout || await verification.isCutOff());
     if (
-      hasWorked || stopsServices || step === "validate" && error?.isRefusal && this.#hasReplaced
+      hasWorked || stopsServices || (step === "validate" && error?.isRefusal && this.#hasReplaced)
     ) {
       await Promise.all([
         error && step !== "repair" && this.#order.onRollback(failed),
@@ -452,7 +452,7 @@ export class ChangeSteps {
 
   async #recheck(task: Task): Promise<void> {
     const { check, pipeline: { checkSlots } } = task;
-    if (findRepair(check)?.provesItself && !followingAction(check) || !check.recheckMs) return;
+    if ((findRepair(check)?.provesItself && !followingAction(check)) || !check.recheckMs) return;
     using slot = checkSlots.slot(task.run.schedule);
     await slot.take(task.stopping);
     const { found } = this.#changed.get(check.name)!;

@@ -193,7 +193,7 @@ export class Verification {
     return new Map(this.#names.flatMap((name, index) => {
       const outcome = outcomes[index];
       const isMinor = this.#byName.get(name)!.severity === "warning";
-      return isMinor || outcome && isAtMostWarning(outcome)
+      return isMinor || (outcome && isAtMostWarning(outcome))
         ? []
         : [[name, outcome && embedReason(outcome)] as const];
     }));

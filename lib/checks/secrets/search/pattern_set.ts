@@ -51,7 +51,8 @@ export class PatternSet {
 
   /** The patterns for the automaton. */
   get sorted(): readonly string[] {
-    return this.#sorted ??= this.#texts.map(normalize).sort();
+    this.#sorted ??= this.#texts.map(normalize).sort();
+    return this.#sorted;
   }
 
   /** Which characters of the patterns some bytes may stand for. */

@@ -11,7 +11,13 @@ async function editLines(bytes: string, lines: unknown[]): Promise<string | unde
   host.files.set("/a", Uint8Array.from(bytes, (each) => each.charCodeAt(0)));
   let seen;
   const { signal } = new AbortController();
-  const { status } = await type.probe(fields, { host, signal, keepSeen: (each) => seen = each });
+  const { status } = await type.probe(fields, {
+    host,
+    signal,
+    keepSeen: (each) => {
+      seen = each;
+    },
+  });
   const [write] = type.repair!.plan(fields, seen).operations;
   assertEquals(status === "pass", write === undefined);
   return write && atob(write.content.base64);

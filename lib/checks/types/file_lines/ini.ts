@@ -98,7 +98,7 @@ export function classifyIniLine(
   if (valueColumn === undefined) return "setting";
   if (/^[ \t]*[\]}]/.test(text)) return /[[{]/.test(first) ? "continuation" : "setting";
   if (!isDeeper) return "setting";
-  if (!hasKey && !FLAG.test(text) || last.endsWith(",")) return "continuation";
+  if ((!hasKey && !FLAG.test(text)) || last.endsWith(",")) return "continuation";
   if (keyIndents.has(indent)) return "setting";
   const isListed = valueColumn === first.length || indent >= valueColumn;
   return isListed && !hasKey ? "continuation" : "ambiguous";

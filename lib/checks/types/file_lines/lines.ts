@@ -61,7 +61,7 @@ export function splitLines(content: string): Line[] {
   return (content.slice(start).match(/[^\n]*\n|[^\n]+/g) ?? []).map((whole, index) => {
     const end = whole.endsWith("\r\n") ? "\r\n" : whole.endsWith("\n") ? "\n" : "";
     const bytes = whole.slice(0, whole.length - end.length);
-    const text = /[\x80-\xff]/.test(bytes) && decodeUtf8(Buffer.from(bytes, "latin1")) || bytes;
+    const text = (/[\x80-\xff]/.test(bytes) && decodeUtf8(Buffer.from(bytes, "latin1"))) || bytes;
     return { bytes, text, end, number: index + 1 };
   });
 }

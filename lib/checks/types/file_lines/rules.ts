@@ -91,7 +91,7 @@ export function warnOfRules(value: FieldValue): string[] {
     const { line, replaces, before, section } = item;
     const reference = typeof line === "string" && typeof replaces === "string" &&
       findReference(line, replaces);
-    const [, key] = section !== undefined && replaces === undefined && SETTING.exec(`${line}`) ||
+    const [, key] = (section !== undefined && replaces === undefined && SETTING.exec(`${line}`)) ||
       [];
     const isList = items.some((each) =>
       each !== item && each.section === section &&
@@ -158,7 +158,7 @@ function readRule(value: FieldValue): LineRule {
     if (!KEYS.some((known) => known === key)) {
       throw new UsageError(`has an item with ${quote(key)}; expected ${KEYS.join(", ")}, each`);
     }
-    if (typeof text !== "string" || text === "" && !MAY_BE_EMPTY.includes(key)) {
+    if (typeof text !== "string" || (text === "" && !MAY_BE_EMPTY.includes(key))) {
       throw new UsageError(
         `has ${text === "" ? "an empty string" : describe(text)} as "${key}"; expected a string`,
       );

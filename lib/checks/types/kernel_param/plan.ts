@@ -21,7 +21,8 @@ import { valueProblems } from "../../repairs/wanted.ts";
 const VALUE = {
   expected: "one whole number, or one line of text",
   accepts: (value: unknown) =>
-    Number.isSafeInteger(value) || typeof value === "string" && /^(?!\s)[\P{Cc}\t]*$/u.test(value),
+    Number.isSafeInteger(value) ||
+    (typeof value === "string" && /^(?!\s)[\P{Cc}\t]*$/u.test(value)),
 };
 
 /**

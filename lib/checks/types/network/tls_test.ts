@@ -144,7 +144,9 @@ Deno.test("the CAs of the system are trusted, also with the certificate of a cli
   };
   await using server = serveConnections(serve, { certificate: ca.issue({ names: NAMES }) });
   using cleanup = new DisposableStack();
-  const read = cleanup.adopt(Deno.readTextFile, (real) => Deno.readTextFile = real);
+  const read = cleanup.adopt(Deno.readTextFile, (real) => {
+    Deno.readTextFile = real;
+  });
   Deno.readTextFile = (path, options) =>
     // Newer versions of Fedora have only this file.
     path === "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem"

@@ -385,7 +385,7 @@ function planOf(
   const groups = [...Map.groupBy(steps, ({ verb }) => verb)];
   const say = (when: "words" | "done") =>
     groups.map(([verb, same]) => {
-      const objects = same.map((each) => when === "done" && each.doneObject || each.object);
+      const objects = same.map((each) => (when === "done" && each.doneObject) || each.object);
       return wording(verb, objects.join(", "))[when];
     }).join(", ");
   return {

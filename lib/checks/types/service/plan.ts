@@ -167,8 +167,8 @@ function listVerbs(fields: FieldValues, { status, isBooted }: SeenUnit): Verb[] 
   }
   // If an instance is down, start the unit although it is active: that starts the instances that it wants.
   const isRunning = () =>
-    RUNNING_STATES.includes(known(status?.state ?? "")) && !(running && status?.downInstance) ||
-    !running && status?.state === "activating" || isHealthyOneshot(fields, status);
+    (RUNNING_STATES.includes(known(status?.state ?? "")) && !(running && status?.downInstance)) ||
+    (!running && status?.state === "activating") || isHealthyOneshot(fields, status);
   if (running !== undefined && running !== isRunning()) {
     if (!isBooted) throw new HostError("systemd is installed but not running");
     verbs.push(running ? "start" : "stop");

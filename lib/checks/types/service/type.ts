@@ -245,7 +245,7 @@ async function observeRunning(
   return {
     name: "running",
     expected,
-    read: () => isReturning || isPausing || isDone || isActive(status) && !loops && !idle,
+    read: () => isReturning || isPausing || isDone || (isActive(status) && !loops && !idle),
     text: (isRunning) => `${isRunning} (${state})`,
     code: flagCode(name, "running", state),
   };

@@ -185,7 +185,7 @@ export async function compareKeys(
       const same = keys.filter(({ fingerprint }) => fingerprint === key?.fingerprint);
       const equal = same.filter(({ options }) => options === key?.options);
       if (name === names[0]) equal.forEach((each) => found.add(each));
-      if (equal.length > 0 || same.length === 0 && !only) continue;
+      if (equal.length > 0 || (same.length === 0 && !only)) continue;
       const place = `line ${index + 1} of ${name}`;
       unwanted.push({
         line,
@@ -228,7 +228,7 @@ async function judgeHome(
  */
 function isUsable({ mode, userId, type }: FileStatus, id: number | undefined): boolean {
   const forOthers = type === "directory" ? 0o001 : 0o004;
-  return (mode & 0o022) === 0 && (userId === id || userId === 0 && (mode & forOthers) !== 0);
+  return (mode & 0o022) === 0 && (userId === id || (userId === 0 && (mode & forOthers) !== 0));
 }
 
 /** A difference in words, without the comments of the file; `undefined` if there is none. */

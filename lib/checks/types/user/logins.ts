@@ -116,7 +116,7 @@ export async function findLogin(
   const lacksPam = async () => (await context.host.inspect(WITHOUT_PAM, context)).code === 0;
   const refusesKeys = hasKeys &&
     (hasExpired ||
-      (isPasswordLocked || isInactive) && (await lacksPam() ? isPasswordLocked : isInactive));
+      ((isPasswordLocked || isInactive) && (await lacksPam() ? isPasswordLocked : isInactive)));
   const hash = password.replace(/^!+/, "");
   const isDue = changed === 0 || changed + maximum < today;
   const hasNone = hash === NO_PASSWORD || password === "!" || password === "!!";

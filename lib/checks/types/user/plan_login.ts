@@ -88,7 +88,7 @@ export function planLock({ name, id }: User, login: Login, seen: OwnIds): Operat
 export function planPassword(wanted: WantedLogin, login: Login): Operation[] {
   const { name, password_hash: hash = login.hash, locked } = wanted;
   if (hash === login.hash) return [];
-  const isLocked = locked === true || login.isPasswordLocked && login.hash !== "";
+  const isLocked = locked === true || (login.isPasswordLocked && login.hash !== "");
   const words = hash === NO_PASSWORD
     ? wording("disable", `the login by password of ${name}`)
     : wording("set", `the password of ${name}`);

@@ -120,7 +120,7 @@ export const USER: CheckType = defineCheckType({
     if (only && keys === undefined) throw new HostError("only_these_keys needs ssh_keys");
     const user = await context.host.accounts.user(name, context);
     const subject = `user ${quote(name)}`;
-    const asksGroups = fields.repair || !absent && (group ?? groups) !== undefined;
+    const asksGroups = fields.repair || (!absent && (group ?? groups) !== undefined);
     const memberships = user && asksGroups ? await groupsOf(user, context) : [];
     const isJudged = user !== undefined && !absent;
     const login = isJudged ? await findLogin(fields, context) : undefined;

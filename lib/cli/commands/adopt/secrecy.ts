@@ -50,7 +50,7 @@ export function judgeSecrecy(
     line.trim() !== "" && !isCommentLine(line)
   );
   const isOneKey = settings.length === 1 && path.endsWith("key") && /^\S+$/.test(settings[0]!);
-  if (isOneKey || SECRET_FILE.test(path) && !path.includes("/pam.d/")) {
+  if (isOneKey || (SECRET_FILE.test(path) && !path.includes("/pam.d/"))) {
     return { isSecret: true, reason: "its name suggests a password or a key" };
   }
   const found = isBinary ? "it is binary" : "no password was recognized";

@@ -110,11 +110,12 @@ async function readLargeSource(
   const found = source === "-" ? undefined : sources.describe(source);
   if (context.settings.isTemplate && !found?.isFolder) return undefined;
   const misplaced = found?.isFolder
-    ? context.settings.isTemplate && "-template" || mode !== undefined && "-mode" ||
-      validateCommand !== undefined && "-validate"
+    ? (context.settings.isTemplate && "-template") || (mode !== undefined && "-mode") ||
+      (validateCommand !== undefined && "-validate")
     : (found || source === "-") &&
-      (deletes && "-delete" || exclude !== undefined && "-exclude" || fileMode && "-file-mode" ||
-        directoryMode && "-directory-mode");
+      ((deletes && "-delete") || (exclude !== undefined && "-exclude") ||
+        (fileMode && "-file-mode") ||
+        (directoryMode && "-directory-mode"));
   if (misplaced) {
     const [is, needs] = found?.isFolder ? ["a folder", "a file"] : ["not a folder", "a folder"];
     const hint = misplaced === "-mode" ? ": give -file-mode and -directory-mode" : "";
@@ -124,7 +125,7 @@ async function readLargeSource(
   }
   const problem = findExclusionProblem(exclude ?? [], [join(destination)]);
   if (problem !== undefined) throw new UsageError(`flag -exclude: ${problem}`);
-  if (!found || !found.isFolder && found.sizeBytes <= INPUT_MAX_BYTES) return undefined;
+  if (!found || (!found.isFolder && found.sizeBytes <= INPUT_MAX_BYTES)) return undefined;
   if (
     found.sizeBytes > ARTIFACT_DEFAULT_MAX_BYTES &&
     found.sizeBytes <= Math.min(maxBytes, ARTIFACT_MAX_BYTES)

@@ -108,7 +108,7 @@ export async function planCommand(
   input: Uint8Array | undefined,
 ): Promise<PlannedChange> {
   const fields: Record<string, FieldValue> = { ...check.fields, output: true };
-  const hasKey = input !== undefined && hasPrivateKey(input) ||
+  const hasKey = (input !== undefined && hasPrivateKey(input)) ||
     privateKeyWarnings([{ name: "", type: "command", fields, actionTimeoutMs: 0 }]).length > 0;
   if (hasKey) {
     const { command, argument } = context.settings;

@@ -100,7 +100,7 @@ function findExitStatus(
   { isStrict, isUnsure }: { readonly isStrict: boolean; readonly isUnsure: boolean },
 ): number {
   const isImpossible = schedules.some(({ steps }) => steps.some((it) => it.kind === "impossible"));
-  if (isImpossible || isStrict && !empty) return EXIT_STATUS.failed;
+  if (isImpossible || (isStrict && !empty)) return EXIT_STATUS.failed;
   const isIncomplete = schedules.some(({ unreached }) => unreached.length > 0);
-  return isIncomplete || isStrict && isUnsure ? EXIT_STATUS.unanswered : EXIT_STATUS.ok;
+  return isIncomplete || (isStrict && isUnsure) ? EXIT_STATUS.unanswered : EXIT_STATUS.ok;
 }

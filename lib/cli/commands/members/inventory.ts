@@ -81,7 +81,9 @@ async function ask(
   const collector = {
     results() {},
     output() {},
-    report: (own: BatchReport) => void (report = own),
+    report: (own: BatchReport) => {
+      report = own;
+    },
   };
   const settings = {
     ...context.settings,

@@ -143,7 +143,9 @@ export async function readSchedule(
   { name, place }: { readonly name: string; readonly place: ValueSource },
 ): Promise<Wanted | undefined> {
   let variables: GivenVariables | undefined;
-  const onVariables = (given: GivenVariables) => void (variables = given);
+  const onVariables = (given: GivenVariables) => {
+    variables = given;
+  };
   const loadChecks: CommandContext["loadChecks"] = (options) =>
     context.loadChecks({ ...options, onVariables });
   const draft = await draftOf(deriveContext(context, { loadChecks }), name);

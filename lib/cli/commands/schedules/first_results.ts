@@ -105,7 +105,7 @@ async function awaitResults(
     const written: WrittenVersion = { name, definition, hash, members: nodes, notBeforeMs };
     for (const member of status.members.filter((each) => open.has(each.name))) {
       // A member that is down may be in a reboot that its repair has asked for.
-      if (member.drain?.isChanging || !isUp(member) && member.repairing.length > 0) continue;
+      if (member.drain?.isChanging || (!isUp(member) && member.repairing.length > 0)) continue;
       const own = isUp(member) ? await judgeMember(context, written, member) : [];
       if (own === undefined) {
         if (waitsForCronTime(plan, member, startMs)) {

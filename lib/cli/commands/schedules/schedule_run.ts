@@ -81,7 +81,7 @@ async function readCheckStates(
 
 function mayBackOff({ result, held, failedRepairs }: CheckState): boolean {
   return held === "back_off" ||
-    held !== "max_repairs" && failedRepairs > 0 && !isSuccess(result.outcome);
+    (held !== "max_repairs" && failedRepairs > 0 && !isSuccess(result.outcome));
 }
 
 /** The members that are to run a schedule with a target; undefined if it has none. */

@@ -255,7 +255,7 @@ async function chooseChange(
   }
   const isSame = await compareValue(context, wanted, signer);
   if (isMoved || isSame === false) return { change: "changed", isSame };
-  const uncompared = isSame === undefined && context.settings.dryRun || undefined;
+  const uncompared = (isSame === undefined && context.settings.dryRun) || undefined;
   if (!isSame && !uncompared) return { change: "changed" };
   // Only the members that have this version know its salt, so a resend has to be a new version.
   const isMissed = present.members.some(({ state }) => state === "lacking" || state === "refused");

@@ -50,7 +50,7 @@ export async function suggestNodesFlag(
 /** Drops the silences that cover none of the selected members. */
 async function withOwnSilences(context: CommandContext, status: FleetStatus): Promise<FleetStatus> {
   const { target } = context.settings;
-  if (!status.silences?.length || !target.nodes && !target.where) return status;
+  if (!status.silences?.length || (!target.nodes && !target.where)) return status;
   // A brief status does not name all its members.
   const selected = status.passing?.members
     ? (await apiOf(context).members()).filter((member) => isTargeted(member, target))

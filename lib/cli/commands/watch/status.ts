@@ -161,7 +161,7 @@ export async function readTimeline(
   const isNarrowed = Boolean(check || nodes) && selected.some(hasFailedElsewhere);
   const whole = isNarrowed ? await api.batchesSince({ ...period, timeline }) : [];
   const explained = selected.map((batch) =>
-    hasFailedElsewhere(batch) && whole.find(({ batchId }) => batchId === batch.batchId) || batch
+    (hasFailedElsewhere(batch) && whole.find(({ batchId }) => batchId === batch.batchId)) || batch
   );
   return timelineOf(events, explained, query);
 }

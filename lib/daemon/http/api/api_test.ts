@@ -24,7 +24,10 @@ function bench(size: number) {
       handle: (request) =>
         request.type === "status" ? statusReplies() : [{ type: "batches", batches: [] }],
     },
-    watch: () => (state.watchers++, () => state.watchers--),
+    watch: () => {
+      state.watchers++;
+      return () => state.watchers--;
+    },
   };
   const api = new Api(context, { authenticate: () => ({ caller: OWNER, isValid: () => true }) });
   api.app.onError((error, c) => c.text(error.message, 503));

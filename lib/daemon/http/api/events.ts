@@ -58,7 +58,9 @@ export class EventStreams {
         // Register only at the first read, because the response to HEAD is never read or cancelled.
         if (isNew) this.#add(reader);
         if (!reader.end && !reader.isHeartbeatDue && reader.topics.size === 0) {
-          await new Promise<void>((resolve) => reader.wake = resolve);
+          await new Promise<void>((resolve) => {
+            reader.wake = resolve;
+          });
         }
         controller.enqueue(
           new TextEncoder().encode((isNew ? RETRY_LINE : "") + this.#take(reader)),
@@ -123,7 +125,9 @@ export class EventStreams {
 
   #beatLater(timers: TimerSet): void {
     timers.after(HEARTBEAT_MS, () => {
-      this.#tell((reader) => reader.isHeartbeatDue = true);
+      this.#tell((reader) => {
+        reader.isHeartbeatDue = true;
+      });
       this.#beatLater(timers);
     });
   }

@@ -51,8 +51,9 @@ const EVENTS =
 /** The document. */
 export function openApiDocument(): object {
   const paths: Record<string, Record<string, object>> = {};
-  const add = (method: string, path: string, operation: object) =>
+  const add = (method: string, path: string, operation: object) => {
     (paths[path] ??= {})[method.toLowerCase()] = operation;
+  };
   for (const route of ROUTES) add(route.method, route.path, operationOf(route));
   add("POST", "/session", {
     operationId: "logIn",

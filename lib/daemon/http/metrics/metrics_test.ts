@@ -50,7 +50,9 @@ function nodeWith(severities = { motd: "critical" }) {
     isDrained: () => false,
     queues: () => ({ messages: 0 }),
     drops: () => new Map(),
-    watchCommits: (watcher) => node.commit = watcher,
+    watchCommits: (watcher) => {
+      node.commit = watcher;
+    },
     hasJoined: () => true,
     isStopping: () => node.stopping,
   };

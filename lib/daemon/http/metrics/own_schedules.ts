@@ -45,7 +45,9 @@ export class OwnSchedules {
 
   constructor(source: MetricSource) {
     this.#source = source;
-    source.events.on("schedules_changed", () => this.#infos = undefined);
+    source.events.on("schedules_changed", () => {
+      this.#infos = undefined;
+    });
   }
 
   /** All of them, in the order of their names. */
@@ -62,9 +64,10 @@ export class OwnSchedules {
 
   #targeting(): readonly ScheduleInfo[] {
     const { schedules, appliesHere, peers } = this.#source;
-    return this.#infos ??= schedules.list().filter(({ name }) => appliesHere(name)).map((info) =>
+    this.#infos ??= schedules.list().filter(({ name }) => appliesHere(name)).map((info) =>
       scheduleOn(info, peers.self.name)
     );
+    return this.#infos;
   }
 
   #read(info: ScheduleInfo, own: OwnState): OwnSchedule {
@@ -82,8 +85,8 @@ export class OwnSchedules {
     }));
     // A new version reaches all members at once. Until it has run, use a recent run of the previous version.
     // Otherwise a load balancer would lose its whole pool.
-    const isRecent = state === "current" || state === "waiting" && run !== undefined &&
-        clock.wallMs() - run.atMs <= schedules.overdueAfterMs(info.name, run.durationMs);
+    const isRecent = state === "current" || (state === "waiting" && run !== undefined &&
+      clock.wallMs() - run.atMs <= schedules.overdueAfterMs(info.name, run.durationMs));
     // A rollback discards a run that had failures, even if the member has already restored its files and is
     // serving again.
     const isRolledBack = state === "waiting" && run === undefined && !!info.isRollback &&

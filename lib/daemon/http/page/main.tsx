@@ -39,9 +39,9 @@ async function enter(): Promise<Access> {
   if (hash.startsWith(LOGIN_PREFIX)) {
     history.replaceState(null, "", localStorage.getItem(WANTED_KEY) ?? "#/");
     const body = { code: hash.slice(LOGIN_PREFIX.length) };
-    await request("session", { method: "POST", body }).catch((error) =>
-      reason = describeError(error)
-    );
+    await request("session", { method: "POST", body }).catch((error) => {
+      reason = describeError(error);
+    });
   }
   try {
     return { type: "in", session: await request<SessionRecord>("session") };

@@ -93,7 +93,10 @@ Deno.test("many members without a report get the announcement 64 at a time, each
   const { id: batchId } = node.submit();
   const report = { batchId, node: "n0", state: "done", passed: true, report: NONCE } as const;
   node.receive({ type: "report", from: referenceOf("n0"), nonce: NONCE, report });
-  const rounds = Array.from({ length: 4 }, () => (node.fireLast("stragglers"), announcedTo(node)));
+  const rounds = Array.from({ length: 4 }, () => {
+    node.fireLast("stragglers");
+    return announcedTo(node);
+  });
   assertEquals(rounds.map(({ length }) => length), [64, 64, 22, 0]);
   assertEquals(rounds.flat(), peers.slice(1));
 });
@@ -110,7 +113,10 @@ Deno.test("a member that lacks an announced batch asks for it, and another one i
 
 Deno.test("an id is in the packets of SWIM for ten seconds, once the push has had its time", () => {
   const node = received();
-  const noticedAt = (nowMs: number) => (node.nowMs = nowMs, noticed(node).length);
+  const noticedAt = (nowMs: number) => {
+    node.nowMs = nowMs;
+    return noticed(node).length;
+  };
   assertEquals([0, 99, 100, 10_099, 10_100].map(noticedAt), [0, 0, 1, 1, 0]);
 });
 

@@ -91,7 +91,7 @@ export class OwnReachability {
     const lacksPackets = over === "tcp" && round >= pulls[0]!;
     if (lacksPackets && !this.#isSuspected && pulls.includes(round)) this.#options.pushPull();
     // The first round gives the members time to ping this node by themselves.
-    if (round === 1 || !this.#isSuspected && !lacksPackets) return;
+    if (round === 1 || (!this.#isSuspected && !lacksPackets)) return;
     const isAsking = this.#askedRounds++ < ASKING_ROUNDS;
     this.#askForPings(isAsking ? this.#node.settings.indirectChecks : 1);
   }

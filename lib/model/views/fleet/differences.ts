@@ -125,7 +125,7 @@ export function withDifferences(
     const index = checks.findIndex(({ result }) => result.check === state.result.check);
     const own = checks[index];
     // This run may be newer than the compared run, and the check may have failed by itself since then.
-    if (counts.pass === 0 || own !== undefined && own.result.outcome.status !== "pass") continue;
+    if (counts.pass === 0 || (own !== undefined && own.result.outcome.status !== "pass")) continue;
     counts.pass--;
     counts[state.result.outcome.status]++;
     if (own === undefined) checks.push(state);
@@ -144,8 +144,10 @@ function isBeingChanged(info: ScheduleInfo, members: readonly MemberStatus[]): b
   return info.stage !== undefined ||
     members.some(({ stale, rollingOut, waiting, runs }) =>
       !stale && (rollingOut?.includes(info.name) ||
-        waiting.includes(info.name) &&
-          !runs.some((run) => run.schedule === info.name && run.version.hash === info.version.hash))
+        (waiting.includes(info.name) &&
+          !runs.some((run) =>
+            run.schedule === info.name && run.version.hash === info.version.hash
+          )))
     );
 }
 

@@ -197,7 +197,7 @@ function plainResults(
     );
     if (!isComplete) return [...listed.values(), { schedule, result: omittedResult(run) }];
     const ofRun = scheduleOfVersion(info, version);
-    if (ofRun === undefined || !passing && !run.omitted) {
+    if (ofRun === undefined || (!passing && !run.omitted)) {
       return [...listed.values()];
     }
     const found = new Map(findings.map((finding) => [finding.check, finding]));

@@ -168,8 +168,8 @@ function judgeSchedule(
         const added = gone.length + presumedFailing;
         const untallied = added - gone.filter(({ member }) => isInMaintenance(member)).length;
         return hasUnknown ||
-          reaches(count + added, alertWhen, members.length + added - awaited) &&
-            fails((tally?.failing[severity] ?? 0) + untallied, untallied - awaited);
+          (reaches(count + added, alertWhen, members.length + added - awaited) &&
+            fails((tally?.failing[severity] ?? 0) + untallied, untallied - awaited));
       };
       const staysOpen = holdsWith([]);
       const gone = foundOnLeft.get(check)!.filter(counts);
@@ -231,7 +231,7 @@ function listFailures(
   key: string,
 ): readonly MemberFinding[] {
   const run = member.runs.find(({ schedule }) => schedule === info.name);
-  if (run === undefined || run.checks.length === 0 && !run.omitted) return [];
+  if (run === undefined || (run.checks.length === 0 && !run.omitted)) return [];
   const known = FAILURES.get(member) ?? new Map<string, readonly MemberFinding[]>();
   const failures = known.get(key) ?? findingsOf(run, info).findings
     .filter(({ flapping, outcome }) => flapping || !isSuccess(outcome))

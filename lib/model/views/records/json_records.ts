@@ -199,7 +199,7 @@ export function batchRecord(batch: BatchInfo): BatchRecord {
     batch: batch.batchId,
     issued_at: isoTime(batch.issuedAtMs),
     checks: summaryNames(batch.summary),
-    dry_run: batch.summary.type === "checks" && batch.summary.dryRun || undefined,
+    dry_run: (batch.summary.type === "checks" && batch.summary.dryRun) || undefined,
     verdict: listedVerdict(batch),
     ...stateRecord(batch),
     origin: batch.origin,

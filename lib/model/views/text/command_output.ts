@@ -127,6 +127,6 @@ function differences(
     ...Array.from(usual.difference(lines), (line) => `- ${line}`),
     ...Array.from(lines.difference(usual), (line) => `+ ${line}`),
   ];
-  if (changes.length === 0 || !isAlone && 2 * changes.length > lines.size) return undefined;
+  if (changes.length === 0 || (!isAlone && 2 * changes.length > lines.size)) return undefined;
   return blockOf(`${like}, but`, changes);
 }

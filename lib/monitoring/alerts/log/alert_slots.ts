@@ -148,7 +148,7 @@ function splitByMember(
   return alerts.toSorted((a, b) => a.incidents.length - b.incidents.length).flatMap((alert) => {
     const { isUndivided, isDividedAlone } = findRules(alert);
     const hasSeveral = alert.incidents.length + alert.held.length > 1;
-    const nodesMax = isUndivided || isDividedAlone && hasSeveral ? 0 : perMember;
+    const nodesMax = isUndivided || (isDividedAlone && hasSeveral) ? 0 : perMember;
     const nodes = new Set(bySubject.get(alertKey(alert))?.map(({ node }) => node!));
     const inShared = shared.get(alertKey(alert));
     for (const { id, node, isStale, isShared } of listOwed(alert)) {

@@ -162,7 +162,7 @@ export function knowsLastMessage(
   { messageVersions }: ComparedAlert,
   { isCurrent, ages }: { readonly isCurrent: boolean; readonly ages: VersionAges },
 ): boolean {
-  return isCurrent || messageVersions.length > 0 && messageVersions.every((it) => ages.isOwn(it));
+  return isCurrent || (messageVersions.length > 0 && messageVersions.every((it) => ages.isOwn(it)));
 }
 
 /** The names of the members of a record, as far as this node knows them. */

@@ -55,7 +55,9 @@ function sender(writer = 1, perMember = 0, settings = {}) {
     log: EMPTY_LOG,
     reasons: [],
     round(observation, outcome = "arrives") {
-      const edit = (edits) => this.log = editLog(this.log, writer, edits);
+      const edit = (edits) => {
+        this.log = editLog(this.log, writer, edits);
+      };
       this.log = decodeLog(encodeMessage(NOTIFICATION_LOG, this.log));
       const compare = () => {
         const logged = readLog(this.log);
@@ -217,10 +219,14 @@ Deno.test("whatever senders lose or miss of each other, the receiver ends up kno
     const random = new SeededRandom(seed);
     const pick = (items) => items[random.below(items.length)];
     const senders = [1, 2, 3].map((writer) => sender(writer));
-    const meet = (one, other) => one.log = mergeLogs(one.log, other.log);
+    const meet = (one, other) => {
+      one.log = mergeLogs(one.log, other.log);
+    };
     const truth = {};
     let believed = "resolved";
-    const hear = (alerts) => believed = alerts.at(-1)?.state ?? believed;
+    const hear = (alerts) => {
+      believed = alerts.at(-1)?.state ?? believed;
+    };
     for (let step = 0; step < 25; step++) {
       const node = pick(["a", "b", "c"]);
       if (random.below(2)) truth[node] = "fail";

@@ -172,14 +172,14 @@ function openIncidents(
   const isRollbackKnown = knowsRollback(compared, context);
   const isFresh = ({ isStale }: Incident) => !isStale;
   // Mark them now, because the network may be back before the next round.
-  const isTentative = observation.isIsolated && findRules(subject).isAbsence || undefined;
+  const isTentative = (observation.isIsolated && findRules(subject).isAbsence) || undefined;
   const open = (incidents: readonly Incident[], isSet: boolean, before?: IncidentRecord) =>
     makeRecords(alert, incidents, isSet, observation).map(([record, incident]) => {
       // If the receiver was never told that the incident ended, it need not be told that it is back.
       const isKnown = before !== undefined && (isOwed(before.delivery) ||
-        isFiring(message) && (!before.isLate || message.state === "flapping"));
+        (isFiring(message) && (!before.isLate || message.state === "flapping")));
       const hasKnownCause = isJoining ||
-        isRollbackKnown && (isSet ? incidents : [incident]).every(({ isBlocked }) => isBlocked);
+        (isRollbackKnown && (isSet ? incidents : [incident]).every(({ isBlocked }) => isBlocked));
       const joins = hasKnownCause && !before?.isLate && record.news === undefined &&
         !incident.isSilenced;
       const delivery: DeliveryState = isKnown ? before.delivery : joins ? "joined" : "waiting";
@@ -225,7 +225,7 @@ function findNews(
   if (!hasRisen && news === record.news) return undefined;
   // Do not send a new wording if it would be invisible: a flapping check's reason omits it, and it is not a
   // label in Alertmanager.
-  const isTold = hasRisen || !incident.isFlapping && !sendsEachIncident;
+  const isTold = hasRisen || (!incident.isFlapping && !sendsEachIncident);
   return {
     ...record,
     severity: findWorst([record, incident]),
@@ -321,7 +321,9 @@ function closeIncidents(
   // a member was really down.
   const isInDoubt = ({ isTentative, node, stamp }: IncidentRecord) => {
     // In a cluster of two, no other member can have seen what happened.
-    if (isTentative === undefined || isTentative && context.observation.status.members.length > 2) {
+    if (
+      isTentative === undefined || (isTentative && context.observation.status.members.length > 2)
+    ) {
       return isTentative;
     }
     const session = context.observation.proofs.stamp(subject, node)?.session;
@@ -334,7 +336,7 @@ function closeIncidents(
   const drop = [] as IncidentRecord[];
   for (const group of groups) {
     const { record, resolution, isHeld } = group;
-    if (resolution === undefined || resolution === "below_threshold" && hasUnknown) continue;
+    if (resolution === undefined || (resolution === "below_threshold" && hasUnknown)) continue;
     // Log lines are sent when their suppression ends.
     const owesLines = context.getsWarnings && isOwed(record.delivery) && record.hasLines;
     if (isHeld && owesLines && resolution === "passed") continue;
@@ -380,7 +382,7 @@ function tidyIncidents(
   const isKnownOpen = ({ state, record }: IncidentGroup) =>
     state !== "closed" && state !== "ending" && !isOwed(record.delivery);
   const needsNoEnd = !sendsEachIncident && (isEvent(subject) || isQuiet(message) ||
-    message!.state === "firing" && groups.some(isKnownOpen));
+    (message!.state === "firing" && groups.some(isKnownOpen)));
   const isDoubtful = isIsolated && findRules(subject).isAbsence;
   const put = [] as IncidentRecord[];
   const drop = [] as IncidentRecord[];

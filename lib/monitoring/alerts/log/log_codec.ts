@@ -126,7 +126,7 @@ export const NOTIFICATION_LOG: Codec<NotificationLog> = mapped(
       );
       const pack = ({ members, ...rest }: IncidentRecord): PackedRecord => {
         const { text: reason } = truncateUtf8(rest.reason, RECORD_REASON_BYTES);
-        const more = isOwed(rest.delivery) && rest.reason.slice(reason.length) || undefined;
+        const more = (isOwed(rest.delivery) && rest.reason.slice(reason.length)) || undefined;
         return { ...rest, reason, more, set: members && indexes.get(members) };
       };
       const { known = [], further } = Object.groupBy(

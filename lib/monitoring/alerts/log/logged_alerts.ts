@@ -70,7 +70,7 @@ export function isFiring(message: MessageRecord | undefined): message is Message
 
 /** Whether the receiver has certainly got the end of an alert, or has never been sent the alert. */
 export function isQuiet(message: MessageRecord | undefined): boolean {
-  return message === undefined || message.isAccepted && message.state === "resolved";
+  return message === undefined || (message.isAccepted && message.state === "resolved");
 }
 
 function readAlert(records: AlertRecords): LoggedAlert {
@@ -118,7 +118,7 @@ function combine(versions: AlertRecords["messages"]): MessageRecord | undefined 
   if (values.length <= 1) return values[0];
   const open = values.find(({ state }) => state !== "resolved");
   const agrees = ({ state, lastEnd }: MessageRecord) =>
-    open === undefined || state !== "resolved" && lastEnd === open.lastEnd;
+    open === undefined || (state !== "resolved" && lastEnd === open.lastEnd);
   const isAccepted = values.every((each) => each.isAccepted && agrees(each));
   const { resolution } = values.find(({ state }) => state === "resolved") ?? values[0]!;
   return { ...open ?? values[0]!, serial: values[0]!.serial, isAccepted, resolution };

@@ -265,11 +265,11 @@ export function mergeLogs(one: NotificationLog, other: NotificationLog): Notific
   ) => {
     const shared = new Map(others.map((each) => [versionId(each), each]));
     const fuller = (each: Version) =>
-      lacksMembers(each) &&
-        shared.get(versionId(each)) || each;
+      (lacksMembers(each) &&
+        shared.get(versionId(each))) || each;
     return [
       ...ones.filter((each) =>
-        shared.has(versionId(each)) || !hasSeen(other, each) && !isTold(other, one, each)
+        shared.has(versionId(each)) || (!hasSeen(other, each) && !isTold(other, one, each))
       ).map(fuller),
       ...others.filter((each) => !hasSeen(one, each) && !isTold(one, other, each)),
     ];
@@ -317,8 +317,8 @@ function hasSameVersions(one: AlertRecords, other: AlertRecords | undefined): bo
     ones.every(({ writer, counter }) =>
       others.some((it) => it.counter === counter && it.writer === writer)
     );
-  return one === other || other !== undefined &&
-      areSame(one.messages, other.messages) && areSame(one.incidents, other.incidents);
+  return one === other || (other !== undefined &&
+    areSame(one.messages, other.messages) && areSame(one.incidents, other.incidents));
 }
 
 /** For each of two copies, the ids of its versions in the alerts that they do not share as objects. */

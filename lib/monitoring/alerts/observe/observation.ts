@@ -319,8 +319,8 @@ class AlertFinder {
     for (const incident of found) {
       const hold = findSuppression(incident);
       // The status may lack these when the silence ends: lines expire, and a schedule may be removed.
-      const isOwed = keepsLines && incident.hasLines ||
-        kind === "repair" && !findMember(incident.node)?.drain?.isChanging;
+      const isOwed = (keepsLines && incident.hasLines) ||
+        (kind === "repair" && !findMember(incident.node)?.drain?.isChanging);
       if (hold === "alerts" && isOwed) {
         held.push({ ...incident, severity: "warning", isSilenced: true });
       } else if (isDoubtful || hold === "alerts") held.push(incident);
@@ -385,7 +385,7 @@ function makeIncident(
   const logged = countsLines(check) && { ...outcome, reason: cause };
   const words = logged ? findNews(logged) : "";
   const isRising = outcome.status !== "skipped" &&
-    (!isLasting || last === "critical" && !pages);
+    (!isLasting || (last === "critical" && !pages));
   return {
     id,
     node,
@@ -400,7 +400,7 @@ function makeIncident(
     isStale: isStale || undefined,
     isShared: state?.result.isUndone || undefined,
     isBlocked: isBlockedByOther(info, found) || undefined,
-    hasLines: logged && !isFlapping && hasLines(logged) || undefined,
+    hasLines: (logged && !isFlapping && hasLines(logged)) || undefined,
     news: words === "" ? state?.news : weightOf("", words) * 2 ** 32,
   };
 }
@@ -453,7 +453,7 @@ function describeCause(
 }
 
 function isOverdue({ overdue, stale, standing }: MemberStatus, schedule: string): boolean {
-  return overdue.includes(schedule) || stale && standing === "overdue";
+  return overdue.includes(schedule) || (stale && standing === "overdue");
 }
 
 /** The recent repairs of a schedule on a member, with and without details. */

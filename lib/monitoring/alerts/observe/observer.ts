@@ -182,7 +182,8 @@ export class Observer {
     };
     const hasGaps = members.some(({ runs }) => runs.some((run) => run.omitted && !run.outcomes));
     const untilMs = clock.nowMs() + (hasGaps ? KEPT_WITH_GAPS_MS : KEPT_MS);
-    const made: Last = this.#last = { observation, inputs, untilMs, members };
+    const made: Last = { observation, inputs, untilMs, members };
+    this.#last = made;
     return observation;
   }
 
@@ -294,7 +295,7 @@ export class Observer {
   #isForgotten(node: string | undefined): boolean {
     const { clock, forgotten, forgetAfterMs } = this.#options;
     return clock.nowMs() - this.#startMs > forgetAfterMs ||
-      node !== undefined && (this.#listed.get(node) !== undefined || forgotten().includes(node));
+      (node !== undefined && (this.#listed.get(node) !== undefined || forgotten().includes(node)));
   }
 }
 

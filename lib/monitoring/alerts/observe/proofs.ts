@@ -92,7 +92,8 @@ export class Proofs {
 
   constructor(verdict: FleetVerdict, options: ProofsOptions) {
     this.#verdict = verdict;
-    const status = this.#status = verdict.status;
+    const status = verdict.status;
+    this.#status = status;
     this.#options = options;
     this.#schedules = new Map(status.schedules.map((info) => [info.name, info]));
   }
@@ -230,12 +231,12 @@ export class Proofs {
     const isCurrent = isSettled && !stale;
     if (present === undefined || stamp === undefined) return isCurrent;
     if (present.session === stamp.session) {
-      return present.sequence > stamp.sequence || maySame && present.sequence === stamp.sequence;
+      return present.sequence > stamp.sequence || (maySame && present.sequence === stamp.sequence);
     }
     // Sessions have no order, and the clock may have been set back between them.
     return present.runAtMs > stamp.runAtMs ||
-      isCurrent &&
-        runs.some((run) => run.schedule === subject.schedule && run.isRestored === false);
+      (isCurrent &&
+        runs.some((run) => run.schedule === subject.schedule && run.isRestored === false));
   }
 
   /** What the member's last run proves. */
@@ -320,5 +321,5 @@ function wasRepaired({ repairs }: MemberStatus, subject: AlertSubject, sinceMs: 
  */
 function hasHadRepair({ held, state }: Finding): boolean {
   const action = state?.result.action;
-  return held === "back_off" || action !== undefined && action.end.type !== "refused";
+  return held === "back_off" || (action !== undefined && action.end.type !== "refused");
 }

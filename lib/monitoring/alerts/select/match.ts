@@ -64,7 +64,7 @@ function matchesCheck(match: Match, schedule: string, check: string): boolean {
   // The name of a check may have a slash too, so a pattern with one is tried in both ways.
   const hasCheck = match.check?.some((pattern) =>
     matchesPattern(pattern, check) ||
-    pattern.includes("/") && matchesPattern(pattern, `${schedule}/${check}`)
+    (pattern.includes("/") && matchesPattern(pattern, `${schedule}/${check}`))
   ) ?? true;
   return hasCheck && (match.schedule?.some((pattern) => matchesPattern(pattern, schedule)) ?? true);
 }
@@ -107,7 +107,7 @@ export function selectIncidents(
     (check === undefined ? infos.has(schedule) : matchesCheck(match, schedule, check));
   const hasMember = ({ schedule }: AlertSubject, member: MemberStatus | undefined) =>
     member !== undefined && chosen.has(member.name) &&
-    (schedule !== undefined || !match.schedule && !match.check ||
+    (schedule !== undefined || (!match.schedule && !match.check) ||
       member.schedules.some((name) => infos.has(name)));
   const narrowed = (alert: Alert): Alert[] => {
     if (!findRules(alert).affectsAll) {

@@ -101,7 +101,7 @@ export class ReceiverVersions {
       this.#last.set(name, present);
       void this.#options.stored.put(`${name}/version`, value);
     };
-    if (isOrphan || isOutdated || last !== undefined && last !== present) {
+    if (isOrphan || isOutdated || (last !== undefined && last !== present)) {
       // A write that fails is repeated in the next round.
       this.#writing.add(name);
       published.write(name, value).then(remember, () => {}).finally(() =>

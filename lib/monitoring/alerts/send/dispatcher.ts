@@ -266,7 +266,10 @@ export class Dispatcher {
   /** Finds the messages that have been due for long enough for the rank of this node. */
   #findDue(): void {
     const round = this.#round;
-    if (round === undefined) return void (this.#due = []);
+    if (round === undefined) {
+      this.#due = [];
+      return;
+    }
     const serial = lastSerial(this.#log.log);
     if (serial > this.#serial) {
       this.health.reset();
@@ -373,7 +376,7 @@ export class Dispatcher {
       await this.#log.exchange();
     } else {
       const { failure, isRefused, isPartial } = failed;
-      if (isRefused && !isPartial || failure.isUnsent) {
+      if ((isRefused && !isPartial) || failure.isUnsent) {
         this.#log.edit(messages.flatMap((due, index) => recordUnsent(due, versions[index]!)));
       }
       if (!isRefused) return false;
@@ -500,7 +503,10 @@ export class Dispatcher {
   /** Publishes the log if the replicated map has lacked some of it for `delayMs`. Never rejects. */
   async #publish(delayMs: number): Promise<void> {
     const { calls, clock, log, self } = this.#host;
-    if (this.#log.isPublished) return void (this.#publishAtMs = undefined);
+    if (this.#log.isPublished) {
+      this.#publishAtMs = undefined;
+      return;
+    }
     // Each node would decode and store the whole log. The other senders have it already.
     if (calls.isSlow(self)) delayMs = OUTAGE_PUBLISH_MS;
     this.#publishAtMs = Math.min(this.#publishAtMs ?? Infinity, clock.nowMs() + delayMs);

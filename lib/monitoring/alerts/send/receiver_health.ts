@@ -119,7 +119,7 @@ export class ReceiverHealth {
   /** Ends the report of a refusal: if it is old, or at once after a test that was accepted. */
   expire({ isTested = false } = {}): void {
     const { clock, onChange } = this.#host;
-    if (this.#refusal === undefined || !isTested && clock.nowMs() < this.#refusal.untilMs) return;
+    if (this.#refusal === undefined || (!isTested && clock.nowMs() < this.#refusal.untilMs)) return;
     this.#refusal = undefined;
     if (!this.isRetrying) this.#error = undefined;
     onChange();

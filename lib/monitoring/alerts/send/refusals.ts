@@ -61,7 +61,8 @@ export class Refusals {
 
   /** The receiver has accepted something, so it may accept the refused alerts too. */
   retrySoon(): void {
-    this.#pauseMs = this.#retryAtMs = 0;
+    this.#pauseMs = 0;
+    this.#retryAtMs = 0;
   }
 
   /** Drops the alerts that are no longer due. */

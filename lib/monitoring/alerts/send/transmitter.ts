@@ -56,7 +56,7 @@ export class Transmitter {
         return undefined;
       }
       const isLast = index === forms.length - 1;
-      if (failure.type === "outage" || failure.type === "forbidden" && isLast) {
+      if (failure.type === "outage" || (failure.type === "forbidden" && isLast)) {
         health.failed(failure, { id });
         return { failure, isRefused: false };
       }

@@ -100,7 +100,8 @@ export function listFiringSets(
           rest.push({ ...incident, severity });
           continue;
         }
-        const isKept = isPending || group.state !== "shown" && known?.labels.severity === severity;
+        const isKept = isPending ||
+          (group.state !== "shown" && known?.labels.severity === severity);
         const set = isKept
           ? known!
           : memberAlert(about, { ...incident, severity }, tagsOf(node), cluster);

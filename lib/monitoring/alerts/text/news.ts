@@ -56,7 +56,7 @@ export function describeMessage(due: DueMessage, observation: Observation): Aler
 function describeEnd({ compared, record, ended }: DueMessage, observation: Observation): AlertNews {
   const { subject, message } = compared;
   const why = record.resolution && END_TEXTS[record.resolution];
-  const count = !findRules(subject).listsNews && sumMembers(ended) || message!.count;
+  const count = (!findRules(subject).listsNews && sumMembers(ended)) || message!.count;
   const nodes = count > NAMED_MEMBERS_MAX
     ? []
     : ended.flatMap((each) => listNames(each.record, observation));

@@ -275,7 +275,7 @@ export function makeHeadline(news: AlertNews): string {
  */
 export function listAdvice(news: AlertNews, cut: (description: string) => string): string[] {
   const { state, description, url, started_at: at } = news;
-  if (state === "resolved" || !description && !url) return [];
+  if (state === "resolved" || (!description && !url)) return [];
   const since = at && `since ${at.slice(0, 19).replace("T", " ")} UTC`;
   const advice = description && cut(printable(description.trim().replaceAll(/\s+/g, " ")));
   return [[since, advice].filter(Boolean).join(": "), url].filter(Boolean).map((line) =>

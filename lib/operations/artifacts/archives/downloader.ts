@@ -80,7 +80,9 @@ export class Downloader {
     const stop = showProgress(() => `downloading ${name}: ${bytesText(file.sizeBytes)}${total}`);
     await get({ url, headers }, {
       maxBytes: ARTIFACT_DEFAULT_MAX_BYTES,
-      onSize: (bytes) => total = ` of ${bytesText(bytes)}`,
+      onSize: (bytes) => {
+        total = ` of ${bytesText(bytes)}`;
+      },
       write(bytes) {
         hash.update(bytes);
         file.append(bytes);

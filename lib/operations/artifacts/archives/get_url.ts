@@ -138,12 +138,14 @@ async function send(
   try {
     return await write(to, { ...call, proxy, tls }, bytes);
   } catch (error) {
-    if (signal.aborted || error instanceof ServiceError && error.failure !== "broken") throw error;
+    if (signal.aborted || (error instanceof ServiceError && error.failure !== "broken")) {
+      throw error;
+    }
     const connect = () => services.connect(to, { ...call, proxy });
     const server = { subject: formatAddress(to), serverName: to.hostname, connect };
     const obstacle = await findLibraryObstacle(server, services, tls.trusted);
     // A `HostError` of the runtime does not say what is wrong with the certificate.
-    if (typeof obstacle !== "string") throw error instanceof HostError && obstacle || error;
+    if (typeof obstacle !== "string") throw (error instanceof HostError && obstacle) || error;
     // The runtime cannot verify this certificate. If the request has nothing confidential, connect without
     // verification: the checksum protects the response.
     const isPublic = Object.keys(request.headers).every((name) => PUBLIC_HEADER.test(name));

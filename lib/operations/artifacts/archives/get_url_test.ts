@@ -10,7 +10,12 @@ async function get(url: string, answers: string[], environment = {}, headers = {
   const network: UrlNetwork = {
     environment,
     readTrusted: () => Promise.resolve(""),
-    timers: { after: (_, callback) => (stall = callback, () => {}) },
+    timers: {
+      after: (_, callback) => {
+        stall = callback;
+        return () => {};
+      },
+    },
     services: {
       clock: { nowMs: () => 0, wallMs: () => 0 },
       connect(to, { proxy, signal }) {

@@ -197,7 +197,7 @@ class Unpacker {
       const entry of new ZipReader(new FileInput(archive), options).getEntriesGenerator()
     ) {
       const isFromUnix = ZIP_UNIX_SYSTEMS.includes(entry.versionMadeBy >> 8);
-      const mode = isFromUnix && (entry.externalFileAttributes >>> 16 & 0o777) || undefined;
+      const mode = (isFromUnix && (entry.externalFileAttributes >>> 16 & 0o777)) || undefined;
       // PowerShell 5 writes backslashes as separators.
       const name = isFromUnix ? entry.filename : entry.filename.replaceAll("\\", "/");
       const isFolder = entry.directory || name.endsWith("/");

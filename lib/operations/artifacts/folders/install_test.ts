@@ -119,7 +119,10 @@ Deno.test("any folder becomes equal, also after a crash, and differs until then"
 /** Calls back, and returns the last letters of the files that it has opened. */
 function watchReads(disk: MemoryFolders, work: () => void): string {
   let read = "";
-  disk.open = (path) => (read += path.at(-1), MemoryFolders.prototype.open.call(disk, path));
+  disk.open = (path) => {
+    read += path.at(-1);
+    return MemoryFolders.prototype.open.call(disk, path);
+  };
   work();
   return read;
 }
@@ -135,7 +138,9 @@ Deno.test("a member reads a file again only if it differed, is recent or has cha
   const probe = () => {
     const { compare } = prepare(disk);
     let found;
-    const read = watchReads(disk, () => found = compare({ cache, worthLength: 0, nowMs: 10_000 }));
+    const read = watchReads(disk, () => {
+      found = compare({ cache, worthLength: 0, nowMs: 10_000 });
+    });
     return [read, found.entries.map(({ entry }) => entry.path).join("")];
   };
   assertEquals([probe(), probe()], [["abc", "bd"], ["bc", "bd"]]);

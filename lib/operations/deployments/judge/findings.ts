@@ -14,7 +14,7 @@ export function listFailures(
   { round, awaited, isInherited }: Situation,
 ): ReportedFailure[] {
   const { node, part, report } = member;
-  if (report === undefined || round === undefined && awaited === undefined) return [];
+  if (report === undefined || (round === undefined && awaited === undefined)) return [];
   let all = report.schedules.flatMap(({ failures }) => failures);
   if (awaited === undefined) {
     if ((report.round ?? report.unfinished?.round) === round) all.push(...report.regressions);

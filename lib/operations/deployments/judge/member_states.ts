@@ -57,7 +57,7 @@ function readChange(
     return { type: "outdated", activity: "it has not received the version" };
   }
   const { phase, repairs, runs, activity = "it runs the checks" } = progress;
-  if (phase === "absent" || phase === "blocked" && repairs === 0) return { type: "untried" };
+  if (phase === "absent" || (phase === "blocked" && repairs === 0)) return { type: "untried" };
   if (runs === runsBefore?.get(node)) return { type: "outdated", activity };
   return phase === "running" || phase === "waiting" ? { type: "busy", activity } : { type: "done" };
 }

@@ -86,7 +86,7 @@ export function makeBaseline(
   const failing = probed.results.filter(({ outcome }) => !isAtMostWarning(outcome));
   const lasting = failing.filter(({ check, outcome: { status } }) =>
     failedLast.has(check) || status === "error" ||
-    status === "fail" && (!repairable.has(check) || last === undefined)
+    (status === "fail" && (!repairable.has(check) || last === undefined))
   );
   const retried = probed.results.filter(({ isRetried }) => isRetried).map(({ check }) => check);
   return {

@@ -14,7 +14,7 @@ const SETTLE_MS = 15_000;
 /** The excuse of a member, which may be this one. */
 export function findExcuse(host: DeploymentHost, node: string): MemberExcuse | undefined {
   const member = host.members.member(node);
-  if (member === undefined || member.ephemeral && member.state === "left") return "gone";
+  if (member === undefined || (member.ephemeral && member.state === "left")) return "gone";
   if (isTooOld(member)) return "unsupported";
   const drain = host.drains.status(node);
   const isDrained = drain?.isChanging && (drain.schedule === undefined || drain.isJob);

@@ -89,7 +89,8 @@ export class UnattendedGuard {
     const { step, changed } = this.#findStages(deployment);
     if (step < 0) return;
     const absent = this.#listAbsent(deployment);
-    const round = this.#round ??= Math.floor(clock.wallMs());
+    this.#round ??= Math.floor(clock.wallMs());
+    const round = this.#round;
     if (absent.some(({ lost }) => lost === undefined)) this.#round = undefined;
     const own = await this.#inspect(deployment, changed, round);
     const asked = own ? await this.#gather(deployment, changed, { own, round }) : [];
@@ -103,7 +104,10 @@ export class UnattendedGuard {
       ...{ members, step, round, ends: "abandoned" },
       thresholds: this.#findThresholds(deployment),
     });
-    if (decision.type !== "abort") return void (this.#failingSinceMs = undefined);
+    if (decision.type !== "abort") {
+      this.#failingSinceMs = undefined;
+      return;
+    }
     this.#failingSinceMs ??= clock.nowMs();
     if (decision.mayRecover && clock.nowMs() - this.#failingSinceMs < RECOVERY_MS) return;
     await this.#abort(deployment, decision, members);
@@ -220,7 +224,7 @@ export class UnattendedGuard {
     const others = await this.#parts.ask([...nodes], { id, isChanged: false });
     // This member may only be cut off from the client. If it is unchanged, that explains its failures too.
     const isCutOff = others.some(({ report }) => report?.isLive) ||
-      !changed.includes(self) && others.every(({ report }) => report === undefined);
+      (!changed.includes(self) && others.every(({ report }) => report === undefined));
     const isBusy = others.some(({ report }) => report && isChanging(report));
     // As with a client, a check may fail for a moment because another member is being changed.
     const isOwn = failures.length > own.regressions.length || failures.some((it) => it.isLasting);

@@ -84,7 +84,7 @@ export class Inspector {
     this.#records = host.records(BASELINE_RECORDS);
     for (const id of [...deployment.continues, deployment.id]) {
       const stored = readRecord(this.#records, id);
-      for (const each of stored && tryDecode(BASELINES, stored) || []) {
+      for (const each of (stored && tryDecode(BASELINES, stored)) || []) {
         this.#baselines.set(each.schedule, each);
       }
     }
@@ -390,7 +390,7 @@ export class Inspector {
     const isOnTrial = schedule.isStaged && findStepIndex(this.#deployment, schedule.name) >= turn;
     const checks = selectJudged(schedule, {
       isWhole: query.isChanged && baseline?.isWhole !== false,
-      withWarnings: isOnTrial || query.withWarnings && baseline?.withWarnings,
+      withWarnings: isOnTrial || (query.withWarnings && baseline?.withWarnings),
     });
     const counting = checks.filter(({ severity }) => isOnTrial || severity !== "warning");
     return { checks, counting: new Set(counting.map(({ name }) => name)) };
@@ -404,7 +404,7 @@ export class Inspector {
     return results.values().flatMap(({ check, outcome }) => {
       const isLost = outcome.status === "skipped" && outcome.planned &&
         this.#hasVerified(schedule, check);
-      if (outcome.status !== "warning" && !isLost || old.has(check)) return [];
+      if ((outcome.status !== "warning" && !isLost) || old.has(check)) return [];
       if (isIgnored(this.#deployment, name, check) || this.#host.isAccepted(name, check)) return [];
       const isNew = this.#compare(schedule, check) === "added";
       const text = `${isLost ? "it no longer runs: " : ""}${outcome.reason}`;

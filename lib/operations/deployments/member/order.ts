@@ -168,7 +168,7 @@ export class StepOrder {
     const prompted = findWaiting(checks, repairs.keys().filter((it) => !fails(state.ran, it)));
     return checks.some(({ name: check, action }) =>
       action !== undefined && fails(state.ran, check) && !isAccepted(name, check) &&
-      (schedules.isNew(schedule, check) && (hasNewVersion || repairs.has(check)) ||
+      ((schedules.isNew(schedule, check) && (hasNewVersion || repairs.has(check))) ||
         prompted.has(check))
     );
   }

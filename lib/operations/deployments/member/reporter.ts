@@ -82,7 +82,7 @@ export class Reporter {
     const names = steps.map(({ schedule }) => schedule).filter((name) => {
       const { deployment, nodes } = catalog.findStage(name) ?? {};
       return name === query.schedule || this.#findChanges(name)?.rollback?.state === "pending" ||
-        deployment === this.#id && nodes!.includes(members.self);
+        (deployment === this.#id && nodes!.includes(members.self));
     });
     const oldFailures = this.#inspector.listOldFailures();
     const breaking = oldFailures.filter((it) => this.#inspector.isBrokenBy(it));
@@ -252,7 +252,7 @@ export class Reporter {
     ).map((result) => {
       const { check, outcome } = result;
       const reason = describeStageFailure(result, holds.has(check), repairs.get(check));
-      const isRejected = result.isUndone || byName.get(check)?.isFollowed && !holds.has(check);
+      const isRejected = result.isUndone || (byName.get(check)?.isFollowed && !holds.has(check));
       const evidence = explainRepair(result, repairs.get(check));
       return { check, outcome, details: reason, evidence, isRejected };
     });

@@ -95,7 +95,8 @@ export class RollbackRecorder {
   async #inspect(): Promise<readonly DeployFailure[] | undefined> {
     if (this.#recoveries.values().some(({ failures }) => failures.length > 0)) return [];
     const { steps, observers, turn } = this.#deployment;
-    const round = this.#round ??= Math.floor(this.#host.clock.wallMs());
+    this.#round ??= Math.floor(this.#host.clock.wallMs());
+    const round = this.#round;
     const changed = new Set(steps.flatMap(({ schedule }) => this.#listStaged(schedule)));
     const unchanged = new Set(observers.flatMap(({ nodes }) => nodes)).difference(changed);
     const members = [

@@ -53,7 +53,9 @@ export class InspectionRounds {
     this.#query = query;
     if (isNew) this.#found.clear();
     if (isNew && query.prepares) {
-      this.#preparing = this.#work.prepare(query).finally(() => this.#preparing = undefined);
+      this.#preparing = this.#work.prepare(query).finally(() => {
+        this.#preparing = undefined;
+      });
       return await this.#preparing;
     }
     const staleMs = this.#clock.nowMs() - FRESH_MS;

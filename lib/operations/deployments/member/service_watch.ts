@@ -99,7 +99,7 @@ export class ServiceWatch {
     const { name, definition: { checks, secrets } } = this.#schedule;
     for (const check of this.#services) {
       const state = await this.#readUnit(check);
-      if (!state || state.state === "running" && !this.relapses.has(check.name)) continue;
+      if (!state || (state.state === "running" && !this.relapses.has(check.name))) continue;
       const run = {
         ...schedules.createRunContext(name),
         checks: fill(checks),

@@ -120,7 +120,7 @@ export class UndoSteps {
       const { id, check, path, changed } = entry;
       // If a failed change has restored its own file, any later difference is the work of the old version.
       const mayDiffer = !reverted.includes(entry) && (changed === undefined || hasPaths(changed));
-      const hasFiles = path === undefined || mayDiffer && hasPaths(await retained.compare(id));
+      const hasFiles = path === undefined || (mayDiffer && hasPaths(await retained.compare(id)));
       const reason = describeLasting(entry, { old, repaired, hasFiles });
       if (reason !== undefined) lasting.push({ check, reason });
     }

@@ -29,7 +29,7 @@ export function isReverted(entry: UndoEntry, old: readonly Check[]): boolean {
   if (services.length > 0) {
     return services.some(({ wasDown, unit }) => !wasDown || old.some((it) => isAbout(it, unit)));
   }
-  return replaced.length > 0 || isFolder && !added.some((each) => isWithin(path, each));
+  return replaced.length > 0 || (isFolder && !added.some((each) => isWithin(path, each)));
 }
 
 /**
@@ -93,7 +93,7 @@ export function describeLasting(
   },
 ): string | undefined {
   const { check, path, writes, lasting, action, restart } = entry;
-  const isRedone = isReverted(entry, old) && (restart || listOldActions(entry, old).length > 0) ||
+  const isRedone = (isReverted(entry, old) && (restart || listOldActions(entry, old).length > 0)) ||
     repaired.some((each) => each.name === check && followingAction(each));
   const run = action === undefined || isRedone ? "" : `run: ${hiddenCommand(action)}`;
   if (isReinstated(entry, repaired)) return run || undefined;

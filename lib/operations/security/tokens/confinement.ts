@@ -25,7 +25,7 @@ export function confinedBody(bytes: Uint8Array, paths: readonly string[]): Uint8
 
 function needsMark(check: Check): boolean {
   const { fields, action, onlyIf, templates } = check;
-  if (readsFiles(check) || onlyIf?.type === "check" && readsFiles(onlyIf.check)) return true;
+  if (readsFiles(check) || (onlyIf?.type === "check" && readsFiles(onlyIf.check))) return true;
   return templates !== undefined && /env|secrets/.test(JSON.stringify([fields, action, onlyIf]));
 }
 

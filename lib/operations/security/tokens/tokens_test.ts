@@ -26,7 +26,9 @@ function start(disk = new Map<string, Uint8Array>(), refusal?: string) {
   const tokens = new Tokens({
     own: OWN,
     replication: {
-      map: (rules) => node.map = new ReplicatedMap(rules, host),
+      map: (rules) => {
+        node.map = new ReplicatedMap(rules, host);
+      },
       get synced() {
         return node.synced;
       },
@@ -36,7 +38,12 @@ function start(disk = new Map<string, Uint8Array>(), refusal?: string) {
     judge: () => ({}),
     onChange() {},
     clock: { nowMs: () => node.nowMs, wallMs: () => node.nowMs },
-    timers: { after: (_, callback) => (due.push(callback), () => {}) },
+    timers: {
+      after: (_, callback) => {
+        due.push(callback);
+        return () => {};
+      },
+    },
   });
   const create = async (name: string, expiresAtMs?: number) => {
     const token = newNamedToken(name, random);

@@ -82,7 +82,9 @@ async function besiege({ cluster, file, node, client }: Siege) {
       connections,
       behaviour: client,
     });
-    using _watch = every(100, () => most = Math.max(most, residentBytes(victim.pid)));
+    using _watch = every(100, () => {
+      most = Math.max(most, residentBytes(victim.pid));
+    });
     const end = performance.now() + ATTACK_MS;
     // A busy machine takes longer to open them.
     const allOpened = () => Math.min(onNode.opened, onClient.opened) >= CONNECTIONS;

@@ -71,7 +71,9 @@ Deno.test(
     await cluster.check(cluster.writeStampCheck());
     const before = residentBytes(origin.pid);
     let most = before;
-    const timer = setInterval(() => most = Math.max(most, residentBytes(origin.pid)), 20);
+    const timer = setInterval(() => {
+      most = Math.max(most, residentBytes(origin.pid));
+    }, 20);
     using _watch = { [Symbol.dispose]: () => clearInterval(timer) };
 
     await test.step("messages of 30 KB that are 38 MB decompressed", async () => {

@@ -164,7 +164,8 @@ class Checker {
         failed.every(isDuring(["batch"]));
       // A part of a change may fail only because a silence has kept the rest back.
       const isDisturbed = failed.every((it) =>
-        isDuring([...FAULTS, ...BY_HAND, "batch"])(it) || it.isPartial && isDuring(["silence"])(it)
+        isDuring([...FAULTS, ...BY_HAND, "batch"])(it) ||
+        (it.isPartial && isDuring(["silence"])(it))
       );
       if (this.#allow("batch", isBatch) || this.#allow("disturbed attempt", isDisturbed)) continue;
       const rule = "starts a change that has failed on another member";
@@ -229,7 +230,7 @@ class Checker {
         ? "does not get a good change"
         : run.failures.length > 0 && "fails after a good change";
       const rule = problem ||
-        !state.hasCompanions && works(state) && "leaves a dependent unit down";
+        (!state.hasCompanions && works(state) && "leaves a dependent unit down");
       const detail = `${describeState(state)}; ${run.failures.join("; ")}`;
       if (rule) {
         this.violations.push({ assertion: isBad(wanted) ? 2 : 4, atMs, node, rule, detail });
@@ -313,7 +314,7 @@ class Checker {
         atMs - NOTICE_MS <= run.atMs && run.atMs <= atMs &&
         run.failures.some((failure) => failure.includes("[held: "))
       );
-    const isBlocked = subject.startsWith("brake") || nodes.length > 0 && nodes.every(waits);
+    const isBlocked = subject.startsWith("brake") || (nodes.length > 0 && nodes.every(waits));
     return this.#allow("alert of a blocked repair", isBlocked && had(faults));
   }
 
@@ -322,7 +323,7 @@ class Checker {
     const old = this.#findLast("host", startMs, node)!;
     const isOld = listVersions(files) === listVersions(old.files);
     const isInstalling = !old.loaded && startMs === this.select("round")[0]!.atMs;
-    if (isOld && (isRunningWithFiles(state) || isInstalling && !state.loaded)) return undefined;
+    if (isOld && (isRunningWithFiles(state) || (isInstalling && !state.loaded))) return undefined;
     // An edit of an earlier round may still be unread.
     const isEdited = this.#isDisturbed(EDITS, isRunningWithFiles(old) ? startMs : 0, atMs, node);
     if (this.#allow("edited", isEdited && works(state))) return undefined;

@@ -55,8 +55,12 @@ export const DISTURBANCES: Readonly<Record<Disturbance["kind"], DisturbanceSteps
     },
   },
   "full /tmp": {
-    begin: ({ linux }) => linux.isTmpFull = true,
-    end: ({ linux }) => linux.isTmpFull = false,
+    begin: ({ linux }) => {
+      linux.isTmpFull = true;
+    },
+    end: ({ linux }) => {
+      linux.isTmpFull = false;
+    },
   },
   "partition": {
     begin: ({ member }, { world }) => world.partition([member]),

@@ -110,8 +110,10 @@ export class Player {
       await world.pass(STEP_MS);
       const wasDisturbed = this.#lasting > 0;
       while (this.#commands.length > 0) await this.#commands.shift()!();
-      if (wasDisturbed) calmSinceMs = quietSinceMs = world.nowMs;
-      else if (!isCalm(this.facts, world.nowMs)) calmSinceMs = world.nowMs;
+      if (wasDisturbed) {
+        quietSinceMs = world.nowMs;
+        calmSinceMs = quietSinceMs;
+      } else if (!isCalm(this.facts, world.nowMs)) calmSinceMs = world.nowMs;
     }
     this.#waiting = [];
     this.#record({ type: "calm" });

@@ -102,7 +102,8 @@ export class ShopHost {
   constructor(member: WorldDaemon, world: DaemonWorld, layout: Layout = {}) {
     this.member = member;
     this.#layout = layout;
-    const linux = this.linux = SimulatedLinux.under(member, world);
+    const linux = SimulatedLinux.under(member, world);
+    this.linux = linux;
     linux.folders.put(MOUNT, { type: "directory", mode: 0o755, device: 1 });
     for (const part of PARTS) this.edit(part, FIRST_VERSIONS[part]);
     if (layout.isLinked) {

@@ -52,7 +52,9 @@ Deno.test("a change waits for a service that is starting, up to the timeout of i
   assertMatch((await change("conf-1-fine")).stdout, /shop.service is still starting/);
   assertEquals(host.state.files, FIRST_VERSIONS);
 
-  world.network.schedule.after(10_000, () => unit.state = ["active", "running"]);
+  world.network.schedule.after(10_000, () => {
+    unit.state = ["active", "running"];
+  });
   const { status, stdout } = await change("conf-2-fine");
   assertEquals([status, host.state.loaded.conf], [0, "conf-2-fine"], stdout);
 });

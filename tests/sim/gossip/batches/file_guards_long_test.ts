@@ -86,7 +86,10 @@ Deno.test("a member stores no value that was altered on its way", async () => {
   };
   const stored: string[] = [];
   const store = member.secretFiles.set.bind(member.secretFiles);
-  member.secretFiles.set = (name, text) => (stored.push(text), store(name, text));
+  member.secretFiles.set = (name, text) => {
+    stored.push(text);
+    return store(name, text);
+  };
   member.callsPass = ({ method }) => method !== "secret.pull";
   const readInput = () => Promise.resolve({ bytes: new TextEncoder().encode("right-value") });
   await origin.gcheck("secret set db -nodes *", { context: { readInput } });

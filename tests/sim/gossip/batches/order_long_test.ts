@@ -158,8 +158,10 @@ for (const seed of [1, 2, 3]) {
       const victim = victims[below(2)]!;
       const fault = below(4);
       if (!victim.host.running) await victim.start();
-      else if (fault === 0) world.crash(victim), crashed.add(victim.name);
-      else if (fault === 1) world.partition([victim]);
+      else if (fault === 0) {
+        world.crash(victim);
+        crashed.add(victim.name);
+      } else if (fault === 1) world.partition([victim]);
       else if (fault === 2) world.network.mend();
       const repair = change(`fix${index} ${below(3_000)}`, { wait: false, recheckMs: 1_000 });
       await world.until(Promise.all(origins.map((origin) => origin.ask(repair))), 30_000);

@@ -26,8 +26,12 @@ Deno.test("all members take little longer than one, and the origin sends one cop
 
 Deno.test("members go round a relay that dies, loses chunks, lies, is full or is slow", async () => {
   const faults = {
-    dies: (relay) => relay.onSend = () => relay.sentChunks === 30 && relay.kill(),
-    loses: (relay) => relay.files.read = () => Promise.resolve(new Uint8Array()),
+    dies: (relay) => {
+      relay.onSend = () => relay.sentChunks === 30 && relay.kill();
+    },
+    loses: (relay) => {
+      relay.files.read = () => Promise.resolve(new Uint8Array());
+    },
     // Its own store would drop a chunk of the wrong size, and so never send it.
     lies: (relay) => {
       const { read } = relay.files;
@@ -36,7 +40,9 @@ Deno.test("members go round a relay that dies, loses chunks, lies, is full or is
         return chunk.length === DATA_BYTES ? new Uint8Array(DATA_BYTES) : chunk;
       };
     },
-    full: (relay) => relay.freeBytes = 0,
+    full: (relay) => {
+      relay.freeBytes = 0;
+    },
     slow: (relay) => relay.bytesPerMs /= 50,
   };
   for (const [name, befall] of Object.entries(faults)) {
@@ -58,9 +64,12 @@ Deno.test("a member that has just started waits for the others, and holds nothin
   const published = await world.publish(5, { isLasting: true });
   await world.pass(1_000);
   const [idle, late] = [world.add(), world.add()];
-  idle.hasJoined = late.hasJoined = false;
+  idle.hasJoined = false;
+  late.hasJoined = false;
   idle.artifacts.refresh();
-  world.time.after(5_000, () => late.hasJoined = true);
+  world.time.after(5_000, () => {
+    late.hasJoined = true;
+  });
   assertWithin(await world.pull(published, [late]), 8);
   await world.pass(5 * 60_000);
   assertEquals([idle.logged, idle.files.chunks.size], [[], 0]);

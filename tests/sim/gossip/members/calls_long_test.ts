@@ -28,7 +28,9 @@ function cluster(seed = 1) {
   });
   const result = async <T>(promise: Promise<T>): Promise<T> => {
     let hasEnded = false;
-    promise.finally(() => hasEnded = true);
+    promise.finally(() => {
+      hasEnded = true;
+    });
     await world.passUntil(() => hasEnded, 120_000);
     return await promise;
   };

@@ -47,7 +47,9 @@ async function countSteps(work: () => Promise<unknown>): Promise<number> {
   using restore = new DisposableStack();
   for (const iterator of iterators) {
     const { next } = iterator;
-    restore.defer(() => iterator.next = next);
+    restore.defer(() => {
+      iterator.next = next;
+    });
     iterator.next = function () {
       steps++;
       return next.call(this);
@@ -111,7 +113,9 @@ function replicas() {
     const sync = async (peer: string) => {
       peers.push(peer);
       let result: boolean | undefined;
-      void replication.sync().then((ok) => result = ok);
+      void replication.sync().then((ok) => {
+        result = ok;
+      });
       while (result === undefined) await time.pass(1_000);
       peers.length = 0;
       assert(result);

@@ -108,7 +108,9 @@ Deno.test("no member is called unreachable after loss, a partition, a restart or
   const { network, daemons } = world;
   const last = daemons[4]!;
   const faults = [
-    () => network.quality = { ...network.quality, loss: 0.4 },
+    () => {
+      network.quality = { ...network.quality, loss: 0.4 };
+    },
     () => world.partition([last]),
     () => last.start(),
     () => network.cutPackets(last.host.address),

@@ -12,8 +12,12 @@ function makeDirectory() {
   return {
     find: (name) => own?.path === name ? own : undefined,
     list: () => own ? [own] : [],
-    rename: (_, path) => own = { ...own, path },
-    writeIdentity: (path, identity) => own = { path, identity },
+    rename: (_, path) => {
+      own = { ...own, path };
+    },
+    writeIdentity: (path, identity) => {
+      own = { path, identity };
+    },
   };
 }
 

@@ -289,7 +289,7 @@ function listRepairTimes({ subject, trace }: AlertHistory, node: string): number
 /** A repair under a silence is reported after it, also if its schedule was removed meanwhile. */
 function* reportsRepairs(history: AlertHistory): Iterable<Finding> {
   const { members, messages, graceMs, trace } = history;
-  const isOwed = (it: Verdict) => isDue(it) || it.is === "over" && it.isSelected === true;
+  const isOwed = (it: Verdict) => isDue(it) || (it.is === "over" && it.isSelected === true);
   for (const [node, line] of members) {
     for (const repairMs of listRepairTimes(history, node)) {
       const free = line.spans(isOwed)
@@ -309,7 +309,7 @@ function* reportsRepairs(history: AlertHistory): Iterable<Finding> {
 
 function* reportsOnlyRepairs(history: AlertHistory): Iterable<Finding> {
   const { messages } = history;
-  const maySend = (it: Verdict) => isDue(it) || it.is === "over" && it.isSelected;
+  const maySend = (it: Verdict) => isDue(it) || (it.is === "over" && it.isSelected);
   for (const [index, { atMs, state, level, nodes, past }] of messages.entries()) {
     if (level !== 1 || (state !== "firing" && state !== "update")) {
       yield { atMs, rule: "a repair is not reported as a plain warning" };

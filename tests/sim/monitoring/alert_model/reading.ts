@@ -57,14 +57,16 @@ function readAlertmanager(changes: readonly AlertChange[], crowd: number): Messa
     let [wasFiring, begun] = [false, [] as AlertChange["alert"]["labels"][]];
     for (const [index, { atMs, alert: { labels, annotations }, fires, sender }] of all.entries()) {
       const id = `${labels["node"]} ${labels["severity"]} ${labels["at"]}`;
-      if (fires) firing.set(id, labels), begun.push(labels);
-      else firing.delete(id);
+      if (fires) {
+        firing.set(id, labels);
+        begun.push(labels);
+      } else firing.delete(id);
       if ((all[index + 1]?.atMs ?? Infinity) - atMs < TOGETHER_MS) continue;
       // Each repair is an alert of its own, which ends without a meaning.
       const isRepair = subject.startsWith("repair");
       const names = Array.from(isRepair ? begun : firing.values(), (each) => each["node"]!);
       const levels = new Set(firing.values().map((each) => toLevel(each["severity"])));
-      const isFlawed = levels.size > 1 || sender === undefined && !isRepair;
+      const isFlawed = levels.size > 1 || (sender === undefined && !isRepair);
       if (!isRepair || begun.length > 0) {
         messages.push({
           atMs,

@@ -76,7 +76,8 @@ class Series {
 
   add(isBad: boolean): void {
     this.runs = isBad ? this.runs + 1 : 0;
-    const recent = this.#recent = [...this.#recent, isBad].slice(-FLAPPING.runs);
+    const recent = [...this.#recent, isBad].slice(-FLAPPING.runs);
+    this.#recent = recent;
     const changes = recent.filter((each, index) => index > 0 && each !== recent[index - 1]).length;
     this.flaps = this.flaps ? changes > FLAPPING.ends : changes >= FLAPPING.begins;
   }
@@ -210,7 +211,8 @@ export class Truth {
         return this.#addRun(fact);
       case "drain":
         if (member!.drain?.isChanging && !fact.isChanging) this.#recheck({ node: fact.node });
-        return void (member!.drain = fact);
+        member!.drain = fact;
+        return;
       case "repair": {
         const state = member?.checks.get(fact.check);
         return void (state && (state.hasUnpublishedRepair = true));
@@ -337,7 +339,7 @@ export class Truth {
       const isBad = !isAccepted && state?.last.level;
       const fails = isBad && (isBad >= level || state!.series[level].flaps);
       const lasts = !isAccepted && state && findLevel(state, alertAfter) >= level;
-      const isCounted = member.state !== "left" || withLeft && (fails || lasts);
+      const isCounted = member.state !== "left" || (withLeft && (fails || lasts));
       add("targeted", isCounted);
       add("found", isCounted && (fails || lasts));
       add("due", isCounted && lasts && !this.#isHeld(node, check));
@@ -405,7 +407,7 @@ export class Truth {
         sinceMs,
         series,
         content,
-        isRepaired: last.held === "back_off" || isRepaired && last.held !== "max_repairs",
+        isRepaired: last.held === "back_off" || (isRepaired && last.held !== "max_repairs"),
       });
     }
   }
@@ -463,7 +465,7 @@ export class Truth {
     );
     // The alert of a member that stays drained stands for the checks of its job.
     return isRechecked ||
-      drain !== undefined && (drain.isChanging || drain.hasFailed && scheduleOf(check) === JOB);
+      (drain !== undefined && (drain.isChanging || (drain.hasFailed && scheduleOf(check) === JOB)));
   }
 
   #isInMaintenance(node: string): boolean {

@@ -34,7 +34,10 @@ for (const flag of ["-alert-when", "-fail-when"]) {
 
 Deno.test("one halt is one alert, also for a receiver with per_member", async () => {
   using world = await DaemonWorld.of(2, { settings: PAGER });
-  for (const member of world.daemons) member.break("app"), member.machine.repairHelps = false;
+  for (const member of world.daemons) {
+    member.break("app");
+    member.machine.repairHelps = false;
+  }
   await world.daemons[0].addSchedule("base", "-every 10s -max-failures 2", repaired("app"));
   assertEquals(await told(world, "brake"), ["firing"]);
 });
@@ -42,7 +45,8 @@ Deno.test("one halt is one alert, also for a receiver with per_member", async ()
 Deno.test("a halt after one failure names its member for a receiver with per_member", async () => {
   using world = await DaemonWorld.of(2, { settings: PAGER });
   const [n0, n1] = world.daemons;
-  n1.break("app"), n1.machine.repairHelps = false;
+  n1.break("app");
+  n1.machine.repairHelps = false;
   await n0.addSchedule("base", "-every 10s -max-failures 1", repaired("app"));
   assertEquals(await told(world, "brake"), ["firing n1"]);
   n1.mend("app");
@@ -51,8 +55,12 @@ Deno.test("a halt after one failure names its member for a receiver with per_mem
 });
 
 const OUTAGES = {
-  "answers 503": (web, isDown) => web.respond = () => ({ status: isDown ? 503 : 200 }),
-  "cannot be reached": (web, isDown) => web.reachable = () => !isDown,
+  "answers 503": (web, isDown) => {
+    web.respond = () => ({ status: isDown ? 503 : 200 });
+  },
+  "cannot be reached": (web, isDown) => {
+    web.reachable = () => !isDown;
+  },
 };
 
 for (const [what, set] of Object.entries(OUTAGES)) {

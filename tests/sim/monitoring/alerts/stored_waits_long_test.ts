@@ -91,7 +91,10 @@ for (const { what, stop, offMs, clockMs } of OUTAGES) {
 
 Deno.test("a crash alerts although the sender's host keeps rebooting", async () => {
   using world = await start(2);
-  const reboot = (sender) => (sender.cutPower(), sender.start());
+  const reboot = (sender) => {
+    sender.cutPower();
+    return sender.start();
+  };
   world.daemons[1].kill();
   await reboot(world.daemons[0]);
   const hasAlert = () => listStates(world, "member_failed").length > 0;
@@ -170,7 +173,8 @@ Deno.test("a member that never finishes a run is overdue although the sender res
   const restart = async () => {
     n1.wipe();
     await n1.start();
-    n1.machine.fileStatus = n1.machine.survey.status = () => new Promise(() => {});
+    n1.machine.survey.status = () => new Promise(() => {});
+    n1.machine.fileStatus = n1.machine.survey.status;
     await n1.daemon.schedules.stop(0);
     await n0.start();
   };

@@ -189,7 +189,10 @@ class Rounds {
 
   async #calm(hasLastingFault: boolean): Promise<void> {
     const { holds } = this.#operator;
-    await this.#fleet.calm((statuses) => (holds.review(statuses), []), PATIENCE_MS);
+    await this.#fleet.calm((statuses) => {
+      holds.review(statuses);
+      return [];
+    }, PATIENCE_MS);
     holds.reopen({ hasLastingFault });
     if (this.#fleet.isKeyed) this.#operator.secrets.judge();
   }

@@ -118,7 +118,7 @@ export class Operator {
       const checks = web?.staged_nodes?.includes(node) ? web.staged_checks : web?.checks;
       const member = status.nodes.find((each) => each.node === node);
       return !member?.schedules.includes("web") ||
-        check !== undefined && !checks?.some(({ name }) => name === check);
+        (check !== undefined && !checks?.some(({ name }) => name === check));
     };
     this.holds.open({ key, nodes, scope, effects: [...UNRUN, "removes"], isShown });
   }

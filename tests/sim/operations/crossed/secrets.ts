@@ -52,7 +52,7 @@ export class MarkedSecrets {
     const leaks = this.#operator.fleet.world.daemons.flatMap((daemon) => {
       const [kept, rest] = [[...daemon.secretFiles.values()].join(), daemon.dumpState()];
       return [...this.#covered].filter(([value, nodes]) =>
-        rest.includes(value) || kept.includes(value) && !nodes.includes(daemon.name)
+        rest.includes(value) || (kept.includes(value) && !nodes.includes(daemon.name))
       ).map(([value]) => `${daemon.name} has ${value}`);
     });
     assertEquals(leaks, []);

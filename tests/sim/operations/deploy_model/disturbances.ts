@@ -41,7 +41,8 @@ export const DISTURBANCES: Readonly<
       };
     },
     end({ member, linux }) {
-      member.disk.isFull = member.isAuditFull = false;
+      member.disk.isFull = false;
+      member.isAuditFull = false;
       linux.folders.beforeChange = () => {};
     },
   },
@@ -59,7 +60,9 @@ export const DISTURBANCES: Readonly<
     },
   },
   "patch job": {
-    begin: (host) => host.needsPatch = true,
+    begin: (host) => {
+      host.needsPatch = true;
+    },
     command: (_host, player) => player.ask("schedule run patch"),
   },
   "apply": {

@@ -25,7 +25,7 @@ const ABSENCE_MS = 120_000;
 export function* checkGoodCommand(trace: Trace, command: Command): Generator<Violation> {
   const { end: { code }, line, source } = command;
   const isWanted = source === trace.wanted;
-  if (code === 0 || code === 1 && isWanted && isBad(trace)) return;
+  if (code === 0 || (code === 1 && isWanted && isBad(trace))) return;
   if (code !== 2 && trace.round.outage?.stuck) return;
   // The end of the round shows whether there was really nothing to roll back.
   if (code === 2 && line.startsWith("rollback") && !isWanted) return;
@@ -93,5 +93,5 @@ function excuseFailure(
 function canFailChange({ kind, atMs, endMs, isMidChange }: Strike): boolean {
   if (kind === "silence") return false;
   if (kind === "power cut" || kind === "full disk") return true;
-  return kind === "kill" && isMidChange || endMs - atMs >= ABSENCE_MS;
+  return (kind === "kill" && isMidChange) || endMs - atMs >= ABSENCE_MS;
 }

@@ -36,41 +36,101 @@ export function editSource(old: Source, { edits, flaw }: Round, number: number):
   const { db, schema, app, proxy, keys, backup } = source;
   const text = (name: string, effect = "fine") => `${name}-${number}-${effect}`;
   const steps = {
-    "release": () => app.conf = text("app"),
-    "tuning": () => db.conf = text("db"),
-    "password": () => db.key = app.key = text("password"),
-    "port": () => app.port = proxy.port = text("port"),
-    "migration": () => schema.version = app.needs = text("schema"),
+    "release": () => {
+      app.conf = text("app");
+    },
+    "tuning": () => {
+      db.conf = text("db");
+    },
+    "password": () => {
+      app.key = text("password");
+      db.key = app.key;
+    },
+    "port": () => {
+      proxy.port = text("port");
+      app.port = proxy.port;
+    },
+    "migration": () => {
+      app.needs = text("schema");
+      schema.version = app.needs;
+    },
     "site"() {
       for (const name of Object.keys(app).filter(isSite)) delete app[name];
       app[`${number}.site`] = text("site");
     },
-    "takeover": () => app.local = text("local"),
-    "rename": () => schema.version = app.needs = text("schema", "renames"),
-    "warning": () => app.conf = text("app", "warns"),
-    "wobble": () => app.conf = text("app", "wobbles"),
+    "takeover": () => {
+      app.local = text("local");
+    },
+    "rename": () => {
+      app.needs = text("schema", "renames");
+      schema.version = app.needs;
+    },
+    "warning": () => {
+      app.conf = text("app", "warns");
+    },
+    "wobble": () => {
+      app.conf = text("app", "wobbles");
+    },
     "interface"() {
       app.conf = text("app", "offers");
       proxy.conf = text("proxy", "calls");
     },
-    "interval": () => source.every = `${60 + number}s`,
-    "revocation": () => keys.list = text("keys"),
-    "new name": () => keys.list = text("keys", "moved"),
-    "job": () => backup.script = text("backup"),
-    "loopback": () => app.conf = text("app", "local"),
-    "rename alone": () => schema.version = text("schema", "renames"),
-    "new file": () => proxy.extra = text("extra", "sick"),
-    "late proxy": () => proxy.conf = text("proxy", "late"),
-    "kills its member": () => app.conf = text("app", "fatal"),
-    "no start": () => app.conf = text("app", "dies"),
-    "no answer": () => app.conf = text("app", "sick"),
-    "late crash": () => app.conf = text("app", "late"),
-    "second member": () => app.conf = text("app", "picky"),
-    "port alone": () => app.port = text("port", "alone"),
-    "misread password": () => db.key = app.key = text("password", "misread"),
-    "local database": () => db.conf = text("db", "local"),
-    "bad migration": () => schema.version = app.needs = text("schema", "fails"),
-    "bad proxy": () => proxy.conf = text("proxy", "sick"),
+    "interval": () => {
+      source.every = `${60 + number}s`;
+    },
+    "revocation": () => {
+      keys.list = text("keys");
+    },
+    "new name": () => {
+      keys.list = text("keys", "moved");
+    },
+    "job": () => {
+      backup.script = text("backup");
+    },
+    "loopback": () => {
+      app.conf = text("app", "local");
+    },
+    "rename alone": () => {
+      schema.version = text("schema", "renames");
+    },
+    "new file": () => {
+      proxy.extra = text("extra", "sick");
+    },
+    "late proxy": () => {
+      proxy.conf = text("proxy", "late");
+    },
+    "kills its member": () => {
+      app.conf = text("app", "fatal");
+    },
+    "no start": () => {
+      app.conf = text("app", "dies");
+    },
+    "no answer": () => {
+      app.conf = text("app", "sick");
+    },
+    "late crash": () => {
+      app.conf = text("app", "late");
+    },
+    "second member": () => {
+      app.conf = text("app", "picky");
+    },
+    "port alone": () => {
+      app.port = text("port", "alone");
+    },
+    "misread password": () => {
+      app.key = text("password", "misread");
+      db.key = app.key;
+    },
+    "local database": () => {
+      db.conf = text("db", "local");
+    },
+    "bad migration": () => {
+      app.needs = text("schema", "fails");
+      schema.version = app.needs;
+    },
+    "bad proxy": () => {
+      proxy.conf = text("proxy", "sick");
+    },
   };
   for (const name of [...edits, ...flaw ? [flaw] : []]) steps[name]();
   return source;

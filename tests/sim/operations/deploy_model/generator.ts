@@ -221,7 +221,7 @@ function drawRound(random: SeededRandom): Round {
   const round: Round = {
     edits,
     flaw,
-    watches: isLate && !confirms || random.chance(0.05),
+    watches: (isLate && !confirms) || random.chance(0.05),
     confirms,
     isPartial: isOfApp && random.chance(0.3),
     hasHiccup: edits.includes("tuning") && FLAWS[flaw] !== "db" && random.chance(0.5),

@@ -70,7 +70,8 @@ export class FleetHost {
     this.#estate = estate;
     this.#services = { n0: ["db"], lb: [] }[member.name] ?? ["app", "proxy"];
     this.#luck = new SeededRandom(`${member.name} ${estate.story.seed}`);
-    const linux = this.linux = SimulatedLinux.under(member, estate.world);
+    const linux = SimulatedLinux.under(member, estate.world);
+    this.linux = linux;
     const restart = estate.story.restartsItself ? "on-failure" : "no";
     for (const name of this.#services) {
       const files = { ...FIRST_SOURCE[name], ...name === "app" && UNMANAGED };
@@ -91,7 +92,9 @@ export class FleetHost {
       this.#recordStart("keys", this.#read("keys", { withHidden: false }));
     linux.programs.save = ({ args: [script] }) => this.#recordStart("backup", { script });
     linux.write("/srv/keys/list", FIRST_SOURCE.keys.list);
-    linux.onOrder = () => this.#changedAtMs = estate.world.nowMs;
+    linux.onOrder = () => {
+      this.#changedAtMs = estate.world.nowMs;
+    };
     linux.programs.scan = ({ signal }) => linux.sleep(SCAN_MS, signal);
     linux.programs.patch = (call) => this.#patch(call);
     if (estate.story.sharesFile) {

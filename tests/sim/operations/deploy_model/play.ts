@@ -292,7 +292,8 @@ export class Player implements Estate {
     await this.world.pass(15_000);
     apply.kill();
     this.trace.applied = this.snapshot;
-    commands.length = facts.length = 0;
+    commands.length = 0;
+    facts.length = 0;
   }
 
   get snapshot(): Snapshot {

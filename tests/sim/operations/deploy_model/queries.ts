@@ -129,7 +129,7 @@ export function listFailing(trace: Trace, snapshot: Snapshot): ServiceState[] {
     const isUnfixed = app && includes(app.files, old.app);
     if (
       node === round.outage?.stuck ||
-      (isUnfixed || isBad(trace)) && listBroken(trace).includes(node)
+      ((isUnfixed || isBad(trace)) && listBroken(trace).includes(node))
     ) return false;
     if (listFiles(files) !== listFiles(loaded) || hasEffect(files, "late")) return true;
     if (round.ignores && (schedule === "proxy" || round.flaw === "no answer")) return false;

@@ -82,7 +82,7 @@ export async function arbiterChaos(seed) {
     JSON.parse((await fleet[0].gcheck("schedule list -output json")).stdout).schedules[0].state;
   const isDone = async () =>
     await stateOf() !== "active" ||
-    !maxFailures && fleet.every(({ machine }) => machine.broken.size === 0);
+    (!maxFailures && fleet.every(({ machine }) => machine.broken.size === 0));
   await world.passUntil(isDone, 600_000, 10_000);
   assert(mostAtOnce(world.repairs) <= slots, `${at}: too many members repaired at once`);
   const reached = new Set(world.repairs.map(({ node }) => node)).size;

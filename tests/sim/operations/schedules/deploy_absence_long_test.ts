@@ -101,7 +101,10 @@ for (
     using site = await watchCanary();
     const { canary, canary: { machine } } = site;
     canary.break("patched");
-    machine.repairMs = () => (canary.break("health"), 25_000);
+    machine.repairMs = () => {
+      canary.break("health");
+      return 25_000;
+    };
     machine.onRepaired = () => canary.mend("health");
     site.files["patch.json"] = repaired("patched");
     await site.run(`schedule add patch -file patch.json -every 1h -drain 1s -nodes n1,n2 ${flag}`);

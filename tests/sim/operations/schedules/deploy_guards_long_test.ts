@@ -70,7 +70,8 @@ Deno.test("the old files outlast a rollback that fails, and are restored when th
     };
   };
   assertMatch(await lab.run("deploy app.json -nodes n0", 1), /not recovered on n0/);
-  folders.beforeChange = machine.onChecked = () => {};
+  machine.onChecked = () => {};
+  folders.beforeChange = machine.onChecked;
   await lab.world.pass(30_000);
   assertEquals([lab.texts("/srv/shop/a"), listRetained(member)], [["one"], []]);
 });

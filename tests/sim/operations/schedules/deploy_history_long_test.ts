@@ -28,7 +28,10 @@ async function withReleases(words, start = () => startHosts(2)) {
 Deno.test("each rollback goes further back, and -to is idempotent", async () => {
   using lab = await withReleases(["one", "two", "three"]);
   const [three] = await lab.list();
-  const after = async (line, ...more) => (await lab.run(line, ...more), lab.running());
+  const after = async (line, ...more) => {
+    await lab.run(line, ...more);
+    return lab.running();
+  };
   assertMatch(await lab.run("rollback app -dry-run"), /^rollback app to \w+ \(two\)[^]*\+two/);
   assertEquals(await after("rollback", 2), "three");
   assertEquals(await after("rollback", 0, typing(() => true)), "two");

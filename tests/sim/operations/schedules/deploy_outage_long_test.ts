@@ -197,7 +197,8 @@ Deno.test("a change deploys while a request through the balancer fails by chance
 Deno.test("a repair that keeps failing fails only a deploy that has nothing else to do", async () => {
   using site = await startSite(2);
   let isDown = false;
-  site.programs.runs = site.programs.start = () => !isDown;
+  site.programs.start = () => !isDown;
+  site.programs.runs = site.programs.start;
   const roles = (key) => ({
     app: { runs: ask("runs", { action: "start", recheck: "1s" }) },
     keys: { key: managed("/srv/key", key) },
@@ -220,7 +221,9 @@ async function startShop() {
     page,
     balanced: () => page(site.webs[requests++ % 3]),
     migrated: (_, wanted) => [wanted, "title"].includes(column),
-    migrate: (_, wanted) => column = wanted,
+    migrate: (_, wanted) => {
+      column = wanted;
+    },
   });
   const roles = (wanted, release) => ({
     db: { migrated: ask(`migrated ${wanted}`, { action: `migrate ${wanted}` }) },
@@ -247,7 +250,9 @@ Deno.test("a probe on the database's member waits for the release that a repeate
     // The probe fails before the slower checks of the servers have ended.
     page: async (member) => await site.sleep(4_000) && site.read(member) === column,
     migrated: (_, wanted) => [wanted, "title"].includes(column),
-    migrate: (_, wanted) => column = wanted,
+    migrate: (_, wanted) => {
+      column = wanted;
+    },
   });
   const deploy = async (wanted, release, code) => {
     const roles = {

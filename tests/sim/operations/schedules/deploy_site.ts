@@ -48,7 +48,9 @@ export async function startSite(webServers: number, options = {}) {
   const begin = async (line: string, context = {}) => {
     const interruption = new AbortController();
     let text = "";
-    const print = (more: string) => void (text += more);
+    const print = (more: string) => {
+      text += more;
+    };
     const { ended } = await lab.start(line, {
       context: { print, printError: print, interrupted: interruption.signal, ...context },
     });
@@ -63,7 +65,9 @@ export async function startSite(webServers: number, options = {}) {
       /** Rejects unless it ends with this exit code. Resolves with its output. */
       async end(expected: number): Promise<string> {
         let status;
-        ended.then((result) => status = result.status);
+        ended.then((result) => {
+          status = result.status;
+        });
         await world.passUntil(() => status !== undefined, 400_000, 250).catch(explain);
         return status === expected ? text : await explain(new Error(`exit code ${status}`));
       },

@@ -123,7 +123,10 @@ for (
     const { run, deploy, world, services } = lab;
     await deploy(shopRole({ a: "two", b: "two" }));
     await world.daemons[1].shutDown();
-    for (const service of services) service.starts.length = service.validations = 0;
+    for (const service of services) {
+      service.starts.length = 0;
+      service.validations = 0;
+    }
     const text = await run("rollback app", 3);
     assertStringIncludes(text, "on n1: check file b: /srv/shop/b is not restored yet");
     await world.daemons[1].start();

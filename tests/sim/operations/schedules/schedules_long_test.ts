@@ -6,7 +6,9 @@ import { scheduleChaos, trafficAtRest } from "../../schedule_chaos.ts";
 Deno.test("under faults all nodes agree on the schedules, and repairs keep their limits", async (t) => {
   let repairs = 0;
   for (const seed of seeds(10)) {
-    await t.step(`seed ${seed}`, async () => void (repairs += (await scheduleChaos(seed)).repairs));
+    await t.step(`seed ${seed}`, async () => {
+      repairs += (await scheduleChaos(seed)).repairs;
+    });
   }
   assert(repairs > 0);
 });

@@ -79,7 +79,10 @@ export class SimulatedLinux {
     const endRepairs = machine.endRepairs.bind(machine);
     const fileStatus = machine.fileStatus.bind(machine);
     const running = new Map<AbortController, string>();
-    const report = (error: unknown) => (world.fail(error), 127);
+    const report = (error: unknown) => {
+      world.fail(error);
+      return 127;
+    };
     const never = new Promise<never>(() => {});
 
     machine.realPath = (path) => Promise.resolve(this.folders.realPath(this.follow(path)));
@@ -93,7 +96,9 @@ export class SimulatedLinux {
       const { process } = host;
       let output = "";
       await this.sleep(SPAWN_MS);
-      const print = (text: string) => void (output += text);
+      const print = (text: string) => {
+        output += text;
+      };
       const code = await this.run(script, { args: call?.args ?? [], print }).catch(report);
       return host.process === process ? { code, output } : never;
     };
@@ -124,7 +129,9 @@ export class SimulatedLinux {
     machine.afterOrder = () => this.onChange();
     machine.writerPrograms.ask = async (script, { args = [] } = {}) => {
       let output = "";
-      const print = (text: string) => void (output += text);
+      const print = (text: string) => {
+        output += text;
+      };
       return { status: await this.run(script, { args, print }).catch(report), output };
     };
   }

@@ -195,7 +195,9 @@ class Shell {
       const outer = this.#args;
       this.#args = args;
       return await this.#run(body, streams).catch((error) => catchJump(error, "return"))
-        .finally(() => this.#args = outer);
+        .finally(() => {
+          this.#args = outer;
+        });
     }
     switch (name) {
       case "exit":

@@ -220,7 +220,8 @@ export class Systemd {
   }
 
   #enqueue(unit: SimulatedUnit, job: () => boolean | Promise<boolean>): Promise<boolean> {
-    return unit.jobs = unit.jobs.then(() => this.#units.get(unit.id) === unit && job());
+    unit.jobs = unit.jobs.then(() => this.#units.get(unit.id) === unit && job());
+    return unit.jobs;
   }
 
   async #start(unit: SimulatedUnit, restarts: number): Promise<boolean> {
@@ -230,7 +231,8 @@ export class Systemd {
     if (kind === "socket" && this.unit(name!).isUp) return false;
     for (const name of unit.requires) if (!await this.start(this.unit(name))) return false;
     unit.processes.abort();
-    const { signal } = unit.processes = new AbortController();
+    unit.processes = new AbortController();
+    const { signal } = unit.processes;
     unit.restarts = restarts;
     unit.startsMs = unit.startsMs.filter((ms) => time.nowMs - ms < START_INTERVAL_MS);
     if (unit.startsMs.push(time.nowMs) > START_BURST) {
@@ -240,7 +242,8 @@ export class Systemd {
       this.#enter(unit, "failed", "failed");
       return false;
     }
-    unit.result = unit.reloadResult = "success";
+    unit.reloadResult = "success";
+    unit.result = unit.reloadResult;
     unit.invocation = (++this.#invocations).toString(16).padStart(32, "0");
     if (kind === "socket" || kind === "timer") {
       unit.isArmed = true;

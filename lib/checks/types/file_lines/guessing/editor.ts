@@ -114,7 +114,7 @@ export class GuessingEditor {
       const isCorrect = kept.has(old) && old.text === line;
       if (!isCorrect) changes.set(old, kept.has(old) ? { old, line } : { old });
       const entry = layout.entries.get(old);
-      if (entry?.first !== old || kept.has(old) && OPEN_VALUE.test(line!)) continue;
+      if (entry?.first !== old || (kept.has(old) && OPEN_VALUE.test(line!))) continue;
       if (entry.ambiguous === undefined) {
         for (const each of entry.continuations.filter((it) => !isManaged(it))) {
           changes.set(each, { old: each, isSurplus: isCorrect });

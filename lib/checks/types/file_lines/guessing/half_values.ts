@@ -163,7 +163,7 @@ function findLeftStart<T extends TextLine>({ before, after }: LineEdit<T>): T | 
 /** Whether a new line is only the start of a value, so that the rest of the old value is meant to stay. */
 export function isOpen(text: string, old: string): boolean {
   if (text.endsWith(",")) return !/[[{(]$/.test(old) || findOpener(text) !== undefined;
-  return /[\\[{(]$/.test(text) || text.endsWith("=") && old.endsWith("=") ||
+  return /[\\[{(]$/.test(text) || (text.endsWith("=") && old.endsWith("=")) ||
     YAML_PARENT.test(text) || findOpener(text) !== undefined;
 }
 

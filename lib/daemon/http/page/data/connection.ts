@@ -75,7 +75,8 @@ export class Connection {
 
   #open(): void {
     this.#source?.close();
-    const source = this.#source = new EventSource(apiUrl("events"));
+    const source = new EventSource(apiUrl("events"));
+    this.#source = source;
     source.addEventListener("changed", ({ data }) => this.#heard(JSON.parse(data).topics));
     source.addEventListener("heartbeat", ({ data }) => {
       this.#clockOffsetMs = Date.parse(JSON.parse(data).now) - Date.now();

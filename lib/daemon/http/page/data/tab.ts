@@ -34,7 +34,8 @@ export function useClusterTitle(cluster: string | undefined): void {
 
 /** Shows a headline in the title and as the icon, unless all is well. */
 export function showState(headline: Headline | undefined): void {
-  const state = TAB.state = headline?.tone === "pass" ? undefined : headline;
+  const state = headline?.tone === "pass" ? undefined : headline;
+  TAB.state = state;
   document.title = [TAB.cluster, state?.text, TAB.view, "gossipcheck"].flatMap((text) =>
     text ? shownText(text) : []
   ).join(" · ");

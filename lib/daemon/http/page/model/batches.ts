@@ -67,7 +67,7 @@ function labelVerdict(
   const { repaired = 0, changes = repaired, planned = 0, not_passing, refused = 0 } = counts;
   if (changes === 0 || verdict === "incomplete") return VERDICTS[verdict];
   if (!dry_run) return verdict === "pass" ? labelChanges(changes) : VERDICTS[verdict];
-  return verdict === "pass" || planned === not_passing && refused === 0
+  return verdict === "pass" || (planned === not_passing && refused === 0)
     ? PLANNED
     : VERDICTS[verdict];
 }
@@ -99,8 +99,8 @@ export function listOpenRollouts(batches: readonly BatchRecord[]): BatchRecord[]
   return batches.filter((batch) => {
     const { tone, isOpen } = batchState(batch);
     if (!batch.rollout || !isOpen) return false;
-    return tone === "busy" || batch.rollout.stopped &&
-        !passed.some((later) => later.batch > batch.batch && keyOf(later) === keyOf(batch));
+    return tone === "busy" || (batch.rollout.stopped &&
+      !passed.some((later) => later.batch > batch.batch && keyOf(later) === keyOf(batch)));
   });
 }
 

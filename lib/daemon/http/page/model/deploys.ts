@@ -50,7 +50,7 @@ function judgeMember(member: MemberStatusRecord, schedule: ScheduleRecord): Labe
     return { tone: "busy", label: "changing" };
   }
   const hasRun = member.runs.some((run) => run.schedule === name && run.version === version);
-  const tone = hasRun && scheduleTone(member, schedule) || "unknown";
+  const tone = (hasRun && scheduleTone(member, schedule)) || "unknown";
   if (tone === "unknown") return { tone: "busy", label: "checking" };
   return { tone, label: tone === "pass" ? "updated" : TONES[tone] };
 }

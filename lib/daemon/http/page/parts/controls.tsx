@@ -12,8 +12,9 @@ export function Filter({ route }: { route: Route }): VNode {
   const input = useRef<HTMLInputElement>(null);
   const text = route.query.target ?? route.query.nodes ?? route.query.text ?? "";
   const members = useStatus({}).data?.nodes ?? [];
-  const apply = () =>
+  const apply = () => {
     location.hash = hrefWith(route, filterQuery(input.current!.value.trim(), members));
+  };
   useEffect(() => {
     input.current!.value = text;
   }, [text]);
@@ -65,8 +66,9 @@ export function Choice(
       {label}
       <select
         value={value}
-        onChange={({ currentTarget }) =>
-          location.hash = hrefWith(route, { [name]: currentTarget.value })}
+        onChange={({ currentTarget }) => {
+          location.hash = hrefWith(route, { [name]: currentTarget.value });
+        }}
       >
         {options.map(([each, text]) => <option key={each} value={each}>{text}</option>)}
       </select>

@@ -46,7 +46,7 @@ function List({ route, only }: { route: Route; only?: ReadonlySet<string> }): VN
   const isName = members.some(({ node }) => node === route.query.text);
   const { nodes, text } = isName ? { nodes: route.query.text, text: undefined } : route.query;
   const isShown = (event: HistoryEventRecord) =>
-    finds(text, event) && (isChange(event) || !show && (only?.has(event.node) ?? true));
+    finds(text, event) && (isChange(event) || (!show && (only?.has(event.node) ?? true)));
   return (
     <Loaded resource={useHistory(route, { nodes, check })}>
       {(history) => (

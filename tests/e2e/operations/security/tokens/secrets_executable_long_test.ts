@@ -67,7 +67,10 @@ Deno.test(`a secret stays on its node (SECRET_SEED=${SEED})`, async (t) => {
     { hostname: "127.0.0.1", port: 0, onListen() {} },
     async (request) => {
       const [{ pathname, searchParams }, body] = [new URL(request.url), await request.text()];
-      if (pathname === "/hook") return seen.set(`notification ${seen.size}`, body), new Response();
+      if (pathname === "/hook") {
+        seen.set(`notification ${seen.size}`, body);
+        return new Response();
+      }
       const authorization = request.headers.get("authorization") ?? "";
       requests.push(searchParams.get("q") ?? "");
       const html = body.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll("'", "&#39;");

@@ -43,8 +43,8 @@ function* checkSuccess(trace: Trace, command: Command): Generator<Violation> {
   for (const it of end!.services) {
     if (!failing.includes(it) && includes(it.files, source[it.schedule])) continue;
     const subjects = it.schedule === "proxy" ? ["app", "proxy"] : [it.schedule];
-    const allowance = isAway(trace, command, it.node) && "down at the end" ||
-      subjects.some((name) => applied.includes(name)) && "overtaken by apply";
+    const allowance = (isAway(trace, command, it.node) && "down at the end") ||
+      (subjects.some((name) => applied.includes(name)) && "overtaken by apply");
     yield { guarantee, rule: "succeeds wrongly", detail: describeState(it), allowance };
   }
 }

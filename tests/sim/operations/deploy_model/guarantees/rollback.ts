@@ -38,7 +38,7 @@ export function* checkRollback(trace: Trace): Generator<Violation> {
 
 /** The starts that have replaced a working release with one that had failed there, and still does in `end`. */
 export function listLostFixes(trace: Trace, end: Snapshot): Start[] {
-  if (findApply(trace) || isBad(trace) && FLAWS[trace.round.flaw!] === "app") return [];
+  if (findApply(trace) || (isBad(trace) && FLAWS[trace.round.flaw!] === "app")) return [];
   const reverts = listReverts(trace);
   return reverts.filter(({ node, schedule, atMs, servingBefore }) => {
     // A member that begins to serve in the middle of a rollback has not worked with the new versions.
@@ -90,8 +90,8 @@ function* checkUnrecovered(trace: Trace, command: Command): Generator<Violation>
     // A member that waits for a lease or for another server has not rolled back yet.
     const { loaded } = findService(end!, node, "app") ?? {};
     if (check === undefined && loaded && !includes(loaded, trace.old.app)) continue;
-    const allowance = listStruck(trace, command, DISABLING).includes(node) && "not recovered" ||
-      findApply(trace) && "mixed by apply";
+    const allowance = (listStruck(trace, command, DISABLING).includes(node) && "not recovered") ||
+      (findApply(trace) && "mixed by apply");
     yield {
       guarantee: 3,
       rule: "says wrongly: not recovered",
