@@ -43,3 +43,17 @@ export function listSome(
 export function noteDroppedBytes(droppedBytes = 0): string[] {
   return droppedBytes > 0 ? [`(${droppedBytes} more bytes were not kept)`] : [];
 }
+
+/** Counts the leading items whose sizes add up to at most `maxSize`. */
+export function countFitting<T>(
+  items: readonly T[],
+  maxSize: number,
+  measure: (item: T) => number,
+): number {
+  let size = 0;
+  for (const [index, item] of items.entries()) {
+    size += measure(item);
+    if (size > maxSize) return index;
+  }
+  return items.length;
+}

@@ -24,7 +24,10 @@ export function expressionOf(pattern: string): (text: string) => boolean {
   const maxLength = Math.floor(EXPRESSION_SEARCH_MAX_STEPS / validity.steps);
   let expression: RE2JS | undefined;
   return (text) => {
-    if (text.length <= maxLength) return (expression ??= compile(pattern)).test(text);
+    if (text.length <= maxLength) {
+      expression ??= compile(pattern);
+      return expression.test(text);
+    }
     throw new HostError(
       `a string of ${text.length} characters is too long for the regular expression ` +
         `${quote(pattern)}; maximum ${maxLength}`,

@@ -27,7 +27,10 @@ Deno.test("a prefilter finds every text that its expression matches", () => {
     );
   const letters = [..."aaabbABkKsS\u212a\u017f-,{}].(|11 é"];
   let state = 1;
-  const next = (below: number) => (state = state * 48_271 % 0x7fff_ffff) % below;
+  const next = (below: number) => {
+    state = state * 48_271 % 0x7fff_ffff;
+    return state % below;
+  };
   const draw = (from: string[], most: number) =>
     Array.from({ length: 1 + next(most) }, () => from[next(from.length)]).join("");
   let matched = 0;

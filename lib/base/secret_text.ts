@@ -3,6 +3,7 @@
  * @module
  */
 import { HostError } from "./errors.ts";
+import { countFitting } from "./lists.ts";
 import { decodeText, wideEncodingOf } from "./text_encoding.ts";
 import { decodeUtf8, utf8Length } from "./utf8.ts";
 
@@ -24,9 +25,9 @@ const FORMER_MAX_LENGTH = 2 * SECRET_MAX_BYTES;
  * oldest first.
  */
 export function keepLatestValues(values: readonly string[]): string[] {
-  let length = 0;
-  return [...new Set(values.toReversed())].slice(0, FORMER_MAX)
-    .filter((value) => (length += value.length) <= FORMER_MAX_LENGTH).reverse();
+  const latestFirst = [...new Set(values.toReversed())].slice(0, FORMER_MAX);
+  const count = countFitting(latestFirst, FORMER_MAX_LENGTH, (value) => value.length);
+  return latestFirst.slice(0, count).reverse();
 }
 
 /**

@@ -165,7 +165,9 @@ export class Confinement {
     const rest = splitPath(path);
     let real = "";
     let links = 0;
-    for (let name; (name = rest.shift()) !== undefined;) {
+    while (true) {
+      const name = rest.shift();
+      if (name === undefined) break;
       const next = name === ".." ? real.replace(/\/[^/]*$/, "") : `${real}/${name}`;
       // A secret file is written as NAME.new, and then renamed.
       if (

@@ -63,7 +63,8 @@ export class FetchedArchive implements Download {
     } else if (open === undefined) {
       throw new HostError("the member has sent data that belongs to no file");
     } else if (record.type === "data") {
-      if ((this.#arrivedBytes += record.data.length) > this.#maxBytes) {
+      this.#arrivedBytes += record.data.length;
+      if (this.#arrivedBytes > this.#maxBytes) {
         throw new HostError(`the member has sent more than -max-size ${bytesText(this.#maxBytes)}`);
       }
       open.bytes += record.data.length;

@@ -44,7 +44,8 @@ export function dependencyOrder(checks: readonly Dependent[]): DependencyOrder {
   };
   for (const start of checks.keys()) {
     if (!order.has(start)) enter(start);
-    for (let index; (index = steps.at(-1)) !== undefined;) {
+    while (steps.length > 0) {
+      const index = steps.at(-1)!;
       const { done, value: name } = path.get(index)!.next();
       if (done) {
         path.delete(index);

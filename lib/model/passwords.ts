@@ -195,7 +195,8 @@ function mapForms(
     map(form, collect);
     // Searching many variants of a long string would be slow, so the value then counts as private.
     leftLength ??= FORMS_LENGTH_FACTOR * JSON.stringify(value).length;
-    if ((leftLength -= JSON.stringify(form).length) < 0) found.push(false);
+    leftLength -= JSON.stringify(form).length;
+    if (leftLength < 0) found.push(false);
     if (found.length > 0) break;
   }
   if (found.length === 0) return map(value, replace);

@@ -30,6 +30,10 @@ export function sizeOfStage({ firstSizes, stageSize }: Rollout, stage: number): 
 /** The number of stages for `total` members; at least 1. */
 export function stageCount(rollout: Rollout, total: number): number {
   let stages = 1;
-  for (let left = total; (left -= sizeOfStage(rollout, stages)) > 0;) stages++;
+  let covered = sizeOfStage(rollout, stages);
+  while (covered < total) {
+    stages++;
+    covered += sizeOfStage(rollout, stages);
+  }
   return stages;
 }

@@ -4,6 +4,7 @@
  */
 import { concat } from "@std/bytes";
 import { LOG_BUFFER_MAX_BYTES } from "../limits.ts";
+import { countFitting } from "../lists.ts";
 import type { Timers } from "../platform/runtime.ts";
 
 /**
@@ -118,9 +119,8 @@ export class LogOutput {
 
   /** Takes as many lines as fit in one write, at least one. */
   #nextLines(): Line[] {
-    let bytes = 0;
-    const end = this.#waiting.findIndex((line) => (bytes += line.bytes.length) > WRITE_MAX_BYTES);
-    return this.#waiting.splice(0, end === -1 ? this.#waiting.length : Math.max(1, end));
+    const count = countFitting(this.#waiting, WRITE_MAX_BYTES, (line) => line.bytes.length);
+    return this.#waiting.splice(0, Math.max(1, count));
   }
 
   /** Returns whether all was written; false if the reader is gone or the disk is full. */

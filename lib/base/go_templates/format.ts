@@ -56,7 +56,8 @@ export function formatText(pattern: string, values: readonly Value[]): string {
   };
   const text = pattern.replaceAll(VERB, (_written, ...groups) => {
     const filled = fill(groups);
-    checkTextLength(length += filled.length);
+    length += filled.length;
+    checkTextLength(length);
     return filled;
   });
   if (isReordered || next >= values.length) return text;

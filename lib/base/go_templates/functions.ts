@@ -111,7 +111,8 @@ function expand(text: string, variable: (name: string) => string): string {
   let length = 0;
   return text.replaceAll(/\$(?:\{([^}]*)\}|([*#$@!?\d-]|\w+)|\{)/g, (_all, braced, bare) => {
     const value = variable(braced ?? bare ?? "");
-    checkTextLength(length += value.length);
+    length += value.length;
+    checkTextLength(length);
     return value;
   });
 }

@@ -30,7 +30,8 @@ export function joinTexts<T>(
   let length = -separator.length;
   for (const item of items) {
     const text = toText(item);
-    checkTextLength(length += separator.length + text.length);
+    length += separator.length + text.length;
+    checkTextLength(length);
     texts.push(text);
   }
   return texts.join(separator);

@@ -35,7 +35,11 @@ class TemplatePositions implements Positions {
     this.#template = template;
     this.#parts = parts;
     let length = 0;
-    this.#starts = parts.map(({ text }) => (length += text.length) - text.length);
+    this.#starts = parts.map(({ text }) => {
+      const start = length;
+      length += text.length;
+      return start;
+    });
   }
 
   line(offset: number): number {

@@ -194,7 +194,8 @@ export function textsOf(value: Value): string[] {
   let length = 0;
   return (isList(value) ? value : [value]).filter((each) => each !== undefined).map((each) => {
     const text = textOf(each);
-    checkTextLength(length += text.length);
+    length += text.length;
+    checkTextLength(length);
     return text;
   });
 }

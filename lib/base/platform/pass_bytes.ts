@@ -11,7 +11,9 @@ export async function passBytes(
   bufferBytes: number,
 ): Promise<"source" | "sink"> {
   const buffer = new Uint8Array(bufferBytes);
-  for (let count; (count = await source.read(buffer).catch(() => undefined)) !== undefined;) {
+  while (true) {
+    const count = await source.read(buffer).catch(() => undefined);
+    if (count === undefined) break;
     try {
       await sink.write(buffer.subarray(0, count));
     } catch {

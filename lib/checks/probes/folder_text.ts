@@ -2,9 +2,13 @@
  * Describes the differences of a directory.
  * @module
  */
-import { andMore } from "../../base/lists.ts";
+import { andMore, countFitting } from "../../base/lists.ts";
 import { printable } from "../../base/printable.ts";
+import { utf8Length } from "../../base/utf8.ts";
 import type { FolderFindings, FolderStep } from "../artifact_access.ts";
+
+/** The part of an action's output that the list of paths may fill. */
+const PATHS_MAX_BYTES = 48 * 1024;
 
 /** The past tense of each step. */
 export const DONE: Readonly<Record<FolderStep, string>> = {
@@ -21,12 +25,11 @@ export function countSteps({ counts }: FolderFindings, words?: typeof DONE): str
 
 /** A line for each path, as far as an action's output has room. */
 export function listPaths({ lines, counts }: FolderFindings, words?: typeof DONE): string {
-  let room = 48 * 1024;
-  const shown = lines
-    .map(({ step, path, what }) =>
-      printable(`${words?.[step] ?? step} ${path}${what && ` (${what})`}`)
-    )
-    .filter((line) => (room -= new TextEncoder().encode(line).length + 1) > 0);
+  const texts = lines.map(({ step, path, what }) =>
+    printable(`${words?.[step] ?? step} ${path}${what && ` (${what})`}`)
+  );
+  const fitting = countFitting(texts, PATHS_MAX_BYTES - 1, (text) => utf8Length(text) + 1);
+  const shown = texts.slice(0, fitting);
   const more = counts.add + counts.change + counts.remove - shown.length;
   return [...shown, ...andMore(more)].map((line) => `${line}\n`).join("");
 }

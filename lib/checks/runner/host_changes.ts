@@ -159,7 +159,8 @@ export class HostChanges {
         const obstacle = this.#ownObstacle(change) ?? await this.#foreignObstacle(change.check) ??
           this.#ownObstacle(change);
         if (obstacle === undefined) return void onFree?.();
-        if (obstacle !== awaited) onWait(awaited = obstacle);
+        if (obstacle !== awaited) onWait(obstacle);
+        awaited = obstacle;
         if (clock.nowMs() >= untilMs) {
           return `not started: it has waited ${formatDuration(HOST_WAIT_MAX_MS)} for ${obstacle}`;
         }

@@ -40,7 +40,10 @@ export class RepairLocks {
       get isStale() {
         return request.isStale;
       },
-      acquire: (signal) => (entry ??= this.#queues.enter(key, request)).wait(signal),
+      acquire: (signal) => {
+        entry ??= this.#queues.enter(key, request);
+        return entry.wait(signal);
+      },
       [Symbol.dispose]: () => {
         if (!requests.delete(request)) return;
         if (requests.size === 0) this.#byCommand.delete(key);
@@ -56,7 +59,8 @@ function* selectReady(queue: Iterable<LockRequest>): Generator<LockRequest> {
   let firstRun: object | undefined;
   const subjects = new Set<string>();
   for (const request of queue) {
-    if (request.run !== (firstRun ??= request.run)) return;
+    firstRun ??= request.run;
+    if (request.run !== firstRun) return;
     if (!subjects.has(subjectOf(request.check))) yield request;
     subjects.add(subjectOf(request.check));
   }

@@ -142,7 +142,10 @@ export class Runner {
         describeServiceSteps: () => forecast.describe(sent),
       });
     };
-    const taskAt = (index: number) => tasks[index] ??= makeTask(index);
+    const taskAt = (index: number) => {
+      tasks[index] ??= makeTask(index);
+      return tasks[index];
+    };
     const indexes = new Map(checks.map(({ name }, index) => [name, index]));
     const taskOf = (name: string) => taskAt(indexes.get(name)!);
     const { order } = dependencyOrder(checks);

@@ -38,7 +38,9 @@ Deno.test("a stream is redacted wherever it is split, and holds back only what m
 
 Deno.test("a stream that repeats a value without end is not held back", () => {
   let passed = "";
-  const write = (chunk: Uint8Array) => passed += new TextDecoder().decode(chunk);
+  const write = (chunk: Uint8Array) => {
+    passed += new TextDecoder().decode(chunk);
+  };
   const stream = new RedactedStream([new Redacted("aaaaaa", "[x]", 4)], write);
   for (let count = 0; count < 100; count++) stream.write(new TextEncoder().encode("aaa"));
   assertEquals(passed, "[x]");
@@ -47,7 +49,9 @@ Deno.test("a stream that repeats a value without end is not held back", () => {
 /** What a stream of `value` has passed on after each chunk, joined by `|`. */
 function streamed(value: string, chunks: Iterable<string>): string {
   let passed = "";
-  const write = (chunk: Uint8Array) => passed += new TextDecoder().decode(chunk);
+  const write = (chunk: Uint8Array) => {
+    passed += new TextDecoder().decode(chunk);
+  };
   const stream = new RedactedStream([new Redacted(value, "[x]", 8)], write);
   for (const chunk of chunks) {
     stream.write(new TextEncoder().encode(chunk));

@@ -212,11 +212,11 @@ export class SecretValues {
       ...this.#listNamedForms(name),
       ...hasGroups ? [new Redacted(grouped(text), placeholderOf(name), NAMED_LEAST_LENGTH)] : [],
     ]);
-    const former = [...this.#earlier].flatMap(([value, earlier]) =>
-      names.includes(earlier.name) && value.length >= NAMED_LEAST_LENGTH
-        ? earlier.named ??= listNamedForms(value, formerOf(earlier.name))
-        : []
-    );
+    const former = [...this.#earlier].flatMap(([value, earlier]) => {
+      if (!names.includes(earlier.name) || value.length < NAMED_LEAST_LENGTH) return [];
+      earlier.named ??= listNamedForms(value, formerOf(earlier.name));
+      return earlier.named;
+    });
     const patterns = rewrittenPatterns(probedValues(real), probedValues(shown));
     return new Revealed({
       check: shown,
@@ -232,7 +232,9 @@ export class SecretValues {
   #listNamedForms(name: string): readonly Redacted[] {
     const list = () => listNamedForms(this.#files.files.get(name) as string, placeholderOf(name));
     const known = this.#redacted.get(name);
-    return known ? known.named ??= list() : list();
+    if (known === undefined) return list();
+    known.named ??= list();
+    return known.named;
   }
 }
 

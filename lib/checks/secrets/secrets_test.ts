@@ -332,7 +332,9 @@ Deno.test("a binary secret is redacted as bytes, as decoded text and by its prin
       assertEquals(revealed.output(`<${text}> example.com`), `<${S}> example.com`);
     }
     let passed = "";
-    const stream = revealed.stream((chunk) => passed += new TextDecoder().decode(chunk));
+    const stream = revealed.stream((chunk) => {
+      passed += new TextDecoder().decode(chunk);
+    });
     stream.write(bytes);
     stream.end();
     assertEquals(passed, S);

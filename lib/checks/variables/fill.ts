@@ -232,7 +232,6 @@ class Filler {
     const quote = place.key === this.#urlKey ? quoteForUrl : this.#quote;
     const texts = quote?.(pieces, (message) => {
       this.warning ??= message;
-      return this.warning;
     });
     if (mode !== "template") return texts?.join("") ?? withSecretsAsText(pieces, place.syntax);
     return writeTemplate(reduced.map(({ piece, later }, at) => later ?? texts?.[at] ?? piece.text));

@@ -86,7 +86,13 @@ export function adopt(entry: OpenEntry, { owner, old, label }: Omit<EntryToStage
 /** Reads a regular file. Each chunk is valid until the next. Raises `HostError`. */
 export function* readChunks(file: OpenEntry): Generator<Uint8Array> {
   const buffer = new Uint8Array(CHUNK_BYTES);
-  for (let at = 0, part; (part = file.readAt(at, buffer)).length > 0; at += part.length) yield part;
+  let at = 0;
+  while (true) {
+    const part = file.readAt(at, buffer);
+    if (part.length === 0) return;
+    yield part;
+    at += part.length;
+  }
 }
 
 /** Runs `change`, and adds the path to the message of its error. Raises `HostError`. */

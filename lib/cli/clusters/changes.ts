@@ -72,7 +72,8 @@ export async function changeClusters<T extends { readonly verdict: Verdict }>(
   if (change.stopsAt !== undefined) return await sendInTurn(context, change, plans);
   const parts: ClusterPart<T>[] = [];
   return await allClusters(plans.map(async ({ cluster, gap, report }, index) => {
-    return parts[index] = report ? await report.send() : { cluster, gap };
+    parts[index] = report ? await report.send() : { cluster, gap };
+    return parts[index];
   })).catch((error) => {
     throw error instanceof Interrupted ? namingOthers(error, parts.filter(Boolean), []) : error;
   });

@@ -8,9 +8,9 @@ import { SourceText } from "../../base/data_formats/source.ts";
 import { parseFleetFile, parseFleetSecrets } from "../fleet_file.ts";
 
 function helpOn(word: string): string {
-  let text = "";
-  help({ settings: parseClientArguments(["help", word]), print: (more) => text += more });
-  return text;
+  const printed: string[] = [];
+  help({ settings: parseClientArguments(["help", word]), print: (text) => printed.push(text) });
+  return printed.join("");
 }
 
 Deno.test("help TYPE has the example and each field of the type, and help types names it", () => {

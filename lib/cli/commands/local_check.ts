@@ -81,6 +81,10 @@ function inOrder(
   let shown = 0;
   return (result) => {
     known.set(result.check, result);
-    for (let next; (next = known.get(checks[shown]?.name ?? "")) !== undefined; shown++) show(next);
+    for (; shown < checks.length; shown++) {
+      const next = known.get(checks[shown]!.name);
+      if (next === undefined) break;
+      show(next);
+    }
   };
 }

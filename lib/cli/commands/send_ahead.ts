@@ -73,10 +73,12 @@ function answering<Context extends CommandContext>(
 function findEqual(source: RequestSource, early: readonly EarlyRequest[]) {
   if (typeof source === "function") return undefined;
   const candidates = early.filter(({ request }) => request.type === source.type);
-  const bytes = candidates.length > 0 && encodeRequest(source);
-  return candidates.find((each) =>
-    bytes && equals(each.bytes ??= encodeRequest(each.request), bytes)
-  );
+  if (candidates.length === 0) return undefined;
+  const bytes = encodeRequest(source);
+  return candidates.find((each) => {
+    each.bytes ??= encodeRequest(each.request);
+    return equals(each.bytes, bytes);
+  });
 }
 
 async function* replay({ replies, ending }: EarlyRequest, signal: AbortSignal) {

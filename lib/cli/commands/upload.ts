@@ -108,9 +108,11 @@ async function upload(context: ContextWith<"quiet">, listing: SourceListing): Pr
     for (const group of queue) {
       if (hasFailed) return;
       let filled = 0;
-      const [chunk, ...more] = group.map(({ digest, size }) =>
-        listing.read(digest, buffer.subarray(filled, filled += size))
-      );
+      const [chunk, ...more] = group.map(({ digest, size }) => {
+        const place = buffer.subarray(filled, filled + size);
+        filled += size;
+        return listing.read(digest, place);
+      });
       await api.ask({ type: "put_piece", piece: chunk!, ...(more.length > 0 && { more }) });
       bytes += filled;
     }

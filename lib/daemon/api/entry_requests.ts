@@ -109,7 +109,8 @@ async function receiptsOf(
   const asked = queue.filter(({ name, state }) => state !== "dead" && service.calls.supports(name));
   const known = await service.replication.receipts(asked.map(({ name }) => name), entry, signal);
   await Promise.all(Array.from({ length: PARALLEL_RECEIPTS }, async () => {
-    for (let peer; !signal.aborted && (peer = queue.pop());) {
+    while (!signal.aborted && queue.length > 0) {
+      const peer = queue.pop()!;
       receipts.push({
         node: peer.name,
         ...await receiptOf(peer, entry, service, known.get(peer.name)),

@@ -241,7 +241,9 @@ async function throughRelay(
   const listener = network.listenStreams(SERVER);
   const carry = async (from: ByteStream, to: ByteStream) => {
     const buffer = new Uint8Array(64 * 1024);
-    for (let count; (count = await from.read(buffer).catch(() => undefined)) !== undefined;) {
+    while (true) {
+      const count = await from.read(buffer).catch(() => undefined);
+      if (count === undefined) break;
       const bytes = buffer.slice(0, count);
       alter(bytes);
       await to.write(bytes).catch(() => {});
@@ -337,7 +339,11 @@ Deno.test("what else may listen at the address is told apart", async () => {
       UnreachableError,
     );
     const serving = (async () => {
-      for (let stream; (stream = await listener.accept()) !== undefined;) await speak(stream);
+      while (true) {
+        const stream = await listener.accept();
+        if (stream === undefined) break;
+        await speak(stream);
+      }
     })();
     await settle();
     await time.pass(5_000);

@@ -64,7 +64,11 @@ Deno.test("check: progress from before the first read is sent as well", async ()
   for (const name of ["me", "b", "c"]) collected.get(ID)?.set(name, done(PASS));
   handler.notice({ type: "progress", batchId: ID, node: "me", progress: done(PASS) });
   handler.notice({ type: "batch_settled", batchId: ID });
-  for (let reply; !(reply = await iterator.next()).done;) replies.push(reply);
+  while (true) {
+    const reply = await iterator.next();
+    if (reply.done) break;
+    replies.push(reply);
+  }
   assertEquals(replies.map(({ value }) => value?.type), [
     "accepted",
     "state",

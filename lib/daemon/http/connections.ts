@@ -66,7 +66,9 @@ export class Connections {
 
   /** Serves until `close`. */
   async run(): Promise<void> {
-    for (let client; (client = await this.#options.listener.accept()) !== undefined;) {
+    while (true) {
+      const client = await this.#options.listener.accept();
+      if (client === undefined) break;
       const result = this.#limit.accept(client);
       const dropped = result.type === "accepted" ? result.evicted : client;
       if (result.type === "accepted") void this.#serve(client);

@@ -52,8 +52,8 @@ Deno.test("a client that stalls or dawdles holds one buffer and is closed; a liv
   const after = (ms: number) => () => new Promise<number>((done) => time.after(ms, () => done(1)));
   const [stalled, dawdling, live] = [0, 1, 2].map(() => [new End(), new End()] as const);
   stalled![1].onRead = (buffer) => Promise.resolve(buffer.length);
-  dawdling![0].onRead = live![1].onRead = after(30_000);
-  dawdling![1].onWrite = live![0].onWrite = () => Promise.resolve();
+  for (const end of [dawdling![0], live![1]]) end.onRead = after(30_000);
+  for (const end of [dawdling![1], live![0]]) end.onWrite = () => Promise.resolve();
   const connections = serve(time, [stalled!, dawdling!, live!]);
   const closed = () =>
     [stalled!, dawdling!, live!].flat().map(({ isClosed }) => +isClosed).join("");

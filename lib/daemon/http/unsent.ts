@@ -26,7 +26,9 @@ export class Unsent {
     return new ReadableStream({
       pull: (controller) => {
         if (offset === 0) this.#count(bytes, 1);
-        controller.enqueue(bytes.subarray(offset, offset += PIECE_BYTES));
+        const piece = bytes.subarray(offset, offset + PIECE_BYTES);
+        offset += PIECE_BYTES;
+        controller.enqueue(piece);
         if (offset < bytes.length) return;
         this.#count(bytes, -1);
         controller.close();

@@ -449,7 +449,9 @@ export class Node {
 
   async #receivePackets(): Promise<void> {
     const { datagrams } = this.#options.sockets;
-    for (let datagram; (datagram = await datagrams.receive()) !== undefined;) {
+    while (true) {
+      const datagram = await datagrams.receive();
+      if (datagram === undefined) break;
       this.membership.receivePacket(datagram.from, datagram.bytes);
     }
   }

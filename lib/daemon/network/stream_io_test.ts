@@ -100,8 +100,12 @@ Deno.test("at the deadline the connection is closed, and the error says so", asy
 Deno.test("a connection that opens after the deadline is closed unused", async () => {
   const { given, opened, time } = dial();
   let used = false;
+  const use = () => {
+    used = true;
+    return Promise.resolve();
+  };
   const rejected = assertRejects(
-    () => withStream(given, () => Promise.resolve(used = true)),
+    () => withStream(given, use),
     StreamError,
     "did not answer within 1000 ms",
   );

@@ -74,7 +74,9 @@ export class StreamServer {
 
   /** Serves until `close`. */
   async run(): Promise<void> {
-    for (let stream; (stream = await this.#options.listener.accept()) !== undefined;) {
+    while (true) {
+      const stream = await this.#options.listener.accept();
+      if (stream === undefined) break;
       const result = this.#accept(stream);
       if (result.type === "accepted") void this.#serve(stream);
       else stream.close();

@@ -30,7 +30,10 @@ Deno.test("a message that is cut short anywhere, or goes on, is refused", () => 
 
 Deno.test("changed bytes give a message or a WireError, never anything else", () => {
   let state = 1;
-  const below = (bound: number) => (state = (state * 48_271) % 2_147_483_647) % bound;
+  const below = (bound: number) => {
+    state = (state * 48_271) % 2_147_483_647;
+    return state % bound;
+  };
   for (let round = 0; round < 20_000; round++) {
     const bytes = encodeGossip(ALL[below(ALL.length)]!);
     for (let change = below(4); change >= 0; change--) bytes[below(bytes.length)] = below(256);

@@ -4,7 +4,10 @@ import { draw, sample } from "./sample.ts";
 Deno.test("samples: as many as asked for, none twice, each as likely", () => {
   let state = 1;
   const random = {
-    next: () => (state = (state * 48_271) % 2_147_483_647) / 2_147_483_647,
+    next: () => {
+      state = (state * 48_271) % 2_147_483_647;
+      return state / 2_147_483_647;
+    },
     bytes: (length: number) => new Uint8Array(length),
   };
   const drawn = new Map<number, number>();

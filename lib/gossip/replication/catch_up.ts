@@ -97,7 +97,8 @@ export class CatchUp {
     this.#isSweeping = true;
     let isWhole = true;
     await Promise.all(Array.from({ length: PARALLEL }, async () => {
-      for (let peer; isWhole && !this.#isCurrent && (peer = queue.pop());) {
+      while (isWhole && !this.#isCurrent && queue.length > 0) {
+        const peer = queue.pop()!;
         if (await this.#fetchFrom(peer) !== "ready") isWhole = false;
       }
     }));

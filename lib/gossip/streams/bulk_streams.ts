@@ -222,11 +222,14 @@ class SealedChannel implements BulkChannel {
     const frames = this.#outgoing;
     let filled = 0;
     for (const data of contents) {
-      this.#seal(frames.subarray(filled, filled += frameBytes(data)), kind, data);
+      const end = filled + frameBytes(data);
+      this.#seal(frames.subarray(filled, end), kind, data);
+      filled = end;
     }
     for (let at = 0; at < length;) {
       const step = length - at < 2 * WRITE_BYTES ? length - at : WRITE_BYTES;
-      await this.#options.stream.write(frames.subarray(at, at += step));
+      await this.#options.stream.write(frames.subarray(at, at + step));
+      at += step;
       this.#hasMoved = true;
     }
   }

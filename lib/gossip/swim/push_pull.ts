@@ -89,7 +89,8 @@ export class StateExchange {
       // A member that left before this node's restart may have returned and failed since.
       if (state === "left" && incarnation === 0 && !isReplyToJoin) continue;
       if (!isActive(state) && table.get(name) === record && record !== self) {
-        if ((roomBytes -= estimateBytes(record.member)) < 0) break;
+        roomBytes -= estimateBytes(record.member);
+        if (roomBytes < 0) break;
         nodes.push(this.#presented(record));
       }
     }

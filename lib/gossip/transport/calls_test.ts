@@ -83,7 +83,8 @@ Deno.test("a caller whose clock has stood still is served, also by a node that k
   await deliver("plain", 0);
   b.offsetMs += 60_000;
   assertEquals(await deliver("plain", 0), [1, 1]);
-  b.offsetMs += b.stalledMs = 60_000;
+  b.stalledMs = 60_000;
+  b.offsetMs += 60_000;
   await deliver("plain", 0);
   await time.pass(10_000);
   assertEquals(await deliver("plain", 0), [1, 1]);

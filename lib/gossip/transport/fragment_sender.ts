@@ -288,7 +288,8 @@ function isUnanswered({ request, lastAckMs, timedOut }: Transfer): boolean {
 
 /** The fragment to send next: a lost one, or else the first that was never sent. */
 function nextFragment(transfer: Transfer): { index: number; retransmitted: boolean } | undefined {
-  for (let index; (index = transfer.lost.shift()) !== undefined;) {
+  while (transfer.lost.length > 0) {
+    const index = transfer.lost.shift()!;
     if (transfer.acknowledged[index] === 0) return { index, retransmitted: true };
   }
   if (transfer.next >= transfer.count) return undefined;

@@ -195,9 +195,10 @@ export class SendQueue {
 /** How many of these messages are sent next, as one; at least one. */
 function bundledCount(waiting: readonly OutgoingMessage[]): number {
   let bytes = 0;
-  const end = waiting.findIndex(({ bundle, message }, index) =>
-    bundle === undefined || index === CARRIED_MAX || (bytes += message.length) > CARRIED_MAX_BYTES
-  );
+  const end = waiting.findIndex(({ bundle, message }, index) => {
+    bytes += message.length;
+    return bundle === undefined || index === CARRIED_MAX || bytes > CARRIED_MAX_BYTES;
+  });
   return end === -1 ? waiting.length : Math.max(1, end);
 }
 

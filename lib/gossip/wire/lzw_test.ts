@@ -65,7 +65,7 @@ function packCodes(codes: readonly number[]): Uint8Array {
     if (next === 1 << width && width < 12) width++;
   }
   const bytes = new Uint8Array(Math.ceil(bits.length / 8));
-  bits.forEach((bit, index) => bytes[index >> 3]! |= bit << (index & 7));
+  for (const [index, bit] of bits.entries()) bytes[index >> 3]! |= bit << (index & 7);
   return bytes;
 }
 

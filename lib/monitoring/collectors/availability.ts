@@ -135,8 +135,11 @@ export async function gatherAvailability(
   ].map((names) => ({ ...names, bar: computeBar([], request, nowMs) as number[][] }));
   const unanswered: string[] = [];
   const members = status.members.filter(({ state }) => state !== "left" && schedules.length > 0);
-  const add = (bar: number[][], its: Bar | undefined) =>
-    bar.forEach((sums, step) => sums.forEach((_, at) => sums[at]! += its?.[step]?.[at] ?? 0));
+  const add = (bar: number[][], its: Bar | undefined) => {
+    for (const [step, sums] of bar.entries()) {
+      for (const at of sums.keys()) sums[at]! += its?.[step]?.[at] ?? 0;
+    }
+  };
   const answered = new Set<string>();
   const onResponse = (name: string, { bars, rows: numbers }: Bars) => {
     answered.add(name);

@@ -261,7 +261,8 @@ function worstOf(lines: readonly (readonly Mark[])[]): Mark[] {
   const counts = [0, 0, 0, 0, lines.length];
   return inOrder(lines).map(([[atMs, state], line]) => {
     counts[states[line]!]!--;
-    counts[states[line] = state]!++;
+    counts[state]!++;
+    states[line] = state;
     return [atMs, WORST_FIRST.find((each) => counts[each]! > 0) ?? NONE];
   });
 }

@@ -240,7 +240,11 @@ export class Artifacts {
     await this.pull(artifact, parts.map(({ digest }) => digest), { signal });
     const list = new Uint8Array(parts.reduce((sum, { size }) => sum + size, 0));
     let end = 0;
-    const places = parts.map(({ digest, size }) => ({ digest, size, at: (end += size) - size }));
+    const places = parts.map(({ digest, size }) => {
+      const at = end;
+      end += size;
+      return { digest, size, at };
+    });
     const known = this.#use(artifact.list);
     const queue = places.values();
     const largest = parts.reduce((most, { size }) => Math.max(most, size), 0);
@@ -276,7 +280,9 @@ export class Artifacts {
       for (const digest of queue) {
         if (signal.aborted || hasFailed) return;
         if (!this.store.has(digest)) await known.puller.pull(digest);
-        tell?.(bytes += sizes.get(digest)!);
+        if (tell === undefined) continue;
+        bytes += sizes.get(digest)!;
+        tell(bytes);
       }
     };
     tell?.(0);

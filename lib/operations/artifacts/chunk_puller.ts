@@ -198,7 +198,9 @@ export class ChunkPuller {
         await store(digest, data);
         this.#wanted.delete(digest);
         wanted.resolve();
-        arrivals.push(this.#progressMs = chunkMs = clock.nowMs());
+        chunkMs = clock.nowMs();
+        this.#progressMs = chunkMs;
+        arrivals.push(chunkMs);
         period.chunks++;
       } else if (kind === CHUNK_FRAME.lacking || kind === CHUNK_FRAME.lost) {
         wanted.lacking.add(source.name);

@@ -49,7 +49,8 @@ export function listSources(
   const order = rendezvous(list, new Set([...members, self]).difference(new Set([origin])));
   const width = order.length <= Math.min(CHAIN_MAX, sizeBytes / CHUNK_BYTES) ? 1 : 2;
   const above: string[] = [];
-  for (let at = order.indexOf(self); (at = Math.floor(at / width) - 1) >= 0;) {
+  const parentOf = (at: number) => Math.floor(at / width) - 1;
+  for (let at = parentOf(order.indexOf(self)); at >= 0; at = parentOf(at)) {
     above.push(order[at]!);
   }
   const others = holders.filter((name) => name !== self && !above.includes(name));

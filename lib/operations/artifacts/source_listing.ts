@@ -242,8 +242,11 @@ export class SourceListing {
     const groups = splitAfter(read(), endsPart);
     const lists = groups.map(encodeListEntries);
     let end = 0;
-    const cuts = lists.map(({ length }) => end += length)
-      .filter((_, index) => endsPart(groups[index]!.at(-1)!));
+    const cuts: number[] = [];
+    for (const [index, { length }] of lists.entries()) {
+      end += length;
+      if (endsPart(groups[index]!.at(-1)!)) cuts.push(end);
+    }
     const list = concat(lists);
     const chunks = this.#noted;
     known.note(key, `${JSON.stringify({ cuts, pieces: chunks })} ${list.toBase64()}`);
@@ -257,7 +260,8 @@ export class SourceListing {
       if (packed.length === 0) return;
       const bytes = this.#pack.subarray(0, filled);
       const digest = digestOfChunk(bytes);
-      const isKept = (this.#keptBytes += filled) <= KEPT_PACKS_BYTES;
+      this.#keptBytes += filled;
+      const isKept = this.#keptBytes <= KEPT_PACKS_BYTES;
       this.#note(digest, isKept ? bytes.slice() : packed.map(({ range }) => range), filled);
       for (const { place } of packed) place.piece = digest;
       [packed, filled] = [[], 0];

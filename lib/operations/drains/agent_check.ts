@@ -53,7 +53,11 @@ export async function serveAgentCheck(
       stream.close();
     }
   };
-  for (let stream; (stream = await listener.accept()) !== undefined;) void answer(stream);
+  while (true) {
+    const stream = await listener.accept();
+    if (stream === undefined) break;
+    void answer(stream);
+  }
 }
 
 /** Reads the text of `agent-send`; empty if none comes in time. Rejects with `StreamError`. */

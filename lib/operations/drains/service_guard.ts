@@ -121,7 +121,8 @@ export class ServiceGuard implements ServiceLock {
   }
 
   lock(holder: string, { isChanging = false } = {}): boolean {
-    if ((this.#holder ??= holder) !== holder) return false;
+    this.#holder ??= holder;
+    if (this.#holder !== holder) return false;
     this.#isChanging ||= isChanging;
     return true;
   }

@@ -167,7 +167,10 @@ export class ArchiveReader {
       isDirectory,
       small: isSmall ? { path: real, status } : undefined,
     });
-    if (!isDirectory) return this.#requireRoom(this.#listedBytes += status.sizeBytes);
+    if (!isDirectory) {
+      this.#listedBytes += status.sizeBytes;
+      return this.#requireRoom(this.#listedBytes);
+    }
     const isWanted = (name: string) => !this.#isExcluded(joinEntryPath(inner, name));
     for (const name of await this.#names(from, isWanted)) {
       const below = joinEntryPath(inner, name);
@@ -219,7 +222,8 @@ export class ArchiveReader {
       if (small && !copies.has(small)) copies = await this.#readSmallFiles(index);
       const copy = small && copies.get(small);
       if (copy !== undefined) {
-        this.#requireRoom(bytes += copy.length);
+        bytes += copy.length;
+        this.#requireRoom(bytes);
         yield* makeRecords(path, copy, small!.status);
         continue;
       }
@@ -239,8 +243,11 @@ export class ArchiveReader {
       if (file === undefined) continue;
       if (this.#call.signal?.aborted) return file.close();
       yield { type: "file", path };
-      for (let data; !file.end && (data = await this.#attempt(from, file.next()));) {
-        this.#requireRoom(bytes += data.length);
+      while (!file.end) {
+        const data = await this.#attempt(from, file.next());
+        if (data === undefined) break;
+        bytes += data.length;
+        this.#requireRoom(bytes);
         yield { type: "data", data };
       }
       file.close();
@@ -260,7 +267,8 @@ export class ArchiveReader {
     for (const { small } of this.#listed.slice(start, start + GROUP_FILES)) {
       if (small === undefined) continue;
       group.push(small);
-      if ((bytes += small.status.sizeBytes) >= GROUP_BYTES) break;
+      bytes += small.status.sizeBytes;
+      if (bytes >= GROUP_BYTES) break;
     }
     const copies = group.length < GROUP_MIN_FILES
       ? []

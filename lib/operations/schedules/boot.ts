@@ -83,7 +83,9 @@ export class Boot {
 
   /** Whether the machine is still booting. The first call asks systemd. Never rejects. */
   async isBooting(): Promise<boolean> {
-    if (!this.#state.isFinished) await (this.#firstAnswer ??= this.#watch());
+    if (this.#state.isFinished) return false;
+    this.#firstAnswer ??= this.#watch();
+    await this.#firstAnswer;
     return !this.#state.isFinished;
   }
 

@@ -7,9 +7,13 @@ function assertTimes(expression, zone, from, expected) {
   const { after, before } = cronTimes(expression, zone);
   const shown = (ms) => new Date(ms).toISOString().slice(5, 16);
   let ms = Date.parse(`2027-${from}Z`);
-  assertEquals(expected.map(() => shown(ms = after(ms))), expected, expression);
+  const step = (move) => {
+    ms = move(ms);
+    return shown(ms);
+  };
+  assertEquals(expected.map(() => step(after)), expected, expression);
   const earlier = expected.slice(0, -1).toReversed();
-  assertEquals(earlier.map(() => shown(ms = before(ms))), earlier, expression);
+  assertEquals(earlier.map(() => step(before)), earlier, expression);
 }
 
 Deno.test("day and weekday must both match if one begins with a star, else either", () => {

@@ -306,7 +306,8 @@ export class Leases {
     if (slow === undefined) response = await this.#end(arbiter, lease);
     else if (slow.pending) response = await slow.pending && await this.#end(arbiter, lease);
     else {
-      response = await (slow.pending = this.#end(arbiter, lease));
+      slow.pending = this.#end(arbiter, lease);
+      response = await slow.pending;
       slow.pending = undefined;
     }
     if (response !== undefined) this.#backlogs.delete(arbiter);

@@ -73,7 +73,8 @@ export class Planner {
       published: (schedule, held) => {
         const waiting = held.find(({ why }) => isWaiting(why));
         if (waiting === undefined || this.#wait !== undefined) return;
-        this.#retry(schedule, waiting, this.#wait = Symbol(), 0);
+        this.#wait = Symbol();
+        this.#retry(schedule, waiting, this.#wait, 0);
       },
     });
     this.update();

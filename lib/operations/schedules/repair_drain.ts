@@ -132,7 +132,8 @@ export class RepairDrain {
     if (schedule.definition.guard === undefined) return undefined;
     this.#asked++;
     await this.#returning;
-    const block = await (this.#begun ??= this.#begin(schedule, lease));
+    this.#begun ??= this.#begin(schedule, lease);
+    const block = await this.#begun;
     if (block !== undefined) this.#begun = undefined;
     return block;
   }
@@ -234,7 +235,8 @@ export class RepairDrain {
     if (failure !== undefined && drain.state === "failed") return false;
     if (!service.lock(this.#holder, { isChanging: true })) return false;
     this.#begun = undefined;
-    await (this.#returning = this.#end(failure));
+    this.#returning = this.#end(failure);
+    await this.#returning;
     this.#returning = undefined;
     service.unlock(this.#holder);
     return asked !== this.#asked;

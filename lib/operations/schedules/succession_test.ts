@@ -51,7 +51,10 @@ async function cluster(names, { named = false } = {}) {
       seats: new Seats({ ...shared, records: new MemoryRecords().open }),
       arbiter: {
         leaseTable: () => ({ leases: [], failed: world.failed[self] ?? [] }),
-        adopt: (_, { failed }) => Boolean(world.failed[self] = failed),
+        adopt: (_, { failed }) => {
+          world.failed[self] = failed;
+          return true;
+        },
       },
       calls: network.of(self),
       clock: time,

@@ -134,7 +134,10 @@ export class SecretSurvey {
     const asking = this.#ask(question, async ({ name }, holdings) => {
       const isHolder = holdings[0]!.state === "held" ||
         holdings[0]!.version === valueVersion(entry);
-      if (isHolder) await (last = last.then(() => ask(name)));
+      if (isHolder) {
+        last = last.then(() => ask(name));
+        await last;
+      }
       return holdings;
     });
     return await Promise.race([decided.promise, asking.then(() => undefined)]);

@@ -21,7 +21,9 @@ async function readAll(file: OpenFile | undefined, size: number): Promise<string
   const buffer = new Uint8Array(size);
   const bytes: number[] = [];
   try {
-    for (let count; (count = await file.read(buffer)) !== undefined;) {
+    while (true) {
+      const count = await file.read(buffer);
+      if (count === undefined) break;
       bytes.push(...buffer.subarray(0, count));
     }
   } finally {

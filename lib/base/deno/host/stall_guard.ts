@@ -103,7 +103,10 @@ export class StallGuard {
       };
       const pending: Pending<T> = {
         call,
-        ended: () => (ended ??= new AbortController()).signal,
+        ended: () => {
+          ended ??= new AbortController();
+          return ended.signal;
+        },
         resolve: (value) => {
           if (!end()) return call.discard?.(value);
           this.#setTimedOut(path, false);
@@ -204,7 +207,10 @@ export class StallGuard {
    */
   #watch(callback: (waitedMs: number) => void): () => boolean {
     let waitedMs = 0;
-    const onTick = () => callback(waitedMs += TICK_MS);
+    const onTick = () => {
+      waitedMs += TICK_MS;
+      callback(waitedMs);
+    };
     this.#onTick.add(onTick);
     if (!this.#isTicking) this.#planTick();
     return () => this.#onTick.delete(onTick);

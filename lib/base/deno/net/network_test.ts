@@ -80,7 +80,9 @@ Deno.test("a stream carries all bytes both ways, and ends when the other end clo
     const writing = client.write(sent).then(() => client.close());
     const received = new Uint8Array(sent.length + 1);
     let length = 0;
-    for (let count; (count = await server.read(received.subarray(length))) !== undefined;) {
+    while (true) {
+      const count = await server.read(received.subarray(length));
+      if (count === undefined) break;
       length += count;
     }
     await writing;

@@ -53,7 +53,9 @@ export class Relay {
 
 async function pass(from: Deno.TcpConn, to: Deno.TcpConn): Promise<void> {
   const buffer = new Uint8Array(BUFFER_BYTES);
-  for (let count; (count = await from.read(buffer)) !== null;) {
+  while (true) {
+    const count = await from.read(buffer);
+    if (count === null) break;
     await sendAll(to, buffer.subarray(0, count));
   }
 }

@@ -32,7 +32,9 @@ export class DenoTlsListener implements TlsListener {
 
   /** The next connection; `undefined` once closed. */
   async accept(): Promise<ByteStream | undefined> {
-    for (let client; (client = await this.#listener.accept()) !== undefined;) {
+    while (true) {
+      const client = await this.#listener.accept();
+      if (client === undefined) break;
       try {
         return await decrypted(client, this.#identity);
       } catch {

@@ -62,8 +62,10 @@ function openLibrary(): WaitCalls | undefined {
  */
 export function reapOrphans({ endedChild, wait }: WaitCalls): number {
   let reaped = 0;
-  // A child of this program is left to the runtime, which is about to wait for it.
-  for (let pid; (pid = endedChild()) > 0 && !isOwnChild(pid);) {
+  while (true) {
+    const pid = endedChild();
+    // A child of this program is left to the runtime, which is about to wait for it.
+    if (pid <= 0 || isOwnChild(pid)) break;
     wait(pid);
     reaped++;
   }

@@ -68,7 +68,8 @@ export class Writers {
     let writer = mustWait ? await this.#awaitWriter(untilMs, options.signal) : this.#takeIdle();
     try {
       if (options.signal?.aborted) return { end: { type: "aborted" }, output: "", droppedBytes: 0 };
-      this.#busy.add(writer ??= new WriterChild(this.#options));
+      writer ??= new WriterChild(this.#options);
+      this.#busy.add(writer);
       const { runShell } = this.#options;
       const result = await new OrderRun(writer, { ...options, runShell, untilMs, order }).finish();
       if (result.answer?.followUp) this.#followUp(result.answer.followUp);
@@ -261,7 +262,9 @@ class OrderRun {
     // cancellation.
     await this.#writer.started;
     this.#writer.send({ order, environment, mark: this.#mark });
-    for (let message; (message = await this.#writer.receive()) !== undefined;) {
+    while (true) {
+      const message = await this.#writer.receive();
+      if (message === undefined) break;
       if (message.type === "answer") return this.#accept(message.answer);
       if (message.type === "print") this.#append(encodeUtf8(`${message.line}\n`));
       if (message.type === "run") {

@@ -76,7 +76,9 @@ export function readTemplateFile(path: string): string {
     using file = Deno.openSync(path);
     const buffer = new Uint8Array(CHECK_FILE_MAX_BYTES + 1);
     let length = 0;
-    for (let read; length < buffer.length && (read = file.readSync(buffer.subarray(length)));) {
+    while (length < buffer.length) {
+      const read = file.readSync(buffer.subarray(length));
+      if (!read) break;
       length += read;
     }
     if (length < buffer.length) return new TextDecoder().decode(buffer.subarray(0, length));

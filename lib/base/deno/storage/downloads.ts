@@ -54,7 +54,8 @@ function createDirectories(folder: string, names: readonly string[]): void {
   let path = folder;
   try {
     for (const name of names) {
-      const before = statusOf(path += `/${name}`);
+      path += `/${name}`;
+      const before = statusOf(path);
       if (before === undefined) Deno.mkdirSync(path, { mode: FOLDER_MODE });
       else if (!before.isDirectory) throw new Error("it is a link, or is not a directory");
     }

@@ -67,7 +67,9 @@ function readStatus(path: string): EntryStatus {
 
 function fill(file: Deno.FsFile, buffer: Uint8Array): Uint8Array {
   let filled = 0;
-  for (let count; filled < buffer.length && (count = file.readSync(buffer.subarray(filled)));) {
+  while (filled < buffer.length) {
+    const count = file.readSync(buffer.subarray(filled));
+    if (!count) break;
     filled += count;
   }
   return buffer.subarray(0, filled);

@@ -55,7 +55,11 @@ function writePart(file: Deno.FsFile, part: Uint8Array): void {
 function* readParts(file: Deno.FsFile): Generator<Uint8Array> {
   const buffer = new Uint8Array(PART_BYTES);
   file.seekSync(0, Deno.SeekMode.Start);
-  for (let read; (read = file.readSync(buffer)) !== null;) yield buffer.subarray(0, read);
+  while (true) {
+    const read = file.readSync(buffer);
+    if (read === null) break;
+    yield buffer.subarray(0, read);
+  }
 }
 
 function digest(parts: Iterable<Uint8Array>): string {

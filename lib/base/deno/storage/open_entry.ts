@@ -185,7 +185,9 @@ class SystemCalls {
     let length = 0;
     let count = 0;
     try {
-      while ((length = c.syscall(SYS_GETDENTS, BigInt(fd), buffer, BigInt(buffer.length))) > 0) {
+      while (true) {
+        length = c.syscall(SYS_GETDENTS, BigInt(fd), buffer, BigInt(buffer.length));
+        if (length <= 0) break;
         for (let at = 0; at < length; at += view.getUint16(at + DIRENT.length, true)) {
           const name = buffer.subarray(at + DIRENT.name, buffer.indexOf(0, at + DIRENT.name) + 1);
           if (name.length <= 3 && name.every(isDotOrEnd)) continue;
@@ -277,7 +279,9 @@ class Descriptor implements OpenEntry {
     const fd = this.#reopen();
     try {
       const read = () => c.syscall(SYS_GETDENTS, BigInt(fd), buffer, BigInt(buffer.length));
-      for (let length; (length = this.#system.check(read)) > 0;) {
+      while (true) {
+        const length = this.#system.check(read);
+        if (length <= 0) break;
         for (let at = 0; at < length; at += view.getUint16(at + DIRENT.length, true)) {
           const name = buffer.subarray(at + DIRENT.name, buffer.indexOf(0, at + DIRENT.name));
           names.push(new TextDecoder().decode(name));

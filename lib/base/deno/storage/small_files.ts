@@ -43,12 +43,14 @@ export function readSmallFilesBy(command: readonly string[]): ReadSmallFiles {
     try {
       const options = { args: command, input, outputLimitBytes, ...(signal && { signal }) };
       const { code, stdout } = await runHelper('"$@"', options);
+      if (code !== 0) return [];
       let at = 0;
-      return code !== 0
-        ? []
-        : files.map(({ status }) =>
-          stdout[at++] === COPIED ? stdout.slice(at, at += status.sizeBytes) : undefined
-        );
+      return files.map(({ status }) => {
+        const isCopied = stdout[at] === COPIED;
+        const start = at + 1;
+        at = isCopied ? start + status.sizeBytes : start;
+        return isCopied ? stdout.slice(start, at) : undefined;
+      });
     } catch (error) {
       if (error instanceof HostError) return [];
       throw error;

@@ -294,7 +294,6 @@ export class SqliteStore implements Store {
     if (!this.#mayEmpty(LOG_LARGE_BYTES)) return;
     this.#cancelIdle = startTimer(this.#emptyAfterMs, () => {
       this.#syncing ??= this.#sync(true);
-      return this.#syncing;
     });
   }
 

@@ -20,7 +20,8 @@ function identitiesOf(list: readonly Value[]): string[] {
   let length = 0;
   return list.map((item) => {
     const identity = identityOf(item);
-    if (typeof item !== "bigint") checkTextLength(length += identity.length);
+    if (typeof item !== "bigint") length += identity.length;
+    checkTextLength(length);
     return identity;
   });
 }

@@ -54,7 +54,8 @@ function expand(template: string, { groups, named }: Match): string {
     const name: string | undefined = braced ?? bare;
     if (name === undefined) return "$";
     const part = (/^(0|[1-9]\d*)$/.test(name) ? groups[Number(name)] : named.get(name)) ?? "";
-    checkTextLength(length += part.length);
+    length += part.length;
+    checkTextLength(length);
     return part;
   });
 }

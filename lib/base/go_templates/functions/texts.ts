@@ -79,8 +79,10 @@ function wrap(bytes: string, width: number, breaksWords: boolean): string[] {
   while (bytes.length - start > width) {
     const space = bytes.slice(start, start + width + 1).lastIndexOf(" ");
     if (bytes[start] === " ") start++;
-    else if (space === -1 && breaksWords) lines.push(bytes.slice(start, start += width));
-    else {
+    else if (space === -1 && breaksWords) {
+      lines.push(bytes.slice(start, start + width));
+      start += width;
+    } else {
       const end = space === -1 ? bytes.indexOf(" ", start + width) : start + space;
       if (end === -1) break;
       lines.push(bytes.slice(start, end));

@@ -45,13 +45,16 @@ export function isGossFile(written: string): boolean {
     if (line.startsWith("type") && TYPE.test(line)) return false;
     const [, indent, key = "", value] = YAML_KEY.exec(line) ?? [];
     if (indent === undefined) continue;
-    if (indent.length <= (outermost ??= indent.length)) {
+    outermost ??= indent.length;
+    if (indent.length <= outermost) {
       if (key === "include" || TYPE.test(withoutInnerMaps(value ?? ""))) return false;
       hasSection ||= SECTIONS.includes(key) && /^[{&*]/.test(value ?? "{");
       inner = undefined;
-    } else if (indent.length === (inner ??= indent.length) && key === "type") {
+    } else {
+      inner ??= indent.length;
       // A Goss resource with this name would have a map of attributes, not a scalar.
-      if (value !== undefined && !value.startsWith("{")) return false;
+      const isScalar = value !== undefined && !value.startsWith("{");
+      if (indent.length === inner && key === "type" && isScalar) return false;
     }
   }
   return hasSection;

@@ -121,7 +121,9 @@ export class AnswerReader {
   async #headers(): Promise<HttpHead["headers"]> {
     const headers = new Map<string, string[]>();
     let values: string[] | undefined;
-    for (let line; (line = await this.#line()) !== "";) {
+    while (true) {
+      const line = await this.#line();
+      if (line === "") break;
       // A folded line continues the last header (section 5.2).
       if (values !== undefined && /^[ \t]/.test(line)) {
         values.push(`${values.pop()} ${line.trim()}`.trim());

@@ -89,7 +89,10 @@ function hashFirstLine(head: Uint8Array): number {
 function splitLines({ bytes, offset }: FilePart): { hash: number; end: number }[] {
   let end = offset;
   return decodeBytes(bytes).split("\n").slice(0, -1)
-    .map((line) => ({ hash: hashLine(line), end: end += line.length + 1 }))
+    .map((line) => {
+      end += line.length + 1;
+      return { hash: hashLine(line), end };
+    })
     .slice(offset === 0 ? 0 : 1);
 }
 

@@ -239,7 +239,11 @@ Deno.test("log reads a file again that a job has rewritten with the same words",
   // The size follows the time of an append.
   const append = (disk) => {
     const startMs = disk.wallMs;
-    disk.between = () => disk.wallMs > startMs && (disk.between = () => {}, disk.write("fine\n"));
+    disk.between = () => {
+      if (disk.wallMs <= startMs) return;
+      disk.between = () => {};
+      disk.write("fine\n");
+    };
   };
   assertEquals(await countAfter(text, append), 1);
 });

@@ -2,6 +2,7 @@
  * The matching lines of a log that still count, in bounded space, and which of them a reason quotes.
  * @module
  */
+import { countFitting } from "../../../base/lists.ts";
 import { utf8Length } from "../../../base/utf8.ts";
 import { extractWords, type QuotedLines } from "../../../model/log_reason.ts";
 import type { LineMatches } from "./matching_lines.ts";
@@ -134,10 +135,9 @@ export function selectQuotes({ lines }: RecentLines, window: LineWindow): Quoted
   for (const line of current.sort((a, b) => b.atMs - a.atMs)) {
     if (wanted.size < QUOTED_LINES) wanted.add(line);
   }
-  let bytes = 0;
-  const quoted = Array.from(wanted, ({ text }) => text).filter((text, index) =>
-    (bytes += utf8Length(`${JSON.stringify(text)}, `)) <= QUOTED_MAX_BYTES || index === 0
-  );
+  const texts = Array.from(wanted, ({ text }) => text);
+  const quotedBytes = (text: string) => utf8Length(`${JSON.stringify(text)}, `);
+  const quoted = texts.slice(0, Math.max(1, countFitting(texts, QUOTED_MAX_BYTES, quotedBytes)));
   return { lines: quoted, hasNews: news !== undefined, omitted: wanted.size - quoted.length };
 }
 

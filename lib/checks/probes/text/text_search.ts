@@ -111,8 +111,10 @@ class TextSearch {
 
   /** Searches the next chunk, and returns whether the string has been found. */
   push({ raw, narrow }: TextChunk, cleaned: Uint8Array | undefined): boolean {
-    const finds = (form: "raw" | "narrow" | "cleaned", bytes: Uint8Array) =>
-      (this.#finders[form] ??= new ByteFinder(this.#needle)).push(bytes);
+    const finds = (form: "raw" | "narrow" | "cleaned", bytes: Uint8Array) => {
+      this.#finders[form] ??= new ByteFinder(this.#needle);
+      return this.#finders[form].push(bytes);
+    };
     return finds("raw", raw) || (narrow !== raw && finds("narrow", narrow)) ||
       (this.needsCleaning && cleaned !== undefined && finds("cleaned", cleaned));
   }

@@ -95,7 +95,8 @@ class GroupChange {
 
   /** Resolves with the result of a check in the group; with `undefined` for a service that runs as usual. */
   async findResult(name: string): Promise<CheckResult | undefined> {
-    await (this.#decided ??= this.#decide());
+    this.#decided ??= this.#decide();
+    await this.#decided;
     return this.#results.get(name);
   }
 

@@ -72,7 +72,7 @@ Deno.test("an edit of any JSON file changes only its value", async () => {
     const removes = random.chance(0.5);
     const fields = removes ? { absent: path } : set({ [path]: { equal: wanted } });
     if (removes) delete data[outer]?.[inner];
-    else (data[outer] ??= {})[inner] = wanted;
+    else data[outer] = { ...data[outer], [inner]: wanted };
     assertEquals(JSON.parse((await editFile("json", fields, before)).after), data, `${seed}`);
   }
 });

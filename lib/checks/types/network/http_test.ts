@@ -164,7 +164,9 @@ Deno.test("http sends method, headers, body and user", async () => {
 async function copy(from: Deno.Conn, to: Deno.Conn): Promise<void> {
   const buffer = new Uint8Array(10_000);
   try {
-    for (let count; (count = await from.read(buffer)) !== null;) {
+    while (true) {
+      const count = await from.read(buffer);
+      if (count === null) break;
       await to.write(buffer.subarray(0, count));
     }
   } catch {

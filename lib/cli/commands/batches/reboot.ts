@@ -91,7 +91,8 @@ function overReboot(
         return;
       } catch (error) {
         if (!(error instanceof UnreachableError) || batchId === undefined) throw error;
-        if (clock.nowMs() - (lostMs ??= clock.nowMs()) >= bootTimeoutMs) throw error;
+        lostMs ??= clock.nowMs();
+        if (clock.nowMs() - lostMs >= bootTimeoutMs) throw error;
         await pause(RECONNECT_MS, timers, options.signal);
       }
     }

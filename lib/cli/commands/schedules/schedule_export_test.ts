@@ -46,8 +46,12 @@ Deno.test("a schedule that apply would refuse is named, and the others are expor
     loadChecks: (options) => loadChecks(options, { read, list: () => Promise.resolve(undefined) }),
     createFolder() {},
     createSecret: (path, text) => files.set(path, text),
-    print: (text) => printed.stdout += text,
-    printError: (text) => printed.stderr += text,
+    print: (text) => {
+      printed.stdout += text;
+    },
+    printError: (text) => {
+      printed.stderr += text;
+    },
   }, "/out");
   const { schedules, inexact } = JSON.parse(printed.stdout);
   assertEquals([status, schedules, inexact], [1, ["first", "web"], ["old"]], printed.stderr);

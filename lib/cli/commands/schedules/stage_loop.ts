@@ -41,7 +41,9 @@ export async function runStages(
 ): Promise<void> {
   const rollout = resolveRollout(sizes, order.length);
   let queue = order;
-  while (queue.length > 0 && (queue = await select?.(queue) ?? queue).length > 0) {
+  while (queue.length > 0) {
+    queue = await select?.(queue) ?? queue;
+    if (queue.length === 0) break;
     const earlier = queue.filter((node) => resumed.includes(node));
     let number = passed + 1;
     let size = sizeOfStage(rollout, number);

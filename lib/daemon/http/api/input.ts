@@ -97,7 +97,8 @@ export async function readRequestBody(
   let length = 0;
   try {
     for await (const chunk of request.body ?? []) {
-      if ((length += chunk.length) > BODY_MAX_BYTES) break;
+      length += chunk.length;
+      if (length > BODY_MAX_BYTES) break;
       chunks.push(chunk);
     }
   } catch (cause) {

@@ -52,7 +52,7 @@ const EVENTS =
 export function openApiDocument(): object {
   const paths: Record<string, Record<string, object>> = {};
   const add = (method: string, path: string, operation: object) => {
-    (paths[path] ??= {})[method.toLowerCase()] = operation;
+    paths[path] = { ...paths[path], [method.toLowerCase()]: operation };
   };
   for (const route of ROUTES) add(route.method, route.path, operationOf(route));
   add("POST", "/session", {

@@ -59,7 +59,8 @@ function nodeWith(severities = { motd: "critical" }) {
   const schedules = new OwnSchedules(source);
   const metrics = new Metrics(source, schedules);
   const setAll = (infos) => {
-    own.setSchedules(node.infos = infos, new Set(infos.map(({ name }) => name)));
+    node.infos = infos;
+    own.setSchedules(infos, new Set(infos.map(({ name }) => name)));
     events.publish({ type: "schedules_changed" });
   };
   const define = (severities, { counter = 1, paused = false } = {}) => {

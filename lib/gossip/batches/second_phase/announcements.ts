@@ -96,8 +96,10 @@ export class Announcements {
     const nowMs = this.#context.clock.nowMs();
     if (nowMs >= this.#staleAtMs) this.#renewNotice(nowMs);
     let notice = this.#encoded;
-    for (let count = this.#current.length; notice !== undefined && notice.length > maxBytes;) {
-      notice = this.#encodeNotice(this.#current.slice(0, count >>= 1));
+    let count = this.#current.length;
+    while (notice !== undefined && notice.length > maxBytes) {
+      count = Math.floor(count / 2);
+      notice = this.#encodeNotice(this.#current.slice(0, count));
     }
     return notice;
   }
@@ -174,7 +176,9 @@ export class Announcements {
 
   #announceInTurn(entry: RememberedBatch, pending: Iterator<string, unknown>): void {
     const names: string[] = [];
-    for (let next; names.length < STRAGGLERS_AT_ONCE && !(next = pending.next()).done;) {
+    while (names.length < STRAGGLERS_AT_ONCE) {
+      const next = pending.next();
+      if (next.done) break;
       names.push(next.value);
     }
     if (names.length > 0) this.#announce([entry], names);

@@ -100,9 +100,10 @@ export class OwnReachability {
   #askForPings(count: number): void {
     const node = this.#node;
     const { name, address } = node.self.member;
+    this.#sequence ??= node.nextSequence();
     const request: IndirectPing = {
       type: "indirectPing",
-      sequence: this.#sequence ??= node.nextSequence(),
+      sequence: this.#sequence,
       target: address,
       targetName: name,
       wantsNack: false,

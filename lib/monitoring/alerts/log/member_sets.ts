@@ -75,7 +75,8 @@ export function unpackSets({ ids, sets }: PackedSets): number[][] {
     }
     let at = -1;
     return gaps.map((gap) => {
-      if (gap === 0 || (at += gap) >= table.length) throw malformed();
+      at += gap;
+      if (gap === 0 || at >= table.length) throw malformed();
       return table[at]!;
     });
   });

@@ -32,9 +32,8 @@ function makeSenders({ isOlder = false } = {}) {
         call(to, method, request) {
           if (isOlder && method === EXCHANGE_DELTA) return { ok: false, failure: "unsupported" };
           const { delta, log } = carry(method.request, request);
-          const response = delta
-            ? logs[to].mergeDelta(delta, self)
-            : (logs[to].merge(log), logs[to].log);
+          if (!delta) logs[to].merge(log);
+          const response = delta ? logs[to].mergeDelta(delta, self) : logs[to].log;
           return { ok: true, response: carry(method.response, response) };
         },
       },

@@ -237,8 +237,11 @@ class AlertFinder {
     // Most members have the same reason as the one before.
     let whole = "";
     let redacted = "";
-    const redact = (reason: string) =>
-      reason === whole ? redacted : redacted = withoutContent(whole = reason);
+    const redact = (reason: string) => {
+      if (reason !== whole) redacted = withoutContent(reason);
+      whole = reason;
+      return redacted;
+    };
     const incidents = this.#kept.map(
       `${schedule}/${check.name} ${graded.severity}`,
       judged.found,
@@ -338,7 +341,10 @@ class AlertFinder {
 
   #idOf(node: string): number {
     let id = this.#ids.get(node);
-    if (id === undefined) this.#ids.set(node, id = hashIncident(node));
+    if (id === undefined) {
+      id = hashIncident(node);
+      this.#ids.set(node, id);
+    }
     return id;
   }
 }

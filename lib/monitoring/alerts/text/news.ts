@@ -2,7 +2,7 @@
  * Turns a message that is due into its JSON. A pure function.
  * @module
  */
-import { andMore } from "../../../base/lists.ts";
+import { andMore, countFitting } from "../../../base/lists.ts";
 import { utf8Length } from "../../../base/utf8.ts";
 import { withUntoldLines } from "../../../model/log_reason.ts";
 import { NAMED_MEMBERS_MAX } from "../../../model/views/fleet/headline.ts";
@@ -103,10 +103,8 @@ function summarizeParts(listed: readonly (Named & Partial<Incident>)[]): readonl
   );
   const severity = findWorst(listed);
   const names = [...new Set(parts.map(({ check }) => check))];
-  let bytes = 0;
-  const named = names.filter((name, at) =>
-    (bytes += utf8Length(`${name}, `)) <= PARTS_BYTES || at === 0
-  );
+  const fitting = countFitting(names, PARTS_BYTES, (name) => utf8Length(`${name}, `));
+  const named = names.slice(0, Math.max(1, fitting));
   const reason = `${parts.length} further alert${parts.length === 1 ? "" : "s"}, which ` +
     `"gcheck status" shows: ${[...named, ...andMore(names.length - named.length)].join(", ")}`;
   return Array.from(nodes, (node) => ({ node, reason, severity }));

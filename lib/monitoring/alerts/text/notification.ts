@@ -194,7 +194,8 @@ function renderText(
   for (let count = chosen.length; count > 0; count--) {
     for (const detailBytes of count === chosen.length ? DETAIL_BYTES : DETAIL_BYTES.slice(-1)) {
       for (const advised of [chosen, chosen.slice(0, 1)]) {
-        if (fits(text = render(count, detailBytes, advised))) return text;
+        text = render(count, detailBytes, advised);
+        if (fits(text)) return text;
       }
     }
   }

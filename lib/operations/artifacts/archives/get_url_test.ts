@@ -39,7 +39,9 @@ async function get(url: string, answers: string[], environment = {}, headers = {
       },
     },
   };
-  const write = (bytes: Uint8Array) => seen.body += new TextDecoder().decode(bytes);
+  const write = (bytes: Uint8Array) => {
+    seen.body += new TextDecoder().decode(bytes);
+  };
   await getUrl({ url: new URL(url), headers }, { maxBytes: 5, onSize() {}, write }, network);
   return seen;
 }

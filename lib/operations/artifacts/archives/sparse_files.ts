@@ -58,10 +58,11 @@ function readRecords(bytes: Uint8Array): Map<string, string> {
   const records = new Map<string, string>();
   for (let at = 0;;) {
     const length = parseInt(decoder.decode(bytes.subarray(at, at + 20)));
-    const record = length > 0 && decoder.decode(bytes.subarray(at, at += length));
-    const [, key, value] = /^\d+ ([^=]+)=(.*)\n$/s.exec(record || "") ?? [];
+    const record = length > 0 ? decoder.decode(bytes.subarray(at, at + length)) : "";
+    const [, key, value] = /^\d+ ([^=]+)=(.*)\n$/s.exec(record) ?? [];
     if (key === undefined) return records;
     records.set(key, value!);
+    at += length;
   }
 }
 
@@ -90,7 +91,8 @@ export function* expandSparseFile(
     for (; written < offset; written += ZEROS_BYTES) {
       yield new Uint8Array(Math.min(ZEROS_BYTES, offset - written));
     }
-    yield* readChunks(file, { start, end: start += length });
+    yield* readChunks(file, { start, end: start + length });
+    start += length;
     written = offset + length;
   }
   if (start !== end) throw damaged();
