@@ -4,7 +4,7 @@
  */
 import { invalidChecks } from "../commands/check_file.ts";
 import type { ContextOf } from "../commands/context.ts";
-import { readFleet, readSource } from "../commands/schedules/apply.ts";
+import { readFleet, readSource } from "../commands/schedules/fleet_reader.ts";
 import type { ChangePlanner } from "../commands/planned_change.ts";
 import { deriveContext } from "../commands/derived_context.ts";
 import { listSites } from "./each_cluster.ts";

@@ -22,7 +22,7 @@ import { findProgress, type MemberAnswer } from "../../operations/deployments/re
 import { describeNames } from "../../model/views/name_list.ts";
 import { KEPT_DAYS } from "../../checks/repairs/archive.ts";
 import { describeFailedRollback, labelDeployment } from "../../model/views/deployment_story.ts";
-import type { FleetFile } from "../commands/schedules/apply.ts";
+import type { FleetFile } from "../commands/schedules/fleet_reader.ts";
 
 /** Without `-v`, a line names at most this many things that stay on a member. */
 const SUBJECTS_MAX = 10;

@@ -8,7 +8,8 @@ import { warn } from "../safety_checks.ts";
 import { warnOfBroadMatches } from "../commands/batches/broad_matches.ts";
 import { warnOfSkippedChecks } from "../commands/batches/skipped_checks.ts";
 import type { CommandContext, ContextWith } from "../commands/context.ts";
-import { compareFleet, type FleetChange, type FleetFile } from "../commands/schedules/apply.ts";
+import { compareFleet, type FleetChange } from "../commands/schedules/fleet_comparison.ts";
+import type { FleetFile } from "../commands/schedules/fleet_reader.ts";
 import { uploadArtifacts } from "../commands/upload.ts";
 import { listAdoptedFiles, listPlaceholders } from "./moved_files.ts";
 import {

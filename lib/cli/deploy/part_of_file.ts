@@ -6,7 +6,7 @@ import { UsageError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
 import { mayUseSecret } from "../../checks/secrets/named.ts";
 import type { SettingsWith } from "../client_flags.ts";
-import type { FleetFile } from "../commands/schedules/apply.ts";
+import type { FleetFile } from "../commands/schedules/fleet_reader.ts";
 import type { SecretChange } from "../commands/secrets/secret_plan.ts";
 
 /** The selected schedules, with the secrets that they use. Raises `UsageError`. */

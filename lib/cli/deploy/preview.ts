@@ -17,7 +17,7 @@ import { lacksMajority, type ScheduleInfo } from "../../model/views/schedule_mod
 import type { SilenceInfo } from "../../model/views/silence_model.ts";
 import type { Signer } from "../signed_submission.ts";
 import type { CommandContext } from "../commands/context.ts";
-import type { FleetStep } from "../commands/schedules/apply.ts";
+import type { FleetStep } from "../commands/schedules/fleet_comparison.ts";
 import type { Draft, Plan } from "../commands/schedules/schedule_plan.ts";
 import { type SecretChange, selectMembers } from "../commands/secrets/secret_plan.ts";
 import { dryRunOn, dryRunStoredOn, type ResultsByCheck } from "./ask_members.ts";

@@ -19,7 +19,7 @@ import type { CommandContext } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
 import { deriveContext } from "../commands/derived_context.ts";
 import { readIfFleet } from "../commands/fleet_source.ts";
-import { type FleetFile, readFleetFile, readSchedule } from "../commands/schedules/apply.ts";
+import { type FleetFile, readFleetFile, readSchedule } from "../commands/schedules/fleet_reader.ts";
 import { type ClusterFacts, readCluster, readStored } from "../commands/schedules/schedule_plan.ts";
 import { locateArgument } from "../commands/schedules/origins.ts";
 

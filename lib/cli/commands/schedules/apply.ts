@@ -2,16 +2,9 @@
  * The command `apply`: updates the schedules and secrets of the cluster to match a fleet file.
  * @module
  */
-import { CheckFileError, EXIT_STATUS, UsageError } from "../../../base/errors.ts";
-import { type ValueSource, withSource } from "../../../base/flag_errors.ts";
-import { shownPath } from "../../../base/paths.ts";
-import { SourceText } from "../../../base/data_formats/source.ts";
-import { SharedVariables } from "../../../checks/language/variables/near_misses.ts";
-import { matchesPattern } from "../../../model/node_patterns.ts";
-import { SCHEDULES_MAX } from "../../../operations/schedules/definition.ts";
+import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
 import type { ApplyRecord } from "../../../model/views/records/schedule_records.ts";
-import { parseFleetFile, parseFleetName, parseFleetSecrets } from "../../fleet_file.ts";
-import { fileDifferences, listCoveringChecks, sharedPathWarnings } from "../../managed_files.ts";
+import { fileDifferences } from "../../managed_files.ts";
 import { printOutput } from "../../output.ts";
 import {
   changeRecord,
@@ -20,198 +13,27 @@ import {
   printLine,
   type ScheduleChange,
 } from "../../schedule_output.ts";
-import { type Signer, signerOf } from "../../signed_submission.ts";
-import { askOrWarn, warn } from "../../safety_checks.ts";
-import { invalidChecks, printWarning } from "../check_file.ts";
-import type { CommandContext, ContextOf, ContextWith } from "../context.ts";
-import { checkScheduleGuard } from "../guard.ts";
-import {
-  checkSameTags,
-  checkTarget,
-  draftOf,
-  printNextRuns,
-  reviewChecks,
-} from "./schedule_add.ts";
-import {
-  type ClusterFacts,
-  compareHidden,
-  type Draft,
-  type Plan,
-  planChange,
-  readCluster,
-  readIfPossible,
-  readStored,
-  type Stored,
-  withSignature,
-  writePlan,
-} from "./schedule_plan.ts";
-import { carryOut, stagedMembers } from "./schedule_rollout.ts";
+import type { Signer } from "../../signed_submission.ts";
+import { askOrWarn } from "../../safety_checks.ts";
+import { invalidChecks } from "../check_file.ts";
+import type { ContextOf } from "../context.ts";
+import { printNextRuns } from "./schedule_add.ts";
+import { readCluster, writePlan } from "./schedule_plan.ts";
+import { carryOut } from "./schedule_rollout.ts";
 import { deriveContext } from "../derived_context.ts";
 import { Interrupted } from "../interrupted.ts";
 import { type PlannedChange, planNothing } from "../planned_change.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { uploadArtifacts } from "../upload.ts";
-import {
-  type FleetSecret,
-  type FleetSecrets,
-  planFleetSecrets,
-  readFleetSecrets,
-} from "../secrets/fleet_secrets.ts";
+import type { FleetSecrets } from "../secrets/fleet_secrets.ts";
 import { awaitCopies } from "./artifact_copies.ts";
 import { withFirstResults } from "./first_results.ts";
+import { compareFleet, type FleetStep } from "./fleet_comparison.ts";
+import { readFleetFile, readSource } from "./fleet_reader.ts";
 import { folderDifferences } from "./folder_differences.ts";
-import {
-  type FileOrigin,
-  findRecordedOrigin,
-  listMistakes,
-  locateArgument,
-  recordOrigins,
-} from "./origins.ts";
-import type { GivenVariables } from "../../../checks/language/files/load.ts";
+import { findRecordedOrigin, listMistakes, recordOrigins } from "./origins.ts";
 import { hasFileContent } from "../../../operations/schedules/file_difference.ts";
 import { makeConfirmation } from "../entries.ts";
-import type { Deployment } from "../../../operations/deployments/record.ts";
-
-/** A schedule of a fleet file, with its checks. */
-export interface Wanted {
-  /** A context whose settings come from the keys of this schedule. */
-  readonly context: ContextWith<"rollout">;
-  /** For messages. */
-  readonly place: ValueSource;
-  readonly draft: Draft;
-  readonly variables?: GivenVariables | undefined;
-  /** As in `DeploymentStep`. */
-  readonly restoredKey?: string | undefined;
-}
-
-/** The change of one schedule; `members` get it in stages. */
-export interface FleetStep {
-  readonly name: string;
-  readonly plan: Plan;
-  readonly members: string[];
-  /**
-   * For a new schedule of a fleet file with a name: records its origin. To be called just before its first write,
-   * so that `-prune` finds the schedule even if the command is then interrupted.
-   */
-  readonly recordOrigin?: (() => Promise<void>) | undefined;
-}
-
-/** A fleet file with its checks and the values of its secrets. */
-export interface FleetFile {
-  readonly wanted: readonly Wanted[];
-  /** Absent if it lacks the key `secrets`. */
-  readonly secrets?: readonly FleetSecret[] | undefined;
-  /** False if `-prune` must not remove the schedules that are missing from it, as for a role. */
-  readonly listsAllSchedules: boolean;
-  readonly origin?: FileOrigin;
-  /** The schedules that `-only` has left out. */
-  readonly omitted?: readonly Wanted[] | undefined;
-  /** If the schedules are stored versions, and come from no file: the command that has chosen them. */
-  readonly rollback?: string;
-  /** The incomplete rollbacks whose goal that command pursues. */
-  readonly repeats?: readonly Deployment[];
-}
-
-/** How a cluster is to change for a fleet file. */
-export interface FleetChange {
-  /** In the order in which they are sent. */
-  readonly steps: readonly FleetStep[];
-  readonly secrets: FleetSecrets | undefined;
-  readonly signer: Signer | undefined;
-  /** The schedules that are not in the file, and that stay because `-prune` was not given. */
-  readonly unlisted: readonly string[];
-}
-
-/** Reads the fleet file of the argument. Errors are handled as in `readFleet`. */
-export async function readFleetFile(
-  context: CommandContext,
-  source: SourceText,
-): Promise<FleetFile | undefined> {
-  const { argument = "" } = context.settings;
-  const wanted = await readFleet(context, argument, source);
-  if (wanted === undefined) return undefined;
-  const fleet = await parseFleetName(shownPath(argument), source);
-  const listed = await parseFleetSecrets(shownPath(argument), source, (it) => warn(context, it));
-  const secrets = listed && await readFleetSecrets(context, listed.secrets, fleet);
-  const origin = { ...await locateArgument(context), fleet };
-  return { wanted, secrets, origin, listsAllSchedules: !listed?.areAlone };
-}
-
-/** Reads the checks of one schedule. Errors are handled as in `draftOf`. */
-export async function readSchedule(
-  context: CommandContext,
-  { name, place }: { readonly name: string; readonly place: ValueSource },
-): Promise<Wanted | undefined> {
-  let variables: GivenVariables | undefined;
-  const onVariables = (given: GivenVariables) => {
-    variables = given;
-  };
-  const loadChecks: CommandContext["loadChecks"] = (options) =>
-    context.loadChecks({ ...options, onVariables });
-  const draft = await draftOf(deriveContext(context, { loadChecks }), name);
-  return draft && { context, place, draft, variables };
-}
-
-/** Compares a file with the cluster. If it `isDeployed`, `deploy` chooses the stages. Raises `UsageError`. */
-export async function compareFleet(
-  context: ContextWith<"dryRun" | "prunes">,
-  { wanted, secrets: values, listsAllSchedules, origin }: FleetFile,
-  cluster: ClusterFacts,
-  { isDeployed = false } = {},
-): Promise<FleetChange> {
-  const fleet = origin?.fleet;
-  const isOwn = ({ name }: { readonly name: string }) =>
-    listsAllSchedules &&
-    (fleet === undefined || findRecordedOrigin(cluster, name)?.fleet === fleet);
-  const isPruned = (schedule: { readonly name: string }) =>
-    context.settings.prunes && isOwn(schedule);
-  const names = wanted.map(({ draft }) => draft.name);
-  const kept = cluster.schedules.filter((each) => !isPruned(each));
-  const schedules = [...wanted.map(({ draft }) => draft), ...kept];
-  for (const { place, draft } of wanted) {
-    withSource(place, () => checkScheduleGuard(draft, schedules, cluster.members));
-  }
-  const plans = await planSchedules(context, wanted, cluster);
-  const signer = await signerOf(context);
-  const unlisted: Stored[] = [];
-  for (const { name } of cluster.schedules) {
-    if (!names.includes(name)) unlisted.push(await readIfPossible(context, name, cluster));
-  }
-  const removals = unlisted.filter(isPruned).map((stored) => planRemoval(context, stored));
-  const staying = unlisted.filter((each) => !isPruned(each));
-  const remaining = [
-    ...plans.map(({ name, next }) => ({ name, ...next.present! })),
-    ...staying.flatMap(({ name, versions: { present } }) => present ? { name, ...present } : []),
-  ];
-  const secrets = values &&
-    await planFleetSecrets(context, values, {
-      ...cluster,
-      signer,
-      remaining,
-      fleet,
-      stages: isDeployed,
-    });
-  const writes = plans.map((plan) => secrets?.bind(plan) ?? plan).map((plan): FleetStep => {
-    // Do not sign a trusted schedule again: several operators may apply one file, each with another trusted
-    // key.
-    const isTrusted = cluster.schedules.some(({ name, signer }) => name === plan.name && signer);
-    const members = isDeployed ? [] : stagedMembers(plan, cluster);
-    return { name: plan.name, plan: isTrusted ? plan : withSignature(plan, signer), members };
-  });
-  const steps = withinLimit(writes, removals, cluster).map((step): FleetStep => {
-    const before = { name: step.name, target: step.plan.versions.present?.target };
-    const otherChecks = listCoveringChecks(before, remaining, cluster.members);
-    const plan = { ...step.plan, otherChecks, remaining };
-    const needsOrigin = fleet !== undefined && plan.change.change === "added";
-    if (!needsOrigin || context.settings.dryRun) return { ...step, plan };
-    const recordOrigin = () =>
-      recordOrigins(context, { origin, wanted }, { plans: [plan], cluster, signer });
-    return { ...step, plan, recordOrigin };
-  });
-  for (const warning of sharedPathWarnings(remaining, cluster.members)) warn(context, warning);
-  const others = staying.filter(isOwn).map(({ name }) => name);
-  return { steps, secrets, signer, unlisted: others };
-}
 
 /** Plans to apply the file that the argument names. */
 export async function planApply(context: ContextOf<"apply">): Promise<PlannedChange> {
@@ -268,34 +90,6 @@ function suggestDeploy(context: ContextOf<"apply">, steps: readonly FleetStep[])
     !present.job;
   if (!context.terminal || dryRun || awaitsResults || !steps.some(isUntried)) return;
   printLine(context, 'apply has not waited for results: "gcheck deploy" does, and rolls back');
-}
-
-async function planSchedules(
-  context: CommandContext,
-  wanted: readonly Wanted[],
-  cluster: ClusterFacts,
-): Promise<Plan[]> {
-  const plans: Plan[] = [];
-  const { client: comparing } = sendAhead(
-    context,
-    (api) => wanted.map(({ draft }) => compareHidden(api, draft, cluster.entries.get(draft.name))),
-  );
-  for (const each of wanted) {
-    const own = deriveContext(each.context, { client: comparing });
-    plans.push(await planWanted({ ...each, context: own }, cluster));
-    await reviewChecks(own, each.draft, cluster.members, `schedule ${each.draft.name}: `);
-  }
-  return plans;
-}
-
-function planRemoval(context: CommandContext, stored: Stored): FleetStep {
-  const { name, current } = stored;
-  const change = {
-    schedule: name,
-    version: current.entry!.counter + 1,
-    change: "removed",
-  } as const;
-  return { name, plan: { ...stored, context, change, next: {} }, members: [] };
 }
 
 function isUnchanged({ plan }: FleetStep): boolean {
@@ -418,106 +212,9 @@ function printResult(
     EXIT_STATUS.ok;
 }
 
-/**
- * Orders the steps. Removals come last, except where one is needed to stay within the maximum number of
- * schedules. Raises `UsageError` if that maximum would be exceeded.
- */
-function withinLimit(
-  writes: FleetStep[],
-  removals: FleetStep[],
-  { schedules }: ClusterFacts,
-): FleetStep[] {
-  const isNew = ({ name }: FleetStep) => !schedules.some((each) => each.name === name);
-  const steps = [] as FleetStep[];
-  const left = [...removals];
-  let count = schedules.length;
-  for (const step of writes) {
-    for (count += Number(isNew(step)); isNew(step) && count > SCHEDULES_MAX; count--) {
-      const removal = left.shift();
-      if (removal !== undefined) steps.push(removal);
-      else {
-        const total = schedules.length + writes.filter(isNew).length;
-        throw new UsageError(
-          `the cluster would have ${total} schedules; maximum ${SCHEDULES_MAX}: give -prune to ` +
-            "remove the schedules that are not in the file; nothing was sent",
-        );
-      }
-    }
-    steps.push(step);
-  }
-  return [...steps, ...left];
-}
-
 function notesOf({ skipped, unlisted }: ApplyRecord): string {
   const line = (head: string, names: readonly string[]) =>
     names.length === 0 ? "" : `${head}: ${names.join(", ")}\n`;
   return line("not changed after that failure", skipped) +
     line("not in the file, and kept without -prune", unlisted);
-}
-
-/**
- * Validates a fleet file and all its checks. Returns undefined after it has printed the errors of
- * check files. Raises `UsageError`.
- */
-export async function readFleet(
-  context: ContextWith<"rollout" | "watchMs">,
-  path: string,
-  source: SourceText,
-): Promise<Wanted[] | undefined> {
-  const listed = await parseFleetFile(shownPath(path), source, (text) => warn(context, text));
-  const wanted: Wanted[] = [];
-  const sharedVariables = new SharedVariables();
-  for (const { name, place, settings } of listed) {
-    const { rollout = settings.rollout, watchMs = settings.watchMs } = context.settings;
-    const own = deriveContext(context, {
-      settings: { ...context.settings, ...settings, rollout, watchMs },
-      loadChecks: (options) => context.loadChecks({ ...options, sharedVariables }),
-    });
-    const read = await withSource(place, () => readSchedule(own, { name, place }));
-    if (read !== undefined) wanted.push(read);
-  }
-  if (wanted.length < listed.length) return undefined;
-  for (const each of sharedVariables.listWarnings()) printWarning(context, shownPath(path), each);
-  return wanted;
-}
-
-/** Compares a schedule of the file with the cluster. Raises `UsageError`. */
-export async function planWanted(
-  { context, place, draft }: Wanted,
-  cluster: ClusterFacts,
-): Promise<Plan> {
-  const facts = { ...cluster, ...await readStored(context, draft.name, cluster) };
-  return await withSource(place, () => {
-    refuseClusterNames(context, cluster);
-    checkTarget(context, cluster.members, `schedule ${facts.name}: `);
-    checkSameTags(context, draft, cluster.members, `schedule ${facts.name}: `);
-    return planChange(context, draft, facts);
-  });
-}
-
-/** Raises `UsageError` for `CLUSTER/NAME` in `nodes`, which would select nobody. */
-function refuseClusterNames({ settings }: CommandContext, { members }: ClusterFacts): void {
-  const qualified = settings.cluster &&
-    settings.target.nodes?.find((name) =>
-      name.includes("/") && !members.some((member) => matchesPattern(name, member.name))
-    );
-  if (!qualified) return;
-  throw new UsageError(
-    `nodes has ${JSON.stringify(qualified)}, but a fleet file names members without their ` +
-      "cluster: write the name alone, or select the members by a tag",
-  );
-}
-
-/** Reads the text of a fleet file. Raises `UsageError`. */
-export async function readSource({ checkFile }: CommandContext, path: string): Promise<SourceText> {
-  const content = await checkFile.read(path);
-  if (content === undefined) {
-    throw new UsageError(`cannot read ${JSON.stringify(path)}: no such file`);
-  }
-  try {
-    return SourceText.decode(content);
-  } catch (cause) {
-    if (!(cause instanceof CheckFileError)) throw cause;
-    throw new UsageError(`${path}: ${cause.problems[0]!.message}`, { cause });
-  }
 }

@@ -21,7 +21,8 @@ import { printOutput } from "../../output.ts";
 import { warn } from "../../safety_checks.ts";
 import { SCHEDULE_DEFAULTS } from "../../definitions/schedules.ts";
 import type { CommandContext } from "../context.ts";
-import { planWanted, readFleet } from "./apply.ts";
+import { planWanted } from "./fleet_comparison.ts";
+import { readFleet } from "./fleet_reader.ts";
 import { type ClusterFacts, readCluster, readStored } from "./schedule_plan.ts";
 
 /** Exports to a directory. Returns the exit code, which is 1 if a schedule could not be exported exactly. */

@@ -1,0 +1,198 @@
+/**
+ * Compares a fleet file with the cluster, and plans the change of each schedule. Nothing is written.
+ * @module
+ */
+import { UsageError } from "../../../base/errors.ts";
+import { withSource } from "../../../base/flag_errors.ts";
+import { matchesPattern } from "../../../model/node_patterns.ts";
+import { SCHEDULES_MAX } from "../../../operations/schedules/definition.ts";
+import { listCoveringChecks, sharedPathWarnings } from "../../managed_files.ts";
+import { type Signer, signerOf } from "../../signed_submission.ts";
+import { warn } from "../../safety_checks.ts";
+import type { CommandContext, ContextWith } from "../context.ts";
+import { checkScheduleGuard } from "../guard.ts";
+import { checkSameTags, checkTarget, reviewChecks } from "./schedule_add.ts";
+import {
+  type ClusterFacts,
+  compareHidden,
+  type Plan,
+  planChange,
+  readIfPossible,
+  readStored,
+  type Stored,
+  withSignature,
+} from "./schedule_plan.ts";
+import { stagedMembers } from "./schedule_rollout.ts";
+import { deriveContext } from "../derived_context.ts";
+import { sendAhead } from "../send_ahead.ts";
+import { type FleetSecrets, planFleetSecrets } from "../secrets/fleet_secrets.ts";
+import { findRecordedOrigin, recordOrigins } from "./origins.ts";
+import type { FleetFile, Wanted } from "./fleet_reader.ts";
+
+/** The change of one schedule; `members` get it in stages. */
+export interface FleetStep {
+  readonly name: string;
+  readonly plan: Plan;
+  readonly members: string[];
+  /**
+   * For a new schedule of a fleet file with a name: records its origin. To be called just before its first write,
+   * so that `-prune` finds the schedule even if the command is then interrupted.
+   */
+  readonly recordOrigin?: (() => Promise<void>) | undefined;
+}
+
+/** How a cluster is to change for a fleet file. */
+export interface FleetChange {
+  /** In the order in which they are sent. */
+  readonly steps: readonly FleetStep[];
+  readonly secrets: FleetSecrets | undefined;
+  readonly signer: Signer | undefined;
+  /** The schedules that are not in the file, and that stay because `-prune` was not given. */
+  readonly unlisted: readonly string[];
+}
+
+/** Compares a file with the cluster. If it `isDeployed`, `deploy` chooses the stages. Raises `UsageError`. */
+export async function compareFleet(
+  context: ContextWith<"dryRun" | "prunes">,
+  { wanted, secrets: values, listsAllSchedules, origin }: FleetFile,
+  cluster: ClusterFacts,
+  { isDeployed = false } = {},
+): Promise<FleetChange> {
+  const fleet = origin?.fleet;
+  const isOwn = ({ name }: { readonly name: string }) =>
+    listsAllSchedules &&
+    (fleet === undefined || findRecordedOrigin(cluster, name)?.fleet === fleet);
+  const isPruned = (schedule: { readonly name: string }) =>
+    context.settings.prunes && isOwn(schedule);
+  const names = wanted.map(({ draft }) => draft.name);
+  const kept = cluster.schedules.filter((each) => !isPruned(each));
+  const schedules = [...wanted.map(({ draft }) => draft), ...kept];
+  for (const { place, draft } of wanted) {
+    withSource(place, () => checkScheduleGuard(draft, schedules, cluster.members));
+  }
+  const plans = await planSchedules(context, wanted, cluster);
+  const signer = await signerOf(context);
+  const unlisted: Stored[] = [];
+  for (const { name } of cluster.schedules) {
+    if (!names.includes(name)) unlisted.push(await readIfPossible(context, name, cluster));
+  }
+  const removals = unlisted.filter(isPruned).map((stored) => planRemoval(context, stored));
+  const staying = unlisted.filter((each) => !isPruned(each));
+  const remaining = [
+    ...plans.map(({ name, next }) => ({ name, ...next.present! })),
+    ...staying.flatMap(({ name, versions: { present } }) => present ? { name, ...present } : []),
+  ];
+  const secrets = values &&
+    await planFleetSecrets(context, values, {
+      ...cluster,
+      signer,
+      remaining,
+      fleet,
+      stages: isDeployed,
+    });
+  const writes = plans.map((plan) => secrets?.bind(plan) ?? plan).map((plan): FleetStep => {
+    // Do not sign a trusted schedule again: several operators may apply one file, each with another trusted
+    // key.
+    const isTrusted = cluster.schedules.some(({ name, signer }) => name === plan.name && signer);
+    const members = isDeployed ? [] : stagedMembers(plan, cluster);
+    return { name: plan.name, plan: isTrusted ? plan : withSignature(plan, signer), members };
+  });
+  const steps = withinLimit(writes, removals, cluster).map((step): FleetStep => {
+    const before = { name: step.name, target: step.plan.versions.present?.target };
+    const otherChecks = listCoveringChecks(before, remaining, cluster.members);
+    const plan = { ...step.plan, otherChecks, remaining };
+    const needsOrigin = fleet !== undefined && plan.change.change === "added";
+    if (!needsOrigin || context.settings.dryRun) return { ...step, plan };
+    const recordOrigin = () =>
+      recordOrigins(context, { origin, wanted }, { plans: [plan], cluster, signer });
+    return { ...step, plan, recordOrigin };
+  });
+  for (const warning of sharedPathWarnings(remaining, cluster.members)) warn(context, warning);
+  const others = staying.filter(isOwn).map(({ name }) => name);
+  return { steps, secrets, signer, unlisted: others };
+}
+
+async function planSchedules(
+  context: CommandContext,
+  wanted: readonly Wanted[],
+  cluster: ClusterFacts,
+): Promise<Plan[]> {
+  const plans: Plan[] = [];
+  const { client: comparing } = sendAhead(
+    context,
+    (api) => wanted.map(({ draft }) => compareHidden(api, draft, cluster.entries.get(draft.name))),
+  );
+  for (const each of wanted) {
+    const own = deriveContext(each.context, { client: comparing });
+    plans.push(await planWanted({ ...each, context: own }, cluster));
+    await reviewChecks(own, each.draft, cluster.members, `schedule ${each.draft.name}: `);
+  }
+  return plans;
+}
+
+function planRemoval(context: CommandContext, stored: Stored): FleetStep {
+  const { name, current } = stored;
+  const change = {
+    schedule: name,
+    version: current.entry!.counter + 1,
+    change: "removed",
+  } as const;
+  return { name, plan: { ...stored, context, change, next: {} }, members: [] };
+}
+
+/** Compares a schedule of the file with the cluster. Raises `UsageError`. */
+export async function planWanted(
+  { context, place, draft }: Wanted,
+  cluster: ClusterFacts,
+): Promise<Plan> {
+  const facts = { ...cluster, ...await readStored(context, draft.name, cluster) };
+  return await withSource(place, () => {
+    refuseClusterNames(context, cluster);
+    checkTarget(context, cluster.members, `schedule ${facts.name}: `);
+    checkSameTags(context, draft, cluster.members, `schedule ${facts.name}: `);
+    return planChange(context, draft, facts);
+  });
+}
+
+/** Raises `UsageError` for `CLUSTER/NAME` in `nodes`, which would select nobody. */
+function refuseClusterNames({ settings }: CommandContext, { members }: ClusterFacts): void {
+  const qualified = settings.cluster &&
+    settings.target.nodes?.find((name) =>
+      name.includes("/") && !members.some((member) => matchesPattern(name, member.name))
+    );
+  if (!qualified) return;
+  throw new UsageError(
+    `nodes has ${JSON.stringify(qualified)}, but a fleet file names members without their ` +
+      "cluster: write the name alone, or select the members by a tag",
+  );
+}
+
+/**
+ * Orders the steps. Removals come last, except where one is needed to stay within the maximum number of
+ * schedules. Raises `UsageError` if that maximum would be exceeded.
+ */
+function withinLimit(
+  writes: FleetStep[],
+  removals: FleetStep[],
+  { schedules }: ClusterFacts,
+): FleetStep[] {
+  const isNew = ({ name }: FleetStep) => !schedules.some((each) => each.name === name);
+  const steps = [] as FleetStep[];
+  const left = [...removals];
+  let count = schedules.length;
+  for (const step of writes) {
+    for (count += Number(isNew(step)); isNew(step) && count > SCHEDULES_MAX; count--) {
+      const removal = left.shift();
+      if (removal !== undefined) steps.push(removal);
+      else {
+        const total = schedules.length + writes.filter(isNew).length;
+        throw new UsageError(
+          `the cluster would have ${total} schedules; maximum ${SCHEDULES_MAX}: give -prune to ` +
+            "remove the schedules that are not in the file; nothing was sent",
+        );
+      }
+    }
+    steps.push(step);
+  }
+  return [...steps, ...left];
+}
