@@ -13,10 +13,9 @@
  * - An upgrade alone changes no host (`release_marks.ts`).
  * @module
  */
-import type { Check, CheckResult } from "../../model/check.ts";
+import type { Check } from "../../model/check.ts";
 import { isDetached } from "../../checks/repairs/traits.ts";
 import { mayUseSecret } from "../../checks/secrets/named.ts";
-import { healthSchedules } from "../../model/guard.ts";
 import { matchesTarget, type TargetedMember } from "../../model/target.ts";
 import type { Entry } from "../../gossip/replication/entry.ts";
 import type { Replication } from "../../gossip/replication/replication.ts";
@@ -29,34 +28,34 @@ import type { OpenRecords, Records } from "../../base/platform/records.ts";
 import { detachedId } from "../../checks/runner/actions/detached.ts";
 import type { RunContext } from "../../checks/runner/types.ts";
 import type { Runtime } from "../../base/platform/runtime.ts";
-import {
-  healthProblem,
-  type ScheduledCheck,
-  type ScheduleEvent,
-  type ScheduleInfo,
-  type ScheduleStage,
-  type ScheduleView,
+import type {
+  ScheduledCheck,
+  ScheduleEvent,
+  ScheduleInfo,
+  ScheduleStage,
+  ScheduleView,
 } from "../../model/views/schedule_model.ts";
-import { authorRecord, type PublishedEdit } from "../../model/views/author.ts";
-import { describeNames } from "../../model/views/name_list.ts";
+import type { PublishedEdit } from "../../model/views/author.ts";
 import { TimerSet } from "../../base/platform/timer_set.ts";
-import type { AuditedBatch, AuditedSchedule } from "../security/audit.ts";
+import type { AuditedBatch } from "../security/audit.ts";
 import type { Trust } from "../security/trust.ts";
 import { Arbiter } from "./arbiter.ts";
 import { AuditedCommands } from "./audited_commands.ts";
 import { BlockedChanges } from "./blocked_changes.ts";
 import type { Boot, BootOptions } from "./boot.ts";
 import type { Catalog, CatalogChange, Schedule } from "./catalog.ts";
-import { CONTROLS, decodeControl, DEFINITIONS, hasNamedArbiters } from "./definition.ts";
+import { DEFINITIONS, hasNamedArbiters } from "./definition.ts";
+import { classifyChange, EditReporter, type ScheduleEditKind } from "./edit_reporter.ts";
 import { Jobs, type JobsOptions } from "./jobs.ts";
 import type { RunRequest } from "./run_request.ts";
 import { Leases } from "./leases.ts";
 import { RENEWALS } from "./release_marks.ts";
 import { type RepairBlock, RepairLog } from "./repair_log.ts";
 import { Rosters } from "./rosters.ts";
+import { ScheduleHealth } from "./schedule_health.ts";
 import type { DeploymentHooks, RunHost, RunSubject } from "./scheduled_run.ts";
 import { Seats } from "./seats.ts";
-import { ServingMemory, withoutFollowed, withoutTolerated } from "./serving_memory.ts";
+import { ServingMemory } from "./serving_memory.ts";
 import { type ArbiterMembers, Succession } from "./succession.ts";
 import { defaultAlertAfter, runMs, runsAtOnce } from "./timing.ts";
 import {
@@ -71,7 +70,6 @@ import { within } from "../../base/platform/on_abort.ts";
 import { sameOf } from "../../model/same.ts";
 import type { SecretWaitHost } from "./secret_wait.ts";
 import { newBatchId } from "../../model/id.ts";
-import { truncateUtf8 } from "../../base/utf8.ts";
 import { memoize } from "../../base/memoize.ts";
 import { supports } from "../../base/features.ts";
 
@@ -137,6 +135,8 @@ export class Schedules implements ScheduleView {
   readonly #succession: Succession;
   readonly #boot: Boot;
   readonly #audited: AuditedCommands;
+  readonly #health: ScheduleHealth;
+  readonly #edits: EditReporter;
   readonly #host: PlannerHost;
   readonly #planners = new Map<string, Planner>();
   readonly #kill = new AbortController();
@@ -183,6 +183,21 @@ export class Schedules implements ScheduleView {
     const serving = new ServingMemory(records, options.isAccepted);
     this.#boot = boot;
     this.#audited = new AuditedCommands(records);
+    const isTolerated = (repaired: string, name: string, check: string) =>
+      !!this.#deployments?.tolerates(repaired, name, check);
+    this.#health = new ScheduleHealth({
+      catalog,
+      serving,
+      active: (name) => this.findActive(name),
+      runNow: (name) => this.#planner(name).runNow(),
+      probe: (schedule, checks) => this.probe(schedule, checks),
+      isAccepted: options.isAccepted,
+      isTolerated,
+    });
+    this.#edits = new EditReporter({
+      ...shared,
+      findSigner: (entry) => this.#verdict(entry).signer,
+    });
     this.#host = {
       ...shared,
       leases,
@@ -204,8 +219,8 @@ export class Schedules implements ScheduleView {
       asTarget: () => members.asTarget(),
       signal: this.#kill.signal,
       stopping: this.#stopping.signal,
-      isTolerated: (name, check) => this.#isTolerated(name, name, check),
-      health: (name, repaired) => this.health(name, repaired),
+      isTolerated: (name, check) => isTolerated(name, name, check),
+      health: (name, repaired) => this.#health.asSource(name, repaired),
       whyNotRun: (name) => this.whyNotRun(name),
       active: (name) =>
         this.#stopping.signal.aborted || !this.#applying.has(name) ? undefined : catalog.get(name),
@@ -302,83 +317,19 @@ export class Schedules implements ScheduleView {
     return definition !== undefined && matchesTarget(definition.target, member);
   }
 
-  /**
-   * Returns why a schedule does not run on this node; undefined if it does. `healthy` is a value of
-   * `-healthy`, and may name several schedules.
-   */
+  /** As `ScheduleHealth.whyNotRun`. */
   whyNotRun(healthy: string): string | undefined {
-    const own = this.#ownOf(healthy);
-    if (own.length === 0) return `schedule ${healthy} does not run on this member`;
-    const paused = own.find(({ control }) => control.paused);
-    return paused && `schedule ${paused.name} is paused`;
+    return this.#health.whyNotRun(healthy);
   }
 
-  /** Runs the schedules that `healthy` names now. Resolves with the health problem, if any. */
-  async checkHealth(healthy: string, repaired?: string): Promise<string | undefined> {
-    const own = this.#ownOf(healthy);
-    if (own.length === 0) return this.whyNotRun(healthy);
-    const problems = await Promise.all(own.map(({ name }) => this.#checkOne(name, repaired)));
-    return problems.find((problem) => problem !== undefined);
+  /** As `ScheduleHealth.check`. */
+  checkHealth(healthy: string): Promise<string | undefined> {
+    return this.#health.check(healthy);
   }
 
-  /** The schedules of `-healthy` that apply to this node. */
-  #ownOf(healthy: string): Schedule[] {
-    return healthSchedules(healthy).flatMap((name) => this.#host.active(name) ?? []);
-  }
-
-  async #checkOne(name: string, repaired?: string): Promise<string | undefined> {
-    const ran = this.whyNotRun(name) === undefined && await this.#planner(name).runNow();
-    const schedule = this.#host.active(name);
-    if (!ran || schedule === undefined) return this.whyNotRun(name) ?? "no run has ended";
-    const { checks } = schedule.definition;
-    const findProblem = (results: readonly CheckResult[]) =>
-      healthProblem(results, checks, (check) => this.isExcused(name, check));
-    if (!repaired) {
-      return findProblem(ran.results) ?? await this.#checkBehindChange(schedule, ran.results);
-    }
-    const isTolerated = (check: string) => this.#isTolerated(repaired, name, check);
-    const counted = withoutTolerated(ran.results, checks, isTolerated);
-    return findProblem(withoutFollowed(counted, checks));
-  }
-
-  /**
-   * Runs the health checks that a change on its way has skipped. They may have begun to fail since their last run,
-   * and a broken member must not wait for its fix as the last healthy one.
-   */
-  async #checkBehindChange(
-    schedule: Schedule,
-    results: readonly CheckResult[],
-  ): Promise<string | undefined> {
-    const { name, definition: { checks } } = schedule;
-    const skipped = results.filter(({ outcome }) =>
-      outcome.status === "skipped" && !outcome.planned
-    );
-    const hidden = new Set(skipped.map(({ check }) => check));
-    const wanted = checks.filter((check) =>
-      hidden.has(check.name) && check.action === undefined && !this.isNew(schedule, check.name) &&
-      !this.#options.isAccepted?.(name, check.name)
-    );
-    if (wanted.length === 0) return undefined;
-    const probed = await this.probe(schedule, wanted);
-    return healthProblem(probed.results, checks);
-  }
-
-  /** As in `DrainHost`. */
-  #isTolerated(repaired: string, name: string, check: string): boolean {
-    return !!this.#deployments?.tolerates(repaired, name, check);
-  }
-
-  /** Returns a schedule as a health check for drains. `repaired` is as in `DrainHost`. */
-  health(schedule: string, repaired?: string): HealthSource {
-    const target = this.#catalog.get(schedule)?.definition.target;
-    const parts = healthSchedules(schedule).length > 1 &&
-      this.#ownOf(schedule).map(({ name }) => this.health(name));
-    return {
-      schedule,
-      target,
-      check: () => this.checkHealth(schedule, repaired),
-      ...(parts && { parts }),
-    };
+  /** As `ScheduleHealth.asSource`. */
+  health(schedule: string): HealthSource {
+    return this.#health.asSource(schedule);
   }
 
   /**
@@ -549,7 +500,7 @@ export class Schedules implements ScheduleView {
     const name = entry.key;
     const schedule = this.#catalog.get(entry.key);
     if (schedule === undefined) return;
-    this.#reportChange({ entry, before: schedule, after: schedule }, "run");
+    this.#edits.reportChange({ entry, before: schedule, after: schedule }, "run");
     const isRecent = Math.abs(clock.wallMs() - atMs) < RUN_REQUEST_MS;
     if (!isRecent || !this.#applying.has(name) || !matchesTarget(target, members.asTarget())) {
       return;
@@ -594,8 +545,8 @@ export class Schedules implements ScheduleView {
     if (isLocal && entry.collection === DEFINITIONS) this.#recordLocalWrite(change);
     if (entry.collection === DEFINITIONS) this.#audited.forget(name);
     const step = classifyChange(change);
-    this.#reportChange(change, step);
-    this.#reportLoss(change);
+    this.#edits.reportChange(change, step);
+    this.#edits.reportLoss(change);
     this.#arbiter.prune();
     this.#seats.prune();
     if (entry.collection === DEFINITIONS) this.#rosters.reconsider();
@@ -607,7 +558,7 @@ export class Schedules implements ScheduleView {
   }
 
   /** Starts the run that a change asks for, if any, and plans the next one. */
-  #planRun(change: CatalogChange, step: Step | undefined): void {
+  #planRun(change: CatalogChange, step: ScheduleEditKind | undefined): void {
     const { entry, entry: { key: name }, after } = change;
     const { clock, members } = this.#options;
     const planner = this.#applying.has(name) ? this.#planner(name) : this.#planners.get(name);
@@ -658,66 +609,6 @@ export class Schedules implements ScheduleView {
     this.#fresh.add(entry);
     if (!runsOld || isOldOwn) keep(name);
     if (stage && isOldOwn) keep(ofOld);
-  }
-
-  #reportChange(
-    { entry, before, after }: Pick<CatalogChange, "entry" | "before" | "after">,
-    change: Step | undefined,
-  ): void {
-    const { log, publish, trust } = this.#options;
-    const { key: schedule, writer: origin } = entry;
-    const abort = entry.collection === DEFINITIONS ? this.#catalog.findAbort(schedule) : undefined;
-    const author = abort?.endedAtMs ? { ...entry.author, atMs: abort.endedAtMs } : entry.author;
-    if (after?.haltedBy && !before?.haltedBy) {
-      const message = `repairs are halted until "gcheck schedule resume ${schedule}"`;
-      log.write("warn", "repairs_halted", message, { schedule, failed: after.haltedBy.length });
-    }
-    if (change === undefined) return;
-    const { signer } = this.#verdict(entry);
-    const version = (after?.entry ?? entry).counter;
-    const { present, stage } = (entry.collection === DEFINITIONS && after?.versions) || {};
-    const checks = (stage?.definition ?? present)?.checks.map(({ name }) => name);
-    const fields = { schedule, change, version, origin, ...(signer !== undefined && { signer }) };
-    trust.scheduleChanged({ ...fields, checks, author: author && authorRecord(author) });
-    // A commit has made the new version the current one before its entry arrives.
-    const seen = before?.isCommitted ? before.versions.previous : before?.versions.present;
-    // A node that joins later has not seen the version before.
-    const hasPredecessor = seen ?? after?.versions.previous;
-    const targets = [before, after].flatMap((each) =>
-      [each?.versions.present, each?.versions.stage?.definition].flatMap((it) => it?.target ?? [])
-    );
-    publish({
-      type: "edited",
-      kind: "schedule",
-      name: schedule,
-      change: change === "added" && hasPredecessor ? "replaced" : change,
-      version,
-      schedule,
-      targets,
-      detail: stage
-        ? `on ${describeNames(stage.nodes, { maxColumns: 60 })}`
-        : abort?.cause && truncateUtf8(abort.cause, 200).text,
-      // An abort has no entry of its own.
-      id: entry.hash === before?.entry.hash ? `${entry.hash}-` : entry.hash,
-      origin,
-      signer,
-      author,
-    });
-    log.write("info", "schedule_changed", "accepted a change of a schedule", fields);
-  }
-
-  /** Reports an edit that lost against a concurrent one, in the history of the node that wrote it. */
-  #reportLoss(change: CatalogChange): void {
-    const { log, members, publish } = this.#options;
-    const { entry: { key: schedule, collection, writer: winner }, lost } = change;
-    const edit = describeLostEdit(change);
-    if (lost === undefined || edit === undefined) return;
-    const reason = `${edit} lost against a concurrent change through ${winner}`;
-    if (collection === CONTROLS) {
-      const fields = { collection, key: schedule, writer: lost.writer, winner };
-      log.write("warn", "edit_lost", reason, fields);
-    }
-    if (lost.writer === members.self) publish({ type: "edit_lost", schedule, reason });
   }
 
   #verdict(entry: Entry): ReturnType<Trust["judgeEntry"]> {
@@ -786,17 +677,6 @@ function scheduledCheck(check: Check): ScheduledCheck {
 }
 
 /**
- * Describes the concurrent edit that a change has overwritten. For a control, only its pause state matters.
- */
-function describeLostEdit({ lost, after }: CatalogChange): string | undefined {
-  if (lost?.collection === DEFINITIONS) return lost.value ? `version ${lost.counter}` : "a removal";
-  if (lost?.value === undefined || after === undefined) return undefined;
-  const { paused } = decodeControl(lost.value);
-  if (paused === after.control.paused) return undefined;
-  return paused ? "a pause" : "a resume or run";
-}
-
-/**
  * Whether a change asks for no repair right now: it is a commit, or a deployment stages or withdraws a job or a
  * cron schedule without giving it to this member.
  */
@@ -810,27 +690,6 @@ function isBookkeeping({ entry, isCommit, before, after }: CatalogChange, self: 
   if (stage?.deployment !== undefined || after.isWithdrawn || after.isCommitted) return true;
   // The entry that closes an abort.
   return isRollback && before !== undefined && before.isWithdrawn;
-}
-
-type Step = AuditedSchedule["change"];
-
-/**
- * Classifies what an operator has done; `undefined` if the entry changes no schedule that this node
- * has.
- */
-function classifyChange({ entry, isCommit, before, after }: CatalogChange): Step | undefined {
-  // The final entry has the author and the number of the version.
-  if (isCommit) return undefined;
-  if (entry.collection === DEFINITIONS) {
-    if (after === undefined) return before && "removed";
-    // This entry only records an abort that has been reported.
-    if (before?.isWithdrawn && after.versions.isRollback) return undefined;
-    return after.versions.stage ? "staged" : after.versions.isRollback ? "rolled_back" : "added";
-  }
-  if (entry.collection !== CONTROLS || !before || !after) return undefined;
-  if (after.control.paused && !before.control.paused) return "paused";
-  if (after.epoch !== before.epoch) return "resumed";
-  return after.control.runAtMs === before.control.runAtMs ? undefined : "run";
 }
 
 function describeStage(stage: StagedVersion): ScheduleStage {
