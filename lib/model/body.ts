@@ -18,7 +18,8 @@ import {
   taggedRow,
   text,
 } from "../base/msgpack_codec.ts";
-import { CHECK, type Check, META, type Meta } from "./check.ts";
+import type { Check, Meta } from "./check.ts";
+import { CHECK, META } from "./check_codec.ts";
 import { findGroupCycle } from "./change_groups.ts";
 import { dependencyOrder, unknownDependencies } from "./dependencies.ts";
 import { GUARD, type Guard } from "./guard.ts";

@@ -13,16 +13,8 @@ import {
   SERIAL_MAX_BYTES,
 } from "../base/limits.ts";
 import { type Codec, decodeMessage, encodeMessage } from "../base/msgpack_codec.ts";
-import {
-  type ActionEnd,
-  allPassed,
-  CHECK,
-  type Check,
-  CHECK_RESULT,
-  endText,
-  type Outcome,
-  resultOf,
-} from "./check.ts";
+import { type ActionEnd, allPassed, type Check, endText, type Outcome, resultOf } from "./check.ts";
+import { CHECK, CHECK_RESULT } from "./check_codec.ts";
 import { isRechecked } from "../checks/repairs/traits.ts";
 
 function read<T>(codec: Codec<T>, value: ValueType): T {

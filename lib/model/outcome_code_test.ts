@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { decodeMessage, encodeMessage, taggedRow, text } from "../base/msgpack_codec.ts";
-import { OUTCOME } from "./check.ts";
+import { OUTCOME } from "./check_codec.ts";
 
 const line = "the password hunter2 is wrong";
 const reason = `"login": status is 1 (${line}), expected 0`;

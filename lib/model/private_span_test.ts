@@ -1,6 +1,6 @@
 import { assertEquals, assertNotMatch } from "@std/assert";
 import { decodeMessage, encodeMessage } from "../base/msgpack_codec.ts";
-import { OUTCOME } from "./check.ts";
+import { OUTCOME } from "./check_codec.ts";
 import { editReason, embedReason, readPublicReason } from "./private_span.ts";
 
 const quoting = (after: string) => (

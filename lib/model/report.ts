@@ -30,12 +30,11 @@ import { truncateUtf8 } from "../base/utf8.ts";
 import {
   type ActionEnd,
   type ActionResult,
-  CHECK_RESULT,
   type CheckResult,
   isAtMostWarning,
-  OUTCOME,
   type Outcome,
 } from "./check.ts";
+import { CHECK_RESULT, OUTCOME } from "./check_codec.ts";
 import { FINGERPRINT, type KeyListing, KEYS_LISTED_MAX } from "./key_operation.ts";
 import { cutAction } from "./action_line.ts";
 

@@ -190,7 +190,7 @@ const DECODERS = [
   "lib/gossip/batches/codec.ts",
   "lib/model/batch.ts",
   "lib/model/body.ts",
-  "lib/model/check.ts",
+  "lib/model/check_codec.ts",
   "lib/model/report.ts",
   "lib/model/target.ts",
   "lib/daemon/api/codec.ts",

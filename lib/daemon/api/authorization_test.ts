@@ -14,7 +14,8 @@ import { CHECK_TYPES } from "../../checks/registry.ts";
 import { type BatchContent, encodeBatchContent } from "../../model/batch.ts";
 import { encodeWantedFile } from "../../model/fetch.ts";
 import { type BatchBody, encodeBody } from "../../model/body.ts";
-import { CHECK as CHECK_CODEC, type Check } from "../../model/check.ts";
+import type { Check } from "../../model/check.ts";
+import { CHECK as CHECK_CODEC } from "../../model/check_codec.ts";
 import { denial } from "./authorization.ts";
 import type { Request } from "./protocol.ts";
 

@@ -89,7 +89,7 @@ import {
   type SecretInfo,
   type SecretMember,
 } from "../../model/views/secret_model.ts";
-import { CHECK_RESULT } from "../../model/check.ts";
+import { CHECK_RESULT } from "../../model/check_codec.ts";
 import { ORIGIN } from "../../operations/deployments/origins.ts";
 
 /** The name of a member or of the daemon's own node. */

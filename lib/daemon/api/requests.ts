@@ -38,7 +38,7 @@ import {
   TIME,
 } from "../../monitoring/collectors/codec.ts";
 import { AMOUNT } from "../../model/amount.ts";
-import { CHECK, FIELD_NAME } from "../../model/check.ts";
+import { CHECK, FIELD_NAME } from "../../model/check_codec.ts";
 import { FETCH_END, FETCH_PART_BYTES } from "../../model/fetch.ts";
 import { ID_CHARACTERS } from "../../model/id.ts";
 import { BATCH_ID_TEXT } from "../../model/id_codec.ts";

@@ -14,7 +14,7 @@ import { definitionWith } from "../../../tests/support/samples/schedules.ts";
 import { encodeContent, entryOf } from "../../gossip/replication/entry.ts";
 import { DEFINITIONS, encodeDefinition } from "../../operations/schedules/definition.ts";
 import { encodeVersions } from "../../operations/schedules/versions.ts";
-import { CHECK_RESULT } from "../../model/check.ts";
+import { CHECK_RESULT } from "../../model/check_codec.ts";
 import { wholeOutput } from "../../model/excerpts.ts";
 import { decodeReport, encodeReport, REPORT } from "../../model/report.ts";
 import { describeFailure } from "../../model/views/failure_text.ts";

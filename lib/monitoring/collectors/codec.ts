@@ -2,7 +2,8 @@
  * The encoding of states, summaries and events: between nodes, on the disk and to clients.
  * @module
  */
-import { CHECK_RESULT, type CheckResult } from "../../model/check.ts";
+import type { CheckResult } from "../../model/check.ts";
+import { CHECK_RESULT } from "../../model/check_codec.ts";
 import { SILENCE_EDIT_KINDS, type SilenceEdit } from "../../model/silence_edit.ts";
 import { AUTHOR } from "../../model/sender.ts";
 import type { AvailabilityRow, Bar, Period } from "../../model/views/availability.ts";

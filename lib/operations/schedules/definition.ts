@@ -9,7 +9,8 @@
  * @module
  */
 import { decodeChecks, encodeChecks } from "../../model/encoded_checks.ts";
-import { CHECK, type Check } from "../../model/check.ts";
+import type { Check } from "../../model/check.ts";
+import { CHECK } from "../../model/check_codec.ts";
 import type { Entry } from "../../gossip/replication/entry.ts";
 import { BATCH_BODY_MAX_BYTES, SCHEDULE_COUNT_MAX } from "../../base/limits.ts";
 import {

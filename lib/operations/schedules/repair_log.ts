@@ -6,7 +6,8 @@
  */
 import { listSome } from "../../base/lists.ts";
 import { createHash } from "node:crypto";
-import { CHECK, type Check, CHECK_RESULT, type CheckResult, isSettled } from "../../model/check.ts";
+import { type Check, type CheckResult, isSettled } from "../../model/check.ts";
+import { CHECK, CHECK_RESULT } from "../../model/check_codec.ts";
 import { formatDuration } from "../../base/duration.ts";
 import { CHECK_NAME_MAX_BYTES, NAMED_MAX } from "../../base/limits.ts";
 import {

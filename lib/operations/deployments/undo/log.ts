@@ -14,7 +14,8 @@ import {
   text,
   tryDecode,
 } from "../../../base/msgpack_codec.ts";
-import { CHECK, type Check } from "../../../model/check.ts";
+import type { Check } from "../../../model/check.ts";
+import { CHECK } from "../../../model/check_codec.ts";
 import { RECORDED_SERVICES, type RecordedService } from "../../../checks/runner/change/states.ts";
 import type { Records } from "../../../base/platform/records.ts";
 import type { ChangedPaths } from "../../../base/platform/writer.ts";

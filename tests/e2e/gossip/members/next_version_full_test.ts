@@ -18,11 +18,15 @@ const NEXT: readonly Patch[] = [
     later: { encode: () => "kept", decode: (it) => (console.error("later: " + it), it) },\n`,
   },
   {
-    file: "lib/model/check.ts",
+    file: "lib/model/check_codec.ts",
     find: "    // A check that needs no later item",
     replace: `    items.push(check.name === "later_setting" || null);\n    //`,
   },
-  { file: "lib/model/check.ts", find: "further.every((item) => item === null)", replace: "true" },
+  {
+    file: "lib/model/check_codec.ts",
+    find: "further.every((item) => item === null)",
+    replace: "true",
+  },
   {
     file: "lib/model/body.ts",
     find: "  return encodeMessage(SHORTEST_BODY, body);\n",
