@@ -7,7 +7,7 @@ import type {
   Translator,
   TranslatorContext,
 } from "../checks/language/files/translator.ts";
-import type { CheckSource } from "../checks/language/parse.ts";
+import type { CheckSource } from "../checks/language/check_source.ts";
 import { readTemplateFile } from "../base/deno/storage/check_file.ts";
 import { isGossFile } from "../checks/language/goss/recognize.ts";
 import type { SettingsWith } from "./client_flags.ts";

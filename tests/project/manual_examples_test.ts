@@ -8,7 +8,7 @@ import { CheckFileError, UsageError } from "../../lib/base/errors.ts";
 import { encodeUtf8 } from "../../lib/base/utf8.ts";
 import { loadChecks } from "../../lib/checks/language/files/load.ts";
 import { SourceText, valueOf } from "../../lib/base/data_formats/source.ts";
-import { formatProblem } from "../../lib/checks/language/parse.ts";
+import { formatProblem } from "../../lib/checks/language/problems.ts";
 import { CHECK_TYPES } from "../../lib/checks/registry.ts";
 import { withCluster } from "../../lib/cli/access/clusters.ts";
 import type { ClientSettings } from "../../lib/cli/client_flags.ts";

@@ -1,7 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { CheckFileError } from "../../base/errors.ts";
 import { CHECK_FILE_MAX_BYTES } from "../../base/limits.ts";
-import { formatProblem } from "./parse.ts";
+import { formatProblem } from "./problems.ts";
 import { parseCheckFile } from "../../../tests/support/samples/check_file.ts";
 
 function parse(text: string): ReturnType<typeof parseCheckFile> {

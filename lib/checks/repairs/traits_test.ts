@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch, assertNotEquals, assertThrows } from "@std/assert";
 import { CheckFileError } from "../../base/errors.ts";
 import { parseCheckFile } from "../../../tests/support/samples/check_file.ts";
-import { formatProblem } from "../language/parse.ts";
+import { formatProblem } from "../language/problems.ts";
 import { actionText } from "./traits.ts";
 
 const KEY = `ssh-ed25519 ${btoa(`\0\0\0\x0bssh-ed25519\0\0\0\x20${"k".repeat(32)}`)}`;

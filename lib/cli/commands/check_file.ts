@@ -7,7 +7,7 @@ import type { Check } from "../../model/check.ts";
 import { checkType } from "../../checks/registry.ts";
 import type { LoadOptions } from "../../checks/language/files/load.ts";
 import type { SourceText } from "../../base/data_formats/source.ts";
-import { formatProblem } from "../../checks/language/parse.ts";
+import { formatProblem } from "../../checks/language/problems.ts";
 import { CheckFileError, EXIT_STATUS, type Problem, UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
 import { shownPath } from "../../base/paths.ts";

@@ -12,7 +12,7 @@ import {
 import { parseExpression } from "../../../lib/model/target_expression.ts";
 import type { FormatName } from "../../../lib/base/data_formats/format_names.ts";
 import { loadChecks } from "../../../lib/checks/language/files/load.ts";
-import { formatProblem } from "../../../lib/checks/language/parse.ts";
+import { formatProblem } from "../../../lib/checks/language/problems.ts";
 import { parseCheckFile } from "../../support/samples/check_file.ts";
 import { fillChecks } from "../../../lib/checks/variables/node.ts";
 import { CheckFileError, UsageError, WireError } from "../../../lib/base/errors.ts";

@@ -1,6 +1,6 @@
 import { assertMatch, assertNotMatch } from "@std/assert";
 import { encodeUtf8 } from "../../../base/utf8.ts";
-import { formatProblem } from "../parse.ts";
+import { formatProblem } from "../problems.ts";
 import { loadChecks } from "./load.ts";
 
 /** The warnings and the errors of a file. */

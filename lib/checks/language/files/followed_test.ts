@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { findChangeGroups } from "../../../model/change_groups.ts";
-import { formatProblem } from "../parse.ts";
+import { formatProblem } from "../problems.ts";
 import { parseCheckFile } from "../../../../tests/support/samples/check_file.ts";
 
 const file = (path, more = {}) => (

@@ -9,7 +9,7 @@ import { nearWord } from "../../../base/near_word.ts";
 import { shownPath } from "../../../base/paths.ts";
 import { quote } from "../../../base/quote.ts";
 import type { FormatName } from "../../../base/data_formats/format_names.ts";
-import type { CheckSource, IncludeEntry, Warn } from "../parse.ts";
+import type { CheckSource, IncludeEntry, Warn } from "../check_source.ts";
 import { Expansion } from "../variables/expansion.ts";
 import type { Scope, ScopeVariables } from "../../variables/names.ts";
 import { type ValueReader, VariableLayers } from "../variables/parameters.ts";

@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { CheckFileError, UsageError } from "../../../base/errors.ts";
 import { encodeUtf8 } from "../../../base/utf8.ts";
-import { formatProblem } from "../parse.ts";
+import { formatProblem } from "../problems.ts";
 import { loadChecks, loadWritten } from "./load.ts";
 import { writtenCondition } from "./written.ts";
 

@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { CheckFileError, UsageError } from "../../../base/errors.ts";
-import { formatProblem } from "../parse.ts";
+import { formatProblem } from "../problems.ts";
 import { loadChecks, type LoadOptions, loadWritten } from "./load.ts";
 
 /** The files of a disk in memory, by path. */

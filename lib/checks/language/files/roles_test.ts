@@ -5,7 +5,7 @@ import { hiddenCheck } from "../../fields/private_fields.ts";
 import { unpackTemplate } from "../../templates/packed.ts";
 import { listSecretNames } from "../../secrets/named.ts";
 import { renderFile } from "../../templates/render.ts";
-import { formatProblem } from "../parse.ts";
+import { formatProblem } from "../problems.ts";
 import { fillChecks } from "../../variables/node.ts";
 import { loadChecks, loadWritten } from "./load.ts";
 import { writtenCheck } from "./written.ts";

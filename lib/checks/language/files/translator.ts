@@ -2,7 +2,7 @@
  * How the files of another program, such as Goss, become checks.
  * @module
  */
-import type { CheckSource, Warn } from "../parse.ts";
+import type { CheckSource, Warn } from "../check_source.ts";
 import type { Variables } from "../../variables/names.ts";
 import type { FileAccess } from "./paths.ts";
 import type { SourceText } from "../../../base/data_formats/source.ts";

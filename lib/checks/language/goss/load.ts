@@ -14,7 +14,7 @@ import { formatOfPath, formatOfText, parseSource } from "../../../base/data_form
 import type { ReadFile } from "../files/translator.ts";
 import { type FileAccess, filesMatching } from "../files/paths.ts";
 import { type SourceNode, SourceText, valueOf } from "../../../base/data_formats/source.ts";
-import type { CheckSource, Warn } from "../parse.ts";
+import type { CheckSource, Warn } from "../check_source.ts";
 import { CheckFileError, type Problem } from "../../../base/errors.ts";
 import {
   CHECK_FILES_MAX,

@@ -4,7 +4,7 @@ import { yamlOf } from "../files/extend.ts";
 import { loadChecks, loadWritten } from "../files/load.ts";
 import type { Translator } from "../files/translator.ts";
 import type { FileAccess } from "../files/paths.ts";
-import { formatProblem } from "../parse.ts";
+import { formatProblem } from "../problems.ts";
 import { CheckFileError, UsageError } from "../../../base/errors.ts";
 import { loadGossFile } from "./load.ts";
 import { isGossFile } from "./recognize.ts";

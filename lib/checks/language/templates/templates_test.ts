@@ -4,7 +4,7 @@ import { encodeUtf8 } from "../../../base/utf8.ts";
 import { withoutContent } from "../../../model/reason_patterns.ts";
 import { hidePrivateSpan } from "../../../model/private_span.ts";
 import { loadChecks } from "../files/load.ts";
-import { formatProblem } from "../parse.ts";
+import { formatProblem } from "../problems.ts";
 import { unpackTemplate } from "../../templates/packed.ts";
 import { renderFile } from "../../templates/render.ts";
 

@@ -4,7 +4,7 @@ import { decodeBody, encodeBody } from "../../../model/body.ts";
 import type { Check, FieldValue } from "../../../model/check.ts";
 import { CheckFileError, UsageError } from "../../../base/errors.ts";
 import { loadChecks, type LoadOptions } from "../files/load.ts";
-import { formatProblem } from "../parse.ts";
+import { formatProblem } from "../problems.ts";
 import { fillChecks, type NodeValues } from "../../variables/node.ts";
 
 /** Loads a check file in YAML; `others` are further files. */

@@ -7,7 +7,7 @@ import { CHECK_FILE_MAX_BYTES } from "../../../base/limits.ts";
 import { shownPath } from "../../../base/paths.ts";
 import { packTemplate } from "../../../checks/templates/packed.ts";
 import { readTemplate } from "../../../checks/language/templates/read.ts";
-import { formatProblem } from "../../../checks/language/parse.ts";
+import { formatProblem } from "../../../checks/language/problems.ts";
 import { loadVariables } from "../../../checks/language/variables/load.ts";
 import type { FieldValue } from "../../../model/check.ts";
 import { printWarning } from "../check_file.ts";

@@ -1,0 +1,100 @@
+/**
+ * Collects the errors and warnings of a check file, each with its position.
+ * @module
+ */
+import { CheckFileError, type Problem } from "../../base/errors.ts";
+import { CHECK_PROBLEMS_MAX } from "../../base/limits.ts";
+import { quote } from "../../base/quote.ts";
+import type { FieldProblem } from "../fields/fields.ts";
+import type { CheckSource, Warn } from "./check_source.ts";
+
+/** The file of a check, as messages name it. */
+export type ProblemSource = Pick<CheckSource, "positions" | "file" | "includedAt">;
+
+/** Where a check and its fields are written. */
+export interface LocatedCheck {
+  readonly name: string;
+  readonly source: ProblemSource;
+  readonly keyOffset: number;
+  readonly fields: ReadonlyMap<string, { readonly valueOffset: number }>;
+}
+
+/** The errors of a check file. Warnings are passed on at once. */
+export class ProblemList {
+  readonly #problems: Problem[] = [];
+  readonly #warn: Warn | undefined;
+  /** The values that already have a warning, so that a `for` does not repeat it for each item. */
+  readonly #warned = new Set<string>();
+
+  constructor(warn: Warn | undefined) {
+    this.#warn = warn;
+  }
+
+  /** The number of errors so far. */
+  get count(): number {
+    return this.#problems.length;
+  }
+
+  /**
+   * Records an error. Raises `CheckFileError` above a maximum, because finding each column is expensive in a
+   * file with one long line.
+   */
+  add(source: ProblemSource, offset: number, problem: Problem): void {
+    if (this.count === CHECK_PROBLEMS_MAX) {
+      throw this.#toError(
+        `over ${CHECK_PROBLEMS_MAX} problems; only the first ${CHECK_PROBLEMS_MAX} are listed`,
+      );
+    }
+    const { includedAt } = source;
+    const message = includedAt ? `${problem.message} (included by ${includedAt})` : problem.message;
+    this.#problems.push({ ...problem, message, ...locate(source, offset) });
+  }
+
+  /** Records an error at the value of a field, or at the name of the check if it lacks that field. */
+  addAtField(check: LocatedCheck, problem: FieldProblem): void {
+    const field = problem.field === undefined ? undefined : check.fields.get(problem.field);
+    const offset = field?.valueOffset ?? check.keyOffset;
+    this.add(check.source, offset, { check: check.name, ...problem });
+  }
+
+  /** Reports a warning, unless its position already has one. */
+  warn(source: ProblemSource, offset: number, warning: Problem): void {
+    const place = `${source.file}:${offset}`;
+    if (this.#warned.has(place) || this.#warned.size === CHECK_PROBLEMS_MAX) return;
+    this.#warned.add(place);
+    this.#warn?.({ ...warning, ...locate(source, offset) });
+  }
+
+  /** Like `addAtField`, for a warning. */
+  warnAtField(check: LocatedCheck, warning: FieldProblem): void {
+    const offset = check.fields.get(warning.field ?? "")?.valueOffset ?? check.keyOffset;
+    this.warn(check.source, offset, { check: check.name, ...warning });
+  }
+
+  /** Raises `CheckFileError` with all errors, if there is one. */
+  throwIfAny(): void {
+    if (this.count > 0) throw this.#toError(`${this.count} problem${this.count === 1 ? "" : "s"}`);
+  }
+
+  #toError(summary: string): CheckFileError {
+    return new CheckFileError(`the check file has ${summary}`, { problems: this.#problems });
+  }
+}
+
+function locate({ positions, file }: ProblemSource, offset: number): Partial<Problem> {
+  return { ...(file !== undefined && { file }), ...positions.position(offset) };
+}
+
+/** Formats a problem as one line: `line 3, column 5: check "web", field "path": is missing; …`. */
+export function formatProblem(problem: Problem): string {
+  const { line, column, check, field, message } = problem;
+  const where = [
+    ...(line === undefined ? [] : [`line ${line}`]),
+    ...(column === undefined ? [] : [`column ${column}`]),
+  ].join(", ");
+  const what = [
+    ...(check === undefined ? [] : [`check ${quote(check)}`]),
+    ...(field === undefined ? [] : [`field ${quote(field)}`]),
+  ].join(", ");
+  return [where, what, message].filter((part) => part !== "").join(": ");
+}
