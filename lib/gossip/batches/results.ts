@@ -3,6 +3,9 @@
  *
  * A result is final once the member and the origin have stored it. A result that a member could not store
  * is provisional, and a later result replaces it.
+ *
+ * A change of progress is written to the journal, applied in memory (`#updateMemory`), emitted as an event, and
+ * passed to the listeners (`#notifyListeners`), in this order. Only a final report waits for the write.
  * @module
  */
 import type { NodeReport } from "./messages.ts";
@@ -81,7 +84,9 @@ export class Results {
     const since = this.#context.clock.nowMs() - BUSY_WINDOW_MS;
     let young = 0;
     for (const collected of this.#open) {
-      if (collected.openedAtMs > since && ++young >= maxUnsettled) return true;
+      if (collected.openedAtMs <= since) continue;
+      young++;
+      if (young >= maxUnsettled) return true;
     }
     return false;
   }
@@ -109,14 +114,14 @@ export class Results {
       due: new Set(),
     };
     for (const [node, progress] of collected.members) {
-      this.#setAway(collected, { node, progress });
+      this.#updateAwayDeadline(collected, { node, progress });
       if (!isSettled(progress)) collected.unsettled++;
       collected.bytes += progressBytes(progress);
     }
     this.#all.set(collected.batchId, collected);
     this.#bytes += collected.bytes;
     if (collected.unsettled > 0) this.#open.add(collected);
-    this.#makeRoom(collected);
+    this.#evictOldest(collected);
     return collected;
   }
 
@@ -149,7 +154,7 @@ export class Results {
     const before = collected?.members.get(node);
     if (before === undefined && this.#context.peers.peer(node) === undefined) return false;
     if (collected === undefined) {
-      this.#saveLate(report, saved);
+      this.#saveEvictedReport(report, saved);
       return true;
     }
     if (state === "provisional") {
@@ -171,7 +176,7 @@ export class Results {
     if (!isFinal && !collected.unsaved.has(node)) {
       collected.unsaved.set(node, { progress: { state, passed, report: bytes }, saving: false });
     }
-    this.#save(collected, { node, saved });
+    this.#saveReport(collected, { node, saved });
     return true;
   }
 
@@ -179,7 +184,10 @@ export class Results {
    * Saves a report on results that were evicted from memory. It is confirmed even if the journal has
    * deleted them too; the member would otherwise send it for ever.
    */
-  #saveLate({ batchId, node, state, passed, report }: NodeReport, saved: () => void): void {
+  #saveEvictedReport(
+    { batchId, node, state, passed, report }: NodeReport,
+    saved: () => void,
+  ): void {
     if (state !== "done") return saved();
     const progress = { state, passed, report };
     this.#context.effects.persist({ type: "progress", batchId, node, progress }, (failure) => {
@@ -193,10 +201,10 @@ export class Results {
     change: { readonly node: string; readonly progress: MemberProgress },
   ): void {
     this.#context.effects.persist({ type: "progress", batchId: collected.batchId, ...change });
-    this.#change(collected, change);
+    this.#publishProgress(collected, change);
   }
 
-  #save(
+  #saveReport(
     collected: CollectedBatch,
     { node, saved }: { readonly node: string; readonly saved: () => void },
   ): void {
@@ -212,29 +220,31 @@ export class Results {
       if (failure !== undefined) {
         // Show the report as provisional: a crash of this node would lose it until the member sends it again.
         const provisional = { ...progress, provisional: true };
-        return collected.members.get(node)?.state === "done"
-          ? undefined
-          : this.#change(collected, { node, progress: provisional });
+        const isShown = collected.members.get(node)?.state === "done";
+        if (!isShown) this.#publishProgress(collected, { node, progress: provisional });
+        return;
       }
       collected.unsaved.delete(node);
-      this.#change(collected, { node, progress });
+      this.#publishProgress(collected, { node, progress });
       saved();
     });
   }
 
-  /** Sets one member's progress, emits its events, and lets the next stage start. */
-  #change(
+  /** Makes one member's progress visible to clients and listeners. The caller writes it to the journal. */
+  #publishProgress(
     collected: CollectedBatch,
     change: { readonly node: string; readonly progress: MemberProgress },
   ): void {
-    this.#apply(collected, change);
+    this.#updateMemory(collected, change);
     this.#context.effects.emit({ type: "progress", batchId: collected.batchId, ...change });
-    this.#goOn(collected, change.node);
+    this.#notifyListeners(collected, change.node);
   }
 
-  #goOn(collected: CollectedBatch, node?: string): void {
-    const changes = ++collected.changes;
-    this.#makeRoom(collected);
+  /** Calls the listeners, which may start the next stage. Emits `batch_settled` if no member is awaited. */
+  #notifyListeners(collected: CollectedBatch, node?: string): void {
+    collected.changes++;
+    const { changes } = collected;
+    this.#evictOldest(collected);
     for (const listener of this.#listeners) listener(collected, node);
     // The next stage may have changed more progress; then that change emits the event.
     if (collected.unsettled === 0 && collected.changes === changes) {
@@ -282,10 +292,11 @@ export class Results {
     const down = fresh.filter((node) =>
       isGone(peers.peer(node)) && !mayJoinSoon(this.#context, peers.peer(node))
     );
-    this.#setAll(collected, down, (node) => this.#afterChange(collected, node)!);
+    this.#setAll(collected, down, (node) => this.#deriveProgress(collected, node)!);
     return down.length > 0;
   }
 
+  /** Like `set` for several members. The listeners are called once, after the last. */
   #setAll(
     collected: CollectedBatch,
     nodes: readonly string[],
@@ -296,10 +307,10 @@ export class Results {
     for (const node of nodes) {
       const change = { type: "progress", batchId, node, progress: progressOf(node) } as const;
       this.#context.effects.persist(change);
-      this.#apply(collected, change);
+      this.#updateMemory(collected, change);
       this.#context.effects.emit(change);
     }
-    this.#goOn(collected);
+    this.#notifyListeners(collected);
   }
 
   /**
@@ -310,7 +321,7 @@ export class Results {
     const isForgotten = this.#context.peers.peer(name) === undefined;
     for (const collected of this.#open) {
       if (isForgotten) collected.awayUntilMs.delete(name);
-      this.#memberChanged(collected, name);
+      this.#reviewMember(collected, name);
     }
   }
 
@@ -323,7 +334,7 @@ export class Results {
     for (const collected of this.unsettled()) {
       if (options.batches === "new" && collected.openedAtMs <= madeAtMs) continue;
       for (const [name, progress] of collected.members) {
-        if (!isSettled(progress) && isGone(peers.peer(name))) this.#memberChanged(collected, name);
+        if (!isSettled(progress) && isGone(peers.peer(name))) this.#reviewMember(collected, name);
       }
     }
   }
@@ -335,7 +346,7 @@ export class Results {
       for (const [name, untilMs] of collected.awayUntilMs) {
         if (untilMs > nowMs) continue;
         collected.awayUntilMs.delete(name);
-        this.#memberChanged(collected, name);
+        this.#reviewMember(collected, name);
       }
     }
   }
@@ -349,9 +360,10 @@ export class Results {
     this.skip(collected, { nodes: unheard.map(([name]) => name), reason: "expired" });
   }
 
-  #memberChanged(collected: CollectedBatch, name: string): void {
+  /** Adapts a member's progress in one batch to its state in the membership. */
+  #reviewMember(collected: CollectedBatch, name: string): void {
     const progress = collected.members.get(name);
-    const changed = this.#afterChange(collected, name);
+    const changed = this.#deriveProgress(collected, name);
     if (changed !== undefined) return this.set(collected, { node: name, progress: changed });
     if (progress === undefined || isSettled(progress)) return;
     // The progress is unchanged, but clients show the member's state next to it, so emit an event.
@@ -359,7 +371,8 @@ export class Results {
     this.#context.effects.emit({ type: "progress", batchId, node: name, progress });
   }
 
-  #afterChange(collected: CollectedBatch, name: string): MemberProgress | undefined {
+  /** The progress that follows from a member's state and tags; undefined if its progress stays. */
+  #deriveProgress(collected: CollectedBatch, name: string): MemberProgress | undefined {
     const before = collected.members.get(name);
     const peer = this.#context.peers.peer(name);
     if (peer === undefined || isGone(peer)) {
@@ -376,8 +389,8 @@ export class Results {
     if (before?.state === "pending" && !targeted) {
       return { state: "skipped", reason: "not_targeted" };
     }
-    const comes = targeted && !collected.expired && this.#mayCome(collected, before);
-    return comes ? { state: "pending" } : undefined;
+    const isAwaited = targeted && !collected.expired && this.#shouldAwait(collected, before);
+    return isAwaited ? { state: "pending" } : undefined;
   }
 
   /**
@@ -385,20 +398,21 @@ export class Results {
    * unreachable. It waits for a new member only if the batch is not held, because the members of a held batch
    * are fixed at issue.
    */
-  #mayCome({ held }: CollectedBatch, before: MemberProgress | undefined): boolean {
+  #shouldAwait({ held }: CollectedBatch, before: MemberProgress | undefined): boolean {
     if (before?.state === "unreached") return true;
     const leftOut = before?.state === "skipped" && before.reason === "not_alive";
     return !held && (before === undefined || leftOut);
   }
 
-  #apply(
+  /** Stores a member's progress in memory, and updates the counts that depend on it. */
+  #updateMemory(
     collected: CollectedBatch,
     change: { readonly node: string; readonly progress: MemberProgress },
   ): void {
     const { node, progress } = change;
     const before = collected.members.get(node);
     collected.members.set(node, progress);
-    this.#setAway(collected, change);
+    this.#updateAwayDeadline(collected, change);
     const bytes = progressBytes(progress) - progressBytes(before);
     collected.bytes += bytes;
     this.#bytes += bytes;
@@ -407,7 +421,7 @@ export class Results {
     else this.#open.delete(collected);
   }
 
-  #setAway(
+  #updateAwayDeadline(
     collected: CollectedBatch,
     { node, progress }: { readonly node: string; readonly progress: MemberProgress },
   ): void {
@@ -416,7 +430,7 @@ export class Results {
     else collected.awayUntilMs.set(node, this.#context.clock.nowMs() + awayMs);
   }
 
-  #makeRoom(newest: CollectedBatch): void {
+  #evictOldest(newest: CollectedBatch): void {
     const { maxCollections, maxCollectedBytes } = this.#context.settings;
     const full = (): boolean => this.#all.size > maxCollections || this.#bytes > maxCollectedBytes;
     if (!full()) return;
