@@ -20,7 +20,7 @@ export interface Requirement {
 }
 
 /** The oldest release whose members, daemons and clients work with this one: the previous release. */
-export const OLDEST_PEER = "0.9.0";
+export const OLDEST_PEER = "0.10.0";
 
 /** What is wrong with the members below `OLDEST_PEER`, and the remedy. */
 export const TOO_OLD = `too old, upgrade to ${OLDEST_PEER} or later`;
@@ -37,8 +37,6 @@ export function isTooOld(
 
 /** The first release that has each feature. */
 export const FEATURES = {
-  /** A member follows the commit in a deployment's record, and a stage without it starts no job there. */
-  recordedCommits: "0.10.0",
   /** The members of a stage with `isFix` pass a halt, and borrow the leases of idle members. */
   fixStages: "0.10.0",
 } as const satisfies Record<string, Release>;

@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { FEATURES, isOlder, isTooOld, OLDEST_PEER, supports } from "./features.ts";
 import { VERSION } from "./version.ts";
 
-const MEMBERS = ["0.8.9", OLDEST_PEER, undefined, VERSION].map((version) => ({ version }));
+const MEMBERS = ["0.9.9", OLDEST_PEER, undefined, VERSION].map((version) => ({ version }));
 
 Deno.test("releases are ordered by their numbers", () => {
   assertEquals(isOlder("0.9.0", "0.10.0"), true);

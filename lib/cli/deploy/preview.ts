@@ -31,7 +31,7 @@ import {
   type MemberDryRun,
   type PlanStep,
 } from "./steps.ts";
-import { isTooOld, supports } from "../../base/features.ts";
+import { isTooOld } from "../../base/features.ts";
 import { digestChecks } from "../../operations/schedules/release_marks.ts";
 import type { AdoptedFile } from "./moved_files.ts";
 import { joinRestoration } from "../../operations/schedules/restoration.ts";
@@ -269,9 +269,7 @@ function summarize(
   );
   const isAsked = runsAtOnce(draft);
   const info = draft && schedules.find(({ name }) => name === schedule);
-  const voters = members.filter(({ name }) => info?.brakes.arbiters.includes(name));
-  const passesHalt = hasNewDefinition(edit.plan) &&
-    [...targeted, ...voters].filter(isUp).every((member) => supports(member, "fixStages"));
+  const passesHalt = hasNewDefinition(edit.plan);
   const state = info && findState(info, { needsRepairs: found.steps.some(isChange), passesHalt });
   return {
     ...edit,

@@ -171,11 +171,8 @@ export class DeploymentSession implements AsyncDisposable {
       () => apiOf(this.context).replies({ type: "deployment_reports", nodes, query }),
     );
     const reply = replies.find((reply) => reply.type === "deployment")!;
-    // A daemon of 0.9.0 stores the whole record, but answers without the fields that it does not know.
-    const { open, steps } = this.#deployment;
-    const isWhole = reply.view.deployment.open !== undefined;
-    this.#deployment = { ...reply.view.deployment, ...!isWhole && { open, steps } };
-    const view = { ...reply.view, deployment: this.#deployment };
+    const { view } = reply;
+    this.#deployment = view.deployment;
     const answers = replies.flatMap((it) => it.type === "deployment_report" ? [it.answer] : []);
     return { view, answers };
   }

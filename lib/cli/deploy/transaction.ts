@@ -249,9 +249,7 @@ export class DeployTransaction {
   async #sendUntested(running: RunningDeployment, index: number): Promise<void> {
     const step = this.#steps[index]!;
     const later = this.#steps.slice(index + 1).map(({ preview }) => preview);
-    if (canAwaitCommit(step.preview, later, this.#compared.facts.members)) {
-      return await step.stageForCommit(running);
-    }
+    if (canAwaitCommit(step.preview, later)) return await step.stageForCommit(running);
     // A removal, and a version that names a staged secret, wait for the commit unless a later step needs them.
     const awaitsCommit = step.preview.draft
       ? running.session.deployment.steps[index]!.secrets.length > 0

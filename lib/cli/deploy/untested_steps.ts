@@ -4,12 +4,10 @@
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
-import { supports } from "../../base/features.ts";
 import { findManagedPath, isPurging } from "../../checks/repairs/traits.ts";
 import { healthSchedules } from "../../model/guard.ts";
 import { runsAtOnce } from "../../operations/schedules/timing.ts";
 import { encodeVersions, type StagedVersion } from "../../operations/schedules/versions.ts";
-import type { MemberInfo } from "../../model/views/read_model.ts";
 import type { Plan } from "../commands/schedules/schedule_plan.ts";
 import { withStage } from "../commands/schedules/schedule_rollout.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
@@ -22,15 +20,10 @@ const LONGEST_ID = "0".repeat(64);
 export function canAwaitCommit(
   preview: SchedulePreview,
   later: readonly SchedulePreview[],
-  members: readonly MemberInfo[],
 ): boolean {
-  const { plan, targetedBefore } = preview;
+  const { plan } = preview;
   if (!hasNewDefinition(plan) || later.some((step) => dependsOn(step, preview))) return false;
-  // Any new entry starts a job on an older member.
-  const hasOldRunner = members.some((it) =>
-    targetedBefore.has(it.name) && !supports(it, "recordedCommits")
-  );
-  return !hasOldRunner && fitsStage(plan);
+  return fitsStage(plan);
 }
 
 /**

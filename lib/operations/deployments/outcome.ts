@@ -1,19 +1,18 @@
 /**
  * Decides the state of a deployment. Its record decides what is deployed, but its client may have died before it
- * has promoted the secrets, or has written the entries that older members need.
+ * has promoted the secrets, or has written the entries of the steps that have no stage.
  * @module
  */
 import type { DeploymentRecord } from "../../model/views/records/deployment_records.ts";
 import type { DeploymentHost } from "./member/host.ts";
 import { type Deployment, type DeploymentStep, isDeployed } from "./record.ts";
 import type { DeployRecord } from "../../model/views/records/plan_records.ts";
-import { supports } from "../../base/features.ts";
 
 /** If nobody has recorded the end of a rollback this long after its client has gone, nobody will. */
 const UNRECORDED_MS = 50 * 60_000;
 
 /** What the state depends on. */
-export type OutcomeHost = Pick<DeploymentHost, "store" | "catalog" | "members" | "isSecretStaged">;
+export type OutcomeHost = Pick<DeploymentHost, "store" | "catalog" | "isSecretStaged">;
 
 /** The state of a deployment. */
 export function findOutcome(
@@ -68,11 +67,9 @@ export function awaitsFinalEntry(
   step: DeploymentStep,
   host: OutcomeHost,
 ): boolean {
-  const { catalog, members } = host;
-  const stage = catalog.findStage(step.schedule);
+  const stage = host.catalog.findStage(step.schedule);
   if (stage?.deployment !== deployment.id) return step.from !== step.to && isUntouched(step, host);
-  const followsRecord = (name: string) => supports(members.member(name) ?? {}, "recordedCommits");
-  return !stage.isCommitted || !members.all().every(({ name }) => followsRecord(name));
+  return !stage.isCommitted;
 }
 
 function hasStage({ id }: Deployment, schedule: string, { catalog }: OutcomeHost): boolean {

@@ -45,8 +45,7 @@ export interface StagedVersion extends AssignedVersion {
   /** Whether it replaces a version that has failed. Those failures then do not block its members' repairs. */
   readonly isFix?: boolean | undefined;
   /**
-   * The earlier fixes that some of `nodes` keep until their turn, because the present version fails there. A member
-   * of 0.9.0 runs the new version at once.
+   * The earlier fixes that some of `nodes` keep until their turn, because the present version fails there.
    */
   readonly kept?: readonly AssignedVersion[] | undefined;
 }

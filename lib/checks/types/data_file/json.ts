@@ -66,7 +66,6 @@ interface SeenJson extends EditableFile {
 export const JSON_FILE: CheckType = defineCheckType({
   ...READER,
   fields: FIELDS,
-  addedFields: { "0.10.0": ["repair", ...Object.keys(EDIT_FIELDS)] },
   inputs: ({ repair }) => repair === true ? ["files", "accounts"] : ["files"],
   findWarnings: (fields) => warnOfReadableSecret(fields, fields.values),
   async probe(fields, context, given) {

@@ -31,7 +31,6 @@ import { edit } from "./edit.ts";
 import { listIndentedForms } from "./formats/indentation.ts";
 import { FORMAT_NAMES } from "./formats/registry.ts";
 import { type EditedText, type MatchedText, splitLines } from "./lines.ts";
-import { isObject } from "../../../base/data_formats/json_values.ts";
 import { listExpressions, listWritten, RULES, warnOfRules } from "./rules.ts";
 import { NAMED_MAX } from "../../../base/limits.ts";
 
@@ -76,11 +75,6 @@ export const FILE_LINES: CheckType = defineRepairedType({
       summary: "If true, the lines are hidden in results, in dry runs and in the output of " +
         "`validate`.",
     }),
-  },
-  addedFields: { "0.10.0": ["format"] },
-  listAddedUses({ lines = [] }) {
-    const hasEach = [lines].flat().some((item) => isObject(item) && "each" in item);
-    return hasEach ? [{ what: 'an item with "each"', since: "0.10.0" }] : [];
   },
   findWarnings(fields) {
     const { path, lines = [], repair } = fields;

@@ -117,7 +117,6 @@ export const PACKAGE: CheckType = defineCheckType({
         "The default `action_timeout` is 1h.",
     }),
   },
-  addedFields: { "0.10.0": ["hold"] },
   readsFiles: () => false,
   needsProcesses: true,
   addition: {

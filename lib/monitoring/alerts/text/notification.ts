@@ -59,7 +59,7 @@ export function composeNotification(
   { cluster, receiver, sender, wallMs }: NotificationHeader,
 ): Notification {
   // Exclude these fields from the id, because another sender may have a different start time or web UI URL.
-  // A sender of 0.9.0 has no `brief`.
+  // `brief` is no part of the id in any release.
   const shared = alerts.map((
     { started_at: _at, ended_at: _end, url: _url, description: _text, ...news },
   ) => ({ ...news, reasons: news.reasons.map(({ brief: _brief, ...group }) => group) }));
