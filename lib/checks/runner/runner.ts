@@ -226,7 +226,7 @@ export class Runner {
     if (waits) await resumeAlone(task, action);
     const acted = found.action ? found : endAction(task, found, action);
     const { boot } = this.#pipeline;
-    if (boot && !stopping.aborted) await untilAborted(boot.finished(), stop.signal);
+    if (boot && !stopping.aborted) await untilAborted(boot.finished(), stopping);
     if (isClosed(task)) return undefined;
     using slot = checkSlots.slot(run.schedule);
     const isRunnable = checkProblem(revealed, policy) === undefined;

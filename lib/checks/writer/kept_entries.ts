@@ -11,7 +11,6 @@
  * The list also records the old and the new state of each path, so that a restore can verify its result.
  * @module
  */
-import { useOnce } from "../../base/disposal.ts";
 import { HostError } from "../../base/errors.ts";
 import { encodeUtf8 } from "../../base/utf8.ts";
 import { joinEntryPath, splitEntryPath } from "../../model/artifact.ts";
@@ -345,9 +344,14 @@ export class KeptEntries {
     using old = this.#open(folder)!.open(name)!;
     const { type, mode, modifiedMs, linkTarget } = old.status;
     const copy = { name: partial, owner: {}, old, mode, modifiedMs };
-    if (type === "symlink") stageLink(hidden, copy, linkTarget!);
-    else if (type !== "file") throw new HostError(`a ${type} cannot be saved for a rollback`);
-    else useOnce(stageFile(hidden, { ...copy, chunks: readChunks(old) }), (file) => file.sync());
+    if (type === "symlink") {
+      stageLink(hidden, copy, linkTarget!);
+    } else if (type === "file") {
+      using file = stageFile(hidden, { ...copy, chunks: readChunks(old) });
+      file.sync();
+    } else {
+      throw new HostError(`a ${type} cannot be saved for a rollback`);
+    }
     hidden.rename(partial, hidden, kept.name);
   }
 

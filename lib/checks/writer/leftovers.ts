@@ -4,7 +4,6 @@
  * long as it runs. A sweep therefore removes exactly what dead writers have left.
  * @module
  */
-import { useOnce } from "../../base/disposal.ts";
 import { HostError } from "../../base/errors.ts";
 import { encodeUtf8 } from "../../base/utf8.ts";
 import { splitEntryPath } from "../../model/artifact.ts";
@@ -85,9 +84,8 @@ export async function sweep(host: OrderContext): Promise<void> {
     using file = records!.entry.open(name);
     if (!file?.lock()) continue;
     // If there is a list, the saved files are still needed for a rollback.
-    const kept = records!.entry.open(nameKeptFolder(name));
-    const names = kept ? useOnce(kept, (folder) => folder.names()) : [];
-    if (names.some((each) => each.endsWith(LIST_SUFFIX))) continue;
+    using kept = records!.entry.open(nameKeptFolder(name));
+    if (kept?.names().some((each) => each.endsWith(LIST_SUFFIX))) continue;
     const text = new TextDecoder().decode(file.readAt(0, new Uint8Array(file.status.sizeBytes)));
     // Ignore an incomplete last line. The paths in it were never created.
     const paths: string[] = text.split("\n").slice(0, -1).flatMap((line) => JSON.parse(line));

@@ -3,7 +3,6 @@
  * @module
  */
 import { concat } from "@std/bytes";
-import { useOnce } from "../../base/disposal.ts";
 import { HostError } from "../../base/errors.ts";
 import { CHUNK_BYTES, digestOfChunk } from "../../model/artifact.ts";
 import type { OpenEntry, Ownership, WriterSystem } from "../../base/platform/folders.ts";
@@ -199,7 +198,7 @@ export class OrderContext {
   #tryNewFile(directory: OpenEntry): FileStatus | undefined {
     const name = `${STAGED_PREFIX}trial.${this.system.token}`;
     try {
-      const status = useOnce(directory.createFile(name), (file) => file.status);
+      const status = statusOfNewFile(directory, name);
       directory.remove(name, false);
       return status;
     } catch (error) {
@@ -214,4 +213,10 @@ export class OrderContext {
     });
     return status === 0 ? output.trim() : undefined;
   }
+}
+
+/** Creates a file, and closes it again: NFS would keep a hidden copy of a file that is removed while it is open. */
+function statusOfNewFile(directory: OpenEntry, name: string): FileStatus {
+  using file = directory.createFile(name);
+  return file.status;
 }

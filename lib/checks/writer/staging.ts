@@ -3,7 +3,6 @@
  * directory that nobody else can read. A single rename then moves it into place.
  * @module
  */
-import { useOnce } from "../../base/disposal.ts";
 import { HostError } from "../../base/errors.ts";
 import { CHUNK_BYTES, joinEntryPath } from "../../model/artifact.ts";
 import type { OpenEntry, Ownership } from "../../base/platform/folders.ts";
@@ -73,7 +72,8 @@ export function stageFile(stage: OpenEntry, staged: FileToStage): OpenEntry {
 /** Makes a link in a stage. Raises `HostError`. */
 export function stageLink(stage: OpenEntry, staged: EntryToStage, target: string): void {
   stage.createLink(staged.name, target);
-  useOnce(stage.open(staged.name)!, (link) => adopt(link, staged));
+  using link = stage.open(staged.name)!;
+  adopt(link, staged);
 }
 
 /** Gives a new entry its owner and its label. Raises `HostError`. */

@@ -4,7 +4,6 @@
  */
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
-import { useOnce } from "../../base/disposal.ts";
 import { HostError } from "../../base/errors.ts";
 import { decodeLatin1 } from "../../base/latin1.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
@@ -186,8 +185,7 @@ async function validate(
     stage.rename(trial, directory.entry, trial);
   });
   const { status, output } = await host.system.ask(VALIDATE, { args: [trialPath, command!] });
-  const tested = directory.entry.open(trial);
-  const isEdited = !tested || useOnce(tested, digestOfFile) !== digest;
+  const isEdited = digestAt(directory.entry, trial) !== digest;
   removeWithFiles(directory.entry, trial, host);
   if (status !== 0) {
     const words = isSecret ? "" : output.trimEnd().replace(/[\n\t ]+/g, " ");
@@ -207,4 +205,10 @@ function digestOfFile(file: OpenEntry | undefined): string {
   const hash = createHash("sha256");
   for (const chunk of readChunks(file)) hash.update(chunk);
   return hash.digest("hex");
+}
+
+/** The digest of the file with this name, which is closed again; empty if there is none. */
+function digestAt(directory: OpenEntry, name: string): string {
+  using file = directory.open(name);
+  return digestOfFile(file);
 }

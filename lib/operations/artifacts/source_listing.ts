@@ -31,7 +31,6 @@ import {
   PACKED_MAX_BYTES,
 } from "../../model/artifact.ts";
 import type { EntryStatus, FolderReader } from "../../base/platform/folders.ts";
-import { useOnce } from "../../base/disposal.ts";
 import { type FingerprintOptions, Fingerprints } from "../../model/fingerprints.ts";
 import { hasPrivateKey } from "../../model/private_keys.ts";
 
@@ -306,10 +305,8 @@ export class SourceListing {
   }
 
   #readRange({ path, offset, length }: FileRange, buffer: Uint8Array): Uint8Array {
-    return useOnce(
-      this.#reader.open(joinEntryPath(this.#top, path)),
-      (file) => file.readAt(offset, buffer.subarray(0, length)),
-    );
+    using file = this.#reader.open(joinEntryPath(this.#top, path));
+    return file.readAt(offset, buffer.subarray(0, length));
   }
 
   /** Notes a chunk that stays in memory. */

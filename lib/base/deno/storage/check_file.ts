@@ -32,12 +32,8 @@ export async function readCheckFile(path: string): Promise<Uint8Array> {
 async function readStart(path: string): Promise<Uint8Array> {
   try {
     if (path === "-") return await readBounded(Deno.stdin);
-    const file = await Deno.open(path);
-    try {
-      return await readBounded(file);
-    } finally {
-      file.close();
-    }
+    using file = await Deno.open(path);
+    return await readBounded(file);
   } catch (error) {
     const name = path === "-" ? "stdin" : JSON.stringify(path);
     throw new UnreadableError("the check file", `${name}: ${reasonOf(error)}`, {

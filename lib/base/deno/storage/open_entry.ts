@@ -2,7 +2,6 @@
  * Changes files through descriptors, with `openat(2)` and its relatives, which Deno lacks. The calls block.
  * @module
  */
-import { useOnce } from "../../disposal.ts";
 import { HostError } from "../../errors.ts";
 import { PATH_MAX_BYTES } from "../../limits.ts";
 import { decodeUtf8 } from "../../utf8.ts";
@@ -389,8 +388,8 @@ class Descriptor implements OpenEntry {
   readMountId(): string | undefined {
     const path = this.#text(`/proc/self/fdinfo/${this.#fd}`);
     const fd = this.#call((c) => c.openat(AT_FDCWD, path, O_CLOEXEC, 0));
-    const info = new Descriptor(this.#system, fd, fd);
-    const bytes = useOnce(info, () => info.readAt(0, this.#system.buffer));
+    using info = new Descriptor(this.#system, fd, fd);
+    const bytes = info.readAt(0, this.#system.buffer);
     return /^mnt_id:\s*(\d+)$/m.exec(new TextDecoder().decode(bytes))?.[1];
   }
 

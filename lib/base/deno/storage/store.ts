@@ -374,12 +374,8 @@ export class SqliteStore implements Store {
 function layoutInHeader(path: string): number {
   const header = new Uint8Array(USER_VERSION_OFFSET + 4);
   try {
-    const file = Deno.openSync(path);
-    try {
-      file.readSync(header);
-    } finally {
-      file.close();
-    }
+    using file = Deno.openSync(path);
+    file.readSync(header);
   } catch {
     // SQLite creates the file, or says why it cannot open it.
   }

@@ -39,12 +39,8 @@ export class WalFiles {
       [this.#path, this.#database.statSync().ino],
       [`${this.#path}-wal`, this.#log.statSync().ino],
     ]);
-    const directory = Deno.openSync(dirname(path), { read: true });
-    try {
-      directory.syncSync();
-    } finally {
-      directory.close();
-    }
+    using directory = Deno.openSync(dirname(path), { read: true });
+    directory.syncSync();
     this.#forgetLock = recordLockedFile(this.#database.statSync());
   }
 
