@@ -18,9 +18,16 @@ export function table(heading: string): string[][] {
   return rows.map((row) => row.split("|").slice(1, -1).map((cell) => cell.trim()));
 }
 
-/** What stands in backticks in a cell. */
+/** The folders of `lib/`. Each may import only earlier ones. */
+export const AREAS: readonly string[] = table("Eight areas").map(([name]) =>
+  name!.replaceAll("`", "")
+);
+
+/** What stands in backticks in a cell. A path that begins with an area gets its `lib/`. */
 export function quoted(cell: string | undefined): string[] {
-  return [...(cell ?? "").matchAll(/`([^`]+)`/g)].map((match) => match[1] ?? "");
+  return [...(cell ?? "").matchAll(/`([^`]+)`/g)].map(([, text = ""]) =>
+    AREAS.includes(text.split("/")[0]!) ? `lib/${text}` : text
+  );
 }
 
 /** A row of the table "To add …". */
