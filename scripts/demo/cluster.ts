@@ -157,7 +157,8 @@ export class DemoCluster {
     return this.until("all daemons have joined", async () => {
       const { output } = await this.gcheck(["-output", "json", "list-members"]);
       const alive = output.match(/"state":\s*"alive"/g)?.length ?? 0;
-      if (alive > shown) print(`  ${shown = alive} of ${this.#daemons.size} have joined`);
+      if (alive > shown) print(`  ${alive} of ${this.#daemons.size} have joined`);
+      shown = Math.max(shown, alive);
       return alive === this.#daemons.size;
     });
   }
@@ -197,7 +198,9 @@ export class DemoCluster {
     }).spawn();
     const log = Deno.openSync(join(this.directory, `${name}.log`), { create: true, write: true });
     child.stderr.pipeTo(log.writable).catch(() => {});
-    child.status.then(() => this.#hasLostDaemon ||= this.#daemons.has(name));
+    child.status.then(() => {
+      this.#hasLostDaemon ||= this.#daemons.has(name);
+    });
     this.#daemons.set(name, child);
   }
 }

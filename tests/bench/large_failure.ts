@@ -162,6 +162,7 @@ function startSender(fleet, time) {
       get: () => entry,
       write: (_, value) => {
         entry = { value, hash: ++hash };
+        return entry;
       },
     };
   };

@@ -50,8 +50,8 @@ async function startOn(network: TestNetwork): Promise<TestCluster> {
   const cluster = starting.use(new TestCluster({ flags: [`-gossip-group=${GROUP}`, "-insecure"] }));
   const hosts = [...network.hosts.entries()];
   const startSome = async () => {
-    for (let next; (next = hosts.shift()) !== undefined;) {
-      const [index, host] = next;
+    while (hosts.length > 0) {
+      const [index, host] = hosts.shift()!;
       const wrap = (line: CommandLine) => network.on(host, line);
       await cluster.add(nodeName(index), {
         bind: `${host.address}:7946`,

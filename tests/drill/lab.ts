@@ -177,6 +177,7 @@ export class Lab {
       .map(([from, to]) => ({ percent: 100, from: from!, to: to!, ...only }));
     const apply = () => {
       this.#filtering = this.#filtering.then(() => this.network.setLoss([...this.#drops].flat()));
+      return this.#filtering;
     };
     this.#drops.add(rules);
     await apply();

@@ -34,7 +34,9 @@ function countSteps(secret, text) {
     const values = [new Redacted(secret, "[x]", 8, findSettingValues(secret))];
     const bytes = new TextEncoder().encode(text);
     let passed = "";
-    const stream = new RedactedStream(values, (chunk) => passed += new TextDecoder().decode(chunk));
+    const stream = new RedactedStream(values, (chunk) => {
+      passed += new TextDecoder().decode(chunk);
+    });
     for (let at = 0; at < bytes.length; at += 50) stream.write(bytes.subarray(at, at + 50));
     stream.end();
     assertEquals(passed, redact(text, values, { isCut: true }));

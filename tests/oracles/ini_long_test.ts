@@ -48,7 +48,7 @@ Deno.test("an edit of an INI file changes only its key (needs python3)", { ignor
   for (const [at, { section, key, rule }] of edits.entries()) {
     const [expected, found] = parsed[at];
     if (rule.absent) delete expected[section]?.[key];
-    else (expected[section] ??= {})[key] = "new";
+    else expected[section] = { ...expected[section], [key]: "new" };
     assertEquals(found, expected, JSON.stringify(edits[at]));
   }
 });

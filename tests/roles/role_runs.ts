@@ -42,7 +42,9 @@ export async function run(host: Container, role: string, uses: Uses, ...flags: s
   for (const line of stdout.split("\n").filter(Boolean)) {
     const { check, status, action } = JSON.parse(line);
     if (check) {
-      (ends[/^(would_run|refused)$/.test(action?.end) ? action.end : status] ??= []).push(check);
+      const end = /^(would_run|refused)$/.test(action?.end) ? action.end : status;
+      ends[end] ??= [];
+      ends[end].push(check);
     }
   }
   assertNotMatch(stderr, /warning(?!.*skipped on every member)/);

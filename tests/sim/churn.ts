@@ -249,8 +249,11 @@ class Churn {
     const world = this.#world;
     await this.#recover(retired);
     const endMs = world.nowMs + (retired ? 13 : 3) * MINUTE_MS;
-    for (let wrong; (wrong = this.#wrongArbiters()).length > 0; await world.pass(1_000)) {
+    while (true) {
+      const wrong = this.#wrongArbiters();
+      if (wrong.length === 0) break;
       assert(world.nowMs < endMs, wrong.join("\n"));
+      await world.pass(1_000);
     }
   }
 

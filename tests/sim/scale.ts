@@ -64,7 +64,7 @@ export async function measureScale(
 /** The levels of the push tree below its root: each node has `fanOut` below itself. */
 export function treeDepth(nodes: number, fanOut = DEFAULT_GOSSIP_SETTINGS.gossipGroup): number {
   let depth = 0;
-  for (let reached = 1, level = 1; reached < nodes; depth++) reached += level *= fanOut;
+  for (let reached = 1; reached < nodes; reached += fanOut ** depth) depth++;
   return depth;
 }
 

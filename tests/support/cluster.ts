@@ -182,7 +182,7 @@ export async function startAll(
 ): Promise<void> {
   await start(first);
   const startSome = async () => {
-    for (let name; (name = others.shift()) !== undefined;) await start(name);
+    while (others.length > 0) await start(others.shift()!);
   };
   await Promise.all(Array.from({ length: STARTS_AT_ONCE }, startSome));
 }
@@ -209,7 +209,10 @@ function answerOf({ code, stdout, stderr }: CommandResult): Answer {
   if (stdout === "") throw new Error(`gcheck printed nothing and exited with ${code}: ${stderr}`);
   const report = JSON.parse(stdout) as ReportRecord;
   const states: Record<string, string[]> = {};
-  for (const { node, state } of report.nodes) (states[state] ??= []).push(node);
+  for (const { node, state } of report.nodes) {
+    states[state] ??= [];
+    states[state].push(node);
+  }
   return {
     code,
     stderr,

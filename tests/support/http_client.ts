@@ -71,7 +71,8 @@ export class ApiClient {
       headers: response.headers,
       body: await response.json(),
     };
-    const { paths, ajv } = await (this.#schemas ??= this.#readDocument());
+    this.#schemas ??= this.#readDocument();
+    const { paths, ajv } = await this.#schemas;
     const template = Object.keys(paths).find((each) =>
       new RegExp(`^${each.replace(/\{\w+\}/, "[^/]+")}(\\?|$)`).test(path)
     );

@@ -67,7 +67,9 @@ export function logBench(fields = {}) {
   const run = (more = {}, { isKilled = false, ...context } = {}) => {
     const own = () => ({
       read: () => stored && JSON.parse(stored),
-      write: (value) => void (isKilled || (stored = JSON.stringify(value))),
+      write: (value) => {
+        if (!isKilled) stored = JSON.stringify(value);
+      },
     });
     const signal = new AbortController().signal;
     const all = { path: PATH, regex: "ERROR", ...fields, ...more };

@@ -60,7 +60,10 @@ export function findClientCalls(line: string): string[][] {
     if (word.startsWith("#")) break;
     if (/^(\d?[<>]|[|;&()])/.test(word)) call = undefined;
     else if (call !== undefined) call.push(word.replaceAll(/'([^']*)'|"([^"]*)"/g, "$1$2"));
-    else if (word === "gcheck" && !previous.startsWith("-")) calls.push(call = []);
+    else if (word === "gcheck" && !previous.startsWith("-")) {
+      call = [];
+      calls.push(call);
+    }
     previous = word;
   }
   return calls;

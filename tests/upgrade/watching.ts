@@ -56,7 +56,9 @@ export class Inbox implements AsyncDisposable {
   states(receiver: string): Record<string, string[]> {
     const states: Record<string, string[]> = {};
     for (const { kind, check, state } of this.bodies(receiver).flatMap(({ alerts }) => alerts)) {
-      (states[check === undefined ? kind : `${kind} ${check}`] ??= []).push(state);
+      const subject = check === undefined ? kind : `${kind} ${check}`;
+      states[subject] ??= [];
+      states[subject].push(state);
     }
     return states;
   }

@@ -20,7 +20,8 @@ Deno.test("a write is not longer than what a pipe takes at once", () => {
   const lengths: number[] = [];
   const target = {
     writeSync: (bytes: Uint8Array) => {
-      lengths[lengths.length] = bytes.length;
+      lengths.push(bytes.length);
+      return bytes.length;
     },
   };
   writeAll(target, "x".repeat(10_000));

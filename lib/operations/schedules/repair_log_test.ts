@@ -20,6 +20,7 @@ function member(schedule = SCHEDULE) {
     disk: new MemoryRecords(),
     restart: (boot = "b1") => {
       node.log = new RepairLog(node.disk.open, clock, boot);
+      return node.log;
     },
     start: (found = FAILED) => node.log.recordStart(schedule, { ...REPAIR, found }),
     repair(...results) {

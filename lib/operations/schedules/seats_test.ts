@@ -22,6 +22,7 @@ function acceptor() {
         records: node.disk.open,
         random,
       });
+      return node.seats;
     },
     promise: (ballot, attempt = "x") => node.seats.promise(SCHEDULE, { ballot, attempt }),
     accept: (ballot) => node.seats.accept(SCHEDULE, proposal(ballot)),

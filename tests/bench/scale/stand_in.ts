@@ -238,7 +238,9 @@ export class StandIn {
   }
 
   async #receivePackets(): Promise<void> {
-    for (let datagram; (datagram = await this.#socket.receive()) !== undefined;) {
+    while (true) {
+      const datagram = await this.#socket.receive();
+      if (datagram === undefined) break;
       for (const message of this.#host.envelope.openPacket(datagram.bytes)) {
         if (message.type === "ping") this.send([ackOf(message)]);
         if (message.type === "indirectPing") this.send([{ ...message, type: "nack" }]);

@@ -22,8 +22,11 @@ async function outcomesOf(daemon: GossipcheckNode, checks: object) {
 /** Lines of `a` and `b`, in which `endless` expressions find nothing and reuse no state. */
 function noise(bytes: number): string {
   let state = 1;
-  const letter = (_: unknown, at: number) =>
-    at % 30_000 === 29_999 ? "\n" : "ab"[((state = state * 48_271 % 0x7fff_ffff) >> 8) & 1];
+  const letter = (_: unknown, at: number) => {
+    if (at % 30_000 === 29_999) return "\n";
+    state = state * 48_271 % 0x7fff_ffff;
+    return "ab"[(state >> 8) & 1];
+  };
   return Array.from({ length: bytes }, letter).join("");
 }
 

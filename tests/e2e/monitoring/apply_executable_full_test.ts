@@ -26,7 +26,9 @@ async function killedAt(at: number, address: string, args: readonly string[]): P
   let requests = 0;
   const passRequests = async (inner: ByteStream, outer: ByteStream) => {
     const limits = { maxBytes: CLIENT_FRAME_MAX_BYTES };
-    for (let frames = 1, frame; (frame = await readFrame(inner, limits)); frames++) {
+    for (let frames = 1;; frames++) {
+      const frame = await readFrame(inner, limits);
+      if (frame === undefined) break;
       if (frames > HANDSHAKE_FRAMES && ++requests >= at) return await client.stop("SIGKILL");
       await outer.write(encodeFrame(frame));
     }
@@ -42,7 +44,11 @@ async function killedAt(at: number, address: string, args: readonly string[]): P
   };
   const relaying = (async () => {
     const copies: Promise<void>[] = [];
-    for (let inner; (inner = await relay.accept());) copies.push(carry(inner));
+    while (true) {
+      const inner = await relay.accept();
+      if (inner === undefined) break;
+      copies.push(carry(inner));
+    }
     await Promise.all(copies);
   })();
   await client.status;

@@ -82,7 +82,11 @@ function readStream(
   const messages: StreamMessage[] = [];
   for (let at = 0; at < bytes.length; at += options.pieceBytes) {
     reader.push(bytes.subarray(at, at + options.pieceBytes));
-    for (let message; (message = reader.take()) !== undefined;) messages.push(message);
+    while (true) {
+      const message = reader.take();
+      if (message === undefined) break;
+      messages.push(message);
+    }
   }
   if (messages.length === 0) throw new WireError("truncated", "it ends before there is a message");
   return messages;

@@ -133,7 +133,8 @@ function filesOf(resources: readonly GossResource[]): readonly SplitFile[] {
       files.push(file);
     }
     file.places.set(place, index);
-    (file.sections[type] ??= {})[key] = attributes;
+    file.sections[type] ??= {};
+    file.sections[type][key] = attributes;
   }
   return files;
 }

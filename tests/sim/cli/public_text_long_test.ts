@@ -146,7 +146,9 @@ Deno.test("a cause that 0.9.0 has stored is hidden when it is read, and stays wh
   let isWatching = false;
   const interrupt = new AbortController();
   const context = {
-    print: (text) => isWatching ||= text.includes("watching"),
+    print: (text) => {
+      isWatching ||= text.includes("watching");
+    },
     interrupted: interrupt.signal,
   };
   await lab.start("deploy shop.json -stage-delay 1m", { context });

@@ -602,7 +602,10 @@ export class WorldDaemon {
       stateFile: ({ file }) => ({ purged: "/backups/purged" })[file] ?? file,
       openAppendFile: (path) => ({
         append: (line) => {
-          if (path === "private.log") return (this.privateLog += line).length;
+          if (path === "private.log") {
+            this.privateLog += line;
+            return this.privateLog.length;
+          }
           if (this.isAuditFull) throw new HostError("audit log: no space left on device");
           return this.audit.push(JSON.parse(line));
         },

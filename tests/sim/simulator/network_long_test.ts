@@ -33,7 +33,9 @@ function pair(seed = 1) {
 async function readAll(stream: ByteStream): Promise<number[]> {
   const bytes: number[] = [];
   const buffer = new Uint8Array(3);
-  for (let count; (count = await stream.read(buffer)) !== undefined;) {
+  while (true) {
+    const count = await stream.read(buffer);
+    if (count === undefined) break;
     bytes.push(...buffer.subarray(0, count));
   }
   return bytes;

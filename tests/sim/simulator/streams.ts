@@ -177,12 +177,11 @@ class Direction {
       return this.#arriveAfter(RETRANSMIT_MS * 2 ** attempt, attempt + 1);
     }
     const { nowMs } = network.schedule;
-    let next: Segment | undefined;
-    while ((next = this.#segments[0]) !== undefined && next.atMs <= nowMs) {
-      this.#segments.shift();
-      const { content } = next;
+    while (this.#segments.length > 0 && this.#segments[0]!.atMs <= nowMs) {
+      const { content } = this.#segments.shift()!;
       network.deliver(this.#to.process, () => this.#to.arrived(content));
     }
+    const [next] = this.#segments;
     if (next !== undefined) this.#arriveAfter(next.atMs - nowMs, 0);
   }
 

@@ -122,7 +122,11 @@ export class Schedule {
   /** Lets `ms` pass for code without promises: runs each event that falls due. */
   pass(ms: number): void {
     const untilMs = this.#nowMs + ms;
-    for (let run; (run = this.#next(untilMs)) !== undefined;) run();
+    while (true) {
+      const run = this.#next(untilMs);
+      if (run === undefined) break;
+      run();
+    }
     this.#nowMs = untilMs;
   }
 
@@ -130,7 +134,9 @@ export class Schedule {
   async passSettled(ms: number): Promise<void> {
     const untilMs = this.#nowMs + ms;
     await promisesSettled();
-    for (let run; (run = this.#next(untilMs)) !== undefined;) {
+    while (true) {
+      const run = this.#next(untilMs);
+      if (run === undefined) break;
       run();
       await promisesSettled();
     }

@@ -59,7 +59,9 @@ export class VirtualTime implements Clock, Timers {
   async pass(ms: number): Promise<void> {
     const untilMs = this.#nowMs + ms;
     await this.#settle();
-    for (let due; (due = this.#next()) !== undefined && due.atMs <= untilMs;) {
+    while (true) {
+      const due = this.#next();
+      if (due === undefined || due.atMs > untilMs) break;
       this.#nowMs = Math.max(this.#nowMs, due.atMs);
       this.#due.delete(due);
       due.callback();

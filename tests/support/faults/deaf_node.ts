@@ -78,13 +78,17 @@ export class DeafNode implements AsyncDisposable {
   }
 
   async #receivePackets(): Promise<void> {
-    for (let datagram; (datagram = await this.#socket.receive()) !== undefined;) {
+    while (true) {
+      const datagram = await this.#socket.receive();
+      if (datagram === undefined) break;
       this.#membership.receivePacket(datagram.from, datagram.bytes);
     }
   }
 
   async #acceptStreams(): Promise<void> {
-    for (let stream; (stream = await this.#listener.accept()) !== undefined;) {
+    while (true) {
+      const stream = await this.#listener.accept();
+      if (stream === undefined) break;
       this.#accepted.push(stream);
     }
   }

@@ -57,6 +57,7 @@ function sender(writer = 1, perMember = 0, settings = {}) {
     round(observation, outcome = "arrives") {
       const edit = (edits) => {
         this.log = editLog(this.log, writer, edits);
+        return this.log;
       };
       this.log = decodeLog(encodeMessage(NOTIFICATION_LOG, this.log));
       const compare = () => {

@@ -28,6 +28,7 @@ function start(disk = new Map<string, Uint8Array>(), refusal?: string) {
     replication: {
       map: (rules) => {
         node.map = new ReplicatedMap(rules, host);
+        return node.map;
       },
       get synced() {
         return node.synced;

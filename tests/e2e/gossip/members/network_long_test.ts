@@ -77,7 +77,9 @@ Deno.test("a stream carries bytes both ways and ends", async () => {
     (async () => {
       const all: number[] = [];
       const buffer = new Uint8Array(4096);
-      for (let count; (count = await server.read(buffer)) !== undefined;) {
+      while (true) {
+        const count = await server.read(buffer);
+        if (count === undefined) break;
         all.push(...buffer.subarray(0, count));
       }
       return all;

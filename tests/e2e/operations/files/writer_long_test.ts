@@ -387,9 +387,10 @@ Deno.test(
             return `${code} ${stdout}`;
           };
           await copy();
-          await until(async () =>
-            (await copy(), await sh("ls state/n00/fingerprints/* cache/*/*/*")) !== ""
-          );
+          await until(async () => {
+            await copy();
+            return await sh("ls state/n00/fingerprints/* cache/*/*/*") !== "";
+          });
           for (const top of ["copied", "many"]) {
             await sh(`touch -r ${top}/7 time; printf edit >${top}/7; touch -r time ${top}/7`);
             assertMatch(await copy(), /^0 [^]*changed 1/);

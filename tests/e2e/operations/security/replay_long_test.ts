@@ -24,7 +24,9 @@ async function say(to: string, bytes: Uint8Array): Promise<Uint8Array> {
     const buffer = new Uint8Array(4096);
     try {
       for (let at = 0; at < bytes.length;) at += await stream.write(bytes.subarray(at));
-      for (let count; (count = await stream.read(buffer)) !== null;) {
+      while (true) {
+        const count = await stream.read(buffer);
+        if (count === null) break;
         answer.push(...buffer.subarray(0, count));
       }
     } catch (error) {

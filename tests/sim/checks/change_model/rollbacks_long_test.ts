@@ -59,8 +59,9 @@ Deno.test("a health check that fails once before a change still verifies it", as
 Deno.test("after a failed change, a deployment runs the old action once with the old file", async () => {
   using lab = await startLab(1);
   const deploy = (a, status) => {
-    const file = lab.files["shop.json"] = shopRole({ a });
+    const file = shopRole({ a });
     file["file a"].action = `repair map-${a}`;
+    lab.files["shop.json"] = file;
     return lab.run("deploy shop.json -nodes n0", status);
   };
   await deploy("one", 0);

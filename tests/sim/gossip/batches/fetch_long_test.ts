@@ -20,8 +20,14 @@ class MemoryFolder implements DownloadFolder {
     const parts: Uint8Array[] = [];
     this.partial++;
     return {
-      write: (data: Uint8Array) => void (parts.push(data.slice()), this.onWrite()),
-      finish: () => void (this.files.set(`${subfolder}/${name}`, concat(parts)), this.partial--),
+      write: (data: Uint8Array) => {
+        parts.push(data.slice());
+        this.onWrite();
+      },
+      finish: () => {
+        this.files.set(`${subfolder}/${name}`, concat(parts));
+        this.partial--;
+      },
       discard: () => void this.partial--,
     };
   }

@@ -21,7 +21,8 @@ Deno.test("any member shows the phases of a roll-out, each while it lasts", asyn
   for (let state; state !== "done" && seen.size < 9;) {
     await world.pass(3_000);
     const [member] = JSON.parse((await n2.gcheck(`results ${id} -output json`)).stdout).nodes;
-    seen.add(member.phase ?? (state = member.state));
+    if (!member.phase) state = member.state;
+    seen.add(member.phase ?? state);
     if (member.phase !== "draining") continue;
     assertMatch((await n0.gcheck(`results ${id}`)).stdout, /^not answered, running \(1\): n1$/m);
   }

@@ -43,7 +43,9 @@ Deno.test("members go round a relay that dies, loses chunks, lies, is full or is
     full: (relay) => {
       relay.freeBytes = 0;
     },
-    slow: (relay) => relay.bytesPerMs /= 50,
+    slow: (relay) => {
+      relay.bytesPerMs /= 50;
+    },
   };
   for (const [name, befall] of Object.entries(faults)) {
     const world = new SpreadWorld(6);

@@ -171,7 +171,8 @@ Deno.test("the first change of forget does not wait behind the reads of all othe
   let queue = Promise.resolve();
   const client: Requester = {
     async *request(request, { signal }) {
-      await (queue = queue.then(() => pause(1_000, world.operator, new AbortController().signal)));
+      queue = queue.then(() => pause(1_000, world.operator, new AbortController().signal));
+      await queue;
       signal.throwIfAborted();
       yield* await a.ask(request as Request);
     },

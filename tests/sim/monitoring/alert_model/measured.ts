@@ -40,7 +40,8 @@ export function addMeasured(
         tag = `${writtenMs}`.replace(/\D/g, "").replace(/\d/g, (at) => "klmnopqrst"[+at]!);
       }
       lastLetter = letter;
-      machine.files.set(LOG_PATH, text += `ERROR ${WORDS[letter]} ${tag} ${tag} at ${writtenMs}\n`);
+      text += `ERROR ${WORDS[letter]} ${tag} ${tag} at ${writtenMs}\n`;
+      machine.files.set(LOG_PATH, text);
     }
     return realPath(path);
   };

@@ -127,7 +127,8 @@ class Player implements Disposable {
       case "content":
         return member?.machine.files.set(COMPARED_PATH, action.text);
       case "repairs help":
-        return member && (member.machine.repairHelps = action.helps);
+        if (member) member.machine.repairHelps = action.helps;
+        return;
       case "slow":
         return this.#slowMs.set(action.node, action.forMs);
       case "freeze":

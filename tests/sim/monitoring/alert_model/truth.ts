@@ -215,7 +215,8 @@ export class Truth {
         return;
       case "repair": {
         const state = member?.checks.get(fact.check);
-        return void (state && (state.hasUnpublishedRepair = true));
+        if (state) state.hasUnpublishedRepair = true;
+        return;
       }
       case "define":
       case "remove":
@@ -223,7 +224,8 @@ export class Truth {
       case "pause":
       case "resume": {
         const schedule = this.#schedules.get(fact.schedule);
-        return void (schedule && (schedule.isPaused = fact.type === "pause"));
+        if (schedule) schedule.isPaused = fact.type === "pause";
+        return;
       }
       case "silence":
         return this.#addHold(fact.id, fact.silence);
@@ -333,7 +335,9 @@ export class Truth {
     const sums = { targeted: 0, found: 0, due: 0, total: 0, failing: 0, lasting: 0 };
     for (const [node, member] of this.#members) {
       const weight = node === CROWD ? this.#story.crowd : 1;
-      const add = (sum: keyof typeof sums, counts: unknown) => sums[sum] += counts ? weight : 0;
+      const add = (sum: keyof typeof sums, counts: unknown) => {
+        if (counts) sums[sum] += weight;
+      };
       const state = member.checks.get(check);
       const isAccepted = this.#isAccepted(node, check) && Boolean(state?.last.level);
       const isBad = !isAccepted && state?.last.level;

@@ -334,8 +334,11 @@ for (const how of ["hangs", "is refused"]) {
       const others = world.daemons.filter((each) => each !== sender);
       const syn = Promise.withResolvers();
       let hasTried = false;
-      world.web.reachable = (from) =>
-        from !== sender.name || ((hasTried = true) && how === "hangs");
+      world.web.reachable = (from) => {
+        if (from !== sender.name) return true;
+        hasTried = true;
+        return how === "hangs";
+      };
       world.web.connecting = (from) => from === sender.name ? syn.promise : undefined;
       others[0].break("disk");
       await world.passUntil(() => hasTried, MINUTE);

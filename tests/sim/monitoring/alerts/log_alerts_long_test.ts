@@ -16,7 +16,10 @@ async function watching(flags, fields, receiver = {}) {
   await n0.addSchedule("app", flags, checks);
   await world.pass(MINUTE);
   let text = "started\n";
-  const write = (line) => n1.machine.files.set(PATH, text += `${line}\n`);
+  const write = (line) => {
+    text += `${line}\n`;
+    n1.machine.files.set(PATH, text);
+  };
   const told = async (ms = MINUTE) => {
     await world.pass(ms);
     return world.web.notifications.splice(0).flatMap(({ alerts }) => alerts).map((

@@ -89,7 +89,8 @@ testMembers("log lines are sent once each, also after a silence", async (world, 
   Object.assign(machine.services.clock, { nowMs: () => world.nowMs, wallMs: () => world.nowMs });
   let text = "";
   const write = async (line, ms = 2 * MINUTE) => {
-    machine.files.set("/log", text += `${line}\n`);
+    text += `${line}\n`;
+    machine.files.set("/log", text);
     await world.pass(ms);
     return world.web.take().join("\n");
   };

@@ -105,7 +105,8 @@ Deno.test("a slow sender takes over a critical alert first, and a warning later"
   let first;
   world.web.respond = ({ body }) => {
     const { sender } = JSON.parse(body || "{}");
-    return { status: sender && sender === (first ??= sender) ? 503 : 200 };
+    first ??= sender;
+    return { status: sender && sender === first ? 503 : 200 };
   };
   await world.daemons[0].addSchedule("base", "-every 5s", { ...makeAudit(1), ...SHOP });
   await world.pass(90_000);

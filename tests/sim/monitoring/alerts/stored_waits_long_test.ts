@@ -187,7 +187,8 @@ Deno.test("Alertmanager keeps the start of a member's failure when the sender re
   using world = await start(2);
   const [n0, n1] = world.daemons;
   const receivers = parseReceivers(JSON.stringify([{ name: "am", alertmanager: ALERTMANAGER }]));
-  await n0.reload(n0.settings = { receivers });
+  n0.settings = { receivers };
+  await n0.reload(n0.settings);
   n1.kill();
   await world.pass(MINUTE);
   await n0.start();

@@ -54,7 +54,11 @@ Deno.test("an outage gives a bad change one retry, and no more", async () => {
   let isOut = false;
   let writes = 0;
   failAnswers(hosts, () => isOut);
-  for (const host of hosts) host.onMoment = (moment) => writes += Number(moment === "write");
+  for (const host of hosts) {
+    host.onMoment = (moment) => {
+      if (moment === "write") writes++;
+    };
+  }
   await send("conf-1-sick");
   await world.pass(MINUTE);
   isOut = true;
@@ -69,7 +73,11 @@ Deno.test("a good change that an outage has rolled back goes on after it", async
   const { world, hosts, send, loaded } = lab;
   let isOut = false;
   failAnswers(hosts, () => isOut);
-  for (const host of hosts) host.onMoment = (moment) => isOut ||= moment === "restart";
+  for (const host of hosts) {
+    host.onMoment = (moment) => {
+      isOut ||= moment === "restart";
+    };
+  }
   await send("conf-1-fine");
   await world.pass(40_000);
   assertEquals(loaded(), ["conf-0-fine", "conf-0-fine"]);
@@ -93,7 +101,9 @@ for (
     let writes = 0;
     for (const host of hosts) {
       host.linux.programs.search = () => Number(isOut || !passesWith.test(host.state.loaded?.conf));
-      host.onMoment = (moment) => writes += Number(moment === "write");
+      host.onMoment = (moment) => {
+        if (moment === "write") writes++;
+      };
     }
     const checks = role("conf-1-fine");
     const search = { ...checks.answers, command: "search" };
@@ -152,7 +162,11 @@ Deno.test("a member that has missed a block gets it with its lease", async () =>
   const { world, first, hosts, send } = lab;
   const { member: late } = hosts[2];
   let writes = 0;
-  for (const host of hosts) host.onMoment = (moment) => writes += Number(moment === "write");
+  for (const host of hosts) {
+    host.onMoment = (moment) => {
+      if (moment === "write") writes++;
+    };
+  }
   await first.gcheck(`silence add -check shop/conf -nodes ${late.name} -for 1m -comment x`);
   await send("conf-1-sick");
   await world.pass(1_000);

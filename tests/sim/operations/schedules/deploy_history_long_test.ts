@@ -151,9 +151,8 @@ Deno.test("-only deploys a part, but neither prunes nor splits a secret", async 
 Deno.test("likely mistakes are named, and a fleet file with a name prunes only its own", async () => {
   using lab = await startLab(2, { isKeyed: true });
   const { files, run } = lab;
-  files["a.json"] = files["b.json"] = {
-    conf: managed("/srv/conf", "{{vars.workers | default '2'}}"),
-  };
+  files["a.json"] = { conf: managed("/srv/conf", "{{vars.workers | default '2'}}") };
+  files["b.json"] = files["a.json"];
   await run("deploy a.json -nodes n0 -var workers=16");
   assertMatch(await run("deploy a.json"), /last changed by [^]*not given now: workers/);
   assertMatch(
@@ -174,7 +173,8 @@ Deno.test("likely mistakes are named, and a fleet file with a name prunes only i
     await run("plan staging.json -prune"),
     /-prune removes schedule a, which came from another file/,
   );
-  files["c.json"] = files["d.json"] = check("ok");
+  files["c.json"] = check("ok");
+  files["d.json"] = check("ok");
   for (const [name, schedule] of [["production", "b"], ["staging", "c"], ["staging", "d"]]) {
     files["fleet.json"] = fleet(name, schedule);
     await run(`${schedule === "c" ? "apply" : "deploy"} fleet.json -prune`);

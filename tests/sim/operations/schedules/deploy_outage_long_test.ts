@@ -13,8 +13,11 @@ async function startOutage(size, versions, keys = {}) {
   site.programs.health = (member) => !fails[member.name]?.includes(site.read(member));
   const loaded = {};
   site.programs.loaded = (member) => loaded[member.name] === site.read(member);
-  site.programs.load = (member) =>
-    !stuck.has(member.name) && (loaded[member.name] = site.read(member));
+  site.programs.load = (member) => {
+    if (stuck.has(member.name)) return false;
+    loaded[member.name] = site.read(member);
+    return true;
+  };
   const begin = (text, flags = "-stage-delay 2s") => {
     const loads = ask("loaded", { action: "load", depends_on: "conf", recheck: "1s" });
     site.write({ app: { ...app(text), loads } }, { app: keys });
@@ -223,6 +226,7 @@ async function startShop() {
     migrated: (_, wanted) => [wanted, "title"].includes(column),
     migrate: (_, wanted) => {
       column = wanted;
+      return true;
     },
   });
   const roles = (wanted, release) => ({
@@ -252,6 +256,7 @@ Deno.test("a probe on the database's member waits for the release that a repeate
     migrated: (_, wanted) => [wanted, "title"].includes(column),
     migrate: (_, wanted) => {
       column = wanted;
+      return true;
     },
   });
   const deploy = async (wanted, release, code) => {

@@ -20,7 +20,9 @@ Deno.test("no client is newer than its backend, on the way back and forward agai
   using site = await startTiers((backend, client) => client <= backend);
   let wasDown = false;
   for (const { machine } of site.world.daemons) {
-    machine.afterOrder = () => wasDown ||= !site.webs.every(site.programs.health);
+    machine.afterOrder = () => {
+      wasDown ||= !site.webs.every(site.programs.health);
+    };
   }
   assertMatch(await site.run(`rollback -to ${site.ids[0]}`), /^Rollback complete/m);
   assertEquals([site.versions(), wasDown], ["1 1", false]);

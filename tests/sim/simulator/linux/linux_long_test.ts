@@ -9,7 +9,10 @@ for (const [name, { script, lines }] of Object.entries(SYSTEMD_SCENARIOS)) {
     const time = new Schedule();
     let output = "";
     const linux = new SimulatedLinux(time, new MemoryFolders());
-    void linux.run(PRELUDE + script, { print: (text) => output += text });
+    const print = (text) => {
+      output += text;
+    };
+    void linux.run(PRELUDE + script, { print });
     await time.passSettled(60_000);
     assertEquals(output.trimEnd().split("\n"), lines);
   });

@@ -107,7 +107,10 @@ class Shell {
         let { input } = streams;
         for (const each of command.commands) {
           const output = { text: "" };
-          const pipe = each !== command.commands.at(-1) && { 1: (text) => output.text += text };
+          const write = (text) => {
+            output.text += text;
+          };
+          const pipe = each !== command.commands.at(-1) && { 1: write };
           status = await this.#subshell(each, { ...streams, input, ...pipe });
           input = output;
         }
@@ -289,7 +292,10 @@ class Shell {
   async #substitute(part: WordPart, streams: Streams): Promise<string> {
     if ("script" in part) {
       let output = "";
-      const capture = { ...streams, 1: (text) => output += text };
+      const write = (text) => {
+        output += text;
+      };
+      const capture = { ...streams, 1: write };
       this.#substituted = await this.#subshell(part.script, capture);
       return output.replace(/\n+$/, "");
     }

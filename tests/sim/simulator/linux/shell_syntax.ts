@@ -60,7 +60,9 @@ class ScriptParser {
     const commands: ShellCommand[] = [];
     for (this.#skipLines(); !this.#sees(END_OF_LIST); this.#skipLines()) {
       let left = this.#pipeline();
-      for (let kind; (kind = this.#take(/&&|\|\|/y));) {
+      while (true) {
+        const kind = this.#take(/&&|\|\|/y);
+        if (!kind) break;
         left = { kind, left, right: this.#pipeline() };
       }
       commands.push(left);
