@@ -36,10 +36,7 @@ export function isTooOld(
 }
 
 /** The first release that has each feature. */
-export const FEATURES = {
-  /** The members of a stage with `isFix` pass a halt, and borrow the leases of idle members. */
-  fixStages: "0.10.0",
-} as const satisfies Record<string, Release>;
+export const FEATURES = {} as const satisfies Record<string, Release>;
 
 /** The name of a feature that not every release has. */
 export type Feature = keyof typeof FEATURES;

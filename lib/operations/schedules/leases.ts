@@ -106,8 +106,6 @@ export interface LeasesOptions extends Runtime {
   readonly targeted: (schedule: Schedule) => number;
   /** Whether a member is alive or suspect. */
   readonly isUp: (name: string) => boolean;
-  /** Whether an arbiter is up, and has the feature `fixStages`. */
-  readonly grantsFixes: (name: string) => boolean;
   readonly calls: PeerCalls;
   readonly records: OpenRecords;
 }
@@ -383,8 +381,8 @@ export class Leases {
 
   /** Whether `-max-failures` does not apply, because this member is getting a fix. */
   #isExempt({ recovering }: Schedule, { seats }: Roster): boolean {
-    const { self, grantsFixes } = this.#options;
-    const able = seats.filter(({ name }) => grantsFixes(name));
+    const { self, isUp } = this.#options;
+    const able = seats.filter(({ name }) => isUp(name));
     return recovering.includes(self) && able.length >= quorumSize(seats);
   }
 

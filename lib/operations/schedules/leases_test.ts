@@ -23,7 +23,6 @@ Deno.test("after a reboot a member keeps its last lease, not one that a full dis
     catalog: { get: () => schedule, haltIfFailed: () => false },
     rosters: { current: () => ({ id: "r", seats: [{ name: "a" }] }) },
     isUp: () => true,
-    grantsFixes: () => true,
     calls: { serve() {}, call: () => Promise.resolve({ ok: true, response }) },
     records: () => ({ ...disk, put }),
     clock: { nowMs: () => 0 },

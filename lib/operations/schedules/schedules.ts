@@ -71,7 +71,6 @@ import { sameOf } from "../../model/same.ts";
 import type { SecretWaitHost } from "./secret_wait.ts";
 import { newBatchId } from "../../model/id.ts";
 import { memoize } from "../../base/memoize.ts";
-import { supports } from "../../base/features.ts";
 
 /** After its start, a node that reaches no peer blocks the repairs of its stored schedules for this long. */
 export const SYNC_WAIT_MS: number = 10 * 60_000;
@@ -176,9 +175,7 @@ export class Schedules implements ScheduleView {
     const arbiter = new Arbiter({ ...shared, seats });
     this.#arbiter = arbiter;
     this.#succession = new Succession({ ...shared, seats, arbiter });
-    const grantsFixes = (name: string) =>
-      isUp(name) && supports(members.member(name) ?? {}, "fixStages");
-    const leases = new Leases({ ...shared, grantsFixes });
+    const leases = new Leases(shared);
     const repairs = new RepairLog(records, clock, options.bootId);
     const serving = new ServingMemory(records, options.isAccepted);
     this.#boot = boot;
