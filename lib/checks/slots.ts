@@ -92,6 +92,10 @@ export class Slot implements Disposable {
     this.#owner = owner;
   }
 
+  get isHeld(): boolean {
+    return this.#held;
+  }
+
   /** Resolves true when it is held, false if `signal` aborts first. */
   async take(signal: AbortSignal): Promise<boolean> {
     this.#held ||= await this.#slots.acquire(signal, this.#owner);
