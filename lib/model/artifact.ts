@@ -332,11 +332,12 @@ export function* decodeList(
     if (!isInOrder) throw malformed(what, "sorted entries, each after its folder");
     if (parent) parent.last = name;
     if (entry.type === "directory") open.push({ path: entry.path, last: "" });
-    const isWhole = entry.type !== "file" ||
-      (entry.digests.length === Math.ceil(entry.size / CHUNK_BYTES) &&
-        (entry.pack === undefined ||
-          (entry.size > 0 && entry.pack.offset + entry.size <= CHUNK_BYTES)));
-    if (!isWhole) throw malformed(what, "a digest for each chunk of a file");
+    if (entry.type === "file") {
+      const { digests, size, pack } = entry;
+      const hasAllDigests = digests.length === Math.ceil(size / CHUNK_BYTES);
+      const fitsPack = pack === undefined || (size > 0 && pack.offset + size <= CHUNK_BYTES);
+      if (!hasAllDigests || !fitsPack) throw malformed(what, "a digest for each chunk of a file");
+    }
     yield entry;
   }
 }

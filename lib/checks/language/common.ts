@@ -128,10 +128,11 @@ export function canMatch(pattern: string, name: string): boolean {
     for (let to = 0; to <= other.length; to++) {
       const own = pattern[at - 1];
       const theirs = other[to - 1];
-      next[to] = (at === 0 && to === 0) ||
-        (!!row[to] && (own === "*" || other[to] === "*")) ||
-        (!!next[to - 1] && (theirs === "*" || pattern[at] === "*")) ||
-        (!!row[to - 1] && (own === theirs || own === "?"));
+      const isStart = at === 0 && to === 0;
+      const starTakesOwn = !!row[to] && (own === "*" || other[to] === "*");
+      const starTakesTheirs = !!next[to - 1] && (theirs === "*" || pattern[at] === "*");
+      const bothAdvance = !!row[to - 1] && (own === theirs || own === "?");
+      next[to] = isStart || starTakesOwn || starTakesTheirs || bothAdvance;
     }
     row = next;
   }

@@ -141,5 +141,8 @@ function callsOwnProgram({ arguments: words }: ProcessEntry): boolean {
 
 /** Whether init, or a supervisor that gives each service a session, started the process. */
 function isService({ pid, parentPid, sessionId, hasTerminal }: ProcessEntry): boolean {
-  return parentPid === 0 || pid === 1 || (!hasTerminal && (pid === sessionId || parentPid === 1));
+  if (parentPid === 0 || pid === 1) return true;
+  const leadsSession = pid === sessionId;
+  const isChildOfInit = parentPid === 1;
+  return !hasTerminal && (leadsSession || isChildOfInit);
 }

@@ -276,12 +276,12 @@ export async function serviceStatus(
   const downInstance = unit && await findDownInstance(unit, context);
   const isElapsed = unit?.SubState === "elapsed" &&
     values("TimersMonotonic").some((timer) => timer.includes("OnUnit"));
+  const isInstanceStarting = downInstance?.state === "activating" && !downInstance.isPausing;
   return {
     state,
     ...(isElapsed && { isElapsed }),
     ...(downInstance && { downInstance }),
-    ...((isStarting || (downInstance?.state === "activating" && !downInstance.isPausing)) &&
-      { isStarting: true }),
+    ...((isStarting || isInstanceStarting) && { isStarting: true }),
     isEnabled: isUnknown
       ? programError(`it is not known whether ${name} is enabled`, output)
       : exitStatus === undefined

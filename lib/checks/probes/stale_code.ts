@@ -177,9 +177,13 @@ function isProtected(properties: Properties, isOwn: boolean): boolean {
   const { Unit = "", RequiredBy, BoundBy, ConsistsOf, Dependents, Spared, Transient, Type } =
     properties;
   const restarted = [Unit, RequiredBy, BoundBy, ConsistsOf, Dependents].join(" ").split(" ");
-  return !Unit.endsWith(".service") || restarted.some((unit) => PROTECTED.test(unit)) ||
-    Spared !== undefined || Type === "oneshot" || (Transient === "yes" && !isOwn) ||
-    [properties.RefuseManualStart, properties.RefuseManualStop].includes("yes");
+  const restartsProtected = restarted.some((unit) => PROTECTED.test(unit));
+  const mayBeOneOff = Type === "oneshot" || (Transient === "yes" && !isOwn);
+  const refusesRestart = [properties.RefuseManualStart, properties.RefuseManualStop].includes(
+    "yes",
+  );
+  return !Unit.endsWith(".service") || restartsProtected || Spared !== undefined || mayBeOneOff ||
+    refusesRestart;
 }
 
 /** How results name a unit: `nginx`, `systemd`, `session-3.scope`. */

@@ -199,7 +199,8 @@ function judgeMessages(
   }
   if (hasStarted && unit.Type === "oneshot") return end(started, "success");
   const last = messages.at(-1)!;
-  const isOpen = last.invocation !== undefined && (hasStarted || (!started && find(UNIT_STARTING)));
+  const isStarting = !started && find(UNIT_STARTING);
+  const isOpen = last.invocation !== undefined && (hasStarted || isStarting);
   return isOpen && boot !== undefined && last.boot !== boot ? end(last, CUT_OFF) : undefined;
 }
 

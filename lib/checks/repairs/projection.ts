@@ -103,8 +103,9 @@ function mayExist({ kind, name }: Provision, { expected, isOpen }: Projection): 
       return files.some((file) => each.name.endsWith(`/${file}`)) ||
         (each.kind === "tree" && each.name.includes("/systemd"));
     }
-    return kind === "path" &&
-      (isWithin(each.name, name) || (each.kind === "tree" && isWithin(name, each.name)));
+    if (kind !== "path") return false;
+    const isInTree = each.kind === "tree" && isWithin(name, each.name);
+    return isInTree || isWithin(each.name, name);
   });
 }
 

@@ -45,8 +45,9 @@ export function isInUnitFolder(path: string): boolean {
  * modification times, so it misses a new drop-in and a restored file.
  */
 export function changesUnits(operations: readonly Operation[]): boolean {
-  return operations.some((it) =>
-    "path" in it &&
-    (isInUnitFolder(it.path) || (UNIT_SOURCE.test(it.path) && !it.path.includes("/systemd/user/")))
-  );
+  return operations.some((it) => {
+    if (!("path" in it)) return false;
+    const isSystemSource = UNIT_SOURCE.test(it.path) && !it.path.includes("/systemd/user/");
+    return isSystemSource || isInUnitFolder(it.path);
+  });
 }

@@ -43,10 +43,11 @@ const findSecretUse = memoize((checks: readonly Check[]) => {
 /** Whether a check would use a default in place of a secret that does not exist. */
 export function hasDefaultFor(checks: readonly Check[], name: string): boolean {
   const pattern = new RegExp(String.raw`\bsecrets\.${name.replaceAll(".", "\\.")} *\| *default\b`);
-  return checks.some((check) =>
-    (check.templates && pattern.test(JSON.stringify([check.fields, check.action, check.onlyIf]))) ||
-    templatesOf(check).some((packed) => pattern.test(readTemplate(packed)))
-  );
+  return checks.some((check) => {
+    const isInFields = check.templates &&
+      pattern.test(JSON.stringify([check.fields, check.action, check.onlyIf]));
+    return isInFields || templatesOf(check).some((packed) => pattern.test(readTemplate(packed)));
+  });
 }
 
 /**

@@ -131,9 +131,9 @@ async function findMountPoint(device: string, context: ProbeContext): Promise<st
   );
   const mounts = parseMounts(await host.kernelText("/proc/self/mountinfo", context) ?? "");
   for (const mount of mounts) {
-    const isOn = mount.device === number?.trim() ||
-      (mount.source.startsWith("/dev/") &&
-        await wholeHost.realPath(mount.source, context) === real);
+    const namesDevice = async () =>
+      mount.source.startsWith("/dev/") && await wholeHost.realPath(mount.source, context) === real;
+    const isOn = mount.device === number?.trim() || await namesDevice();
     if (isOn && mountHolding(mounts, mount.mountPoint) === mount) return mount.mountPoint;
   }
   return undefined;

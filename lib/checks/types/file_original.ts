@@ -74,8 +74,8 @@ async function planContent(
   const { host } = context;
   const { state, status } = await readPathState(path, context);
   const saved = copy === undefined ? undefined : await host.fileStatus(copy, context);
-  const hasOldAttributes = saved === undefined || (saved.mode === status?.mode &&
-    saved.userId === status.userId && saved.groupId === status.groupId);
+  const hasOldOwner = saved?.userId === status?.userId && saved?.groupId === status?.groupId;
+  const hasOldAttributes = saved === undefined || (saved.mode === status?.mode && hasOldOwner);
   if (state === before && hasOldAttributes) return [];
   if (before === NOTHING) return "it is new, and a rollback removes no file";
   if (isEdited || !written.includes(state)) return WRITTEN_SINCE;

@@ -116,9 +116,9 @@ export class MissedForgetting {
     // A member that joined while this node was down has learned of the failed members.
     // Not every release passes on those that have left.
     const joinedMeanwhile = !wasKnown(peer) && answer.runningMs > clock.nowMs() - this.#startMs;
+    const hadFailed = (name: string) => wasKnown(name) && membership.member(name)?.state === "dead";
     const unlisted = answer.unlisted.filter((name) =>
-      answer.runningMs > keptMs ||
-      (joinedMeanwhile && wasKnown(name) && membership.member(name)?.state === "dead")
+      answer.runningMs > keptMs || (joinedMeanwhile && hadFailed(name))
     );
     return { ...answer, unlisted: answer.keptMs < keptMs ? [] : unlisted };
   }

@@ -102,7 +102,8 @@ export function findNearMiss(
   const known = valuesByName(members);
   for (const [{ name, operator, value }] of conditionsOf(parseExpression(where))) {
     const values = known.get(name);
-    if (values && (values.has(value) || (operator !== "=" && operator !== "!="))) continue;
+    const testsEquality = operator === "=" || operator === "!=";
+    if (values && (values.has(value) || !testsEquality)) continue;
     const nearest = values ? nearValue(value, values) : nearWord(name, [...known.keys()]);
     if (nearest === undefined) continue;
     const what = values ? `the value ${JSON.stringify(value)} of` : "a tag or fact";

@@ -43,9 +43,9 @@ export function nextParts(
   const earlier = new Map(before?.parts?.map((part) => [part.id, part]));
   // The alert is raised now, and includes these parts. Assume the same for an alert that began under an
   // earlier release, which did not track parts.
-  const areTold = runs === alertAfter ||
-    (runs > alertAfter && before?.parts === undefined &&
-      before?.result.outcome.status === outcome.status);
+  const beganUntracked = before?.parts === undefined &&
+    before?.result.outcome.status === outcome.status;
+  const areTold = runs === alertAfter || (runs > alertAfter && beganUntracked);
   let news = before?.news;
   const present = Array.from(failing, (id): FailedPart => {
     const { runs: last = 0, goodRuns } = earlier.get(id) ?? {};

@@ -7,9 +7,9 @@ import { isStagedVersion, type ScheduleInfo } from "../../model/views/schedule_m
 
 /** Whether a run is from before the rollback that restored the current version of its schedule. */
 export function isWithdrawn({ version }: RunState, info: ScheduleInfo | undefined): boolean {
-  return info?.isRollback === true &&
-    (version.counter < info.version.counter ||
-      (version.counter === info.version.counter && isStagedVersion(version)));
+  if (info?.isRollback !== true) return false;
+  if (version.counter === info.version.counter) return isStagedVersion(version);
+  return version.counter < info.version.counter;
 }
 
 /**

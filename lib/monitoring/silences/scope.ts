@@ -77,8 +77,8 @@ export function problemsIn(
     const { name: node, runs, overdue, stale, standing } = member;
     const { name: schedule, haltedBy = [], missingArbiters = [] } = info;
     const applies = member.schedules.includes(schedule);
-    const isNamed = [...haltedBy, ...missingArbiters].includes(node) ||
-      (applies && (overdue.includes(schedule) || (stale && standing === "overdue")));
+    const isOverdue = overdue.includes(schedule) || (stale && standing === "overdue");
+    const isNamed = [...haltedBy, ...missingArbiters].includes(node) || (applies && isOverdue);
     const whole = isNamed ? [{ node, schedule }] : [];
     if (!applies) return whole;
     const run = runs.find((each) => each.schedule === schedule);

@@ -190,7 +190,8 @@ export class Silences {
       const isByAge = (isExact || this.#asking.has(entry.key)) &&
         (fields.startsAtMs ?? fields.windows) === undefined;
       const period = periodOf(held, wallMs);
-      if ((!isByAge && endsAtMs <= wallMs) || !period || !map.trusts(entry)) return [];
+      const isPastEnd = !isByAge && endsAtMs <= wallMs;
+      if (isPastEnd || !period || !map.trusts(entry)) return [];
       const errorMs = isByAge ? wallMs + leftMs - endsAtMs : 0;
       const shiftMs = Math.abs(errorMs) < SAME_TIME_MS ? 0 : Math.round(errorMs / 1_000) * 1_000;
       const times = {

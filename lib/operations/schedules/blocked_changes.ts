@@ -445,7 +445,8 @@ export class BlockedChanges {
 
   #isNew(schedule: Schedule, change: ChangeSubject): boolean {
     const { good } = this.#own.get(makeKey(schedule, change)) ?? {};
-    return (good !== undefined && good !== change.digest()) ||
+    const differsFromGood = good !== undefined && good !== change.digest();
+    return differsFromGood ||
       change.differing.some((check) => this.#options.serving.isNew(schedule, check));
   }
 

@@ -110,7 +110,8 @@ export class Runs {
           for (const { check } of interrupted) this.#undecided.acting.delete(check.name);
           // An upgrade may have restarted the daemon before the checks that depend on it have run.
           const hasUpgraded = interrupted.some(({ check }) => isUpgradeStep(check));
-          if (this.#kept || hasUpgraded || (interrupted.length > 0 && this.#last)) {
+          const isLastRunOutdated = interrupted.length > 0 && this.#last !== undefined;
+          if (this.#kept || hasUpgraded || isLastRunOutdated) {
             listener.undecided();
           } else if (this.#drain.isChanging) listener.undecided(true);
         },
@@ -309,8 +310,8 @@ export class Runs {
     const { results, held, pending, due } = joint;
     repairs.update(name, active(name), results);
     if (due && due.size + pending.size === 0) this.#host.jobs.close(name);
-    const provisional = (isEarly && repairsInStage(schedule)) ||
-      (pending.size > 0 && schedule.definition.timing.type === "every");
+    const awaitsResults = pending.size > 0 && schedule.definition.timing.type === "every";
+    const provisional = (isEarly && repairsInStage(schedule)) || awaitsResults;
     const awaitsRepair = results.some(({ check, outcome, action }, index) =>
       unrepaired.has(check) && isFailure(outcome) && action === undefined &&
       schedule.definition.checks[index]!.action !== undefined && !held.some((it) =>

@@ -481,5 +481,6 @@ function hasFailed(
   }
   const isWarning = severity !== "warning" &&
     [found.outcome, outcome].every(({ status }) => status === "warning");
-  return (recheckMs > 0 && !isWarning) || action.end.type !== "exited" || action.end.code !== 0;
+  const hasActionFailed = action.end.type !== "exited" || action.end.code !== 0;
+  return hasActionFailed || (recheckMs > 0 && !isWarning);
 }

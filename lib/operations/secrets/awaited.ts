@@ -32,7 +32,8 @@ export function findAwaited(
   const describeMissing = (name: string, version: number): string | undefined => {
     const { entry, used = 0, isTargeted, hasOwnFile } = view(name);
     const isKnown = entry !== undefined && entry.counter >= version;
-    if (hasOwnFile || used >= version || (isKnown && !isTargeted)) return undefined;
+    const isForOthers = isKnown && !isTargeted;
+    if (hasOwnFile || used >= version || isForOthers) return undefined;
     const isStaged = entry?.counter === version && readSecretDefinition(entry)?.staged;
     const isDropped = isKnown && valueVersion(entry) < version && !isStaged;
     return `version ${version} of secret ${name}` +

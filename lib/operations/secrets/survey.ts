@@ -159,9 +159,11 @@ export class SecretSurvey {
     );
     const question = { entries, members, answers: new Map<string, Answer>() };
     const asking = this.#ask(question, (member, holdings) => {
-      const needsNothing = (holding: Holding, index: number) =>
-        (COMPLETE.includes(holding.state) && holding.lostOrigin === undefined) ||
-        (entries[index]!.value === undefined && hasNoValue(holding));
+      const needsNothing = (holding: Holding, index: number) => {
+        const isComplete = COMPLETE.includes(holding.state) && holding.lostOrigin === undefined;
+        const isRemoved = entries[index]!.value === undefined && hasNoValue(holding);
+        return isComplete || isRemoved;
+      };
       if (holdings.every(needsNothing)) complete.add(member.name);
       return holdings;
     });

@@ -226,7 +226,8 @@ export class IncludeReader {
     await this.#inFile(path, async () => {
       const positions = SourceText.decode(content);
       const read = { positions, bytes: content.length };
-      if (goss && (named === "goss" || (!named && goss.recognizes(positions.text)))) {
+      const isGoss = named ? named === "goss" : goss?.recognizes(positions.text);
+      if (goss && isGoss) {
         return void this.#files.set(path, { ...read, names: new Set() });
       }
       const found = named ?? formatOfPath(path) ?? formatOfText(positions.text);

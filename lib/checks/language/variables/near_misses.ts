@@ -60,7 +60,8 @@ function whyUnused(key: string, { type, children = [] }: SourceNode): string | u
     );
     const [, target, member, rest] = SECTION_LIKE.exec(corrected) ?? [];
     const isCondition = CONDITION.test(rest ?? key);
-    if (type !== "object" || (!target && !member && !isCondition)) return undefined;
+    const resemblesSection = target || member || isCondition;
+    if (type !== "object" || !resemblesSection) return undefined;
     const form = isCondition
       ? `target ${rest ?? key}`
       : member
@@ -121,7 +122,8 @@ export function listLoneNames(
   return children.flatMap((property) => {
     const section = nameOf(property);
     const body = property.children?.[1];
-    const own = (SECTION_KEY.test(section) && body?.type === "object" && body.children) || [];
+    const isSection = SECTION_KEY.test(section) && body?.type === "object";
+    const own = isSection ? body.children ?? [] : [];
     const siblings = new Set(own.map(nameOf));
     return own.filter((each) => !plain.has(nameOf(each)))
       .map((each) => ({

@@ -117,8 +117,11 @@ function findMessages(
   return text.split("\n").flatMap((line) => {
     const sender = line.slice(0, line.indexOf(" ") + 1);
     const message = line.slice(sender.length).replace(/\r$/, "");
-    const finds = ({ candidate, matches }: LineFinder) =>
-      candidate(line, 0) !== -1 && (matches(message) || (matches(line) && !matches(sender)));
+    const finds = ({ candidate, matches }: LineFinder) => {
+      if (candidate(line, 0) === -1) return false;
+      const matchesWithSender = () => matches(line) && !matches(sender);
+      return matches(message) || matchesWithSender();
+    };
     return sender !== "" && finders.some(finds) && !exceptions.some(finds) ? [message] : [];
   });
 }

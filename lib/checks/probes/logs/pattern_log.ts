@@ -70,7 +70,8 @@ export async function readPatternLog(
     // Such a file was moved here, or an earlier run had no time for it.
     const isOld = place === undefined && file!.modifiedMs < before.atMs - FINISHED_MS;
     const isQuiet = isUnchanged && !mayHaveRotatedLines(file, place);
-    if (isQuiet || ((isOld || isUnchanged) && isSpent())) {
+    const canWait = isOld || isUnchanged;
+    if (isQuiet || (canWait && isSpent())) {
       if (place !== undefined) places[path] = place;
       return { ...NOTHING, isBehind: !isQuiet };
     }
@@ -102,7 +103,8 @@ export async function readPatternLog(
 
 /** While a log is empty, its writer may still have a rotated file open. */
 function mayHaveRotatedLines({ hasRotated, sizeBytes }: Log, { marks }: FilePlace): boolean {
-  return hasRotated || (sizeBytes === 0 && marks.length > 1) || marks.some(({ isDone }) => !isDone);
+  const isEmptyAfterRotation = sizeBytes === 0 && marks.length > 1;
+  return hasRotated || isEmptyAfterRotation || marks.some(({ isDone }) => !isDone);
 }
 
 async function mapInGroups<T, R>(items: readonly T[], map: (item: T) => Promise<R>): Promise<R[]> {

@@ -86,7 +86,9 @@ function warnOfBasicSyntax(expression: string): string | undefined {
     const followsClass = /^(?:[. ]|\[.+|\\[dsSwW)])$/.test(before);
     if (token === "\\|") return /^[\w$]$/.test(before) && /^[\w^]$/.test(after);
     if (token === "\\{") return /^\d$/.test(after);
-    return /^\\[<>]$/.test(token) || (/^\\[+?]$/.test(token) && (followsClass || before === "#"));
+    const isWordBoundary = /^\\[<>]$/.test(token);
+    const isRepetition = /^\\[+?]$/.test(token) && (followsClass || before === "#");
+    return isWordBoundary || isRepetition;
   })?.slice(1);
   return operator && `has \\${operator}, which is the character itself, unlike in sed and grep; ` +
       `write ${

@@ -115,8 +115,9 @@ class TextSearch {
       this.#finders[form] ??= new ByteFinder(this.#needle);
       return this.#finders[form].push(bytes);
     };
-    return finds("raw", raw) || (narrow !== raw && finds("narrow", narrow)) ||
-      (this.needsCleaning && cleaned !== undefined && finds("cleaned", cleaned));
+    if (finds("raw", raw)) return true;
+    if (narrow !== raw && finds("narrow", narrow)) return true;
+    return this.needsCleaning && cleaned !== undefined && finds("cleaned", cleaned);
   }
 }
 

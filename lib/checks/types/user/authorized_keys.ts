@@ -228,7 +228,9 @@ async function judgeHome(
  */
 function isUsable({ mode, userId, type }: FileStatus, id: number | undefined): boolean {
   const forOthers = type === "directory" ? 0o001 : 0o004;
-  return (mode & 0o022) === 0 && (userId === id || (userId === 0 && (mode & forOthers) !== 0));
+  const isWritableByOthers = (mode & 0o022) !== 0;
+  const isSharedByRoot = userId === 0 && (mode & forOthers) !== 0;
+  return !isWritableByOthers && (userId === id || isSharedByRoot);
 }
 
 /** A difference in words, without the comments of the file; `undefined` if there is none. */

@@ -114,9 +114,11 @@ export async function findLogin(
   const isInactive = changed > 0 && changed + maximum + inactivity <= today;
   const isPasswordLocked = password.startsWith("!");
   const lacksPam = async () => (await context.host.inspect(WITHOUT_PAM, context)).code === 0;
-  const refusesKeys = hasKeys &&
-    (hasExpired ||
-      ((isPasswordLocked || isInactive) && (await lacksPam() ? isPasswordLocked : isInactive)));
+  const passwordBlocksKeys = async () => {
+    if (!isPasswordLocked && !isInactive) return false;
+    return await lacksPam() ? isPasswordLocked : isInactive;
+  };
+  const refusesKeys = hasKeys && (hasExpired || await passwordBlocksKeys());
   const hash = password.replace(/^!+/, "");
   const isDue = changed === 0 || changed + maximum < today;
   const hasNone = hash === NO_PASSWORD || password === "!" || password === "!!";

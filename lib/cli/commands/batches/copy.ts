@@ -109,13 +109,19 @@ async function readLargeSource(
   const sources = await context.sourceFiles();
   const found = source === "-" ? undefined : sources.describe(source);
   if (context.settings.isTemplate && !found?.isFolder) return undefined;
-  const misplaced = found?.isFolder
-    ? (context.settings.isTemplate && "-template") || (mode !== undefined && "-mode") ||
-      (validateCommand !== undefined && "-validate")
-    : (found || source === "-") &&
-      ((deletes && "-delete") || (exclude !== undefined && "-exclude") ||
-        (fileMode && "-file-mode") ||
-        (directoryMode && "-directory-mode"));
+  const fileFlag = [
+    context.settings.isTemplate && "-template",
+    mode !== undefined && "-mode",
+    validateCommand !== undefined && "-validate",
+  ].find(Boolean);
+  const folderFlag = [
+    deletes && "-delete",
+    exclude !== undefined && "-exclude",
+    fileMode && "-file-mode",
+    directoryMode && "-directory-mode",
+  ].find(Boolean);
+  const hasSource = found !== undefined || source === "-";
+  const misplaced = found?.isFolder ? fileFlag : hasSource && folderFlag;
   if (misplaced) {
     const [is, needs] = found?.isFolder ? ["a folder", "a file"] : ["not a folder", "a folder"];
     const hint = misplaced === "-mode" ? ": give -file-mode and -directory-mode" : "";

@@ -80,8 +80,8 @@ async function readCheckStates(
 }
 
 function mayBackOff({ result, held, failedRepairs }: CheckState): boolean {
-  return held === "back_off" ||
-    (held !== "max_repairs" && failedRepairs > 0 && !isSuccess(result.outcome));
+  const failsAfterRepair = failedRepairs > 0 && !isSuccess(result.outcome);
+  return held === "back_off" || (held !== "max_repairs" && failsAfterRepair);
 }
 
 /** The members that are to run a schedule with a target; undefined if it has none. */

@@ -85,8 +85,9 @@ export class OwnSchedules {
     }));
     // A new version reaches all members at once. Until it has run, use a recent run of the previous version.
     // Otherwise a load balancer would lose its whole pool.
-    const isRecent = state === "current" || (state === "waiting" && run !== undefined &&
-      clock.wallMs() - run.atMs <= schedules.overdueAfterMs(info.name, run.durationMs));
+    const hasRecentEarlierRun = state === "waiting" && run !== undefined &&
+      clock.wallMs() - run.atMs <= schedules.overdueAfterMs(info.name, run.durationMs);
+    const isRecent = state === "current" || hasRecentEarlierRun;
     // A rollback discards a run that had failures, even if the member has already restored its files and is
     // serving again.
     const isRolledBack = state === "waiting" && run === undefined && !!info.isRollback &&

@@ -141,14 +141,14 @@ function runOf({ runs }: MemberStatus, { name }: ScheduleInfo): RunState | undef
 
 /** Whether a roll-out is under way, or a member has yet to run the present version of the schedule. */
 function isBeingChanged(info: ScheduleInfo, members: readonly MemberStatus[]): boolean {
-  return info.stage !== undefined ||
-    members.some(({ stale, rollingOut, waiting, runs }) =>
-      !stale && (rollingOut?.includes(info.name) ||
-        (waiting.includes(info.name) &&
-          !runs.some((run) =>
-            run.schedule === info.name && run.version.hash === info.version.hash
-          )))
-    );
+  if (info.stage !== undefined) return true;
+  const isOfPresentVersion = (run: RunState) =>
+    run.schedule === info.name && run.version.hash === info.version.hash;
+  return members.some(({ stale, rollingOut, waiting, runs }) => {
+    if (stale) return false;
+    const awaitsVersion = waiting.includes(info.name) && !runs.some(isOfPresentVersion);
+    return awaitsVersion || rollingOut?.includes(info.name);
+  });
 }
 
 /** One check among the members that should agree. */

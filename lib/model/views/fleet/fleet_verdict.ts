@@ -167,9 +167,14 @@ function judgeSchedule(
       const holdsWith = (gone: readonly MemberFinding[], presumedFailing = 0) => {
         const added = gone.length + presumedFailing;
         const untallied = added - gone.filter(({ member }) => isInMaintenance(member)).length;
-        return hasUnknown ||
-          (reaches(count + added, alertWhen, members.length + added - awaited) &&
-            fails((tally?.failing[severity] ?? 0) + untallied, untallied - awaited));
+        if (hasUnknown) return true;
+        const reachesAlertWhen = reaches(
+          count + added,
+          alertWhen,
+          members.length + added - awaited,
+        );
+        return reachesAlertWhen &&
+          fails((tally?.failing[severity] ?? 0) + untallied, untallied - awaited);
       };
       const staysOpen = holdsWith([]);
       const gone = foundOnLeft.get(check)!.filter(counts);

@@ -176,10 +176,11 @@ function openIncidents(
   const open = (incidents: readonly Incident[], isSet: boolean, before?: IncidentRecord) =>
     makeRecords(alert, incidents, isSet, observation).map(([record, incident]) => {
       // If the receiver was never told that the incident ended, it need not be told that it is back.
-      const isKnown = before !== undefined && (isOwed(before.delivery) ||
-        (isFiring(message) && (!before.isLate || message.state === "flapping")));
-      const hasKnownCause = isJoining ||
-        (isRollbackKnown && (isSet ? incidents : [incident]).every(({ isBlocked }) => isBlocked));
+      const isStillFiring = isFiring(message) && (!before?.isLate || message.state === "flapping");
+      const isKnown = before !== undefined && (isOwed(before.delivery) || isStillFiring);
+      const isBlockedByRollback = isRollbackKnown &&
+        (isSet ? incidents : [incident]).every(({ isBlocked }) => isBlocked);
+      const hasKnownCause = isJoining || isBlockedByRollback;
       const joins = hasKnownCause && !before?.isLate && record.news === undefined &&
         !incident.isSilenced;
       const delivery: DeliveryState = isKnown ? before.delivery : joins ? "joined" : "waiting";
@@ -381,8 +382,8 @@ function tidyIncidents(
 ): RecordEdits {
   const isKnownOpen = ({ state, record }: IncidentGroup) =>
     state !== "closed" && state !== "ending" && !isOwed(record.delivery);
-  const needsNoEnd = !sendsEachIncident && (isEvent(subject) || isQuiet(message) ||
-    (message!.state === "firing" && groups.some(isKnownOpen)));
+  const keepsFiring = message?.state === "firing" && groups.some(isKnownOpen);
+  const needsNoEnd = !sendsEachIncident && (isEvent(subject) || isQuiet(message) || keepsFiring);
   const isDoubtful = isIsolated && findRules(subject).isAbsence;
   const put = [] as IncidentRecord[];
   const drop = [] as IncidentRecord[];

@@ -317,8 +317,9 @@ function hasSameVersions(one: AlertRecords, other: AlertRecords | undefined): bo
     ones.every(({ writer, counter }) =>
       others.some((it) => it.counter === counter && it.writer === writer)
     );
-  return one === other || (other !== undefined &&
-    areSame(one.messages, other.messages) && areSame(one.incidents, other.incidents));
+  if (one === other) return true;
+  if (other === undefined) return false;
+  return areSame(one.messages, other.messages) && areSame(one.incidents, other.incidents);
 }
 
 /** For each of two copies, the ids of its versions in the alerts that they do not share as objects. */

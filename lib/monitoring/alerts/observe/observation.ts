@@ -322,8 +322,8 @@ class AlertFinder {
     for (const incident of found) {
       const hold = findSuppression(incident);
       // The status may lack these when the silence ends: lines expire, and a schedule may be removed.
-      const isOwed = (keepsLines && incident.hasLines) ||
-        (kind === "repair" && !findMember(incident.node)?.drain?.isChanging);
+      const isEndedRepair = kind === "repair" && !findMember(incident.node)?.drain?.isChanging;
+      const isOwed = (keepsLines && incident.hasLines) || isEndedRepair;
       if (hold === "alerts" && isOwed) {
         held.push({ ...incident, severity: "warning", isSilenced: true });
       } else if (isDoubtful || hold === "alerts") held.push(incident);
@@ -390,8 +390,8 @@ function makeIncident(
   const reason = isFlapping ? "it is flapping" : redact(cause);
   const logged = countsLines(check) && { ...outcome, reason: cause };
   const words = logged ? findNews(logged) : "";
-  const isRising = outcome.status !== "skipped" &&
-    (!isLasting || (last === "critical" && !pages));
+  const isTurningCritical = last === "critical" && !pages;
+  const isRising = outcome.status !== "skipped" && (!isLasting || isTurningCritical);
   return {
     id,
     node,

@@ -294,8 +294,10 @@ export class Observer {
    */
   #isForgotten(node: string | undefined): boolean {
     const { clock, forgotten, forgetAfterMs } = this.#options;
-    return clock.nowMs() - this.#startMs > forgetAfterMs ||
-      (node !== undefined && (this.#listed.get(node) !== undefined || forgotten().includes(node)));
+    if (clock.nowMs() - this.#startMs > forgetAfterMs) return true;
+    if (node === undefined) return false;
+    const wasListed = this.#listed.get(node) !== undefined;
+    return wasListed || forgotten().includes(node);
   }
 }
 

@@ -234,9 +234,10 @@ export class Proofs {
       return present.sequence > stamp.sequence || (maySame && present.sequence === stamp.sequence);
     }
     // Sessions have no order, and the clock may have been set back between them.
-    return present.runAtMs > stamp.runAtMs ||
-      (isCurrent &&
-        runs.some((run) => run.schedule === subject.schedule && run.isRestored === false));
+    const hasRunInSession = runs.some((run) =>
+      run.schedule === subject.schedule && run.isRestored === false
+    );
+    return present.runAtMs > stamp.runAtMs || (isCurrent && hasRunInSession);
   }
 
   /** What the member's last run proves. */

@@ -105,10 +105,12 @@ export function selectIncidents(
   const hasSubject = ({ schedule, check }: AlertSubject) =>
     schedule === undefined ||
     (check === undefined ? infos.has(schedule) : matchesCheck(match, schedule, check));
-  const hasMember = ({ schedule }: AlertSubject, member: MemberStatus | undefined) =>
-    member !== undefined && chosen.has(member.name) &&
-    (schedule !== undefined || (!match.schedule && !match.check) ||
-      member.schedules.some((name) => infos.has(name)));
+  const hasMember = ({ schedule }: AlertSubject, member: MemberStatus | undefined) => {
+    if (member === undefined || !chosen.has(member.name)) return false;
+    const matchesAllChecks = !match.schedule && !match.check;
+    return schedule !== undefined || matchesAllChecks ||
+      member.schedules.some((name) => infos.has(name));
+  };
   const narrowed = (alert: Alert): Alert[] => {
     if (!findRules(alert).affectsAll) {
       return narrowAlert(alert, ({ node }) => hasMember(alert, chosen.get(node)));

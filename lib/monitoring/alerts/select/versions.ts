@@ -101,7 +101,8 @@ export class ReceiverVersions {
       this.#last.set(name, present);
       void this.#options.stored.put(`${name}/version`, value);
     };
-    if (isOrphan || isOutdated || (last !== undefined && last !== present)) {
+    const hasChanged = last !== undefined && last !== present;
+    if (isOrphan || isOutdated || hasChanged) {
       // A write that fails is repeated in the next round.
       this.#writing.add(name);
       published.write(name, value).then(remember, () => {}).finally(() =>

@@ -128,7 +128,9 @@ export class AlertPoster {
     const after = listFiringSets(compared, { observation, before, cluster, due });
     const ends = [...before].flatMap(([id, { key, set, group }]) => {
       const next = after.get(id)?.set;
-      if (!due.has(key) || (next && (next === set || labelKey(next) === labelKey(set)))) return [];
+      if (!due.has(key)) return [];
+      const keepsLabels = next && (next === set || labelKey(next) === labelKey(set));
+      if (keepsLabels) return [];
       const { resolution } = next ? {} : (group ?? due.get(key)!.ended[0])?.record ?? {};
       const mayMove = resolution === "not_matched" && this.#host.sharesServer(receiver);
       return mayMove ? [] : this.#end(withEnd(set, resolution));

@@ -35,7 +35,8 @@ export function FleetStatus({ children }: { children?: ComponentChildren }): VNo
   const isLost = useConnectionState(connection) === "lost";
   const { data, error, stale } = useResource<StatusRecord>(PATH, TOPICS);
   useEffect(() => {
-    if (isLost || error || (stale && !document.hidden)) showState(LOST);
+    const showsStaleData = stale && !document.hidden;
+    if (isLost || error || showsStaleData) showState(LOST);
     else if (data && !stale) showState(statusHeadline(data));
   }, [isLost, data, error, stale]);
   useEffect(() => {

@@ -99,8 +99,10 @@ export function listOpenRollouts(batches: readonly BatchRecord[]): BatchRecord[]
   return batches.filter((batch) => {
     const { tone, isOpen } = batchState(batch);
     if (!batch.rollout || !isOpen) return false;
-    return tone === "busy" || (batch.rollout.stopped &&
-      !passed.some((later) => later.batch > batch.batch && keyOf(later) === keyOf(batch)));
+    if (tone === "busy") return true;
+    const supersedes = (later: BatchRecord) =>
+      later.batch > batch.batch && keyOf(later) === keyOf(batch);
+    return batch.rollout.stopped && !passed.some(supersedes);
   });
 }
 

@@ -45,8 +45,9 @@ function List({ route, only }: { route: Route; only?: ReadonlySet<string> }): VN
   // A batch's event names only its origin, so let the daemon filter by member.
   const isName = members.some(({ node }) => node === route.query.text);
   const { nodes, text } = isName ? { nodes: route.query.text, text: undefined } : route.query;
+  const showsAllEvents = (node: string) => !show && (only?.has(node) ?? true);
   const isShown = (event: HistoryEventRecord) =>
-    finds(text, event) && (isChange(event) || (!show && (only?.has(event.node) ?? true)));
+    finds(text, event) && (isChange(event) || showsAllEvents(event.node));
   return (
     <Loaded resource={useHistory(route, { nodes, check })}>
       {(history) => (
