@@ -53,70 +53,138 @@ export interface SetContext {
 /** The alerts that fire in Alertmanager according to a log. */
 export function listFiringSets(
   compared: readonly ComparedAlert[],
-  { observation, cluster, before, due }: SetContext,
+  context: SetContext,
 ): FiringSets {
-  const sets: FiringSets = new Map();
   const open = compared.filter(({ groups }) => groups.length > 0);
-  if (open.length === 0) return sets;
-  const members = new Map(observation.status.members.map((member) => [member.name, member]));
-  const tagged = new Map<string, Record<string, string>>();
-  const tagsOf = (node: string) => {
-    if (!tagged.has(node)) {
-      tagged.set(node, tagLabels(new Map(Object.entries(members.get(node)?.tags ?? {}))));
-    }
-    return tagged.get(node)!;
-  };
-  const used = new Map<string, number>();
-  const take = (schedule = "", severity = "") => {
-    const count = used.get(`${schedule} ${severity}`) ?? 0;
-    used.set(`${schedule} ${severity}`, count + 1);
-    return count < MEMBER_ALERTS_MAX;
-  };
-  for (const { set: { labels } } of before.values()) {
-    if (labels.node) take(labels.schedule, labels.severity);
-  }
-  const sizeOf = ({ alert }: ComparedAlert) => alert?.incidents.length ?? 0;
+  if (open.length === 0) return new Map();
+  const builder = new FiringSetBuilder(context);
+  const countIncidents = ({ alert }: ComparedAlert) => alert?.incidents.length ?? 0;
   // Alerts with few members get their slots first.
-  for (const { key, subject, alert, groups } of open.sort((a, b) => sizeOf(a) - sizeOf(b))) {
+  open.sort((a, b) => countIncidents(a) - countIncidents(b));
+  for (const alert of open) builder.addAlert(alert);
+  return builder.sets;
+}
+
+/** The state of a group of incidents once the message that is due has been accepted. */
+interface PostedGroup {
+  readonly group: IncidentGroup;
+  readonly severity: IncidentGroup["severity"];
+  /** As in `FiringSet`. */
+  readonly isNews: boolean | undefined;
+  /** Whether its record waits for a later message. Until then, Alertmanager keeps what it has. */
+  readonly awaitsMessage: boolean;
+  /** Whether its incidents have ended, although no message has said so yet. */
+  readonly hasEnded: boolean;
+}
+
+function applyMessage(group: IncidentGroup, message: DueMessage | undefined): PostedGroup {
+  const isLowered = message?.lowered.includes(group);
+  const isNews = isLowered || message?.reported.includes(group);
+  return {
+    group,
+    severity: isLowered ? group.severity : group.record.severity,
+    isNews,
+    awaitsMessage: isOwed(group.record.delivery) && !isNews,
+    hasEnded: group.state === "ending" || group.state === "closed",
+  };
+}
+
+/** The log keeps an event until its member drops it. A member that is down never does, so stop posting it. */
+function isExpiredEvent({ subject }: ComparedAlert, posted: PostedGroup): boolean {
+  if (!isEvent(subject) || posted.isNews || posted.hasEnded) return false;
+  return posted.group.readAgeMs() > EVENT_MAX_MS;
+}
+
+/** Whether the alert of a member is posted again as it was, instead of being built anew. */
+function keepsLabels(previous: LabelSet, posted: PostedGroup): boolean {
+  if (posted.awaitsMessage) return true;
+  // The status no longer shows the incident, so the previous alert has the better details.
+  return posted.group.state !== "shown" && previous.labels.severity === posted.severity;
+}
+
+/** Collects the firing sets, one alert of the log at a time. */
+class FiringSetBuilder {
+  readonly sets: FiringSets = new Map();
+  readonly #context: SetContext;
+  readonly #members: ReadonlyMap<string, Observation["status"]["members"][number]>;
+  /** A cache, by member. */
+  readonly #tagLabels = new Map<string, Record<string, string>>();
+  /** The number of alerts of single members, by schedule and severity. */
+  readonly #usedSlots = new Map<string, number>();
+
+  constructor(context: SetContext) {
+    this.#context = context;
+    const { members } = context.observation.status;
+    this.#members = new Map(members.map((member) => [member.name, member]));
+    // A member that has its own alert keeps its slot.
+    for (const { set: { labels } } of context.before.values()) {
+      if (labels.node) this.#reserveSlot(labels.schedule, labels.severity);
+    }
+  }
+
+  /** Adds a set for each member of an alert, and one for each severity of the members without a slot. */
+  addAlert(compared: ComparedAlert): void {
+    const { key, subject, alert, groups } = compared;
+    const { before, cluster, due } = this.#context;
     const message = due?.get(key);
-    const about = { ...alert, ...subject };
     const lasting = groups.filter((group) => !message?.ended.includes(group));
-    const rest: Incident[] = [];
-    for (const group of lasting) {
-      const isLowered = message?.lowered.includes(group);
-      const isNews = isLowered || message?.reported.includes(group);
-      const severity = isLowered ? group.severity : group.record.severity;
-      const isPending = isOwed(group.record.delivery) && !isNews;
-      const isWaning = group.state === "ending" || group.state === "closed";
-      for (const incident of listIncidents(group, observation)) {
-        const { node } = incident;
-        const id = `${key} ${incident.id}`;
-        const known = before.get(id)?.set;
-        if (known === undefined && (isPending || node === "")) continue;
-        // The log keeps an event until its member drops it. A member that is down never does, so stop posting
-        // it.
-        if (isEvent(subject) && !isNews && !isWaning && group.readAgeMs() > EVENT_MAX_MS) continue;
-        if (known === undefined && !take(subject.schedule, severity)) {
-          rest.push({ ...incident, severity });
+    const withoutSlot = lasting.flatMap((group) =>
+      this.#addMembers(compared, applyMessage(group, message))
+    );
+    for (const [severity, incidents] of Map.groupBy(withoutSlot, (each) => each.severity)) {
+      const set = groupAlert({ ...alert, ...subject }, incidents, cluster);
+      this.sets.set(`${key} ${severity}`, { key, set, isNews: message !== undefined });
+    }
+    // An alert with the labels of an earlier release (see `findSetId`) fires as long as any incident lasts.
+    const old = before.get(`${key} old`);
+    if (old !== undefined && lasting.length > 0) this.sets.set(`${key} old`, old);
+  }
+
+  /** Adds a set for each member of a group. Returns the incidents for which no slot is left. */
+  #addMembers(compared: ComparedAlert, posted: PostedGroup): Incident[] {
+    if (isExpiredEvent(compared, posted)) return [];
+    const { before, cluster, observation } = this.#context;
+    const { key, subject, alert } = compared;
+    const { group, severity, isNews } = posted;
+    const about = { ...alert, ...subject };
+    const withoutSlot: Incident[] = [];
+    for (const incident of listIncidents(group, observation)) {
+      const { node } = incident;
+      const id = `${key} ${incident.id}`;
+      const previous = before.get(id)?.set;
+      if (previous === undefined) {
+        // A new alert needs a message, the name of its member, and a slot.
+        if (posted.awaitsMessage || node === "") continue;
+        if (!this.#reserveSlot(subject.schedule, severity)) {
+          withoutSlot.push({ ...incident, severity });
           continue;
         }
-        const isKept = isPending ||
-          (group.state !== "shown" && known?.labels.severity === severity);
-        const set = isKept
-          ? known!
-          : memberAlert(about, { ...incident, severity }, tagsOf(node), cluster);
-        const isUnheard = subject.schedule !== undefined && members.get(node)?.stale !== false;
-        sets.set(id, { key, set, group, isNews, isInDoubt: isWaning || isUnheard });
       }
+      const set = previous && keepsLabels(previous, posted)
+        ? previous
+        : memberAlert(about, { ...incident, severity }, this.#readTagLabels(node), cluster);
+      const lacksSummary = this.#members.get(node)?.stale !== false;
+      const isUnheard = subject.schedule !== undefined && lacksSummary;
+      this.sets.set(id, { key, set, group, isNews, isInDoubt: posted.hasEnded || isUnheard });
     }
-    for (const [severity, some] of Map.groupBy(rest, (each) => each.severity)) {
-      const set = groupAlert(about, some, cluster);
-      sets.set(`${key} ${severity}`, { key, set, isNews: message !== undefined });
-    }
-    const old = before.get(`${key} old`);
-    if (old !== undefined && lasting.length > 0) sets.set(`${key} old`, old);
+    return withoutSlot;
   }
-  return sets;
+
+  /** Counts one more alert of a single member. Returns false if that exceeds `MEMBER_ALERTS_MAX`. */
+  #reserveSlot(schedule = "", severity = ""): boolean {
+    const pool = `${schedule} ${severity}`;
+    const used = this.#usedSlots.get(pool) ?? 0;
+    this.#usedSlots.set(pool, used + 1);
+    return used < MEMBER_ALERTS_MAX;
+  }
+
+  #readTagLabels(node: string): Record<string, string> {
+    const cached = this.#tagLabels.get(node);
+    if (cached !== undefined) return cached;
+    const labels = tagLabels(new Map(Object.entries(this.#members.get(node)?.tags ?? {})));
+    this.#tagLabels.set(node, labels);
+    return labels;
+  }
 }
 
 /** The incidents of a group; `node` is empty if this node does not know the member. */
