@@ -49,6 +49,29 @@ export function mergeVariables(sources: readonly Values[]): Values {
   return Object.fromEntries(merged);
 }
 
+/**
+ * Like `mergeVariables`, but every section of `upper` applies after all sections of `lower`.
+ *
+ * Sections apply in the order of their keys. If both sets have `target role=web`, one merged section would have
+ * the earlier position, and could lose against a later section of `lower`. So that section of `lower` gets
+ * another key for the same members.
+ */
+export function stackVariables(lower: Values, upper: Values): Values {
+  const isShared = (key: string) => Object.hasOwn(upper, key) && SECTION_KEY.test(key);
+  if (!Object.keys(lower).some(isShared)) return mergeVariables([lower, upper]);
+  const isUsed = (key: string) => Object.hasOwn(lower, key) || Object.hasOwn(upper, key);
+  const renamed = Object.entries(lower)
+    .map(([key, value]) => [isShared(key) ? findEquivalentKey(key, isUsed) : key, value]);
+  return mergeVariables([Object.fromEntries(renamed), upper]);
+}
+
+/** Another key for the members of a section: its key with trailing spaces, which all readers of a key trim. */
+function findEquivalentKey(key: string, isUsed: (key: string) => boolean): string {
+  let padded = key;
+  while (isUsed(padded)) padded += " ";
+  return padded;
+}
+
 /** An index of the sections by variable name. A large file is searched for each name in each check. */
 const SECTIONS_BY_NAME = new WeakMap<Values, ReadonlyMap<string, readonly KeyedSection[]>>();
 

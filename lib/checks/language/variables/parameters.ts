@@ -21,7 +21,7 @@ import {
   type ScopeVariables,
   type Variables,
 } from "../../variables/names.ts";
-import { listNames, mergeVariables, readSections, SECTION_KEY } from "../../variables/sections.ts";
+import { listNames, readSections, SECTION_KEY, stackVariables } from "../../variables/sections.ts";
 
 /** Reports an error at an offset. The caller puts the word `with` or `defaults` before the message. */
 export type Refuse = (offset: number, message: string) => void;
@@ -66,41 +66,56 @@ export class VariableLayers {
   /** The layers of a file that is included with this `with`, for one item of its `for`. */
   withParameters(given: SourceNode, item: Scope["item"], reader: ValueReader): VariableLayers {
     const scope = { variables: this.variables, item };
-    const parameters = (given.children ?? []).reduce(
-      (all, property) => overlay(all, readProperty(property, scope, reader)),
-      this.#parameters,
-    );
+    let parameters = this.#parameters;
+    for (const property of given.children ?? []) {
+      parameters = overlay(parameters, readProperty(property, scope, reader));
+    }
     return new VariableLayers(this.#user, { defaults: this.#defaults, parameters });
   }
 
   /** Adds the `defaults` of a file. A default can refer to earlier defaults. */
   withDefaults(node: SourceNode, reader: ValueReader): VariableLayers {
-    const { children = [] } = node;
-    const given = overlay(this.#user, this.#parameters);
-    const { literal = [], filled = [], section = [] } = Object.groupBy(children, (property) => {
-      if (SECTION_KEY.test(nameOf(property))) return "section";
-      return needsFilling(property) ? "filled" : "literal";
-    });
-    // Each variable gets its top-level value first and then its section values, wherever the sections are in
-    // the file.
-    const own = filled.map((each) => [nameOf(each), each] as const);
-    const sections = section.flatMap(splitSection);
-    const names = new Set(own.map(([name]) => name));
-    const parts = [
-      ...sections.filter(([name]) => !names.has(name)),
-      ...own.flatMap((part) => [part, ...sections.filter(([name]) => name === part[0])]),
-    ];
-    const literals = asWritten({ ...node, children: literal }) as Written<Variables>;
-    let defaults = node.type === "object" ? overlay(this.#defaults, literals) : this.#defaults;
-    for (const [name, property] of parts) {
-      if (Object.hasOwn(given.value, name)) continue;
-      const variables = needsFilling(property) ? overlay(defaults, given) : NO_VARIABLES;
+    const overrides = overlay(this.#user, this.#parameters);
+    const { literals, steps } = orderDefaults(node);
+    let defaults = overlay(this.#defaults, literals);
+    for (const { name, property } of steps) {
+      // A default that is overridden is not read, so it may refer to a variable that is not set.
+      if (Object.hasOwn(overrides.value, name)) continue;
+      const variables = needsFilling(property) ? overlay(defaults, overrides) : NO_VARIABLES;
       defaults = overlay(defaults, readProperty(property, { variables }, reader));
     }
     const layers = new VariableLayers(this.#user, { defaults, parameters: this.#parameters });
-    layers.#variables = overlay(defaults, given);
+    layers.#variables = overlay(defaults, overrides);
     return layers;
   }
+}
+
+/** A property of `defaults` that sets one variable, for all members or in a section. */
+interface DefaultStep {
+  readonly name: string;
+  readonly property: SourceNode;
+}
+
+/**
+ * Splits `defaults` into the top-level values without references, which are set first, and the other values in
+ * the order in which they are read. Each variable gets its top-level value first and then its section values,
+ * wherever the sections are in the file.
+ */
+function orderDefaults(node: SourceNode): { literals: ScopeVariables; steps: DefaultStep[] } {
+  const groups = Object.groupBy(node.children ?? [], (property) => {
+    if (SECTION_KEY.test(nameOf(property))) return "sections";
+    return needsFilling(property) ? "computed" : "literal";
+  });
+  const { literal = [], computed = [], sections = [] } = groups;
+  const sectionSteps = sections.flatMap(splitSection);
+  const computedNames = new Set(computed.map(nameOf));
+  const steps = sectionSteps.filter(({ name }) => !computedNames.has(name));
+  for (const property of computed) {
+    const name = nameOf(property);
+    steps.push({ name, property }, ...sectionSteps.filter((step) => step.name === name));
+  }
+  if (node.type !== "object") return { literals: NO_VARIABLES, steps };
+  return { literals: asWritten({ ...node, children: literal }) as Written<Variables>, steps };
 }
 
 function nameOf({ children: [key] = [] }: SourceNode): string {
@@ -111,12 +126,14 @@ function needsFilling({ children: [, value] = [] }: SourceNode): boolean {
   return value !== undefined && hasBraces(valueOf(value));
 }
 
-/** Splits a section into one section for each variable, paired with the name of the variable. */
-function splitSection(section: SourceNode): (readonly [string, SourceNode])[] {
+/** Splits a section into one section for each variable. */
+function splitSection(section: SourceNode): DefaultStep[] {
   const [key, body] = section.children ?? [];
   if (key === undefined || body?.type !== "object") return [];
-  return (body.children ?? [])
-    .map((each) => [nameOf(each), { ...section, children: [key, { ...body, children: [each] }] }]);
+  return (body.children ?? []).map((variable) => {
+    const ownBody = { ...body, children: [variable] };
+    return { name: nameOf(variable), property: { ...section, children: [key, ownBody] } };
+  });
 }
 
 /**
@@ -146,6 +163,7 @@ function readSection(
   // A member section in `defaults` would override the user's target sections.
   if (key.startsWith("member")) throw new UsageError("belongs in a variable file; move it");
   const { value, written } = expansion.fill(node, scope);
+  // Raises `UsageError` for an invalid target.
   readSections({ [key]: value });
   return { value: { [key]: value }, written: { [key]: written } };
 }
@@ -164,38 +182,37 @@ function readVariable(
       aliases: new Map([[name, alias]]),
     };
   }
-  const byTarget = [...expansion.fillByTarget(node, scope)];
-  const form = (pick: (value: Written<FieldValue>) => FieldValue): Variables =>
-    Object.fromEntries(byTarget.flatMap(([key, value]) => {
-      if (key !== DEFAULT_KEY) return [[key, { [name]: value === undefined ? null : pick(value) }]];
-      return value === undefined ? [] : [[name, pick(value)]];
-    }));
-  return { value: form(({ value }) => value), written: form(({ written }) => written) };
+  const byTarget = expansion.fillByTarget(node, scope);
+  return {
+    value: toVariables(name, byTarget, "value"),
+    written: toVariables(name, byTarget, "written"),
+  };
+}
+
+/** Converts the values of one variable by target to a top-level value and sections. */
+function toVariables(
+  name: string,
+  byTarget: ReadonlyMap<string, Written<FieldValue> | undefined>,
+  spelling: "value" | "written",
+): Variables {
+  const entries: [string, FieldValue][] = [];
+  for (const [key, filled] of byTarget) {
+    // `omit` leaves a top-level value unset. A section needs null, to hide the top-level value.
+    if (key !== DEFAULT_KEY) entries.push([key, { [name]: filled?.[spelling] ?? null }]);
+    else if (filled !== undefined) entries.push([name, filled[spelling]]);
+  }
+  return Object.fromEntries(entries);
 }
 
 /** Merges two sets of variables. `upper` wins, and its sections apply after all sections of `lower`. */
 function overlay(lower: ScopeVariables, upper: ScopeVariables): ScopeVariables {
   if (lower === NO_VARIABLES) return upper;
   if (upper === NO_VARIABLES) return lower;
-  const merged = (below: Variables, above: Variables) => {
-    const isShared = (key: string) => Object.hasOwn(above, key) && SECTION_KEY.test(key);
-    if (!Object.keys(below).some(isShared)) return mergeVariables([below, above]);
-    const entries = Object.entries(below).map(([given, value]) => {
-      // If both sets have the same section, append spaces to one key. The two then stay separate and keep
-      // their order.
-      let key = given;
-      if (isShared(key)) {
-        while (Object.hasOwn(above, key) || Object.hasOwn(below, key)) key += " ";
-      }
-      return [key, value];
-    });
-    return mergeVariables([Object.fromEntries(entries), above]);
-  };
   const replaced = listNames(upper.value);
-  const kept = [...lower.aliases ?? []].filter(([name]) => !replaced.has(name));
+  const keptAliases = [...lower.aliases ?? []].filter(([name]) => !replaced.has(name));
   return {
-    value: merged(lower.value, upper.value),
-    written: merged(lower.written, upper.written),
-    aliases: new Map([...kept, ...upper.aliases ?? []]),
+    value: stackVariables(lower.value, upper.value),
+    written: stackVariables(lower.written, upper.written),
+    aliases: new Map([...keptAliases, ...upper.aliases ?? []]),
   };
 }
