@@ -36,7 +36,16 @@ import type { TargetedMember } from "../../model/target.ts";
 import { backoffMs } from "../../base/platform/backoff.ts";
 import type { Runtime } from "../../base/platform/runtime.ts";
 import type { Arbiter } from "./arbiter.ts";
-import { ACCEPT, callAll, callScope, COPY, mergeLeaseTables, SEAL } from "./arbiter_calls.ts";
+import {
+  ACCEPT,
+  callAll,
+  callScope,
+  COPY,
+  type LeaseTable,
+  mergeLeaseTables,
+  type Proposal,
+  SEAL,
+} from "./arbiter_calls.ts";
 import type { Catalog, Schedule } from "./catalog.ts";
 import { ARBITERS_MAX } from "../../model/schedule_codec.ts";
 import { hasNamedArbiters } from "./definition.ts";
@@ -106,6 +115,22 @@ interface Plan {
   readonly copied: string[];
 }
 
+/** What every step of an attempt needs. */
+interface RosterChange {
+  readonly schedule: Schedule;
+  /** The roster that is replaced. */
+  readonly roster: Roster;
+  readonly plan: Plan;
+}
+
+/** The result of step 1. */
+interface Sealed {
+  readonly ballot: number;
+  readonly tables: LeaseTable[];
+  /** The seats of the latest proposal that a voter has accepted, if any. */
+  readonly acceptedSeats: readonly Seat[] | undefined;
+}
+
 /** Takes part in the changes of the arbiters of all schedules. */
 export class Succession {
   readonly #options: SuccessionOptions;
@@ -162,7 +187,10 @@ export class Succession {
 
   async #review(name: string, watch: Watch): Promise<void> {
     const { catalog, clock, random, rosters, seats, self, timers } = this.#options;
-    if (this.#seatIndex(name) < 0) return void this.#watches.delete(name);
+    if (this.#seatIndex(name) < 0) {
+      this.#watches.delete(name);
+      return;
+    }
     const schedule = catalog.get(name)!;
     if (!seats.isVoter(schedule) && !rosters.stateless(schedule).includes(self)) {
       await this.#tryWrite(rosters.publishStateLoss(schedule));
@@ -215,39 +243,59 @@ export class Succession {
 
   /** Tries one change. Resolves with whether the next roster is published. */
   async #tryChange(schedule: Schedule, watch: Watch): Promise<boolean> {
-    const { calls, log, random, rosters, seats } = this.#options;
-    const roster = rosters.current(schedule);
-    const scope = callScope(schedule, roster);
+    const roster = this.#options.rosters.current(schedule);
     const plan = await this.#plan(schedule, roster, watch);
     if (plan === undefined) return false;
+    const change = { schedule, roster, plan };
+    const sealed = await this.#seal(change, watch);
+    if (sealed === undefined) return false;
+    // A proposal that an arbiter has accepted may already be chosen, so it must be proposed again.
+    const next = sealed.acceptedSeats ?? await this.#copy(change, sealed.tables);
+    if (next === undefined) return false;
+    if (!await this.#accept(change, { ballot: sealed.ballot, seats: next })) return false;
+    return await this.#publish(change, next);
+  }
 
-    const ballot = Math.max(watch.ballot, seats.currentSeal(schedule)?.ballot ?? 0) +
-      1;
+  /** Step 1. Resolves with undefined if too few voters have promised. */
+  async #seal({ schedule, roster, plan }: RosterChange, watch: Watch): Promise<Sealed | undefined> {
+    const { calls, random, seats } = this.#options;
+    const ballot = Math.max(watch.ballot, seats.currentSeal(schedule)?.ballot ?? 0) + 1;
     watch.ballot = ballot;
-    const attempt = random.bytes(8).toHex();
-    const seals = [...await callAll(calls, plan.voters, SEAL, { ...scope, ballot, attempt })];
-    watch.ballot = Math.max(ballot, ...seals.map(([, seal]) => seal.ballot));
-    const tables = seals.flatMap(([, { table }]) => table ?? []);
-    if (tables.length < plan.quorum) return false;
+    const request = { ...callScope(schedule, roster), ballot, attempt: random.bytes(8).toHex() };
+    const replies = await callAll(calls, plan.voters, SEAL, request);
+    const seals = [...replies.values()];
+    watch.ballot = Math.max(ballot, ...seals.map((seal) => seal.ballot));
+    const tables = seals.flatMap(({ table }) => table ?? []);
+    if (tables.length < plan.quorum) return undefined;
+    const proposals = seals.flatMap(({ accepted }) => accepted ?? []);
+    const [latest] = proposals.sort((a, b) => b.ballot - a.ballot);
+    return { ballot, tables, acceptedSeats: latest?.seats };
+  }
 
-    const [last] = seals.flatMap(([, { accepted }]) => accepted ?? [])
-      .sort((a, b) => b.ballot - a.ballot);
-    let next = last?.seats;
-    if (next === undefined) {
-      const table = mergeLeaseTables(tables, roster);
-      const ids = await callAll(calls, plan.copied, COPY, { ...scope, table });
-      if (ids.size < quorumSize(plan.names)) return false;
-      const stateless = rosters.stateless(schedule);
-      next = seatsFor(
-        plan.names,
-        ids,
-        roster.seats.filter(({ name }) => !stateless.includes(name)),
-      );
-    }
+  /** Step 2. Resolves with the next seats; undefined if too few of their members have stored the table. */
+  async #copy(
+    { schedule, roster, plan }: RosterChange,
+    tables: LeaseTable[],
+  ): Promise<Seat[] | undefined> {
+    const { calls, rosters } = this.#options;
+    const request = { ...callScope(schedule, roster), table: mergeLeaseTables(tables, roster) };
+    const ids = await callAll(calls, plan.copied, COPY, request);
+    if (ids.size < quorumSize(plan.names)) return undefined;
+    const stateless = rosters.stateless(schedule);
+    const intact = roster.seats.filter(({ name }) => !stateless.includes(name));
+    return seatsFor(plan.names, ids, intact);
+  }
 
-    const proposal = { ballot, seats: next };
-    const accepted = await callAll(calls, plan.voters, ACCEPT, { ...scope, proposal });
-    if (accepted.size < plan.quorum) return false;
+  /** Step 3. Resolves with whether enough voters have accepted. */
+  async #accept({ schedule, roster, plan }: RosterChange, proposal: Proposal): Promise<boolean> {
+    const request = { ...callScope(schedule, roster), proposal };
+    const accepted = await callAll(this.#options.calls, plan.voters, ACCEPT, request);
+    return accepted.size >= plan.quorum;
+  }
+
+  /** Step 4. Resolves with whether this node has written the next roster. */
+  async #publish({ schedule, roster }: RosterChange, next: readonly Seat[]): Promise<boolean> {
+    const { log, rosters } = this.#options;
     if (!await this.#tryWrite(rosters.publishNext(schedule, roster, next))) return false;
     const [before, arbiters] = [roster.seats, next].map((each) => seatNames(each).join(","));
     if (before !== arbiters) {
