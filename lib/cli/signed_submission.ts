@@ -3,11 +3,9 @@
  * private key.
  * @module
  */
-import { encodeBatchContent } from "../model/batch.ts";
 import { readBody } from "../model/body.ts";
-import { newBatchId } from "../model/id.ts";
 import type { RequestSource } from "../daemon/api/client.ts";
-import type { Order } from "../model/order.ts";
+import { issueContent, type Order } from "../model/order.ts";
 import type { Precedence } from "../model/precedence.ts";
 import type { Request } from "../daemon/api/protocol.ts";
 import { inFlag } from "../base/flag_errors.ts";
@@ -39,20 +37,8 @@ export async function signOrder(
   order: UnsignedOrder,
   options: Signer & { readonly node: string; readonly held: boolean },
 ): Promise<Order> {
-  const { body, target, expiresInMs, sender } = order;
   const { key, clock, random, node, held, precedence } = options;
-  const issuedAtMs = Math.floor(clock.wallMs());
-  const content = encodeBatchContent({
-    id: newBatchId({ wallMs: issuedAtMs, random }),
-    originName: node,
-    issuedAtMs,
-    expiresAtMs: expiresInMs === 0 ? 0 : issuedAtMs + expiresInMs,
-    target,
-    held,
-    body,
-    sender,
-    precedence,
-  });
+  const content = issueContent(order, { clock, random, originName: node, held, precedence });
   return { type: "signed", content, signature: await key.sign(content) };
 }
 

@@ -9,6 +9,10 @@ import {
   SIGNATURE_MAX_BYTES,
 } from "../base/limits.ts";
 import { bytes, type Codec, count, optional, tagged } from "../base/msgpack_codec.ts";
+import type { Clock, Random } from "../base/platform/runtime.ts";
+import { encodeBatchContent } from "./batch.ts";
+import { type BatchId, newBatchId } from "./id.ts";
+import type { Precedence } from "./precedence.ts";
 import { SENDER, type Sender } from "./sender.ts";
 import { TARGET, type Target } from "./target.ts";
 
@@ -48,3 +52,34 @@ export const ORDER: Codec<Order> = tagged<Order, "type">("type", {
     signature: bytes({ max: SIGNATURE_MAX_BYTES }),
   },
 });
+
+/** What the issuer of a batch adds to an order. The issuer is the origin, or the client if it signs the batch. */
+export interface IssueOptions {
+  readonly clock: Pick<Clock, "wallMs">;
+  readonly random: Random;
+  readonly originName: string;
+  /** Whether members wait for the origin before they start (stages, or a random sample). */
+  readonly held: boolean;
+  /** As in `newBatchId`. */
+  readonly after?: BatchId | undefined;
+  readonly precedence?: Precedence | undefined;
+}
+
+/** Encodes the content of a new batch for an order. It gets a new id, and is issued now. */
+export function issueContent(
+  { body, target, expiresInMs, sender }: Order & { readonly type: "unsigned" },
+  { clock, random, originName, held, after, precedence }: IssueOptions,
+): Uint8Array<ArrayBuffer> {
+  const issuedAtMs = Math.floor(clock.wallMs());
+  return encodeBatchContent({
+    id: newBatchId({ wallMs: issuedAtMs, random, after }),
+    originName,
+    issuedAtMs,
+    expiresAtMs: expiresInMs === 0 ? 0 : issuedAtMs + expiresInMs,
+    target,
+    held,
+    body,
+    sender,
+    precedence,
+  });
+}

@@ -2,9 +2,9 @@
  * Creates a batch from an operator's submission: its id, its sample of members and its stages.
  * @module
  */
-import type { Order } from "../../model/order.ts";
+import { issueContent, type Order } from "../../model/order.ts";
 import { resolveAmount } from "../../model/amount.ts";
-import { type Batch, batchOf, encodeBatchContent, lifetimeMs } from "../../model/batch.ts";
+import { type Batch, batchOf, lifetimeMs } from "../../model/batch.ts";
 import type { MemberProgress } from "../../model/progress.ts";
 import { sample } from "./sample.ts";
 import { resolveRollout, stageCount } from "../../model/stage_sizes.ts";
@@ -14,7 +14,6 @@ import { BATCH_BODY_MAX_BYTES } from "../../base/limits.ts";
 import type { NodeState } from "../wire/messages.ts";
 import type { Collection, Peer, PeerView, RestoredCollection, Submission } from "./types.ts";
 import { type GossipContext, isGone, mayJoinSoon } from "./context.ts";
-import { newBatchId } from "../../model/id.ts";
 import { isPattern } from "../../model/node_patterns.ts";
 import { matchesTarget, mustCompile, type Target } from "../../model/target.ts";
 
@@ -100,7 +99,7 @@ export function newBatch(
     held: boolean;
   },
 ): Batch {
-  const { body, expiresInMs, target, sender } = order;
+  const { body, expiresInMs } = order;
   if (body.length > BATCH_BODY_MAX_BYTES) {
     throw new UsageError(
       `the checks are ${body.length} bytes long; maximum ${BATCH_BODY_MAX_BYTES}: split the file`,
@@ -109,19 +108,8 @@ export function newBatch(
   if (!Number.isSafeInteger(expiresInMs) || expiresInMs < 0) {
     throw new UsageError(`the expiry of ${expiresInMs} ms must be a whole number, 0 for never`);
   }
-  const issuedAtMs = Math.floor(clock.wallMs());
   const { name: originName, address } = peers.self;
-  const content = encodeBatchContent({
-    id: newBatchId({ wallMs: issuedAtMs, random, ...(after && { after }) }),
-    originName,
-    issuedAtMs,
-    expiresAtMs: expiresInMs === 0 ? 0 : issuedAtMs + expiresInMs,
-    target,
-    held,
-    body,
-    ...(sender && { sender }),
-    ...(precedence && { precedence }),
-  });
+  const content = issueContent(order, { clock, random, originName, held, after, precedence });
   return batchOf({ content, address, signature: new Uint8Array(0) });
 }
 
