@@ -92,10 +92,11 @@ const compare: TemplateFunction = (name, values) => {
   const numbers = values.map((value) =>
     isBySize && typeof value === "string" ? parseSize(value) : findNumber(value)
   );
-  const isByValue = !numbers.includes(undefined) && (
-    isBySize || values.some((each) => typeof each !== "string" && typeof each !== "object") ||
-    (isOrder && values.every((each) => each instanceof SpelledNumber))
-  );
+  const hasNumberType = values.some((each) => typeof each !== "string" && typeof each !== "object");
+  // Two spelled numbers, such as 1.10 and 1.1, are ordered by value, but equal only if their texts are.
+  const ordersSpelled = isOrder && values.every((each) => each instanceof SpelledNumber);
+  const wantsNumbers = isBySize || hasNumberType || ordersSpelled;
+  const isByValue = wantsNumbers && !numbers.includes(undefined);
   if (!isByValue) return PURE_FUNCTIONS[name]!(name, values.map(unspelled));
   const areWhole = numbers.every((each) => typeof each === "bigint");
   return PURE_FUNCTIONS[name]!(name, areWhole ? numbers : numbers.map(Number));

@@ -12,9 +12,13 @@ import type { FileStatus } from "../../base/platform/host.ts";
 
 /** The same limit as in Linux. */
 const LINKS_MAX = 40;
+/** Permissions within the three bits of one class of users. */
 const SEARCH = 0o1;
 const WRITE = 0o2;
+/** Bits of a whole mode. */
 const STICKY = 0o1000;
+const WRITABLE_BY_GROUP = 0o020;
+const WRITABLE_BY_OTHERS = 0o002;
 
 /** A path contains a link that must not be followed, or a component that is not a directory. */
 export class UnsafePathError extends HostError {}
@@ -105,7 +109,8 @@ export function walkPath<E extends WalkedEntry>(
     target: string,
     { isLast, createParent }: WalkOptions<E> & { readonly isLast: boolean },
   ): Promise<Place<E>> {
-    if (++links > LINKS_MAX) throw new UnsafePathError(`${link.path} has too many levels of links`);
+    links++;
+    if (links > LINKS_MAX) throw new UnsafePathError(`${link.path} has too many levels of links`);
     const directory = link.parent!;
     const controller = await findController(link.entry!.status, directory.entry!.status, walker);
     const create = controller === undefined ? createParent : undefined;
@@ -148,9 +153,11 @@ async function findController<E extends WalkedEntry>(
     }
   }
   const { mode, groupId } = directory;
+  // In a sticky directory, only the owners of the entry and of the directory can replace the entry.
   if (mode & STICKY) return undefined;
-  if (mode & WRITE) return { groupIds: [] };
-  return mode & WRITE << 3 ? { groupIds: [groupId] } : undefined;
+  if (mode & WRITABLE_BY_OTHERS) return { groupIds: [] };
+  if (mode & WRITABLE_BY_GROUP) return { groupIds: [groupId] };
+  return undefined;
 }
 
 /**
@@ -174,8 +181,10 @@ function mayWrite<E extends WalkedEntry>(
 }
 
 function isPermitted({ userId, groupIds }: Controller, file: FileStatus, bits: number): boolean {
-  const shift = groupIds.includes(file.groupId) ? 3 : 0;
-  return file.userId === userId || (file.mode >> shift & bits) === bits;
+  if (file.userId === userId) return true;
+  const isInGroup = groupIds.includes(file.groupId);
+  const granted = isInGroup ? file.mode >> 3 : file.mode;
+  return (granted & bits) === bits;
 }
 
 function splitPath(path: string): string[] {

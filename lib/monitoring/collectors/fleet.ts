@@ -252,11 +252,20 @@ export class Fleet implements FleetView {
       this.#unseen = [];
     }
     const peer = this.#options.peers.peer(name);
-    if (peer === undefined) return void this.#down.delete(name);
-    if (name === this.#name || !peer.runsGossipcheck || isUp(peer) !== this.#down.has(name)) return;
-    if (!this.#down.delete(name)) this.#down.set(name, this.#options.clock.nowMs());
-    const change = isUp(peer) ? "returned" : peer.state === "left" ? "left" : "failed";
-    this.#unseen?.push(this.#memberEvent(name, change));
+    if (peer === undefined) {
+      this.#down.delete(name);
+      return;
+    }
+    if (name === this.#name || !peer.runsGossipcheck) return;
+    const wasUp = !this.#down.has(name);
+    if (isUp(peer) === wasUp) return;
+    if (wasUp) {
+      this.#down.set(name, this.#options.clock.nowMs());
+      this.#unseen?.push(this.#memberEvent(name, peer.state === "left" ? "left" : "failed"));
+    } else {
+      this.#down.delete(name);
+      this.#unseen?.push(this.#memberEvent(name, "returned"));
+    }
   }
 
   /** Sets the state of this node's receivers, which its summary carries. */

@@ -194,16 +194,13 @@ function findKey(option: string): string {
 /** Parses a line as libmount does, which accepts only numbers in the two fields after the options. */
 function readLine(line: string, index: number): FstabLine | undefined {
   const words: string[] = Buffer.from(line, "latin1").toString().match(/[^ \t\r]+/g) ?? [];
-  const [source = "#", path = "", filesystem = "auto", first = "defaults", ...rest] = words;
+  const [source = "#", path = "", filesystem = "auto", firstOptions = "defaults", ...tail] = words;
   if (source.startsWith("#")) return undefined;
-  const isNumber = (word = "") => /^[+-]?\d+$/.test(word);
-  let options = first;
-  while (/^[^#\d]/.test(rest[0] ?? "") && (options.endsWith(",") || rest[0]!.startsWith(","))) {
-    options += rest.shift();
-  }
-  const numbers = rest.slice(0, isNumber(rest[0]) ? isNumber(rest[1]) ? 2 : 1 : 0);
-  const stray = numbers.length < 2 ? rest[numbers.length] : undefined;
-  const isFixable = stray !== undefined || options !== first || words.length < 3;
+  let options = firstOptions;
+  while (continuesOptions(options, tail[0])) options += tail.shift();
+  const numbers = readNumbers(tail);
+  const stray = numbers.length < 2 ? tail[numbers.length] : undefined;
+  const isMalformed = options !== firstOptions || words.length < 3;
   return {
     index,
     source: unescaped(source),
@@ -211,8 +208,28 @@ function readLine(line: string, index: number): FstabLine | undefined {
     filesystem,
     options: optionsOf(options),
     numbers,
-    fault: stray?.startsWith("#") === false ? "unreadable" : isFixable ? "fixable" : undefined,
+    fault: classifyFault(stray, isMalformed),
   };
+}
+
+/** Whether a word is a part of the options that a space beside a comma has split off. */
+function continuesOptions(options: string, word = ""): boolean {
+  const mayBeOption = /^[^#\d]/.test(word);
+  const isAtComma = options.endsWith(",") || word.startsWith(",");
+  return mayBeOption && isAtComma;
+}
+
+/** The fields for dump and fsck, up to the first word that is not a number. */
+function readNumbers([dump = "", pass = ""]: readonly string[]): string[] {
+  const isNumber = (word: string) => /^[+-]?\d+$/.test(word);
+  if (!isNumber(dump)) return [];
+  return isNumber(pass) ? [dump, pass] : [dump];
+}
+
+/** `stray` is a word in place of a number. `isMalformed`: the line has split options, or too few fields. */
+function classifyFault(stray: string | undefined, isMalformed: boolean): FstabLine["fault"] {
+  if (stray !== undefined) return stray.startsWith("#") ? "fixable" : "unreadable";
+  return isMalformed ? "fixable" : undefined;
 }
 
 /** What follows the options of a line. */
