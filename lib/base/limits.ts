@@ -68,6 +68,10 @@ export const KERNEL_TEXTS_MAX_BYTES = 32 * 1024 * 1024;
 export const PROCESS_LIST_MAX_BYTES = 64 * 1024 * 1024;
 /** Batch ids that a node remembers, so that no batch runs twice. */
 export const HISTORY_MAX_IDS = 1_000_000;
+/** Cancellations that a node remembers, also after their batches have expired. */
+export const CANCELLED_MAX_IDS = 10_000;
+/** Content of the batches that a node sends in one message. A member downloads a larger batch in parts. */
+export const WHOLE_COPY_MAX_BYTES = 64 * 1024;
 /** Whole batches that a node keeps for nodes that lack them, until they expire. */
 export const HISTORY_MAX_BATCHES = 5_000;
 /**
@@ -357,6 +361,8 @@ export const AUDIT_FILES_KEPT = 8;
 export const AUDIT_REFUSALS_PER_MINUTE = 60;
 /** Default number of checks, each with its action, that run at once per CPU core. */
 export const PARALLEL_PER_CORE = 4;
+/** Checks that may run beyond `-max-parallel`, each for a batch that has no other check running. */
+export const SPARE_BATCH_SLOTS = 4;
 /**
  * Age at which the journal deletes acknowledged reports and collected results, counted while the node
  * runs.

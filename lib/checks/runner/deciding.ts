@@ -56,7 +56,7 @@ export async function decide(task: Task, parts: SharedByRun): Promise<CheckResul
   const refused = findRefusal(task);
   if (mode === "dry_run") {
     if (refused !== undefined) return { ...found, action: refusedAction(refused) };
-    using slot = task.pipeline.checkSlots.slot(task.run.schedule);
+    using slot = task.pipeline.checkSlots.slot(task.run);
     return withUnfinished(
       task,
       await preview(task, makeProbe(task, slot), { found, dependencies }),
@@ -84,7 +84,7 @@ export async function examine(
   const shares = findRepair(check)?.usesPackageManager &&
     (mode === "dry_run" ? !isUpgradeStep(check) : mode === "repair" && !isAlone);
   task.share = shares ? calls.enter({ isAlone }) : undefined;
-  using slot = task.pipeline.checkSlots.slot(task.run.schedule);
+  using slot = task.pipeline.checkSlots.slot(task.run);
   const probe = makeProbe(task, slot, withWitness(task));
   // This probe renews the fingerprints, so the later ones of the task may trust them.
   const options = { ...probe.options, readsContents: !task.run.usesWitnesses };
@@ -103,7 +103,7 @@ function withWitness(task: Task): CheckType {
 /** Runs only the probe of a check, without waiting for dependencies or changing the task. Never rejects. */
 export async function probeOnly(original: Task): Promise<Outcome> {
   const task = { ...original };
-  using slot = task.pipeline.checkSlots.slot(task.run.schedule);
+  using slot = task.pipeline.checkSlots.slot(task.run);
   const probe = { ...makeProbe(task, slot), mayRepeat: !isChangingCommand(task.check) };
   return await findProblem(task) ?? (await runProbe(task, probe, "probe")).found!.outcome;
 }

@@ -94,7 +94,7 @@ export async function probeUntilRepaired(
   let found = await probeOnce(probe.slot, true);
   probe.slot.release();
   const probeAgain = async () => {
-    using slot = task.pipeline.checkSlots.slot(run.schedule);
+    using slot = task.pipeline.checkSlots.slot(run);
     return await slot.take(cancelled) ? await probeOnce(slot) : undefined;
   };
   // The action may have restarted the daemon.

@@ -59,7 +59,7 @@ function listManagedFiles(purge: Check, checks: readonly Check[]): Check[] {
 
 /** A repair that removes nothing must not wait, because it may create the directory of those files. */
 async function removesFiles(task: Task, found: CheckResult): Promise<boolean> {
-  using slot = task.pipeline.checkSlots.slot(task.run.schedule);
+  using slot = task.pipeline.checkSlots.slot(task.run);
   await slot.take(task.stopping);
   const { plan } = await makePlan(task, makeProbe(task, slot), { found });
   return plan?.operations.some(({ kind }) => kind === "remove") ?? true;

@@ -228,7 +228,7 @@ export class Runner {
     const { boot } = this.#pipeline;
     if (boot && !stopping.aborted) await untilAborted(boot.finished(), stopping);
     if (isClosed(task)) return undefined;
-    using slot = checkSlots.slot(run.schedule);
+    using slot = checkSlots.slot(run);
     const isRunnable = checkProblem(revealed, policy) === undefined;
     const result = isRunnable ? await judge(task, makeProbe(task, slot), acted) : acted;
     if (result !== undefined) locks.decided(result);

@@ -103,7 +103,7 @@ export class Shortcut implements Disposable {
     const { host, checkSlots } = this.#pipeline;
     const { signal } = this.#ended;
     const context = { host, signal, isBulk: isBulkRun(this.#run), refusesStreams: true };
-    const slot = checkSlots.slot();
+    const slot = checkSlots.slot(this.#run);
     for (let start = 0; start < checks.length; start += GROUP_SIZE) {
       const group = checks.slice(start, start + GROUP_SIZE);
       await slot.take(signal);

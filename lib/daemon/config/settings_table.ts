@@ -13,6 +13,7 @@ import {
   GOSSIP_GROUP_MAX,
   META_MAX_BYTES,
   PARALLEL_PER_CORE,
+  SPARE_BATCH_SLOTS,
   STORE_DEFAULT_BYTES,
 } from "../../base/limits.ts";
 import { SECRETS_DIRECTORY } from "../../base/secret_paths.ts";
@@ -271,8 +272,8 @@ export const DAEMON_SETTINGS = {
     meaning: "The maximum number of checks that run at once. Further checks wait in a queue. " +
       "Actions have a separate limit of the same size, so a hanging action does not delay " +
       "checks. Even if hanging checks have used up the limit, each schedule may still run one " +
-      "check, so that no schedule starves. Batches also have one slot beyond the limit, which " +
-      "they all share.",
+      "check, so that no schedule starves. Batches share the limit equally, and up to " +
+      `${SPARE_BATCH_SLOTS} batches that have no check running may each run one beyond it.`,
     tradeOff: "A higher value finishes large batches sooner, but puts more load on this host.",
   },
   "max-store-size": {

@@ -54,7 +54,7 @@ export interface ChangeCommand {
 export async function runCommand(task: Task, command: ChangeCommand): Promise<string> {
   const { pipeline, run, check, variables, redactor } = task;
   const { call, name, line, source, id, timeoutMs, message } = command;
-  using slot = pipeline.checkSlots.slot(run.schedule);
+  using slot = pipeline.checkSlots.slot(run);
   const { options } = makeProbe(task, slot);
   const ended = await runCall(pipeline, call, {
     id,

@@ -453,7 +453,7 @@ export class ChangeSteps {
   async #recheck(task: Task): Promise<void> {
     const { check, pipeline: { checkSlots } } = task;
     if ((findRepair(check)?.provesItself && !followingAction(check)) || !check.recheckMs) return;
-    using slot = checkSlots.slot(task.run.schedule);
+    using slot = checkSlots.slot(task.run);
     await slot.take(task.stopping);
     const { found } = this.#changed.get(check.name)!;
     const { outcome } = await probeUntilRepaired(task, makeProbe(task, slot), found);
