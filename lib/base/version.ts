@@ -27,5 +27,6 @@ export interface ProtocolVersions {
  *
  * - 3: releases up to 0.1.0.
  * - 4: adds `call` and `answer`.
+ * - 5: adds `offer`, `want_part` and `part`, and the flag `cancelled` of a copy.
  */
-export const NODE_PROTOCOL: ProtocolVersions = { min: 3, max: 4, current: 3 };
+export const NODE_PROTOCOL: ProtocolVersions = { min: 3, max: 5, current: 3 };

@@ -26,6 +26,7 @@ const UNSAMPLED = {
   "replica.renamed": "the last release does not open it",
   "members.expired": "the last release does not open it",
   "fetch.served": "it is a set of ids without values",
+  "cancelled_batches": "it is a set of ids without values",
   "orphaned_rollouts": "it is a set of ids without values",
   "queued_runs": "it is a set of ids without values",
   "aside/": "it lists the ids of clusters, whose state consists of the other kinds",

@@ -39,7 +39,9 @@ import {
   reportOfInterrupted,
   type ResumableRun,
 } from "./interrupted.ts";
+import { CANCELLED_MAX_IDS } from "../../base/limits.ts";
 import {
+  CANCELLED_BATCHES,
   encodeHeader,
   headerOf,
   headerWithStages,
@@ -246,6 +248,18 @@ export class Journal implements BatchStore {
     return record.type === "finished" && this.#started.has(record.batch.id);
   }
 
+  #saveCancellation(batchId: BatchId): void {
+    this.#store.run("UPDATE batch SET cancelled = 1 WHERE id = ?", batchId);
+    this.#store.run("INSERT OR IGNORE INTO record VALUES (?, ?, x'')", CANCELLED_BATCHES, batchId);
+    // Ids sort by the time of their issue.
+    this.#store.run(
+      `DELETE FROM record WHERE collection = ?1 AND key <=
+         (SELECT key FROM record WHERE collection = ?1 ORDER BY key DESC LIMIT 1 OFFSET ?2)`,
+      CANCELLED_BATCHES,
+      CANCELLED_MAX_IDS,
+    );
+  }
+
   #noteStart(record: JournalRecord): void {
     if (record.type === "action_starting") this.#started.add(record.batch.id);
     if (record.type === "finished") this.#started.delete(record.batch.id);
@@ -260,7 +274,7 @@ export class Journal implements BatchStore {
         this.#store.run("UPDATE batch SET released = 1 WHERE id = ?", record.batch.id);
         return this.#insertRun(record.batch);
       case "cancelled":
-        return this.#store.run("UPDATE batch SET cancelled = 1 WHERE id = ?", record.batchId);
+        return this.#saveCancellation(record.batchId);
       case "expired":
         return this.#store.run("DELETE FROM batch WHERE id = ?", record.batchId);
       case "progress":

@@ -96,6 +96,9 @@ export function headerOf(value: StoreValue | undefined): Header {
   return decodeMessage(bytesOf(value), { codec: HEADER, what: "a batch's header" });
 }
 
+/** The collection of the ids of cancelled batches, which outlive the rows of their batches. */
+export const CANCELLED_BATCHES = "cancelled_batches";
+
 /** Ids per query: a million ids take far more memory as rows than as strings. */
 const IDS_PER_QUERY = 10_000;
 
@@ -118,6 +121,7 @@ export function restoredState(
   return {
     seen: seenIds(store),
     batches: restoredBatches(store, now),
+    cancelled: cancelledIds(store),
     collections: restoredCollections(store),
     reports: restoredReports(store),
   };
@@ -134,6 +138,11 @@ function* seenIds(store: Store): Generator<BatchId> {
     if (rows.length < IDS_PER_QUERY) return;
     last = numberOf(rows.at(-1)?.sequence);
   }
+}
+
+function cancelledIds(store: Store): BatchId[] {
+  return store.query("SELECT key FROM record WHERE collection = ? ORDER BY key", CANCELLED_BATCHES)
+    .map(({ key }) => textOf(key));
 }
 
 function restoredBatches(store: Store, now: RestartTime): RestoredBatch[] {

@@ -81,9 +81,12 @@ export class DisseminationHost {
       // A user message has one byte for its type in front of the payload.
       packetRoomBytes: () => envelope.packetRoomBytes() - envelope.partOverheadBytes - 1,
       versionOf: messageVersion,
-      openStream: async (send, ended, connected) => {
-        const end = await this.#exchange(send, connected);
-        if (!timers.closed) ended(end);
+      openStream: (send, ended, connected) => {
+        const withdrawal = new AbortController();
+        void this.#exchange(send, connected, withdrawal.signal).then((end) => {
+          if (!timers.closed) ended(end);
+        });
+        return () => withdrawal.abort();
       },
       // In a microtask: the ack is sent first, and the membership has finished with the packet.
       deliver: (message, { from, kind }) =>
@@ -140,7 +143,11 @@ export class DisseminationHost {
   }
 
   /** Each message has its own connection and deadline: a peer that does not read delays no other. */
-  async #exchange(send: StreamSend, connected: () => void): Promise<StreamEnd> {
+  async #exchange(
+    send: StreamSend,
+    connected: () => void,
+    signal: AbortSignal,
+  ): Promise<StreamEnd> {
     const { network, timers, envelope, drops } = this.#options;
     const { to: { address: to, name } } = send;
     // Other messages may carry the ages of batches, which must not become stale.
@@ -152,7 +159,7 @@ export class DisseminationHost {
     const unanswered = { type: "closed", answer: new Uint8Array(0) } as const;
     try {
       return await withStream(
-        { network, timers, to, timeoutMs, connectTimeoutMs },
+        { network, timers, to, timeoutMs, connectTimeoutMs, signal },
         async (stream) => {
           // Timers stand still while the machine is suspended.
           if (this.#lag.suspendClock.nowMs() > untilMs) {

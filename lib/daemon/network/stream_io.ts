@@ -22,6 +22,8 @@ export interface Dial {
   readonly timeoutMs: number;
   /** Deadline until the connection is open. Default: `timeoutMs`. */
   readonly connectTimeoutMs?: number;
+  /** Closes the connection. If that is not open yet, `use` is not called. */
+  readonly signal?: AbortSignal;
 }
 
 /**
@@ -29,7 +31,7 @@ export interface Dial {
  * Rejects with `StreamError`, or with what `use` rejects with.
  */
 export async function withStream<T>(
-  { network, timers, to, timeoutMs, connectTimeoutMs = timeoutMs }: Dial,
+  { network, timers, to, timeoutMs, connectTimeoutMs = timeoutMs, signal }: Dial,
   use: (stream: ByteStream) => Promise<T>,
 ): Promise<T> {
   let late = false;
@@ -38,9 +40,11 @@ export async function withStream<T>(
     late = true;
     stream?.close();
   });
+  signal?.addEventListener("abort", () => stream?.close());
   try {
     stream = await network.connect(to, { timeoutMs: Math.min(connectTimeoutMs, timeoutMs) });
     if (late) throw new StreamError("connected after the deadline");
+    if (signal?.aborted) throw new StreamError("the message was withdrawn");
     return await use(stream);
   } catch (error) {
     if (!late) throw error;

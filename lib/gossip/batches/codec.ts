@@ -4,11 +4,12 @@
  * @module
  */
 import type { NodeReference } from "../../base/address.ts";
-import { BATCH, type BatchCopy, NODE_REFERENCE, TIME_MAX_MS } from "../../model/batch.ts";
+import { ADDRESS, BATCH, NODE_REFERENCE, TIME_MAX_MS } from "../../model/batch.ts";
 import { BATCH_ID, batchIds } from "../../model/id_codec.ts";
 import { WireError } from "../../base/errors.ts";
 import {
   AWAY_MAX_MS,
+  BATCH_CONTENT_MAX_BYTES,
   CARRIED_MAX,
   DIGEST_MAX_IDS,
   GOSSIP_GROUP_MAX,
@@ -40,7 +41,10 @@ import {
 } from "../../base/msgpack_codec.ts";
 import { NODE_PROTOCOL } from "../../base/version.ts";
 import { ALL_BUCKETS, ID_SUMS_BYTES } from "./second_phase/digests.ts";
-import type { CarriedMessage, GossipMessage, NodeReport, Notice } from "./messages.ts";
+import type { CarriedMessage, GossipMessage, NodeReport, Notice, SentCopy } from "./messages.ts";
+
+/** The version of the node protocol that has downloads, and the flag `cancelled` of a copy. */
+export const COPY_PROTOCOL = 5;
 
 /** Copies in one message. */
 const MAX_COPIES = 1_000;
@@ -65,16 +69,29 @@ const messages = oneOrMore("message", list(carriedMessage, CARRIED_MAX));
 
 const heads = list(count(2 ** 32 - 1), MAX_HEADS);
 
+const ageMs = count(AGE_MAX_MS);
+const contentBytes = count(BATCH_CONTENT_MAX_BYTES);
+const signature = bytes({ max: SIGNATURE_MAX_BYTES });
+
 const namedIds = { ids: batchIds(DIGEST_MAX_IDS), cancelled: batchIds(DIGEST_MAX_IDS) };
 
 const copies = oneOrMore(
   "batch",
-  list(row<BatchCopy>({ batch: BATCH, ageMs: count(AGE_MAX_MS) }), MAX_COPIES),
+  list(row<SentCopy>({ batch: BATCH, ageMs, cancelled: optional(boolean) }), MAX_COPIES),
 );
 
 /** The fields of each message after its type, in their order on the wire. */
 export const PAYLOAD_FIELDS: Variants<Payload, "type"> = {
   batch: { asked: boolean, heads, copies },
+  offer: { asked: boolean, heads, batchId: BATCH_ID, contentBytes, address: ADDRESS, signature },
+  want_part: { batchId: BATCH_ID, offset: contentBytes, length: contentBytes },
+  part: {
+    batchId: BATCH_ID,
+    offset: contentBytes,
+    bytes: bytes({ max: BATCH_CONTENT_MAX_BYTES }),
+    ageMs,
+    cancelled: boolean,
+  },
   sums: { sums: bytes({ min: ID_SUMS_BYTES, max: ID_SUMS_BYTES }) },
   digest: { compare: count(ALL_BUCKETS), ...namedIds },
   want: { ids: batchIds(DIGEST_MAX_IDS) },
@@ -118,7 +135,7 @@ export const PAYLOAD_FIELDS: Variants<Payload, "type"> = {
   cancel: { batchId: BATCH_ID, heads },
   refusal: {
     batchId: BATCH_ID,
-    signature: bytes({ max: SIGNATURE_MAX_BYTES }),
+    signature,
     reason: text({ max: REFUSAL_REASON_MAX_BYTES }),
   },
 };
@@ -141,6 +158,9 @@ export const MESSAGE_VERSIONS: Readonly<Record<GossipMessage["type"], number>> =
   bundle: 3,
   cancel: 3,
   refusal: 3,
+  offer: COPY_PROTOCOL,
+  want_part: COPY_PROTOCOL,
+  part: COPY_PROTOCOL,
 };
 
 const PAYLOAD: Codec<Payload> = taggedRow<Payload, "type">("type", PAYLOAD_FIELDS);

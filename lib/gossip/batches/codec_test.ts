@@ -80,7 +80,7 @@ const REFUSED: [string, ValueType, string][] = [
   ["no array", 7, "malformed"],
   ["a map", {}, "malformed"],
   ["nothing", [], "malformed"],
-  ["a later version", [5, REFERENCE, ["want", id]], "bad_version"],
+  ["a later version", [6, REFERENCE, ["want", id]], "bad_version"],
   ["an unknown type", message("unheard of", id), "unknown_type"],
   ["no sender", from(4), "malformed"],
   ["an empty name", from(["", ADDRESS]), "malformed"],

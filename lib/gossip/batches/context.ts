@@ -149,3 +149,23 @@ export function decodeOrDrop<T>(
     return undefined;
   }
 }
+
+/** A random number of 32 bits, as the seed of a hash. */
+export function hashSeed(random: Random): number {
+  return Math.floor(random.next() * 2 ** 32);
+}
+
+/**
+ * Returns the sender of a request as the membership knows it. Drops the request if that is no member that runs
+ * gossipcheck, because only those are sent batches.
+ */
+export function findRequester(
+  context: GossipContext,
+  { name }: NodeReference,
+): NodeReference | undefined {
+  const peer = context.peers.peer(name);
+  if (peer?.runsGossipcheck) return { name, address: peer.address };
+  const detail = "a digest or request came from a node that does not run gossipcheck";
+  dropUnexpected(context, name, detail);
+  return undefined;
+}

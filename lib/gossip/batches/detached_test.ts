@@ -95,7 +95,14 @@ Deno.test("an origin that restarts waits for as long again", () => {
   const { id: batchId } = batchOf("self");
   const members = new Map<string, MemberProgress>([["a", { state: "running", awayMs: HOUR_MS }]]);
   const collections = [{ batchId, target: {}, held: false, members }];
-  const restored = { resumed: [], seen: [batchId], batches: [], collections, reports: [] };
+  const restored = {
+    resumed: [],
+    seen: [batchId],
+    batches: [],
+    cancelled: [],
+    collections,
+    reports: [],
+  };
   const node = new GossipRecorder({ peers: [], machine: { restored } });
   node.nowMs += HOUR_MS - 1;
   node.fireLast("expire");
@@ -161,7 +168,14 @@ Deno.test("the origin knows at once that it may be away itself", () => {
 Deno.test("a node that resumes a batch reports to its origin, also if the batch has expired meanwhile", () => {
   const { id: batchId } = batchOf("a");
   const resumed = [{ batchId, origin: referenceOf("a") }];
-  const restored = { resumed, seen: [batchId], batches: [], collections: [], reports: [] };
+  const restored = {
+    resumed,
+    seen: [batchId],
+    batches: [],
+    cancelled: [],
+    collections: [],
+    reports: [],
+  };
   const node = new GossipRecorder({ peers: ["a"], machine: { restored } });
   node.machine.report(batchId, DONE);
   assertEquals(node.takeSends({ type: "report" }).map(({ to }) => to), ["a"]);

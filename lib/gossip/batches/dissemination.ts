@@ -4,7 +4,8 @@
  * events through `GossipEffects`.
  *
  * A node that receives a new batch (`intake.ts`) pushes it on (`push_tree.ts`). Nodes that the push has
- * missed fetch it (`announcements.ts`, `anti_entropy.ts`). `outbox.ts` delivers reports to the origin's
+ * missed fetch it (`announcements.ts`, `anti_entropy.ts`). Both ways use `copies.ts`, and a large batch
+ * `downloads.ts`. `cancellations.ts` has the cancelled ids. `outbox.ts` delivers reports to the origin's
  * `results.ts`. A batch with stages or `-limit` is _held_: a member runs it only when the origin sends
  * `start` (`rollouts.ts`).
  *
@@ -12,6 +13,7 @@
  * - The machine does no I/O, and treats the bodies and reports of batches as opaque bytes.
  * - A batch is accepted at most once for each remembered id (`history.ts`). A refused id is not remembered.
  * - An origin sends a batch only after it is durable there.
+ * - A node that knows of a cancellation sends no copy of the batch without it.
  * - An origin confirms a final report only after it is durable there. The member retries until then.
  * - The machine expires a batch by its age, never by comparing the wall clocks of two nodes.
  * - Each part calls only parts that were created before it.
@@ -25,19 +27,24 @@ import { REPORT_BODY_MAX_BYTES } from "../../base/limits.ts";
 import type { OnAnswer } from "../transport/requests.ts";
 import { Announcements } from "./second_phase/announcements.ts";
 import { AntiEntropy } from "./second_phase/anti_entropy.ts";
+import { Cancellations } from "./cancellations.ts";
+import { Copies } from "./copies/copies.ts";
+import { Downloads } from "./copies/downloads.ts";
 import { Confirmations } from "./confirmations.ts";
 import {
   type DisseminationOptions,
   dropUnexpected,
+  findRequester,
   type GossipContext,
+  hashSeed,
   receiveGossip,
   selfReference,
 } from "./context.ts";
 import { BatchHistory } from "./history.ts";
-import { hashSeed, Intake } from "./intake.ts";
+import { Intake } from "./intake.ts";
 import { issueBatch } from "./issue.ts";
 import { LocalRuns } from "./local_runs.ts";
-import type { BundleMessage, RelayedMessage } from "./messages.ts";
+import type { BundleMessage, RelayedMessage, WantMessage, WantPartMessage } from "./messages.ts";
 import { Outbox } from "./outbox.ts";
 import { BatchRefusals } from "./refusals.ts";
 import { Relays } from "./relays.ts";
@@ -79,6 +86,8 @@ export class Dissemination {
   readonly #runs: LocalRuns;
   readonly #relays: Relays;
   readonly #results: Results;
+  readonly #cancellations: Cancellations;
+  readonly #copies: Copies;
   readonly #antiEntropy: AntiEntropy;
   readonly #announcements: Announcements;
   readonly #narrow: NarrowBatches;
@@ -113,7 +122,11 @@ export class Dissemination {
     this.#relays = relays;
     const results = new Results(context);
     this.#results = results;
-    this.#antiEntropy = new AntiEntropy(context, history);
+    const cancellations = new Cancellations(context, results);
+    this.#cancellations = cancellations;
+    this.#copies = new Copies(context, { history, cancellations });
+    const downloads = new Downloads(context);
+    this.#antiEntropy = new AntiEntropy(context, { history, downloads, runs });
     this.#announcements = new Announcements(context, history, results);
     this.#narrow = new NarrowBatches(context, {
       history,
@@ -128,6 +141,9 @@ export class Dissemination {
       history,
       runs,
       results,
+      cancellations,
+      copies: this.#copies,
+      downloads,
       antiEntropy: this.#antiEntropy,
       announcements: this.#announcements,
       narrow: this.#narrow,
@@ -180,8 +196,13 @@ export class Dissemination {
         return this.#antiEntropy.takeSums(message);
       case "digest":
         return this.#intake.takeDigest(message);
+      case "offer":
+        return this.#intake.takeOffer(message);
+      case "part":
+        return this.#intake.takePart(message);
       case "want":
-        return this.#antiEntropy.takeWant(message);
+      case "want_part":
+        return this.#takeRequest(message);
       case "cancel":
         return this.#intake.takeCancel(message);
       case "relay":
@@ -231,6 +252,7 @@ export class Dissemination {
     this.#outbox.memberAlive(name);
     this.#narrow.memberAlive(name);
     const member = { name, address: peer.address };
+    this.#cancellations.memberAlive(member);
     this.#antiEntropy.greet(member, this.#alive.size);
   }
 
@@ -260,9 +282,16 @@ export class Dissemination {
     this.#outbox.askClock(batch, timeoutMs, done);
   }
 
-  /** Cancels a batch on all nodes; false if it is not known here or was cancelled already. */
+  /**
+   * Cancels a batch on all nodes. Returns false if it is not known here, or if it was cancelled already; the
+   * cancellation is then sent again.
+   */
   cancel(batchId: BatchId): boolean {
-    if (!this.#history.hasSeen(batchId) || this.#intake.isCancelled(batchId)) return false;
+    if (this.isCancelled(batchId)) {
+      this.#cancellations.repeat(batchId);
+      return false;
+    }
+    if (!this.#history.hasSeen(batchId)) return false;
     this.#intake.takeCancel({ batchId, from: selfReference(this.#context.peers), heads: [] });
     return true;
   }
@@ -315,7 +344,7 @@ export class Dissemination {
 
   /** Whether a batch was cancelled, as far as is remembered. */
   isCancelled(batchId: BatchId): boolean {
-    return this.#intake.isCancelled(batchId);
+    return this.#cancellations.has(batchId);
   }
 
   /**
@@ -374,6 +403,7 @@ export class Dissemination {
     for (const each of restored.collections) {
       this.#results.open(each).expired = this.#history.whole(each.batchId) === undefined;
     }
+    this.#cancellations.restore(restored.cancelled);
     this.#outbox.restore(restored.reports);
   }
 
@@ -405,6 +435,13 @@ export class Dissemination {
     while (this.#giveUps[0] !== undefined && this.#giveUps[0].atMs <= clock.nowMs()) {
       this.#results.giveUpAbsent(this.#giveUps.shift()!);
     }
+  }
+
+  #takeRequest(request: WantMessage | WantPartMessage): void {
+    const member = findRequester(this.#context, request.from);
+    if (member === undefined) return;
+    if (request.type === "want") this.#copies.answer(member, request.ids);
+    else this.#copies.sendPart(member, request);
   }
 
   #takeCarried(outer: RelayedMessage | BundleMessage, payload: Uint8Array): void {

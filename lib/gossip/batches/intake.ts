@@ -8,33 +8,33 @@ import { type Batch, type BatchCopy, lifetimeMs } from "../../model/batch.ts";
 import type { BatchId } from "../../model/id.ts";
 import { matchesTarget } from "../../model/target.ts";
 import { BoundedMap } from "../../base/bounded_map.ts";
-import type { Random } from "../../base/platform/runtime.ts";
 import type { Announcements } from "./second_phase/announcements.ts";
 import type { AntiEntropy } from "./second_phase/anti_entropy.ts";
+import type { Cancellations } from "./cancellations.ts";
 import { encodeGossip } from "./codec.ts";
-import {
-  agesValidUntilMs,
-  currentReference,
-  dropUnexpected,
-  type GossipContext,
-  selfReference,
-} from "./context.ts";
+import type { Copies } from "./copies/copies.ts";
+import type { Downloads } from "./copies/downloads.ts";
+import { currentReference, dropUnexpected, type GossipContext, selfReference } from "./context.ts";
 import type { BatchHistory } from "./history.ts";
 import { type IssuedBatch, openCollection } from "./issue.ts";
 import type { LocalRuns } from "./local_runs.ts";
-import type { BatchMessage, CancelMessage, DigestMessage, StartMessage } from "./messages.ts";
+import type {
+  BatchMessage,
+  CancelMessage,
+  DigestMessage,
+  OfferMessage,
+  PartMessage,
+  StartMessage,
+} from "./messages.ts";
 import { OriginRates } from "./origin_rates.ts";
 import type { Outbox } from "./outbox.ts";
 import { push, type PushSource } from "./burst/push_tree.ts";
 import type { BatchRefusals } from "./refusals.ts";
 import type { Results } from "./results.ts";
 import type { Rollouts } from "./rollouts.ts";
-import { SeenIds } from "./seen_ids.ts";
 import type { RestoredState } from "./types.ts";
 import { beginsNarrow, type NarrowBatches } from "./burst/narrow_batches.ts";
 
-/** Cancelled ids that are remembered, because the batch may come later. */
-const MAX_CANCELLED_IDS = 10_000;
 /** A batch is remembered for this many rounds of anti-entropy before a new one may evict it. */
 const REMEMBERED_PERIODS = 5;
 /** Maximum `start` messages to remember that arrived before their batch. The oldest is evicted. */
@@ -46,6 +46,9 @@ export interface IntakeParts {
   readonly runs: LocalRuns;
   readonly announcements: Announcements;
   readonly antiEntropy: AntiEntropy;
+  readonly cancellations: Cancellations;
+  readonly copies: Copies;
+  readonly downloads: Downloads;
   readonly narrow: NarrowBatches;
   readonly outbox: Outbox;
   readonly refusals: BatchRefusals;
@@ -58,8 +61,7 @@ export class Intake {
   readonly #context: GossipContext;
   readonly #parts: IntakeParts;
   readonly #history: BatchHistory;
-  /** Cancelled ids, including those of batches that have not arrived. */
-  readonly #cancelled: SeenIds;
+  readonly #cancellations: Cancellations;
   readonly #rates: OriginRates;
   /** For each batch that has not arrived, by id: the node that has sent `start` for it. */
   readonly #earlyStarts = new BoundedMap<BatchId, string>({ max: MAX_EARLY_STARTS });
@@ -71,7 +73,7 @@ export class Intake {
     this.#parts = parts;
     this.#history = parts.history;
     this.#rates = new OriginRates(context);
-    this.#cancelled = new SeenIds({ maxIds: MAX_CANCELLED_IDS, seed: hashSeed(context.random) });
+    this.#cancellations = parts.cancellations;
   }
 
   /** Restores the batches that the journal remembers. */
@@ -79,7 +81,7 @@ export class Intake {
     for (const { batchId, origin } of resumed) this.#parts.runs.started(batchId, origin);
     for (const { batch, ageMs, cancelled, released } of batches) {
       if (ageMs >= lifetimeMs(batch)) continue;
-      if (cancelled) this.#cancelled.add(batch.id);
+      if (cancelled) this.#cancellations.restore([batch.id]);
       this.#history.keep({ batch, ageMs }, { cancelled, released });
     }
   }
@@ -99,7 +101,7 @@ export class Intake {
     this.#rates.issued();
     this.#unstored.add(batch.id);
     const targeted = this.#isTargeted(batch) && !batch.held;
-    const cancelled = this.isCancelled(batch.id);
+    const cancelled = this.#cancellations.has(batch.id);
     const copy = { batch, ageMs: 0 };
     effects.persist({ type: "accepted", ...copy, targeted, cancelled, collection }, (reason) => {
       this.#unstored.delete(batch.id);
@@ -132,7 +134,8 @@ export class Intake {
     const { from, asked, heads } = message;
     const copyBytes = Math.floor(bytes / message.copies.length);
     const waitedMs = Math.round(this.#context.ages.waitedMs());
-    for (const { batch, ageMs } of message.copies) {
+    for (const { batch, ageMs, cancelled } of message.copies) {
+      if (cancelled) this.#learnOfCancellation(batch.id);
       const copy = { batch, ageMs: ageMs + waitedMs };
       const isNew = this.#isAcceptable(copy, from, copyBytes);
       const targeted = isNew && this.#accept(copy, asked);
@@ -142,18 +145,33 @@ export class Intake {
       // Push even a batch that was already fetched, because this node's part of the tree is waiting for it.
       if (!asked) this.#push(batch.id, { from: from.name, heads });
       if (!isNew) continue;
+      for (const offer of this.#parts.downloads.end(batch.id)) this.takeOffer(offer);
       if (asked) this.#missed(batch.id);
       this.#emitAccepted(batch, targeted);
       this.#startIfEarly(batch);
     }
   }
 
+  /** Handles `offer`: downloads the batch, or else pushes it on as if it had come whole. */
+  takeOffer(offer: OfferMessage): void {
+    const { batchId, from, asked, heads } = offer;
+    if (!this.knows(batchId)) this.#parts.downloads.takeOffer(offer);
+    else if (!asked) this.#push(batchId, { from: from.name, heads });
+  }
+
+  /** Handles `part`, and accepts the batch after its last part. */
+  takePart(part: PartMessage): void {
+    const { downloads } = this.#parts;
+    const whole = downloads.takePart(part);
+    if (whole === undefined) return;
+    this.takeBatches(whole, part.offset);
+    // The download is still open if the batch was refused, or has expired.
+    downloads.end(part.batchId);
+  }
+
   /** Handles a digest. The cancelled ids come first, so that none of those batches runs when it arrives. */
   takeDigest(message: DigestMessage): void {
-    for (const id of message.cancelled) {
-      if (!this.#history.hasSeen(id)) this.#cancelled.add(id);
-      else if (this.#cancel(id)) this.#missed(id);
-    }
+    for (const id of message.cancelled) this.#learnOfCancellation(id);
     for (const id of message.ids) this.#parts.narrow.widen(id);
     this.#parts.antiEntropy.takeDigest(message);
   }
@@ -163,20 +181,23 @@ export class Intake {
     const pushes = this.#history.whole(batchId)?.pushes;
     // Without the batch, there is no record of earlier pushes, so only the first copy is pushed on.
     if (!this.#cancel(batchId) && pushes === undefined) return;
-    const from = selfReference(this.#context.peers);
+    const { peers, transport } = this.#context;
     const covered = push(this.#context, {
       batchId,
       from: name,
       heads,
       covered: pushes?.cancel,
-      encode: (heads) => encodeGossip({ type: "cancel", from, heads, batchId }),
+      prepare(heads) {
+        const message = encodeGossip({
+          type: "cancel",
+          from: selfReference(peers),
+          heads,
+          batchId,
+        });
+        return (outgoing) => transport.send({ ...outgoing, message, hasPriority: true });
+      },
     });
     if (pushes !== undefined) pushes.cancel = covered;
-  }
-
-  /** Whether the batch was cancelled, even if it has not arrived. */
-  isCancelled(batchId: BatchId): boolean {
-    return this.#cancelled.size > 0 && this.#cancelled.has(batchId);
   }
 
   /** Handles `start`, which the origin sends again until this node reports. */
@@ -202,20 +223,25 @@ export class Intake {
     else runs.release(batchId);
   }
 
-  /** Cancels a batch on this node; false if it was cancelled already. */
+  /** Handles a cancellation that has not come by its push. */
+  #learnOfCancellation(batchId: BatchId): void {
+    if (this.#cancel(batchId)) this.#missed(batchId);
+  }
+
+  /** Cancels a batch on this node, even if it has not arrived; false if it was cancelled already. */
   #cancel(batchId: BatchId): boolean {
-    if (this.#cancelled.has(batchId)) return false;
-    const { effects } = this.#context;
+    if (!this.#cancellations.add(batchId)) return false;
+    const { effects, transport } = this.#context;
     const entry = this.#history.whole(batchId);
-    this.#cancelled.add(batchId);
     if (entry !== undefined) {
       entry.cancelled = true;
       entry.isNarrow = false;
       this.#parts.announcements.add(entry);
     }
+    effects.persist({ type: "cancelled", batchId });
     if (this.#history.hasSeen(batchId)) {
+      transport.withdrawAbandoned();
       effects.emit({ type: "batch_cancelled", batchId });
-      effects.persist({ type: "cancelled", batchId });
     }
     this.#parts.rollouts.cancel(batchId);
     return true;
@@ -273,7 +299,7 @@ export class Intake {
   #accept(copy: BatchCopy, asked: boolean): boolean {
     const { batch } = copy;
     const targeted = this.#isTargeted(batch) && !this.#isOwn(batch) && !batch.held;
-    const cancelled = this.isCancelled(batch.id);
+    const cancelled = this.#cancellations.has(batch.id);
     this.#remember(copy, { targeted, asked });
     this.#context.effects.persist({ type: "accepted", ...copy, targeted, cancelled });
     return targeted;
@@ -281,7 +307,7 @@ export class Intake {
 
   #remember(copy: BatchCopy, { targeted, asked }: { targeted: boolean; asked: boolean }): void {
     const { batch } = copy;
-    const cancelled = this.isCancelled(batch.id);
+    const cancelled = this.#cancellations.has(batch.id);
     const isNarrow = !asked && !cancelled && beginsNarrow(batch);
     const entry = this.#history.keep(copy, { cancelled, released: targeted, isNarrow });
     if (!isNarrow) this.#parts.announcements.add(entry);
@@ -289,14 +315,14 @@ export class Intake {
   }
 
   #emitAccepted(batch: Batch, targeted: boolean): void {
-    const cancelled = this.isCancelled(batch.id);
+    const cancelled = this.#cancellations.has(batch.id);
     this.#context.effects.emit({ type: "batch_accepted", batch, cancelled, targeted });
   }
 
-  /** Pushes a remembered batch further along the tree. */
+  /** Pushes a remembered batch further along the tree. A cancelled batch is left to the members that ask for it. */
   #push(batchId: BatchId, source: PushSource): void {
     const entry = this.#history.whole(batchId);
-    if (entry === undefined) return;
+    if (entry === undefined || entry.cancelled) return;
     const { batch, pushes } = entry;
     pushes.batch = push(this.#context, {
       ...source,
@@ -304,12 +330,7 @@ export class Intake {
       origin: batch.origin.name,
       among: entry.isNarrow ? batch.target : undefined,
       covered: pushes.batch,
-      untilMs: agesValidUntilMs(this.#context),
-      encode: (heads) => {
-        const from = selfReference(this.#context.peers);
-        const copies = [{ batch, ageMs: this.#history.ageMs(entry) }];
-        return encodeGossip({ type: "batch", from, asked: false, heads, copies });
-      },
+      prepare: (heads) => this.#parts.copies.preparePush(entry, heads),
     });
   }
 
@@ -335,9 +356,4 @@ export class Intake {
   #isOwn(batch: Batch): boolean {
     return batch.origin.name === this.#context.peers.self.name;
   }
-}
-
-/** A random number of 32 bits, as the seed of a hash. */
-export function hashSeed(random: Random): number {
-  return Math.floor(random.next() * 2 ** 32);
 }

@@ -34,6 +34,11 @@ export class LocalRuns {
     return this.#origins.get(batchId) ?? this.#history.whole(batchId)?.batch.origin;
   }
 
+  /** The batches that run or wait here, and have expired or were evicted. No digest names them. */
+  listOutlived(): BatchId[] {
+    return [...this.#origins.keys()].filter((id) => this.#history.whole(id) === undefined);
+  }
+
   /** Lets a held batch run here, at most once. */
   release(batchId: BatchId): void {
     const entry = this.#history.whole(batchId);

@@ -3,6 +3,7 @@
  * @module
  */
 import type { NodeReference } from "../../base/address.ts";
+import type { Address } from "../../base/platform/runtime.ts";
 import type { BatchCopy } from "../../model/batch.ts";
 import type { BatchId } from "../../model/id.ts";
 
@@ -29,6 +30,12 @@ export interface NodeReport {
   readonly waitsFor?: string;
 }
 
+/** A batch on its way to a member. */
+export interface SentCopy extends BatchCopy {
+  /** Whether the batch was cancelled. Such a copy is sent only to members that read version 5. */
+  readonly cancelled?: boolean;
+}
+
 /** Whole batches: pushed in the burst, or sent because a `want` asked for them. */
 export interface BatchMessage {
   readonly type: "batch";
@@ -41,7 +48,47 @@ export interface BatchMessage {
    */
   readonly heads: readonly number[];
   /** At least one. */
-  readonly copies: readonly BatchCopy[];
+  readonly copies: readonly SentCopy[];
+}
+/** Takes the place of a `batch` with a large batch. A receiver that lacks it asks for its parts. */
+export interface OfferMessage {
+  readonly type: "offer";
+  readonly from: NodeReference;
+  /** As in `BatchMessage`. */
+  readonly asked: boolean;
+  /** As in `BatchMessage`. */
+  readonly heads: readonly number[];
+  readonly batchId: BatchId;
+  /** The length of the batch's content. */
+  readonly contentBytes: number;
+  /** The address of the batch's origin. */
+  readonly address: Address;
+  /** The signature of the content; empty if unsigned. */
+  readonly signature: Uint8Array;
+}
+/** Asks for a part of the content of a batch that was offered. */
+export interface WantPartMessage {
+  readonly type: "want_part";
+  readonly from: NodeReference;
+  readonly batchId: BatchId;
+  /** The number of bytes that the sender has. */
+  readonly offset: number;
+  /** The number of bytes that it asks for; 0 if it has all. */
+  readonly length: number;
+}
+/** Answers `want_part`. The receiver accepts the batch with the empty part at the end of the content. */
+export interface PartMessage {
+  readonly type: "part";
+  readonly from: NodeReference;
+  readonly batchId: BatchId;
+  /** As in the request. */
+  readonly offset: number;
+  /** That part of the content. */
+  readonly bytes: Uint8Array;
+  /** Milliseconds since the issue of the batch. */
+  readonly ageMs: number;
+  /** Whether the batch was cancelled. */
+  readonly cancelled: boolean;
 }
 /** Anti-entropy: checksums of the ids of the batches that the sender stores whole (`digests.ts`). */
 export interface SumsMessage {
@@ -61,7 +108,7 @@ export interface DigestMessage {
   /** The ids of cancelled batches, which are not in `ids`. */
   readonly cancelled: readonly BatchId[];
 }
-/** Anti-entropy: asks for batches. */
+/** Anti-entropy: asks for batches. Of a cancelled batch that it does not send, the receiver sends a `digest`. */
 export interface WantMessage {
   readonly type: "want";
   readonly from: NodeReference;
@@ -168,6 +215,9 @@ export interface RefusalMessage {
 /** A message between nodes. */
 export type GossipMessage =
   | BatchMessage
+  | OfferMessage
+  | WantPartMessage
+  | PartMessage
   | SumsMessage
   | DigestMessage
   | WantMessage

@@ -212,6 +212,7 @@ Deno.test("reports: what a node owes to itself after a restart is counted withou
         resumed: [],
         seen: [batchId],
         batches: [],
+        cancelled: [],
         collections: [{ batchId, target: {}, held: false, members: new Map([["self", OPEN]]) }],
         reports: [{ batchId, origin: self, passed: true, report: DONE.report }],
       },

@@ -146,7 +146,7 @@ export interface GossipEffects {
  *   `targeted` whether it runs here at once, and `cancelled` whether it was cancelled before it arrived.
  * - `released`: a held batch runs here.
  * - `progress`: at the origin, a member's progress has changed.
- * - `cancelled`, `expired`: the batch was cancelled, or has expired.
+ * - `cancelled`, `expired`: the batch was cancelled, perhaps before it arrived, or has expired.
  * - `results_forgotten`: the origin did not issue the batch after all.
  * - `report_settled`: this node's report was confirmed or dropped.
  * - `rollout`: a roll-out was paused or resumed.
@@ -178,6 +178,7 @@ export type DurableRecord =
  * - `advertise`: a round of anti-entropy.
  * - `expire`: looks for what has expired.
  * - `announce`, `stragglers`: see `announcements.ts`.
+ * - `download`: asks again for a part of a batch.
  * - `pool`: sends pooled messages.
  * - `stage`: ends the delay before a stage.
  * - The others retry a message.
@@ -187,6 +188,7 @@ export type TimerPurpose =
   | "expire"
   | "announce"
   | "stragglers"
+  | "download"
   | "pool"
   | "stage"
   | "request"
@@ -360,6 +362,8 @@ export interface RestoredState {
   readonly seen: Iterable<BatchId>;
   /** The batches that are whole and have not expired. */
   readonly batches: Iterable<RestoredBatch>;
+  /** The ids of cancelled batches, including those that have expired or have not arrived. */
+  readonly cancelled: Iterable<BatchId>;
   /** What this node collected as an origin. */
   readonly collections: Iterable<RestoredCollection>;
   /** The batches that still run here, with their origins. */

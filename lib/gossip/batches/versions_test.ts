@@ -11,6 +11,7 @@ const BROUGHT: Readonly<Record<number, string>> = {
   3: "batch bundle cancel confirm digest refusal relay relayed report start sums want; " +
     "link: datagram fragment fragment_ack message message_ack notice",
   4: "answer call; link: ",
+  5: "offer part want_part; link: ",
 };
 
 Deno.test("a kind of message belongs to the version that brought it, and nodes publish the newest", () => {

@@ -176,7 +176,7 @@ export class FragmentSender {
     if (ack.complete) this.#effects.done(transfer.request.id, true);
   }
 
-  /** Ends a message that has arrived in another way. `done` is not called for it. */
+  /** Ends a message that has arrived in another way, or is withdrawn. `done` is not called for it. */
   cancel(to: string, header: LinkHeader): void {
     const receiver = this.#receivers.get(to);
     const transfer = receiver?.transfers.get(header.sequence);

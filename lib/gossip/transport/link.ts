@@ -92,6 +92,8 @@ export class Link {
   readonly #streams = new Map<number, Outgoing>();
   /** Messages in packets that are sent on a stream if that fails, by id. */
   readonly #packetsFirst = new Map<number, PacketsFirst>();
+  /** Messages whose packets are not all acknowledged, by id. */
+  readonly #inPackets = new Map<number, Outgoing>();
 
   constructor(options: LinkOptions) {
     const { effects, clock } = options;
@@ -165,6 +167,14 @@ export class Link {
     this.#sendFragments(outgoing, PACKETS_FIRST_TIMEOUT_MS);
   }
 
+  /** Sends no more of a message, in either way. What the network already carries may still arrive. */
+  withdraw(id: number): void {
+    this.#packetsFirst.get(id)?.cancelTimer?.();
+    this.#packetsFirst.delete(id);
+    this.#cancelPackets(id);
+    if (this.#streams.delete(id)) this.#effects.closeStream(id);
+  }
+
   /**
    * Sends a message in one packet that nobody acknowledges. Returns false, and sends nothing, if it does
    * not fit, the member is not alive, or only TCP reaches it.
@@ -224,7 +234,7 @@ export class Link {
     if (this.#packetsFirst.has(id)) {
       if (!acknowledged) return;
       this.#packetsFirst.delete(id);
-      this.#fragmentSender.cancel(name, header);
+      this.#cancelPackets(id);
     }
     if (end.type === "closed") return this.#effects.sent(id, acknowledged);
     const peer = this.#options.peers.peer(name);
@@ -308,10 +318,9 @@ export class Link {
    * A message that is sent both ways keeps its sequence number, so that the receiver does not accept
    * it again if only the ack was lost.
    */
-  #sendFragments(
-    { request: { id, to, message }, header }: Outgoing,
-    firstAckTimeoutMs: number,
-  ): void {
+  #sendFragments(outgoing: Outgoing, firstAckTimeoutMs: number): void {
+    const { request: { id, to, message }, header } = outgoing;
+    this.#inPackets.set(id, outgoing);
     const roomBytes = this.#options.packetRoomBytes();
     this.#fragmentSender.send({
       id,
@@ -324,7 +333,15 @@ export class Link {
     });
   }
 
+  #cancelPackets(id: number): void {
+    const outgoing = this.#inPackets.get(id);
+    if (outgoing === undefined) return;
+    this.#inPackets.delete(id);
+    this.#fragmentSender.cancel(outgoing.request.to.name, outgoing.header);
+  }
+
   #packetsEnded(id: number, ok: boolean): void {
+    this.#inPackets.delete(id);
     const first = this.#packetsFirst.get(id);
     this.#packetsFirst.delete(id);
     first?.cancelTimer?.();

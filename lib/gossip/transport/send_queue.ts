@@ -17,13 +17,15 @@ export interface OutgoingMessage {
   readonly to: NodeReference;
   /** Encoded. It is not copied, and must not change. */
   readonly message: Uint8Array;
-  /** Called with whether the peer has acknowledged it; not called if the message was never sent. */
+  /** Called with whether the peer has acknowledged it. */
   readonly done?: (ok: boolean) => void;
+  /** Called instead of `done` if the message was never sent, or was withdrawn; possibly from inside `send`. */
+  readonly dropped?: () => void;
   /** Called if a small message has no ack after a retransmission: the peer is probably down. */
   readonly overdue?: () => void;
   /** Send deadline. Default: none. */
   readonly untilMs?: number;
-  /** Whether the sender no longer needs it. It is then not sent, which is no fault. */
+  /** Whether the sender no longer needs it. It is then not sent, and `withdrawAbandoned` stops it. */
   readonly isAbandoned?: () => boolean;
   readonly hasPriority?: boolean | undefined;
   /** While a message with this key waits, another one with it is not queued. */
@@ -99,6 +101,32 @@ export class SendQueue {
    * already, if its deadline has passed, or if there is no room for it.
    */
   send(outgoing: OutgoingMessage): boolean {
+    const isTaken = this.#take(outgoing);
+    if (!isTaken) outgoing.dropped?.();
+    return isTaken;
+  }
+
+  /** Takes the result of `transmit`. An id that is not in flight is ignored. */
+  sent(id: number, ok: boolean): void {
+    const outgoing = this.#inFlight.get(id);
+    if (outgoing === undefined) return;
+    this.#endFlight(id, outgoing);
+    this.#serve();
+    outgoing.done?.(ok);
+  }
+
+  /** Ends the abandoned messages that are in flight. `stop` must end the transmission of each. */
+  withdrawAbandoned(stop: (id: number) => void): void {
+    const abandoned = [...this.#inFlight].filter(([, { isAbandoned }]) => isAbandoned?.());
+    for (const [id, outgoing] of abandoned) {
+      stop(id);
+      this.#endFlight(id, outgoing);
+    }
+    this.#serve();
+    for (const [, { dropped }] of abandoned) dropped?.();
+  }
+
+  #take(outgoing: OutgoingMessage): boolean {
     const { key, to: { name }, message } = outgoing;
     if (key !== undefined && this.#keys.has(key)) return false;
     if (this.#dropIfLate(outgoing)) return false;
@@ -125,23 +153,19 @@ export class SendQueue {
     return true;
   }
 
-  /** Takes the result of `transmit`. An id that is not in flight is ignored. */
-  sent(id: number, ok: boolean): void {
-    const outgoing = this.#inFlight.get(id);
-    if (outgoing === undefined) return;
-    const { to: { name }, message, done } = outgoing;
+  #endFlight(id: number, { to: { name }, message }: OutgoingMessage): void {
     const queue = this.#peers.get(name)!;
     this.#inFlight.delete(id);
     this.#bytesInFlight -= message.length;
     queue.bytesInFlight -= message.length;
-    if (--queue.inFlight === 0 && queue.waiting.length === 0) this.#peers.delete(name);
-    this.#serve();
-    done?.(ok);
+    queue.inFlight--;
+    if (queue.inFlight === 0 && queue.waiting.length === 0) this.#peers.delete(name);
   }
 
   #serve(): void {
+    const late: OutgoingMessage[] = [];
     for (const name of this.#turns) {
-      if (this.#inFlight.size >= this.#options.limits.maxSends) return;
+      if (this.#inFlight.size >= this.#options.limits.maxSends) break;
       const queue = this.#peers.get(name)!;
       const first = queue.waiting[0]!;
       const isLate = this.#dropIfLate(first);
@@ -155,9 +179,12 @@ export class SendQueue {
       // Moves the peer to the end of the set, where this loop visits it again.
       this.#turns.delete(name);
       if (queue.waiting.length > 0) this.#turns.add(name);
-      if (!isLate) this.#transmit(taken.length === 1 ? first : bundleOf(taken), queue);
-      else if (queue.inFlight + queue.waiting.length === 0) this.#peers.delete(name);
+      if (isLate) late.push(first);
+      else this.#transmit(taken.length === 1 ? first : bundleOf(taken), queue);
+      if (queue.inFlight + queue.waiting.length === 0) this.#peers.delete(name);
     }
+    // Only now, because a callback may send.
+    for (const { dropped } of late) dropped?.();
   }
 
   #dropIfLate({ untilMs, to, isAbandoned }: OutgoingMessage): boolean {

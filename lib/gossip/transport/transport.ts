@@ -28,6 +28,8 @@ const OVERDUE_TIMEOUTS = 2;
 export interface MessageSender {
   /** Sends a message that the peer acknowledges, now or in its turn. False if it was dropped. */
   send(outgoing: OutgoingMessage): boolean;
+  /** Stops the messages in flight whose `isAbandoned` has become true: no retransmission, no connection. */
+  withdrawAbandoned(): void;
   /**
    * Sends a message in one packet that nobody acknowledges. Returns false, and sends nothing, if it does
    * not fit, the member is not alive or cannot read it, or only TCP reaches the member.
@@ -67,12 +69,15 @@ export interface TransportOptions
   readonly timers: Timers;
   /** Delays retransmissions. Default: none. */
   readonly lag?: Pick<Lag, "factor">;
-  /** Writes a message to a new stream. Calls back later when it is open, and with how it has ended. */
+  /**
+   * Writes a message to a new stream. Calls back later when it is open, and with how it has ended. The returned
+   * function closes the stream, or prevents that anything is written on it.
+   */
   readonly openStream: (
     send: StreamSend,
     ended: (end: StreamEnd) => void,
     connected: () => void,
-  ) => void;
+  ) => () => void;
   /** The protocol version that a receiver must read to understand a message. */
   readonly versionOf: (message: Uint8Array) => number;
   /** Whether no message may be sent to a member, or taken from it. Default: all may. */
@@ -86,6 +91,8 @@ export class Transport implements MessageSender {
   readonly #link: Link;
   /** By id of a message in flight: cancels the timer of its `overdue`. */
   readonly #overdueTimers = new Map<number, () => void>();
+  /** By id of a message on a stream: closes that stream. */
+  readonly #streamClosers = new Map<number, () => void>();
 
   constructor(options: TransportOptions) {
     const { settings, members, timers, clock, openStream, deliver, drop, sessionChanged } = options;
@@ -100,8 +107,13 @@ export class Transport implements MessageSender {
       openStream: (send) => {
         const openedMs = clock.nowMs();
         const connected = () => this.#link.streamConnected(send.id, clock.nowMs() - openedMs);
-        openStream(send, (end) => this.#link.streamEnded(send.id, end), connected);
+        const ended = (end: StreamEnd) => {
+          this.#streamClosers.delete(send.id);
+          this.#link.streamEnded(send.id, end);
+        };
+        this.#streamClosers.set(send.id, openStream(send, ended, connected));
       },
+      closeStream: (id) => this.#streamClosers.get(id)?.(),
       sendPacket: (to, payload) => members.sendUserPacket(to, payload),
       setTimer: (delayMs, timer) => {
         const isRetry = timer.type === "retransmit" || timer.type === "incomplete";
@@ -143,6 +155,13 @@ export class Transport implements MessageSender {
     return this.#queue.send(outgoing);
   }
 
+  withdrawAbandoned(): void {
+    this.#queue.withdrawAbandoned((id) => {
+      this.#cancelOverdue(id);
+      this.#link.withdraw(id);
+    });
+  }
+
   sendDatagram(to: string, message: Uint8Array): boolean {
     return this.#reads(to, message) && this.#link.sendDatagram(to, message);
   }
@@ -171,7 +190,7 @@ export class Transport implements MessageSender {
     return !excludes?.(name) && reads(peers.peer(name), versionOf(message));
   }
 
-  #transmit(id: number, { to, message, overdue }: OutgoingMessage): void {
+  #transmit(id: number, { to, message, overdue, isAbandoned }: OutgoingMessage): void {
     const { peers, members, timers, clock, settings: { sendTimeoutMs: timeoutMs } } = this.#options;
     if (!this.#reads(to.name, message)) return void timers.after(0, () => this.#sent(id, false));
     if (overdue !== undefined && message.length <= PACKETS_FIRST_MAX_BYTES) {
@@ -184,15 +203,19 @@ export class Transport implements MessageSender {
     const untilMs = clock.nowMs() + timeoutMs;
     members.verify(to.name, (over) => {
       // The member may have been replaced meanwhile. After a suspend, batch ages would be stale.
-      if (over === undefined || peers.peer(to.name)?.unverified || clock.nowMs() > untilMs) {
-        this.#sent(id, false);
-      } else this.#link.send({ ...request, streamFirst: over === "tcp" });
+      const isVerified = over !== undefined && !peers.peer(to.name)?.unverified;
+      if (!isVerified || clock.nowMs() > untilMs || isAbandoned?.()) this.#sent(id, false);
+      else this.#link.send({ ...request, streamFirst: over === "tcp" });
     });
   }
 
   #sent(id: number, ok: boolean): void {
+    this.#cancelOverdue(id);
+    this.#queue.sent(id, ok);
+  }
+
+  #cancelOverdue(id: number): void {
     this.#overdueTimers.get(id)?.();
     this.#overdueTimers.delete(id);
-    this.#queue.sent(id, ok);
   }
 }

@@ -41,7 +41,10 @@ function bench(changes: Partial<LinkPeer> = {}) {
     random: new SeededRandom(1),
     packetRoomBytes: () => 1_350,
     versionOf: (message) => message[0]!,
-    openStream: () => happened.push("stream"),
+    openStream: () => {
+      happened.push("stream");
+      return () => happened.push("closed");
+    },
     deliver() {},
     drop() {},
     sessionChanged() {},
@@ -148,4 +151,32 @@ Deno.test("a distant member is measured after a few messages, and then gets each
     return happened.splice(0).length - 1;
   });
   assertEquals(packets.slice(-2), [1, 1]);
+});
+
+Deno.test("a withdrawn message is sent no more, in packets, on a stream or after a verification", () => {
+  const large = new Uint8Array(9_000).fill(3);
+  const cases = [
+    [{}, {}, ["fragment", "dropped"]],
+    [{}, { message: large }, ["stream", "closed", "dropped"]],
+    [{ unverified: true }, {}, ["dropped"]],
+  ];
+  for (const [peer, message, expected] of cases) {
+    const { transport, schedule, happened, verifications, send } = bench(peer);
+    let isAbandoned = false;
+    const note = (what: string) => () => happened.push(what);
+    send({
+      ...message,
+      isAbandoned: () => isAbandoned,
+      dropped: note("dropped"),
+      overdue: note("overdue"),
+    });
+    transport.withdrawAbandoned();
+    assertEquals(transport.pending, 1);
+    isAbandoned = true;
+    transport.withdrawAbandoned();
+    peer.unverified = false;
+    verifications[0]?.("udp");
+    schedule.pass(60_000);
+    assertEquals([happened, transport.pending], [expected, 0]);
+  }
 });

@@ -87,6 +87,8 @@ export interface LinkEffects {
    * call `streamEnded` exactly once, later and never from inside this call.
    */
   openStream(send: StreamSend): void;
+  /** Closes the stream of a message. If it is not open yet, nothing may be written on it. */
+  closeStream(id: number): void;
   /** Sends a packet to a member. It may be lost, duplicated or reordered. */
   sendPacket(to: string, payload: Uint8Array): void;
   /**
@@ -95,7 +97,7 @@ export interface LinkEffects {
    */
   setTimer(delayMs: number, timer: LinkTimer): () => void;
   /**
-   * Reports, exactly once for each `send` and never from inside it, whether the receiver
+   * Reports, once for each `send` that is not withdrawn and never from inside it, whether the receiver
    * acknowledged the message. `false` does not exclude that the message was delivered.
    */
   sent(id: number, ok: boolean): void;

@@ -63,6 +63,7 @@ export function linkHost(options: LinkedHostOptions): Link {
         const bytes = concat([send.header, send.message]);
         if (options.stream?.(send.id, bytes) !== true) openStream(send, { link, process, bytes });
       },
+      closeStream() {},
       sendPacket: (to, payload) => {
         const peer = peers.peer(to);
         const bytes = options.packet === undefined ? payload : options.packet(to, payload);

@@ -194,10 +194,14 @@ export class GossipNode {
   state: NodeState = "alive";
   /** The only transport that reaches it, as the members know. */
   degraded: "udp" | "tcp" | undefined;
+  /** The highest version of the protocol that it publishes. Set it before `start`. */
+  protocol: number = NODE_PROTOCOL.max;
   /** Session of its process, as the members know it. */
   session: Session = "";
   readonly #world: GossipWorld;
   readonly #foreign: boolean;
+  /** If only UDP reaches it: the members of which it has found that out, as its membership would. */
+  readonly #withoutStreams = new Set<string>();
   #peer: Peer | undefined;
   #gossip: DisseminationHost | undefined;
   #store: BatchStore | undefined;
@@ -238,7 +242,7 @@ export class GossipNode {
       state,
       runsGossipcheck: !this.#foreign,
       tags: this.tags,
-      ...(this.#foreign ? {} : { session, protocol: NODE_PROTOCOL.max }),
+      ...(this.#foreign ? {} : { session, protocol: this.protocol }),
       ...(degraded === undefined ? {} : { degraded }),
     };
     return this.#peer;
@@ -331,7 +335,9 @@ export class GossipNode {
         verify() {},
         sendUserPacket: this.#sender(socket),
         streamWorked() {},
-        streamFailed() {},
+        streamFailed: (name) => {
+          if (this.degraded === "udp") this.#withoutStreams.add(name);
+        },
       },
       settings: { ...DEFAULT_GOSSIP_SETTINGS, ...options.settings },
       admit: (batch) => options.admit?.(batch, this.name),
@@ -406,7 +412,13 @@ export class GossipNode {
         const self = this.peer;
         return this.#world.peers.filter((peer) => peer !== self);
       },
-      peer: (name) => nodes.get(name)?.peer,
+      peer: (name) => {
+        let peer = nodes.get(name)?.peer;
+        if (peer && this.#withoutStreams.has(name)) peer = { ...peer, degraded: "udp" };
+        // It uses no message that it could not read itself.
+        if (peer && this.protocol < NODE_PROTOCOL.max) peer = { ...peer, protocol: this.protocol };
+        return peer;
+      },
     };
   }
 }

@@ -44,6 +44,20 @@ export interface Traffic {
   streamBytes: number;
 }
 
+/** A slow link loses a packet that would wait longer than this behind others. */
+const SLOW_LINK_BUFFER_MS = 300;
+/** A smaller write fits in one segment. */
+const SLOW_LINK_SEGMENT_BYTES = 1_400;
+
+/** The link over which a host receives at a limited rate. */
+interface SlowLink {
+  readonly bytesPerMs: number;
+  /** When it has carried all that was sent. */
+  freeAtMs: number;
+  /** When it has carried all packets. */
+  packetsAtMs: number;
+}
+
 /** All hosts and the links between them. Hosts are told apart by their IP addresses. */
 export class VirtualNetwork {
   /** The events to come. */
@@ -69,6 +83,8 @@ export class VirtualNetwork {
   /** By link: the size of the largest packet that it carries. */
   readonly #maxBytes = new Map<string, number>();
   #maxDatagramBytes = Infinity;
+  /** By host. */
+  readonly #slowLinks = new Map<string, SlowLink>();
 
   /** Has no hosts yet. */
   constructor(options: { readonly seed: number }) {
@@ -138,6 +154,23 @@ export class VirtualNetwork {
     this.#maxDatagramBytes = maxBytes;
   }
 
+  /**
+   * Limits the rate at which a host receives. Large writes arrive one after the other, even if their
+   * connections were closed. Packets and small writes overtake them.
+   */
+  limitRate(host: Address, bytesPerMs: number): void {
+    this.#slowLinks.set(host.host, { bytesPerMs, freeAtMs: 0, packetsAtMs: 0 });
+  }
+
+  /** For connections: the time until a slow link has carried these bytes to a host. */
+  transferMs(to: Address, bytes: number): number {
+    const slow = this.#slowLinks.get(to.host);
+    if (slow === undefined) return 0;
+    const { nowMs } = this.schedule;
+    slow.freeAtMs = Math.max(slow.freeAtMs, nowMs) + bytes / slow.bytesPerMs;
+    return bytes < SLOW_LINK_SEGMENT_BYTES ? bytes / slow.bytesPerMs : slow.freeAtMs - nowMs;
+  }
+
   /** Whether a link carries a packet of this size. */
   fits(from: Address, to: Address, bytes: number): boolean {
     return this.#maxBytes.size === 0 || bytes <= (this.#maxBytes.get(link(from, to)) ?? Infinity);
@@ -164,7 +197,8 @@ export class VirtualNetwork {
       if (random.chance(quality.loss)) continue;
       // The receiver may keep or change the bytes.
       const own = copy === 0 ? bytes : bytes.slice();
-      const leaveMs = this.#leaveMs(from, bytes.length);
+      const leaveMs = this.#leaveMs(from, bytes.length) + this.#queuePacket(to, bytes.length);
+      if (leaveMs === Infinity) continue;
       this.schedule.after(leaveMs + this.#legMs(), () => this.#arrive(to, { from, bytes: own }));
     }
   }
@@ -216,6 +250,17 @@ export class VirtualNetwork {
       ms += RETRANSMIT_MS * 2 ** attempt;
     }
     return Infinity;
+  }
+
+  /** The time until a slow link has carried a packet to a host; `Infinity` if it is lost. */
+  #queuePacket(to: Address, bytes: number): number {
+    const slow = this.#slowLinks.get(to.host);
+    if (slow === undefined) return 0;
+    const { nowMs } = this.schedule;
+    if (slow.packetsAtMs > nowMs + SLOW_LINK_BUFFER_MS) return Infinity;
+    slow.packetsAtMs = Math.max(slow.packetsAtMs, nowMs) + bytes / slow.bytesPerMs;
+    slow.freeAtMs = Math.max(slow.freeAtMs, nowMs) + bytes / slow.bytesPerMs;
+    return slow.packetsAtMs - nowMs;
   }
 
   #leaveMs(from: Address, bytes: number): number {

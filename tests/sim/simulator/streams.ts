@@ -157,9 +157,11 @@ class Direction {
     const sentAtMs = schedule.nowMs;
     const last = this.#segments.at(-1);
     // What is sent at the same moment is one segment.
-    const atMs = last?.sentAtMs === sentAtMs
+    const earliestMs = last?.sentAtMs === sentAtMs
       ? last.atMs
       : Math.max(last?.atMs ?? 0, sentAtMs + this.#network.reliableLegMs());
+    const bytes = typeof content === "string" ? 0 : content.length;
+    const atMs = Math.max(earliestMs, sentAtMs + this.#network.transferMs(this.#to.local, bytes));
     if (!Number.isFinite(atMs)) return this.#giveUp();
     this.#segments.push({ content, sentAtMs, atMs });
     if (this.#segments.length === 1) this.#arriveAfter(atMs - sentAtMs, 0);

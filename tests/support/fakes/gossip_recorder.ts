@@ -102,6 +102,8 @@ export class GossipRecorder {
   journalHangs = false;
   /** What was sent as datagrams; while it is `undefined`, none can be sent. */
   datagrams: Pick<RecordedSend, "to" | "message">[] | undefined;
+  /** The ids of the sends that were withdrawn. */
+  readonly withdrawn: number[] = [];
   #sends: RecordedSend[] = [];
   /** The smoothed round-trip time that the transport states. */
   roundTripMs = 0;
@@ -153,6 +155,7 @@ export class GossipRecorder {
       random: new SeededRandom(options.seed ?? 1),
       transport: {
         send: (outgoing) => queue.send(outgoing),
+        withdrawAbandoned: () => queue.withdrawAbandoned((id) => this.withdrawn.push(id)),
         sendDatagram: (to, bytes) => {
           const message = decodeGossip(bytes);
           noteNonce(message);

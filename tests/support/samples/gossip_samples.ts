@@ -42,8 +42,22 @@ export const GOSSIP_SAMPLES: {
       from: FROM,
       asked: true,
       heads: [],
-      copies: [{ batch: BATCH, ageMs: 2 ** 40 }, { batch: PLAIN, ageMs: 7 }],
+      copies: [{ batch: BATCH, ageMs: 2 ** 40 }, { batch: PLAIN, ageMs: 7, cancelled: true }],
     },
+  ],
+  offer: [{
+    type: "offer",
+    from: FROM,
+    asked: false,
+    heads: [7],
+    batchId: ID,
+    contentBytes: 2 ** 21,
+    address: BATCH.origin.address,
+    signature: BATCH.signature,
+  }],
+  want_part: [{ type: "want_part", from: FROM, batchId: ID, offset: 2 ** 16, length: 4_096 }],
+  part: [
+    { type: "part", from: FROM, batchId: ID, offset: 9, bytes: NONCE, ageMs: 7, cancelled: true },
   ],
   sums: [{ type: "sums", from: FROM, sums: new Uint8Array(ID_SUMS_BYTES).fill(255) }],
   digest: [

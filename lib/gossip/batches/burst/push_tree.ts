@@ -29,8 +29,11 @@ export interface PushSource {
   readonly heads: readonly number[];
 }
 
+/** Sends the message of a push to one member. */
+export type PushSender = (outgoing: Pick<OutgoingMessage, "to" | "overdue" | "done">) => void;
+
 /** A message to push. */
-export interface BatchPush extends PushSource, Pick<OutgoingMessage, "untilMs"> {
+export interface BatchPush extends PushSource {
   /** The batch that the message is about. */
   readonly batchId: BatchId;
   /** Name of a member besides the sender that has the message. */
@@ -39,8 +42,8 @@ export interface BatchPush extends PushSource, Pick<OutgoingMessage, "untilMs"> 
   readonly among?: Target | undefined;
   /** What `push` returned for an earlier copy of the message. */
   readonly covered: Coverage | undefined;
-  /** Encodes the message, with its `heads`; called at most once. */
-  readonly encode: (heads: readonly number[]) => Uint8Array;
+  /** Prepares the message, with its `heads`; called at most once. */
+  readonly prepare: (heads: readonly number[]) => PushSender;
 }
 
 /** A member and how many ring positions are between this node and it. */
@@ -55,10 +58,10 @@ interface Placed {
  * copy is pushed only to members that this node was not responsible for before.
  */
 export function push(
-  context: Pick<GossipContext, "peers" | "transport" | "settings">,
-  { batchId, from, heads, origin, among, covered, encode, ...deadline }: BatchPush,
+  context: Pick<GossipContext, "peers" | "settings">,
+  { batchId, from, heads, origin, among, covered, prepare }: BatchPush,
 ): Coverage {
-  const { peers, transport, settings: { gossipGroup } } = context;
+  const { peers, settings: { gossipGroup } } = context;
   const seed = idHash(batchId);
   const self = textHash(peers.self.name, seed);
   const reach = Math.min(RING - 1, ...heads.map((head) => distance(self, head)));
@@ -77,17 +80,17 @@ export function push(
   const members = nearestFirst(within);
   const starts = partStarts(members, gossipGroup);
   const ends = [...starts.map((start) => members[start]!.distance), reach];
-  const message = encode(ends.map((each) => (self + 1 + each) % RING));
+  const sendTo = prepare(ends.map((each) => (self + 1 + each) % RING));
   let spares = gossipGroup;
   const send = (index: number, end: number): void => {
-    const outgoing = { ...deadline, to: members[index]!.peer, message };
-    if (index + 1 === end) return void transport.send(outgoing);
+    const to = members[index]!.peer;
+    if (index + 1 === end) return sendTo({ to });
     let isReplaced = false;
     const replace = (): void => {
       if (!isReplaced && spares-- > 0) send(index + 1, end);
       isReplaced = true;
     };
-    transport.send({ ...outgoing, overdue: replace, done: (ok) => ok || replace() });
+    sendTo({ to, overdue: replace, done: (ok) => ok || replace() });
   };
   starts.forEach((start, part) => send(start, starts[part + 1] ?? members.length));
   return coverage;

@@ -31,26 +31,17 @@ function pushFrom(
   const { peers, gossipGroup, heads = [], number = 1, from = self, covered } = options;
   const requests: OutgoingMessage[] = [];
   const settings = { ...DEFAULT_GOSSIP_SETTINGS, gossipGroup };
-  const transport = {
-    send: (outgoing: OutgoingMessage) => requests.push(outgoing) > 0,
-    sendDatagram: () => false,
-    timeoutMs: () => 100,
-    isSlow: () => false,
-    roundTripMs: 0,
-    pending: 0,
-    busy: false,
-  };
   const others = peers.filter(({ name }) => name !== self);
   const view = { self: peerOf(self), peers: () => others, peer: () => undefined };
   let sent: readonly number[] = [];
-  const coverage = push({ settings, transport, peers: view }, {
+  const coverage = push({ settings, peers: view }, {
     batchId: testId(number),
     from,
     heads,
     covered,
-    encode: (heads) => {
+    prepare: (heads) => {
       sent = heads;
-      return new Uint8Array(1);
+      return (outgoing) => requests.push(outgoing);
     },
   });
   return { requests, coverage, heads: sent };

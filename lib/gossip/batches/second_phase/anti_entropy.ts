@@ -5,21 +5,17 @@
  * @module
  */
 import type { NodeReference } from "../../../base/address.ts";
-import type { BatchCopy } from "../../../model/batch.ts";
 import type { BatchId } from "../../../model/id.ts";
-import type { DigestMessage, SumsMessage, WantMessage } from "../messages.ts";
+import type { DigestMessage, SumsMessage } from "../messages.ts";
 import { BoundedMap } from "../../../base/bounded_map.ts";
 import { DIGEST_MAX_IDS } from "../../../base/limits.ts";
 import { encodeGossip } from "../codec.ts";
-import { agesValidUntilMs, dropUnexpected, type GossipContext, selfReference } from "../context.ts";
+import { findRequester, type GossipContext, selfReference } from "../context.ts";
 import { differingBuckets, idsOf, idSums, isInBuckets } from "./digests.ts";
 import type { BatchHistory, RememberedBatch } from "../history.ts";
+import type { Downloads } from "../copies/downloads.ts";
+import type { LocalRuns } from "../local_runs.ts";
 import { choosePeers } from "../sample.ts";
-
-/** A `want` is answered in messages of about this size, so that none delays the others. */
-const ANSWER_BYTES = 1024 * 1024;
-/** Batches in one answer. */
-const ANSWER_COPIES = 500;
 
 /**
  * After a refusal, the same member is not asked for the batch for this long: it would send the same bytes.
@@ -28,18 +24,27 @@ const REFUSED_RETRY_MS = 5 * 60_000;
 /** Maximum refusals to remember. The oldest is evicted, which costs one more transfer. */
 const MAX_REFUSED = 20_000;
 
+/** The parts of the machine that `AntiEntropy` uses. */
+export interface AntiEntropyParts {
+  readonly history: BatchHistory;
+  readonly downloads: Pick<Downloads, "isArriving">;
+  readonly runs: Pick<LocalRuns, "listOutlived">;
+}
+
 /** Anti-entropy of one node. */
 export class AntiEntropy {
   readonly #context: GossipContext;
+  readonly #parts: AntiEntropyParts;
   readonly #history: BatchHistory;
   /** By id: until when no other member is asked for the batch. */
   readonly #askedUntilMs = new Map<BatchId, number>();
   /** By `refusalKey`: until when a member is not asked again for a batch. */
   readonly #refusedUntilMs = new BoundedMap<string, number>({ max: MAX_REFUSED });
 
-  constructor(context: GossipContext, history: BatchHistory) {
+  constructor(context: GossipContext, parts: AntiEntropyParts) {
     this.#context = context;
-    this.#history = history;
+    this.#parts = parts;
+    this.#history = parts.history;
   }
 
   /**
@@ -56,6 +61,7 @@ export class AntiEntropy {
       if (to === undefined) return;
       tried.add(to.name);
       transport.send({ to, message, done: (ok) => ok || send() });
+      this.#askForCancellations(to);
     };
     send();
   }
@@ -74,15 +80,16 @@ export class AntiEntropy {
 
   /** Sends the ids in the buckets that differ, if there are any, and asks for the member's own. */
   takeSums({ from, sums }: SumsMessage): void {
-    const known = this.#member(from);
+    const known = findRequester(this.#context, from);
     if (known === undefined) return;
+    this.#askForCancellations(known);
     const compare = differingBuckets(sums, idSums(this.#listOffered()));
     if (compare !== 0) this.#sendDigest(known, this.#digest(compare, compare));
   }
 
   /** Asks for the batches that are missing here, and answers with ids if that was asked for. */
   takeDigest(message: DigestMessage): void {
-    const known = this.#member(message.from);
+    const known = findRequester(this.#context, message.from);
     if (known === undefined) return;
     const nowMs = this.#context.clock.nowMs();
     const lacking = [...message.ids, ...message.cancelled].filter((id) =>
@@ -99,8 +106,12 @@ export class AntiEntropy {
     ) this.#sendDigest(known, mine);
   }
 
-  /** Asks a member for batches. No other member is asked for them until `wantTimeoutMs` has passed. */
-  ask(member: NodeReference, ids: readonly BatchId[]): void {
+  /**
+   * Asks a member for batches, except those that are being downloaded. No digest leads to another request for
+   * them until `wantTimeoutMs` has passed.
+   */
+  ask(member: NodeReference, lacking: readonly BatchId[]): void {
+    const ids = lacking.filter((id) => !this.#parts.downloads.isArriving(id));
     if (ids.length === 0) return;
     const untilMs = this.#context.clock.nowMs() + this.#context.settings.wantTimeoutMs;
     if (this.#askedUntilMs.size + ids.length > DIGEST_MAX_IDS) this.#forgetUnanswered();
@@ -112,30 +123,6 @@ export class AntiEntropy {
       message: encodeGossip({ type: "want", from: selfReference(this.#context.peers), ids: asked }),
       done: (ok) => ok || asked.forEach((id) => this.came(id)),
     });
-  }
-
-  /** Sends the requested batches that are still stored whole, in the order of their issue. */
-  takeWant(message: WantMessage): void {
-    const known = this.#member(message.from);
-    if (known === undefined) return;
-    const { transport } = this.#context;
-    const untilMs = agesValidUntilMs(this.#context);
-    let copies: BatchCopy[] = [];
-    let bytes = 0;
-    const flush = (): void => {
-      if (copies.length > 0) transport.send({ to: known, message: this.#answer(copies), untilMs });
-      copies = [];
-      bytes = 0;
-    };
-    for (const id of [...new Set(message.ids)].sort()) {
-      const entry = this.#history.whole(id);
-      if (entry === undefined) continue;
-      const size = entry.batch.body.length;
-      if (bytes + size > ANSWER_BYTES || copies.length === ANSWER_COPIES) flush();
-      copies.push({ batch: entry.batch, ageMs: this.#history.ageMs(entry) });
-      bytes += size;
-    }
-    flush();
   }
 
   /** To be called when a batch has come, or will not come from the member that was asked. */
@@ -152,9 +139,12 @@ export class AntiEntropy {
     this.#refusedUntilMs.set(refusalKey(id, from), untilMs);
   }
 
-  #answer(copies: readonly BatchCopy[]): Uint8Array {
-    const from = selfReference(this.#context.peers);
-    return encodeGossip({ type: "batch", from, asked: true, heads: [], copies });
+  /** Asks for the expired batches that still run here. The member answers with those that were cancelled. */
+  #askForCancellations(to: NodeReference): void {
+    const ids = this.#parts.runs.listOutlived().slice(0, DIGEST_MAX_IDS);
+    if (ids.length === 0) return;
+    const message = encodeGossip({ type: "want", from: selfReference(this.#context.peers), ids });
+    this.#context.transport.send({ to, message, key: `outlived ${to.name}` });
   }
 
   #listOffered(): RememberedBatch[] {
@@ -171,17 +161,6 @@ export class AntiEntropy {
       .filter(({ hash }) => isInBuckets(hash, buckets)).slice(0, DIGEST_MAX_IDS);
     const from = selfReference(this.#context.peers);
     return { type: "digest", from, compare, ...idsOf(batches) };
-  }
-
-  /** The sender as the membership knows it; only members that run gossipcheck are sent batches. */
-  #member(from: NodeReference): NodeReference | undefined {
-    const peer = this.#context.peers.peer(from.name);
-    if (peer !== undefined && peer.runsGossipcheck) {
-      return { name: peer.name, address: peer.address };
-    }
-    const detail = "a digest or request came from a node that does not run gossipcheck";
-    dropUnexpected(this.#context, from.name, detail);
-    return undefined;
   }
 
   /**

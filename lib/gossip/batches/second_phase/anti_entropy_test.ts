@@ -51,7 +51,11 @@ function make(options: { random?: number; maxBatches?: number } = {}) {
   const { maxIds, maxBatchBytes: maxBytes } = settings;
   const { maxBatches = settings.maxBatches } = options;
   const history = new BatchHistory({ maxIds, maxBatches, maxBytes, clock, seed: 1 });
-  const antiEntropy = new AntiEntropy(context, history);
+  const antiEntropy = new AntiEntropy(context, {
+    history,
+    downloads: { isArriving: () => false },
+    runs: { listOutlived: () => [] },
+  });
   const messages = () => sent.splice(0).map(({ message }) => decodeGossip(message));
   const wanted = () => messages().flatMap((message) => message.type === "want" ? message.ids : []);
   const digest = (from: string, ids: readonly string[]) =>
@@ -131,35 +135,6 @@ Deno.test("a node without batches greets only as many members as its fan-out", (
     antiEntropy.greet(referenceOf("a"), aliveMembers);
   }
   assertEquals(messages().length, 5);
-});
-
-/** A node that holds batches of these sizes, and the sizes in each answer for all of them. */
-function answersFor(sizes: readonly number[]): number[][] {
-  const node = new GossipRecorder({ peers: ["a", "b"] });
-  const batches = sizes.map((size, number) => batchOf("a", { number, body: new Uint8Array(size) }));
-  if (batches.length > 0) {
-    const copies = batches.map((batch) => ({ batch, ageMs: 0 }));
-    node.receive({ type: "batch", from: referenceOf("a"), asked: true, heads: [], copies });
-  }
-  node.takeSends();
-  node.receive({ type: "want", from: referenceOf("b"), ids: batches.map(({ id }) => id) });
-  return node.takeSends({ type: "batch" }).map(({ message }) =>
-    message.type === "batch" ? message.copies.map(({ batch }) => batch.body.length) : []
-  );
-}
-
-Deno.test("an answer holds batches of one mebibyte, but at least one", () => {
-  const half = 512 * 1024;
-  assertEquals(answersFor([half, half, 1]), [[half, half], [1]]);
-  assertEquals(answersFor([half, half + 1, 1]), [[half], [half + 1, 1]]);
-  assertEquals(answersFor([3 * half, 1, 3 * half]), [[3 * half], [1], [3 * half]]);
-  assertEquals(answersFor([]), []);
-});
-
-Deno.test("an answer holds 500 batches", () => {
-  const counts = answersFor(Array(1_000).fill(1)).map((sizes) => sizes.length);
-  assertEquals(counts, [500, 500]);
-  assertEquals(answersFor(Array(501).fill(1)).map((sizes) => sizes.length), [500, 1]);
 });
 
 Deno.test("a digest names the 20,000 newest batches", () => {
