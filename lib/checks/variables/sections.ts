@@ -59,16 +59,17 @@ export function mergeVariables(sources: readonly Values[]): Values {
 export function stackVariables(lower: Values, upper: Values): Values {
   const isShared = (key: string) => Object.hasOwn(upper, key) && SECTION_KEY.test(key);
   if (!Object.keys(lower).some(isShared)) return mergeVariables([lower, upper]);
-  const isUsed = (key: string) => Object.hasOwn(lower, key) || Object.hasOwn(upper, key);
+  const used = new Set([...Object.keys(lower), ...Object.keys(upper)]);
   const renamed = Object.entries(lower)
-    .map(([key, value]) => [isShared(key) ? findEquivalentKey(key, isUsed) : key, value]);
+    .map(([key, value]) => [isShared(key) ? reserveEquivalentKey(key, used) : key, value]);
   return mergeVariables([Object.fromEntries(renamed), upper]);
 }
 
 /** Another key for the members of a section: its key with trailing spaces, which all readers of a key trim. */
-function findEquivalentKey(key: string, isUsed: (key: string) => boolean): string {
+function reserveEquivalentKey(key: string, used: Set<string>): string {
   let padded = key;
-  while (isUsed(padded)) padded += " ";
+  while (used.has(padded)) padded += " ";
+  used.add(padded);
   return padded;
 }
 

@@ -236,3 +236,14 @@ Deno.test("a template loops over logins with secrets, and writes none of them as
   assertEquals(listSecretNames(checks), ["a"]);
   assertMatch(await problemsOf(files("{{vars.logins | json}}")), /an object with a secret/);
 });
+
+Deno.test("a section of defaults keeps all its values beside the same section of others", async () => {
+  const checks = await load({
+    "v.yaml": "x: 0\ntarget role=web: { x: 1 }",
+    "c.yaml": 'include: [{ file: r.yaml, with: { c: "{{vars.x}}" } }]',
+    "r.yaml": `
+defaults: { a: 80, b: 80, target role=web: { a: 443, b: 443 } }
+k: { type: command, command: "echo {{vars.a}} {{vars.b}} {{vars.c}}" }`,
+  });
+  assertEquals(onMember(checks, "web-1", { role: "web" })[0].fields.command, "echo 443 443 1");
+});
