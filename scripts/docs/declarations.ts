@@ -39,19 +39,6 @@ export function declarationsOf(source: string): Declaration[] {
   }));
 }
 
-const VARIANT =
-  /(?: {2}\/\*\*((?:(?!\*\/)[\s\S])*)\*\/\n)? {2}\| \{(?: (.+) \}|\n([\s\S]*?)^ {2}\})/gm;
-
-/** The variants of a union of objects, named by their `type`, in their order. */
-export function variantsOf(source: string, union: string): Declaration[] {
-  const start = source.indexOf(`export type ${union} =\n`);
-  const text = source.slice(start, source.indexOf("\n\n", start));
-  return Array.from(text.matchAll(VARIANT), ([, comment, line, body = `    ${line};\n`]) => {
-    const [type, ...properties] = propertiesOf(body.replace(/^ {2}/gm, ""));
-    return { name: JSON.parse(type?.type ?? ""), comment: lineOf(comment), properties };
-  });
-}
-
 function propertiesOf(body: string): DeclaredProperty[] {
   return Array.from(body.matchAll(PROPERTY), ([, comment, name = "", mark, type = ""]) => ({
     name,

@@ -2,7 +2,6 @@
  * The references of the protocols, as Markdown: messages, settings and bounds are those of the code.
  * @module
  */
-import { REPLIES, REQUESTS } from "../../lib/daemon/api/requests.ts";
 import { PAYLOAD_FIELDS } from "../../lib/gossip/batches/codec.ts";
 import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/gossip/batches/settings.ts";
 import * as limits from "../../lib/base/limits.ts";
@@ -12,12 +11,7 @@ import { LAN_SETTINGS } from "../../lib/gossip/swim/config.ts";
 import { encodeMessage, encodeStreamUser } from "../../lib/gossip/wire/codec.ts";
 import { MESSAGE_TYPE, type WireMessage } from "../../lib/gossip/wire/messages.ts";
 import { SAMPLES } from "../../tests/support/samples/wire_samples.ts";
-import {
-  constantsOf,
-  type Declaration,
-  type DeclaredProperty,
-  variantsOf,
-} from "./declarations.ts";
+import { constantsOf, type Declaration } from "./declarations.ts";
 import { fieldTable, interfacesIn, sourceOf, table } from "./references.ts";
 
 /** The messages of memberlist: type byte, and the keys of the maps that follow it. */
@@ -68,76 +62,10 @@ export function gossipReference(): string {
   return messages.join("\n\n");
 }
 
-/** The messages between `gcheck` and its daemon. */
-export function clientReference(): string {
-  const [, requestSource = "", replySource = ""] = sourceOf("lib/daemon/api/requests.ts")
-    .split(/^export const (?:REQUESTS|REPLIES) = \{$/m);
-  const requests = Object.entries(REQUESTS).map(([name, request]) => {
-    const { role, since, addedFields, fields, replies = [], last } = request;
-    const names = Object.keys(fields).map((field) => ({ field, since: addedFields?.[field] }));
-    const { comment, properties } = entryOf(requestSource, name, names);
-    const early = replies.map((type) => `\`${type}\``).join(", ");
-    const order = `${early && `${early}; last `}\`${last}\``;
-    const facts = `Role \`${role}\`.${since ? ` Since ${since}.` : ""} Replies: ${order}.`;
-    return { name, comment: `${comment}\n\n${facts}`, properties };
-  });
-  const replies = Object.entries(REPLIES).map(([name, codecs]) =>
-    entryOf(replySource, name, Object.keys(codecs).map((field) => ({ field })))
-  );
-  const handshake = variantsOf(sourceOf("lib/daemon/api/protocol.ts"), "Handshake");
-  return Object.entries({ Handshake: handshake, Request: requests, Reply: replies })
-    .flatMap(([title, messages]) => [`### ${title}`, ...messages.map(section)]).join("\n\n");
-}
-
-const COMMENT = String.raw`/\*\*((?:(?!\*/)[^])*)\*/\s*`;
-
-/** An entry of a table of `lib/daemon/api/requests.ts`, with the comments and the types of its fields. */
-function entryOf(
-  source: string,
-  name: string,
-  fields: readonly { field: string; since?: string }[],
-): Declaration {
-  const entry = new RegExp(`^  ${COMMENT}${name}: ([^]*)`, "m").exec(source);
-  if (entry === null) throw new Error(`the message ${name} has no comment`);
-  const line = (comment = "") => comment.replace(/\s*\n\s*\*?/g, "").trim();
-  const properties = fields.map(({ field, since }): DeclaredProperty => {
-    const pattern = `(?:${COMMENT})?\\b${field}: (optional\\()?(list\\()?(\\w+)`;
-    const [, comment, optional, list, codec = ""] = new RegExp(pattern).exec(entry[2]!) ?? [];
-    return {
-      name: field,
-      type: list ? `readonly ${typeOf(codec)}[]` : typeOf(codec),
-      isOptional: optional !== undefined,
-      comment: line(comment) + (since ? ` Since ${since}.` : ""),
-    };
-  });
-  return { name, comment: line(entry[1]), properties };
-}
-
-const PLAIN_CODECS: Readonly<Record<string, string>> = {
-  text: "string",
-  count: "number",
-  boolean: "boolean",
-  bytes: "Uint8Array",
-};
-
-/** The type of a codec that `lib/daemon/api/requests.ts` imports. */
-function typeOf(codec: string): string {
-  if (codec in PLAIN_CODECS) return PLAIN_CODECS[codec]!;
-  const imported = new RegExp(`import \\{[^}]*\\b${codec}\\b[^}]*\\} from "(.+)"`);
-  const [, path] = imported.exec(sourceOf("lib/daemon/api/requests.ts")) ?? [];
-  const declared = new RegExp(`const ${codec}(?:: Codec<(.+?)> =| = \\w+<(\\w+))`);
-  const [, stated, inferred] = declared.exec(sourceOf(`lib/daemon/api/${path}`)) ?? [];
-  const type = stated ?? inferred;
-  if (type === undefined) throw new Error(`the codec ${codec} names no type`);
-  return type;
-}
-
 /** The parts of those messages. */
 export function structuresReference(): string {
-  const declared = [
-    ...["lib/gossip/batches/messages.ts", "lib/model/batch.ts", "lib/model/target.ts"],
-    "lib/model/views/read_model.ts",
-  ].flatMap(interfacesIn).filter(({ name }) => !/Message$|^(?:TargetedMember|Batch)$/.test(name));
+  const declared = ["lib/gossip/batches/messages.ts", "lib/model/batch.ts", "lib/model/target.ts"]
+    .flatMap(interfacesIn).filter(({ name }) => !/Message$|^(?:TargetedMember|Batch)$/.test(name));
   return declared.map(section).join("\n\n");
 }
 

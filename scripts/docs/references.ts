@@ -52,15 +52,6 @@ const WORDS: Readonly<Record<string, string>> = {
 function wordsOf(type: string): string {
   const [, listed] = /^readonly (.+)\[\]$/.exec(type) ?? [];
   if (listed !== undefined) return `list of ${wordsOf(listed)}`;
-  const [, mapped] = /^Readonly<Record<string, (.+)>>$/.exec(type) ?? [];
-  if (mapped !== undefined) return `object of ${wordsOf(mapped)}`;
-  const [, base, own] = /^(\w+) & (\{.*)$/.exec(type) ?? [];
-  if (own !== undefined) return `the fields of \`${base}\`; ${wordsOf(own)}`;
-  if (/^\{/.test(type)) {
-    const fields = Array.from(type.matchAll(/readonly (\w+): ([^;]+?)(?:;| \})/g));
-    return fields.map(([, name, inner = ""]) => `\`${name}\`: ${wordsOf(inner)}`).join("; ");
-  }
-  if (/^readonly \[/.test(type)) return "list of text";
   if (type.includes(" | ")) return type.split(" | ").map(wordsOf).join(" or ");
   return WORDS[type] ?? `\`${type.replaceAll('"', "")}\``;
 }

@@ -1,7 +1,7 @@
 /**
- * The requests of the client protocol and their replies. The types, codecs, authorization, release checks and
- * the reference in `docs/design/protocol.md` are all derived from these two tables. The handlers are in
- * `request_handler.ts`, so that `gcheck` does not load them.
+ * The requests of the client protocol and their replies. The types, codecs, authorization and release
+ * checks are all derived from these two tables. The handlers are in `request_handler.ts`, so that
+ * `gcheck` does not load them.
  * @module
  */
 import type { Release } from "../../base/features.ts";
