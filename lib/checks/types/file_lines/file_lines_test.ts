@@ -38,7 +38,7 @@ Deno.test("the plans of file_lines", async () => {
     ["Match x\na\n", [{ line: "a", before: "^Match" }], "a\nMatch x\na\n"],
     ["b\r\na 1\r\n", [a, "c"], "b\r\na 2\r\nc\r\n"],
     ["\xef\xbb\xbfa 1\n\xe9\xff", [a], "\xef\xbb\xbfa 2\n\xe9\xff"],
-    ["x\n", [{ line: "$& \\1 é", replaces: "(x)" }], "$& \\1 \xc3\xa9\n"],
+    ["x\n", [{ line: "$& \\1 é", replaces: "(?:x)" }], "$& \\1 \xc3\xa9\n"],
     ["a\nb\na\n", [{ absent: "^a$" }], "b\n"],
     ["#x\ny\n", [{ line: "y", replaces: "^#x" }], "y\n"],
     ["a\nb\na", ["a", { absent: "c" }], undefined],

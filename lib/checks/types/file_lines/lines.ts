@@ -66,6 +66,11 @@ export function splitLines(content: string): Line[] {
   });
 }
 
+/** Splits a line into the words by which `section` selects it. */
+export function splitWords(text: string): string[] {
+  return text.match(/=|[^\s;"'{=]+/g) ?? [];
+}
+
 /** Names a line in a message, without its text. */
 export function nameLine({ number }: Line): string {
   return number === undefined ? "a new line" : `line ${number}`;

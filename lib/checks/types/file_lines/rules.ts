@@ -4,11 +4,13 @@
  */
 import { UsageError } from "../../../base/errors.ts";
 import { quote } from "../../../base/quote.ts";
-import { expressionOf, tokensOf } from "../../../base/regular_expression.ts";
+import { tokensOf } from "../../../base/regular_expression.ts";
 import type { FieldValue } from "../../../model/check.ts";
 import { describe, isObject } from "../../../base/data_formats/json_values.ts";
 import { type Kind, listOf } from "../../fields/kinds.ts";
+import { matchLines } from "../../probes/text/line_matches.ts";
 import { everyLineProblem, lineProblem, lineWarning } from "../../probes/text/line_patterns.ts";
+import { findPossibleReference } from "./references.ts";
 
 const KEYS = ["line", "replaces", "before", "absent", "section", "block", "marker"] as const;
 /** The forms of an item: each main key, with the other keys that may accompany it. */
@@ -87,17 +89,22 @@ export function listWritten(rule: LineRule): string[] {
 /** Warns of items that would mean something different in sed or Ansible. The warnings never quote a line. */
 export function warnOfRules(value: FieldValue): string[] {
   const items = [value].flat().map((each) => isObject(each) ? each : { line: each });
+  const toKey = (section: unknown, text: unknown) => JSON.stringify([section, text]);
+  const byLine = Map.groupBy(items.keys(), (at) => toKey(items[at]!.section, items[at]!.line));
+  const bySetting = Map.groupBy(
+    items,
+    (each) => toKey(each.section, SETTING.exec(`${each.line}`)?.[1]),
+  );
+  const removals = items.filter((each) => each.absent !== undefined);
   return items.flatMap((item, at) => {
     const { line, replaces, before, section } = item;
     const reference = typeof line === "string" && typeof replaces === "string" &&
-      findReference(line, replaces);
+      findPossibleReference(line, replaces);
     const [, key] = (section !== undefined && replaces === undefined && SETTING.exec(`${line}`)) ||
       [];
-    const isList = items.some((each) =>
-      each !== item && each.section === section &&
-      (SETTING.exec(`${each.line}`)?.[1] === key || `${each.absent}`.includes(`${key}`))
-    );
-    const first = items.findIndex((each) => each.line === line && each.section === section);
+    const isList = key !== undefined && (bySetting.get(toKey(section, key))!.length > 1 ||
+      removals.some((each) => each.section === section && `${each.absent}`.includes(key)));
+    const first = byLine.get(toKey(section, line))![0]!;
     return [
       reference &&
       `has ${reference} in item ${at + 1}, which is written literally, and not as a group of ` +
@@ -123,14 +130,6 @@ export function warnOfRules(value: FieldValue): string[] {
         'once; write several lines in their order as a "block"',
     ].filter((each) => typeof each === "string");
   });
-}
-
-/** Finds a back-reference in `line`, such as `\1` or `&`, which sed or Ansible would expand. */
-function findReference(line: string, replaces: string): string | undefined {
-  const ofMatch = /^[#; \t]*(&|\\0|\$[&0])[ \t]*$/.exec(line)?.[1];
-  const ofGroup = /\((?!\?[^P<])/.test(replaces) &&
-    (/(?<!\\)\(/.test(replaces) ? /\\[0-9]|\\g<\w+>|\$[1-9]\b|\$\{[1-9]\}/ : /\\[1-9]/).exec(line);
-  return ofMatch ?? (ofGroup ? ofGroup[0] : undefined);
 }
 
 /** Warns of literal text that seems to have been pasted as a regular expression: `ALL=(ALL)` or `$PATH`. */
@@ -199,23 +198,30 @@ function findProblem(key: string, text: string): string | undefined {
  * in the same repair, and the check would pass without it.
  */
 function requireLastingLines(rules: readonly LineRule[]): void {
+  const byLine = Map.groupBy(rules.keys(), (at) => rules[at]!.line);
+  const lines = rules.flatMap(({ line }) => line ?? []);
+  const matches = matchLines(
+    rules.flatMap(({ replaces, absent }) => absent ?? replaces ?? []),
+    lines,
+  );
   for (const [at, { line: own, replaces, absent = replaces, section }] of rules.entries()) {
-    const removes = absent === undefined ? () => false : expressionOf(absent);
-    const lost = rules.findIndex(({ line, section: other = section }) =>
-      line !== undefined && line !== own && (section ?? other) === other && removes(line)
-    );
-    if (lost === -1) continue;
+    if (absent === undefined) continue;
+    const isInScope = (other: number) =>
+      section === undefined || (rules[other]!.section ?? section) === section;
+    const lost = [...matches.get(absent)!].filter((line) => line !== own)
+      .flatMap((line) => byLine.get(line)!).find(isInScope);
+    if (lost === undefined) continue;
     throw new UsageError(
-      `has a line in item ${lost + 1} that ${quote(absent!)} of item ${at + 1} would remove; ` +
+      `has a line in item ${lost + 1} that ${quote(absent)} of item ${at + 1} would remove; ` +
         "make that expression narrower",
     );
   }
 }
 
 function requireOwnMarkers(rules: readonly LineRule[]): void {
-  const written = rules.flatMap(listWritten).map((line) => line.trim());
+  const written = Map.groupBy(rules.flatMap(listWritten), (line) => line.trim());
+  const isRepeated = (line: string) => written.get(line)!.length > 1;
   for (const [at, { marker }] of rules.entries()) {
-    const isRepeated = (line: string) => written.indexOf(line) !== written.lastIndexOf(line);
     if (marker === undefined || !listMarkers(marker).some(isRepeated)) continue;
     throw new UsageError(`has the marker of item ${at + 1} twice; give each block its own`);
   }

@@ -1,14 +1,19 @@
 /**
  * Check type `file_lines`: manages some lines of a file, and leaves the others alone.
  *
- * The probe reads the file. `edit` then applies the items of `lines`, here called _rules_, to that text in
+ * The probe reads the file, and `edit` applies the items of `lines`, here called _rules_, to that text in
  * memory. `judge` fails the check if this changes any line, and `plan` writes the edited text. If the rules
  * cannot be applied safely, as to a block without an end, `edit` returns an _obstacle_ and nothing is written.
  * @module
  */
 import { Buffer } from "node:buffer";
-import { type CheckType, optional, required, withDefault } from "../../check_type.ts";
-import { matchLines } from "../../probes/text/line_matches.ts";
+import {
+  type CheckType,
+  optional,
+  type ProbeContext,
+  required,
+  withDefault,
+} from "../../check_type.ts";
 import { BOOLEAN, choice, PATH } from "../../fields/kinds.ts";
 import { outcomeOf } from "../../matching/observed.ts";
 import { withBroadMatch } from "../../outcomes.ts";
@@ -26,19 +31,20 @@ import {
 import { RepairRefusal } from "../../repairs/repair.ts";
 import { defaultLine, managedAt } from "../../repairs/wanted.ts";
 import { describeAttributes } from "../../repairs/whole_file.ts";
+import { type ComparedEdit, EDIT_LINES, estimateSteps } from "./computation.ts";
 import { describeChanges, describeOtherKeys, showChanges } from "./differences.ts";
-import { edit } from "./edit.ts";
-import { listIndentedForms } from "./formats/indentation.ts";
+import { FILE_MAX_MIB } from "./edit.ts";
 import { FORMAT_NAMES } from "./formats/registry.ts";
-import { type EditedText, type MatchedText, splitLines } from "./lines.ts";
-import { listExpressions, listWritten, RULES, warnOfRules } from "./rules.ts";
+import type { EditedText } from "./lines.ts";
+import { findGroupReference, type GroupReference } from "./references.ts";
+import { type LineRule, RULES, warnOfRules } from "./rules.ts";
 import { NAMED_MAX } from "../../../base/limits.ts";
 
-const FILE_MAX_MIB = 4;
 const AWAITS_RESEND = "the repair waits until the schedule is sent again";
 
 /** A file as `file_lines` sees it. */
-export interface SeenLines extends EditableFile, MatchedText {
+export interface SeenLines extends EditableFile {
+  readonly edited: ComparedEdit;
   /** Whether the schedule was sent before release 0.10.0, and so has the refusals of 0.9.0. */
   readonly hasOldRefusals?: boolean;
 }
@@ -99,24 +105,22 @@ export const FILE_LINES: CheckType = defineRepairedType({
   privateFields: () => ["lines"],
   async probe({ lines: rules, ...wanted }, context): Promise<SeenLines> {
     const seen = await readEditable(wanted, FILE_MAX_MIB, context);
-    // Matching is asynchronous, and `edit` is not. So match all lines that it can meet now, old and new.
-    const present = splitLines(seen.bytes).map(({ text }) => text);
-    const written = rules.flatMap(listWritten);
-    const texts = [
-      ...present,
-      ...written,
-      ...wanted.format === undefined ? [] : listIndentedForms(written, present),
-    ];
-    const expressions = rules.flatMap(listExpressions);
-    const matches = await matchLines(expressions, texts, context);
-    return { ...seen, matches, hasOldRefusals: context.isSentBefore?.("0.10.0") };
+    const check = {
+      rules,
+      bytes: seen.bytes,
+      path: wanted.path,
+      format: wanted.format,
+      references: listReferences(rules, context),
+      isSentBefore11: context.isSentBefore?.("0.11.0") ?? false,
+    };
+    const edited = await context.host.compute(EDIT_LINES, check, estimateSteps(check), context);
+    return { ...seen, edited, hasOldRefusals: context.isSentBefore?.("0.10.0") };
   },
-  judge({ lines: rules, secret, ...wanted }, seen) {
+  judge({ secret, ...wanted }, seen) {
     const { path } = wanted;
-    const { file } = seen;
+    const { file, edited } = seen;
     if (file?.type !== "file") return { status: "fail", reason: describeNonFile(path, seen) };
-    const editResult = edit(rules, seen, wanted);
-    const { changes, obstacle, doubt, wasRefused } = editResult;
+    const { changes, obstacle, doubt, before11 } = edited;
     const all = obstacle === undefined ? describeChanges(changes, secret) : [obstacle];
     const named = all.slice(0, NAMED_MAX);
     const more = all.length > NAMED_MAX ? `${all.length - NAMED_MAX} more differ` : undefined;
@@ -127,24 +131,28 @@ export const FILE_LINES: CheckType = defineRepairedType({
 
     // An upgrade alone must start no repair, so mark a verdict that older releases did not give
     // (`lib/checks/corrections.ts`).
-    if (wanted.format !== undefined) return outcome;
-    if (wasRefused && seen.hasOldRefusals && wanted.repair) {
+    const firstRelease = findAwaitedRelease(seen);
+    if (firstRelease !== undefined && wanted.repair) {
       // It still fails, so that what depends on it does not start either.
       const reason =
-        `only release 0.10.0 can make this edit, so ${AWAITS_RESEND}: ${plainOutcome.reason}`;
+        `only release ${firstRelease} can make this edit, so ${AWAITS_RESEND}: ${plainOutcome.reason}`;
       return { status: "fail", reason, codes: [{ type: "awaits_resend", text: AWAITS_RESEND }] };
     }
     const passesNow = outcome.status === "pass";
-    const passedInOldReleases = linesPassedInOldReleases(editResult) && !attributes.some(Boolean);
-    if (passesNow === passedInOldReleases) return outcome;
+    const hasAttributes = !attributes.some(Boolean);
+    if (before11 !== undefined && passesNow !== (before11 === "passed" && hasAttributes)) {
+      return { ...outcome, correctedIn: "0.11.0" };
+    }
+    if (wanted.format !== undefined) return outcome;
+    if (passesNow === (linesPassedInOldReleases(edited) && hasAttributes)) return outcome;
     return { ...outcome, correctedIn: "0.8.0" };
   },
-  plan({ lines: rules, ...wanted }, seen) {
-    const { changes, bytes, obstacle, wasRefused } = edit(rules, seen, wanted);
+  plan(wanted, seen) {
+    const { changes, bytes, obstacle } = seen.edited;
     if (obstacle !== undefined) {
       throw new RepairRefusal(`${obstacle}; correct ${wanted.path} by hand, or the check`);
     }
-    if (wasRefused && seen.hasOldRefusals) throw new RepairRefusal(AWAITS_RESEND);
+    if (findAwaitedRelease(seen) !== undefined) throw new RepairRefusal(AWAITS_RESEND);
     const content = Buffer.from(bytes, "latin1");
     return {
       operations: planEdit(wanted, seen, { content, count: changes.length, unit: "line" }),
@@ -163,6 +171,21 @@ export const FILE_LINES: CheckType = defineRepairedType({
     manages: (fields) => managedAt(fields, { extent: "lines" }),
   },
 });
+
+/** Lists the items whose line refers to a group. A secret may have any character, and is never a reference. */
+function listReferences(rules: readonly LineRule[], { redactor }: ProbeContext): GroupReference[] {
+  return rules.flatMap(({ line, replaces }, at) => {
+    if (line === undefined || replaces === undefined) return [];
+    const reference = findGroupReference(redactor?.output(line) ?? line, replaces);
+    return reference === undefined ? [] : { item: at + 1, line, reference };
+  });
+}
+
+/** If the release that sent the schedule refused this edit: the first release that makes it. */
+function findAwaitedRelease({ edited, hasOldRefusals }: SeenLines): string | undefined {
+  if (edited.wasRefused && hasOldRefusals) return "0.10.0";
+  return edited.before11 === "refused" && edited.changes.length > 0 ? "0.11.0" : undefined;
+}
 
 /** Whether releases before 0.8.0 accepted the lines of this file. They differ in two cases. */
 function linesPassedInOldReleases({ changes, obstacle, hasSparedLines }: EditedText): boolean {

@@ -18,17 +18,54 @@ export interface CodeLine {
   readonly open?: string | undefined;
 }
 
-/** Returns the syntax of each line. */
-export function readCode(lines: readonly Line[]): CodeLine[] {
+/** A word that begins with `//` or `/*`, and the code before it. */
+interface Slashes {
+  /** The line from the slashes on. */
+  readonly rest: string;
+  /** The code before them in their line. */
+  readonly code: string;
+  /** The code of the last line above that has any. */
+  readonly above: string;
+}
+
+/** Returns the syntax of each line. `isValue` decides whether slashes are a part of a value, and no comment. */
+export function readCode(
+  lines: readonly Line[],
+  isValue: (slashes: Slashes) => boolean = isInValue,
+): CodeLine[] {
   let open: string | undefined;
+  let above = "";
   return lines.map(({ text }) => {
-    const line = readLine(text, open);
+    const line = readLine(text, open, (rest, code) => isValue({ rest, code, above }));
     open = line.open;
+    above = line.code || above;
     return line;
   });
 }
 
-function readLine(text: string, opened: string | undefined): CodeLine {
+/**
+ * nginx has no comments with slashes, and a value may begin with them: `return 301 //example.com;`. BIND has
+ * them, and allows them inside a directive too. So slashes are a value only if the directive seems to go on.
+ */
+function isInValue({ rest, code, above }: Slashes): boolean {
+  const start = code.trim();
+  const isInDirective = /[^;{}]$/.test(start || above);
+  // After an assignment, as in HCL, the line is complete without a semicolon.
+  const isAssignment = /^(?!location\b)\S+\s*=/.test(start || above);
+  if (!isInDirective || isAssignment) return false;
+  const endsDirective = /[;{]\s*(?:\}\s*)*(?:\s#.*)?$/.test(rest);
+  if (rest.startsWith("/*")) return start !== "" && endsDirective && !rest.includes("*/");
+  const isAddress = /^\/\/(?:\$|[\w-]+[./:]\w)/.test(rest);
+  if (start === "") return isAddress;
+  // A comment such as `// type slave;` has more words than a value such as `//;` or `// {`.
+  return isAddress || (endsDirective && !/^\/\/+\s+\w+\s+\S/.test(rest));
+}
+
+function readLine(
+  text: string,
+  opened: string | undefined,
+  isValue: (rest: string, code: string) => boolean,
+): CodeLine {
   if (opened === "script") {
     return { code: "_", open: text.trim() === "endscript" ? undefined : opened };
   }
@@ -48,9 +85,11 @@ function readLine(text: string, opened: string | undefined): CodeLine {
     special.lastIndex = at;
     const found = special.exec(text);
     code += text.slice(at, found?.index);
-    if (found === null || found[0] === "#" || found[0] === "//") return { code: code.trim() };
+    if (found === null || found[0] === "#") return { code: code.trim() };
+    const isText = found[0].startsWith("/") && isValue(text.slice(found.index), code);
+    if (found[0] === "//" && !isText) return { code: code.trim() };
     at = special.lastIndex;
-    if (/^["'/]/.test(found[0])) open = found[0];
+    if (/^["'/]/.test(found[0]) && !isText) open = found[0];
     else code += "_";
   }
 }

@@ -24,10 +24,38 @@ interface Shape {
   readonly semicolons: number;
 }
 
+/** The number of blocks that may be inside each other. */
+const DEPTH_MAX = 100;
+
 /** Reads a file whose blocks are in braces. */
 export function readBraces(lines: readonly Line[]): Outline {
-  const outline = new Outline(lines);
   const codes = readCode(lines);
+  const tooDeep = findTooDeep(codes);
+  if (tooDeep === undefined) return readOutline(lines, codes);
+  const outline = new Outline(lines);
+  outline.syntaxError = `${nameLine(lines[tooDeep]!)} is nested over ${DEPTH_MAX} levels deep; ` +
+    'to edit single lines, set "format" to plain';
+  return outline;
+}
+
+/** Reads a file as releases before 0.11.0 did: at any depth, and with comments that begin inside values. */
+export function readBracesOfOldReleases(lines: readonly Line[]): Outline {
+  return readOutline(lines, readCode(lines, () => false));
+}
+
+/** The position of the first line that opens a block beyond the maximum depth. */
+function findTooDeep(codes: readonly CodeLine[]): number | undefined {
+  let depth = 0;
+  for (const [at, { code }] of codes.entries()) {
+    const { closes, opens } = measureShape(code);
+    depth += opens - closes;
+    if (depth > DEPTH_MAX) return at;
+  }
+  return undefined;
+}
+
+function readOutline(lines: readonly Line[], codes: readonly CodeLine[]): Outline {
+  const outline = new Outline(lines);
   const rows = joinRows(codes);
   const needsSemicolon = selectSemicolonRows(rows);
   const open: Statement[] = [];

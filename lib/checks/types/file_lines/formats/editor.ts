@@ -8,71 +8,87 @@
  * @module
  */
 import type { LineDraft } from "../draft.ts";
-import { ASSIGNMENT, POSTFIX_SERVICE } from "../enclosed.ts";
+import { ASSIGNMENT, findOpener, POSTFIX_SERVICE } from "../enclosed.ts";
 import { findIniKey, measureIndent } from "../ini.ts";
 import { type EditedText, EditObstacle, type Line, nameLine } from "../lines.ts";
 import { selectOtherKeys } from "../other_keys.ts";
 import type { LineRule } from "../rules.ts";
-import { findIndentAt, findIndentIn } from "./indentation.ts";
-import type { Outline, Statement } from "./outline.ts";
-import { type LineFormat, READERS } from "./registry.ts";
+import { Indenter } from "./indenter.ts";
+import { type Item, joinValues } from "./items.ts";
+import type { Outline, OutlineReader, Statement } from "./outline.ts";
+import type { LineFormat } from "./registry.ts";
 import {
   cutScope,
-  findScopes,
-  hasEntries,
   isEntry,
   type ItemScope,
+  listSelectingWords,
+  ScopeFinder,
   selectsEntry,
 } from "./scopes.ts";
 import { describeDamage, type Provenance } from "./structure.ts";
 
-/** An item, with the lines of the following items that continue its value. */
-interface Item extends LineRule {
-  /** From 1. */
-  readonly number: number;
-  readonly texts: string[];
+interface SearchedScope extends ItemScope {
+  /** Its lines that the item may match, outside of marked blocks. */
+  readonly candidates: readonly Line[];
 }
 
 /** Applies items to a file of a known format. */
 export class FormatEditor {
   readonly #draft: LineDraft;
   readonly #format: LineFormat;
+  readonly #reader: OutlineReader;
   readonly #items: readonly Item[];
+  readonly #itemsBySection: ReadonlyMap<string | undefined, readonly Item[]>;
   readonly #original: Outline;
   readonly #provenance: Provenance = { origins: new Map(), starts: new Set() };
-  /** What the present item does: the lines in place of an old line, and the lines above a position. */
-  readonly #replacements = new Map<Line, readonly Line[]>();
-  readonly #insertions = new Map<number, readonly Line[]>();
-  #outline: Outline;
-  #marked: ReadonlySet<Line>;
+  readonly #makeFinder = () => new ScopeFinder(this.#outline, this.#format);
+  readonly #makeIndenter = () => new Indenter(this.#draft, this.#outline, this.#format);
+  /** Whether the present item changes how other lines are read, so that the next item needs a commit. */
+  #changesStructure = false;
   /** The last item that has changed something in the present pass. */
   #unsettled: Item | undefined;
 
-  constructor(draft: LineDraft, rules: readonly LineRule[], format: LineFormat) {
+  constructor(
+    draft: LineDraft,
+    rules: readonly LineRule[],
+    format: LineFormat,
+    reader: OutlineReader,
+  ) {
     this.#draft = draft;
     this.#format = format;
-    this.#original = READERS[format](draft.lines);
-    this.#outline = this.#original;
-    this.#marked = draft.listMarkedLines();
-    this.#items = this.#joinValues(rules);
+    this.#reader = reader;
+    this.#original = this.#outline;
+    this.#items = joinValues(rules, format, (texts) => this.#read(texts));
+    this.#itemsBySection = Map.groupBy(this.#items, ({ section }) => section);
+  }
+
+  get #outline(): Outline {
+    return this.#draft.derive(this.#reader);
+  }
+
+  get #finder(): ScopeFinder {
+    return this.#draft.derive(this.#makeFinder);
+  }
+
+  get #marked(): ReadonlyMap<Line, unknown> {
+    return this.#draft.blocks.byLine;
   }
 
   /** Applies each item once. Raises `EditObstacle`. */
   applyItems(): void {
+    const draft = this.#draft;
     const { syntaxError } = this.#original;
     if (syntaxError) {
       throw new EditObstacle(`it is not in the format ${this.#format}: ${syntaxError}`);
     }
     this.#unsettled = undefined;
     for (const item of this.#items) {
-      const count = this.#draft.changes.length;
-      if (item.marker !== undefined) this.#applyBlock(item);
-      else if (item.absent !== undefined) this.#applyAbsent(item);
-      else this.#applyLine(item);
-      if (this.#draft.changes.length === count) continue;
-      this.#unsettled = item;
-      this.#commit();
+      const count = draft.changes.length;
+      draft.applyItem(() => this.#apply(item));
+      if (draft.changes.length > count) this.#unsettled = item;
+      if (this.#changesStructure && this.#format !== "plain") draft.commit();
     }
+    draft.commit();
     if (this.#format === "plain" || this.#unsettled === undefined) return;
     const damage = describeDamage(this.#original, this.#outline, this.#provenance, this.#marked);
     if (damage !== undefined) throw new EditObstacle(damage);
@@ -86,45 +102,30 @@ export class FormatEditor {
     );
   }
 
-  #joinValues(rules: readonly LineRule[]): Item[] {
-    const items: Item[] = [];
-    for (const [at, rule] of rules.entries()) {
-      const previous = items.at(-1);
-      if (previous !== undefined && this.#continuesItem(rule, previous)) {
-        previous.texts.push(rule.line!);
-      } else {items.push({
-          ...rule,
-          number: at + 1,
-          texts: rule.line === undefined ? [] : [rule.line],
-        });}
-    }
-    return items;
-  }
-
-  #continuesItem({ line, replaces, before, section }: LineRule, previous: Item): boolean {
-    if (line === undefined || previous.line === undefined) return false;
-    if ((replaces ?? before) !== undefined || section !== previous.section) return false;
-    // In braces, the semicolon may come only in a later item.
-    const isUnended = this.#format === "braces" && !line.includes(";");
-    const outline = this.#read([...previous.texts, isUnended ? `${line};` : line]);
-    const value = outline.findContinued(outline.lines.at(-1)!);
-    return value !== undefined && value.obstacle === undefined;
+  #apply(item: Item): void {
+    this.#changesStructure = false;
+    if (item.marker !== undefined) this.#applyBlock(item);
+    else if (item.absent !== undefined) this.#applyAbsent(item);
+    else this.#applyLine(item);
   }
 
   #applyAbsent(item: Item): void {
     const scopes = this.#findScopes(item);
     this.#requireNoNearMiss(item, scopes);
-    for (const line of scopes.flatMap(({ lines }) => lines)) {
-      if (!this.#marked.has(line) && this.#draft.isMatch(item.absent, line)) this.#remove(line);
+    for (const line of scopes.flatMap(({ candidates }) => candidates)) {
+      if (this.#draft.isMatch(item.absent, line)) this.#remove(line);
     }
   }
 
   #applyBlock(item: Item): void {
-    const scope = new Set(this.#findScopes(item).flatMap(({ lines }) => lines));
-    const missing = this.#draft.writeBlock(item, scope);
-    if (missing.length === 0) return;
-    this.#commit();
-    this.#add({ ...item, texts: missing }, this.#findScopes(item));
+    const draft = this.#draft;
+    const count = draft.changes.length;
+    const scopes = this.#findScopes(item);
+    const isInScope = (line: Line) => scopes.some(({ lines }) => draft.index.includes(lines, line));
+    const missing = draft.writeBlock(item, isInScope);
+    // The new lines of a block may have any structure.
+    if (missing.length === 0) this.#changesStructure = draft.changes.length > count;
+    else this.#add({ ...item, texts: missing }, this.#findScopes(item));
   }
 
   #applyLine(item: Item): void {
@@ -140,7 +141,7 @@ export class FormatEditor {
   }
 
   /** Refuses to overlook a setting that an expression misses only because of its indentation. */
-  #requireNoNearMiss(item: Item, scopes: readonly ItemScope[]): void {
+  #requireNoNearMiss(item: Item, scopes: readonly SearchedScope[]): void {
     // Otherwise an expression may use the indentation to select a level.
     const isOneLevel = this.#format === "ini" ||
       (this.#format !== "plain" && item.section !== undefined);
@@ -150,10 +151,10 @@ export class FormatEditor {
       this.#draft.isMatch(expression, line) ||
       (item.line !== undefined && this.#isSame(line, item.line));
     const missed = scopes
-      .flatMap(({ head, lines }) =>
-        lines.filter((line) => isEntry(head) || !this.#outline.findContinued(line))
+      .flatMap(({ head, candidates }) =>
+        candidates.filter((line) => isEntry(head) || !this.#outline.findContinued(line))
       )
-      .filter((line) => this.#outline.roles.has(line) && !this.#marked.has(line) && !isMatch(line))
+      .filter((line) => this.#outline.roles.has(line) && !isMatch(line))
       .find((line) => isMatch({ ...line, text: line.text.trimStart() }));
     if (missed === undefined) return;
     throw new EditObstacle(
@@ -164,14 +165,17 @@ export class FormatEditor {
   }
 
   /** The lines in whose place the item's line could stand. */
-  #listMatches(item: Item, { lines, head }: ItemScope): Line[] {
+  #listMatches(item: Item, { candidates, head }: SearchedScope): Line[] {
     const outline = this.#outline;
-    const matches = lines.filter((line) =>
-      !this.#marked.has(line) &&
-      (this.#isSame(line, item.line!) || this.#draft.isMatch(item.replaces, line))
+    const matches = candidates.filter((line) =>
+      this.#isSame(line, item.line!) || this.#draft.isMatch(item.replaces, line)
     );
     const fitting = matches.filter((line) => {
-      if (outline.innerComments.has(line)) return isEntry(head) || line.text === item.line;
+      if (outline.innerComments.has(line)) {
+        // It is inside a value only as long as the rest of that value stays.
+        this.#draft.requireStillSet(outline.findNextSetting(this.#draft.index.locate(line)));
+        return isEntry(head) || line.text === item.line;
+      }
       const value = outline.findContinued(line);
       requireEditable(outline.roles.get(line)?.statement);
       if (value === undefined || value === head) return true;
@@ -188,10 +192,12 @@ export class FormatEditor {
   /** An item without `replaces` removes nothing, so it cannot correct a value of several lines. */
   #requireWholeValue({ texts, number }: Item, matches: readonly Line[]): void {
     const hasTexts = (match: Line) => {
+      this.#requireUnchangedValue(match);
       const lines = this.#outline.roles.get(match)?.statement.lines ?? [match];
-      return texts.every((text) => lines.some((line) => this.#isSame(line, text)));
+      const present = new Set(lines.map(({ text }) => text.trimStart()));
+      return texts.every((text) => present.has(text.trimStart()));
     };
-    if (matches.some(hasTexts)) return;
+    if (texts.length === 1 || matches.some(hasTexts)) return;
     throw new EditObstacle(
       `the value in ${nameLine(matches[0]!)} differs; give item ${number} "replaces"`,
     );
@@ -224,22 +230,24 @@ export class FormatEditor {
   }
 
   #replace(old: Line, item: Item, broadItem: number | undefined): void {
-    if (this.#replacements.has(old)) return;
+    if (this.#draft.isReplaced(old)) return;
     const { texts } = item;
     const role = this.#outline.roles.get(old);
     const wanted = this.#read(texts).statements[0];
+    this.#requireUnchangedValue(old);
     const taken = role?.kind === "start" ? this.#listReplaced(role.statement, item, wanted) : [old];
     const isCorrect = taken.length === texts.length &&
       taken.every((line, at) => this.#isSame(line, texts[at]!));
     if (isCorrect) return;
     this.#requireOwnLine(old, wanted);
-    const written = this.#indent(texts, findIndentAt(old, this.#outline, this.#format));
+    const written = this.#draft.derive(this.#makeIndenter).makeInPlace(old, texts);
+    this.#changesStructure ||= this.#isPart(old) || this.#isUnfinished(texts);
     const keepsFirst = this.#isSame(old, texts[0]!);
     const first = keepsFirst ? old : { ...written[0]!, end: old.end };
     if (!keepsFirst) this.#draft.changes.push({ old, line: first.text, broadItem });
     for (const line of taken.slice(1)) this.#drop(line);
     for (const { text } of written.slice(1)) this.#draft.changes.push({ line: text });
-    this.#replacements.set(old, [first, ...written.slice(1)]);
+    this.#draft.replace(old, [first, ...written.slice(1)]);
     const { origins, starts } = this.#provenance;
     if (role !== undefined) origins.set(first, origins.get(old) ?? old);
     else if (!this.#outline.innerComments.has(old)) starts.add(first);
@@ -258,10 +266,10 @@ export class FormatEditor {
     }
     if (old.lines.length === 1) return old.lines;
     // The lines that other items put into this entry stay.
-    const others = this.#items.filter((each) => each !== item && selectsEntry(each.section, old));
-    const texts = others.flatMap((each) => each.texts);
-    const isManaged = (line: Line) =>
-      this.#marked.has(line) || texts.some((text) => this.#isSame(line, text));
+    const others = [...this.#itemsBySection]
+      .flatMap(([section, items]) => selectsEntry(section, old) ? items : []);
+    const texts = new Set(others.flatMap((each) => each.texts).map((text) => text.trimStart()));
+    const isManaged = (line: Line) => this.#marked.has(line) || texts.has(line.text.trimStart());
     const taken = old.lines.filter((line) => line === first || !isManaged(line));
     const isOnlyHead = wanted !== undefined && item.texts.length === 1 && taken.length > 1;
     if (this.#format !== "indented" || !isOnlyHead || beginsValue(first.text)) return taken;
@@ -274,7 +282,9 @@ export class FormatEditor {
   }
 
   #remove(line: Line, broadItem?: number): void {
-    if (this.#replacements.has(line)) return;
+    if (this.#draft.isReplaced(line)) return;
+    this.#requireUnchangedValue(line);
+    this.#changesStructure ||= this.#isPart(line);
     const role = this.#outline.roles.get(line);
     requireEditable(role?.statement);
     this.#requireOwnLine(line, undefined);
@@ -284,9 +294,28 @@ export class FormatEditor {
   }
 
   #drop(old: Line, broadItem?: number): void {
-    if (this.#replacements.has(old)) return;
-    this.#replacements.set(old, []);
+    if (this.#draft.isReplaced(old)) return;
+    this.#draft.replace(old, []);
     this.#draft.changes.push({ old, broadItem });
+  }
+
+  /** Requires that no pending change is inside the value or block that begins in a line. */
+  #requireUnchangedValue(line: Line): void {
+    const role = this.#outline.roles.get(line);
+    if (this.#format === "plain" || role?.kind !== "start") return;
+    this.#draft.requireUnchangedBelow(role.statement.start, role.statement.end);
+  }
+
+  /** Whether a line may have the end of a value or block. With `indented`, no line has. */
+  #isPart(line: Line): boolean {
+    const kind = this.#outline.roles.get(line)?.kind ?? "start";
+    return kind !== "start" && this.#format !== "indented";
+  }
+
+  /** Whether new lines leave a value or block open, or close one. */
+  #isUnfinished(texts: readonly string[]): boolean {
+    const isOpen = texts.at(-1)!.endsWith("\\") || findOpener(texts[0]!) !== undefined;
+    return isOpen || this.#read(texts).syntaxError !== undefined;
   }
 
   /** Refuses to lose the other directives in a line, or the block around a directive. */
@@ -313,21 +342,25 @@ export class FormatEditor {
     if (block === undefined && item.section === undefined && !scope!.isAnchored) {
       this.#requireOnePlace(item);
     }
-    const lines = block === undefined && scope !== undefined
-      ? this.#indent(item.texts, findIndentIn(scope, this.#outline, this.#format))
-      : item.texts.map((text) => draft.make(text));
-    const first = READERS[this.#format](lines).statements[0]?.lines[0];
+    const hasMovingEnd = item.section !== undefined && this.#format !== "braces";
+    if (scope !== undefined && hasMovingEnd && !scope.isAnchored) draft.requireSameEnd(scope.at);
+    const lines = scope === undefined
+      ? item.texts.map((text) => draft.make(text))
+      : draft.derive(this.#makeIndenter).makeInScope(scope, item.texts, block !== undefined);
+    this.#changesStructure ||= this.#isUnfinished(item.texts);
+    const first = this.#reader(lines).statements[0]?.lines[0];
     if (first !== undefined && !isEntry(scope?.head)) this.#provenance.starts.add(first);
     const at = scope === undefined ? draft.lines.length : draft.leaveBlocks(scope.at, item);
-    this.#insertions.set(at, [...header.map((text) => draft.make(text)), ...lines]);
+    draft.insert(at, [...header.map((text) => draft.make(text)), ...lines]);
     for (const line of header.filter(Boolean)) draft.changes.push({ line });
     for (const { text } of lines) draft.changes.push({ line: text, block });
   }
 
   /** The lines that begin a missing section. Only the first words of other blocks are known. */
   #makeHeader({ section, number }: Item): string[] {
-    if (this.#format === "braces" || hasEntries(this.#outline, this.#format)) {
-      if (findScopes(this.#original, this.#format, section).length > 0) {
+    this.#draft.requireCommitted();
+    if (this.#format === "braces" || this.#finder.hasEntries) {
+      if (new ScopeFinder(this.#original, this.#format).find(section).length > 0) {
         throw new EditObstacle(
           `the "section" of item ${number} would not match after the edit; select the block by what stays`,
         );
@@ -343,28 +376,32 @@ export class FormatEditor {
   /** Refuses to choose the block for a new setting. */
   #requireOnePlace({ texts, number }: Item): void {
     const [wanted] = this.#read(texts).statements;
-    if (this.#format === "plain" || wanted === undefined || wanted.names !== undefined) return;
-    if (this.#outline.statements.every(({ names }) => names === undefined)) return;
+    if (this.#format === "plain" || wanted === undefined) return;
+    // The first block of a file decides whether later items need a `section`.
+    this.#changesStructure ||= wanted.names !== undefined && !this.#finder.hasBlocks;
+    if (wanted.names !== undefined) return;
+    if (!this.#finder.hasBlocks) return;
     throw new EditObstacle(
       `the line of item ${number} is missing, and the file has blocks; name one in "section", ` +
         'or write section: "" for the top level',
     );
   }
 
-  #findScopes({ section, before }: Item): ItemScope[] {
-    const outline = this.#outline;
-    const scopes = findScopes(outline, this.#format, section);
+  #findScopes(item: Item): SearchedScope[] {
+    const { section, before } = item;
+    const draft = this.#draft;
+    const words = section && this.#format !== "plain" ? listSelectingWords(section) : [];
+    for (const word of words) draft.requireUnchangedWord(word);
+    const scopes = this.#finder.find(section);
     const inline = scopes.find(({ head }) => head?.isInline)?.head;
     if (inline !== undefined) throw crowdedLine(inline.lines[0]!);
-    return scopes.map((scope) =>
-      cutScope(scope, outline, (line) => this.#draft.isMatch(before, line))
-    );
-  }
-
-  /** Makes the lines of a value. It gets `indent`, unless it has an indentation of its own. */
-  #indent(texts: readonly string[], indent: string): Line[] {
-    const inherits = this.#format !== "plain" && measureIndent(texts[0]!) === 0;
-    return texts.map((text) => this.#draft.make(inherits ? indent + text : text));
+    if (scopes.length === 0 && item.marker !== undefined) draft.requireCommitted();
+    return scopes.map((whole) => {
+      draft.requireNoChangedMatch(item, whole.lines, whole.at);
+      const scope = cutScope(whole, this.#outline, draft.findFirst(before, whole.lines));
+      const candidates = draft.selectCandidates(item, scope.lines);
+      return { ...scope, candidates: candidates.filter((each) => !this.#marked.has(each)) };
+    });
   }
 
   #isSame(line: Line, text: string): boolean {
@@ -374,21 +411,7 @@ export class FormatEditor {
   }
 
   #read(texts: readonly string[]): Outline {
-    return READERS[this.#format](texts.map((text) => this.#draft.make(text)));
-  }
-
-  /** Carries out what the present item does, and reads the file again. */
-  #commit(): void {
-    const draft = this.#draft;
-    const edited = draft.lines.flatMap((line, at) => [
-      ...this.#insertions.get(at) ?? [],
-      ...this.#replacements.get(line) ?? [line],
-    ]);
-    draft.lines = [...edited, ...this.#insertions.get(draft.lines.length) ?? []];
-    this.#insertions.clear();
-    this.#replacements.clear();
-    this.#outline = READERS[this.#format](draft.lines);
-    this.#marked = draft.listMarkedLines();
+    return this.#reader(texts.map((text) => this.#draft.make(text)));
   }
 }
 

@@ -12,32 +12,46 @@ import { isEntry, type ItemScope } from "./scopes.ts";
 const STEP = "    ";
 const INDENTS_MAX = 32;
 
+/** The indentation of a place in a file. */
+export interface Indentation {
+  readonly indent: string;
+  /** The setting nearby that has it. */
+  readonly model?: Line;
+}
+
 /** The indentation of a line that is added to a scope. */
 export function findIndentIn(
   { head, lines, at, isAnchored }: ItemScope,
   outline: Outline,
   format: LineFormat,
-): string {
+): Indentation {
   const kind = isEntry(head) ? "continuation" : "start";
   const isSibling = (line: Line) => outline.roles.get(line)?.kind === kind;
   const next = outline.lines[at]!;
-  if (isAnchored && isSibling(next)) return readIndent(next.text);
-  if (head === undefined) return "";
-  const sibling = lines.findLast(isSibling);
-  if (sibling !== undefined) return readIndent(sibling.text);
-  return format === "braces" || isEntry(head) ? readIndent(head.lines[0]!.text) + STEP : "";
+  if (isAnchored && isSibling(next)) return { indent: readIndent(next.text) };
+  if (head === undefined) return { indent: "" };
+  const model = lines.findLast(isSibling);
+  if (model !== undefined) return { indent: readIndent(model.text), model };
+  const isNested = format === "braces" || isEntry(head);
+  return { indent: isNested ? readIndent(head.lines[0]!.text) + STEP : "" };
 }
 
-/** The indentation of a line that replaces another. In place of a comment, it is that of the settings nearby. */
-export function findIndentAt(old: Line, outline: Outline, format: LineFormat): string {
+/** The indentation of a line that replaces the one at a position. For a comment, it is that of the settings nearby. */
+export function findIndentAt(position: number, outline: Outline, format: LineFormat): Indentation {
   const { lines, roles, blocks, innerComments } = outline;
-  if (roles.has(old)) return readIndent(old.text);
+  const old = lines[position]!;
+  if (roles.has(old)) return { indent: readIndent(old.text) };
   const block = blocks.get(old);
-  const from = innerComments.has(old) ? lines.indexOf(old) : (block?.start ?? -1) + 1;
-  const neighbour = lines.slice(from, block && block.end + 1)
-    .find((line) => roles.has(line) && roles.get(line)!.statement.parent === block);
-  if (neighbour !== undefined) return readIndent(neighbour.text);
-  return format === "braces" ? readIndent(old.text) : "";
+  const first = innerComments.has(old) ? position : (block?.start ?? -1) + 1;
+  const last = block?.end ?? lines.length - 1;
+  for (let at = first; at <= last; at++) {
+    const model = lines[at]!;
+    const role = roles.get(model);
+    if (role !== undefined && role.statement.parent === block) {
+      return { indent: readIndent(model.text), model };
+    }
+  }
+  return { indent: format === "braces" ? readIndent(old.text) : "" };
 }
 
 /** The further texts that an edit matches: new lines as they may be indented, and old lines unindented. */
@@ -53,6 +67,7 @@ export function listIndentedForms(
   return [...indented, ...unindented];
 }
 
-function readIndent(text: string): string {
+/** The blanks at the start of a line. */
+export function readIndent(text: string): string {
   return text.slice(0, measureIndent(text));
 }

@@ -31,6 +31,9 @@ export interface LineRole {
   readonly statement: Statement;
 }
 
+/** Reads the structure of a file in one format. */
+export type OutlineReader = (lines: readonly Line[]) => Outline;
+
 /** The structure of a file. The reader of a format builds it from top to bottom. */
 export class Outline {
   readonly statements: Statement[] = [];
@@ -75,6 +78,13 @@ export class Outline {
   /** The statement that a line continues, or else the block around it. */
   findOwner(line: Line): Statement | undefined {
     return this.findContinued(line) ?? this.blocks.get(line);
+  }
+
+  /** The first line below a position that is not a comment. */
+  findNextSetting(at: number): Line | undefined {
+    let next = at + 1;
+    while (next < this.lines.length && !this.roles.has(this.lines[next]!)) next++;
+    return this.lines[next];
   }
 
   /** The lines that are removed with a statement. */

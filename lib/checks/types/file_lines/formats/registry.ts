@@ -2,9 +2,8 @@
  * The values of the field `format` of `file_lines`.
  * @module
  */
-import type { Line } from "../lines.ts";
 import { readBraces } from "./braces.ts";
-import type { Outline } from "./outline.ts";
+import type { OutlineReader } from "./outline.ts";
 import { readIndented, readIni, readPlain } from "./sections.ts";
 
 /** The names of the formats. */
@@ -14,7 +13,7 @@ export const FORMAT_NAMES = ["plain", "ini", "indented", "braces"] as const;
 export type LineFormat = typeof FORMAT_NAMES[number];
 
 /** The reader of each format. */
-export const READERS: Readonly<Record<LineFormat, (lines: readonly Line[]) => Outline>> = {
+export const READERS: Readonly<Record<LineFormat, OutlineReader>> = {
   plain: readPlain,
   ini: readIni,
   indented: readIndented,

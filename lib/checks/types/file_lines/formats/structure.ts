@@ -19,7 +19,7 @@ export function describeDamage(
   before: Outline,
   after: Outline,
   { origins, starts }: Provenance,
-  marked: ReadonlySet<Line>,
+  marked: ReadonlyMap<Line, unknown>,
 ): string | undefined {
   if (after.syntaxError !== undefined) return `after the edit, ${after.syntaxError}`;
   const findOrigin = (line: Line) => origins.get(line) ?? line;

@@ -15,12 +15,32 @@ export const SET_FORMAT = 'set "format" to plain, ini, indented or braces';
 const SSH_BLOCK = /^(?:Match|Host)\s+[^\s=]/;
 const SPACED_SETTING = /^\s*\w[\w. -]* = /;
 
+/** What the end of a file belongs to. Comments do not count. */
+export interface FileEnd {
+  readonly first: Line | undefined;
+  readonly lastHeader: Line | undefined;
+  readonly lastUnindented: Line | undefined;
+  /** Whether the file has indented lines, and no header in brackets. */
+  readonly hasOtherBlocks: boolean;
+}
+
+/** Reads what `describeAppended` needs of a file. */
+export function readFileEnd(lines: readonly Line[]): FileEnd {
+  const settings = lines.filter(({ text }) => !BLANK_OR_COMMENT.test(text));
+  return {
+    first: settings[0],
+    lastHeader: settings.findLast(({ text }) => isHeader(text)),
+    lastUnindented: settings.findLast(({ text }) => measureIndent(text) === 0),
+    hasOtherBlocks: !settings.some(({ text }) => HEADER.test(text)) &&
+      settings.some(({ text }) => measureIndent(text) > 0),
+  };
+}
+
 /** Warns if `replaces` removes a setting from another block than that of its first match. */
 export function describeOtherBlock(
-  lines: readonly Line[],
+  heads: ReadonlyMap<Line, Line | undefined>,
   matches: readonly Line[],
 ): string | undefined {
-  const heads = guessBlockHeads(lines);
   const first = matches[0]!;
   const other = matches.find((line) =>
     !BLANK_OR_COMMENT.test(line.text) && heads.get(line) !== heads.get(first)
@@ -33,34 +53,26 @@ export function describeOtherBlock(
 }
 
 /** Warns if a setting is added at the end of a file with blocks, where it may have another meaning. */
-export function describeAppended(lines: readonly Line[], rule: LineRule): string | undefined {
+export function describeAppended(end: FileEnd, rule: LineRule): string | undefined {
   const { line = "", section, before, replaces } = rule;
-  if (section) return describeFirstHeader(lines);
+  if (section && end.hasOtherBlocks) {
+    return `"section" adds a header in brackets to a file that has none; ${SET_FORMAT}`;
+  }
   if (section !== undefined || before !== undefined) return undefined;
   if (BLANK_OR_COMMENT.test(line) || isHeader(line)) return undefined;
   const advice = `give the item "section" or "before", and ${SET_FORMAT}`;
-  const settings = lines.filter(({ text }) => !BLANK_OR_COMMENT.test(text));
-  const header = settings.findLast(({ text }) => isHeader(text));
+  const { first, lastHeader: header, lastUnindented: last } = end;
   // A file that is one block leaves no choice, and a header that an item has added is meant.
-  if (header?.number !== undefined && header !== settings[0]) {
+  if (header?.number !== undefined && header !== first) {
     return `a line is added to the block that begins in ${nameLine(header)}; ${advice}`;
   }
   const isIndented = measureIndent(line) > 0;
-  const last = settings.findLast(({ text }) => measureIndent(text) === 0);
   if (last?.number === undefined) return undefined;
   if (last.text.startsWith("}") && (isIndented || replaces !== undefined)) {
     return `a line is added outside of all braces; ${advice}`;
   }
-  if (!isIndented || last === settings[0]) return undefined;
+  if (!isIndented || last === first) return undefined;
   return `an indented line is added below ${nameLine(last)}; ${advice}`;
-}
-
-/** Warns if `section` adds a header to a file whose blocks have another syntax. */
-function describeFirstHeader(lines: readonly Line[]): string | undefined {
-  const settings = lines.filter(({ text }) => !BLANK_OR_COMMENT.test(text));
-  if (settings.some(({ text }) => HEADER.test(text))) return undefined;
-  if (settings.every(({ text }) => measureIndent(text) === 0)) return undefined;
-  return `"section" adds a header in brackets to a file that has none; ${SET_FORMAT}`;
 }
 
 /** Warns if the line of an item with `replaces` seems to be only the start of the value in the file. */
@@ -118,7 +130,7 @@ function endsBlock(text: string, old: string): boolean {
 }
 
 /** Maps each line to the nearest line above it that is indented less, or else to its open brace or header. */
-function guessBlockHeads(lines: readonly Line[]): Map<Line, Line | undefined> {
+export function guessBlockHeads(lines: readonly Line[]): Map<Line, Line | undefined> {
   const heads = new Map<Line, Line | undefined>();
   const outer: Line[] = [];
   const braces: Line[] = [];

@@ -3,13 +3,11 @@
  * clear harm. Existing roles depend on what it accepts, so a new suspicion belongs in `doubts.ts`.
  * @module
  */
-import { END_MARKER, type LineDraft } from "../draft.ts";
+import type { LineDraft } from "../draft.ts";
 import {
   BLANK_OR_COMMENT,
   findIniKey,
-  HEADER,
   type IniLayout,
-  LOOSE_HEADER,
   measureIndent,
   readIniLayout,
 } from "../ini.ts";
@@ -21,25 +19,39 @@ import {
   describeLongerValue,
   describeOrphans,
   describeOtherBlock,
+  guessBlockHeads,
+  readFileEnd,
   SET_FORMAT,
 } from "./doubts.ts";
 import { findPostfixRest, listHalfValues, listQuotedLines } from "./half_values.ts";
+import { keepsLayout, type LineSplice } from "./layout_changes.ts";
+import { findUnsureHeaders, readSections } from "./scopes.ts";
 
 /** Matches a line that is only the start of a value, so that the rest of the old value stays. */
 const OPEN_VALUE = /[\\[{,]$/;
 
 /** The lines that an item applies to, and the position at which it adds one. */
 interface Scope {
-  readonly lines: ReadonlySet<Line>;
+  /** The whole section, or the whole file. */
+  readonly lines: readonly Line[];
+  /** The first match of `before`. The scope ends with it. */
+  readonly anchor?: Line | undefined;
   /** Undefined if the item's section does not exist. */
   readonly at: number | undefined;
+  readonly isRepeated: boolean;
 }
+
+const NO_LAYOUT = readIniLayout<Line>([]);
 
 /** Applies items to a file of unknown format. */
 export class GuessingEditor {
   readonly #draft: LineDraft;
   readonly #rules: readonly LineRule[];
   readonly #path: string;
+  readonly #rulesByLine: ReadonlyMap<string | undefined, readonly LineRule[]>;
+  readonly #hasSections: boolean;
+  /** Whether the present item changes the layout of other lines, so that the next item needs a commit. */
+  #changesLayout = false;
   #hasSparedLines = false;
   #doubt: string | undefined;
 
@@ -47,14 +59,21 @@ export class GuessingEditor {
     this.#draft = draft;
     this.#rules = rules;
     this.#path = path;
+    this.#rulesByLine = Map.groupBy(rules, ({ line }) => line);
+    this.#hasSections = rules.some(({ section }) => section !== undefined);
   }
 
   /** Applies each item once. Raises `EditObstacle`. */
   applyItems(): void {
-    for (const rule of this.#rules) {
-      if (rule.marker === undefined) this.#applyLine(rule);
-      else this.#applyBlock(rule);
+    for (const [at, rule] of this.#rules.entries()) {
+      this.#draft.applyItem(() => {
+        this.#changesLayout = false;
+        if (rule.marker === undefined) this.#applyLine(rule, at);
+        else this.#applyBlock(rule);
+      });
+      if (this.#changesLayout) this.#draft.commit();
     }
+    this.#draft.commit();
   }
 
   /** Judges what the items have done together. Raises `EditObstacle`. */
@@ -76,40 +95,43 @@ export class GuessingEditor {
   }
 
   #applyBlock(rule: LineRule): void {
-    const missing = this.#draft.writeBlock(rule, this.#findScope(rule).lines);
+    const draft = this.#draft;
+    const count = draft.changes.length;
+    const scope = this.#findScope(rule);
+    const missing = draft.writeBlock(rule, (line) => this.#isInScope(line, scope));
     if (missing.length > 0) this.#add(missing, rule, missing[0]);
+    else this.#changesLayout = this.#hasSections && draft.changes.length > count;
   }
 
-  #applyLine(rule: LineRule): void {
+  #applyLine(rule: LineRule, index: number): void {
+    const draft = this.#draft;
     const { line, replaces, absent } = rule;
     const pattern = replaces ?? absent;
-    const inBlocks = this.#draft.listMarkedLines();
+    const inBlocks = draft.blocks.byLine;
     const layout = this.#readLayout(rule);
-    const scope = [...this.#findScope(rule).lines];
-    const matching = scope.filter((each) =>
-      !inBlocks.has(each) && (each.text === line || this.#draft.isMatch(pattern, each))
-    );
+    const scope = this.#findScope(rule);
+    const matching = draft.selectCandidates(rule, scope.lines)
+      .filter((each) => each.text === line || draft.isMatch(pattern, each))
+      .filter((each) => !inBlocks.has(each) && this.#isInScope(each, scope));
     const meant = replaces === undefined ? matching : this.#selectReplaced(matching, rule, layout);
     this.#hasSparedLines ||= meant.length < matching.length;
     if (line !== undefined && meant.length === 0) {
-      const rivals = describeRivalSections(scope, layout);
-      if (rivals !== undefined) refuse(rivals);
-      this.#doubt ??= describeAppended(this.#draft.lines, rule);
-      return this.#add([line], rule);
+      this.#requireOneOccurrence(scope, layout);
+      this.#warnOfAppended(rule);
+      const [added] = this.#add([line], rule);
+      return this.#requireOwnValue(added!, rule, this.#rules[index - 1]);
     }
     if (pattern === undefined) return;
     if (replaces !== undefined && meant.length > 1) this.#requireSameQuoting(meant);
     const places = rule.each ? meant : meant.slice(0, 1);
     const kept = new Set(line === undefined ? [] : places);
     if (line !== undefined && kept.size < meant.length && rule.section === undefined) {
-      this.#doubt ??= describeOtherBlock(this.#draft.lines, meant);
+      this.#warn(() => describeOtherBlock(draft.derive(guessBlockHeads), meant));
     }
     const changes = new Map<Line, LineChange>();
     const isManaged = (each: Line) =>
       inBlocks.has(each) ||
-      this.#rules.some((it) =>
-        it.line === each.text && (it.section ?? rule.section) === rule.section
-      );
+      this.#rulesByLine.get(each.text)?.some((it) => (it.section ?? rule.section) === rule.section);
     for (const old of meant) {
       const isCorrect = kept.has(old) && old.text === line;
       if (!isCorrect) changes.set(old, kept.has(old) ? { old, line } : { old });
@@ -121,25 +143,58 @@ export class GuessingEditor {
         }
       } else if (!isCorrect) refuse(describeAmbiguous(entry.ambiguous));
     }
-    const broadItem = this.#rules.indexOf(rule) + 1;
+    const broadItem = index + 1;
     for (const old of line === undefined ? [] : selectOtherKeys(meant, line)) {
       changes.set(old, { ...changes.get(old), broadItem });
     }
-    this.#requireSureSection((at) => changes.has(this.#draft.lines[at]!), rule);
+    const positions = draft.index.sort(changes.keys()).map((old) => draft.index.locate(old));
+    for (const at of positions) this.#requireSureSection(at, rule);
     for (const old of kept) {
       if (old.text !== line) this.#requireWholeValue(old, line!, layout);
     }
-    this.#draft.lines = this.#draft.lines.flatMap((old) => {
-      const change = changes.get(old);
-      if (change === undefined) return old;
-      this.#draft.changes.push(change);
-      return kept.has(old) ? { ...this.#draft.make(line!), end: old.end } : [];
-    });
+    for (const at of positions) {
+      const old = draft.lines[at]!;
+      const texts = kept.has(old) ? [line!] : [];
+      draft.changes.push(changes.get(old)!);
+      draft.replace(old, texts.map((text) => ({ ...draft.make(text), end: old.end })));
+      this.#noteSplice({ start: at, end: at + 1, texts });
+    }
   }
 
   /** Reads the structure of the present file. Only an item with `section` treats it as an INI file. */
   #readLayout({ section }: LineRule): IniLayout<Line> {
-    return readIniLayout(section === undefined ? [] : this.#draft.lines);
+    return section === undefined ? NO_LAYOUT : this.#draft.derive(readIniLayout<Line>);
+  }
+
+  #noteSplice(splice: LineSplice): void {
+    if (!this.#hasSections || this.#changesLayout) return;
+    const draft = this.#draft;
+    this.#changesLayout = !keepsLayout(draft.lines, draft.derive(readIniLayout<Line>), splice);
+  }
+
+  /** Keeps the first doubt. A pending change could dispel it. */
+  #warn(describe: () => string | undefined): void {
+    if (this.#doubt !== undefined) return;
+    const doubt = describe();
+    if (doubt !== undefined) this.#draft.requireCommitted();
+    this.#doubt = doubt;
+  }
+
+  #warnOfAppended(rule: LineRule): void {
+    const end = this.#draft.derive(readFileEnd);
+    // A new setting above the only header makes a second block.
+    const isOneBlock = end.lastHeader !== undefined && end.lastHeader === end.first;
+    if (isOneBlock && rule.section === undefined) this.#draft.requireUnchangedBelow(-1, -1);
+    this.#warn(() => describeAppended(end, rule));
+  }
+
+  /** Refuses to add a line to a section whose occurrences stand for different things. */
+  #requireOneOccurrence(scope: Scope, layout: IniLayout<Line>): void {
+    if (!scope.isRepeated) return;
+    this.#draft.requireCommitted();
+    const lines = scope.lines.filter((line) => this.#isInScope(line, scope));
+    const rivals = describeRivalSections(lines, layout);
+    if (rivals !== undefined) refuse(rivals);
   }
 
   /**
@@ -167,34 +222,31 @@ export class GuessingEditor {
 
   /** Refuses to treat a setting, and a text in a string that resembles it, as duplicates. */
   #requireSameQuoting(replaced: readonly Line[]): void {
-    const quoted = listQuotedLines(this.#draft.lines);
+    const quoted = this.#draft.derive(listQuotedLines<Line>);
     const inside = replaced.filter((line) => quoted.has(line));
     if (inside.length === 0 || inside.length === replaced.length) return;
     refuse(`"replaces" also matches ${nameLine(inside[0]!)}, which is inside a string`);
   }
 
   /** Refuses to add a line that continues the item before it to the value of another setting. */
-  #requireOwnValue(added: Line, rule: LineRule): void {
-    const previous = this.#rules[this.#rules.indexOf(rule) - 1];
+  #requireOwnValue(added: Line, rule: LineRule, previous: LineRule | undefined): void {
     if (previous?.line === undefined || previous.section !== rule.section) return;
     if (rule.before !== undefined || measureIndent(added.text) <= measureIndent(previous.line)) {
       return;
     }
+    // Otherwise the new line continues nothing.
+    if (!this.#changesLayout) return;
+    this.#draft.commit();
     const first = this.#readLayout(rule).entries.get(added)?.first ?? added;
     if (first === added || first.text === previous.line || findIniKey(added.text)) return;
     refuse(`a new line would continue the value in ${nameLine(first)}`);
   }
 
   /** Refuses to edit below a line that some programs read as the header of another section. */
-  #requireSureSection(isEdited: (at: number) => boolean, { section }: LineRule): void {
+  #requireSureSection(at: number, { section }: LineRule): void {
     if (section === undefined) return;
-    let unsure: Line | undefined;
-    for (const [at, line] of this.#draft.lines.entries()) {
-      if (HEADER.test(line.text)) unsure = undefined;
-      else if (LOOSE_HEADER.test(line.text)) unsure = line;
-      if (unsure === undefined || !isEdited(at + 1)) continue;
-      refuse(`${nameLine(unsure)} could begin another section`);
-    }
+    const unsure = this.#draft.derive(findUnsureHeaders).get(at);
+    if (unsure !== undefined) refuse(`${nameLine(unsure)} could begin another section`);
   }
 
   /** Refuses to write a key at the position of a line in the middle of a value. */
@@ -213,40 +265,49 @@ export class GuessingEditor {
    * Finds the lines that an item applies to: all occurrences of its section, up to the first match of
    * `before`. Below that match, the same line would have a different meaning.
    */
-  #findScope({ section, before }: LineRule): Scope {
-    const lines = new Set<Line>();
-    let current = "";
-    let at = section === undefined ? this.#draft.lines.length : section === "" ? 0 : undefined;
-    for (const [index, line] of this.#draft.lines.entries()) {
-      const header = section === undefined ? undefined : HEADER.exec(line.text)?.[1];
-      current = header?.trim() ?? current;
-      if (section !== undefined && current !== section) continue;
-      if (header === undefined) lines.add(line);
-      if (header === undefined && this.#draft.isMatch(before, line)) return { lines, at: index };
-      const isSetting = !BLANK_OR_COMMENT.test(line.text) || END_MARKER.test(line.text);
-      if (section !== undefined && isSetting) at = index + 1;
-    }
-    return { lines, at };
+  #findScope(rule: LineRule): Scope {
+    const { section, before } = rule;
+    const draft = this.#draft;
+    const whole = { lines: draft.lines, end: draft.lines.length, headerCount: 0 };
+    const found = section === undefined ? whole : draft.derive(readSections).get(section);
+    if (found === undefined && rule.marker !== undefined) draft.requireCommitted();
+    if (found === undefined) return { lines: [], at: undefined, isRepeated: false };
+    const { lines, end, headerCount } = found;
+    draft.requireNoChangedMatch(rule, lines, end);
+    const anchor = draft.findFirst(before, lines);
+    const at = anchor === undefined ? end : draft.index.locate(anchor);
+    return { lines, anchor, at, isRepeated: headerCount > 1 };
   }
 
-  #add(texts: readonly string[], rule: LineRule, block?: string): void {
-    const { at } = this.#findScope(rule);
+  #isInScope(line: Line, { lines, anchor }: Scope): boolean {
+    const { index } = this.#draft;
+    const isBelowAnchor = anchor !== undefined && index.locate(line) > index.locate(anchor);
+    return !isBelowAnchor && index.includes(lines, line);
+  }
+
+  /** Adds lines to the scope of an item, and returns them. */
+  #add(texts: readonly string[], rule: LineRule, block?: string): Line[] {
+    const { at, anchor } = this.#findScope(rule);
+    if (at === undefined) this.#draft.requireCommitted();
+    else if (rule.section !== undefined && anchor === undefined) this.#draft.requireSameEnd(at);
     const gap = this.#draft.lines.at(-1)?.text.trim() ? [""] : [];
     const header = at === undefined ? [...gap, `[${rule.section}]`] : [];
     const place = at === undefined ? this.#draft.lines.length : this.#draft.leaveBlocks(at, rule);
     const last = this.#draft.lines[place - 1];
     const next = this.#draft.lines[place];
-    if (at !== undefined) this.#requireSureSection((each) => each === place, rule);
+    if (at !== undefined) this.#requireSureSection(place, rule);
     const isOpen = at !== undefined && rule.section !== undefined && last?.number !== undefined &&
       last.text.endsWith("\\") && !BLANK_OR_COMMENT.test(last.text);
     if (isOpen && measureIndent(texts[0]!) === 0 && findIniKey(texts[0]!)) {
       refuse(`a new setting could continue the value in ${nameLine(last)}`);
     }
     if (next) this.#requireWholeValue(next, texts.find(findIniKey) ?? "", this.#readLayout(rule));
-    this.#draft.splice(place, 0, [...header, ...texts].map((text) => this.#draft.make(text)));
-    if (block === undefined) this.#requireOwnValue(this.#draft.lines[place + header.length]!, rule);
+    const lines = [...header, ...texts].map((text) => this.#draft.make(text));
+    this.#draft.insert(place, lines);
+    this.#noteSplice({ start: place, end: place, texts });
     for (const line of header.filter(Boolean)) this.#draft.changes.push({ line });
     for (const line of texts) this.#draft.changes.push({ line, block });
+    return lines.slice(header.length);
   }
 }
 

@@ -1,0 +1,61 @@
+/**
+ * Matches and edits the lines of a file as one computation, so that a large file does not block the daemon.
+ * @module
+ */
+import type { Computation } from "../../../base/platform/host.ts";
+import { searchSteps } from "../../../base/regular_expression.ts";
+import { matchLines } from "../../probes/text/line_matches.ts";
+import { edit, type EditOptions } from "./edit.ts";
+import { readBracesOfOldReleases } from "./formats/braces.ts";
+import { listIndentedForms } from "./formats/indentation.ts";
+import { type EditedText, splitLines } from "./lines.ts";
+import { type LineRule, listExpressions, listWritten } from "./rules.ts";
+
+/** The estimated cost of parsing one character, in the steps of `Host.compute`. */
+const PARSE_STEPS = 2;
+/** How often an edit reads the file, besides once for each item in the worst case. */
+const READINGS = 4;
+
+/** A file, and what a check wants of it. */
+export interface LinesCheck extends Omit<EditOptions, "read"> {
+  readonly rules: readonly LineRule[];
+  /** As a Latin-1 string. */
+  readonly bytes: string;
+  /** Whether the schedule was sent before release 0.11.0. */
+  readonly isSentBefore11: boolean;
+}
+
+/** An edit, and what an earlier release made of the same file. */
+export interface ComparedEdit extends EditedText {
+  /** Present if the schedule was sent before release 0.11.0, and that release may read the file differently. */
+  readonly before11?: "passed" | "edited" | "refused";
+}
+
+/** Edits the text of a file. */
+export const EDIT_LINES: Computation<LinesCheck, ComparedEdit> = {
+  name: "edit_lines",
+  prepare: (check) => () => editLines(check),
+};
+
+/** The worst-case cost of `EDIT_LINES`, in the steps of `Host.compute`. */
+export function estimateSteps({ rules, bytes }: LinesCheck): number {
+  const length = rules.flatMap(listWritten).reduce((sum, line) => sum + line.length, bytes.length);
+  const parsing = length * PARSE_STEPS * (rules.length + READINGS);
+  return rules.flatMap(listExpressions)
+    .reduce((sum, each) => sum + searchSteps(each, length), parsing);
+}
+
+function editLines({ rules, bytes, isSentBefore11, ...options }: LinesCheck): ComparedEdit {
+  const present = splitLines(bytes).map(({ text }) => text);
+  const written = rules.flatMap(listWritten);
+  const indented = options.format === undefined ? [] : listIndentedForms(written, present);
+  const matches = matchLines(rules.flatMap(listExpressions), [...present, ...written, ...indented]);
+  const edited = edit(rules, { bytes, matches }, options);
+
+  if (!isSentBefore11 || options.format !== "braces") return edited;
+  const hasSlashes = [bytes, ...written].some((text) => /\/[/*]/.test(text));
+  if (!hasSlashes && edited.obstacle === undefined) return edited;
+  const old = edit(rules, { bytes, matches }, { format: "braces", read: readBracesOfOldReleases });
+  if (old.obstacle !== undefined) return { ...edited, before11: "refused" };
+  return { ...edited, before11: old.changes.length === 0 ? "passed" : "edited" };
+}
