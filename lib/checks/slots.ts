@@ -50,11 +50,6 @@ export class Slots {
     return new Slot(this, owner);
   }
 
-  /** The number of slots that an owner holds. */
-  countHeld(owner: SlotOwner): number {
-    return this.#shares.get(shareKey(owner))?.held ?? 0;
-  }
-
   /**
    * Resolves true when the caller has a slot, which it must `release`; false if `signal` aborts
    * first.
@@ -148,9 +143,8 @@ export class Slot implements Disposable {
     this.#owner = owner;
   }
 
-  /** Whether its owner holds no slot, so that a wait for this one is a wait for other owners. */
-  get isStarved(): boolean {
-    return this.#slots.countHeld(this.#owner) === 0;
+  get isHeld(): boolean {
+    return this.#held;
   }
 
   /** Resolves true when it is held, false if `signal` aborts first. */

@@ -47,7 +47,7 @@ Deno.test("four batches begin while another fills the slots, and further ones in
   const { askAll, taken } = share(2);
   const [a1, a2, a3, b1, , , , , f1] = askAll("a1 a2 a3 b1 b2 c1 d1 e1 f1 g1");
   assertEquals(await taken(), "a1 a2 b1 c1 d1 e1");
-  assertEquals([a3.isStarved, f1.isStarved], [false, true]);
+  assertEquals([a3.isHeld, f1.isHeld], [false, false]);
   a1.release();
   assertEquals(await taken(), "f1");
   b1.release();

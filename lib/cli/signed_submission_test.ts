@@ -61,6 +61,7 @@ Deno.test("-sign signs every part of the batch", async () => {
       ...plain,
       target: { where: "role=web,zone!=", nodes: ["a", "web-*"] },
       expiresInMs: 0,
+      hasDeadline: true,
     }],
     [["check", "-file=f", "-limit=1"], { ...plain, held: true }],
     [["check", "-file=f", "-batch-size=10%", "-max-failures=1"], {
@@ -104,6 +105,7 @@ Deno.test("-sign signs every part of the batch", async () => {
       held: !batch.held,
       sender: { user: "other" },
       precedence: { ...PRECEDENCE, rank: 8 },
+      hasDeadline: !batch.hasDeadline,
       body: encodeBody({ type: "checks", checks: [] }),
     };
     assertHasAllBatchFields(changes);

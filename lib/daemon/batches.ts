@@ -63,6 +63,7 @@ export class Batches {
       events,
       queue: this.order.queue,
       ageMs: (id) => dissemination.ageMs(id),
+      ageClock: node.lag.suspendClock,
       earlier: new EarlierBatches({
         node,
         hasLostState: () => !state.wasInUse && node.hasRefuted,

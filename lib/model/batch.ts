@@ -9,9 +9,11 @@
 import { ipFromBytes, ipToBytes, type NodeReference } from "../base/address.ts";
 import { WireError } from "../base/errors.ts";
 import {
+  ACTIONS_EXPIRE_DEFAULT_MS,
   BATCH_BODY_MAX_BYTES,
   BATCH_CONTENT_MAX_BYTES,
   NAME_MAX_BYTES,
+  ROLLOUT_EXPIRES_DEFAULT_MS,
   SIGNATURE_MAX_BYTES,
 } from "../base/limits.ts";
 import {
@@ -27,6 +29,7 @@ import {
   optional,
   row,
   text,
+  trailing,
 } from "../base/msgpack_codec.ts";
 import type { Address } from "../base/platform/runtime.ts";
 import type { BatchId } from "./id.ts";
@@ -61,6 +64,8 @@ export interface BatchContent {
   readonly sender?: Sender;
   /** Present if the batch changes hosts. */
   readonly precedence?: Precedence;
+  /** Set if the sender has chosen the expiry, so that it also ends a wait for earlier batches. */
+  readonly hasDeadline?: boolean;
 }
 
 /** A batch. It is immutable from the moment of issue, except for the origin's address. */
@@ -121,6 +126,7 @@ const CONTENT: Codec<BatchContent & { readonly context: typeof CONTEXT }> = chec
     body: bytes({ max: BATCH_BODY_MAX_BYTES }),
     sender: optional(SENDER),
     precedence: optional(PRECEDENCE),
+    hasDeadline: trailing(boolean),
   }),
   (content, at) => {
     const { id, issuedAtMs, expiresAtMs } = content;
@@ -171,4 +177,13 @@ export const BATCH: Codec<Batch> = mapped(
 /** How long a batch lives from its issue; infinite if it never expires. */
 export function lifetimeMs({ issuedAtMs, expiresAtMs }: Batch): number {
   return expiresAtMs === 0 ? Infinity : expiresAtMs - issuedAtMs;
+}
+
+/**
+ * Whether the sender has chosen the expiry of a batch that changes hosts. Programs up to 0.10.0 do not say so,
+ * but a lifetime other than the default does.
+ */
+export function hasChosenExpiry(batch: Batch): boolean {
+  const defaults = [ACTIONS_EXPIRE_DEFAULT_MS, ...batch.held ? [ROLLOUT_EXPIRES_DEFAULT_MS] : []];
+  return batch.hasDeadline === true || !defaults.includes(lifetimeMs(batch));
 }

@@ -113,7 +113,7 @@ Deno.test("a batch comes back as it was, with its address and signature beside i
 
 Deno.test("content is kept and handed on byte for byte, also what a later version appended", () => {
   const contents: readonly Uint8Array[] = [
-    encode([...itemsOf(FULL), "priority", { more: [1, new Uint8Array(2)] }]),
+    encode([...itemsOf(FULL), null, "priority", { more: [1, new Uint8Array(2)] }]),
     encode(itemsOf(FULL, {
       5: { where: "zone!=", nodes: ["web-*", "b"], zones: ["a"] },
     })),
@@ -158,6 +158,7 @@ Deno.test("the origin's address and the signature are no part of the content, al
     body: [Uint8Array.of(1, 2, 4), Uint8Array.of(1, 2)],
     sender: [{ user: "ada" }, { token: "ada" }],
     precedence: [1, 2].map((rank) => ({ rank, after: [], endedRank: 0 })),
+    hasDeadline: [true],
   };
   assertHasAllBatchFields(changes);
   const seen = new Set([base.toHex()]);
@@ -270,7 +271,7 @@ Deno.test("what is cut short or follows is refused, and changed bytes never do w
 });
 
 Deno.test("content, its signature and what holds both are bounded", () => {
-  const padded = (length: number) => encode([...itemsOf(PLAIN), new Uint8Array(length)]);
+  const padded = (length: number) => encode([...itemsOf(PLAIN), null, new Uint8Array(length)]);
   const room = BATCH_CONTENT_MAX_BYTES - padded(100_000).length + 100_000;
   assertEquals(padded(room).length, BATCH_CONTENT_MAX_BYTES);
   assertEquals(decodeBatchContent(padded(room)), PLAIN);

@@ -8,7 +8,7 @@ import {
   BATCH_EXPIRES_MAX_MS,
   SIGNATURE_MAX_BYTES,
 } from "../base/limits.ts";
-import { bytes, type Codec, count, optional, tagged } from "../base/msgpack_codec.ts";
+import { boolean, bytes, type Codec, count, optional, tagged } from "../base/msgpack_codec.ts";
 import type { Clock, Random } from "../base/platform/runtime.ts";
 import { encodeBatchContent } from "./batch.ts";
 import { type BatchId, newBatchId } from "./id.ts";
@@ -29,6 +29,8 @@ export type Order =
     readonly target: Target;
     /** How long the batch lives; 0 for ever. */
     readonly expiresInMs: number;
+    /** Set if the operator has chosen `expiresInMs`. */
+    readonly hasDeadline?: boolean;
     readonly sender?: Sender;
   }
   | {
@@ -45,6 +47,7 @@ export const ORDER: Codec<Order> = tagged<Order, "type">("type", {
     body: bytes({ max: BATCH_BODY_MAX_BYTES }),
     target: TARGET,
     expiresInMs: count(BATCH_EXPIRES_MAX_MS),
+    hasDeadline: optional(boolean),
     sender: optional(SENDER),
   },
   signed: {
@@ -67,7 +70,7 @@ export interface IssueOptions {
 
 /** Encodes the content of a new batch for an order. It gets a new id, and is issued now. */
 export function issueContent(
-  { body, target, expiresInMs, sender }: Order & { readonly type: "unsigned" },
+  { body, target, expiresInMs, hasDeadline, sender }: Order & { readonly type: "unsigned" },
   { clock, random, originName, held, after, precedence }: IssueOptions,
 ): Uint8Array<ArrayBuffer> {
   const issuedAtMs = Math.floor(clock.wallMs());
@@ -81,5 +84,6 @@ export function issueContent(
     body,
     sender,
     precedence,
+    hasDeadline,
   });
 }

@@ -3,12 +3,17 @@
  * content, so that they are signed with it.
  * @module
  */
-import { type Codec, count, list, row } from "../base/msgpack_codec.ts";
+import { NAME_MAX_BYTES } from "../base/limits.ts";
+import { type Codec, count, list, row, text, trailing } from "../base/msgpack_codec.ts";
 import type { BatchId } from "./id.ts";
-import { BATCH_ID } from "./id_codec.ts";
+import { BATCH_ID, batchIds } from "./id_codec.ts";
 
 /** Maximum number of predecessors that a batch names. */
 export const PREDECESSORS_MAX = 32;
+/** Maximum number of batches that a batch names as underway. Members ask the origins about further ones. */
+export const UNDERWAY_MAX = 64;
+/** Maximum number of members that a batch names as suspect. */
+export const SUSPECTS_MAX = 16;
 /** The highest rank. */
 export const RANK_MAX: number = 2 ** 52;
 
@@ -34,6 +39,10 @@ export interface Precedence {
   readonly after: readonly Predecessor[];
   /** The origin's own batches with a higher rank than this had not ended when it issued this one. */
   readonly endedRank: number;
+  /** Further batches, of any origin, that had not ended then. Absent from releases up to 0.10.0. */
+  readonly underway?: readonly BatchId[];
+  /** The members that the origin suspected then. This batch may end without them before they notice. */
+  readonly suspects?: readonly string[];
 }
 
 /** A precedence as it travels in a batch and in a reply. */
@@ -44,6 +53,8 @@ export const PRECEDENCE: Codec<Precedence> = row<Precedence>({
     PREDECESSORS_MAX,
   ),
   endedRank: count(RANK_MAX),
+  underway: trailing(batchIds(UNDERWAY_MAX)),
+  suspects: trailing(list(text({ min: 1, max: NAME_MAX_BYTES }), SUSPECTS_MAX)),
 });
 
 /** The fields of a batch that decide its position in the order. */

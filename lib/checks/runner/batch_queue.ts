@@ -2,67 +2,37 @@
  * Starts the batches that change this host in the order of their ranks (`lib/model/precedence.ts`).
  *
  * A batch waits for:
- * - its predecessors that have not reached this node yet;
  * - queued batches with a lower rank;
- * - running batches.
+ * - its predecessors that have not reached this node yet (`missing_batches.ts`);
+ * - running batches, unless they are known to have been underway when it was sent (`overlaps.ts`).
  *
- * As an exception, a batch may run concurrently with a running batch that started on time here and has not
- * ended on the other members either.
+ * The time at which a batch starts has no effect on later ones. So a member that was away replays the batches
+ * with the overlap that they had on the others.
  * @module
  */
 import type { Batch } from "../../model/batch.ts";
 import type { BatchId } from "../../model/id.ts";
-import { compareRanks, rankOf } from "../../model/precedence.ts";
-import { BoundedMap } from "../../base/bounded_map.ts";
-import { formatDuration } from "../../base/duration.ts";
-import { MISSING_BATCH_WAIT_MS, REPORT_NOTES_MAX } from "../../base/limits.ts";
+import { compareRanks, UNDERWAY_MAX } from "../../model/precedence.ts";
+import { REPORT_NOTES_MAX } from "../../base/limits.ts";
 import { onAbort } from "../../base/platform/on_abort.ts";
-import type { Clock, Timers } from "../../base/platform/runtime.ts";
+import { MissingBatches, type MissingBatchesOptions } from "./missing_batches.ts";
+import type { LocalBatch, Overlaps } from "./overlaps.ts";
+import type { Wait } from "./waits.ts";
 
-/** A batch that starts this long after its issue may have ended on the other members. */
-const LATE_MS = 2_000;
-/** A missing predecessor is fetched only after this delay, because it is often already on its way. */
-const FIRST_FETCH_MS = 50;
-const FETCH_INTERVAL_MS = 1_000;
-/** Maximum number of missing batches, and of excluded batches, to remember. The oldest are evicted. */
-const IDS_MAX = 1_000;
+/** The delay before an origin that has not answered is asked again. */
+const ASK_AGAIN_MS = 1_000;
+/** The ages of batches are estimates. One batch counts as sent after another only beyond this margin. */
+const AGE_MARGIN_MS = 2_000;
 /** If this many batches are queued or running, the node refuses to issue another batch that changes hosts. */
 const UNFINISHED_MAX = 1_000;
 
-/**
- * Records the last time that a batch started although a predecessor was missing. If that predecessor or an
- * older batch arrives afterwards, it must not run.
- */
-export interface Cutoff {
-  /** The batch that started. */
-  readonly by: BatchId;
-  /** The highest rank of the missing predecessors. */
-  readonly rank: number;
-  /** When the batch started, by this node's wall clock. The cutoff does not apply to batches issued later. */
-  readonly wallMs: number;
-}
-
-export interface BatchQueueOptions {
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly batches: {
-    hasSeen(id: BatchId): boolean;
-    /** Time since the issue of a batch; `undefined` if it has expired. */
-    ageMs(id: BatchId): number | undefined;
-    /** Fetches batches from the member `from`, or from a random member. */
-    fetch(ids: readonly BatchId[], from?: string): void;
-  };
-  /** Asks the origin whether a batch is still running on any reachable member. Never rejects. */
-  readonly isUnderway: (batch: Batch) => Promise<boolean>;
-  /** The cutoff from before a restart. */
-  readonly cutoff?: Cutoff | undefined;
-  /** Stores the cutoff, so that it still applies after a restart. */
-  readonly saveCutoff: (cutoff: Cutoff) => void;
+export interface BatchQueueOptions extends MissingBatchesOptions {
+  readonly overlaps: Overlaps;
 }
 
 /**
  * How the wait of a batch ended:
- * - `start`: the batch may run, and `notes` go into its report. A cancelled batch gets this too.
+ * - `start`: the batch may run, and `notes` go into its report. A cancelled or expired batch gets this too.
  * - `skip`: the batch must not run.
  * - `closed`: this node is stopping.
  */
@@ -73,46 +43,55 @@ export type Turn =
 
 /** The entry of a batch in the queue. Dispose of it when the batch has ended. */
 export interface QueueEntry extends Disposable {
-  /** Whether the batch has to wait, so that `turn` is still pending. */
+  /**
+   * Whether the batch is behind another one. It must then record its beginning in the journal. The journal
+   * keeps the order of its records, so the batch cannot overtake one that has had its turn but has not begun.
+   */
   readonly waits: boolean;
   readonly turn: Promise<Turn>;
+  /** What the batch waits for now; `undefined` once it has its turn. */
+  findWait(): Wait | undefined;
+  /** Call this when the batch joins the queues of its locks. */
+  begin(): void;
+}
+
+/** The batches that wait for their order. */
+export interface QueueStatus {
+  readonly waiting: number;
+  /** The longest time for which one of them has waited here; 0 if there is none. */
+  readonly oldestWaitMs: number;
 }
 
 interface Waiting {
-  readonly batch: Batch;
+  readonly local: LocalBatch;
+  readonly sinceMs: number;
   readonly resolve: (turn: Turn) => void;
-  /** Maps the id of a running batch to whether this batch may run concurrently, as answered by its origin. */
-  readonly mayOverlap: Map<BatchId, boolean>;
-}
-
-/** A predecessor that has not reached this node yet. */
-interface Gap {
-  readonly rank: number;
-  /** By the monotonic clock. */
-  readonly expiresAtMs: number;
-  /** When the queue stops waiting for this predecessor. Set when the first batch begins to wait for it. */
-  deadlineMs?: number;
+  /** Maps the id of a running batch to whether this batch may start beside it, as answered by its origin. */
+  readonly answers: Map<BatchId, boolean>;
+  /** The origins whose answer is outstanding. */
+  readonly asked: Set<string>;
+  /** Set until the origin has said whether the batch may run here at all. */
+  isInDoubt: boolean;
+  /** Set while it is the first in the queue. */
+  wait?: Wait | undefined;
 }
 
 /** The queue of one node. */
 export class BatchQueue {
   readonly #options: BatchQueueOptions;
+  readonly #missing: MissingBatches;
   /** Sorted by rank. */
   readonly #waiting: Waiting[] = [];
-  /** The running batches, and whether each started late. */
-  readonly #running = new Map<Batch, boolean>();
-  readonly #gaps = new BoundedMap<BatchId, Gap>({ max: IDS_MAX });
-  /** Batches that this node has refused or skipped. */
-  readonly #excluded = new BoundedMap<BatchId, true>({ max: IDS_MAX });
+  readonly #running = new Set<LocalBatch>();
+  /** The running batches that have not begun yet. */
+  readonly #beginning = new Set<Waiting>();
   /** The most recently issued batch that has started here, and its time of issue by the monotonic clock. */
   #newest: { readonly id: BatchId; readonly issuedAtMs: number } | undefined;
-  #cutoff: Cutoff | undefined;
-  #cancelFetch: (() => void) | undefined;
   #closed = false;
 
   constructor(options: BatchQueueOptions) {
     this.#options = options;
-    this.#cutoff = options.cutoff;
+    this.#missing = new MissingBatches(options, () => this.#advance());
   }
 
   /** Whether too many batches are unfinished for this node to issue another. */
@@ -120,185 +99,182 @@ export class BatchQueue {
     return this.#waiting.length + this.#running.size >= UNFINISHED_MAX;
   }
 
+  /** The length and the age of the queue, for metrics. */
+  status(): QueueStatus {
+    const nowMs = this.#options.clock.nowMs();
+    const oldestMs = this.#waiting.reduce((least, { sinceMs }) => Math.min(least, sinceMs), nowMs);
+    return { waiting: this.#waiting.length, oldestWaitMs: nowMs - oldestMs };
+  }
+
+  /** The unfinished batches of which this member knows by itself that they are underway. */
+  listWitnessed(): Batch[] {
+    const unfinished = [...this.#running, ...this.#waiting.map(({ local }) => local)];
+    return unfinished.filter((local) => this.#options.overlaps.isWitness(local))
+      .map(({ batch }) => batch);
+  }
+
   /** Call this for each batch that this node accepts, whatever its target, and before `enter`. */
-  accepted({ id, precedence }: Batch): void {
-    const { batches, clock } = this.#options;
-    for (const { id: earlier, rank, expiresInMs } of precedence?.after ?? []) {
-      if (batches.hasSeen(earlier) || this.#gaps.has(earlier) || this.#excluded.has(earlier)) {
-        continue;
-      }
-      const expiresAtMs = clock.nowMs() - (batches.ageMs(id) ?? 0) + (expiresInMs || Infinity);
-      this.#gaps.set(earlier, { rank, expiresAtMs });
-    }
-    this.#closeGap(id);
+  accepted(batch: Batch): void {
+    this.#missing.accepted(batch);
   }
 
   /** Call this if the node refuses a batch, so that no other batch waits for it. */
   refused(id: BatchId): void {
-    this.#excluded.set(id, true);
-    this.#closeGap(id);
+    this.#missing.refused(id);
   }
 
-  /** Queues a batch that targets this node. If `signal` aborts, the batch leaves the queue with `start`. */
-  enter(batch: Batch, signal: AbortSignal): QueueEntry {
+  /**
+   * Queues a batch that targets this node. If `signal` aborts, the batch leaves the queue with `start`. If it
+   * cannot begin before `doubt` resolves, later batches wait for that too.
+   */
+  enter(batch: Batch, signal: AbortSignal, doubt?: Promise<unknown>): QueueEntry {
+    const { batches, clock, overlaps } = this.#options;
     const { promise: turn, resolve } = Promise.withResolvers<Turn>();
-    const waiting: Waiting = { batch, resolve, mayOverlap: new Map() };
+    const local = overlaps.admit(batch, batches.ageMs(batch.id) ?? Infinity);
+    const waiting: Waiting = {
+      local,
+      sinceMs: clock.nowMs(),
+      resolve,
+      answers: new Map(),
+      asked: new Set(),
+      isInDoubt: doubt !== undefined,
+    };
+    void doubt?.then(() => {
+      waiting.isInDoubt = false;
+      this.#advance();
+    });
+    const isBehind = this.#beginning.size > 0;
     const leaveEarly = () => {
       const index = this.#waiting.indexOf(waiting);
       if (index !== -1) this.#waiting.splice(index, 1);
       resolve({ type: "start", notes: [] });
     };
-    const cutoff = this.#cutoffFor(batch);
+    const overtaker = this.#missing.findOvertaker(batch);
     if (signal.aborted) leaveEarly();
-    else if (cutoff !== undefined) {
-      const reason = `it arrived after this node had started the later batch ${cutoff.by}`;
+    else if (overtaker !== undefined) {
+      const reason = `it arrived after this node had started the later batch ${overtaker}`;
       resolve({ type: "skip", reason });
     } else {
-      const before = this.#waiting.findLastIndex((other) => compareRanks(other.batch, batch) < 0);
+      const before = this.#waiting.findLastIndex((it) => compareRanks(it.local.batch, batch) < 0);
       this.#waiting.splice(before + 1, 0, waiting);
       this.#advance();
     }
-    const waits = this.#waiting.includes(waiting);
-    const removeListener = waits ? onAbort(signal, leaveEarly) : undefined;
-    if (waits && this.#closed) resolve({ type: "closed" });
-    const leave = () => {
-      removeListener?.();
-      this.#ended(batch);
+    const isQueued = this.#waiting.includes(waiting);
+    const removeListener = isQueued ? onAbort(signal, leaveEarly) : undefined;
+    if (isQueued && this.#closed) resolve({ type: "closed" });
+    return {
+      waits: isQueued || (isBehind && this.#beginning.has(waiting)),
+      turn,
+      findWait: () => this.#findWait(waiting),
+      begin: () => void this.#beginning.delete(waiting),
+      [Symbol.dispose]: () => {
+        removeListener?.();
+        this.#beginning.delete(waiting);
+        this.#ended(local);
+      },
     };
-    return { waits, turn, [Symbol.dispose]: leave };
   }
 
   /**
    * Registers a batch that an earlier session started. It counts as running until the result is disposed of.
    */
   resume(batch: Batch): Disposable {
-    this.#running.set(batch, false);
-    return { [Symbol.dispose]: () => this.#ended(batch) };
+    const local = this.#options.overlaps.resume(batch);
+    this.#running.add(local);
+    return { [Symbol.dispose]: () => this.#ended(local) };
   }
 
   /** Starts no further batch. */
   close(): void {
     this.#closed = true;
-    this.#cancelFetch?.();
+    this.#missing.close();
     for (const { resolve } of this.#waiting.splice(0)) resolve({ type: "closed" });
   }
 
-  #ended(batch: Batch): void {
-    this.#running.delete(batch);
+  #ended(local: LocalBatch): void {
+    this.#running.delete(local);
     this.#advance();
   }
 
-  #closeGap(id: BatchId): void {
-    // Deferred, so that the batch that has arrived enters the queue first.
-    if (this.#gaps.delete(id)) queueMicrotask(() => this.#advance());
-  }
-
-  #cutoffFor(batch: Batch): Cutoff | undefined {
-    const { batches, clock } = this.#options;
-    const cutoff = this.#cutoff;
-    if (cutoff === undefined || batch.held || rankOf(batch) > cutoff.rank) return undefined;
-    return clock.wallMs() - (batches.ageMs(batch.id) ?? 0) < cutoff.wallMs ? cutoff : undefined;
+  /** A batch names only the one directly in front, so that a step of the queue changes few reports. */
+  #findWait(waiting: Waiting): Wait | undefined {
+    const index = this.#waiting.indexOf(waiting);
+    if (index === -1) return undefined;
+    const before = this.#waiting[index - 1];
+    return before ? { kind: "queued", behind: { id: before.local.batch.id } } : waiting.wait;
   }
 
   #advance(): void {
     while (!this.#closed && this.#waiting[0] !== undefined) {
       const first = this.#waiting[0];
-      if (this.#awaitedGaps(first.batch).length > 0) {
-        return this.#fetchLater(first.batch.origin.name);
-      }
-      if (!this.#mayOverlapAll(first)) return;
+      first.wait = this.#awaitDoubt() ?? this.#awaitMissing(first) ?? this.#awaitRunning(first);
+      if (first.wait !== undefined) return;
       this.#waiting.shift();
-      first.resolve({ type: "start", notes: this.#start(first.batch) });
+      this.#beginning.add(first);
+      first.resolve({ type: "start", notes: this.#start(first.local) });
     }
   }
 
-  #gapsBefore(batch: Batch): [BatchId, Gap][] {
-    return [...this.#gaps].filter(([, { rank }]) => rank < rankOf(batch));
+  #awaitDoubt(): Wait | undefined {
+    const doubted = this.#beginning.values().find(({ isInDoubt }) => isInDoubt);
+    return doubted && { kind: "queued", behind: { id: doubted.local.batch.id } };
   }
 
-  /**
-   * Lists the missing predecessors of a batch that are still worth waiting for, and starts their deadlines.
-   */
-  #awaitedGaps(batch: Batch): BatchId[] {
-    const nowMs = this.#options.clock.nowMs();
-    return this.#gapsBefore(batch).filter(([, gap]) => {
-      gap.deadlineMs ??= nowMs + MISSING_BATCH_WAIT_MS;
-      return nowMs < Math.min(gap.deadlineMs, gap.expiresAtMs);
-    }).map(([id]) => id);
+  #awaitMissing({ local }: Waiting): Wait | undefined {
+    const id = this.#missing.await(local.batch);
+    return id === undefined ? undefined : { kind: "missing", behind: { id } };
   }
 
-  /** Fetches missing predecessors: first from the origin, which knows them, and then from random members. */
-  #fetchLater(origin?: string): void {
-    const { batches, timers } = this.#options;
-    const delayMs = origin === undefined ? FETCH_INTERVAL_MS : FIRST_FETCH_MS;
-    this.#cancelFetch ??= timers.after(delayMs, () => {
-      this.#cancelFetch = undefined;
-      const [first] = this.#waiting;
-      const ids = first === undefined ? [] : this.#awaitedGaps(first.batch);
-      if (ids.length === 0) return this.#advance();
-      batches.fetch(ids, origin);
-      this.#fetchLater();
-    });
-  }
-
-  /** Whether a batch may run concurrently with all running batches. Asks their origins if that is unknown. */
-  #mayOverlapAll({ batch, mayOverlap }: Waiting): boolean {
-    const endedRank = batch.precedence?.endedRank ?? Infinity;
-    let mayStart = true;
-    for (const [running, isLate] of this.#running) {
-      if (isLate) return false;
-      const rank = rankOf(running);
-      const isKnownUnderway = running.origin.name === batch.origin.name && rank > endedRank;
-      if (isKnownUnderway || rank >= rankOf(batch) || mayOverlap.get(running.id)) continue;
-      mayStart = false;
-      if (mayOverlap.has(running.id)) continue;
-      mayOverlap.set(running.id, false);
-      void this.#options.isUnderway(running).then((isUnderway) => {
-        mayOverlap.set(running.id, isUnderway);
-        this.#advance();
-      });
+  /** Finds a running batch that this one must wait for. Asks the origins if they may know better. */
+  #awaitRunning(waiting: Waiting): Wait | undefined {
+    const { local: { batch: later }, answers, asked } = waiting;
+    const blocking = [...this.#running].filter((running) =>
+      !answers.get(running.batch.id) && !this.#options.overlaps.allows(running, later)
+    );
+    const unasked = blocking.filter(({ batch }) =>
+      !answers.has(batch.id) && !asked.has(batch.origin.name)
+    );
+    for (const [origin, running] of Map.groupBy(unasked, ({ batch }) => batch.origin.name)) {
+      void this.#ask(waiting, origin, running.slice(0, UNDERWAY_MAX));
     }
-    return mayStart;
+    return blocking[0] && { kind: "running", behind: { id: blocking[0].batch.id } };
+  }
+
+  async #ask(waiting: Waiting, origin: string, running: readonly LocalBatch[]): Promise<void> {
+    const { overlaps, timers } = this.#options;
+    const { local, answers, asked } = waiting;
+    const finish = () => {
+      asked.delete(origin);
+      this.#advance();
+    };
+    asked.add(origin);
+    const underway = await overlaps.ask(running, local.batch);
+    if (this.#closed) return;
+    if (underway === undefined) return void timers.after(ASK_AGAIN_MS, finish);
+    for (const { batch: { id } } of running) answers.set(id, underway.includes(id));
+    finish();
   }
 
   /** Marks a batch as running. Returns notes for its report if it runs out of order. */
-  #start(batch: Batch): string[] {
+  #start(local: LocalBatch): string[] {
     const { batches, clock } = this.#options;
+    const { batch } = local;
     const ageMs = batches.ageMs(batch.id) ?? Infinity;
-    // A batch of a roll-out (`held`) is never late, because its origin decides when it starts.
-    this.#running.set(batch, !batch.held && ageMs > LATE_MS);
-    const notes = this.#giveUpGaps(batch);
+    this.#running.add(local);
+    const notes = this.#missing.giveUp(batch);
     const issuedAtMs = clock.nowMs() - ageMs;
     const newest = this.#newest;
     if (newest === undefined || newest.issuedAtMs < issuedAtMs) {
       this.#newest = { id: batch.id, issuedAtMs };
-    } else if (!batch.held && ageMs !== Infinity && newest.issuedAtMs > issuedAtMs + LATE_MS) {
+      return notes.slice(0, REPORT_NOTES_MAX);
+    }
+    const isOvertaken = ageMs !== Infinity && newest.issuedAtMs > issuedAtMs + AGE_MARGIN_MS;
+    // The origin of a roll-out (`held`) decides when it starts.
+    if (isOvertaken && !batch.held) {
       notes.unshift(
         `ran after batch ${newest.id}, which was sent later by a node that did not have this batch`,
       );
     }
     return notes.slice(0, REPORT_NOTES_MAX);
-  }
-
-  #giveUpGaps(batch: Batch): string[] {
-    const { clock, saveCutoff } = this.#options;
-    const notes: string[] = [];
-    let rank: number | undefined;
-    for (const [id, gap] of this.#gapsBefore(batch)) {
-      this.#gaps.delete(id);
-      this.#excluded.set(id, true);
-      if (gap.expiresAtMs > clock.nowMs()) {
-        rank = Math.max(rank ?? 0, gap.rank);
-        const wait = formatDuration(MISSING_BATCH_WAIT_MS);
-        notes.push(`skipped the earlier batch ${id}, which did not arrive within ${wait}`);
-      } else if (batch.precedence?.after.some((earlier) => earlier.id === id)) {
-        notes.push(`skipped the earlier batch ${id}, which expired before it arrived`);
-      }
-    }
-    if (rank === undefined) return notes;
-    rank = Math.max(rank, this.#cutoff?.rank ?? 0);
-    this.#cutoff = { by: batch.id, rank, wallMs: Math.floor(clock.wallMs()) };
-    saveCutoff(this.#cutoff);
-    return notes;
   }
 }

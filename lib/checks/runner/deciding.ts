@@ -154,10 +154,11 @@ async function runProbe(task: Task, probe: Probe, mode: Run["mode"]): Promise<Pr
   using turn = isChange ? locks.newTurn() : undefined;
   const blocked = turn && await turn.take();
   if (blocked !== undefined) return ended({ status: "skipped", reason: blocked });
-  if (!await probe.slot.take(stopping)) return ended(stopped(task));
+  if (!await locks.takeSlot(probe.slot)) return ended(stopped(task));
   const witnesses = task.run.usesWitnesses ? task.pipeline.witnesses : undefined;
   const excluded = await unmetCondition(probe, prober, self, witnesses);
   if (excluded !== undefined) return ended(excluded);
+  if (turn && locks.passGate() !== undefined) return ended(stopped(task));
   if (turn && check.detach && check.action === undefined) {
     return { found: await runDetachedCommand(task, probe) };
   }

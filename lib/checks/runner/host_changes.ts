@@ -210,6 +210,7 @@ export class HostChanges {
   }
 }
 
-function isUpkeep({ check }: HostChange): boolean {
+/** Whether a change is a step of a patch, or a reboot. */
+export function isUpkeep({ check }: Pick<HostChange, "check">): boolean {
   return isUpgradeStep(check) || rebootOptions(check) !== undefined;
 }

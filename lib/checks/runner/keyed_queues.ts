@@ -5,9 +5,11 @@
 import { onAbort } from "../../base/platform/on_abort.ts";
 
 /** One entry in a queue. */
-export interface KeyedEntry {
+export interface KeyedEntry<Owner extends object = object> {
   /** Whether its turn has come. */
   readonly isReady: boolean;
+  /** The owner at the front of the queue. */
+  readonly first: Owner | undefined;
   /** Resolves true when its turn has come, and false if `signal` aborts before. */
   wait(signal: AbortSignal): Promise<boolean>;
   /** Leaves the queue, also before its turn. */
@@ -29,7 +31,7 @@ export class KeyedQueues<Owner extends object = object> {
   }
 
   /** Joins the end of the queue for a key. The caller must call `leave` on the result. */
-  enter(key: string, owner: Owner = {} as Owner): KeyedEntry {
+  enter(key: string, owner: Owner = {} as Owner): KeyedEntry<Owner> {
     const queue = this.#queues.get(key) ?? new Map<Owner, () => void>();
     this.#queues.set(key, queue);
     const advance = () => {
@@ -38,6 +40,9 @@ export class KeyedQueues<Owner extends object = object> {
     const turn = Promise.withResolvers<void>();
     const entry = {
       isReady: false,
+      get first() {
+        return queue.keys().next().value;
+      },
       async wait(signal: AbortSignal) {
         if (entry.isReady || signal.aborted) return entry.isReady;
         const aborted = Promise.withResolvers<boolean>();

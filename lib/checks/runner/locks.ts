@@ -10,6 +10,8 @@
  *
  * A node changes only one service at a time. Such a change first waits for its turn, and then takes locks 2,
  * 4 and 5 for all of its checks together.
+ *
+ * Each wait of a batch for another run is registered at the batch's gate (`gate.ts`), which may expire it.
  * @module
  */
 import { refusedAction, withShortReason } from "../outcomes.ts";
@@ -23,23 +25,31 @@ import {
   HostChanges,
   type HostChangesOptions,
   type HostTurn,
+  isUpkeep,
 } from "./host_changes.ts";
 import { type KeyedEntry, KeyedQueues } from "./keyed_queues.ts";
 import { type PathLock, PathLocks, type PathLocksOptions } from "./path_locks.ts";
 import { rebootOptions } from "./actions/reboots.ts";
 import { type RepairLock, RepairLocks } from "./repair_locks.ts";
 import type { RedactedResult, RunContext } from "./types.ts";
+import type { FindWait } from "./gate.ts";
+import { nameRun, type RunName } from "./waits.ts";
 
 type RedactResult = (result: CheckResult) => RedactedResult;
+
+/** A check in a queue. */
+interface QueuedCheck {
+  readonly run: RunName;
+}
 
 /** The queue of the changes of services. */
 const SERVICE_CHANGES = "service changes";
 
 /** The locks of one node. */
 export class NodeLocks {
-  readonly serial = new KeyedQueues();
+  readonly serial = new KeyedQueues<QueuedCheck>();
   /** One queue for each `queue` that a repair declares. */
-  readonly queues = new KeyedQueues();
+  readonly queues = new KeyedQueues<QueuedCheck>();
   readonly repairs = new RepairLocks();
   readonly host: HostChanges;
   readonly paths: PathLocks;
@@ -72,7 +82,7 @@ export class TaskLocks implements Disposable {
   readonly #locks: NodeLocks;
   readonly #run: RunContext;
   readonly #stopping: AbortSignal;
-  readonly #serialEntry: KeyedEntry | undefined;
+  readonly #serialEntry: KeyedEntry<QueuedCheck> | undefined;
   readonly #path: PathLock | undefined;
   #check: Check;
   #redact!: RedactResult;
@@ -89,9 +99,10 @@ export class TaskLocks implements Disposable {
     this.#stopping = stopping;
     this.slot = locks.actionSlots.slot();
     const serial = mayChange && check.action !== undefined ? check.serial : undefined;
-    this.#serialEntry = serial === undefined ? undefined : locks.serial.enter(serial);
+    this.#serialEntry = serial === undefined ? undefined : locks.serial.enter(serial, { run });
     const managed = mayChange && !check.skip ? findManagedPath(check) : undefined;
-    this.#path = managed && locks.paths.request(managed, run);
+    this.#path = managed &&
+      locks.paths.request(managed, run, (behind) => this.#waitBehind("path", () => behind));
   }
 
   /** After `take`: whether the host may have changed since the check ran. */
@@ -139,7 +150,7 @@ export class TaskLocks implements Disposable {
         ...found,
         action: refusedAction(this.notStarted("the node went down")),
       }));
-      if (!await this.#serialEntry.wait(stopping)) return this.notStarted();
+      if (!await this.#awaitEntry("serial", this.#serialEntry)) return this.notStarted();
     }
     const turn = this.newTurn(found);
     this.#turn = turn;
@@ -147,13 +158,13 @@ export class TaskLocks implements Disposable {
     if (blocked !== undefined) return blocked;
     const queue = findRepair(check)?.queue;
     // A forced reboot skips this lock, because an earlier reboot keeps it while it waits for the shutdown.
-    const isTaken = (rebootOptions(check)?.force || await this.#repair!.acquire(stopping)) &&
+    const isTaken = (rebootOptions(check)?.force || await this.#takeRepair()) &&
       await this.#path?.acquire(stopping) !== false &&
       await this.#takeQueues([queue]);
     if (!isTaken) return this.notStarted();
     this.#hasWaited = this.#wasQueued || turn.hasWaited || this.#repair!.isStale ||
       !!this.#path?.isStale || queue !== undefined || !locks.actionSlots.free;
-    if (!await this.slot.take(stopping)) return this.notStarted();
+    if (!await this.takeSlot(this.slot)) return this.notStarted();
     return undefined;
   }
 
@@ -166,7 +177,7 @@ export class TaskLocks implements Disposable {
     const stopping = this.#stopping;
     const entry = this.#enterQueue(SERVICE_CHANGES);
     const isFirst = entry.isReady;
-    if (!await entry.wait(stopping) || stopping.aborted) return this.notStarted();
+    if (!await this.#awaitEntry("queue", entry) || stopping.aborted) return this.notStarted();
     const turn = this.newTurn(found);
     this.#turn = turn;
     const blocked = await turn.wait();
@@ -193,7 +204,18 @@ export class TaskLocks implements Disposable {
 
   /** Registers the repair as a running change of the host. Resolves with a reason if it must not start. */
   begin(beforeAction: BeforeAction<ActionObstacle>): Promise<ActionObstacle | undefined> {
-    return this.#turn!.take(beforeAction);
+    return this.#turn!.take(async () => this.passGate() ?? await beforeAction());
+  }
+
+  /** Call this just before a change. Returns the reason if its batch is cancelled or has expired. */
+  passGate(): string | undefined {
+    return this.#run.gate?.pass();
+  }
+
+  /** Takes a slot for the probe or the action. Resolves with false if the run is stopped first. */
+  takeSlot(slot: Slot): Promise<boolean> {
+    const { gate } = this.#run;
+    return gate === undefined ? slot.take(this.#stopping) : gate.takeSlot(slot, this.#stopping);
   }
 
   /** Takes the locks for an action that an earlier session started and that is still running. */
@@ -247,13 +269,43 @@ export class TaskLocks implements Disposable {
 
   async #takeQueues(names: readonly (string | undefined)[]): Promise<boolean> {
     for (const name of new Set(names.filter((each) => each !== undefined).sort())) {
-      if (!await this.#enterQueue(name).wait(this.#stopping)) return false;
+      if (!await this.#awaitEntry("queue", this.#enterQueue(name))) return false;
     }
     return true;
   }
 
-  #enterQueue(name: string): KeyedEntry {
-    const entry = this.#locks.queues.enter(name);
+  async #takeRepair(): Promise<boolean> {
+    const repair = this.#repair!;
+    const acquired = repair.acquire(this.#stopping);
+    using _wait = this.#waitBehind("repair", () => repair.holder);
+    return await acquired;
+  }
+
+  async #awaitEntry(kind: "serial" | "queue", entry: KeyedEntry<QueuedCheck>): Promise<boolean> {
+    using _wait = this.#waitBehind(kind, () => entry.first?.run);
+    return await entry.wait(this.#stopping);
+  }
+
+  /** Registers the wait for a lock, unless the check's own run holds that lock. */
+  #waitBehind(
+    kind: "serial" | "repair" | "path" | "queue",
+    findHolder: () => RunName | undefined,
+  ): Disposable | undefined {
+    const first = findHolder();
+    if (first === undefined || first === this.#run) return undefined;
+    return this.#enterWait(() => ({ kind, behind: findHolder() ?? first }));
+  }
+
+  /** A patch, a reboot and an action with `serial` are meant to wait for other changes, and do not expire. */
+  #enterWait(find: FindWait): Disposable | undefined {
+    const { gate } = this.#run;
+    return gate?.enter(find, {
+      isExempt: find().kind === "serial" || isUpkeep({ check: this.#check }),
+    });
+  }
+
+  #enterQueue(name: string): KeyedEntry<QueuedCheck> {
+    const entry = this.#locks.queues.enter(name, { run: this.#run });
     this.#inQueues.push(entry);
     return entry;
   }
@@ -261,8 +313,12 @@ export class TaskLocks implements Disposable {
   #change(found: CheckResult | undefined): HostChange {
     const run = this.#run;
     const check = this.#check;
-    const of = run.schedule === undefined ? `batch ${run.id}` : `schedule ${run.schedule}`;
+    let wait: Disposable | undefined;
     const onWait = (what: string | undefined) => {
+      wait?.[Symbol.dispose]();
+      wait = what === undefined
+        ? undefined
+        : this.#enterWait(() => ({ kind: "host", obstacle: what }));
       const reason = `waiting for ${what}`;
       const outcome = withShortReason({ status: "skipped", reason });
       const result = found === undefined
@@ -272,7 +328,7 @@ export class TaskLocks implements Disposable {
     };
     return {
       check,
-      name: `${JSON.stringify(check.name)} of ${of}`,
+      name: `${JSON.stringify(check.name)} of ${nameRun(run)}`,
       schedule: run.schedule,
       stopping: this.#stopping,
       onWait,

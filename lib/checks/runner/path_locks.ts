@@ -20,6 +20,7 @@ import { onAbort, within } from "../../base/platform/on_abort.ts";
 import type { Records } from "../../base/platform/records.ts";
 import type { Clock, Timers } from "../../base/platform/runtime.ts";
 import type { RunContext } from "./types.ts";
+import type { RunName } from "./waits.ts";
 
 /** Maximum number of paths whose last batch is remembered. The oldest are evicted. */
 const FINISHED_MAX = 10_000;
@@ -59,6 +60,9 @@ export interface PathLocksOptions {
   readonly pathOrder?: Records;
 }
 
+/** Called with the run that a request begins to wait for. The result is disposed of after the wait. */
+type OnPathWait = (behind: RunName) => Disposable | undefined;
+
 interface RequestedPath {
   managed: ManagedPath;
   realPath?: Promise<string> | undefined;
@@ -79,6 +83,8 @@ interface LockRequest extends RequestedPath {
   /** The id and the rank of the run. A schedule has no rank. */
   readonly id: string | undefined;
   readonly rank: number | undefined;
+  readonly run: RunName;
+  readonly onWait: OnPathWait | undefined;
   readonly ended: PromiseWithResolvers<void>;
   /** The changes that have ended since the check ran, and may affect its path. */
   missed: LockRequest[];
@@ -110,12 +116,15 @@ export class PathLocks {
   }
 
   /** Registers a lock request. Call this at the start of a run. */
-  request(managed: ManagedPath, { id, rank, sentAtLocalMs }: RunContext): PathLock {
+  request(managed: ManagedPath, run: RunContext, onWait?: OnPathWait): PathLock {
+    const { id, rank, sentAtLocalMs } = run;
     const request: LockRequest = {
       managed,
       redacted: managed,
       id,
       rank,
+      run,
+      onWait,
       sentAtLocalMs,
       ended: Promise.withResolvers(),
       missed: [],
@@ -215,7 +224,9 @@ export class PathLocks {
     const aborted = Promise.withResolvers<void>();
     const forget = onAbort(signal, aborted.resolve);
     const free = Promise.all(others.map(async (other) => {
-      if (await this.#overlap(request, other)) await other.ended.promise;
+      if (!await this.#overlap(request, other)) return;
+      using _wait = request.onWait?.(other.run);
+      await other.ended.promise;
     }));
     await Promise.race([free, aborted.promise]);
     forget();

@@ -1,24 +1,40 @@
 /**
- * At an origin: computes the rank and the predecessors of the next batch that changes hosts.
+ * At an origin: computes the precedence of the next batch that changes hosts. It uses only what this node
+ * knows already, so that sending a batch needs no round trip.
  * @module
  */
 import { type Batch, lifetimeMs } from "../../model/batch.ts";
 import type { BatchId } from "../../model/id.ts";
-import { type Precedence, PREDECESSORS_MAX, RANK_MAX, rankOf } from "../../model/precedence.ts";
+import {
+  type Precedence,
+  PREDECESSORS_MAX,
+  RANK_MAX,
+  rankOf,
+  SUSPECTS_MAX,
+  UNDERWAY_MAX,
+} from "../../model/precedence.ts";
 import { BoundedMap } from "../../base/bounded_map.ts";
 import type { Clock } from "../../base/platform/runtime.ts";
+import type { OwnBatches } from "./own_batches.ts";
 
 /** Expiry times that differ by less than this count as equal, because the ages of batches are estimates. */
 const EXPIRY_TOLERANCE_MS = 1_000;
-/** Maximum number of this node's unfinished batches to track. An evicted batch counts as ended. */
-const UNDERWAY_MAX = 2_000;
 
 export interface PredecessorsOptions {
+  /** The name of this node. */
+  readonly self: string;
   readonly clock: Clock;
-  /** Whether an alive member has yet to report on a batch of this node. */
-  readonly awaitsAliveMember: (id: BatchId) => boolean;
-  /** Whether every member is alive. In that case a batch can end only through a call of `ended`. */
-  readonly allAlive: () => boolean;
+  readonly batches: {
+    /** `undefined` if the batch has not arrived, or has expired. */
+    batch(id: BatchId): Batch | undefined;
+    ageMs(id: BatchId): number | undefined;
+    hasSeen(id: BatchId): boolean;
+    isCancelled(id: BatchId): boolean;
+  };
+  readonly own: Pick<OwnBatches, "endedRank" | "list">;
+  /** The batches of which this node knows as a member that they are underway (`overlaps.ts`). */
+  readonly listWitnessed: () => readonly Batch[];
+  readonly listSuspects: () => readonly string[];
 }
 
 /** A batch that the next batch names as a predecessor. */
@@ -29,27 +45,22 @@ interface Head {
   readonly isSigned: boolean;
 }
 
-/** Tracks the newest batches that change hosts, and which of this node's own have not ended. */
+/** Tracks the newest batches that change hosts. */
 export class Predecessors {
   readonly #options: PredecessorsOptions;
   readonly #heads = new BoundedMap<BatchId, Head>({ max: PREDECESSORS_MAX });
-  /** The ranks of this session's own batches that have not ended. */
-  readonly #underway = new BoundedMap<BatchId, number>({ max: UNDERWAY_MAX });
   #highestRank = 0;
-  #endedRank = 0;
 
   constructor(options: PredecessorsOptions) {
     this.#options = options;
   }
 
   /** Call this for each batch that changes hosts, whatever its target. */
-  add(batch: Batch, ageMs: number): void {
-    const rank = rankOf(batch);
-    this.#highestRank = Math.max(this.#highestRank, rank);
+  add(batch: Batch): void {
+    this.#highestRank = Math.max(this.#highestRank, rankOf(batch));
     // A roll-out (`held`) is not a predecessor: if a node lacks it, the origin has not started it there.
     if (batch.held) return;
-    const expiresAtMs = this.#options.clock.nowMs() - ageMs + lifetimeMs(batch);
-    const head = { rank, expiresAtMs, isSigned: batch.signature.length > 0 };
+    const head = this.#makeHead(batch);
     for (const { id } of batch.precedence?.after ?? []) {
       const earlier = this.#heads.get(id);
       if (earlier !== undefined && replaces(head, earlier)) this.#heads.delete(id);
@@ -57,43 +68,63 @@ export class Predecessors {
     this.#heads.set(batch.id, head);
   }
 
-  /** To be called when this node has issued a batch that changes hosts. */
-  issued(batch: Batch): void {
-    const evicted = this.#underway.setAndEvict(batch.id, rankOf(batch));
-    this.#endedRank = Math.max(this.#endedRank, evicted?.[1] ?? 0);
-  }
-
-  /** Records that a batch of this node has ended. It stays ended even if a member that was down returns. */
-  ended(id: BatchId): void {
-    this.#endedRank = Math.max(this.#endedRank, this.#underway.get(id) ?? 0);
-    this.#underway.delete(id);
-  }
-
-  /** Whether a batch of this node is still running on an alive member, and was never seen to have ended. */
-  isUnderway(id: BatchId): boolean {
-    if (this.#underway.has(id) && !this.#options.awaitsAliveMember(id)) this.ended(id);
-    return this.#underway.has(id);
-  }
-
   /** The precedence of a batch that is issued now. */
   next(): Precedence {
-    const { clock } = this.#options;
-    const nowMs = clock.nowMs();
-    if (!this.#options.allAlive()) { for (const id of this.#underway.keys()) this.isUnderway(id); }
-    let oldest = Infinity;
-    for (const rank of this.#underway.values()) oldest = Math.min(oldest, rank);
+    const { self, clock, own, listWitnessed, listSuspects } = this.#options;
+    const rank = Math.min(RANK_MAX, Math.max(Math.floor(clock.wallMs()), this.#highestRank + 1));
+    const ownUnderway = own.list();
+    const oldest = ownUnderway.reduce((least, batch) => Math.min(least, batch.rank), Infinity);
+    // Batches of earlier sessions count as ended, and are older than those that are underway.
+    const endedRank = Math.max(own.endedRank, Math.min(oldest - 1, rank));
+    const underway = [
+      ...ownUnderway.filter((batch) => batch.rank <= endedRank),
+      ...listWitnessed().filter(({ origin }) => origin.name !== self),
+    ];
+    return {
+      rank,
+      after: this.#listAfter(),
+      endedRank,
+      underway: underway.slice(0, UNDERWAY_MAX).map(({ id }) => id),
+      suspects: listSuspects().slice(0, SUSPECTS_MAX),
+    };
+  }
+
+  #makeHead(batch: Batch): Head {
+    const { batches, clock } = this.#options;
+    const expiresAtMs = clock.nowMs() - (batches.ageMs(batch.id) ?? 0) + lifetimeMs(batch);
+    return { rank: rankOf(batch), expiresAtMs, isSigned: batch.signature.length > 0 };
+  }
+
+  #listAfter(): Precedence["after"] {
+    const nowMs = this.#options.clock.nowMs();
+    // The loop also visits the heads that it adds.
     for (const [id, { expiresAtMs }] of this.#heads) {
       if (expiresAtMs <= nowMs) this.#heads.delete(id);
+      else if (this.#options.batches.isCancelled(id)) this.#bypass(id);
     }
-    const after = Array.from(this.#heads, ([id, { rank, expiresAtMs }]) => ({
+    return Array.from(this.#heads, ([id, { rank, expiresAtMs }]) => ({
       id,
       rank,
       expiresInMs: expiresAtMs === Infinity ? 0 : Math.ceil(expiresAtMs - nowMs),
     }));
-    const rank = Math.min(RANK_MAX, Math.max(Math.floor(clock.wallMs()), this.#highestRank + 1));
-    // Batches of earlier sessions count as ended, and are older than those that are underway.
-    const endedRank = Math.max(this.#endedRank, Math.min(oldest - 1, rank));
-    return { rank, after, endedRank };
+  }
+
+  /**
+   * Replaces a cancelled batch by its predecessors, unless this node lacks one of them. A member of 0.10.0 gets
+   * no copy of a cancelled batch, and would wait for it.
+   */
+  #bypass(id: BatchId): void {
+    const { batches } = this.#options;
+    const cancelled = batches.batch(id);
+    if (cancelled === undefined) return;
+    const after = cancelled.precedence?.after ?? [];
+    if (!after.every((earlier) => batches.hasSeen(earlier.id))) return;
+    this.#heads.delete(id);
+    for (const earlier of after.flatMap((each) => batches.batch(each.id) ?? [])) {
+      // The comparison ends the loop of the caller, even if forged batches name each other.
+      const isNew = rankOf(earlier) < rankOf(cancelled) && !this.#heads.has(earlier.id);
+      if (isNew) this.#heads.set(earlier.id, this.#makeHead(earlier));
+    }
   }
 }
 

@@ -7,17 +7,20 @@
 import { findRepair, followingAction } from "../repairs/traits.ts";
 import type { Check } from "../../model/check.ts";
 import { type KeyedEntry, KeyedQueues } from "./keyed_queues.ts";
+import type { RunName } from "./waits.ts";
 
 /** One check's lock on its repair, from before the first probe until the check is decided. */
 export interface RepairLock extends Disposable {
   /** Whether the same repair has ended since the request was made: the check must run again. */
   readonly isStale: boolean;
+  /** After the call of `acquire`: the run that has the lock. */
+  readonly holder: RunName | undefined;
   /** Waits until the same repair is not running. Resolves with false if `signal` aborts first. */
   acquire(signal: AbortSignal): Promise<boolean>;
 }
 
 interface LockRequest {
-  readonly run: object;
+  readonly run: RunName;
   readonly check: Check;
   isStale: boolean;
 }
@@ -28,17 +31,20 @@ export class RepairLocks {
   readonly #queues = new KeyedQueues(selectReady);
 
   /** Requests the lock for the repair of a check. `run` identifies its run. */
-  request(check: Check, run: object): RepairLock {
+  request(check: Check, run: RunName): RepairLock {
     const key = followingAction(check) ?? findRepair(check)?.subject(check.fields) ??
       check.action ?? "";
     const requests = this.#byCommand.get(key) ?? new Set();
     this.#byCommand.set(key, requests);
     const request: LockRequest = { run, check, isStale: false };
-    let entry: KeyedEntry | undefined;
+    let entry: KeyedEntry<LockRequest> | undefined;
     requests.add(request);
     return {
       get isStale() {
         return request.isStale;
+      },
+      get holder() {
+        return entry?.first?.run;
       },
       acquire: (signal) => {
         entry ??= this.#queues.enter(key, request);

@@ -7,6 +7,7 @@ import type { ActionObstacle, Check, CheckResult } from "../../model/check.ts";
 import type { OriginView } from "../check_type.ts";
 import type { NamedVersion } from "../../model/secret_versions.ts";
 import type { RecordedService } from "./change/states.ts";
+import type { Gate } from "./gate.ts";
 
 /** What the audit log records of one check of a run. */
 export type RunAuditEntry =
@@ -95,6 +96,8 @@ export interface RunContext {
    * their children and `aborted`. Its reason, if a string, is the reason in the results.
    */
   readonly signal?: AbortSignal;
+  /** For a batch: is told of each wait for another run, and is passed before each change. */
+  readonly gate?: Pick<Gate, "enter" | "takeSlot" | "pass">;
   /**
    * Called with what a check waits for on this host, such as `the change "a" of batch 01JG`, and with
    * `undefined` after the wait. `found` is the result to report if the check stopped waiting now.

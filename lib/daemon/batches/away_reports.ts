@@ -25,6 +25,8 @@ export class AwayReports {
   readonly #timers: Timers;
   /** What each check waits for. */
   readonly #waits = new Map<string, string>();
+  /** What the batch waits for, according to its gate. */
+  #batchWait: string | undefined;
   #awayMs = 0;
   #cancelRenewal: (() => void) | undefined;
 
@@ -51,13 +53,23 @@ export class AwayReports {
     this.#report();
   }
 
+  /** Reports what the batch of these checks waits for; `undefined` after its wait. */
+  batchWaits(checks: readonly Check[], what: string | undefined): void {
+    this.#batchWait = what && truncateUtf8(what, WAIT_REASON_MAX_BYTES).text;
+    // As above.
+    for (const check of what === undefined ? checks.filter(isDetached) : []) {
+      this.#awayMs = Math.max(this.#awayMs, awayMsOf(check));
+    }
+    if (this.#waits.size === 0) this.#report();
+  }
+
   /** Ends the renewal. */
   close(): void {
     this.#cancelRenewal?.();
   }
 
   #report(): void {
-    const [waitsFor] = this.#waits.values();
+    const [waitsFor = this.#batchWait] = this.#waits.values();
     this.#send({ state: "detached", awayMs: this.#awayMs, ...(waitsFor && { waitsFor }) });
   }
 }

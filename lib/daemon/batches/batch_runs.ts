@@ -3,7 +3,7 @@
  * @module
  */
 import { errorOutcome } from "../../checks/outcomes.ts";
-import type { Batch } from "../../model/batch.ts";
+import { type Batch, hasChosenExpiry, lifetimeMs } from "../../model/batch.ts";
 import { isFolderCopy } from "../../model/description.ts";
 import { guardOf, type ReadBody, readBody } from "../../model/body.ts";
 import { type Check, type CheckResult, type Outcome, resultOf } from "../../model/check.ts";
@@ -23,7 +23,8 @@ import type { DetachedActions } from "../../base/platform/host.ts";
 import type { BatchStore, JournalRecord } from "../journal/batch_store.ts";
 import type { ResumableRun } from "../journal/interrupted.ts";
 import { ANNOUNCE_TIMEOUT_MS, STATE_GRACE_MS } from "../../base/limits.ts";
-import type { BatchQueue } from "../../checks/runner/batch_queue.ts";
+import type { BatchQueue, QueueEntry, Turn } from "../../checks/runner/batch_queue.ts";
+import { Gate, type WaitLimit } from "../../checks/runner/gate.ts";
 import { detachedId } from "../../checks/runner/actions/detached.ts";
 import { isPlainReboot } from "../../checks/runner/actions/reboots.ts";
 import type { Runner } from "../../checks/runner/runner.ts";
@@ -40,8 +41,10 @@ import type { OrphanedRollouts } from "./orphaned_rollouts.ts";
 import { UnstoredReports } from "./unstored_reports.ts";
 import { within } from "../../base/platform/on_abort.ts";
 
+const EXPIRED = "the batch expired before this node could start it";
+
 /** Why a run is ended early: the reason in its results. */
-type StopReason = "the batch was cancelled" | "this node is stopping";
+type StopReason = "the batch was cancelled" | "this node is stopping" | typeof EXPIRED;
 
 export interface BatchRunsOptions {
   readonly events: DaemonEvents;
@@ -52,6 +55,8 @@ export interface BatchRunsOptions {
   readonly queue?: Pick<BatchQueue, "enter" | "resume">;
   /** Time since the issue of a batch; `undefined` if it has expired. */
   readonly ageMs?: (batchId: BatchId) => number | undefined;
+  /** The clock of those ages, which includes suspends. Default: `clock`. */
+  readonly ageClock?: Clock;
   /** Decides whether a batch from before this session may run. By default, all of them run. */
   readonly earlier?: Pick<EarlierBatches, "objection">;
   /** Default: no origin is forgotten. */
@@ -155,10 +160,9 @@ export class BatchRuns {
   ): void {
     for (const batch of queued.toSorted(compareRanks)) {
       const body = readBody(batch.body);
-      const reason = "the batch expired before this node could start it";
       const work: Work = (signal) =>
         batches.batch(batch.id) === undefined
-          ? Promise.resolve(uniformReport(body, { status: "skipped", reason }))
+          ? Promise.resolve(uniformReport(body, { status: "skipped", reason: EXPIRED }))
           : this.#executeInOrder(batch, body, signal, {
             wasQueued: true,
             objection: this.#options.earlier?.objection(batch, body, { wasQueued: true }),
@@ -276,21 +280,25 @@ export class BatchRuns {
     { wasQueued = false, objection }: { wasQueued?: boolean; objection: Objection },
   ): Promise<Report | undefined> {
     const { events, queue, store } = this.#options;
+    using gate = this.#makeGate(batch, body, { signal, objection });
+    const execute = () => this.#execute(batch, body, { signal, gate });
     if (queue === undefined || !changesHost(body)) {
       const outcome = objection && await objection;
-      return outcome ? uniformReport(body, outcome) : await this.#execute(batch, body, signal);
+      return outcome ? uniformReport(body, outcome) : await execute();
     }
+    const expired = () => uniformReport(body, { status: "skipped", reason: EXPIRED });
     const { id: batchId } = batch;
-    using entry = queue.enter(batch, signal);
+    using entry = queue.enter(batch, signal, objection);
     if (entry.waits) {
       // In the same commit as the acceptance.
       store.keep({ type: "waiting", batchId });
       events.publish({ type: "batch_waiting", batchId });
     }
-    const turn = await entry.turn;
+    const turn = await awaitTurn(entry, { gate, objection });
     if (turn.type === "closed") return undefined;
     const outcome = objection && await objection;
     if (outcome !== undefined) return uniformReport(body, outcome);
+    if (signal.reason === EXPIRED) return expired();
     // While the journal says that the batch waits, a restart would run it again.
     const why = entry.waits || wasQueued
       ? await this.#record({ type: "begun", batchId })
@@ -302,12 +310,39 @@ export class BatchRuns {
     if (turn.type === "skip") {
       return uniformReport(body, { status: "skipped", reason: turn.reason });
     }
-    const report = await this.#execute(batch, body, signal);
+    entry.begin();
+    const report = await execute();
+    // A check that only warns would hide that its action has not run.
+    if (signal.reason === EXPIRED && report && reportPassed(report)) return expired();
     const { notes } = turn;
     return report?.type === "checks" && notes.length > 0 ? { ...report, notes } : report;
   }
 
-  async #execute(batch: Batch, body: ReadBody, signal: AbortSignal): Promise<Report | undefined> {
+  #makeGate(
+    batch: Batch,
+    body: ReadBody,
+    { signal, objection }: { signal: AbortSignal; objection: Objection },
+  ): Gate {
+    const { ageMs, clock, ageClock = clock, timers } = this.#options;
+    const checks = body.type === "checks" ? body.checks : [];
+    const report = (what: string | undefined) =>
+      this.#awayReports(batch.id).batchWaits(checks, what);
+    return new Gate({
+      clock: ageClock,
+      timers,
+      limit: ageMs && changesHost(body) ? limitWaits(batch, ageMs(batch.id) ?? 0) : undefined,
+      signal,
+      expire: () => this.#stop(batch.id, EXPIRED),
+      // As in `#begin`, nothing is reported before the origin has answered.
+      onWait: (what) => objection ? void objection.then(() => report(what)) : report(what),
+    });
+  }
+
+  async #execute(
+    batch: Batch,
+    body: ReadBody,
+    { signal, gate }: { signal: AbortSignal; gate: Gate },
+  ): Promise<Report | undefined> {
     const { keys, runner, trust } = this.#options;
     try {
       trust.authorize(batch);
@@ -339,7 +374,7 @@ export class BatchRuns {
         const checks = this.#filled(body.checks);
         const mode = body.type === "checks" ? "repair" : "dry_run";
         const showsFiles = body.type === "dry_run" && body.showsFiles;
-        const context = { ...this.#contextOf(batch, signal), allChecks: () => checks };
+        const context = { ...this.#contextOf(batch, signal), gate, allChecks: () => checks };
         const isPlan = mode === "dry_run" && batch.sender?.plan === true;
         // Nobody waits for the rest of a plan that a crash has interrupted, so only its report is stored.
         const journal = isPlan ? undefined : context.journal;
@@ -357,6 +392,8 @@ export class BatchRuns {
         };
         const guard = guardOf(body);
         if (guard === undefined) return await work();
+        // The guard has its own time limits, and may drain this member before any check runs.
+        gate.pass();
         const guarded = { ...run, ...this.#guardedPart(batch), guard, signal };
         return await this.#options.guarded.run(guarded, (beforeAction) => work({ beforeAction }));
       }
@@ -481,6 +518,24 @@ export class BatchRuns {
       if (isDetached(check)) await this.#options.detached?.remove(detachedId(batchId, index));
     }
   }
+}
+
+/** How long a batch that changes hosts may wait from now on. */
+function limitWaits(batch: Batch, ageMs: number): WaitLimit {
+  const lifeMs = lifetimeMs(batch);
+  return { leftMs: lifeMs - ageMs, renewalMs: hasChosenExpiry(batch) ? undefined : lifeMs };
+}
+
+/** Waits for the turn of a batch and for the answer of its origin, and registers that wait at its gate. */
+async function awaitTurn(
+  entry: QueueEntry,
+  { gate, objection }: { gate: Gate; objection: Objection },
+): Promise<Turn> {
+  if (!entry.waits && objection === undefined) return await entry.turn;
+  using _wait = gate.enter(() => entry.findWait() ?? { kind: "origin" });
+  const turn = await entry.turn;
+  if (turn.type !== "closed") await objection;
+  return turn;
 }
 
 /** A report with the same outcome for all checks of a batch. */

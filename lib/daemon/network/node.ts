@@ -118,6 +118,7 @@ export class Node {
   #presence: Presence;
   #tags: ReadonlyMap<string, string>;
   #hasRefuted = false;
+  #onHeard: (() => void) | undefined;
   #joinFailure: string | undefined;
 
   /** The members of the cluster. */
@@ -265,6 +266,11 @@ export class Node {
     return this.#hasRefuted;
   }
 
+  /** Calls back after each packet of another member, and each reply over TCP. A node has one such listener. */
+  onHeard(listener: () => void): void {
+    this.#onHeard = listener;
+  }
+
   /** Which of the configured peers this node has reached; `all` if there are none. */
   reachedPeers(): "all" | "some" | "none" {
     return this.#finder.reached();
@@ -405,7 +411,10 @@ export class Node {
       envelope,
       machine: {
         fire: (timer) => this.membership.fire(timer),
-        receiveReply: (exchange, message) => this.membership.receiveReply(exchange, message),
+        receiveReply: (exchange, message) => {
+          this.membership.receiveReply(exchange, message);
+          this.#onHeard?.();
+        },
         exchangeFailed: (exchange, reason) => this.membership.exchangeFailed(exchange, reason),
       },
       onEvent: (event) => this.#onMemberEvent(event),
@@ -452,7 +461,8 @@ export class Node {
     while (true) {
       const datagram = await datagrams.receive();
       if (datagram === undefined) break;
-      this.membership.receivePacket(datagram.from, datagram.bytes);
+      const isFromMember = this.membership.receivePacket(datagram.from, datagram.bytes);
+      if (isFromMember) this.#onHeard?.();
     }
   }
 

@@ -240,14 +240,15 @@ export class Membership {
     this.#pushPull();
   }
 
-  /** Handles one datagram. */
-  receivePacket(from: Address, bytes: Uint8Array): void {
+  /** Handles one datagram. Returns whether it is a valid packet from another member. */
+  receivePacket(from: Address, bytes: Uint8Array): boolean {
     let messages: PacketMessage[];
     try {
       messages = this.#node.options.envelope.openPacket(bytes);
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
-      return this.#node.drop(error.reason, { from, detail: error.message });
+      this.#node.drop(error.reason, { from, detail: error.message });
+      return false;
     }
     const sender = this.#node.table.at(from);
     if (sender !== undefined) sender.heardMs = this.#node.nowMs();
@@ -258,6 +259,7 @@ export class Membership {
     else this.#node.answerLimit.during(bytes.length, receive);
     this.#reaper.reapByCount();
     this.#pushPullIfDue();
+    return sender !== undefined && sender !== this.#node.self;
   }
 
   /** Handles a message on a stream that another node opened; returns the encoded reply, if any. */

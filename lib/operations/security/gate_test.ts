@@ -103,6 +103,7 @@ Deno.test("a signed batch with any of its fields changed is refused", () => {
     body: [Uint8Array.of(1, 2, 4), Uint8Array.of(1, 2), Uint8Array.of(1, 2, 3, 0)],
     sender: [{ user: "mallory" }, { token: "ci" }],
     precedence: [{ rank: 1, after: [], endedRank: 0 }],
+    hasDeadline: [true],
   };
   assertHasAllBatchFields(changes);
   for (const [field, values] of Object.entries(changes)) {
@@ -126,7 +127,7 @@ Deno.test("a signed batch with any of its fields changed is refused", () => {
 Deno.test("what a later version has put into a batch is signed too", () => {
   const { gate } = bench();
   const later = (what: string): Batch => {
-    const content = encode([...decode(UNSIGNED.content) as ValueType[], what]);
+    const content = encode([...decode(UNSIGNED.content) as ValueType[], null, what]);
     const { address } = UNSIGNED.origin;
     return batchOf({ content, address, signature: signBatch(content, ALICE) });
   };

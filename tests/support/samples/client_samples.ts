@@ -345,7 +345,13 @@ export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type:
   settled: [{ type: "settled" }],
   precedence: [{
     type: "precedence",
-    precedence: { rank: 9, after: [{ id: OTHER_ID, rank: 8, expiresInMs: 5 }], endedRank: 8 },
+    precedence: {
+      rank: 9,
+      after: [{ id: OTHER_ID, rank: 8, expiresInMs: 5 }],
+      endedRank: 8,
+      underway: [OTHER_ID],
+      suspects: ["b"],
+    },
   }],
   members: [{
     type: "members",

@@ -213,6 +213,7 @@ function unsignedBatch(
       body,
       target,
       expiresInMs: expiresInMs ?? (rollout === undefined ? defaultMs : ROLLOUT_EXPIRES_DEFAULT_MS),
+      ...(expiresInMs !== undefined && { hasDeadline: true }),
       sender: { user: context.user(), ...nameFiles(context) },
     },
     ...(limit === undefined ? {} : { limit }),

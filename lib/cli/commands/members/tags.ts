@@ -27,8 +27,7 @@ const POLLS_MAX = 50;
 
 /** Sends the change to the members of `-nodes`, or to the daemon's node. Returns the exit code. */
 export async function tags(context: ContextOf<"tags">): Promise<number> {
-  const { words = [], target, aliveOnly, expiresInMs = ACTIONS_EXPIRE_DEFAULT_MS } =
-    context.settings;
+  const { words = [], target, aliveOnly, expiresInMs } = context.settings;
   const changes = parseTagChanges(words);
   const signer = await signerOf(context);
   const api = apiOf(context);
@@ -43,7 +42,8 @@ export async function tags(context: ContextOf<"tags">): Promise<number> {
       type: "unsigned",
       body: encodeBody({ type: "tags", changes }),
       target: { nodes },
-      expiresInMs,
+      expiresInMs: expiresInMs ?? ACTIONS_EXPIRE_DEFAULT_MS,
+      ...(expiresInMs !== undefined && { hasDeadline: true }),
       sender: { user: context.user() },
     },
     ...(aliveOnly && { aliveOnly }),

@@ -13,8 +13,8 @@ const NEXT: readonly Patch[] = [
   { file: "lib/base/version.ts", find: VERSIONS, replace: "{ min: 3, max: 5, current: 3 }" },
   {
     file: "lib/model/batch.ts",
-    find: "    precedence: optional(PRECEDENCE),\n",
-    replace: `    precedence: optional(PRECEDENCE),
+    find: "    hasDeadline: trailing(boolean),\n",
+    replace: `    hasDeadline: trailing(boolean),
     later: { encode: () => "kept", decode: (it) => (console.error("later: " + it), it) },\n`,
   },
   {

@@ -116,6 +116,7 @@ Deno.test("no field of a signed batch can be changed on its way", async () => {
     body: () => ({ body: evil }),
     sender: () => ({ sender: { user: "mallory" } }),
     precedence: () => ({ precedence: { rank: 1, after: [], endedRank: 0 } }),
+    hasDeadline: () => ({ hasDeadline: true }),
   };
   assertHasAllBatchFields(changes);
   const signature = ({ signature }) => ({ signature: signature.map((byte) => byte ^ 1) });

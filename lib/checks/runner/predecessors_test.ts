@@ -1,0 +1,70 @@
+import { assertEquals } from "@std/assert";
+import { VirtualTime } from "../../../tests/support/fakes/virtual_time.ts";
+import { checkBatch, testId } from "../../../tests/support/samples/batches.ts";
+import type { Batch } from "../../model/batch.ts";
+import { OwnBatches } from "./own_batches.ts";
+import { Predecessors } from "./predecessors.ts";
+
+/** An origin with one member, which it awaits for the batches in `awaited`. */
+function bench() {
+  const [awaited, cancelled] = [new Set<string>(), new Set<string>()];
+  const known = new Map<string, Batch>();
+  const witnessed: Batch[] = [];
+  const own = new OwnBatches({ isAwaited: (id) => awaited.has(id), listMembers: () => ["m"] });
+  const predecessors = new Predecessors({
+    self: "self",
+    clock: new VirtualTime(),
+    batches: {
+      batch: (id) => known.get(id),
+      ageMs: () => 0,
+      hasSeen: (id) => known.has(id),
+      isCancelled: (id) => cancelled.has(id),
+    },
+    own,
+    listWitnessed: () => witnessed,
+    listSuspects: () => [],
+  });
+  const issue = (number: number) => {
+    const batch = checkBatch({ id: testId(number), precedence: predecessors.next() });
+    known.set(batch.id, batch);
+    awaited.add(batch.id);
+    predecessors.add(batch);
+    own.arrived(batch.id);
+    own.issued(batch);
+    return batch;
+  };
+  const end = ({ id }: Batch) => {
+    awaited.delete(id);
+    own.review(id);
+  };
+  return { own, predecessors, awaited, cancelled, witnessed, issue, end };
+}
+
+Deno.test("a batch states which own and witnessed batches are underway", () => {
+  const { predecessors, witnessed, issue, end } = bench();
+  const [long, short, last] = [issue(1), issue(2), issue(3)];
+  assertEquals(last.precedence!.endedRank < long.precedence!.rank, true);
+  end(short);
+  witnessed.push(checkBatch({ id: testId(9) }));
+  const { endedRank, underway } = predecessors.next();
+  assertEquals([endedRank, underway], [short.precedence!.rank, [long.id, testId(9)]]);
+});
+
+Deno.test("a batch stays ended if a member returns, and its origin knows what it overlapped", () => {
+  const { own, awaited, issue, end } = bench();
+  const first = issue(1);
+  own.arrived(testId(2));
+  assertEquals(own.wasUnderway(first.id, testId(3)), true);
+  end(first);
+  own.arrived(testId(3));
+  awaited.add(first.id);
+  assertEquals(own.isUnderway(first.id), false);
+  assertEquals([2, 3, 4].map((it) => own.wasUnderway(first.id, testId(it))), [true, false, false]);
+});
+
+Deno.test("a batch names the predecessors of cancelled batches in their place", () => {
+  const { predecessors, cancelled, issue } = bench();
+  const first = issue(1);
+  for (const { id } of [issue(2), issue(3)]) cancelled.add(id);
+  assertEquals(predecessors.next().after.map(({ id }) => id), [first.id]);
+});

@@ -1,0 +1,86 @@
+/** On whole daemons, a batch expires while it waits for other batches, and says what it waits for. */
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { ACTIONS_EXPIRE_DEFAULT_MS } from "../../../../lib/base/limits.ts";
+import { check } from "../../simulator/daemons.ts";
+import { change, idIn, OrderWorld } from "../../simulator/order_world.ts";
+
+const EXPIRED = "the batch expired before this node could start it";
+
+/** Sends a check file with `gcheck check -no-wait`, and resolves with the id of its batch. */
+async function send(world: OrderWorld, file: object, flags = ""): Promise<string> {
+  const { stdout } = await world.daemons[0]!.gcheck(`check checks.json -no-wait ${flags}`, {
+    file,
+  });
+  return stdout.trim();
+}
+
+function failing(name: string, action: string, fields: object = {}): object {
+  return check(name, { path: "/none", action, action_timeout: "10m", recheck: "0", ...fields });
+}
+
+function results(world: OrderWorld, id: string) {
+  return world.daemons[0]!.gcheck(`results ${id}`);
+}
+
+Deno.test("a batch expires behind the same repair and behind full slots, but not behind its serial", async () => {
+  using world = new OrderWorld({ settings: { maxParallel: 2 } });
+  await world.add("a");
+  const first = await send(world, failing("one", "one 20000", { serial: "db" }));
+  const same = await send(
+    world,
+    failing("one", "one 20000", { severity: "warning" }),
+    "-expires 3s",
+  );
+  const serial = await send(world, failing("two", "two 10", { serial: "db" }), "-expires 3s");
+  await send(world, failing("three", "three 20000"));
+  const crowded = await send(world, failing("four", "four 10"), "-expires 3s");
+  await world.pass(1_500);
+  const waits = {
+    [same]: `batch ${first}, which runs the same repair`,
+    [serial]: `batch ${first}, which has the same serial`,
+    [crowded]: "a free slot",
+  };
+  for (const [id, wait] of Object.entries(waits)) {
+    assertStringIncludes(
+      (await world.daemons[0]!.gcheck(`-output json results ${id}`)).stdout,
+      wait,
+    );
+  }
+  await world.pass(60_000);
+  assertEquals(world.started("a"), ["one", "three", "two"]);
+  for (const id of [same, crowded]) {
+    const { status, stdout } = await results(world, id);
+    assertStringIncludes(stdout, EXPIRED);
+    assertEquals(status === 0, false);
+  }
+});
+
+Deno.test("a batch that has begun, or that waits for its own actions, does not expire", async () => {
+  using world = new OrderWorld({ settings: { maxParallel: 1 } });
+  await world.add("a");
+  await send(
+    world,
+    { ...failing("one", "one 9000"), ...failing("two", "two 9000") },
+    "-expires 3s",
+  );
+  await world.pass(30_000);
+  assertEquals(world.started("a"), ["one", "two"]);
+});
+
+Deno.test("a late member keeps a batch that waits for its order, unless -expires was given", async () => {
+  using world = await OrderWorld.named(1, ["a", "b"]);
+  const [a, b] = world.daemons;
+  await world.until(b!.stop({ graceMs: 0 }), 10_000);
+  const onlyB = { target: { nodes: ["b"] } };
+  const stop = idIn(await world.send(a!, change("stop 500000", onlyB)));
+  const typed = await send(world, failing("typed", "typed 10"), "-nodes b -expires 15m");
+  await send(world, failing("start", "start 10"), "-nodes b");
+  await world.pass(ACTIONS_EXPIRE_DEFAULT_MS - 100_000);
+  await b!.start();
+  await world.pass(30_000);
+  const { stdout } = await a!.gcheck(`-output json results ${typed}`);
+  assertStringIncludes(stdout, `the end of batch ${stop}`);
+  await world.pass(500_000);
+  assertEquals(world.started("b"), ["stop", "start"]);
+  assertStringIncludes((await results(world, typed)).stdout, EXPIRED);
+});
