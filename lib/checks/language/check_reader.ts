@@ -21,6 +21,7 @@ import {
   findJinja,
   warnOfOperator,
 } from "./files/ansible_habits.ts";
+import { adviseOnColon, findJoinedField } from "./files/yaml_layout.ts";
 import type { SourceNode as Node } from "../../base/data_formats/source.ts";
 import { NAME, TEXT } from "../fields/kinds.ts";
 import { checkType } from "../registry.ts";
@@ -106,7 +107,7 @@ export class CheckReader {
     const isListed = entry?.isNamed !== false && !this.#checkName(source, key, name);
     if (body.type !== "object") {
       const message = `must be an object with at least a "type", not ${describeNodeType(body)}`;
-      const advice = name === "type" ? NAME_THE_CHECK : adviseOnSection(name);
+      const advice = adviseOnBody(name, body);
       this.#problems.add(source, body.offset, {
         check: name,
         message: advice ? `${message}; ${advice}` : message,
@@ -365,7 +366,14 @@ export class CheckReader {
       if (key === undefined || value === undefined) continue;
       const field = String(key.value);
       if (field === "for") continue;
-      if (found.has(field)) {
+      const joined = value.type === "null" ? findJoinedField(key) : undefined;
+      if (joined !== undefined) {
+        const message = `is joined to its value; ${adviseOnColon(joined)}`;
+        this.#problems.add(source, key.offset, { check, field: joined, message });
+        // The field counts as given, so that it is not also reported as missing.
+        const offsets = { keyOffset: key.offset, valueOffset: key.offset };
+        found.set(joined, { value: "", isOpen: true, ...offsets });
+      } else if (found.has(field)) {
         this.#problems.add(source, key.offset, {
           check,
           field,
@@ -396,6 +404,13 @@ export class CheckReader {
     this.#problems.addAtField(found, { field: "type", message });
     return undefined;
   }
+}
+
+/** Advice for a check that is not an object. */
+function adviseOnBody(name: string, body: Node): string | undefined {
+  if (name === "type") return NAME_THE_CHECK;
+  const joined = findJoinedField(body);
+  return joined === undefined ? adviseOnSection(name) : adviseOnColon(joined);
 }
 
 function unknownType(name: string): string {

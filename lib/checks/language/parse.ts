@@ -24,6 +24,7 @@ import { madeAndRemoved, managedTwice } from "./files/managed_twice.ts";
 import { findRiskyLayouts } from "./files/risky_layouts.ts";
 import { mistakesIn } from "./files/mistakes.ts";
 import { adviseOnPlaybook } from "./files/ansible_habits.ts";
+import { findUnindentedCheck } from "./files/yaml_layout.ts";
 import { propertyNamed, type SourceNode as Node } from "../../base/data_formats/source.ts";
 import { findFollowingProblems, markFollowed } from "./files/followed.ts";
 import { ProblemList } from "./problems.ts";
@@ -135,6 +136,13 @@ class CheckFileReader {
   /** Returns the properties of a file that define checks. */
   #properties(source: CheckSource): readonly Node[] {
     const { root } = source;
+    const unindented = root.type === "object" ? findUnindentedCheck(root) : undefined;
+    if (unindented !== undefined) {
+      // Each of its fields would be reported as a broken check.
+      const message = "has no fields; indent them below the name";
+      this.#problems.add(source, unindented.offset, { check: String(unindented.value), message });
+      return [];
+    }
     if (root.type === "object") return (root.children ?? []).filter((each) => !isSchema(each));
     const found = root.type === "null" ? "empty" : describeNodeType(root);
     const expected = root.type === "null"
