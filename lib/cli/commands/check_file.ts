@@ -23,6 +23,9 @@ import { warn } from "../safety_checks.ts";
 import { SCHEDULE_MAX_BYTES } from "../../operations/schedules/definition.ts";
 import { proseText } from "../../model/views/text/wrap.ts";
 
+const IS_CONFIGURATION = "this is a daemon's configuration, not a check file; " +
+  'use it with "gossipcheckd -config"';
+
 /**
  * Reads the checks of the files; if they have errors, prints all and returns undefined. Raises
  * `UsageError`.
@@ -156,6 +159,10 @@ export async function readCheckFiles<T>(
     return { file, found, problems: [] };
   } catch (error) {
     if (!(error instanceof CheckFileError)) throw error;
-    return { file, problems: error.problems };
+    const [path = "-", other] = paths;
+    const isOneFile = other === undefined && path !== "-";
+    const { isDaemonConfiguration } = await import("./fleet_source.ts");
+    const isConfiguration = isOneFile && await isDaemonConfiguration(context, path);
+    return { file, problems: isConfiguration ? [{ message: IS_CONFIGURATION }] : error.problems };
   }
 }

@@ -267,7 +267,7 @@ export const SCHEDULE_COMMANDS = {
     },
   }),
   apply: defineCommand({
-    brief: "sync schedules to a file",
+    brief: "send schedules, no plan",
     summary: "update the cluster's schedules to match a fleet file, without the plan and the " +
       "canary that deploy adds",
     details: "FILE is a fleet file. Its `schedules` section lists the schedules by name. The " +

@@ -161,7 +161,8 @@ export class Dialer {
         cause ??= error;
       }
     }
-    const start = `start one with "gossipcheckd -cli-bind ${this.#where}"`;
+    // Without -bind, the new daemon would take commands from the whole network, and it has no key.
+    const start = `start one with "gossipcheckd -bind 127.0.0.1:2000 -cli-bind ${this.#where}"`;
     throw new UnreachableError(
       `no gossipcheckd answers at ${this.#where}`,
       { reason: "no_daemon", cause, advice: `${start}, or name another with -server` },

@@ -356,7 +356,7 @@ Deno.test("what else may listen at the address is told apart", async () => {
   const nobody = clientOn(new MemoryNetwork(), new VirtualTime());
   const error = await assertRejects(() => collect(nobody.request(MEMBERS)), UnreachableError);
   assertEquals(error.reason, "no_daemon");
-  assertStringIncludes(error.message, "start one with");
+  assertStringIncludes(error.message, 'start one with "gossipcheckd -bind 127.0.0.1:2000 ');
 });
 
 Deno.test("the token itself never crosses the socket", async () => {

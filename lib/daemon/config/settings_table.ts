@@ -194,7 +194,7 @@ export const DAEMON_SETTINGS = {
   },
   "keyring-file": {
     field: "keyringFile",
-    knownAs: ["key"],
+    knownAs: ["key", "key-file", "keyfile"],
     value: FILE,
     unset: "none",
     meaning: "The file with the cluster keys. It contains either the output of `gcheck keygen`, " +
