@@ -12,7 +12,7 @@
  */
 import type { Peer } from "../../gossip/batches/types.ts";
 import type { Batch } from "../../model/batch.ts";
-import { formatAddress, isLoopback } from "../../base/address.ts";
+import { formatAddress, isLoopback, isUnspecified, sameAddress } from "../../base/address.ts";
 import type { HttpEndpoint } from "../../base/http_endpoint.ts";
 import { shareFiles } from "../../base/platform/file_shares.ts";
 import { errorText, IdentityError, StreamError, UsageError } from "../../base/errors.ts";
@@ -217,6 +217,9 @@ export class Node {
       timers,
       random,
       log,
+      isSelf: (address) =>
+        sameAddress(address, this.membership.self().address) ||
+        reachesSocket(address, options.sockets.datagrams.local),
       join: (addresses) => this.membership.join(addresses),
       forget: (addresses) => this.membership.forgetAddresses(addresses),
       seeks: (addresses) => this.membership.seeks(addresses),
@@ -523,6 +526,12 @@ export class Node {
         return event satisfies never;
     }
   }
+}
+
+/** Whether an address is that of a socket. A socket on all interfaces is also reached through loopback. */
+function reachesSocket(address: Address, bound: Address): boolean {
+  if (!isUnspecified(bound.host)) return sameAddress(address, bound);
+  return isLoopback(address.host) && address.port === bound.port;
 }
 
 function nameTaken({ name, address }: SwimEvent & { type: "name_taken" }): IdentityError {

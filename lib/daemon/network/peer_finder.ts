@@ -25,8 +25,10 @@ export interface PeerFinderOptions {
   readonly timers: Timers;
   /** For jitter. */
   readonly random: Random;
-  /** Logs names that cannot be resolved. */
+  /** Logs names that cannot be resolved, and peers that are only this node. */
   readonly log: Log;
+  /** Whether this node itself listens at an address. */
+  readonly isSelf: (address: Address) => boolean;
   /** Called with all addresses of a peer, and again if they have changed. */
   readonly join: (addresses: readonly Address[]) => void;
   /** Called with addresses that a peer has no longer. */
@@ -186,7 +188,20 @@ export class PeerFinder {
     sought.addresses = addresses;
     if (lost.length > 0) this.#options.forget(lost);
     // Join only if there is a new address. The membership itself retries the addresses that it knows.
-    if (!addresses.every(isIn(before))) this.#options.join(addresses);
+    if (addresses.every(isIn(before))) return;
+    this.#options.join(addresses);
+    this.#warnIfOnlySelf();
+  }
+
+  /** A list is expected to name this node, and may get others later. */
+  #warnIfOnlySelf(): void {
+    const { isSelf, log } = this.#options;
+    const isThisNode = ({ addresses }: Sought) => addresses.length > 0 && addresses.every(isSelf);
+    if (this.#watched.length > 0 || !this.#sought.every(isThisNode)) return;
+    const peers = this.#sought.map(({ peer }) => formatAddress(peer)).join(", ");
+    const message = `-peers names only this daemon (${peers}), so no other peer is left; ` +
+      "to join a cluster, name another member as HOST:PORT (the default port is that of -bind)";
+    log.write("warn", "no_other_peer", message);
   }
 
   async #resolve({ hostname, port }: HostPort): Promise<Address[] | string> {

@@ -34,6 +34,7 @@ function finderOn(names: Map<string, string[]>, random = () => 0.5) {
     timers: time,
     random: { next: random, bytes: (length) => new Uint8Array(length) },
     log: { write: (...[, , message]) => void world.warnings.push(message) },
+    isSelf: ({ host }) => host === "192.0.2.100",
     join: (addresses) => world.joined.push(addresses.map(formatAddress)),
     forget: (addresses) => world.forgotten.push(addresses.map(formatAddress)),
     seeks: () => world.seeks,
@@ -150,4 +151,20 @@ Deno.test("a list is followed as it changes, and keeps its peers while it cannot
   finder.find();
   await time.pass(30_000);
   assertEquals([world.forgotten, time.pending], [world.joined, 0]);
+});
+
+Deno.test("one warning is logged if every peer is this node, and none if another is left", async () => {
+  const names = new Map([["me", ["192.0.2.100"]], ["other", ["192.0.2.1"]]]);
+  const warningsFor = async (...hostnames: string[]) => {
+    const { finder, time, world } = finderOn(names);
+    finder.find(...hostnames.map((hostname) => ({ hostname, port: 7 })));
+    await time.pass(120_000);
+    finder.close();
+    return world.warnings.filter((warning) => warning.includes("no other peer"));
+  };
+  const [warning, ...others] = await warningsFor("me");
+  assertStringIncludes(warning, "only this daemon (me:7)");
+  assertEquals(others, []);
+  assertEquals(await warningsFor("me", "other"), []);
+  assertEquals(await warningsFor("me", "unknown"), []);
 });

@@ -1,6 +1,7 @@
 /** The usual mistakes of a new user get a message that names the real cause. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { withCluster } from "../../support/cluster.ts";
+import { freePort } from "../../support/free_port.ts";
 import { runCommand, TestProcess } from "../../support/process.ts";
 import { commandOf } from "../../support/programs.ts";
 
@@ -15,6 +16,8 @@ Deno.test("a wrong flag, port, file or tag is named as such", () =>
     const { address, clientAddress } = cluster.origin;
     await assertSays("gossipcheckd", "-bind 2000", 2, /host is missing.* 127\.0\.0\.1:2000/);
     await assertSays("gossipcheckd", "-join web-1", 2, /write -peers/);
+    await assertSays("gossipcheckd", "-key-file key", 2, /write -keyring-file/);
+    await assertSays("gcheck", "help", 0, /apply +send schedules, no plan/);
     await assertSays(
       "gcheck",
       `-server ${address} ls`,
@@ -36,7 +39,23 @@ Deno.test("a wrong flag, port, file or tag is named as such", () =>
       await assertSays("gcheck", `validate -file ${cluster.path(name)}`, 2, pattern);
     }
 
+    const configuration = cluster.path("first.yaml");
+    Deno.writeTextFileSync(configuration, "name: first\nhttp: 127.0.0.1:3507\ntags: { a: b }\n");
+    for (const command of ["local-check", "validate"]) {
+      const oneLine = /^.*first\.yaml: this is a daemon's configuration.*\n$/;
+      await assertSays("gcheck", `${command} ${configuration}`, 2, oneLine);
+    }
+    Deno.writeTextFileSync(configuration, "name: { path: /a }\n");
+    await assertSays("gcheck", `validate ${configuration}`, 2, /"type": is missing/);
+
     const flags = `-config none -state-dir none -no-cli -bind 127.0.0.1:0 -peers ${clientAddress}`;
     await using joiner = new TestProcess(commandOf("gossipcheckd", flags.split(" ")));
     await joiner.stderr.wait((line) => line.includes("its port for gcheck"), { what: "the hint" });
   }));
+
+Deno.test("a daemon whose only peer lacks its port warns that it is its own peer", async () => {
+  const flags =
+    `-config none -state-dir none -no-cli -bind 127.0.0.1:${freePort()} -peers 127.0.0.1`;
+  await using daemon = new TestProcess(commandOf("gossipcheckd", flags.split(" ")));
+  await daemon.stderr.wait((line) => line.includes("no other peer"), { what: "the warning" });
+});
