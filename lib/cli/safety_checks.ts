@@ -7,8 +7,7 @@
 import { UsageError } from "../base/errors.ts";
 import { printable } from "../base/printable.ts";
 import type { CommandContext, ContextWith } from "./commands/context.ts";
-
-export { mistypedCondition } from "../model/views/mistyped_condition.ts";
+import type { TargetReview } from "../model/views/target_review.ts";
 
 /** The flags that restrict where, when or whether a command runs. */
 const RESTRICTING_FLAG =
@@ -25,6 +24,16 @@ export function refuseOrWarn(
 ): void {
   if (context.isTyped) throw new UsageError(`${message}; nothing was sent`);
   warn(context, message);
+}
+
+/** Prints the warnings about a target, each after `head`. If the command was typed, it refuses a mistake instead. */
+export function refuseOrWarnOfTarget(
+  context: Pick<CommandContext, "isTyped" | "printError">,
+  { mistake, warnings }: Pick<TargetReview, "mistake" | "warnings">,
+  head = "",
+): void {
+  if (mistake !== undefined) refuseOrWarn(context, head + mistake);
+  for (const each of warnings.filter((it) => it !== mistake)) warn(context, head + each);
 }
 
 /** Prints warnings. If the command was typed, it then asks, and raises `UsageError` after a "no". */

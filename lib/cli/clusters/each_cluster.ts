@@ -29,7 +29,7 @@ import { deriveContext } from "../commands/derived_context.ts";
 import { completeHints } from "../hints.ts";
 import { Interrupted } from "../commands/interrupted.ts";
 import { requireKnownNames } from "../commands/members/list_members.ts";
-import { mistypedCondition } from "../safety_checks.ts";
+import { reviewTarget, type TargetReview } from "../../model/views/target_review.ts";
 
 /** One of several clusters. */
 export interface Site {
@@ -165,19 +165,19 @@ export function askMembers(sites: readonly Site[]): Promise<ClusterPart<MemberIn
   return askAll(sites, (context) => apiOf(context).members());
 }
 
-/**
- * Describes a probable typo in the conditions of the target, based on the members of all clusters that
- * have answered. Undefined if there is none.
- */
-export function findMistyped(
+/** Reviews the conditions of the target, based on the members of all clusters that have answered. */
+export function reviewInClusters(
   { settings: { target: { where } } }: CommandContext,
   parts: readonly ClusterPart<MemberInfo[]>[],
-): string | undefined {
+): Pick<TargetReview, "mistake" | "warnings"> {
   const members = parts.flatMap(({ report }) => report ?? []);
-  const mistyped = where && members.length > 0 ? mistypedCondition(where, members) : undefined;
+  if (members.length === 0) return { mistake: undefined, warnings: [] };
+  const { mistake, warnings } = reviewTarget({ where }, members);
   const unreached = parts.filter(({ gap }) => gap?.state === "unreached");
-  if (mistyped === undefined || unreached.length === 0) return mistyped;
-  return `${mistyped} (without ${listClusters(unreached)}: not reached)`;
+  if (unreached.length === 0) return { mistake, warnings };
+  // A value that no member has is probably meant for the missing clusters.
+  const noted = mistake && `${mistake} (without ${listClusters(unreached)}: not reached)`;
+  return { mistake: noted, warnings: noted ? [noted] : [] };
 }
 
 /** Whether `-nodes` has a name without wildcards. */

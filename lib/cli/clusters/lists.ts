@@ -36,11 +36,11 @@ import {
   askAll,
   askMembers,
   attempt,
-  findMistyped,
   listSites,
   namesMembers,
   printShared,
   requireKnownMembers,
+  reviewInClusters,
   type Site,
 } from "./each_cluster.ts";
 import { askDistinct } from "./identity.ts";
@@ -105,8 +105,7 @@ async function selectMembers(
 ): Promise<ClusterPart<MemberInfo[]>[]> {
   const all = await askDistinct(sites, (own) => apiOf(own).members());
   requireKnownMembers(context, all);
-  const mistyped = findMistyped(context, all);
-  if (mistyped) warn(context, mistyped);
+  for (const warning of reviewInClusters(context, all).warnings) warn(context, warning);
   return all.map(({ report, ...part }, index) => ({
     ...part,
     report: report?.filter((member) => isTargeted(member, sites[index]!.context!.settings.target))

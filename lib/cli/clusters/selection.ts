@@ -10,9 +10,9 @@ import { unjoinedLines } from "../../model/views/text/batch_status.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
 import { deriveContext } from "../commands/derived_context.ts";
-import { refuseOrWarn } from "../safety_checks.ts";
+import { refuseOrWarnOfTarget } from "../safety_checks.ts";
 import type { ClustersChange } from "./changes.ts";
-import { askAll, findMistyped, requireKnownMembers, type Site } from "./each_cluster.ts";
+import { askAll, requireKnownMembers, reviewInClusters, type Site } from "./each_cluster.ts";
 
 /** The members of a cluster, and whether the target selects one of them. */
 interface Selection {
@@ -39,8 +39,7 @@ export async function selectSites(
   const selectsAny = parts.some(({ report }) => report?.isSelected);
   const checkTarget = (checksConditions: boolean) => {
     requireKnownMembers(context, members);
-    const mistyped = checksConditions ? findMistyped(context, members) : undefined;
-    if (mistyped !== undefined) refuseOrWarn(context, mistyped);
+    if (checksConditions) refuseOrWarnOfTarget(context, reviewInClusters(context, members));
   };
   // A target that selects no member so far may be meant for a cluster that is unreachable.
   checkTarget(selectsAny || unreached.length === 0);

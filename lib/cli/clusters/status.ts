@@ -19,10 +19,10 @@ import { formatOutput } from "../output.ts";
 import { warn } from "../safety_checks.ts";
 import {
   askMembers,
-  findMistyped,
   listSites,
   namesMembers,
   requireKnownMembers,
+  reviewInClusters,
   type Site,
 } from "./each_cluster.ts";
 import { askDistinct } from "./identity.ts";
@@ -70,8 +70,8 @@ async function checkTarget(
     isLost(index) ? { ...part, gap: parts[index]!.gap } : part
   );
   requireKnownMembers(context, members);
-  const mistyped = isWhole && findMistyped(context, members);
-  if (mistyped) warn(context, mistyped);
+  if (!isWhole) return;
+  for (const warning of reviewInClusters(context, members).warnings) warn(context, warning);
 }
 
 function screenOf(

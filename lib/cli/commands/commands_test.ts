@@ -341,7 +341,7 @@ Deno.test("list-members shows the members that -target and -nodes select", async
   await assertRejects(
     () => bench.run("list-members", "-nodes=db-[09-12]"),
     UsageError,
-    'no member is named "db-12"; list-members without -nodes shows all names',
+    'no member is named "db-12": the nearest known one is "db-',
   );
 });
 

@@ -22,7 +22,7 @@ import { follow, makeTimeoutError } from "./daemon_replies.ts";
 import { Interrupted } from "./interrupted.ts";
 import { freeBytes } from "../../base/free_bytes.ts";
 import { findExclusionProblem, hasWildcard, splitAtWildcard } from "../../base/path_patterns.ts";
-import { reviewCondition } from "./member_review.ts";
+import { mayBeMistyped, reviewTargetFlags } from "./member_review.ts";
 
 /** The daemon stops waiting for a member after `-timeout`. `gcheck` waits this much longer for the daemon. */
 const DAEMON_GRACE_MS = 5_000;
@@ -98,9 +98,7 @@ export async function fetchRequest(
   const { target, aliveOnly, timeoutMs } = context.settings;
   const { expiresInMs = BATCH_EXPIRES_DEFAULT_MS } = context.settings;
   // A target for several clusters is compared with the members of all of them.
-  if (target.where !== undefined && context.collector === undefined) {
-    await reviewCondition(context, target.where);
-  }
+  if (mayBeMistyped(target) && context.collector === undefined) await reviewTargetFlags(context);
   const body = encodeWantedFile(wanted);
   const sender = { user: context.user() };
   const order = { type: "unsigned", body, target, expiresInMs, sender } as const;

@@ -9,12 +9,17 @@ import { listTemplates } from "../../checks/templates/packed.ts";
 import { readTarget, SECTION_KEY } from "../../checks/variables/sections.ts";
 import type { Check } from "../../model/check.ts";
 import { listKeys } from "../../model/member_values.ts";
-import { matchesPattern } from "../../model/node_patterns.ts";
+import { isPattern, matchesPattern } from "../../model/node_patterns.ts";
 import type { Target } from "../../model/target.ts";
 import { isTargeted } from "../../model/views/member_selection.ts";
-import { findMisreadFact, findNearMiss } from "../../model/views/mistyped_condition.ts";
+import {
+  findMisreadFact,
+  findMistake,
+  findNearMiss,
+  reviewTarget,
+} from "../../model/views/target_review.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
-import { mistypedCondition, refuseOrWarn } from "../safety_checks.ts";
+import { refuseOrWarnOfTarget } from "../safety_checks.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 import { type TypeLookup, usesRecentFeature, warnOfOlderMembers } from "./older_members.ts";
@@ -51,11 +56,18 @@ export async function reviewForMembers(
   ];
 }
 
-/** Refuses or warns of a condition of `-target` that is probably mistyped. */
-export async function reviewCondition(context: CommandContext, where: string): Promise<void> {
-  const members = await apiOf(context).members();
-  const mistyped = mistypedCondition(where, members);
-  if (mistyped !== undefined) refuseOrWarn(context, mistyped);
+/** Whether `reviewTargetFlags` can find anything. A single pattern that matches nobody is refused anyway. */
+export function mayBeMistyped({ where, nodes = [] }: Target): boolean {
+  return where !== undefined || (nodes.length > 1 && nodes.some(isPattern));
+}
+
+/** Refuses or warns of a `-target` or `-nodes` that is probably mistyped. */
+export async function reviewTargetFlags(context: CommandContext): Promise<void> {
+  const { target } = context.settings;
+  // The command itself refuses an unknown name, and a target that selects no member.
+  const nodes = target.nodes?.filter(isPattern);
+  const review = reviewTarget(target, await apiOf(context).members(), { ...target, nodes });
+  refuseOrWarnOfTarget(context, review.isEmpty ? { ...review, warnings: [] } : review);
 }
 
 /** One warning for each `only_if` that no member meets, or that misreads a fact. */
@@ -78,7 +90,8 @@ function warnOfLeftOut(
     const names = listSome(same.map(({ name }) => quote(name)), NAMED_CHECKS_MAX);
     const subject = same.length === 1 ? `check ${names} is` : `checks ${names} are`;
     const condition = `only_if ${quote(where)}`;
-    const why = mistypedCondition(where, all, condition) ?? `none meets ${condition}`;
+    const mistake = findMistake(where, all);
+    const why = mistake === undefined ? `none meets ${condition}` : `${condition}: ${mistake}`;
     return `${subject} left out on every member: ${why}`;
   });
 }

@@ -2,10 +2,11 @@
  * What stops `deploy` before it sends anything, unless it has `-force`.
  * @module
  */
-import { isTargeted } from "../../model/views/member_selection.ts";
+import type { Target } from "../../model/target.ts";
 import { plural } from "../../model/views/text/counts.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
-import { mistypedCondition } from "../safety_checks.ts";
+import { reviewTarget } from "../../model/views/target_review.ts";
+import { targetText } from "../../model/views/text/batch_status.ts";
 import type { SchedulePreview } from "./preview.ts";
 
 /** The first reason to refuse a plan; undefined if there is none. */
@@ -15,11 +16,14 @@ export function findRefusal(
 ): string | undefined {
   for (const { plan: { name, versions: { present } }, draft, targetedBefore } of previews) {
     if (draft === undefined) continue;
-    const { where } = draft.target;
-    if (where && where !== present?.target.where && mistypedCondition(where, members)) {
-      return `the target ${JSON.stringify(where)} of schedule ${name} seems to be mistyped`;
+    const { target } = draft;
+    const { typo, isEmpty } = reviewTarget(target, members, selectChanged(target, present?.target));
+    if (typo !== undefined) {
+      return `the target ${
+        JSON.stringify(targetText(target))
+      } of schedule ${name} seems to be mistyped`;
     }
-    if (targetedBefore.size > 0 && !members.some((member) => isTargeted(member, draft.target))) {
+    if (targetedBefore.size > 0 && isEmpty) {
       const count = plural(targetedBefore.size, "member");
       return `the new target would take schedule ${name} from ${count} to none`;
     }
@@ -28,4 +32,12 @@ export function findRefusal(
     steps.some(({ kind, introduced }) => kind === "impossible" && introduced)
   );
   return isDoomed ? "a new step cannot work" : undefined;
+}
+
+/** The parts of a target that are new. The others were accepted before, and their members may still join. */
+function selectChanged({ where, nodes }: Target, before: Target = {}): Target {
+  return {
+    where: where === before.where ? undefined : where,
+    nodes: nodes?.filter((name) => !before.nodes?.includes(name)),
+  };
 }

@@ -32,7 +32,7 @@ import type {
   UnmatchedAlerts,
 } from "../../model/views/schedule_model.ts";
 import type { Order } from "../../model/order.ts";
-import { explainEmptyTarget, mistypedCondition } from "../../model/views/mistyped_condition.ts";
+import { reviewTarget, type TargetReview } from "../../model/views/target_review.ts";
 import { isUp } from "../../model/views/read_model.ts";
 import { denial, withSender } from "./authorization.ts";
 import type { BatchLookup } from "./batch_catalog.ts";
@@ -371,14 +371,15 @@ export class RequestHandler implements ClientService {
     signal: AbortSignal,
     caller: Caller,
   ): AsyncGenerator<ReplyTo<"check">, void, undefined> {
-    const mistyped = request.refusesMistyped && this.#findMistyped(request.order);
-    if (mistyped) {
-      return yield { type: "error", code: "bad_request", message: `${mistyped}; nothing was sent` };
+    const review = request.refusesMistyped ? this.#reviewTarget(request.order) : undefined;
+    if (review?.mistake) {
+      const message = `${review.mistake}; nothing was sent`;
+      return yield { type: "error", code: "bad_request", message };
     }
     const batch = this.#issuer.submit({ ...request, order: withSender(request.order, caller) });
     if ("code" in batch) {
-      const hint = batch.code === "bad_request" &&
-        this.#findMistyped(request.order, explainEmptyTarget);
+      const refused = batch.code === "bad_request" ? this.#reviewTarget(request.order) : undefined;
+      const hint = refused?.isEmpty && refused.typo;
       return yield hint ? { ...batch, message: `${hint}; nothing was sent` } : batch;
     }
     const untilIssued = () => this.#issuer.untilIssued(batch.id);
@@ -388,7 +389,11 @@ export class RequestHandler implements ClientService {
         continue;
       }
       const silenced = silenceWarnings(batch, reply.nodes, this.#options.alerts.silences.list());
-      const warnings = [...silenced.warnings ?? [], ...this.#warnOfTooOld(reply.nodes)];
+      const warnings = [
+        ...review?.warnings ?? [],
+        ...silenced.warnings ?? [],
+        ...this.#warnOfTooOld(reply.nodes),
+      ];
       yield { ...reply, ...warnings.length > 0 && { warnings } };
     }
   }
@@ -400,14 +405,10 @@ export class RequestHandler implements ClientService {
     return [`${TOO_OLD}: ${describeNames(tooOld, { maxColumns: 60 })}`];
   }
 
-  #findMistyped(
-    order: Order,
-    find: typeof explainEmptyTarget = mistypedCondition,
-  ): string | undefined {
-    const where = order.type === "unsigned" ? order.target.where : undefined;
+  #reviewTarget(order: Order): TargetReview | undefined {
+    if (order.type !== "unsigned") return undefined;
     const { members, peers } = this.#options;
-    if (where === undefined) return undefined;
-    return find(where, memberPages(members, peers).flatMap((page) => page.members));
+    return reviewTarget(order.target, memberPages(members, peers).flatMap((page) => page.members));
   }
 
   #withWholeId(request: Request<"results">): Request<"results"> {

@@ -10,6 +10,7 @@ import { sample } from "./sample.ts";
 import { resolveRollout, stageCount } from "../../model/stage_sizes.ts";
 import { formatDuration } from "../../base/duration.ts";
 import { UsageError } from "../../base/errors.ts";
+import { nearWord } from "../../base/near_word.ts";
 import { BATCH_BODY_MAX_BYTES } from "../../base/limits.ts";
 import type { NodeState } from "../wire/messages.ts";
 import type { Collection, Peer, PeerView, RestoredCollection, Submission } from "./types.ts";
@@ -165,7 +166,9 @@ function mustNameMembers(peers: PeerView, target: Target): void {
     const peer = peers.peer(name);
     const shown = JSON.stringify(name);
     if (peer === undefined) {
-      throw new UsageError(`no member is named ${shown}; list-members shows all names`, {
+      const nearest = nearWord(name, [peers.self, ...peers.peers()].map((each) => each.name));
+      const hint = nearest ? `: the nearest known one is ${JSON.stringify(nearest)}` : "";
+      throw new UsageError(`no member is named ${shown}${hint}; list-members shows all names`, {
         kind: "unknown_member",
       });
     }

@@ -48,7 +48,12 @@ import { warnOfExpiry } from "./pause.ts";
 import { interruptedEarly, showBatch, untilRolloutEnds } from "./show_batch.ts";
 import { ifInterrupted } from "../interrupted.ts";
 import { type PlannedChange, planNothing } from "../planned_change.ts";
-import { needsReview, reviewCondition, reviewForMembers } from "../member_review.ts";
+import {
+  mayBeMistyped,
+  needsReview,
+  reviewForMembers,
+  reviewTargetFlags,
+} from "../member_review.ts";
 import type { TypeLookup } from "../older_members.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { listArtifacts } from "../../../model/artifact.ts";
@@ -74,7 +79,7 @@ export async function planChecks(
   const { settings, collector } = given;
   const { failedOf, healthy, rollout, expiresInMs, signKeyFile, wait = true } = settings;
   // A target for several clusters is compared with the members of all of them.
-  const where = collector === undefined ? settings.target.where : undefined;
+  const isReviewed = collector === undefined && mayBeMistyped(settings.target);
   const needsMembers = Boolean(failedOf ?? healthy ?? (rollout && expiresInMs));
   const context = sendAhead(
     given,
@@ -82,7 +87,7 @@ export async function planChecks(
   );
   // Nothing must be signed for a mistyped target.
   const checksFirst = needsMembers || signKeyFile !== undefined;
-  if (where !== undefined && checksFirst) await reviewCondition(context, where);
+  if (isReviewed && checksFirst) await reviewTargetFlags(context);
   const chosen = failedOf === undefined
     ? settings
     : await (await import("./failed_of.ts")).failedTarget(context, failedOf);
@@ -112,11 +117,11 @@ export async function planChecks(
         batch,
         isOrdered ? await withPrecedence(context, signer) : signer,
       );
-      const unchecked = checksFirst ? undefined : where;
-      const isRefusing = unchecked !== undefined && context.isTyped;
+      const isUnchecked = isReviewed && !checksFirst;
+      const isRefusing = isUnchecked && context.isTyped;
       // Compute the warnings in parallel with the batch. If the daemon fails, `show` reports that.
       const warned = Promise.allSettled([
-        unchecked !== undefined && !isRefusing && reviewCondition(context, unchecked),
+        isUnchecked && !isRefusing && reviewTargetFlags(context),
         needsReview(checks, checkType) &&
         review(context, checks, chosen.target, checkType),
       ]);

@@ -12,8 +12,8 @@ import { compareNames } from "../../../model/views/name_list.ts";
 import { factsText } from "../../../model/views/text/facts.ts";
 import { membersText } from "../../../model/views/text/members.ts";
 import { type Output, printOutput } from "../../output.ts";
-import { explainEmptyTarget } from "../../../model/views/mistyped_condition.ts";
-import { mistypedCondition, warn } from "../../safety_checks.ts";
+import { describeUnknownName, reviewTarget } from "../../../model/views/target_review.ts";
+import { warn } from "../../safety_checks.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 
@@ -58,9 +58,7 @@ async function selectMembers(context: CommandContext): Promise<MemberInfo[]> {
   const all = await apiOf(context).members();
   const { target } = context.settings;
   requireKnownNames(target, all);
-  const mistyped = target.where &&
-    (mistypedCondition(target.where, all) ?? explainEmptyTarget(target.where, all));
-  if (mistyped) warn(context, mistyped);
+  for (const warning of reviewTarget(target, all).warnings) warn(context, warning);
   return all
     .filter((member) => isTargeted(member, target))
     .toSorted((a, b) => compareNames(a.name, b.name));
@@ -70,9 +68,8 @@ async function selectMembers(context: CommandContext): Promise<MemberInfo[]> {
 export function requireKnownNames(target: Target, members: readonly MemberInfo[]): void {
   const unknown = unknownName(target, members);
   if (unknown === undefined) return;
-  const shown = JSON.stringify(unknown);
   throw new UsageError(
-    `no member is named ${shown}; list-members without -nodes shows all names`,
+    `${describeUnknownName(unknown, members)}; list-members without -nodes shows all names`,
     { kind: "unknown_member" },
   );
 }

@@ -2,7 +2,7 @@
  * The command `schedule add`: adds a schedule or replaces it, and shows the difference.
  * @module
  */
-import { explainEmptyTarget } from "../../../model/views/mistyped_condition.ts";
+import { reviewTarget } from "../../../model/views/target_review.ts";
 import { SCHEDULE_COUNT_MAX } from "../../../base/limits.ts";
 import { checkType } from "../../../checks/registry.ts";
 import type { Check } from "../../../model/check.ts";
@@ -25,7 +25,7 @@ import {
   type ScheduleChange,
 } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
-import { askOrWarn, mistypedCondition, refuseOrWarn, warn } from "../../safety_checks.ts";
+import { askOrWarn, refuseOrWarnOfTarget, warn } from "../../safety_checks.ts";
 import { timeZoneWarning } from "../../time_zones.ts";
 import { invalidChecks, readChecks } from "../check_file.ts";
 import type { CommandContext, ContextWith } from "../context.ts";
@@ -176,12 +176,10 @@ export function checkTarget(
   members: readonly MemberInfo[],
   head = "",
 ): void {
-  const { target } = context.settings;
-  const mistyped = target.where &&
-    (mistypedCondition(target.where, members) ?? explainEmptyTarget(target.where, members));
-  if (!members.some((member) => isTargeted(member, target))) {
-    warn(context, head + (mistyped || "the target selects none of the present members"));
-  } else if (mistyped) refuseOrWarn(context, head + mistyped);
+  const review = reviewTarget(context.settings.target, members);
+  if (!review.isEmpty) return refuseOrWarnOfTarget(context, review, head);
+  for (const warning of review.warnings) warn(context, head + warning);
+  if (!review.typo) warn(context, `${head}the target selects none of the present members`);
 }
 
 /** Prints the warnings of `reviewForMembers`. */

@@ -15,7 +15,8 @@ import type { SecretChangeRecord } from "../../../model/views/records/secret_rec
 import type { SecretInfo } from "../../../model/views/secret_model.ts";
 import type { ListedSecret } from "../../fleet_file.ts";
 import type { Signer } from "../../signed_submission.ts";
-import { mistypedCondition, warn } from "../../safety_checks.ts";
+import { reviewTarget } from "../../../model/views/target_review.ts";
+import { warn } from "../../safety_checks.ts";
 import type { CommandContext, ContextWith } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import type { Plan } from "../schedules/schedule_plan.ts";
@@ -262,11 +263,13 @@ function checkTarget(
   { name, target }: WantedSecret,
   { members, present }: { members: readonly MemberInfo[]; present: SecretInfo | undefined },
 ): void {
-  const mistyped = target.where && mistypedCondition(target.where, members);
+  const { mistake, typo, warnings } = reviewTarget(target, members);
   if (selectMembers(members, target).length > 0) {
-    if (mistyped) throw new UsageError(`${mistyped}; nothing was sent`);
+    if (mistake) throw new UsageError(`${mistake}; nothing was sent`);
+    for (const warning of warnings) warn(context, `secret ${name}: ${warning}`);
     return;
   }
+  const mistyped = mistake ?? typo;
   const why = mistyped || "the target selects none of the present members";
   if (present?.members.length && !hasTarget(present, target)) {
     throw new UsageError(`${why}, so all would lose the secret; nothing was sent`);

@@ -8,7 +8,8 @@ import { hasDefaultFor, namesSecret } from "../../../checks/secrets/named.ts";
 import { isSecretName, SECRET_NAME_RULE, SECRETS } from "../../../operations/secrets/entry.ts";
 import { printOutput } from "../../output.ts";
 import { signerOf } from "../../signed_submission.ts";
-import { mistypedCondition, warn } from "../../safety_checks.ts";
+import { reviewTarget } from "../../../model/views/target_review.ts";
+import { warn } from "../../safety_checks.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { requireKnownNames } from "../members/list_members.ts";
@@ -73,11 +74,12 @@ async function planSet(given: ContextOf<"secret">, name: string): Promise<Secret
   const members = await api.members();
   const current = await api.entry(SECRETS, name);
   requireKnownNames(target, members);
-  const mistyped = target.where && mistypedCondition(target.where, members);
-  if (mistyped || selectMembers(members, target).length === 0) {
-    const why = mistyped || 'the target selects no member: "gcheck list-members" shows all';
+  const { mistake, typo, warnings } = reviewTarget(target, members);
+  if (mistake || selectMembers(members, target).length === 0) {
+    const why = mistake ?? typo ?? 'the target selects no member: "gcheck list-members" shows all';
     throw new UsageError(`${why}; nothing was sent`);
   }
+  for (const warning of warnings) warn(context, warning);
   const facts = { members, current, present: known?.target && known };
   return await planSecret(context, { name, target, value }, facts, signer);
 }

@@ -37,7 +37,7 @@ import { writerOf } from "../entries.ts";
 import type { PlannedChange } from "../planned_change.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { warnOfUnwatched } from "./unwatched_checks.ts";
-import { reviewCondition } from "../member_review.ts";
+import { mayBeMistyped, reviewTargetFlags } from "../member_review.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -122,7 +122,9 @@ async function planOrder(
   const doubt = timeZone && timeZoneWarning(timeZone);
   if (doubt) warn(context, doubt);
   // A target for several clusters is compared with the members of all of them.
-  if (target && !context.collector) await reviewCondition(context, target);
+  if (mayBeMistyped(context.settings.target) && !context.collector) {
+    await reviewTargetFlags(context);
+  }
   const changes = await openSilenceChanges(context, (problem) => refuseOrWarn(context, problem));
   const add = await changes.plan(order, id);
   return {

@@ -29,8 +29,11 @@ import { pause } from "../../../base/platform/on_abort.ts";
 import { utf8Length } from "../../../base/utf8.ts";
 import { formatOutput, printOutput } from "../../output.ts";
 import { periodOf } from "../../../model/views/since.ts";
-import { explainEmptyTarget } from "../../../model/views/mistyped_condition.ts";
-import { mistypedCondition, warn } from "../../safety_checks.ts";
+import type { FleetStatus } from "../../../model/views/fleet_model.ts";
+import type { ScheduleInfo } from "../../../model/views/schedule_model.ts";
+import { targetText } from "../../../model/views/text/batch_status.ts";
+import { reviewTarget } from "../../../model/views/target_review.ts";
+import { warn } from "../../safety_checks.ts";
 import type { CommandContext, ContextOf, ContextWith } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { deriveContext } from "../derived_context.ts";
@@ -59,6 +62,8 @@ export interface StatusScreen {
   /** Differs if the status has changed in more than its times. */
   readonly content: string;
   readonly exitStatus: number;
+  /** The schedule that the argument names, if the status has none of its members. */
+  readonly idle?: ScheduleInfo | undefined;
 }
 
 /** Shows the status, once or until Control-C. Returns the exit code. */
@@ -67,6 +72,7 @@ export async function status(context: ContextOf<"status">): Promise<number> {
   // If both fail, report the error in the target.
   if (checked.status === "rejected") throw checked.reason;
   if (first.status === "fulfilled") {
+    if (first.value.idle) await warnOfEmptyTarget(context, first.value.idle);
     return await showStatus(context, () => fetchScreen(context), first.value);
   }
   const { argument, target, ...others } = context.settings;
@@ -229,8 +235,14 @@ async function watch(
 }
 
 async function fetchScreen(context: ContextOf<"status">): Promise<StatusScreen> {
-  const { settings: { output, watch }, color, terminal, columns, verbose } = context;
   const status = await readStatus(context);
+  const isEmpty = status.members.length === 0 && !status.passing?.members;
+  const isIdle = isEmpty && context.settings.argument !== undefined;
+  return { ...renderScreen(context, status), idle: isIdle ? status.schedules[0] : undefined };
+}
+
+function renderScreen(context: ContextOf<"status">, status: FleetStatus): StatusScreen {
+  const { settings: { output, watch }, color, terminal, columns, verbose } = context;
   const report = fleetReport(status, chooseNoteStyle(output, terminal));
   const format = reportFormat(output);
   const options = { color, terminal, columns, verbose, showPassing: verbose };
@@ -256,7 +268,16 @@ async function checkTarget(context: CommandContext): Promise<void> {
   if (target.nodes === undefined && target.where === undefined) return;
   const members = await apiOf(context).members();
   requireKnownNames(target, members);
-  const mistyped = target.where &&
-    (mistypedCondition(target.where, members) ?? explainEmptyTarget(target.where, members));
-  if (mistyped) warn(context, mistyped);
+  for (const warning of reviewTarget(target, members).warnings) warn(context, warning);
+}
+
+/** The flags of `status` may also be why a schedule has no members, so its own target is reviewed. */
+async function warnOfEmptyTarget(
+  context: CommandContext,
+  { name, target }: ScheduleInfo,
+): Promise<void> {
+  const { isEmpty, typo } = reviewTarget(target, await apiOf(context).members());
+  if (!isEmpty) return;
+  const hint = typo === undefined ? "" : `; ${typo}`;
+  warn(context, `schedule ${name}: ${targetText(target)} selects no member${hint}`);
 }

@@ -2,7 +2,7 @@
 import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
 import { check, repaired } from "../../simulator/daemons.ts";
 import { shopRole } from "../../simulator/service.ts";
-import { fleetOf, managed, OLD, startHosts, states } from "./deploy_lab.ts";
+import { fleetOf, makeFileContext, managed, OLD, startHosts, states } from "./deploy_lab.ts";
 
 const PURGE = {
   purge: {
@@ -152,6 +152,43 @@ Deno.test("a mistyped target, and one that loses all members, need -force", asyn
   await run("plan app.json -strict");
   await run("deploy app.json -target rloe=web -force");
   await run("deploy app.json");
+});
+
+Deno.test("a near miss that selects nobody is refused, but members that may still join are not", async () => {
+  using lab = await startHosts(2);
+  const { files, run } = lab;
+  await run("tags set role=web");
+  files["app.json"] = { motd: managed("/srv/motd", "x") };
+  const refusal = await run("deploy app.json -target role=wbe", 1);
+  assertMatch(refusal, /nearest known one is "web"\n.*seems to be mistyped, so nothing was sent/);
+  assertStringIncludes(await run("deploy app.json -nodes m1", 1), "seems to be mistyped");
+  assertStringIncludes(await run("deploy app.json -nodes n7"), 'no member is named "n7"');
+  await run("deploy app.json -target role=wbe -force");
+  files["app.json"] = { motd: managed("/srv/motd", "y") };
+  await run("deploy app.json");
+  assertStringIncludes(await run("status app", 3), "role=wbe selects no member");
+  const partial = await run("deploy app.json -nodes n0,m1");
+  assertStringIncludes(partial, 'no member is named "m1": the nearest known one is "n1"');
+  assertEquals(lab.texts("/srv/motd"), ["y", undefined]);
+});
+
+Deno.test("other commands warn once of a part of the target that matches no member", async () => {
+  using lab = await startHosts(1);
+  await lab.run("tags set role=web");
+  lab.files["app.json"] = check("fine");
+  const lines = [
+    "schedule add app -file app.json -every 1h",
+    "list-members",
+    "check -file app.json",
+  ];
+  for (const target of [["-target", "role=web or role=wbe"], ["-nodes", "n0,wbe*"]]) {
+    for (const [line, isTyped] of lines.flatMap((line) => [[line, false], [line, true]])) {
+      const context = { ...makeFileContext(lab.files), isTyped };
+      const argv = [...target, ...line.split(" ")];
+      const { status, stderr } = await lab.world.daemons[0].gcheck(argv, { context });
+      assertEquals([status, stderr.match(/"wbe/g)?.length], [0, 1], `${line}: ${stderr}`);
+    }
+  }
 });
 
 Deno.test("a check that times out in the plan does not stop a deployment", async () => {

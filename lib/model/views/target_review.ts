@@ -1,0 +1,272 @@
+/**
+ * Compares a valid target with the members, and finds its probable typos. Every command uses this review, and
+ * decides by itself what it refuses.
+ * @module
+ */
+import { nearWord } from "../../base/near_word.ts";
+import { findFact } from "../facts.ts";
+import { isPattern, matchesPattern } from "../node_patterns.ts";
+import type { Target } from "../target.ts";
+import {
+  parseExpression,
+  type TargetCondition,
+  type TargetExpression,
+} from "../target_expression.ts";
+import { isTargeted } from "./member_selection.ts";
+import type { MemberInfo } from "./read_model.ts";
+
+/** Characters that suggest a wildcard, alternatives, a second condition or a comment. */
+const NO_SINGLE_VALUE = /[*?|;=~<>#]/;
+/** A review has at most this many warnings about single names and values. */
+const WARNINGS_MAX = 5;
+
+type Tagged = Pick<MemberInfo, "tags" | "facts">;
+type KnownValues = ReadonlyMap<string, ReadonlySet<string>>;
+
+/** What a review has found. Each string is a whole message. */
+export interface TargetReview {
+  /** Whether the target selects no member. */
+  readonly isEmpty: boolean;
+  /**
+   * The first condition that probably selects other members than intended. It names a tag or fact that no
+   * member has, contradicts another condition, or excludes nobody by a typo, as `role!=bd` and `role!=db*` do.
+   */
+  readonly mistake: string | undefined;
+  /**
+   * The first mistake or, if the target is empty, the first near miss, such as `role=wbe`. A word that may be
+   * meant for members that have not joined yet does not count.
+   */
+  readonly typo: string | undefined;
+  /** All mistakes, and each name or value that matches no member, with the nearest known one. */
+  readonly warnings: readonly string[];
+}
+
+/** One part of a target that matches no member. */
+interface Doubt {
+  readonly message: string;
+  /** As `mistake` in `TargetReview`. */
+  readonly isMistake?: boolean;
+  /** Whether it resembles a known word, and is probably a typo of that. */
+  readonly isNearMiss?: boolean;
+  /** Whether it differs from a known word only in digits, as `eu-3` from `eu-1`. */
+  readonly isNumbered?: boolean;
+  /** Whether it misreads a fact, so that `!=` selects every member. */
+  readonly misreadsFact?: boolean;
+}
+
+/** Reviews a target. `reviewed` limits the review to some of its parts, such as those that have changed. */
+export function reviewTarget(
+  target: Target,
+  members: readonly MemberInfo[],
+  { where, nodes = [] }: Target = target,
+): TargetReview {
+  const withFlag = (flag: string) => (doubt: Doubt) => (
+    { ...doubt, message: `flag ${flag}: ${doubt.message}` }
+  );
+  const doubts = [
+    ...where === undefined ? [] : reviewConditions(where, members).map(withFlag("-target")),
+    ...reviewNames(nodes, members.map(({ name }) => name)).map(withFlag("-nodes")),
+  ];
+  const isEmpty = !members.some((member) => isTargeted(member, target));
+  const isTypo = ({ isMistake, isNearMiss, isNumbered }: Doubt) =>
+    !isNumbered && (isMistake || (isEmpty && isNearMiss));
+  // The limit must not hide a typo behind a range of names that have not joined yet.
+  const rank = ({ isMistake, isNearMiss }: Doubt) => isMistake ? 0 : isNearMiss ? 1 : 2;
+  const messages = [
+    ...new Set(doubts.toSorted((a, b) => rank(a) - rank(b)).map((it) => it.message)),
+  ];
+  const more = messages.splice(WARNINGS_MAX).length;
+  return {
+    isEmpty,
+    mistake: doubts.find(({ isMistake }) => isMistake)?.message,
+    typo: doubts.find(isTypo)?.message,
+    warnings: more > 0 ? [...messages, `the target has ${more} more that no member has`] : messages,
+  };
+}
+
+/** Says that no member has a name, with the nearest known name if there is one. */
+export function describeUnknownName(name: string, members: readonly MemberInfo[]): string {
+  return reviewNames([name], members.map((member) => member.name))[0]!.message;
+}
+
+/** As `mistake` in `TargetReview`, for conditions that are not those of a flag. */
+export function findMistake(where: string, members: readonly Tagged[]): string | undefined {
+  return reviewConditions(where, members).find(({ isMistake }) => isMistake)?.message;
+}
+
+/** Describes a fact that lacks the prefix `facts.`, or an address that is compared with a network. */
+export function findMisreadFact(where: string, members: readonly Tagged[]): string | undefined {
+  return reviewConditions(where, members).find(({ misreadsFact }) => misreadsFact)?.message;
+}
+
+/** Describes the first tag, fact or value that no member has, if it is probably a typo of a known one. */
+export function findNearMiss(where: string, members: readonly Tagged[]): string | undefined {
+  return reviewConditions(where, members).find(({ isNearMiss }) => isNearMiss)?.message;
+}
+
+function reviewConditions(where: string, members: readonly Tagged[]): Doubt[] {
+  const expression = parseExpression(where);
+  const known = valuesByName(members);
+  const doubts = listConditions(expression).flatMap(([condition, isNegated]) =>
+    reviewFact(condition, known) ?? reviewTag(condition, known) ??
+      reviewValue(condition, known, isNegated) ?? []
+  );
+  const contradiction = findContradiction(expression);
+  return contradiction ? [{ message: contradiction, isMistake: true }, ...doubts] : doubts;
+}
+
+function reviewFact(
+  { name, operator, value }: TargetCondition,
+  known: KnownValues,
+): Doubt | undefined {
+  const misread = { isMistake: true, misreadsFact: true };
+  if (!known.has(name) && known.has(`facts.${name}`)) {
+    const unknown = `no member has a tag or fact ${JSON.stringify(name)}`;
+    return { ...misread, isNearMiss: true, message: withNearest(unknown, `facts.${name}`) };
+  }
+  const isNetwork = name === "facts.default_address" && value.includes("/");
+  if (!isNetwork || !operator.endsWith("=")) return undefined;
+  const message = `${name} is compared as a string, not with a network: use ~ or !~ with a ` +
+    "regular expression, such as ^10[.]8[.]";
+  return { ...misread, message };
+}
+
+function reviewTag({ name }: TargetCondition, known: KnownValues): Doubt | undefined {
+  if (known.has(name)) return undefined;
+  const { nearest, ...likeness } = compareWord(name, [...known.keys()]);
+  const unknown = `no member has a tag or fact ${JSON.stringify(name)}`;
+  const message = nearest === undefined
+    ? `${unknown}: "gcheck list-members" and "gcheck facts" show all`
+    : withNearest(unknown, nearest);
+  return { ...likeness, message, isMistake: true };
+}
+
+function reviewValue(
+  { name, operator, value }: TargetCondition,
+  known: KnownValues,
+  isNegated: boolean,
+): Doubt | undefined {
+  const values = known.get(name)!;
+  const testsEquality = operator === "=" || operator === "!=";
+  if (!testsEquality || values.has(value)) return undefined;
+  const { nearest, ...likeness } = compareWord(value, [...values]);
+  const unknown = `no member has the value ${JSON.stringify(value)} of ${JSON.stringify(name)}`;
+  const excludes = operator === (isNegated ? "=" : "!=");
+  if (!excludes) return { ...likeness, message: withNearest(unknown, nearest) };
+  const excludesNone = `${unknown}, so none is excluded`;
+  if (value === "") {
+    return { message: `${excludesNone}: write a value after ${operator}`, isMistake: true };
+  }
+  if (NO_SINGLE_VALUE.test(value) || values.has(value.split(/\s/, 1)[0]!)) {
+    const remedy = "put a comma between conditions, or use !~ with a regular expression";
+    return { message: `${excludesNone}: ${remedy}`, isMistake: true };
+  }
+  // A failed exclusion reaches too many members, so any resemblance counts, also that of `db` and `lb`.
+  const unnumbered = [...values].filter((each) => !differsInDigits(each, value));
+  const meant = nearWord(value, unnumbered);
+  const message = withNearest(excludesNone, meant ?? nearest);
+  return { ...likeness, message, isMistake: meant !== undefined };
+}
+
+function reviewNames(nodes: readonly string[], names: readonly string[]): Doubt[] {
+  const exact = new Set(names);
+  const stems = new Set(names.map(withoutDigits));
+  return nodes.flatMap((node, index): Doubt | Doubt[] => {
+    if (isPattern(node)) return reviewPattern(node, names) ?? [];
+    if (exact.has(node)) return [];
+    // A range may have thousands of names, and comparing each with all members would take seconds.
+    if (index >= WARNINGS_MAX && stems.has(withoutDigits(node))) {
+      return { message: `no member is named ${JSON.stringify(node)}`, isNumbered: true };
+    }
+    const { nearest, ...likeness } = compareWord(node, names);
+    const unknown = `no member is named ${JSON.stringify(node)}`;
+    return { ...likeness, message: withNearest(unknown, nearest) };
+  });
+}
+
+/** Compares the part before the first wildcard with the beginnings of the names. */
+function reviewPattern(pattern: string, names: readonly string[]): Doubt | undefined {
+  if (names.some((name) => matchesPattern(pattern, name))) return undefined;
+  const start = pattern.slice(0, pattern.search(/[*?]/));
+  const rest = pattern.slice(start.length);
+  const fitting = names.filter((name) => matchesPattern(rest, name.slice(start.length)));
+  const starts = new Set(fitting.map((name) => name.slice(0, start.length)));
+  const { nearest, ...likeness } = compareWord(start, [...starts]);
+  const unknown = `no member matches ${JSON.stringify(pattern)}`;
+  return { ...likeness, message: withNearest(unknown, nearest && nearest + rest) };
+}
+
+/** Finds the known word that is nearest to an unknown one, and says how they differ. */
+function compareWord(
+  word: string,
+  known: readonly string[],
+): Pick<Doubt, "isNearMiss" | "isNumbered"> & { readonly nearest: string | undefined } {
+  const numbered = known.filter((each) => differsInDigits(each, word));
+  if (numbered.length > 0) return { nearest: nearWord(word, numbered), isNumbered: true };
+  const nearest = nearWord(word, known);
+  return { nearest, isNearMiss: nearest !== undefined && !areAbbreviations(word, nearest) };
+}
+
+function differsInDigits(one: string, other: string): boolean {
+  return withoutDigits(one) === withoutDigits(other);
+}
+
+function withoutDigits(text: string): string {
+  return text.replace(/\d+/g, "");
+}
+
+/** Whether two words have two letters each, and not the same ones: `db` is no typo of `lb`, but `bd` is one of `db`. */
+function areAbbreviations(one: string, other: string): boolean {
+  const sortLetters = (word: string) => [...word.toLowerCase().replace(/\P{L}/gu, "")].sort();
+  const [ones, others] = [sortLetters(one), sortLetters(other)];
+  return ones.length === 2 && others.length === 2 && ones.join() !== others.join();
+}
+
+function withNearest(message: string, nearest: string | undefined): string {
+  if (nearest === undefined) return message;
+  return `${message}: the nearest known one is ${JSON.stringify(nearest)}`;
+}
+
+/** Names two conditions that no member can meet together, as in `role=db,role=web`. */
+function findContradiction(expression: TargetExpression): string | undefined {
+  if (expression.type !== "all") return undefined;
+  const required = new Map<string, string>();
+  for (const part of expression.of) {
+    if (part.type !== "condition" || part.operator !== "=") continue;
+    const { name, value } = part;
+    const other = required.get(name) ?? value;
+    if (other !== value) {
+      return `no member can have both ${name}=${other} and ${name}=${value}, and a comma or a list ` +
+        'means "and": to select both groups, put "or" between the conditions';
+    }
+    required.set(name, value);
+  }
+  return undefined;
+}
+
+/** The values that members have, by each name that a condition can use. */
+function valuesByName(
+  members: readonly Tagged[],
+): KnownValues {
+  const known = new Map<string, Set<string>>();
+  const add = (name: string, value: string) =>
+    known.set(name, (known.get(name) ?? new Set<string>()).add(value));
+  for (const { tags, facts = {} } of members) {
+    for (const [name, value] of Object.entries(tags)) add(name, value);
+    for (const [name, value] of Object.entries(facts)) {
+      if (findFact(name)) add(name, value);
+      add(`facts.${name}`, value);
+    }
+  }
+  return known;
+}
+
+/** Each condition, and whether an odd number of `not` applies to it. */
+function listConditions(
+  expression: TargetExpression,
+  isNegated = false,
+): (readonly [TargetCondition, boolean])[] {
+  if (expression.type === "condition") return [[expression, isNegated]];
+  if (expression.type === "not") return listConditions(expression.of, !isNegated);
+  return expression.of.flatMap((part) => listConditions(part, isNegated));
+}

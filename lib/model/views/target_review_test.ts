@@ -1,0 +1,90 @@
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { expandRanges } from "../node_patterns.ts";
+import { findMistake, reviewTarget } from "./target_review.ts";
+
+const MEMBERS = [
+  { tags: { role: "web", zone: "eu-1" }, facts: { os: "debian" } },
+  { tags: { role: "db", zone: "eu-2", canary: "" } },
+];
+
+Deno.test("a condition that no member can be told by is named with the nearest known word", () => {
+  const cases = {
+    "rol!=db": /no member has a tag or fact "rol": the nearest known one is "role"/,
+    "role=web or not (os=x, zon~a)": /"zon": the nearest known one is "zone"/,
+    "facts.role!=db": /no member has a tag or fact "facts.role"/,
+    "constructor!=x": /"constructor": "gcheck list-members" and "gcheck facts" show all/,
+    "role!=bd": /value "bd" of "role", so none is excluded: the nearest known one is "db"/,
+    "role=db,os=debian,role=web": /no member can have both role=db and role=web.*"or"/,
+    "not os=Debian": /value "Debian" of "os".*"debian"/,
+  };
+  for (const [where, message] of Object.entries(cases)) {
+    assertMatch(findMistake(where, MEMBERS) ?? "", message);
+  }
+});
+
+Deno.test("conditions on what some member has, and other values, are no mistakes", () => {
+  const cases = [
+    "role!=db",
+    "canary!=yes",
+    "facts.os=debian",
+    "role!=cache",
+    "zone!=eu-3",
+    "role=bd",
+    "role=db or role=web",
+    "role=db,role=db",
+  ];
+  for (const where of cases) assertEquals(findMistake(where, MEMBERS), undefined, where);
+});
+
+Deno.test("an excluded value that is empty, or more than one value, is a mistake", () => {
+  const members = [{ tags: { role: "db", os: "Debian Linux" } }];
+  assertStringIncludes(findMistake("role!=", members), "write a value after !=");
+  const values = ["db*", "db|cache", "db zone!=b", "db cache", "db # old", "=db"];
+  for (const where of [...values.map((value) => `role!=${value}`), "not role=db*"]) {
+    assertStringIncludes(findMistake(where, members), "put a comma between conditions");
+  }
+  assertEquals(findMistake("os!=Alpine Linux", members), undefined);
+});
+
+const FLEET = [
+  { name: "web-1", tags: { role: "web", zone: "eu-1", rack1: "a" } },
+  { name: "lb-1", tags: { role: "lb", zone: "eu-2" } },
+];
+
+Deno.test("each name and value that matches no member gets a warning, with the nearest one", () => {
+  const target = { where: "role=lb or role=wbe or zone=us", nodes: ["lb-1", "wbe-1", "wbe-*"] };
+  assertEquals(reviewTarget(target, FLEET), {
+    isEmpty: false,
+    mistake: undefined,
+    typo: undefined,
+    warnings: [
+      'flag -target: no member has the value "wbe" of "role": the nearest known one is "web"',
+      'flag -nodes: no member is named "wbe-1": the nearest known one is "web-1"',
+      'flag -nodes: no member matches "wbe-*": the nearest known one is "web-*"',
+      'flag -target: no member has the value "us" of "zone"',
+    ],
+  });
+  assertEquals(reviewTarget({ where: "role=web", nodes: ["*", "web-1"] }, FLEET).warnings, []);
+});
+
+Deno.test("an empty target has a typo if it is a near miss, and not if its members may still join", () => {
+  const hasTypo = (target, reviewed) => reviewTarget(target, FLEET, reviewed).typo !== undefined;
+  for (const where of ["role=wbe", "role=Web", "role=bl", "rloe=web", "rloe!=web"]) {
+    assertEquals(hasTypo({ where }), true, where);
+    assertEquals(hasTypo({ where }, {}), false, where);
+  }
+  for (const where of ["role=cache", "role=db", "zone=eu-3", "rack2=a"]) {
+    assertEquals(hasTypo({ where }), false, where);
+  }
+  const names = { "wbe-1": true, "wbe*": true, "web-12": false, "db-1": false, "mail*": false };
+  for (const [name, expected] of Object.entries(names)) {
+    assertEquals(hasTypo({ nodes: [name] }), expected, name);
+  }
+});
+
+Deno.test("the warnings about a long range are limited, and do not hide a typo", () => {
+  const { warnings } = reviewTarget({ nodes: [...expandRanges("web-[1-50]"), "bl-1"] }, FLEET);
+  assertEquals(warnings.length, 6);
+  assertStringIncludes(warnings[0], '"bl-1"');
+  assertStringIncludes(warnings[5], "45 more");
+});
