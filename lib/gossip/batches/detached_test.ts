@@ -180,3 +180,33 @@ Deno.test("a node that resumes a batch reports to its origin, also if the batch 
   node.machine.report(batchId, DONE);
   assertEquals(node.takeSends({ type: "report" }).map(({ to }) => to), ["a"]);
 });
+
+/** A node that has sent the origin `a` a report on a wait, which is not acknowledged yet. */
+function waiting() {
+  const node = new GossipRecorder({ peers: ["a"] });
+  const { id } = batchOf("a");
+  node.receive(pushOf(batchOf("a"), "a"));
+  node.takeSends();
+  node.machine.report(id, { state: "detached", awayMs: 0, waitsFor: "a free slot" });
+  const [first] = node.holdSends();
+  return { node, id, first };
+}
+
+Deno.test("the report on a wait is withdrawn when the wait ends", () => {
+  const { node, id, first } = waiting();
+  node.machine.report(id, { state: "detached", awayMs: 0 });
+  assertEquals(node.withdrawn, [first.id]);
+  assertEquals(node.takeSends().map(({ message }) => message.report.waitsFor), [undefined]);
+});
+
+Deno.test("an origin that has restarted learns again what a member waits for", () => {
+  const { node, id, first } = waiting();
+  node.sent(first.id, true);
+  const confirmed = { from: referenceOf("a"), batchId: id, node: "self", state: "detached" };
+  node.confirm({ type: "confirm", ...confirmed });
+  node.peers.set("a", peerOf("a", { session: "2" }));
+  node.machine.memberChanged("a");
+  node.fireLast("report_retry");
+  const reports = node.takeSends({ type: "report" });
+  assertEquals(reports.map(({ message }) => message.report.waitsFor), ["a free slot"]);
+});

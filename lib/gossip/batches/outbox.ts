@@ -96,9 +96,13 @@ export class Outbox {
 
   /** Adds a report; `running` waits a moment, because `done` may follow soon. */
   add(batchId: BatchId, origin: NodeReference, local: LocalReport): void {
-    const held = this.#entries.get(batchId)?.addressed.report.state;
-    if (held === "done" || (held !== undefined && local.state === "running")) return;
+    const held = this.#entries.get(batchId);
+    if (held?.addressed.report.state === "done") return;
+    if (held !== undefined && local.state === "running") return;
+    const isWaitUnconfirmed = held !== undefined && statesWait(held) && !held.confirmed;
     const { addressed, delivery } = this.#put(origin, this.#reportOf(batchId, local));
+    // A retransmission must not arrive after this report, or the origin would show a wait that has ended.
+    if (isWaitUnconfirmed) this.#context.transport.withdrawAbandoned();
     if (local.state === "detached") return delivery.send();
     const { delayMs, relay } = this.#wayOf(addressed);
     addressed.pooledBy = relay;
@@ -143,7 +147,11 @@ export class Outbox {
   /** To be called when a member is alive (again): its reports are sent soon. */
   memberAlive(name: string): void {
     for (const entry of this.#entries.values()) {
-      if (!entry.confirmed && this.#mayConfirm(name, entry)) this.#wake(entry);
+      // An origin does not store waits, so it has lost them if it has restarted.
+      const isDue = !entry.confirmed || statesWait(entry);
+      if (!isDue || !this.#mayConfirm(name, entry)) continue;
+      entry.confirmed = false;
+      this.#wake(entry);
     }
   }
 
@@ -162,6 +170,10 @@ export class Outbox {
   /** Whether a node is a report's origin, or the same machine under another name. */
   #mayConfirm(name: string, { addressed: { origin } }: Entry): boolean {
     return name === origin.name || name === collectorOf(this.#context.peers, origin).name;
+  }
+
+  #isReplaced(addressed: Addressed): boolean {
+    return this.#entries.get(addressed.report.batchId)?.addressed !== addressed;
   }
 
   #reportOf(batchId: BatchId, local: LocalReport): NodeReport {
@@ -217,6 +229,7 @@ export class Outbox {
           pooled,
           // The key prevents duplicates. In a long queue, retries would be added faster than they are sent.
           key: `report ${report.batchId} ${report.state}`,
+          isAbandoned: () => report.waitsFor !== undefined && this.#isReplaced(addressed),
           done: (ok) => ok || failed(),
         });
       },
@@ -296,4 +309,9 @@ export class Outbox {
     effects.persist({ type: "report_settled", batchId });
     effects.emit({ type: "report_abandoned", batchId });
   }
+}
+
+/** Whether a report says what its batch is waiting for. */
+function statesWait({ addressed }: Entry): boolean {
+  return addressed.report.waitsFor !== undefined;
 }

@@ -27,7 +27,8 @@ const POOL_MS = 20;
 const POOLS_MAX = 1_000;
 
 /** A `report`, `confirm` or `start`, and its route. */
-export interface RoutedMessage extends Pick<OutgoingMessage, "to" | "message" | "done" | "key"> {
+export interface RoutedMessage
+  extends Pick<OutgoingMessage, "to" | "message" | "done" | "key" | "isAbandoned"> {
   /** The member that passes it on; `undefined` sends it directly. */
   readonly relay: NodeReference | undefined;
   /** Whether the relay pools it. Default false. */

@@ -18,6 +18,8 @@ import { counted, groupsOf, listText, spanText } from "./words.ts";
 
 /** Outputs that differ in more lines are shown whole. */
 const DIFFERENCES_MAX_LINES = 200;
+/** A batch in the text of a wait. */
+const NAMED_BATCH = /\bbatch ([0-9A-Z]{26})\b/;
 
 /** A state, for a badge. */
 export interface Labelled {
@@ -179,6 +181,20 @@ export function listPhases(nodes: readonly NodeRecord[]): string[] {
     .filter(({ tone }) => tone === "busy");
   return groupsOf(busy, ({ label }) => [label])
     .map((same) => `${listText(same.map(({ node }) => node))}: ${same[0].label}`);
+}
+
+/** The members that wait for the same thing. */
+export interface WaitGroup {
+  /** Such as `web-1, web-2: waiting for the end of batch 01JG…`. */
+  readonly text: string;
+  /** The batch that the text names, for a link. */
+  readonly batch: string | undefined;
+}
+
+/** What the members of a batch wait for. */
+export function listWaits(nodes: readonly NodeRecord[]): WaitGroup[] {
+  const waiting = nodes.filter(({ waits_for }) => waits_for !== undefined);
+  return listPhases(waiting).map((text) => ({ text, batch: NAMED_BATCH.exec(text)?.[1] }));
 }
 
 /** One result of a batch. */

@@ -19,6 +19,7 @@ import {
   describeDuration,
   differences,
   listOpenRollouts,
+  listWaits,
   nodeState,
   reportState,
   resultGroups,
@@ -677,4 +678,24 @@ Deno.test("the bars begin with the first data of any schedule, but keep a few st
     return [Date.parse(trimmed.from), trimmed.schedules[0].bar.length];
   };
   assertEquals([trim(1), trim(1, 10), trim(24)], [[21, 3], [14, 10], [0, 24]]);
+});
+
+Deno.test("members that wait for the same thing share a line, which leads to the batch in front", () => {
+  const batch = "01ARZ3NDEKTSV4RRFFQ69G5FAV";
+  const running = (node: string, waits_for?: string) => ({
+    node,
+    state: "unanswered",
+    running: true,
+    waits_for,
+  });
+  const nodes = [
+    running("db", `the end of batch ${batch}`),
+    running("mail"),
+    running("proxy", "a free slot"),
+    running("web", `the end of batch ${batch}`),
+  ];
+  assertEquals(listWaits(nodes), [
+    { text: `db, web: waiting for the end of batch ${batch}`, batch },
+    { text: "proxy: waiting for a free slot", batch: undefined },
+  ]);
 });

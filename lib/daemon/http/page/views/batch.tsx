@@ -11,10 +11,12 @@ import type {
 import { DOWN } from "../../../../model/views/view/labels.ts";
 import { Fragment, h, useMemo, useState, type VNode } from "../../../../base/npm/preact.ts";
 import { useResource } from "../data/resource.ts";
+import { href } from "../data/route.ts";
 import {
   type BatchPhase,
   describeDuration,
   differences,
+  listWaits,
   nodeState,
   reportState,
   type ResultGroup,
@@ -183,9 +185,23 @@ function Progress({ report, state }: { report: ReportRecord; state: BatchPhase }
         {report.rollout && <Stages rollout={report.rollout} state={state} />}
         <Shares tones={tones} />
         <Counts tones={tones} labels={LABELS} />
+        <Waits report={report} />
       </div>
       <Tiles tiles={tiles} total={tiles.length} />
     </Card>
+  );
+}
+
+/** A tile has no room for the whole wait, and among many members no label at all. */
+function Waits({ report }: { report: ReportRecord }): VNode {
+  return (
+    <Some of={listWaits(report.nodes)} first={5}>
+      {({ text, batch }) => (
+        <p key={text}>
+          {text}. {batch && <a href={href({ view: "batches", name: batch })}>See that batch.</a>}
+        </p>
+      )}
+    </Some>
   );
 }
 
