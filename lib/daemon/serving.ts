@@ -157,6 +157,7 @@ export class Serving {
         appliesHere: (schedule) => schedules.applies(schedule, members.asTarget()),
         receivers: () => notifier.receivers(),
         silences: () => silences.list(),
+        batchQueue: () => this.#served.batches.order.queue.status(),
         queues: () => node.countQueued(),
         drops: () => node.drops.counts(),
         watchCommits: (watcher) => state.watchCommits?.(watcher),

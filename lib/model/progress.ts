@@ -50,7 +50,7 @@ export type Phase = typeof PHASES[number];
  * The origin's view of one member's part of a batch:
  * - `pending`: the member has not answered yet.
  * - `running`: it has reported the start. `awayMs` means that it runs a detached action and may be away for
- *   that long. `waitsFor` is what its change is waiting for.
+ *   that long. `waitsFor` is what the batch is waiting for there, such as an earlier batch.
  * - `done`: its report has arrived.
  * - `unreached`: it failed or left before it answered.
  * - `skipped`: it does not run the batch.

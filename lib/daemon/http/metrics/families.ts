@@ -119,6 +119,15 @@ export const FAMILIES = {
     [0.01, 0.05, 0.25, 1, 5, 30, 120, 600, 3_600],
     "How long batches ran on this member.",
   ),
+  batch_queue_length: gauge(
+    [],
+    "Number of batches that wait on this member for an earlier batch to arrive, start or end.",
+  ),
+  batch_queue_oldest_age_seconds: gauge(
+    [],
+    "How long the oldest of those batches has waited on this member; 0 if none waits. If it " +
+      "keeps growing, gcheck results names the batch in front.",
+  ),
   rollouts_stopped_total: counter(
     [],
     "Number of roll-outs that were sent through this member and stopped after too many " +

@@ -112,6 +112,9 @@ export class Metrics {
     const untilMs = Math.max(0, ...covering({}).map((each) => each.untilMs ?? each.endsAtMs));
     add("node_silenced_until_timestamp_seconds", {}, untilMs / 1_000);
     addSilencedMembers(add, source.peers, silences);
+    const { waiting, oldestWaitMs } = source.batchQueue();
+    add("batch_queue_length", {}, waiting);
+    add("batch_queue_oldest_age_seconds", {}, Math.round(oldestWaitMs) / 1_000);
     for (const [reason, count] of source.drops()) add("inputs_dropped_total", { reason }, count);
     for (const [queue, length] of Object.entries(source.queues())) {
       add("queue_length", { queue }, length);

@@ -48,6 +48,7 @@ function nodeWith(severities = { motd: "critical" }) {
     receivers: () => [],
     silences: () => node.silences,
     isDrained: () => false,
+    batchQueue: () => node.batchQueue ?? { waiting: 0, oldestWaitMs: 0 },
     queues: () => ({ messages: 0 }),
     drops: () => new Map(),
     watchCommits: (watcher) => {
@@ -259,5 +260,14 @@ Deno.test("metrics: the latency of the journal counts only commits that wait for
     "journal_commit_duration_seconds_sum 0.5",
     "journal_commit_duration_seconds_count 1",
     "journal_write_errors_total 2",
+  ]);
+});
+
+Deno.test("metrics: the queue of batches has a length and an age", async () => {
+  const node = nodeWith();
+  node.batchQueue = { waiting: 3, oldestWaitMs: 2_500.2 };
+  assertEquals(await node.lines("batch_queue"), [
+    "batch_queue_length 3",
+    "batch_queue_oldest_age_seconds 2.5",
   ]);
 });

@@ -34,6 +34,8 @@ export interface MetricSource {
   readonly silences: () => readonly SilenceInfo[];
   /** Whether this node is in maintenance, so that load balancers should not use it. */
   readonly isDrained: () => boolean;
+  /** The number of batches that wait for their order, and the longest of their waits. */
+  readonly batchQueue: () => { readonly waiting: number; readonly oldestWaitMs: number };
   /** The length of each queue of the transport. */
   readonly queues: () => Readonly<Record<string, number>>;
   /** Dropped input since the start, by reason. */

@@ -195,7 +195,7 @@ export interface NodeRecord {
    * second.
    */
   readonly running?: true;
-  /** For an `unanswered` member: what its change is waiting for, such as another change. */
+  /** For an `unanswered` member: what it is waiting for, such as an earlier batch, a lock or a slot. */
   readonly waits_for?: string;
   /**
    * For an `unanswered` member in a roll-out: its current phase, which is `waiting`, `draining`, `changing`,
