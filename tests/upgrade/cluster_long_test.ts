@@ -53,6 +53,14 @@ async function batches(fleet: Fleet, origin: string): Promise<void> {
     for (const { results } of large.nodes) assertEquals(results[0].action.output, text);
   }
 
+  // New members download such a batch in parts, and old ones get it whole.
+  const parts = Array.from({ length: 3 }, (_, index) => {
+    const text = crypto.getRandomValues(new Uint8Array(30_000)).toHex();
+    return [`part-${index}`, { type: "file_exists", path: "/", action: `: ${text}` }];
+  });
+  const huge = await fleet.check(origin, [fleet.file("huge", Object.fromEntries(parts))]);
+  assertEquals([huge.exit_status, huge.summary.answered], [0, ALL.length]);
+
   const there = fleet.file("there", { there: { type: "file_exists", path: "/" } });
   const some = await fleet.check(origin, [there, "-nodes=*3", "-target=role!=db"]);
   assertEquals([some.exit_status, outcomesOf(some)], [0, { new3: "pass", old3: "pass" }]);
