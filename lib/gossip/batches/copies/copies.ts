@@ -60,13 +60,19 @@ export class Copies {
   preparePush(entry: RememberedBatch, heads: readonly number[]): PushSender {
     const route = { asked: false, heads };
     const untilMs = agesValidUntilMs(this.#context);
-    const isAbandoned = () => this.#isCancelled(entry);
+    // A copy states its age when it is encoded. One that a broken link delays must not arrive after the expiry.
+    const { ages, effects, settings, transport } = this.#context;
+    const isAbandoned = () => this.#isCancelled(entry) || ages.nowMs() >= entry.expiresAtLocalMs;
+    if (entry.expiresAtLocalMs < untilMs + settings.sendTimeoutMs) {
+      const leftMs = Math.ceil(entry.expiresAtLocalMs - ages.nowMs());
+      effects.setTimer("expire", leftMs + 1, () => transport.withdrawAbandoned());
+    }
     let whole: Uint8Array | undefined;
     let offer: Uint8Array | undefined;
     return (outgoing) => {
       if (this.#isOffered(entry, outgoing.to)) {
         offer ??= this.#encodeOffer(entry, route);
-        this.#context.transport.send({ ...outgoing, message: offer, isAbandoned });
+        transport.send({ ...outgoing, message: offer, isAbandoned });
         return;
       }
       whole ??= this.#encodeWhole([entry], route);

@@ -84,3 +84,13 @@ Deno.test("a late member keeps a batch that waits for its order, unless -expires
   assertEquals(world.started("b"), ["stop", "start"]);
   assertStringIncludes((await results(world, typed)).stdout, EXPIRED);
 });
+
+Deno.test("a copy that a short partition delays beyond the expiry does not run", async () => {
+  using world = await OrderWorld.named(1, ["a", "b"]);
+  world.partition([world.daemons[1]!]);
+  await send(world, failing("brief", "brief 10"), "-expires 1s");
+  await world.pass(2_500);
+  world.heal();
+  await world.pass(30_000);
+  assertEquals([world.started("a"), world.started("b")], [["brief"], []]);
+});
