@@ -96,7 +96,11 @@ export class Serving {
       schedules,
       members: node.membership,
       connectsBack: (member) => connectsBack(calls, member),
-      findObstacle: (request, signal) => findUnreachable(core, request, signal),
+      findObstacle: async (request, signal) => {
+        const obstacle = await findUnreachable(core, request, signal);
+        if (obstacle === undefined) await order.missed.fetchBefore(request);
+        return obstacle;
+      },
       peers,
       batches: dissemination,
       precedence: () => order.predecessors.next(),

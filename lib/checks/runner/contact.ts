@@ -23,7 +23,8 @@ const LOST = { afterMs: 2_000, forMs: 60_000 };
 /** The contact of one node. */
 export class Contact {
   readonly #clock: Pick<Clock, "nowMs">;
-  #sinceMs: number;
+  readonly #startMs: number;
+  #breakMs = -Infinity;
   #heardMs: number;
   /** For each other member that is alive or suspect: since when it surely knows that this node is up. */
   readonly #active = new Map<string, number>();
@@ -36,8 +37,8 @@ export class Contact {
   /** `clock` must include the time in which the machine is suspended. */
   constructor(clock: Pick<Clock, "nowMs">) {
     this.#clock = clock;
-    this.#sinceMs = clock.nowMs();
-    this.#heardMs = this.#sinceMs;
+    this.#startMs = clock.nowMs();
+    this.#heardMs = this.#startMs;
   }
 
   /** Call this for each message of the membership protocol from another member. */
@@ -77,18 +78,28 @@ export class Contact {
 
   /** Whether this node has been in contact from `sinceMs` until now. */
   isUnbroken(sinceMs: number): boolean {
+    return Math.max(this.#startMs, this.findBreakMs() + RETURN_MS) <= sinceMs;
+  }
+
+  /** The last time at which this node was out of contact; `-Infinity` if it never was. */
+  findBreakMs(): number {
     this.#review();
-    return this.#sinceMs <= sinceMs;
+    return this.#breakMs;
+  }
+
+  /** Call this at a start if the cluster has existed before. */
+  break(): void {
+    this.#breakMs = this.#clock.nowMs();
   }
 
   #review(): void {
     this.#noticeSilence();
-    if (this.#hasLostHalf()) this.#break();
+    if (this.#hasLostHalf()) this.break();
   }
 
   #noticeSilence(): void {
     const isSilent = this.#clock.nowMs() - this.#heardMs > SILENCE_MAX_MS;
-    if (isSilent && this.#active.size > 0) this.#break();
+    if (isSilent && this.#active.size > 0) this.break();
   }
 
   #hasLostHalf(): boolean {
@@ -101,9 +112,5 @@ export class Contact {
     if (this.#lost.size < alive) return false;
     const [sinceMs] = this.#lost.values().drop(alive - 1);
     return nowMs - sinceMs! >= LOST.afterMs;
-  }
-
-  #break(): void {
-    this.#sinceMs = this.#clock.nowMs() + RETURN_MS;
   }
 }

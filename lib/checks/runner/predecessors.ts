@@ -82,20 +82,15 @@ export class Predecessors {
     ];
     return {
       rank,
-      after: this.#listAfter(),
+      after: this.listAfter(),
       endedRank,
       underway: underway.slice(0, UNDERWAY_MAX).map(({ id }) => id),
       suspects: listSuspects().slice(0, SUSPECTS_MAX),
     };
   }
 
-  #makeHead(batch: Batch): Head {
-    const { batches, clock } = this.#options;
-    const expiresAtMs = clock.nowMs() - (batches.ageMs(batch.id) ?? 0) + lifetimeMs(batch);
-    return { rank: rankOf(batch), expiresAtMs, isSigned: batch.signature.length > 0 };
-  }
-
-  #listAfter(): Precedence["after"] {
+  /** The direct predecessors of a batch that is issued now. */
+  listAfter(): Precedence["after"] {
     const nowMs = this.#options.clock.nowMs();
     // The loop also visits the heads that it adds.
     for (const [id, { expiresAtMs }] of this.#heads) {
@@ -107,6 +102,12 @@ export class Predecessors {
       rank,
       expiresInMs: expiresAtMs === Infinity ? 0 : Math.ceil(expiresAtMs - nowMs),
     }));
+  }
+
+  #makeHead(batch: Batch): Head {
+    const { batches, clock } = this.#options;
+    const expiresAtMs = clock.nowMs() - (batches.ageMs(batch.id) ?? 0) + lifetimeMs(batch);
+    return { rank: rankOf(batch), expiresAtMs, isSigned: batch.signature.length > 0 };
   }
 
   /**

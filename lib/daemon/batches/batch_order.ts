@@ -28,8 +28,9 @@ import { type AskOrigin, hasExactEnd, Overlaps } from "../../checks/runner/overl
 import { OwnBatches } from "../../checks/runner/own_batches.ts";
 import { Predecessors } from "../../checks/runner/predecessors.ts";
 import type { Lag } from "../../base/platform/lag.ts";
-import type { Clock, Timers } from "../../base/platform/runtime.ts";
+import type { Clock, Random, Timers } from "../../base/platform/runtime.ts";
 import type { DaemonEvents } from "../events.ts";
+import { MissedBatches } from "./missed_batches.ts";
 
 /** Asks the origin of the `earlier` batches which of them were underway when `later` was sent. */
 const WERE_UNDERWAY: Method<
@@ -63,12 +64,14 @@ export interface BatchOrderOptions {
   readonly records: OpenRecords;
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly random: Random;
 }
 
 /** The ordering of one node. */
 export interface BatchOrder {
   readonly predecessors: Predecessors;
   readonly queue: BatchQueue;
+  readonly missed: MissedBatches;
 }
 
 /** Starts the ordering. It must subscribe to `events` before the runs do. */
@@ -114,13 +117,19 @@ export function startBatchOrder(options: BatchOrderOptions): BatchOrder {
     own.arrived(batch.id);
     if (batches.progress(batch.id)) own.issued(batch);
   });
-  return { predecessors, queue };
+  const { random } = options;
+  const parts = { batches, peers, calls, contact, predecessors, timers, random };
+  const missed = new MissedBatches({ ...parts, clock: node.lag.suspendClock });
+  return { predecessors, queue, missed };
 }
 
 function watchContact({ node, events }: BatchOrderOptions): Contact {
   const { peers, lag } = node;
   const contact = new Contact(lag.suspendClock);
-  for (const { name, state } of peers.peers()) contact.memberChanged(name, state);
+  for (const { name, state } of peers.peers()) {
+    contact.memberChanged(name, state);
+    contact.break();
+  }
   events.on("member_changed", ({ name }) => {
     if (name !== peers.self.name) contact.memberChanged(name, peers.peer(name)?.state);
   });

@@ -44,6 +44,29 @@ Deno.test("a node that was down and a new one run what they missed in order, wha
   assertInOrder(world, ["v1", "v2", "v3", "v4"]);
 });
 
+for (const fault of ["freeze", "crash"]) {
+  Deno.test(`a batch that is sent through a node just after its ${fault} follows those that it missed`, async () => {
+    using world = await OrderWorld.named(6, ["a", "b", "c"]);
+    const [a, , c] = world.daemons as Three;
+    a.host.jumpClock({ wallMs: 3_600_000 });
+    world.network.quality = { ...world.network.quality, delayMs: 40 };
+    // The partition makes a frozen node lose what is sent to it, as a full socket does.
+    world.partition([c]);
+    const backMs = world.nowMs + 30_000;
+    if (fault === "freeze") c.host.pause(30_000);
+    else world.crash(c);
+    await world.send(a, change("v1 1000"));
+    await world.send(a, change("v2 1000"));
+    await world.pass(backMs - world.nowMs);
+    world.heal();
+    if (fault === "crash") await c.start();
+    await world.send(c, change("v3 10"));
+    await world.pass(30_000);
+    assertEquals(world.started("c"), ["v1", "v2", "v3"]);
+    assertInOrder(world, ["v1", "v2", "v3"]);
+  });
+}
+
 Deno.test("batches that wait survive a crash and a stop; a cancelled one is left out", async () => {
   using world = await OrderWorld.named(2, ["a", "b", "c"]);
   const [a, b, c] = world.daemons as Three;
