@@ -11,7 +11,7 @@ import { FakeHost } from "./fakes/fake_host.ts";
 /** The outcome, and the file after the repair. Texts have one character for each byte. */
 export async function editFile(name: string, given: object, before?: string, sentWith?: object) {
   const type = checkType(name)!;
-  const fields = { path: "/a", repair: true, ...given };
+  const { longIntegers, ...fields } = { path: "/a", repair: true, ...given };
   const host = new FakeHost();
   if (before !== undefined) {
     host.files.set(
@@ -21,7 +21,7 @@ export async function editFile(name: string, given: object, before?: string, sen
   }
   let seen;
   const outcome = await new Prober({ host, timers: { after: () => () => {} } }).outcome({
-    check: { name, type: name, fields, action: ":", sentWith },
+    check: { name, type: name, fields, action: ":", sentWith, longIntegers },
     type,
     stopping: new AbortController().signal,
     options: {
@@ -35,6 +35,7 @@ export async function editFile(name: string, given: object, before?: string, sen
   if (outcome.status === "error" && seen === undefined) {
     return { outcome, after: before, refusal: outcome.reason };
   }
+  if (outcome.noAction || !fields.repair) return { outcome, after: before };
   try {
     const [write] = type.repair!.plan(fields, seen).operations;
     assertEquals(outcome.status === "pass", write === undefined);
@@ -59,6 +60,30 @@ export function testEdits(
       else {
         assertEquals(refusal ?? after, expected, label);
         assertEquals((await editFile(type, fields, after)).outcome, { status: "pass" }, label);
+      }
+    }
+  });
+}
+
+/**
+ * Each row has a file, fields that are refused, the message, and for each advice in it the changed fields. With
+ * those, one repair must make the check pass.
+ */
+export function testAdvice(
+  name: string,
+  type: string,
+  common: object,
+  rows: [string, object, RegExp, ...object[]][],
+) {
+  Deno.test(name, async () => {
+    for (const [before, fields, message, ...fixes] of rows) {
+      const { refusal } = await editFile(type, { ...common, ...fields }, before);
+      assertMatch(refusal ?? `accepted ${JSON.stringify(fields)}`, message);
+      for (const fix of fixes) {
+        const fixed = JSON.parse(JSON.stringify({ ...common, ...fields, ...fix }));
+        const { after, refusal } = await editFile(type, fixed, before);
+        assertEquals(refusal, undefined, JSON.stringify(fixed));
+        assertEquals((await editFile(type, fixed, after)).outcome, { status: "pass" });
       }
     }
   });

@@ -112,7 +112,8 @@ export class LineDraft {
     if (this.#pending.isEmpty) return;
     const above = (lines.length === 0 ? end : this.index.locate(lines[0]!)) - 1;
     const below = Math.max(end, lines.length === 0 ? 0 : this.index.locate(lines.at(-1)!) + 1);
-    const written = new Set(listWritten(rule).map((text) => text.trimStart()));
+    const own = rule.marker === undefined ? listWritten(rule) : listMarkers(rule.marker);
+    const written = new Set(own.map((text) => text.trimStart()));
     // A block is found anywhere in the file.
     const [first, last] = rule.marker === undefined ? [above, below] : [-1, Infinity];
     const all = [written, ...listExpressions(rule).map((each) => this.#listMatchedTexts(each))];

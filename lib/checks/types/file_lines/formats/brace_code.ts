@@ -72,7 +72,6 @@ function readLine(
   if (opened === undefined && SCRIPT_START.test(text)) return { code: "_", open: "script" };
   // keepalived begins comments with "!". Dovecot's `!include` and BIND's `!10.0.0.1;` are none.
   if (opened === undefined && /^\s*!(?!include|[^;]*;\s*$)/.test(text)) return { code: "" };
-  const special = new RegExp(SPECIAL);
   let open = opened;
   let code = "";
   for (let at = 0;;) {
@@ -82,13 +81,13 @@ function readLine(
       if (at === -1) return { code: code.trim(), open };
       open = undefined;
     }
-    special.lastIndex = at;
-    const found = special.exec(text);
+    SPECIAL.lastIndex = at;
+    const found = SPECIAL.exec(text);
     code += text.slice(at, found?.index);
     if (found === null || found[0] === "#") return { code: code.trim() };
     const isText = found[0].startsWith("/") && isValue(text.slice(found.index), code);
     if (found[0] === "//" && !isText) return { code: code.trim() };
-    at = special.lastIndex;
+    at = found.index + found[0].length;
     if (/^["'/]/.test(found[0]) && !isText) open = found[0];
     else code += "_";
   }

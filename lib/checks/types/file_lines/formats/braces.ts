@@ -102,11 +102,11 @@ function joinRows(codes: readonly CodeLine[]): Row[] {
 
 function measureShape(code: string): Shape {
   const shape = { closes: 0, opens: 0, semicolons: 0 };
-  for (const mark of code.match(/[{};]/g) ?? []) {
+  for (const mark of code) {
     if (mark === "{") shape.opens++;
     else if (mark === "}" && shape.opens > 0) shape.opens--;
     else if (mark === "}") shape.closes++;
-    else if (shape.opens === 0) shape.semicolons++;
+    else if (mark === ";" && shape.opens === 0) shape.semicolons++;
   }
   return shape;
 }

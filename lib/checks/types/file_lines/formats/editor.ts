@@ -332,9 +332,12 @@ export class FormatEditor {
     const draft = this.#draft;
     const [scope, other] = scopes;
     if (other !== undefined) {
+      const advice = item.marker === undefined
+        ? adviseOnRivals(this.#format === "braces" || this.#finder.hasEntries)
+        : 'make it narrower, or place the block with "before" alone';
       throw new EditObstacle(
         `the "section" of item ${item.number} matches ${nameLine(scope!.head!.lines[0]!)} and ` +
-          `${nameLine(other.head!.lines[0]!)}; make it narrower, or set "each: true"`,
+          `${nameLine(other.head!.lines[0]!)}; ${advice}`,
       );
     }
     const header = scope === undefined ? this.#makeHeader(item) : [];
@@ -419,6 +422,11 @@ export class FormatEditor {
 function beginsValue(text: string): boolean {
   if (ASSIGNMENT.test(text) || findIniKey(text) !== undefined) return true;
   return POSTFIX_SERVICE.test(text) || text.endsWith(",");
+}
+
+/** Headers of one name cannot be told apart, and `each` is valid only with `replaces`. */
+function adviseOnRivals(canBeNarrower: boolean): string {
+  return `${canBeNarrower ? "make it narrower, or " : ""}set "each: true" and "replaces"`;
 }
 
 function requireEditable(statement: Statement | undefined): void {

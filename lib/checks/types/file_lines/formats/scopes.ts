@@ -64,7 +64,9 @@ export class ScopeFinder {
         .map((head) => ({ head, lines: this.#listContent(head), at: head.end }));
     }
     if (section === "") return [this.#toScope(undefined, lines.slice(0, this.#headers[0]?.start))];
-    if (this.hasEntries) return this.#byFirstLine.find(section).map((head) => this.#toEntry(head));
+    if (this.hasEntries) {
+      return [...this.#byFirstLine.find(section)].map((head) => this.#toEntry(head));
+    }
     const headers = this.#headersByName.get(section) ?? [];
     return headers.map((head) => this.#toScope(head, this.#listContent(head)));
   }
@@ -92,17 +94,17 @@ export class ScopeFinder {
 
   /** Finds the blocks of a path such as `server[listen 443] > location /`. Its first step may be at any depth. */
   #findBraceBlocks(path: string): Statement[] {
-    let found: Set<Statement | undefined> | undefined;
+    let found: ReadonlySet<Statement> | undefined;
     for (const { name, directive } of splitPath(path)) {
       const outer = found;
-      const directives = directive === undefined ? undefined : this.#byFirstLine.find(directive);
-      const owners = directives && new Set(directives.map(({ parent }) => parent));
-      found = new Set(
-        this.#byBlockName.find(name)
-          .filter((block) => (outer?.has(block.parent) ?? true) && (owners?.has(block) ?? true)),
-      );
+      let blocks = this.#byBlockName.find(name);
+      if (directive !== undefined) {
+        const owners = this.#byFirstLine.find(directive).values().map(({ parent }) => parent!);
+        blocks = blocks.intersection(new Set(owners));
+      }
+      found = outer ? new Set(blocks.values().filter(({ parent }) => outer.has(parent!))) : blocks;
     }
-    return [...found!] as Statement[];
+    return [...found!].sort((one, other) => one.start - other.start);
   }
 }
 
@@ -111,7 +113,7 @@ class StatementIndex {
   readonly #statements: readonly Statement[];
   readonly #listTexts: (statement: Statement) => readonly string[];
   /** One index for each number of words. */
-  readonly #byCount = new Map<number, Map<string, Statement[]>>();
+  readonly #byCount = new Map<number, Map<string, Set<Statement>>>();
 
   constructor(
     statements: readonly Statement[],
@@ -121,19 +123,18 @@ class StatementIndex {
     this.#listTexts = listTexts;
   }
 
-  find(start: string): readonly Statement[] {
+  find(start: string): ReadonlySet<Statement> {
     const count = splitWords(start).length;
     if (!this.#byCount.has(count)) this.#byCount.set(count, this.#build(count));
-    return this.#byCount.get(count)!.get(joinFirstWords(start, count)) ?? [];
+    return this.#byCount.get(count)!.get(joinFirstWords(start, count)) ?? new Set();
   }
 
-  #build(count: number): Map<string, Statement[]> {
-    const index = new Map<string, Statement[]>();
+  #build(count: number): Map<string, Set<Statement>> {
+    const index = new Map<string, Set<Statement>>();
     for (const statement of this.#statements) {
       for (const text of this.#listTexts(statement)) {
         const key = joinFirstWords(text, count);
-        if (!index.has(key)) index.set(key, []);
-        index.get(key)!.push(statement);
+        index.set(key, (index.get(key) ?? new Set<Statement>()).add(statement));
       }
     }
     return index;

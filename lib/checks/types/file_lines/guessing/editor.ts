@@ -193,8 +193,8 @@ export class GuessingEditor {
     if (!scope.isRepeated) return;
     this.#draft.requireCommitted();
     const lines = scope.lines.filter((line) => this.#isInScope(line, scope));
-    const rivals = describeRivalSections(lines, layout);
-    if (rivals !== undefined) refuse(rivals);
+    const rival = findRivalSection(lines, layout);
+    if (rival !== undefined) refuseRepeated(rival);
   }
 
   /**
@@ -215,7 +215,7 @@ export class GuessingEditor {
     const withKey = sections.filter((lines) => lines.some(isSetting));
     const differs = (each: Line) => each.text !== line || entries.get(each)?.continuations.length;
     if (withKey.length > 1 && own.filter(isSetting).some(differs)) {
-      refuse(describeRepeated(headers.get(withKey[1]![0]!)!));
+      refuseRepeated(headers.get(withKey[1]![0]!)!);
     }
     return withKey[0] ?? sections[0] ?? [];
   }
@@ -312,26 +312,29 @@ export class GuessingEditor {
 }
 
 /**
- * Describes a section whose occurrences set the same key, as each `[Peer]` of WireGuard does. They stand for
+ * Finds the second header of a section whose occurrences set the same key, as each `[Peer]` of WireGuard does. They stand for
  * different things, so a new line has no obvious place.
  */
-function describeRivalSections(
+function findRivalSection(
   scope: readonly Line[],
   { entries, headers }: IniLayout<Line>,
-): string | undefined {
+): Line | undefined {
   const owners = new Map<string, Line>();
   for (const line of scope.filter((each) => entries.get(each)?.first === each)) {
     const key = findIniKey(line.text);
     const header = headers.get(line);
     if (key === undefined || header === undefined) continue;
-    if ((owners.get(key) ?? header) !== header) return describeRepeated(header);
+    if ((owners.get(key) ?? header) !== header) return header;
     owners.set(key, header);
   }
   return undefined;
 }
 
-function describeRepeated(header: Line): string {
-  return `the section is repeated in ${nameLine(header)}, and the item could mean either one`;
+function refuseRepeated(header: Line): never {
+  throw new EditObstacle(
+    `the section is repeated in ${nameLine(header)}, and the item could mean either one; ` +
+      'to change all, set "format" to ini and "each: true", with "replaces"',
+  );
 }
 
 function describeAmbiguous(line: Line): string {
