@@ -9,6 +9,8 @@ import type { SourceNode, SourceText } from "./source.ts";
 export interface ParseOptions {
   /** Whether the values may be passwords. If so, error messages must not quote them. */
   readonly isPrivate?: boolean;
+  /** Whether it is the file of another program. If so, its name does not decide its format. */
+  readonly isData?: boolean;
 }
 
 /** Parses a file. Raises `CheckFileError`, or rejects with it. */

@@ -13,6 +13,8 @@ import {
 } from "../npm/jsonc.ts";
 import { numberNode, type SourceNode, type SourceText } from "./source.ts";
 
+const NO_COMMENTS = "comments are not allowed in JSON";
+
 /** Messages for the parser's error codes. */
 const SYNTAX_MESSAGES: Readonly<Record<string, string>> = {
   PropertyNameExpected:
@@ -23,8 +25,8 @@ const SYNTAX_MESSAGES: Readonly<Record<string, string>> = {
   CloseBraceExpected: "expected a comma or a closing brace",
   CloseBracketExpected: "expected a comma or a closing bracket",
   EndOfFileExpected: "expected nothing after the object",
-  InvalidCommentToken: "comments are not allowed in JSON; name the file .jsonc to allow them",
-  UnexpectedEndOfComment: "comments are not allowed in JSON; name the file .jsonc to allow them",
+  InvalidCommentToken: NO_COMMENTS,
+  UnexpectedEndOfComment: NO_COMMENTS,
   UnexpectedEndOfString: "a string is not closed on its line",
   UnexpectedEndOfNumber: "a number is incomplete",
   InvalidNumberFormat: "a number is not in JSON syntax",
@@ -36,8 +38,14 @@ const SYNTAX_MESSAGES: Readonly<Record<string, string>> = {
 };
 
 /** Parses JSON. Raises `CheckFileError` with the position of the first error. */
-export function parseJson(source: SourceText): SourceNode {
-  return parse(source, { comments: false });
+export function parseJson(
+  source: SourceText,
+  { isData = false }: { readonly isData?: boolean } = {},
+): SourceNode {
+  const advice = isData
+    ? "remove them, or use the type file_lines"
+    : "name the file .jsonc to allow them";
+  return parse(source, { comments: false, advice });
 }
 
 /** Parses JSON with comments and with commas after the last item. Raises `CheckFileError`. */
@@ -45,7 +53,11 @@ export function parseJsonc(source: SourceText): SourceNode {
   return parse(source, { comments: true });
 }
 
-function parse(source: SourceText, { comments }: { readonly comments: boolean }): SourceNode {
+/** `advice` follows the message about a comment. */
+function parse(
+  source: SourceText,
+  { comments, advice }: { readonly comments: boolean; readonly advice?: string },
+): SourceNode {
   const { text } = source;
   const tooDeep = firstTooDeep(text);
   if (tooDeep !== undefined) throw source.tooDeep(tooDeep);
@@ -64,7 +76,8 @@ function parse(source: SourceText, { comments }: { readonly comments: boolean })
     throw source.refusal("is empty; expected JSON");
   }
   const offset = first?.offset ?? 0;
-  const what = SYNTAX_MESSAGES[first === undefined ? "" : printParseErrorCode(first.error)];
+  const problem = SYNTAX_MESSAGES[first === undefined ? "" : printParseErrorCode(first.error)];
+  const what = problem === NO_COMMENTS ? `${problem}; ${advice}` : problem;
   const atEnd = offset >= text.trimEnd().length ? ", but the file ends" : "";
   throw source.syntaxError(`is not JSON: ${what ?? "expected a value"}${atEnd}`, offset);
 }

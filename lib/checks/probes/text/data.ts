@@ -17,7 +17,7 @@ export async function parseData(
   format: "json" | "yaml" | "toml",
 ): Promise<readonly FieldValue[]> {
   const source = new SourceText(text);
-  if (format !== "yaml") return [valueOf(await parseSource(source, format))];
+  if (format !== "yaml") return [valueOf(await parseSource(source, format, { isData: true }))];
   const { parseYamlData } = await import("../../../base/data_formats/yaml.ts");
   return parseYamlData(source).map(valueOf);
 }

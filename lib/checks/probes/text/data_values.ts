@@ -2,11 +2,13 @@
  * Parses a JSON, YAML or TOML file and compares its values, as one computation.
  * @module
  */
-import type { FieldValue, Outcome } from "../../../model/check.ts";
+import type { FieldValue } from "../../../model/check.ts";
 import { HIDDEN } from "../../../model/passwords.ts";
 import { CheckFileError, HostError, type Problem } from "../../../base/errors.ts";
 import type { Computation } from "../../../base/platform/host.ts";
 import { findInDocuments, parseData } from "./data.ts";
+import type { ProbeOutcome } from "../../probe_context.ts";
+import { searchDottedKeys } from "./dotted_keys.ts";
 import { compileJsonPath } from "./json_path.ts";
 import { MATCHER } from "../../fields/kinds.ts";
 import { shown } from "../../matching/matcher.ts";
@@ -28,15 +30,35 @@ export interface DataCheck {
 }
 
 /** Parses a data file and compares its values. */
-export const JUDGE_DATA: Computation<DataCheck, Outcome> = {
+export const JUDGE_DATA: Computation<DataCheck, ProbeOutcome> = {
   name: "judge_data",
   async prepare(check) {
     const { path, wanted, secret } = check;
     const documents = await parseDocuments(check);
-    return () =>
-      outcomeOf(path, wanted.map((each) => differenceAt(documents, each, { file: path, secret })));
+    return () => {
+      const differences = wanted.map((each) =>
+        differenceAt(documents, each, { file: path, secret })
+      );
+      const dottedKeys = listDottedKeys(documents, wanted);
+      const outcome = outcomeOf(path, [...differences, ...dottedKeys]);
+      const isCorrection = dottedKeys.length > 0 && !differences.some(Boolean);
+      return isCorrection ? { ...outcome, correctedIn: "0.11.0" } : outcome;
+    };
   },
 };
+
+/** Describes each path in `absent` that seems to mean a key with dots, which is present. */
+export function listDottedKeys(
+  documents: readonly FieldValue[],
+  wanted: DataCheck["wanted"],
+): string[] {
+  const paths = wanted.map(({ path }) => path);
+  const searches = documents.map((document) => searchDottedKeys(document, paths));
+  return wanted.filter(({ notation }) => notation === undefined).flatMap(({ path }) => {
+    const problem = searches.map((describe) => describe(path)).find(Boolean);
+    return problem === undefined ? [] : `${path}: ${problem}`;
+  });
+}
 
 function differenceAt(
   documents: readonly FieldValue[],

@@ -93,8 +93,14 @@ function stepOf(step: string, { rest, path, isLast }: StepContext): JsonPath {
     return (value) => rest(modifier(value));
   }
   const key = keyPattern(step);
+  const [exact] = splitPlainPath(step) ?? [];
   return (value) => {
     if (value === null || typeof value !== "object") return undefined;
+    // An object may have many keys, and a check many paths. The `length` of a list is not enumerable.
+    if (exact !== undefined) {
+      const isPresent = Object.prototype.propertyIsEnumerable.call(value, exact);
+      return isPresent ? rest((value as Readonly<Record<string, FieldValue>>)[exact]!) : undefined;
+    }
     const found = Object.entries(value).find(([name]) => key(name));
     return found && rest(found[1]);
   };
@@ -175,6 +181,7 @@ function unsupported(path: string, step: string): UsageError {
     `the path ${JSON.stringify(path)} is not supported at ${
       JSON.stringify(step)
     }; expected keys, ` +
-      `numbers, #, #(KEY==VALUE), ${Object.keys(MODIFIERS).join(", ")}, separated by dots`,
+      `numbers, #, #(KEY==VALUE), ${Object.keys(MODIFIERS).join(", ")}, separated by dots` +
+      (step.startsWith("@") ? "; if a key begins with @, write a backslash before it" : ""),
   );
 }

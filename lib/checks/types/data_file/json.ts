@@ -4,6 +4,8 @@
  * @module
  */
 import { Buffer } from "node:buffer";
+import { bytesText } from "../../../base/byte_size.ts";
+import { isObject } from "../../../base/data_formats/json_values.ts";
 import { HostError } from "../../../base/errors.ts";
 import { JSON_FILE_MAX_BYTES } from "../../../base/limits.ts";
 import { decodeUtf8 } from "../../../base/utf8.ts";
@@ -32,7 +34,7 @@ import { defaultLine, managedAt } from "../../repairs/wanted.ts";
 import { describeAttributes } from "../../repairs/whole_file.ts";
 import { DATA_FIELDS, defineDataFile, listWanted, PARSE_STEPS } from "./definition.ts";
 import { EDIT_JSON, type EditedJson } from "./json_edit.ts";
-import { findUnwritable, listSettings } from "./json_settings.ts";
+import { findUnwritable, listSettings, ROOT_PATH } from "./json_settings.ts";
 
 const READER = defineDataFile({
   name: "json",
@@ -66,6 +68,10 @@ interface SeenJson extends EditableFile {
 export const JSON_FILE: CheckType = defineCheckType({
   ...READER,
   fields: FIELDS,
+  listAddedUses({ repair, values = {} }) {
+    const setsRoot = repair === true && isObject(values) && ROOT_PATH in values;
+    return setsRoot ? [{ what: `a repair of ${ROOT_PATH}`, since: "0.11.0" }] : [];
+  },
   inputs: ({ repair }) => repair === true ? ["files", "accounts"] : ["files"],
   findWarnings: (fields) => warnOfReadableSecret(fields, fields.values),
   async probe(fields, context, given) {
@@ -79,10 +85,10 @@ export const JSON_FILE: CheckType = defineCheckType({
     if (file?.type !== "file") {
       return { status: "fail", reason: describeNonFile(fields.path, seen) };
     }
-    return outcomeOf(fields.path, [
-      ...edited.differences,
-      ...describeAttributes(fields, file, otherAccounts),
-    ]);
+    const differences = [...edited.differences, ...describeAttributes(fields, file, otherAccounts)];
+    const outcome = outcomeOf(fields.path, [...differences, ...edited.dottedKeys]);
+    const isCorrection = edited.dottedKeys.length > 0 && !differences.some(Boolean);
+    return isCorrection ? { ...outcome, correctedIn: "0.11.0" } : outcome;
   },
   repair: {
     ...EDIT_TRAITS,
@@ -114,10 +120,19 @@ async function probeEdit(
   const text = isNew ? "{}\n" : unicode ?? body;
   const wanted = listWanted(fields, context);
   const isAscii = unicode === undefined;
-  const input = { path, format: "json", text, wanted, secret, isAscii } as const;
-  // Each value, and each element of a list, may need another parse of the growing text.
-  const parses = 1 + wanted.flatMap(({ notation }) => notation).length;
-  const steps = (text.length + JSON.stringify(wanted).length) * PARSE_STEPS * parses;
+  const input = {
+    path,
+    format: "json",
+    text,
+    wanted,
+    secret,
+    isAscii,
+    longIntegers: {},
+    isSentBefore11: context.isSentBefore?.("0.11.0") ?? false,
+  } as const;
+  // The text is parsed up to three times. Each element of a plain list is compared with a list of the file.
+  const elements = wanted.flatMap(({ notation }) => notation).length;
+  const steps = (text.length + JSON.stringify(wanted).length) * (3 * PARSE_STEPS + elements);
   const edited = await context.host.compute(EDIT_JSON, input, steps, context);
   const content = Buffer.concat([mark, Buffer.from(edited.text, isAscii ? "latin1" : "utf8")]);
   return { ...seen, edited, content };
@@ -126,6 +141,12 @@ async function probeEdit(
 function plan(fields: ReadFields<typeof FIELDS>, seen: SeenJson): RepairPlan {
   const { differences, obstacle } = seen.edited;
   if (obstacle !== undefined) throw new RepairRefusal(`${fields.path}: ${obstacle}`);
+  if (seen.content.length > JSON_FILE_MAX_BYTES) {
+    throw new RepairRefusal(
+      `${fields.path}: the edit would make it larger than ${bytesText(JSON_FILE_MAX_BYTES)}, ` +
+        "which json cannot read; manage the whole file with file_equals",
+    );
+  }
   return {
     operations: planEdit(fields, seen, {
       content: seen.content,

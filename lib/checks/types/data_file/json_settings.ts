@@ -10,6 +10,14 @@ import { splitPlainPath } from "../../probes/text/json_path.ts";
 
 const ADVICE = "or move it to a second check";
 
+/** The path of the whole document. A repair can set it to a list. */
+export const ROOT_PATH = "@this";
+
+/** The keys of a path that names one place; undefined for any other path. */
+export function splitWritablePath(path: string): string[] | undefined {
+  return path === ROOT_PATH ? [] : splitPlainPath(path);
+}
+
 /** Finds what no repair can write. The messages have no values, which may be secret. */
 export function findUnwritable({ values = {}, absent = [] }: FieldValues): FieldProblem[] {
   const entries = [
@@ -19,8 +27,11 @@ export function findUnwritable({ values = {}, absent = [] }: FieldValues): Field
       value,
     })),
     ...[absent].flat().map((path) => ({ field: "absent", path: String(path), value: undefined })),
-  ].map((entry) => ({ ...entry, keys: splitPlainPath(entry.path) }));
-  return entries.flatMap(({ field, path, value, keys }, at) => {
+  ].map((entry) => ({ ...entry, keys: isRootList(entry) ? [] : splitPlainPath(entry.path) }));
+  // Map the keys of the earlier paths to those paths, and also the keys of their parents.
+  const whole = new Map<string, string>();
+  const parents = new Map<string, string>();
+  return entries.flatMap(({ field, path, value, keys }) => {
     if (keys === undefined) {
       return {
         field,
@@ -37,14 +48,16 @@ export function findUnwritable({ values = {}, absent = [] }: FieldValues): Field
         }; "repair" needs a value: write a string, number or boolean, a list of them, or { equal: VALUE }, ${ADVICE}`,
       };
     }
-    const rival = entries.slice(0, at).find((other) =>
-      other.keys?.slice(0, keys.length).every((key, index) => key === keys[index])
-    );
+    const starts = ["", ...keys].map((_, count) => JSON.stringify(keys.slice(0, count)));
+    const own = starts.at(-1)!;
+    const rival = parents.get(own) ?? starts.map((start) => whole.get(start)).find(Boolean);
+    whole.set(own, path);
+    for (const start of starts) parents.set(start, path);
     if (rival === undefined) return [];
     return {
       field,
       message: `has ${quote(path)}, which overlaps ${
-        quote(rival.path)
+        quote(rival)
       }; "repair" needs separate paths: remove one`,
     };
   });
@@ -58,6 +71,11 @@ export function listSettings({ values = {}, absent = [] }: FieldValues): Map<str
     else for (const element of value) settings.set(JSON.stringify([path, element]), "present");
   }
   return settings;
+}
+
+function isRootList({ path, value }: { path: string; value: FieldValue | undefined }): boolean {
+  if (path !== ROOT_PATH || value === undefined) return false;
+  return Array.isArray(isObject(value) ? value.equal : value);
 }
 
 function isWritable(notation: FieldValue): boolean {

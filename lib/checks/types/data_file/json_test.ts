@@ -1,6 +1,6 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { SeededRandom } from "../../../../tests/sim/simulator/time.ts";
-import { editFile, testEdits } from "../../../../tests/support/file_edits.ts";
+import { editFile, testAdvice, testEdits } from "../../../../tests/support/file_edits.ts";
 
 const set = (values: object) => ({ values });
 
@@ -56,6 +56,76 @@ testEdits("the repair of json does not guess", "json", [
   ["{}", set({ "a.*": 1 }), /has the path/],
   ["{}", { ...set({ "a.b": 1 }), absent: "a" }, /overlaps/],
 ]);
+
+const BIG = "9223372036854775807";
+
+testEdits("an integer beyond 2^53 keeps the type that was written", "json", [
+  ['{"a":{"b":1}}', set({ a: { equal: { b: BIG, c: BIG } } }), `{"a":{"b":${BIG},"c":"${BIG}"}}`],
+]);
+
+testEdits("a key with dots gets no nested twin", "json", [
+  ['{"a.b":1}', set({ "a.b": 2 }), /write the path as a\\\.b, or as a\|b /],
+  ['{"x":[{"a.b":{}}]}', set({ "x.0.a.b.c": 2 }), /as x\.0\.a\\\.b\.c,/],
+  ['{"a":{},"a.b":1}', set({ "a.b": 2 }), /with a dot/],
+  ['{"a.b":1}', { absent: "a.b" }, /with a dot/],
+  ['{"a.b":1,"a":{"b":1}}', set({ "a.b": 2 }), '{"a.b":1,"a":{"b":2}}'],
+  ['{"a.b":1}', set({ "a.c": 2 }), '{"a.b":1,"a":{"c":2}}'],
+  ['{"a.b":1,"a":{"b":1}}', { ...set({ "a\\.b": 2 }), absent: "a.b" }, '{"a.b":2,"a":{}}'],
+]);
+
+Deno.test("absent sees a key with dots, but only warns until its schedule is sent again", async () => {
+  const run = (fields, release) =>
+    editFile("json", { absent: "a.b", ...fields }, '{"a.b":1}', { release });
+  for (const repair of [true, false]) {
+    assertEquals((await run({ repair }, "0.11.0")).outcome.status, "fail");
+    const { outcome } = await run({ repair }, "0.10.0");
+    assertEquals([outcome.status, outcome.noAction], ["warning", true]);
+    assertMatch(outcome.reason, /write the path as/);
+  }
+  assertEquals((await run(set({ c: 1 }), "0.10.0")).after, '{"a.b":1,"c":1}');
+});
+
+testEdits("the repair of json leaves a file that its check can read", "json", [
+  [`{"a":"${"x".repeat(2 ** 20 - 10)}"}`, set({ b: 1 }), /larger than 1M/],
+  ["{}", set({ [`${"a.".repeat(63)}a`]: [1] }), /over 64 levels/],
+  [
+    '{"b":1}',
+    set({ [`${"a.".repeat(63)}a`]: 1 }),
+    `{"b":1,"a":${'{"a":'.repeat(63)}1${"}".repeat(64)}`,
+  ],
+]);
+
+const equal = (path: string, value: unknown) => ({
+  ...set({ [path]: { equal: value } }),
+  absent: undefined,
+});
+
+testAdvice("the advice of json works", "json", {}, [
+  ['{"a.b":1}', set({ "a.b": 2 }), /as a\\\.b, or as a\|b/, set({ "a\\.b": 2 }), set({ "a|b": 2 })],
+  ['{"a.b":1}', { absent: "a.b" }, /as a\\\.b, or as a\|b/, { absent: "a\\.b" }, { absent: "a|b" }],
+  ['{"a":[1]}', set({ "a.1": 2 }), /with \{ equal: LIST/, equal("a", [1, 2])],
+  ['{"a":[1]}', { absent: "a.0" }, /with \{ equal: LIST/, equal("a", [])],
+  ["[1]", set({ 1: 2 }), /"@this": \{ equal: LIST/, equal("@this", [1, 2]), set({ "@this": [2] })],
+  ["[1]", { absent: "0" }, /"@this": \{ equal: LIST/, equal("@this", [])],
+  ['{"a":1}', set({ a: [2] }), /write \{ equal: LIST/, equal("a", [2])],
+  ["{}", set({ "a.0": 1 }), /set the parent with \{ equal/, equal("a", [1]), equal("a", { 0: 1 })],
+  ['{"a":[1]}', set({ a: [1, 1] }), /write it as \{ equal/, equal("a", [1, 1])],
+  ["{}", set({ "@type": 1 }), /write a backslash/, set({ "\\@type": 1 })],
+  ["{}", set({ "a*": 1 }), /write a backslash/, set({ "a\\*": 1 })],
+  ["{}", set({ a: { gt: 1 } }), /write a string, number/, set({ a: 2 }), equal("a", null)],
+  ["{}", { ...set({ "a.b": 1 }), absent: "a" }, /remove one/, { absent: undefined }],
+]);
+
+Deno.test("a file with comments, or with a key twice, can be edited as its message says", async () => {
+  const text = '{\n  // why\n  "a": 1\n}\n';
+  const run = (before) => editFile("json", set({ a: 2 }), before);
+  assertMatch((await run(text)).refusal, /remove them, or use the type file_lines/);
+  assertMatch((await run(text.replace("// why", ""))).after, /"a": 2/);
+  const lines = { line: '  "a": 2', replaces: '"a":' };
+  assertEquals((await editFile("file_lines", { lines }, text)).after, text.replace("1", "2"));
+  assertMatch((await run('{"a":1,"a":3}')).refusal, /remove one/);
+  assertEquals((await run('{"a":3}')).after, '{"a":2}');
+});
 
 Deno.test("an edit of any JSON file changes only its value", async () => {
   const keys = ["a", "b", "c"];
