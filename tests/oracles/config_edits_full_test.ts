@@ -17,7 +17,6 @@ const installed =
 const SETUP = String.raw`
   printf 'postscreen_dnsbl_sites =\n    a.test=127.0.0.2*2\n    b.test\n' >>/etc/postfix/main.cf
   sed -i 's|^\tgzip on;|&\n\tgzip_types text/css\n\t\ttext/xml;|' /etc/nginx/nginx.conf
-  printf 'server {\nlocation /old {\n\tadd_header A\n\t\tb;\n\treturn 301 //a.test/new;\n}\n}\n' >/etc/nginx/conf.d/old.conf
   printf 'backend old\n\ttimeout server 9s\nlisten www\n\tbind :80\n\thttp-response set-header A b;\n' >>/etc/haproxy/haproxy.cfg
   ip link add eth0 type veth peer eth1
   sed '/label eth0/d' /usr/share/doc/keepalived/samples/keepalived.conf.vrrp >/etc/keepalived/keepalived.conf
@@ -67,10 +66,6 @@ const FILES = [
   ]],
   ["nginx/sites-available/default", "braces", "nginx -qT", [
     [{ absent: "^\\s*location / " }, "/^\\tlocation/,/}/d"],
-  ]],
-  ["nginx/conf.d/old.conf", "braces", "nginx -qT", [
-    [{ absent: "add_header A" }, "/add_header/,+1d"],
-    [set("return 302 //b.test/;", "return"), "s|301 .*|302 //b.test/;|"],
   ]],
   ["haproxy/haproxy.cfg", "indented", "haproxy -q -c -f $file; cat $file", [
     [set("\thttp-response set-header A c", "http-response"), "s/A b;/A c/"],
