@@ -38,6 +38,7 @@ export function edit(
     refuseIf(draft.blocks.loneMarker ?? describeOtherSpelling(draft.lines, rules));
     const edited = applyItems(draft, rules, options);
     if (edited.changes.length === 0) return edited;
+    refuseIf(describeCarriageReturns(draft.original));
     refuseIf(describeWrittenReference(edited.changes, options.references ?? []));
     refuseIf(describeUnreadable(draft, edited));
     const doubt = judgeSections(draft, rules, options);
@@ -83,6 +84,12 @@ function describeOtherSpelling(
   if (at === -1) return undefined;
   return `the section in line ${at + 1} has another letter case than in the check; ` +
     'write "section" as in the file';
+}
+
+/** Describes a file whose lines end with CR alone. It counts as one line, so `absent` would empty it. */
+function describeCarriageReturns([first, second]: readonly Line[]): string | undefined {
+  if (second !== undefined || !/\r./.test(first?.text ?? "")) return undefined;
+  return "its lines end with a carriage return alone; convert them to line feeds";
 }
 
 /** Describes a result that the next run of the check could not edit. */

@@ -71,6 +71,11 @@ table("an edit leaves a file that its check can read", [
   ],
 ]);
 
+table("a file is not edited as one line because its line ends are carriage returns", [
+  ["a\rb\r", { absent: "^a" }, /convert them to line feeds/],
+  ["a\nb\n", { absent: "^a" }, "b\n"],
+]);
+
 const location = (last: string, header = "  add_header A\n    b;\n") =>
   `location / {\n${header}  ${last}\n}\n`;
 const REMOVAL = { absent: "add_header" };
