@@ -7,17 +7,21 @@
 import process from "node:process";
 import configuration from "./deno.json" with { type: "json" };
 import { calledProgram, isHelperMode } from "./lib/base/called_program.ts";
+import { ignoreUserSignals, USER_SIGNALS } from "./lib/base/deno/process/user_signals.ts";
 import { keepPermissions } from "./lib/base/deno/startup/permissions.ts";
 
 const { program, args } = calledProgram(process.argv0, Deno.args);
 const { [program]: needed, gossipcheck: granted } = configuration.permissions;
 keepPermissions(needed, { granted });
 if (isHelperMode(args[0])) {
+  ignoreUserSignals();
   const { runHelperMode } = await import("./lib/daemon/workers/writer.ts");
   await runHelperMode(args[0]);
 } else if (program === "gossipcheckd") {
-  // SIGHUP would end the program while it loads. No reload is lost: nothing has been read yet.
-  Deno.addSignalListener("SIGHUP", () => {});
+  // These would end the program while it loads. No reload is lost: nothing has been read yet.
+  for (const signal of ["SIGHUP", ...USER_SIGNALS] as const) {
+    Deno.addSignalListener(signal, () => {});
+  }
   const { runDaemon } = await import("./main.ts");
   await runDaemon(args);
 } else {

@@ -24,7 +24,7 @@ case \${0##*/}:\${1:-} in
   *:daemon) program=gossipcheckd && shift ;;
   *) program=gcheck ;;
 esac
-export DENO_NO_UPDATE_CHECK=1 DENO_NO_PACKAGE_JSON=1
+export DENO_NO_UPDATE_CHECK=1 DENO_NO_PACKAGE_JSON=1 DENO_DISABLE_NODE_SHIM=1
 exec "$folder/deno" run --quiet --no-prompt --no-lock --no-code-cache \\
   ${engineFlags().join(" ")} \\
   --config="$folder/deno.json" -P="$program" "$folder/$program.js" "$@"

@@ -122,6 +122,7 @@ function daemonPage(): string[] {
     ".SH SIGNALS",
     ...item("SIGHUP", "Reload the configuration. If it is bad, the previous one stays in effect."),
     ...item("SIGTERM", "Leave the cluster and stop; so does SIGINT."),
+    ...item("SIGUSR1", "Logged and ignored; so is SIGUSR2."),
     ".SH FILES",
     ...item(`${DEFAULT_CONFIG_FOLDER}/config.yaml`, "The configuration."),
     ...item(`${DEFAULT_CONFIG_FOLDER}/config.d/`, "Further files of it, in the order of names."),

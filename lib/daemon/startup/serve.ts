@@ -82,14 +82,19 @@ function logTo(output: LogOutput, { logLevel, logFormat }: DaemonSettings): Stde
 }
 
 /** Resolves when the daemon has stopped. With `-check-config`, it only checks and prints the settings. */
-export async function serve(configuration: Configuration, { args, output, native, onReload }: {
-  /** The command line, which a reload parses again. */
-  readonly args: readonly string[];
-  readonly output: LogOutput;
-  readonly native: NativeCalls;
-  /** Registers the handler of SIGHUP, once the daemon has started. */
-  readonly onReload: (reload: () => unknown) => void;
-}): Promise<void> {
+export async function serve(
+  configuration: Configuration,
+  { args, output, native, onReload, onUserSignal }: {
+    /** The command line, which a reload parses again. */
+    readonly args: readonly string[];
+    readonly output: LogOutput;
+    readonly native: NativeCalls;
+    /** Registers the handler of SIGHUP, once the daemon has started. */
+    readonly onReload: (reload: () => unknown) => void;
+    /** Registers the handler of SIGUSR1 and SIGUSR2, once there is a log. */
+    readonly onUserSignal: (handle: (signal: string) => void) => void;
+  },
+): Promise<void> {
   const { openFilesMax, enlargeReceiveBuffers, serviceManager, waitCalls } = native;
   // A reload needs the variables after the permission to read them is revoked.
   const variables = readEnvironment();
@@ -104,6 +109,10 @@ export async function serve(configuration: Configuration, { args, output, native
     return output.close(LOG_GRACE_MS);
   };
   watchUncaught(log, failing);
+  onUserSignal((signal) => {
+    const message = `ignored ${signal}; SIGHUP reloads the configuration and reopens the audit log`;
+    log.write("info", "signal_ignored", message);
+  });
   for (const message of configuration.warnings) log.write("warn", "doubtful_setting", message);
   reapAsFirstProcess(log, waitCalls);
   if (variables.NOTIFY_SOCKET && serviceManager === undefined) {

@@ -9,6 +9,7 @@ import { BoundedOutput } from "../process/bounded_output.ts";
 import { exists } from "../storage/exists.ts";
 import { recordChild } from "../process/own_children.ts";
 import { startTimer } from "../runtime.ts";
+import { restorePath } from "../startup/host_environment.ts";
 import { RESET_OOM_SCORE } from "../process/oom_score.ts";
 
 /** The program that runs all others. */
@@ -49,7 +50,7 @@ const NO_PROGRAM = 125;
  */
 function helperPath(): string {
   const mayRead = Deno.permissions.querySync({ name: "env", variable: "PATH" }).state === "granted";
-  const own = ((mayRead && Deno.env.get("PATH")) || "").split(":")
+  const own = ((mayRead && restorePath(Deno.env.get("PATH"))) || "").split(":")
     .filter((directory) => directory.startsWith("/"));
   const standard = ["/usr/sbin", "/usr/bin", "/sbin", "/bin"];
   return [...new Set([...standard, ...own, "/run/current-system/sw/bin"])].join(":");

@@ -8,6 +8,7 @@
  */
 import process from "node:process";
 import { UsageError } from "../../errors.ts";
+import { restoreEnvironment, restorePath } from "./host_environment.ts";
 
 type Variables = Readonly<Record<string, string>>;
 
@@ -38,22 +39,25 @@ function askShell(
   throw new UsageError(`${subject} cannot be read: grant --allow-${permission.name}${other}`);
 }
 
-/** All environment variables. Call it before `forgetEnvironment`. Raises `UsageError`. */
+/** All environment variables, without those of Deno itself. Call it before `forgetEnvironment`. Raises `UsageError`. */
 export function readEnvironment(): Variables {
   const permission = { name: "env" } as const;
-  if (isGranted(permission)) return Deno.env.toObject();
+  if (isGranted(permission)) return restoreEnvironment(Deno.env.toObject());
   if (FROM_SHELL.variables !== undefined) return FROM_SHELL.variables;
   hideFromLibraries();
   const text = askShell("/usr/bin/env -0", { subject: "the environment", permission });
   const pairs = text.matchAll(/([^=\0]+)=([^\0]*)\0/g).map(([, name, value]) => [name, value]);
-  const variables: Variables = Object.fromEntries(pairs);
+  const variables = restoreEnvironment(Object.fromEntries(pairs));
   FROM_SHELL.variables = variables;
   return variables;
 }
 
 /** One environment variable. Raises `UsageError`. */
 export function readVariable(name: string): string | undefined {
-  if (isGranted({ name: "env", variable: name })) return Deno.env.get(name);
+  if (isGranted({ name: "env", variable: name })) {
+    const value = Deno.env.get(name);
+    return name === "PATH" ? restorePath(value) : value;
+  }
   const variables = readEnvironment();
   return Object.hasOwn(variables, name) ? variables[name] : undefined;
 }

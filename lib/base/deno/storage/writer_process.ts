@@ -9,6 +9,7 @@ import type { WriterSystem } from "../../platform/folders.ts";
 import type { OrderRequest, StepEnd, WriterAnswer, WriterMessage } from "../../platform/writer.ts";
 import { readJsonLines } from "../process/json_lines.ts";
 import { openCLibrary } from "../startup/c_library.ts";
+import { readEnvironment } from "../startup/own_process.ts";
 import { printMessage, writeAll } from "../write_all.ts";
 import { openFolderCache } from "./folder_cache.ts";
 import { openFileSystem } from "./open_entry.ts";
@@ -160,7 +161,7 @@ function startShell(
   args: readonly string[],
   { env, ...streams }: Pick<Deno.CommandOptions, "stdin" | "stdout" | "stderr" | "env">,
 ): Deno.ChildProcess {
-  const variables = Object.entries({ ...Deno.env.toObject(), ...env });
+  const variables = Object.entries({ ...readEnvironment(), ...env });
   const exports = variables.filter(([name]) => OF_LINKER.test(name))
     .map(([name, value]) => `export ${name}=${quoteWord(value)}; `);
   return new Deno.Command("/bin/sh", {
