@@ -158,6 +158,8 @@ export interface ProbeContext {
   readonly ownPaths?: (() => readonly string[]) | undefined;
   /** Whether this is the first run of the check after its action. */
   readonly followsAction?: boolean | undefined;
+  /** Whether the action of the check is still running. */
+  readonly isDuringAction?: boolean | undefined;
   /**
    * Whether a later check in this run restarts the services with replaced code, and reports those that it
    * cannot.

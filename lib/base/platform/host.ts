@@ -63,7 +63,7 @@ export interface OpenFile {
   close(): void;
 }
 
-/** A running process. Zombies are not included. */
+/** A process of which at least one thread runs. */
 export interface ProcessEntry {
   readonly pid: number;
   /** 0 if the parent is outside this PID namespace, or if the process has none. */
@@ -76,6 +76,10 @@ export interface ProcessEntry {
   readonly hasTerminal: boolean;
   /** Name of the program or kernel thread; Linux keeps 15 bytes of a program's. */
   readonly name: string;
+  /** The bytes of the name, if they are not UTF-8, as after a cut inside a letter. */
+  readonly nameBytes?: Uint8Array;
+  /** Set if its main thread has exited. `ps` then shows it as a zombie. */
+  readonly hasEndedMainThread?: boolean;
   /** Whether it is in a PID namespace of its own, as in a container; absent if the kernel is old. */
   readonly inContainer?: boolean;
   /**
@@ -85,6 +89,8 @@ export interface ProcessEntry {
   readonly executable?: string;
   /** Real path of its working directory; absent if the kernel hides it. */
   readonly workingDirectory?: string;
+  /** Real path of each file that it has open at a descriptor where a shell may keep its script. */
+  readonly openFiles?: readonly string[];
   /** Whether it is a thread of the kernel, which has neither an executable nor arguments. */
   readonly isKernelThread: boolean;
   /** Empty for a kernel thread. */
@@ -93,6 +99,16 @@ export interface ProcessEntry {
   readonly pipes: readonly (string | undefined)[];
   /** Whether it is a shell that a gossipcheck program started for an action or a check. */
   readonly isOwnShell: boolean;
+}
+
+/** Options of a process list. */
+export interface ProcessCall extends HostCall {
+  /**
+   * If set, the list may omit a process unless its name, an argument, its executable or its working directory
+   * contains one of these words. A word has no white space or control character. The list always has the
+   * processes of gossipcheck. With each process, it has its ancestors and the readers of its output pipes.
+   */
+  readonly words?: readonly string[] | undefined;
 }
 
 /** The processes of a host. */
@@ -117,6 +133,8 @@ export interface ShellOptions {
   readonly environment: Readonly<Record<string, string>>;
   /** After this time, all processes that the command has started are ended. */
   readonly timeoutMs: number;
+  /** Is awaited between the timeout and that end. It must not reject. Orders of a writer ignore it. */
+  readonly beforeTimeout?: (() => Promise<void>) | undefined;
   /** Further output (stdout and stderr together, in order of arrival) is read and dropped. */
   readonly outputLimitBytes: number;
   /** If true, the result has `lastOutput`. */
@@ -284,7 +302,7 @@ export interface Host {
    */
   realPath(path: string, call?: HostCall): Promise<string | undefined>;
   /** Lists the processes of the host. Rejects with `HostError` if the list is not complete. */
-  processes(call?: HostCall): Promise<ProcessList>;
+  processes(call?: ProcessCall): Promise<ProcessList>;
   /**
    * The text of a small file of /proc or /sys; `undefined` if it does not exist. Rejects with
    * `HostError`.
@@ -368,6 +386,8 @@ export interface DetachedStart {
 export interface DetachedWait {
   /** This long after the action's start, all its processes are ended. */
   readonly timeoutMs: number;
+  /** As in `ShellOptions`. */
+  readonly beforeTimeout?: (() => Promise<void>) | undefined;
   /** Further output is dropped; at most 64 KiB. */
   readonly outputLimitBytes: number;
   /** If it aborts, all processes of the action are ended. */

@@ -100,19 +100,35 @@ export function isShell(process: ProcessEntry): boolean {
   return SHELLS.test(programName(process));
 }
 
+/** Whether a file name is that of a known interpreter. */
+export function isInterpreter(name: string): boolean {
+  return findInterpreter(name) !== undefined;
+}
+
+function findInterpreter(name: string): Interpreter | undefined {
+  return INTERPRETERS.find(({ executable }) => executable.test(name));
+}
+
+/** The script of an interpreter as its arguments name it; `undefined` if it is no interpreter or runs none. */
+export function findWrittenScript(process: ProcessEntry): string | undefined {
+  const interpreter = findInterpreter(programName(process));
+  const script = interpreter && scriptArgument(interpreter, fromProgram(process).slice(1));
+  return script?.startsWith("file:///") ? script.slice("file://".length) : script;
+}
+
 /**
- * The path of the script that the process runs as an interpreter, absolute if its working directory
- * is known; `undefined` if it is no interpreter or runs no script.
+ * The path of the script that the process runs as an interpreter, provided that it has not changed its
+ * working directory; `undefined` if it is no interpreter or runs no script.
  */
 export function scriptOf(process: ProcessEntry): string | undefined {
-  const interpreter = INTERPRETERS.find(({ executable }) => executable.test(programName(process)));
-  const script = interpreter && scriptArgument(interpreter, fromProgram(process).slice(1));
-  if (script === undefined || script.startsWith("/")) return script;
-  if (script.startsWith("file:///")) return script.slice("file://".length);
-  const { workingDirectory } = process;
-  return workingDirectory === undefined
-    ? script
-    : `${workingDirectory}/${script.replace(/^(\.\/+)+/, "")}`;
+  const script = findWrittenScript(process);
+  return script === undefined ? undefined : inWorkingDirectory(script, process);
+}
+
+/** Makes a path absolute, if the working directory of the process is known. */
+export function inWorkingDirectory(path: string, { workingDirectory }: ProcessEntry): string {
+  if (path.startsWith("/") || workingDirectory === undefined) return path;
+  return `${workingDirectory}/${path.replace(/^(\.\/+)+/, "")}`;
 }
 
 function scriptArgument(

@@ -44,8 +44,11 @@ export class ProcessRoles {
   readonly #byPid: ReadonlyMap<number, ProcessEntry>;
   readonly #roles = new Map<number, ProcessRole>();
 
-  /** Takes a whole list: the parents of a process decide its role too. */
-  constructor({ processes, ownPid }: ProcessList) {
+  /**
+   * Takes a whole list: the parents of a process decide its role too. With `seesActions`, what a running
+   * action has started is `other`.
+   */
+  constructor({ processes, ownPid }: ProcessList, { seesActions = false } = {}) {
     this.#byPid = new Map(processes.map((process) => [process.pid, process]));
     for (const process of processes) {
       const program = ownProgram(process);
@@ -54,7 +57,7 @@ export class ProcessRoles {
       this.#roles.set(process.pid, "own");
       if (!process.isOwnShell) this.#markCallers(process, { program });
     }
-    this.#markChildrenOfShells(processes);
+    if (!seesActions) this.#markChildrenOfShells(processes);
     this.#markReaders(processes);
   }
 

@@ -3,10 +3,6 @@
  * @module
  */
 import { HostError } from "../../base/errors.ts";
-import type { ProcessEntry, ProcessList } from "../../base/platform/host.ts";
-import { NAMED_MAX } from "../../base/limits.ts";
-import { isWithin } from "../../base/paths.ts";
-import { truncateUtf8 } from "../../base/utf8.ts";
 import {
   type CheckType,
   defineCheckType,
@@ -17,19 +13,17 @@ import {
   withDefault,
 } from "../check_type.ts";
 import { withBroadMatch } from "../outcomes.ts";
-import { fileName, isMultiCall, programName, scriptOf } from "../probes/interpreters.ts";
 import { BOOLEAN, choice, NAME, PART, PATH_PART, quantity, TEXT } from "../fields/kinds.ts";
-import { ownProgram, type ProcessRole, ProcessRoles } from "../probes/process_roles.ts";
+import {
+  type ProcessFindings,
+  ProcessSearch,
+  type WantedProcess,
+} from "../probes/process_search.ts";
+import { ProcessView } from "../probes/process_view.ts";
 import { parseQuantity, type Quantity } from "../fields/quantity.ts";
 
-/** Process ids that a message lists. */
-const LISTED_PIDS = 5;
-/** Bytes that Linux keeps of the name of a program (`TASK_COMM_LEN` without the NUL byte). */
-const NAME_BYTES = 15;
 /** A number of processes that no host has. */
 const MANY = 1e9;
-/** What follows the path of a running executable that an upgrade has replaced. */
-const REPLACED = /(?:\.dpkg-(?:new|tmp)|;[\da-f]{8})? \(deleted\)$/;
 
 /** The definition of `process_running`. */
 export const PROCESS_RUNNING: CheckType = defineCheckType({
@@ -45,9 +39,8 @@ export const PROCESS_RUNNING: CheckType = defineCheckType({
       "Part of the path of the executable, or of the script that an interpreter runs. If " +
         "you give an absolute path, its symbolic links are resolved. For a kernel thread, " +
         "the thread's name is compared instead. A check that does not run as root cannot " +
-        "see the executables of other users' processes. If another user's process has the " +
-        "program's name in its command line, the check cannot tell whether it matches, and " +
-        "the outcome is error.",
+        "see the executables of other users' processes. If the outcome depends on a process " +
+        "that shows the program's name but cannot be identified, the outcome is error.",
     ),
     exact: withDefault(BOOLEAN, {
       summary:
@@ -102,45 +95,84 @@ export const PROCESS_RUNNING: CheckType = defineCheckType({
   async probe({ count, absent, ...fields }, context) {
     const userId = fields.user === undefined ? undefined : await userIdOf(fields.user, context);
     const wanted = { ...fields, userId };
-    const list = await context.host.processes(context);
+    const view = await ProcessView.open(wanted, context);
     const thresholds: Thresholds = absent
       ? [["fail", NONE]]
       : [["fail", count?.expected ? count : SOME], ["warning", count?.warn]];
-    const search = new Search(wanted, list);
-    const outcome = withBroadMatch(
-      await judge(search, thresholds, context),
-      await search.describeOtherPrograms(context).catch(ignoreHostError),
-    );
-    if (!search.hasPaddedName()) return outcome;
-    const earlier = new Search({ ...wanted, comparesBlanks: true }, list);
-    const before = await judge(earlier, thresholds, context).catch(ignoreHostError);
-    return before?.status === outcome.status ? outcome : { ...outcome, correctedIn: "0.9.0" };
+    const run = { view, thresholds, context };
+    const { outcome, found } = await judge(wanted, run);
+    const broadMatch = await describeOtherPrograms(wanted, found, run).catch(ignoreHostError);
+    const correctedIn = await findCorrection(wanted, outcome, run);
+    return { ...withBroadMatch(outcome, broadMatch), ...correctedIn && { correctedIn } };
   },
 });
 
 /** The expected numbers of processes, each with the status that another number has. */
 type Thresholds = readonly (readonly ["fail" | "warning", Quantity | undefined])[];
 
+/** What the searches of one run of a check share. */
+interface SearchRun {
+  readonly view: ProcessView;
+  readonly thresholds: Thresholds;
+  readonly context: ProbeContext;
+}
+
 /** Rejects with `HostError` if the outcome depends on a process that cannot be inspected. */
 async function judge(
-  search: Search,
-  thresholds: Thresholds,
-  context: ProbeContext,
-): Promise<ProbeOutcome> {
-  for (const [status, wanted] of thresholds) {
-    if (!wanted || isCountExpected(wanted, { least: search.found().length, most: Infinity })) {
-      continue;
-    }
-    const found = await search.foundResolved(context);
-    const doubt = search.doubt();
-    const most = found.length + (doubt?.processes ?? 0);
-    const isExpected = isCountExpected(wanted, { least: found.length, most });
+  wanted: WantedProcess,
+  { view, thresholds, context }: SearchRun,
+): Promise<{ outcome: ProbeOutcome; found: ProcessFindings["found"] }> {
+  const certain = new ProcessSearch(wanted, view.listed).findCertain();
+  const open = thresholds.filter(([, expected]) =>
+    expected && !isCountExpected(expected, { least: certain.length, most: Infinity })
+  );
+  // The usual case needs no file system, which may hang.
+  if (open.length === 0) return { outcome: { status: "pass" }, found: certain };
+
+  const search = new ProcessSearch(wanted, await view.resolve());
+  const findings = await search.findAll(context);
+  const { found, otherRelease } = findings;
+  const doubt = search.findDoubt(findings);
+  const range = { least: found.length, most: found.length + (doubt?.processes ?? 0) };
+  for (const [status, count] of open) {
+    const isExpected = isCountExpected(count!, range);
     if (isExpected) continue;
     if (isExpected === undefined) throw new HostError(`cannot tell: ${doubt?.reason}`);
-    const expected = wanted === SOME ? "" : `; expected ${wanted.expected}`;
-    return { status, reason: `${search.finding(found)}${expected}` };
+    const expected = count === SOME ? undefined : `expected ${count!.expected}`;
+    const reason = [search.describe(findings), expected, otherRelease].filter(Boolean).join("; ");
+    return { outcome: { status, reason }, found };
   }
-  return { status: "pass" };
+  return { outcome: { status: "pass", ...otherRelease && { reason: otherRelease } }, found };
+}
+
+/** Names the programs that have matched, if `path` is an existing program and is none of them. */
+async function describeOtherPrograms(
+  wanted: WantedProcess,
+  found: ProcessFindings["found"],
+  { view, context }: SearchRun,
+): Promise<string | undefined> {
+  const { path, exact } = wanted;
+  if (exact || !path?.startsWith("/") || path.endsWith("/")) return undefined;
+  const names = new ProcessSearch(wanted, view.listed).nameOtherPrograms(found);
+  if (names === undefined) return undefined;
+  const whole = new ProcessSearch({ ...wanted, exact: true }, await view.resolve());
+  if ((await whole.findAll(context)).found.length > 0) return undefined;
+  if ((await context.host.fileStatus(path, context))?.type !== "file") return undefined;
+  return `only other programs match ${path}: ${names}; add "exact: true" to compare the whole path`;
+}
+
+/** The latest release before which the check had another status. */
+async function findCorrection(
+  wanted: WantedProcess,
+  { status }: ProbeOutcome,
+  run: SearchRun,
+): Promise<WantedProcess["before"]> {
+  const releases = ["0.11.0", ...wanted.comm === undefined ? [] : ["0.9.0"] as const] as const;
+  for (const before of releases) {
+    const earlier = await judge({ ...wanted, before }, run).catch(ignoreHostError);
+    if (earlier?.outcome.status !== status) return before;
+  }
+  return undefined;
 }
 
 /** For a search that must not change the outcome. */
@@ -171,236 +203,4 @@ function isCountExpected(
 async function userIdOf(name: string, context: ProbeContext): Promise<number> {
   if (/^\d+$/.test(name)) return Number(name);
   return (await context.host.accounts.user(name, context))?.id ?? -1;
-}
-
-/** What to search for. */
-interface Wanted {
-  readonly path: string | undefined;
-  readonly exact: boolean;
-  readonly check: string | undefined;
-  readonly comm: string | undefined;
-  /** Whether trailing blanks of a name count, as they did before 0.9.0. */
-  readonly comparesBlanks?: boolean;
-  readonly user: string | undefined;
-  /** The id of `user`. */
-  readonly userId: number | undefined;
-  readonly scope: "all" | "host";
-}
-
-/** Why more processes may match than were found. */
-interface Doubt {
-  /** How many more. */
-  readonly processes: number;
-  readonly reason: string;
-}
-
-/** One search of a list of processes. */
-class Search {
-  readonly #wanted: Wanted;
-  readonly #roles: ProcessRoles;
-  readonly #list: ProcessList;
-  /** The processes that match all fields except `path`. */
-  readonly #candidates: readonly ProcessEntry[];
-  /** The last result of `foundResolved`. */
-  #resolved: readonly ProcessEntry[] | undefined;
-
-  constructor(wanted: Wanted, list: ProcessList) {
-    this.#wanted = wanted;
-    this.#roles = new ProcessRoles(list);
-    this.#list = list;
-    this.#candidates = list.processes.filter((process) =>
-      this.#isMeant(process) && this.#hasText(visibleText(process, this.#roles.of(process)))
-    );
-  }
-
-  /** The matching processes. `alsoHas` accepts further processes that match `path` under another name. */
-  found(alsoHas: (process: ProcessEntry) => boolean = () => false): readonly ProcessEntry[] {
-    const { path } = this.#wanted;
-    return this.#candidates.filter((process) =>
-      path === undefined ||
-      pathsOf(process, this.#roles.of(process)).some((each) => this.#isMatch(each, path)) ||
-      alsoHas(process)
-    );
-  }
-
-  /**
-   * The matching processes, including those that match after symbolic links are resolved. The script of a
-   * process is resolved only if its name could match, because it may be on a file system that hangs.
-   */
-  async foundResolved(context: ProbeContext): Promise<readonly ProcessEntry[]> {
-    const { path } = this.#wanted;
-    if (path === undefined || !path.startsWith("/")) return this.found();
-    const { host } = context;
-    const real = await host.realPath(path, context);
-    if (real === undefined) return this.found();
-    const names = [fileName(path), fileName(real)];
-    const scripts = new Set(
-      this.#candidates.filter((process) => this.#roles.of(process) !== "own")
-        .map(scriptOf).filter((script) => script?.startsWith("/")),
-    );
-    const same = new Set<string>();
-    for (const script of scripts) {
-      if (script === undefined || !names.includes(fileName(script))) continue;
-      if (await host.realPath(script, context) === real) same.add(script);
-    }
-    this.#resolved = this.found((process) =>
-      this.#isProgram(process, { path, real }) ||
-      (this.#roles.of(process) !== "own" && same.has(scriptOf(process) ?? ""))
-    );
-    return this.#resolved;
-  }
-
-  /** Names the programs that have matched, if `path` is an existing program and is none of them. */
-  async describeOtherPrograms(context: ProbeContext): Promise<string | undefined> {
-    const { path, exact } = this.#wanted;
-    if (exact || !path?.startsWith("/") || path.endsWith("/")) return undefined;
-    const programs = (this.#resolved ?? this.found()).map((process) => {
-      const paths = pathsOf(process, this.#roles.of(process));
-      return (paths.find((each) => each.includes(path)) ?? paths.at(-1)!).replace(REPLACED, "");
-    });
-    // The usual cases need no file system, which may hang.
-    if (programs.length === 0 || programs.some((each) => isWithin(each, path))) return undefined;
-    const whole = new Search({ ...this.#wanted, exact: true }, this.#list);
-    if ((await whole.foundResolved(context)).length > 0) return undefined;
-    if ((await context.host.fileStatus(path, context))?.type !== "file") return undefined;
-    const names = [...new Set(programs)].sort().slice(0, NAMED_MAX).join(", ");
-    return `only other programs match ${path}: ${names}; add "exact: true" to compare the whole path`;
-  }
-
-  /** Whether trailing blanks may decide if a process matches `comm`. */
-  hasPaddedName(): boolean {
-    const { comm } = this.#wanted;
-    return comm !== undefined && this.#candidates.some(({ name }) => name !== comm);
-  }
-
-  /** What was found, for a message: `no process has "nginx" in its command line`. */
-  finding(found: readonly ProcessEntry[]): string {
-    const wanted = this.#description();
-    const where = this.#wanted.scope === "host" ? " of the host itself" : "";
-    if (found.length === 1) return `pid ${pidsOf(found)}${where} has ${wanted}`;
-    if (found.length > 1) {
-      return `${found.length} processes${where} have ${wanted}: pid ${pidsOf(found)}`;
-    }
-    const passedOver = this.#list.processes.filter((process) =>
-      this.#roles.isPassedOver(process) && this.#matchesByArguments(process)
-    );
-    if (passedOver.length === 0) return `no process${where} has ${wanted}`;
-    const pids = pidsOf(passedOver);
-    return `no process${where} has ${wanted}, apart from pid ${pids}, which called gcheck or ` +
-      "shares its pipeline";
-  }
-
-  /** Why more processes may match; `undefined` if none can. */
-  doubt(): Doubt | undefined {
-    const wanted = this.#description();
-    const callers = this.#list.processes.filter((process) =>
-      this.#roles.of(process) === "caller" && this.#matchesByArguments(process) &&
-      !this.found().includes(process)
-    );
-    // A process with a hidden executable may match if its command line names the program.
-    const program = this.#wanted.path?.split("/").findLast((part) => part !== "");
-    const hidden = this.#candidates.filter((process) =>
-      process.executable === undefined && !process.isKernelThread && program !== undefined &&
-      commandLineOf(process).includes(program)
-    );
-    const isUnclear = this.#wanted.scope === "host" &&
-      this.#list.processes.some(({ inContainer }) => inContainer === undefined);
-    const doubts: Doubt[] = [
-      {
-        processes: callers.length,
-        reason: `pid ${
-          pidsOf(callers)
-        } has ${wanted}, but it called gcheck; check its path instead`,
-      },
-      {
-        processes: hidden.length,
-        reason:
-          `only root can read the executable of pid ${pidsOf(hidden)}, and no other process ` +
-          `has ${wanted}`,
-      },
-      {
-        processes: this.#list.hidesOthers ? Infinity : 0,
-        reason: "/proc hides processes of other users (mounted with hidepid), and no visible " +
-          `process has ${wanted}; run gossipcheckd as root or in the group of the mount option gid`,
-      },
-      {
-        processes: isUnclear ? Infinity : 0,
-        reason: "scope host needs the NSpid of Linux 4.1 or later in /proc",
-      },
-    ];
-    const processes = doubts.reduce((sum, doubt) => sum + doubt.processes, 0);
-    const first = doubts.find((doubt) => doubt.processes > 0);
-    return first && { processes, reason: first.reason };
-  }
-
-  #description(): string {
-    const { path, exact, check, comm, user } = this.#wanted;
-    const place = exact ? "as" : "in";
-    return [
-      ...(path === undefined ? [] : [`${JSON.stringify(path)} ${place} its executable's path`]),
-      ...(check === undefined ? [] : [`${JSON.stringify(check)} in its command line`]),
-      ...(comm === undefined ? [] : [`the name ${JSON.stringify(comm)}`]),
-      ...(user === undefined ? [] : [`the user ${JSON.stringify(user)}`]),
-    ].join(" and ");
-  }
-
-  /** Whether the process matches `scope`, `comm` and `user`. */
-  #isMeant({ inContainer, name, userId }: ProcessEntry): boolean {
-    const { scope, comm, userId: wantedUser } = this.#wanted;
-    return (scope === "all" || inContainer === false) &&
-      (comm === undefined || this.#hasName(name, comm)) &&
-      (wantedUser === undefined || userId === wantedUser);
-  }
-
-  #hasName(name: string, comm: string): boolean {
-    const forms = [comm, truncateUtf8(comm, NAME_BYTES).text];
-    if (this.#wanted.comparesBlanks) return forms.includes(name);
-    // A `comm` that is cut after a blank must not match the shorter name of another program.
-    return forms.includes(name) || name.trimEnd() === comm.trimEnd();
-  }
-
-  #isMatch(found: string, path: string): boolean {
-    return this.#wanted.exact ? found.replace(REPLACED, "") === path : found.includes(path);
-  }
-
-  #hasText(text: string): boolean {
-    const { check } = this.#wanted;
-    return check === undefined || text.includes(check);
-  }
-
-  /** Whether the process would match if its arguments were not ignored. */
-  #matchesByArguments(process: ProcessEntry): boolean {
-    const { path } = this.#wanted;
-    return this.#isMeant(process) && this.#hasText(commandLineOf(process)) &&
-      (path === undefined || pathsOf(process, "other").some((each) => this.#isMatch(each, path)));
-  }
-
-  /** Whether the process runs the executable or script at `real`, or one inside the directory `real`. */
-  #isProgram(process: ProcessEntry, { path, real }: { path: string; real: string }): boolean {
-    const called = ownProgram(process) ?? programName(process);
-    return pathsOf(process, this.#roles.of(process)).some((each) =>
-      this.#isMatch(each, real) && (!isMultiCall(each) || fileName(path) === called)
-    );
-  }
-}
-
-/** The paths that `path` is compared with. */
-function pathsOf(process: ProcessEntry, role: ProcessRole): string[] {
-  const script = role === "own" ? ownProgram(process) : scriptOf(process);
-  const thread = process.isKernelThread ? process.name : undefined;
-  return [process.executable, script, thread].filter((path) => path !== undefined);
-}
-
-/** The text that `check` is compared with. */
-function visibleText(process: ProcessEntry, role: ProcessRole): string {
-  return role === "other" ? commandLineOf(process) : pathsOf(process, "own").join(" ");
-}
-
-/** As `ps` shows it. */
-function commandLineOf({ name, arguments: words }: ProcessEntry): string {
-  return words.length === 0 ? `[${name}]` : words.join(" ");
-}
-
-function pidsOf(processes: readonly ProcessEntry[]): string {
-  return processes.slice(0, LISTED_PIDS).map(({ pid }) => pid).join(", ");
 }

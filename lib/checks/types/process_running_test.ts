@@ -281,3 +281,97 @@ Deno.test("comm ignores trailing blanks, and marks a changed verdict as a correc
   host.running.push(processEntry({ pid: 8, name: comm }));
   assertEquals(await probe(host, { comm }), { status: "pass" });
 });
+
+/** The status of a check, with the release that has corrected it; the message if it is an error. */
+async function verdict(host: FakeHost, fields: FieldValues): Promise<string> {
+  try {
+    const { status, correctedIn } = await probe(host, fields);
+    return correctedIn === undefined ? status : `${status} since ${correctedIn}`;
+  } catch (error) {
+    return error.message.replace(/^cannot tell: (.*?pid \d+).*/, "$1");
+  }
+}
+
+const WORKER = "/opt/app/worker";
+const PYTHON = { executable: "/usr/bin/python3.13", name: "python3" };
+const DASH = { executable: "/usr/bin/dash", name: "worker", command: "/bin/sh ./worker" };
+
+/** A process, and what a check of `WORKER` gives. */
+const IDENTITIES = [
+  [{ ...DASH, workingDirectory: "/data", openFiles: [WORKER] }, "pass since 0.11.0"],
+  [{ ...DASH, workingDirectory: "/data", openFiles: ["/opt/other/worker"] }, "fail"],
+  [
+    { ...DASH, workingDirectory: "/opt/app", openFiles: ["/opt/other/worker"] },
+    "fail since 0.11.0",
+  ],
+  [{ ...DASH, workingDirectory: "/data", openFiles: ["/run/lock"] }, "pid 7"],
+  [{ ...PYTHON, command: "python3 worker", workingDirectory: "/data" }, "pid 7"],
+  [{ ...PYTHON, command: "python3 worker", workingDirectory: "/opt/other" }, "fail"],
+  [{ ...PYTHON, command: "python3 other worker", workingDirectory: "/data" }, "fail"],
+  [{ ...PYTHON, command: "python3 worker", workingDirectory: "/app", inContainer: true }, "fail"],
+  [{ ...PYTHON, arguments: ["worker: idle"] }, "pid 7"],
+  [{ ...PYTHON, arguments: ["pool: worker-3"] }, "fail"],
+  [{ ...PYTHON, arguments: [`${WORKER} --idle`] }, "pass since 0.11.0"],
+  [{ ...PYTHON, arguments: ["python3 /opt/other/worker"] }, "fail"],
+  [{ ...PYTHON, name: "worker", arguments: ["idle"] }, "pid 7"],
+  [
+    { executable: "/usr/bin/mawk", name: "worker", command: `awk -f ${WORKER}` },
+    "pass since 0.11.0",
+  ],
+  [{ executable: "/usr/bin/vim", name: "vim", command: `vim ${WORKER}` }, "fail"],
+  [{ executable: "/lib/ld-linux-x86-64.so.2", command: `ld.so ${WORKER}` }, "pass since 0.11.0"],
+  [{ executable: "/memfd:x (deleted)", command: "worker" }, "pid 7"],
+  [{ executable: "/opt/other/worker", name: "worker", command: "worker" }, "fail"],
+  [{ name: "worker", command: "idle" }, "only root can read the executable of pid 7"],
+  [{ executable: WORKER, command: "worker", hasEndedMainThread: true }, "pass since 0.11.0"],
+];
+
+Deno.test("a process that shows the program's name is absent only if it is another program", async () => {
+  for (const [process, expected] of IDENTITIES) {
+    const host = new FakeHost();
+    for (const path of [WORKER, "/opt/other/worker", "/proc/7/root/app/worker"]) {
+      host.files.set(path, "#!");
+    }
+    host.running.push(processEntry({ pid: 7, ...process }));
+    const check = { path: WORKER, exact: true };
+    assertEquals(await verdict(host, check), expected, JSON.stringify(process));
+    const opposite = expected.replace(/^pass|^fail/, (word) => word === "pass" ? "fail" : "pass");
+    assertEquals(await verdict(host, { ...check, absent: true }), opposite);
+    // A doubt does not matter once the program is found.
+    host.running.push(processEntry({ pid: 8, executable: WORKER, command: "worker" }));
+    assertEquals(await verdict(host, check), "pass");
+  }
+});
+
+Deno.test("comm compares bytes, and marks a changed verdict as a correction", async () => {
+  const host = new FakeHost();
+  const start = "bestellungs-pr";
+  const nameBytes = new TextEncoder().encode(`${start}ü`).subarray(0, 15);
+  host.running.push(processEntry({ pid: 7, name: `${start}\uFFFD`, nameBytes }));
+  assertEquals(await verdict(host, { comm: `${start}üfer` }), "pass since 0.11.0");
+  assertEquals(await verdict(host, { comm: `${start}жfer` }), "fail");
+  host.running.push(processEntry({ pid: 8, name: start }));
+  assertEquals(await verdict(host, { comm: `${start}жfer` }), "fail since 0.11.0");
+});
+
+Deno.test("after a link has moved, the reason names the release that still runs", async () => {
+  const path = "/srv/current/agent";
+  const note = `pid 7 still runs /srv/1/agent, but ${path} now leads to /srv/2/agent`;
+  for (
+    const process of [
+      { executable: "/srv/1/agent", command: path },
+      { executable: "/srv/1/agent (deleted)", command: "agent" },
+      { ...PYTHON, command: "python3 agent", workingDirectory: "/srv/1 (deleted)" },
+    ]
+  ) {
+    const host = new FakeHost();
+    host.links.set(path, "/srv/2/agent");
+    host.running.push(processEntry({ pid: 7, ...process }));
+    host.running.push(processEntry({ pid: 8, executable: "/opt/2/agent", command: "agent" }));
+    assertEquals(await probe(host, { path, exact: true }), {
+      status: "fail",
+      reason: `no process has "${path}" as its executable's path; ${note}`,
+    });
+    assertEquals(await probe(host, { path, absent: true }), { status: "pass", reason: note });
+  }
+});

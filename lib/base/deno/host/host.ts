@@ -26,6 +26,7 @@ import type {
   OpenCall,
   OpenFile,
   OrderResult,
+  ProcessCall,
   ProcessList,
   ShellOptions,
   ShellResult,
@@ -88,9 +89,13 @@ export class DenoHost implements Host {
     this.#files,
     () => this.#burst.awaitEnd(SURVEY_WAIT),
   );
-  readonly #processes = new Batcher<void, ProcessList>({
+  readonly #processes = new Batcher<ProcessCall["words"], ProcessList>({
     most: Infinity,
-    answer: async (requests) => new Array(requests.length).fill(await listProcesses()),
+    answer: async (requests) => {
+      const isSelective = requests.every((words) => words !== undefined);
+      const list = await listProcesses(isSelective ? requests.flat() : undefined);
+      return requests.map(() => list);
+    },
   });
   readonly #kernelTexts = new BatchedHelper({
     ...PRINT_FILES,
@@ -140,8 +145,8 @@ export class DenoHost implements Host {
   }
 
   /** Lists the processes of the host. */
-  async processes(call: HostCall = {}): Promise<ProcessList> {
-    const processes = await this.#shared(this.#processes.ask(undefined, call));
+  async processes(call: ProcessCall = {}): Promise<ProcessList> {
+    const processes = await this.#shared(this.#processes.ask(call.words, call));
     if (call.signal?.aborted) throw new HostError("listing processes was aborted");
     return processes;
   }

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { hidesOthers, parseStat, parseStatus } from "./procfs.ts";
+import { hidesOthers, parseStat, parseStatSummaries, parseStatus } from "./procfs.ts";
 import { parseLinks } from "./process_links.ts";
 
 Deno.test("a stat file is parsed, whatever the name of the program contains", () => {
@@ -11,10 +11,21 @@ Deno.test("a stat file is parsed, whatever the name of the program contains", ()
     hasTerminal: true,
     isKernelThread: false,
     isZombie: false,
+    threads: 1,
   });
   assertEquals(parseStat(`9 (kworker/0:1) I 2 0 0 0 -1 69238880 0\n`)?.isKernelThread, true);
   assertEquals(parseStat(`9 (nginx) Z 2 0 0 0 -1 4227084 0\n`)?.isZombie, true);
   assertEquals(parseStat(""), undefined);
+});
+
+Deno.test("many stat files are parsed, and no name imitates another process", () => {
+  const stat = (start: string, threads: number) => `${start}${" -1".repeat(15)} ${threads} 0 7\n`;
+  const text = stat("8 (a) R 1\n9 (b) S 3", 4) + stat("10 () Z 8", 2) + stat("11 (z) Z 8", 1);
+  assertEquals(parseStatSummaries(text), [
+    { pid: 8, name: "a) R 1\n9 (b", parentPid: 3, hasEndedMainThread: false },
+    { pid: 10, name: "", parentPid: 8, hasEndedMainThread: true },
+    { pid: 11, name: "z", parentPid: 8, hasEndedMainThread: false },
+  ]);
 });
 
 Deno.test("a status file says the user and whether there is a further PID namespace", () => {

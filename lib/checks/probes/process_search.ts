@@ -1,0 +1,304 @@
+/**
+ * Finds the processes that match the fields of a `process_running` check, and says why there may be more.
+ * @module
+ */
+import { NAMED_MAX } from "../../base/limits.ts";
+import { isWithin } from "../../base/paths.ts";
+import type { ProcessEntry } from "../../base/platform/host.ts";
+import type { ProbeContext } from "../probe_context.ts";
+import { fileName, isMultiCall, programName, scriptOf } from "./interpreters.ts";
+import { findOpenScript, WantedProgram, withoutDeletionMark } from "./process_identity.ts";
+import { cutName, hasName } from "./process_names.ts";
+import { ownProgram, type ProcessRole } from "./process_roles.ts";
+import type { ProcessSnapshot, SoughtTexts } from "./process_view.ts";
+
+/** Process ids that a message lists. */
+const LISTED_PIDS = 5;
+
+/** What to search for. */
+export interface WantedProcess extends SoughtTexts {
+  readonly exact: boolean;
+  readonly user: string | undefined;
+  /** The id of `user`. */
+  readonly userId: number | undefined;
+  readonly scope: "all" | "host";
+  /**
+   * Searches as the releases before this one did (see `corrections.ts`). Before 0.11.0, a name was cut at a
+   * letter, a process ended with its main thread, and none was identified. Before 0.9.0, the trailing
+   * blanks of a name also counted.
+   */
+  readonly before?: "0.9.0" | "0.11.0";
+}
+
+/** The result of a search. */
+export interface ProcessFindings {
+  readonly found: readonly ProcessEntry[];
+  /** The processes that show the program's name, but whose program cannot be told. */
+  readonly unidentified: readonly ProcessEntry[];
+  /** Names the processes that do not match because a link in the path has moved. */
+  readonly otherRelease?: string | undefined;
+}
+
+/** Why more processes may match than were found. */
+export interface Doubt {
+  /** How many more. */
+  readonly processes: number;
+  readonly reason: string;
+}
+
+/** One search of a list of processes. */
+export class ProcessSearch {
+  readonly #wanted: WantedProcess;
+  readonly #snapshot: ProcessSnapshot;
+  /** The processes that match all fields except `path`. */
+  readonly #candidates: readonly ProcessEntry[];
+
+  constructor(wanted: WantedProcess, snapshot: ProcessSnapshot) {
+    this.#wanted = wanted;
+    this.#snapshot = snapshot;
+    this.#candidates = snapshot.list.processes.filter((process) =>
+      this.#isMeant(process) && this.#hasText(visibleText(process, this.#role(process)))
+    );
+  }
+
+  /** The processes that certainly match, as far as that needs no file system. */
+  findCertain(): readonly ProcessEntry[] {
+    return this.#candidates.filter((process) =>
+      this.#hasPath(process) && !this.#runsOtherScript(process)
+    );
+  }
+
+  /** All matching processes, including those that match after links are resolved. Rejects with `HostError`. */
+  async findAll(context: ProbeContext): Promise<ProcessFindings> {
+    const { path, before } = this.#wanted;
+    if (path === undefined) return { found: this.#candidates, unidentified: [] };
+    const linked = await this.#findByRealPath(path, context);
+    const found = this.#candidates.filter((process) =>
+      (this.#hasPath(process) || linked.has(process)) && !this.#runsOtherScript(process)
+    );
+    if (before !== undefined) return { found, unidentified: [] };
+    return await this.#identifyRest(found, path, context);
+  }
+
+  /** Names the programs of the `found` processes, if `path` is not among them as it is written. */
+  nameOtherPrograms(found: readonly ProcessEntry[]): string | undefined {
+    const { path = "" } = this.#wanted;
+    const programs = found.map((process) => {
+      const paths = pathsOf(process, this.#role(process));
+      return withoutDeletionMark(paths.find((each) => each.includes(path)) ?? paths.at(-1) ?? path);
+    });
+    if (programs.length === 0 || programs.some((each) => isWithin(each, path))) return undefined;
+    return [...new Set(programs)].sort().slice(0, NAMED_MAX).join(", ");
+  }
+
+  /** What was found, for a message: `no process has "nginx" in its command line`. */
+  describe({ found }: ProcessFindings): string {
+    const { list, roles } = this.#snapshot;
+    const wanted = this.#description();
+    const where = this.#wanted.scope === "host" ? " of the host itself" : "";
+    if (found.length === 1) return `pid ${pidsOf(found)}${where} has ${wanted}`;
+    if (found.length > 1) {
+      return `${found.length} processes${where} have ${wanted}: pid ${pidsOf(found)}`;
+    }
+    const passedOver = list.processes.filter((process) =>
+      roles.isPassedOver(process) && this.#matchesByArguments(process)
+    );
+    if (passedOver.length === 0) return `no process${where} has ${wanted}`;
+    const pids = pidsOf(passedOver);
+    return `no process${where} has ${wanted}, apart from pid ${pids}, which called gcheck or ` +
+      "shares its pipeline";
+  }
+
+  /** Why more processes may match; `undefined` if none can. */
+  findDoubt({ found, unidentified }: ProcessFindings): Doubt | undefined {
+    const { list } = this.#snapshot;
+    const wanted = this.#description();
+    const callers = list.processes.filter((process) =>
+      this.#role(process) === "caller" && this.#matchesByArguments(process) &&
+      !found.includes(process)
+    );
+    // A process with a hidden executable may match if its command line names the program.
+    const program = this.#wanted.path?.split("/").findLast((part) => part !== "");
+    const hidden = this.#candidates.filter((process) =>
+      process.executable === undefined && !process.isKernelThread && program !== undefined &&
+      (commandLineOf(process).includes(program) || unidentified.includes(process))
+    );
+    const unclear = unidentified.filter(({ executable }) => executable !== undefined);
+    const lacksNamespaces = this.#wanted.scope === "host" &&
+      list.processes.some(({ inContainer }) => inContainer === undefined);
+    const doubts: Doubt[] = [
+      {
+        processes: callers.length,
+        reason: `pid ${pidsOf(callers)} has ${wanted}, but it called gcheck; ` +
+          "check its path instead",
+      },
+      {
+        processes: hidden.length,
+        reason: `only root can read the executable of pid ${pidsOf(hidden)}, and no other ` +
+          `process has ${wanted}`,
+      },
+      {
+        processes: unclear.length,
+        reason: `pid ${pidsOf(unclear)} may be ${JSON.stringify(this.#wanted.path)}: it shows ` +
+          "that name, but its directory or title has changed; start it by its absolute path, " +
+          'or use "check" or "comm" instead of "path"',
+      },
+      {
+        processes: list.hidesOthers ? Infinity : 0,
+        reason: "/proc hides processes of other users (mounted with hidepid), and no visible " +
+          `process has ${wanted}; run gossipcheckd as root or in the group of the mount option gid`,
+      },
+      {
+        processes: lacksNamespaces ? Infinity : 0,
+        reason: "scope host needs the NSpid of Linux 4.1 or later in /proc",
+      },
+    ];
+    const processes = doubts.reduce((sum, doubt) => sum + doubt.processes, 0);
+    const first = doubts.find((doubt) => doubt.processes > 0);
+    return first && { processes, reason: first.reason };
+  }
+
+  /**
+   * The candidates that run the file at the real path, or one inside that directory. The script of a process
+   * is resolved only if its name could match, because it may be on a file system that hangs.
+   */
+  async #findByRealPath(path: string, context: ProbeContext): Promise<ReadonlySet<ProcessEntry>> {
+    const { real } = this.#snapshot;
+    if (real === undefined) return new Set();
+    const names = [fileName(path), fileName(real)];
+    const visibleScript = (process: ProcessEntry) =>
+      (this.#role(process) === "own" ? undefined : scriptOf(process)) ?? "";
+    const same = new Set<string>();
+    for (const script of new Set(this.#candidates.map(visibleScript))) {
+      if (!script.startsWith("/") || !names.includes(fileName(script))) continue;
+      if (await context.host.realPath(script, context) === real) same.add(script);
+    }
+    return new Set(
+      this.#candidates.filter((process) =>
+        this.#isProgram(process, { path, real }) || same.has(visibleScript(process))
+      ),
+    );
+  }
+
+  /** Adds what can be told of the candidates that were not found by their paths. */
+  async #identifyRest(
+    byPath: readonly ProcessEntry[],
+    path: string,
+    context: ProbeContext,
+  ): Promise<ProcessFindings> {
+    const { real } = this.#snapshot;
+    const wanted = new WantedProgram(path, real, context);
+    const found = new Set(byPath);
+    const unidentified: ProcessEntry[] = [];
+    const superseded: { process: ProcessEntry; program: string }[] = [];
+    for (const process of this.#candidates) {
+      if (found.has(process) || this.#role(process) === "own") continue;
+      const identity = await wanted.identify(process);
+      const program = identity === undefined ? process.executable : identity.program;
+      if (program === undefined) {
+        if (identity !== undefined) unidentified.push(process);
+      } else if (identity && (this.#isMatch(program, path) || await wanted.isAt(program))) {
+        found.add(process);
+      } else if (wanted.isOtherRelease(process, program)) {
+        superseded.push({ process, program });
+      }
+    }
+    const programs = [...new Set(superseded.map(({ program }) => withoutDeletionMark(program)))];
+    const otherRelease = `pid ${pidsOf(superseded.map(({ process }) => process))} still runs ` +
+      `${programs.slice(0, NAMED_MAX).join(", ")}, but ${path} now leads to ${real}`;
+    return { found: [...found], unidentified, ...superseded.length > 0 && { otherRelease } };
+  }
+
+  #description(): string {
+    const { path, exact, check, comm, user } = this.#wanted;
+    const place = exact ? "as" : "in";
+    return [
+      ...(path === undefined ? [] : [`${JSON.stringify(path)} ${place} its executable's path`]),
+      ...(check === undefined ? [] : [`${JSON.stringify(check)} in its command line`]),
+      ...(comm === undefined ? [] : [`the name ${JSON.stringify(comm)}`]),
+      ...(user === undefined ? [] : [`the user ${JSON.stringify(user)}`]),
+    ].join(" and ");
+  }
+
+  #role(process: ProcessEntry): ProcessRole {
+    return this.#snapshot.roles.of(process);
+  }
+
+  /** Whether the process matches `scope`, `comm` and `user`. */
+  #isMeant(process: ProcessEntry): boolean {
+    const { scope, comm, userId, before } = this.#wanted;
+    if (before !== undefined && process.hasEndedMainThread) return false;
+    return (scope === "all" || process.inContainer === false) &&
+      (comm === undefined || this.#hasName(process, comm)) &&
+      (userId === undefined || process.userId === userId);
+  }
+
+  #hasName(process: ProcessEntry, comm: string): boolean {
+    const { before } = this.#wanted;
+    const { name } = process;
+    const isSame = before ? [comm, cutName(comm)].includes(name) : hasName(process, comm);
+    // Only the whole `comm` is trimmed. If it is cut after a blank, it must not match a shorter name.
+    return isSame || (before !== "0.9.0" && name.trimEnd() === comm.trimEnd());
+  }
+
+  #hasPath(process: ProcessEntry, role = this.#role(process)): boolean {
+    const { path } = this.#wanted;
+    return path === undefined || pathsOf(process, role).some((each) => this.#isMatch(each, path));
+  }
+
+  /** Whether a shell has changed into a directory where the wanted script has the same name as its own. */
+  #runsOtherScript(process: ProcessEntry): boolean {
+    const { path, before } = this.#wanted;
+    const open = findOpenScript(process);
+    if (!path?.startsWith("/") || before !== undefined || open === undefined) return false;
+    const { real = path } = this.#snapshot;
+    const joined = scriptOf(process);
+    // The script itself may be a link, which has moved since the start.
+    const isLink = joined === path && real !== path;
+    return fileName(open) === fileName(path) && open !== joined && open !== real && !isLink;
+  }
+
+  #isMatch(found: string, path: string): boolean {
+    return this.#wanted.exact ? withoutDeletionMark(found) === path : found.includes(path);
+  }
+
+  #hasText(text: string): boolean {
+    const { check } = this.#wanted;
+    return check === undefined || text.includes(check);
+  }
+
+  /** Whether the process would match if its arguments were not ignored. */
+  #matchesByArguments(process: ProcessEntry): boolean {
+    return this.#isMeant(process) && this.#hasText(commandLineOf(process)) &&
+      this.#hasPath(process, "other");
+  }
+
+  /** Whether the process runs the executable or script at `real`, or one inside the directory `real`. */
+  #isProgram(process: ProcessEntry, { path, real }: { path: string; real: string }): boolean {
+    const called = ownProgram(process) ?? programName(process);
+    return pathsOf(process, this.#role(process)).some((each) =>
+      this.#isMatch(each, real) && (!isMultiCall(each) || fileName(path) === called)
+    );
+  }
+}
+
+/** The paths that `path` is compared with. */
+function pathsOf(process: ProcessEntry, role: ProcessRole): string[] {
+  const script = role === "own" ? ownProgram(process) : scriptOf(process);
+  const thread = process.isKernelThread ? process.name : undefined;
+  return [process.executable, script, thread].filter((path) => path !== undefined);
+}
+
+/** The text that `check` is compared with. */
+function visibleText(process: ProcessEntry, role: ProcessRole): string {
+  return role === "other" ? commandLineOf(process) : pathsOf(process, "own").join(" ");
+}
+
+/** As `ps` shows it. */
+function commandLineOf({ name, arguments: words }: ProcessEntry): string {
+  return words.length === 0 ? `[${name}]` : words.join(" ");
+}
+
+function pidsOf(processes: readonly ProcessEntry[]): string {
+  return processes.slice(0, LISTED_PIDS).map(({ pid }) => pid).join(", ");
+}
