@@ -3,11 +3,12 @@
  * @module
  */
 import type { ActionObstacle, ActionResult, Outcome } from "../model/check.ts";
+import type { OutcomeCode } from "../model/outcome_code.ts";
 import { ReasonError } from "../model/private_span.ts";
 import { heldReason } from "../model/reason_patterns.ts";
 import { explainPermission, GossipcheckError, HostError, TransientError } from "../base/errors.ts";
 import { REASON_MAX_BYTES } from "../base/limits.ts";
-import { truncateUtf8 } from "../base/utf8.ts";
+import { truncateUtf8, utf8Length } from "../base/utf8.ts";
 
 const NOT_STARTED = { output: "", droppedBytes: 0, durationMs: 0 } as const;
 
@@ -44,9 +45,17 @@ export function transientOutcome(reason: string): Outcome {
 
 /** Adds a clause with the code `broad_match` to an outcome, and keeps its status. */
 export function withBroadMatch<T extends Outcome>(outcome: T, text: string | undefined): T {
-  if (text === undefined) return outcome;
-  const reason = outcome.reason === undefined ? text : `${outcome.reason}; ${text}`;
-  return { ...outcome, reason, codes: [...outcome.codes ?? [], { type: "broad_match", text }] };
+  return text === undefined ? outcome : withClause(outcome, { type: "broad_match", text });
+}
+
+/** Appends the text of a code to the reason of an outcome. A long reason is cut to make room for it. */
+export function withClause<T extends Outcome>(outcome: T, code: OutcomeCode): T {
+  const clause = `; ${code.text}`;
+  const roomBytes = Math.max(0, REASON_MAX_BYTES - utf8Length(clause));
+  const reason = outcome.reason === undefined
+    ? code.text
+    : truncateUtf8(outcome.reason, roomBytes).text + clause;
+  return { ...outcome, reason, codes: [...outcome.codes ?? [], code] };
 }
 
 /** The message of an error, for use in a result. */

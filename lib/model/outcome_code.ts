@@ -57,6 +57,10 @@ export type CodeData =
   | { readonly type: "awaits_resend" }
   /** A name or an expression of the check also matches another program or setting. `gcheck` warns of it. */
   | { readonly type: "broad_match" }
+  /** The check passed while its action ran, and the action was then killed for its timeout. */
+  | { readonly type: "foreground" }
+  /** The last response of an `http` check came from another host than that of its URL. `gcheck` warns of it. */
+  | { readonly type: "other_host"; readonly host: string }
   /** No value of a check with `same` has a majority. `groups` has the members of each, between `|`. */
   | {
     readonly type: "no_majority";

@@ -34,6 +34,8 @@ const CODES = list(
     unaudited: { text: part },
     awaits_resend: { text: part },
     broad_match: { text: part },
+    foreground: { text: part },
+    other_host: { text: part, host: part },
     no_majority: { text: part, noun: part, scope: part, groups: part },
   }),
   CODES_MAX,

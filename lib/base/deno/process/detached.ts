@@ -219,6 +219,7 @@ export class DenoDetachedActions implements DetachedActions {
             { ...await resultOf(folder, { process, options }), end: { type: "interrupted" } };
         }
         if (end !== undefined) {
+          if (end === "timed_out") await options.beforeTimeout?.();
           const survivors = await runs(process) ? await endMarked(process) : undefined;
           const ended = { type: end, ...(survivors !== undefined && { survivors }) };
           return { ...await resultOf(folder, { process, options }), end: ended };

@@ -82,6 +82,7 @@ export async function runAction(
   signal?.addEventListener("abort", onAbort);
   try {
     const first = await Promise.race([child.status, stop.promise]);
+    if (first === "timed_out") await options.beforeTimeout?.();
     const end = typeof first === "string"
       ? { type: first, ...await endAll(child, outputs, mark) }
       : endOf(first);

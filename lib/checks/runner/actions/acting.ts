@@ -28,11 +28,12 @@ import {
   type Outcome,
   resultOf,
 } from "../../../model/check.ts";
-import type { OrderResult, ShellResult } from "../../../base/platform/host.ts";
+import type { OrderResult, ShellOptions, ShellResult } from "../../../base/platform/host.ts";
 import { abortReason } from "../../../base/platform/on_abort.ts";
 import type { FileRefusal } from "../../../base/platform/writer.ts";
 import { commandResult, prepareCommand } from "./detached_command.ts";
 import { type EndedAction, hasSucceeded, resultOfAction } from "./ended_action.ts";
+import { watchForeground, withForegroundAdvice } from "./foreground.ts";
 import { withForcedReboot } from "./reboots.ts";
 import type { FailedResult, RunnerParts, Task } from "../task.ts";
 import { announceRepair } from "../change/retained.ts";
@@ -81,7 +82,11 @@ export async function act(
       ...task.variables,
     };
     const start = pipeline.detached.runs(check) ? runDetached : runAttached;
-    return await start(task, probe, { ...intent, environment });
+    return await watchForeground(
+      task,
+      probe,
+      (beforeTimeout) => start(task, probe, { ...intent, environment, beforeTimeout }),
+    );
   } catch (error) {
     return refusedAction(revealed.reason(messageOf(error)));
   }
@@ -113,7 +118,8 @@ export function endAction(task: Task, found: CheckResult, ended: EndedAction): C
     command: actionText(check) ?? "",
     outcome: end.type === "refused" ? end.reason : endText(end),
   });
-  const result = { ...found, action };
+  const outcome = ended.isForeground ? withForegroundAdvice(found.outcome) : found.outcome;
+  const result = { ...found, outcome, action };
   const refusal = findRefusal(task, ended);
   if (refusal !== undefined) return withRefusedFile(result, refusal);
   const output = ended.lastOutput ? action.output : revealed.output(ended.output);
@@ -165,7 +171,7 @@ async function recordStart(task: Task, { found, plan }: Intent): Promise<void> {
   await task.pipeline.owed.starting(task.check);
 }
 
-type Start = Intent & { readonly environment: Readonly<Record<string, string>> };
+type Start = Intent & Pick<ShellOptions, "environment" | "beforeTimeout">;
 
 /**
  * Builds the call that carries out a plan and then the check's action. Without a plan, only the action runs.
@@ -190,7 +196,11 @@ export function makeCall(
   });
 }
 
-async function runDetached(task: Task, { options }: Probe, { found, plan, environment }: Start) {
+async function runDetached(
+  task: Task,
+  { options }: Probe,
+  { found, plan, environment, beforeTimeout }: Start,
+) {
   const { pipeline: { detached: runner, writer }, run, check, revealed, index } = task;
   const start = detachCall(makeCall(task, plan), writer);
   // A secret in a managed file is on the disk anyway, so only secrets in the commands count here.
@@ -199,7 +209,7 @@ async function runDetached(task: Task, { options }: Probe, { found, plan, enviro
     : actionText(revealed.real) !== actionText(check);
   const command = hasSecret ? WITHOUT_OUTPUT + start.command : start.command;
   await runner.start(options.batchId, { check, index, found }, { ...start, command, environment });
-  return await runner.wait(options.batchId, { check, index, found }, run.signal);
+  return await runner.wait(options.batchId, { check, index, found }, run.signal, beforeTimeout);
 }
 
 /**
@@ -209,7 +219,7 @@ async function runDetached(task: Task, { options }: Probe, { found, plan, enviro
 async function runAttached(
   task: Task,
   probe: Probe,
-  { plan, environment }: Start,
+  { plan, environment, beforeTimeout }: Start,
 ): Promise<EndedAction> {
   const { pipeline: { clock }, run: { signal }, check, share } = task;
   const startMs = clock.nowMs();
@@ -218,6 +228,7 @@ async function runAttached(
       id: actionId({ ...probe.options, check: check.name }),
       environment,
       timeoutMs: Math.max(1, check.actionTimeoutMs - Math.round(clock.nowMs() - startMs)),
+      beforeTimeout,
       outputLimitBytes: ACTION_OUTPUT_MAX_BYTES,
       keepsLastOutput: true,
       signal,

@@ -6,7 +6,7 @@
 import type { Check, CheckResult } from "../../../model/check.ts";
 import { isDetached } from "../../repairs/traits.ts";
 import { refusedAction } from "../../outcomes.ts";
-import type { DetachedActions } from "../../../base/platform/host.ts";
+import type { DetachedActions, DetachedWait } from "../../../base/platform/host.ts";
 import { ACTION_OUTPUT_MAX_BYTES } from "../../../base/limits.ts";
 import type { EndedAction } from "./ended_action.ts";
 
@@ -70,10 +70,12 @@ export class DetachedRunner {
     runId: string,
     { check, index }: DetachedCheck,
     signal: AbortSignal | undefined,
+    beforeTimeout?: DetachedWait["beforeTimeout"],
   ): Promise<EndedAction | undefined> {
     const result = await this.#actions?.wait(detachedId(runId, index), {
       timeoutMs: check.actionTimeoutMs,
       outputLimitBytes: ACTION_OUTPUT_MAX_BYTES,
+      beforeTimeout,
       leave: this.#leave,
       signal,
     });

@@ -14,7 +14,10 @@ import { LAST_OUTPUT_BYTES, type OrderResult } from "../../../base/platform/host
 const GAP = "\n…\n";
 
 /** An action as the host reports it, before redaction. */
-export type EndedAction = ActionResult & Pick<OrderResult, "lastOutput" | "answer">;
+export type EndedAction = ActionResult & Pick<OrderResult, "lastOutput" | "answer"> & {
+  /** Set if its check passed just before it was killed for its timeout. */
+  readonly isForeground?: boolean;
+};
 
 /** Whether an action has exited with 0. */
 export function hasSucceeded({ end }: Pick<ActionResult, "end">): boolean {
@@ -23,7 +26,7 @@ export function hasSucceeded({ end }: Pick<ActionResult, "end">): boolean {
 
 /** Redacts the result of an action, and cuts its output to `ACTION_OUTPUT_MAX_BYTES`. */
 export function resultOfAction(
-  { lastOutput, answer: _, ...ended }: EndedAction,
+  { lastOutput, answer: _, isForeground: _isForeground, ...ended }: EndedAction,
   revealed: Pick<Revealed, "action">,
 ): ActionResult {
   const action = revealed.action(ended);

@@ -2,7 +2,7 @@
  * Check type `http`: sends a request to a web server and checks the response.
  * @module
  */
-import type { FieldValue } from "../../../model/check.ts";
+import type { FieldValue, Outcome } from "../../../model/check.ts";
 import { HostError } from "../../../base/errors.ts";
 import {
   type CheckType,
@@ -22,6 +22,7 @@ import {
 import { answerTo, type HttpAnswer } from "../../probes/http/http_redirects.ts";
 import { BOOLEAN, choice, LINES_MATCHER, mapOf, MATCHER, PATH, TEXT } from "../../fields/kinds.ts";
 import { judge } from "../../matching/observed.ts";
+import { withClause } from "../../outcomes.ts";
 import { clientFiles, requiredCertificates } from "../../probes/tls/pem_files.ts";
 import { bodyText } from "../../probes/http/http_body.ts";
 import { HttpSender } from "../../probes/http/http_sender.ts";
@@ -148,7 +149,7 @@ export const HTTP: CheckType = defineCheckType({
         send: (request) => sender.send(request),
       });
       const tookMs = clock.nowMs() - startMs - sender.verificationMs;
-      return await judge({
+      const outcome = await judge({
         subject: answer.url.href === url.href ? url.href : `${url} (redirected to ${answer.url})`,
         exists: true,
         attributes: [
@@ -164,9 +165,21 @@ export const HTTP: CheckType = defineCheckType({
           { name: "body", expected: fields.body, read: () => textOf(answer) },
         ],
       });
+      return withOtherHost(outcome, { asked: url, answered: answer.url });
     });
   },
 });
+
+/** Names the host that has answered, if it is another one: a login page passes for a dead application. */
+function withOtherHost(
+  outcome: Outcome,
+  { asked, answered }: { readonly asked: URL; readonly answered: URL },
+): Outcome {
+  const host = answered.hostname;
+  if (host === asked.hostname) return outcome;
+  const text = `the response came from another host, ${host}`;
+  return withClause(outcome, { type: "other_host", text, host });
+}
 
 /** As with curl, an Authorization header overrides `username` and `password`, which override the URL. */
 function requestHeaders(

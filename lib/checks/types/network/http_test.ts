@@ -217,12 +217,23 @@ Deno.test("http follows redirects, and sends secrets to no other host", async ()
   ]);
   const url = `http://127.0.0.1:${server.port}/`;
   const request = { type: "http", url, method: "POST", request_headers: { "X-Key": "k" } };
-  assertEquals(await probeHere({ ...request, status: 200 }), PASS);
+  const text = "the response came from another host, localhost";
+  const codes = [{ type: "other_host", text, host: "localhost" }];
+  assertEquals(await probeHere({ ...request, status: 200 }), { ...PASS, reason: text, codes });
   const sent = [...server.requests, ...other.requests].map((text) =>
     `${text.split(" HTTP")[0]} ${text.includes("x-key")}`
   );
   assertEquals(sent, ["POST / true", "GET /next true", "GET /last false"]);
   assertEquals(await probeHere({ type: "http", url, redirects: false, status: 302 }), PASS);
+});
+
+Deno.test("http names another host also in a failure, and never another port", async () => {
+  await using other = serveTexts(["HTTP/1.1 200 OK\r\n\r\n"]);
+  const to = (host: string) =>
+    `HTTP/1.1 302 Found\r\nLocation: http://${host}:${other.port}/\r\n\r\n`;
+  assertEquals(await check(to("127.0.0.1")), PASS);
+  const { status, codes } = await check(to("localhost"), { status: 204 });
+  assertEquals([status, codes.at(-1).host], ["fail", "localhost"]);
 });
 
 Deno.test("http has one time for all that it is redirected to", async () => {

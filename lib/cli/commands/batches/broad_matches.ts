@@ -1,5 +1,5 @@
 /**
- * Warns about checks that have matched more than their author probably meant.
+ * Warns about checks that have matched or reached something else than their author probably meant.
  * @module
  */
 import { quote } from "../../../base/quote.ts";
@@ -9,11 +9,13 @@ import type { NodeResults } from "../../../model/views/node_results.ts";
 import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
 
-/** Prints a warning for each outcome with the code `broad_match`. Members with the same one share a line. */
+/** Prints a warning for each outcome with the code `broad_match` or `other_host`. Members with the same one share a line. */
 export function warnOfBroadMatches(context: CommandContext, nodes: readonly NodeResults[]): void {
   const found = nodes.flatMap((each) =>
     (each.state === "done" ? each.results : []).flatMap(({ check, outcome }) => {
-      const code = carriedCodes(outcome)?.find(({ type }) => type === "broad_match");
+      const code = carriedCodes(outcome)?.find(({ type }) =>
+        type === "broad_match" || type === "other_host"
+      );
       return code === undefined ? [] : { node: each.node, check, text: code.text };
     })
   );
