@@ -28,11 +28,11 @@ const TITLE_SEPARATORS = /[\s:,;()[\]]+/;
 const LINKER = /^ld(?:-[\w.-]+)?\.so[\d.]*$/;
 
 /** The program of a process: its real path, or `undefined` if that cannot be told. */
-export interface Identity {
+export interface ProcessIdentity {
   readonly program: string | undefined;
 }
 
-const UNKNOWN: Identity = { program: undefined };
+const UNKNOWN: ProcessIdentity = { program: undefined };
 
 /** The path that a running file had before it was deleted or replaced. */
 export function withoutDeletionMark(path: string): string {
@@ -73,7 +73,7 @@ export class WantedProgram {
    * The program of a process; `undefined` if the process does not show the wanted name. The files of such a
    * process are not examined, because they may be on a file system that hangs. Never rejects with `HostError`.
    */
-  async identify(process: ProcessEntry): Promise<Identity | undefined> {
+  async identify(process: ProcessEntry): Promise<ProcessIdentity | undefined> {
     const { executable, isKernelThread } = process;
     if (isKernelThread) return undefined;
     const script = this.#findNamedScript(process);
@@ -129,7 +129,7 @@ export class WantedProgram {
     return this.#names.includes(fileName(path));
   }
 
-  async #locateScript(script: string, process: ProcessEntry): Promise<Identity> {
+  async #locateScript(script: string, process: ProcessEntry): Promise<ProcessIdentity> {
     if (script.startsWith("/")) return await this.#locate(script);
     const open = findOpenScript(process);
     if (open !== undefined) return { program: open };
@@ -149,7 +149,7 @@ export class WantedProgram {
   }
 
   /** Resolves the links of an absolute path. If the file has been deleted, those of its directory remain. */
-  async #locate(path: string): Promise<Identity> {
+  async #locate(path: string): Promise<ProcessIdentity> {
     const { host } = this.#context;
     const real = await host.realPath(path, this.#context);
     if (real !== undefined) return { program: real };
@@ -175,7 +175,7 @@ function listImpliedScripts(process: ProcessEntry): (string | undefined)[] {
   return rest.slice(0, 2).filter((word) => hasName(process, fileName(word)));
 }
 
-function asUnknown(error: unknown): Identity {
+function asUnknown(error: unknown): ProcessIdentity {
   if (error instanceof HostError) return UNKNOWN;
   throw error;
 }

@@ -56,6 +56,7 @@ import { DetachedRunner, type ResumedCheck } from "./actions/detached.ts";
 import { commandResult } from "./actions/detached_command.ts";
 import { FileTemplates } from "./file_templates.ts";
 import { judge, report } from "./judging.ts";
+import { watchForeground } from "./actions/foreground.ts";
 import { Owed } from "./actions/owed.ts";
 import { Dependencies } from "./preconditions.ts";
 import { isWhollySecret } from "./confidential.ts";
@@ -216,8 +217,14 @@ export class Runner {
       return report(task, result);
     }
     const waits = found.action === undefined && detached.runs(check);
+    using slot = checkSlots.slot(run);
+    const findProbe = () => checkProblem(revealed, policy) ? undefined : makeProbe(task, slot);
     const action = waits
-      ? await detached.wait(run.id ?? "", resumed, run.signal)
+      ? await watchForeground(
+        task,
+        findProbe,
+        (beforeTimeout) => detached.wait(run.id ?? "", resumed, run.signal, beforeTimeout),
+      )
       : found.action ?? INTERRUPTED;
     locks.endAction();
     locks.releaseHost();
@@ -228,9 +235,8 @@ export class Runner {
     const { boot } = this.#pipeline;
     if (boot && !stopping.aborted) await untilAborted(boot.finished(), stopping);
     if (isClosed(task)) return undefined;
-    using slot = checkSlots.slot(run);
-    const isRunnable = checkProblem(revealed, policy) === undefined;
-    const result = isRunnable ? await judge(task, makeProbe(task, slot), acted) : acted;
+    const probe = findProbe();
+    const result = probe ? await judge(task, probe, acted) : acted;
     if (result !== undefined) locks.decided(result);
     return result && report(task, result);
   }

@@ -4,12 +4,12 @@
  * @module
  */
 
-/** The last part of the path of that directory. */
-const STAND_IN_DIRECTORY = "/node_compat_bin";
+/** That directory is in Deno's cache, which may be anywhere. */
+const STAND_IN_DIRECTORY = /\/node_compat_bin$/;
 
 /** A value of PATH without that directory; `undefined` if the host has set none. */
 export function restorePath(path: string | undefined): string | undefined {
-  const directories = path?.split(":").filter((each) => !each.endsWith(STAND_IN_DIRECTORY));
+  const directories = path?.split(":").filter((each) => !STAND_IN_DIRECTORY.test(each));
   return directories?.length ? directories.join(":") : undefined;
 }
 

@@ -84,7 +84,7 @@ export async function act(
     const start = pipeline.detached.runs(check) ? runDetached : runAttached;
     return await watchForeground(
       task,
-      probe,
+      () => probe,
       (beforeTimeout) => start(task, probe, { ...intent, environment, beforeTimeout }),
     );
   } catch (error) {

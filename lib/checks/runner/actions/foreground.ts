@@ -18,11 +18,11 @@ const ADVICE = "the check passed while its action ran, but the program stayed in
 
 /**
  * Waits for the end of an action with `wait`, which must call its argument before it kills the action for its
- * timeout. The check then runs once.
+ * timeout. The check then runs once, unless `findProbe` finds that it may not run.
  */
 export async function watchForeground<Ended extends EndedAction | undefined>(
   task: Task,
-  probe: Probe,
+  findProbe: () => Probe | undefined,
   wait: (beforeTimeout: (() => Promise<void>) | undefined) => Promise<Ended>,
 ): Promise<Ended> {
   // A built-in repair makes its check pass before the action starts.
@@ -31,6 +31,8 @@ export async function watchForeground<Ended extends EndedAction | undefined>(
   let hasPassed = false;
   try {
     const ended = await wait(async () => {
+      const probe = findProbe();
+      if (probe === undefined) return;
       const disarm = task.pipeline.timers.after(LAST_PROBE_MAX_MS, () => over.abort());
       const { status } = await task.pipeline.prober.outcome(asLastProbe(probe, over.signal));
       disarm();

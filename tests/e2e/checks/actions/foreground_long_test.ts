@@ -1,7 +1,7 @@
 /** An action that starts its program in the foreground is killed, and the result says what to do. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { GossipcheckNode } from "../../../support/gossipcheck_node.ts";
-import { isRunning } from "../../../support/process.ts";
+import { eventually, isRunning } from "../../../support/process.ts";
 import { inTemporaryFolder } from "../../../support/temporary_folder.ts";
 
 Deno.test("a timed-out action is explained if its check passed before the kill", () =>
@@ -50,4 +50,23 @@ Deno.test("a timed-out action is explained if its check passed before the kill",
     for (const name of ["attached", "detached"]) {
       assertEquals(isRunning(Number(Deno.readTextFileSync(`${folder}/${name}.pid`))), false);
     }
+  }));
+
+Deno.test("a detached action is also explained after a restart of the daemon", () =>
+  inTemporaryFolder(async (folder) => {
+    const stateDirectory = `${folder}/state`;
+    await using first = await GossipcheckNode.start({ name: "one", stateDirectory });
+    const path = `${folder}/started`;
+    const action = `touch ${path}; sleep 60`;
+    const check = { type: "file_exists", path, action, detach: true, action_timeout: "10s" };
+    const input = JSON.stringify({ check });
+    const sent = await first.gcheck(["-file=-", "-no-wait", "check"], { input });
+    const [id] = /[0-9A-Z]{26}/.exec(sent.stdout + sent.stderr);
+    await eventually(() => Deno.stat(path));
+    await first.kill();
+    await using second = await first.again();
+    await eventually(async () => {
+      const { stdout } = await second.gcheck(["results", id]);
+      assertStringIncludes(stdout, "stayed in the foreground");
+    });
   }));
