@@ -10,6 +10,7 @@ import { openCLibrary } from "../startup/c_library.ts";
 
 /** The signals that are ignored. */
 export const USER_SIGNALS = ["SIGUSR1", "SIGUSR2"] as const;
+/** SIGUSR1 or SIGUSR2. */
 export type UserSignal = typeof USER_SIGNALS[number];
 
 const SYMBOLS = {
