@@ -1,5 +1,5 @@
 /**
- * Generates the reference and the OpenAPI schemas of the JSON records from their interfaces.
+ * Generates the JSON Schema and the OpenAPI schemas of the JSON records from their interfaces.
  * @module
  */
 import { ROLES } from "../../lib/operations/security/tokens/caller.ts";
@@ -13,7 +13,7 @@ import { RECEIVER_KINDS } from "../../lib/model/views/receiver_model.ts";
 import { HOLDS, SILENCE_KINDS } from "../../lib/model/views/silence_model.ts";
 import { EXIT_STATUS_OF } from "../../lib/model/views/verdict.ts";
 import type { Declaration, DeclaredProperty } from "./declarations.ts";
-import { interfacesIn, table } from "./references.ts";
+import { interfacesIn } from "./references.ts";
 
 /** The files that declare records. */
 const SOURCES = [
@@ -36,6 +36,9 @@ const SOURCES = [
 
 /** The titles of the records whose interfaces are not named `…Record`. */
 const TITLES: Readonly<Record<string, string>> = { Problem: "Problem", ReceiverState: "Receiver" };
+
+/** The start of a reference to a record in the OpenAPI document. */
+const OPENAPI_PREFIX = "#/components/schemas/";
 
 /** The part of JSON Schema that the records need. */
 interface Schema {
@@ -131,7 +134,7 @@ function schemaOf(type: string): Schema {
   const choices = CHOICES[type] ?? type.match(/(?<=")\w+(?=")/g);
   if (choices && !/[<[]/.test(type)) return { type: "string", enum: choices };
   const title = titleOf(type);
-  if (title !== undefined) return { $ref: `#/components/schemas/${title}` };
+  if (title !== undefined) return { $ref: OPENAPI_PREFIX + title };
   const [, item] = /^readonly (.+)\[\]$/.exec(type) ?? [];
   if (item !== undefined) return { type: "array", items: schemaOf(item) };
   const [, key = "", value = ""] = /^Readonly<Record<(\w+), (.+)>>$/.exec(type) ?? [];
@@ -145,7 +148,7 @@ function schemaOf(type: string): Schema {
 }
 
 /** The schema of a record. Later releases may add properties. */
-export function recordSchema({ comment, fields }: JsonRecord): object {
+function recordSchema({ comment, fields }: JsonRecord): object {
   const described = (text: string) => text.replace(/`(\w+)Record`/g, "$1") || undefined;
   const properties = fields.flatMap(({ name, oldName, type, comment }) => {
     const old = {
@@ -182,44 +185,16 @@ export function apiSchemasText(): string {
   return `{\n${lines.sort().join(",\n")}\n}\n`;
 }
 
-/** The records with their fields, as Markdown, in the order of their titles. */
-export function outputReference(): string {
+/** The JSON Schema that defines all records in `$defs`, in the order of their titles. */
+export function outputSchema(): object {
   const records = jsonRecords().sort((a, b) => a.title < b.title ? -1 : 1);
-  return records.map(({ title, comment, fields }) => {
-    const base = fields.find(({ from }) => from)?.from;
-    const head = linked(comment) +
-      (base ? ` It has all fields of ${link(base)}, plus the following fields.` : "");
-    const rows = fields.filter(({ from }) => !from).map(fieldCells);
-    return `### ${title}\n\n${head}\n\n${table(["field", "type", "meaning"], rows)}`;
-  }).join("\n\n");
-}
-
-function fieldCells({ name, oldName, type, isOptional, comment }: Field): string[] {
-  return [
-    `\`${name}\`${oldName ? ` (old: \`${oldName}\`)` : ""}`,
-    (type === "true" ? type : wordsOf(schemaOf(type))) + (isOptional ? " (optional)" : ""),
-    linked(comment),
-  ];
-}
-
-function wordsOf(schema: Schema): string {
-  const { type = "any", format, $ref, items, required, additionalProperties: values } = schema;
-  const listed = (names: readonly unknown[]) => names.map((name) => `\`${name}\``).join(", ");
-  if ($ref) return link($ref.split("/").at(-1)!);
-  if (schema.enum) return `one of ${listed(schema.enum)}`;
-  if (format) return Array.isArray(type) ? "time or null" : "time";
-  if (items) return `list of ${wordsOf(items)}`;
-  if (values) return `map to ${wordsOf(values)}`;
-  if (required) return `object with ${listed(required)}`;
-  if (typeof type !== "string") return type.join(" or ");
-  return type;
-}
-
-function link(title: string): string {
-  return `[${title}](#${title.toLowerCase()})`;
-}
-
-/** A comment whose names of records are links. */
-function linked(comment: string): string {
-  return comment.replace(/`(\w+)Record`/g, (_, title: string) => link(title));
+  const definitions = Object.fromEntries(records.map((each) => [each.title, recordSchema(each)]));
+  const text = JSON.stringify(definitions).replaceAll(OPENAPI_PREFIX, "#/$defs/");
+  return {
+    $schema: "https://json-schema.org/draft/2020-12/schema",
+    title: "The JSON output of gcheck and of the HTTP API",
+    description: "Validate a document against its record, such as #/$defs/Report. " +
+      "reference/output.md names the record of each command. Later releases may add fields.",
+    $defs: JSON.parse(text),
+  };
 }

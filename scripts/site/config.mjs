@@ -129,12 +129,11 @@ const tokenizePage = (text) =>
 const tokenizeQuery = (text) => text.split(/[^\p{L}\p{N}_]+/u);
 
 /**
- * Ranks the guide higher, and the release notes, the fields of the output and the pages for
- * contributors lower. Its source is sent to the browser.
+ * Ranks the guide higher, and the release notes and the pages for contributors lower. Its source is
+ * sent to the browser.
  */
 const boostDocument = (id) => {
   if (/\/(ARCHITECTURE|CHANGELOG|CONTRIBUTING|design\/(?!performance|threat))/.test(id)) return 0.2;
-  if (id.includes("/reference/output")) return 0.5;
   return id.includes("/guide/") ? 1.3 : 1;
 };
 

@@ -1,13 +1,13 @@
-/** All JSON has one style, and is what its reference says. */
+/** All JSON has one style, and is what the shipped schema says. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { newNameOf, OLD_NAMES } from "../../../lib/model/views/records/old_names.ts";
 import { Ajv2020 } from "../../../lib/base/npm/ajv.ts";
-import { jsonRecords, recordSchema } from "../../../scripts/docs/json_records.ts";
+import OUTPUT_SCHEMA from "../../../docs/output.schema.json" with { type: "json" };
 import { DaemonWorld, notifying, repaired } from "../simulator/daemons.ts";
 
 const SNAKE_CASE = /^[a-z][a-z0-9]*(_[a-z0-9]+)*$/;
 const OLD = new Set<string>(Object.values(OLD_NAMES).flat());
-const SCHEMAS = Object.fromEntries(jsonRecords().map((each) => [each.title, recordSchema(each)]));
+const SCHEMAS = OUTPUT_SCHEMA.$defs;
 
 /** Parses JSON in which each name is in `snake_case`, or is old and has the value of the new one. */
 function parsed(text: string) {
@@ -30,20 +30,25 @@ Deno.test("each field of a record is in snake_case, or is a deprecated name of 0
   }
 });
 
-Deno.test("gcheck prints the records of the reference, and notifications have their style", async () => {
+Deno.test("the schema defines each record that the manual names for a command", () => {
+  const page = Deno.readTextFileSync(new URL("../../../docs/reference/output.md", import.meta.url));
+  const tables = page.split("### What each command prints")[1].split("\n#")[0];
+  const named = Array.from(tables.matchAll(/`([A-Z]\w+)`/g), ([, title]) => title);
+  assert(named.includes("Report"));
+  assertEquals(named.filter((title) => !(title in SCHEMAS)), []);
+});
+
+Deno.test("gcheck prints the records of the schema, and notifications have their style", async () => {
   const close = (_, value) => value?.properties ? { ...value, additionalProperties: false } : value;
-  const components = { schemas: JSON.parse(JSON.stringify(SCHEMAS), close) };
-  const ajv = new Ajv2020({ strict: false, validateFormats: false }).addSchema(
-    { components },
-    "all",
-  );
+  const closed = JSON.parse(JSON.stringify(OUTPUT_SCHEMA), close);
+  const ajv = new Ajv2020({ strict: false, validateFormats: false }).addSchema(closed, "all");
   using world = await DaemonWorld.of(3, { settings: notifying() });
   const [n0, n1] = world.daemons;
   const print = async (line: string, title?: string) => {
     const { stdout, stderr } = await n0.gcheck(`-output json ${line}`, { file: repaired("motd") });
     assert(stdout !== "", `${line}: ${stderr}`);
     const document = parsed(stdout);
-    const isValid = !title || ajv.validate(`all#/components/schemas/${title}`, document);
+    const isValid = !title || ajv.validate(`all#/$defs/${title}`, document);
     assert(isValid, `${line}: ${JSON.stringify(ajv.errors)}`);
     return document;
   };
