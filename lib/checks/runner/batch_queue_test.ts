@@ -213,6 +213,13 @@ Deno.test("a batch that arrives after the wait for it is skipped", async () => {
   assertEquals([state.started, state.skipped], [[2], [1]]);
 });
 
+Deno.test("a batch that was taken for expired is skipped if it arrives after all", async () => {
+  const { state, send } = bench();
+  await send(2, { ageMs: 5_000, after: [{ id: testId(1), rank: 1, expiresInMs: 1_000 }] });
+  await send(1);
+  assertEquals([state.started, state.skipped], [[2], [1]]);
+});
+
 Deno.test("a batch that is stopped leaves the queue at once, and frees no other", async () => {
   const { time, state, send, end } = bench();
   const abort = new AbortController();

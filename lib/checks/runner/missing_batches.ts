@@ -61,8 +61,8 @@ export class MissingBatches {
   readonly #options: MissingBatchesOptions;
   readonly #onChange: () => void;
   readonly #gaps = new BoundedMap<BatchId, Gap>({ max: IDS_MAX });
-  /** Batches that this node has refused or skipped. */
-  readonly #excluded = new BoundedMap<BatchId, true>({ max: IDS_MAX });
+  /** Batches that this node has refused or skipped. The value is the batch that started without one. */
+  readonly #excluded = new BoundedMap<BatchId, BatchId | undefined>({ max: IDS_MAX });
   #cutoff: Cutoff | undefined;
   #nextFetch: { readonly isFirst: boolean; readonly cancel: () => void } | undefined;
 
@@ -88,13 +88,16 @@ export class MissingBatches {
 
   /** Call this if the node refuses a batch, so that no other batch waits for it. */
   refused(id: BatchId): void {
-    this.#excluded.set(id, true);
+    this.#excluded.set(id, this.#excluded.get(id));
     this.#closeGap(id);
   }
 
   /** Returns the batch whose start forbids that of this one, if there is one. */
   findOvertaker(batch: Batch): BatchId | undefined {
     const { batches, clock } = this.#options;
+    // A batch that was taken for expired may still arrive, because ages are estimates.
+    const overtaker = this.#excluded.get(batch.id);
+    if (overtaker !== undefined) return overtaker;
     const cutoff = this.#cutoff;
     if (cutoff === undefined || batch.held || rankOf(batch) > cutoff.rank) return undefined;
     const issuedAtMs = clock.wallMs() - (batches.ageMs(batch.id) ?? 0);
@@ -115,7 +118,7 @@ export class MissingBatches {
     let rank: number | undefined;
     for (const [id, gap] of this.#listBefore(batch)) {
       this.#gaps.delete(id);
-      this.#excluded.set(id, true);
+      this.#excluded.set(id, batch.id);
       if (gap.expiresAtMs > clock.nowMs()) {
         rank = Math.max(rank ?? 0, gap.rank);
         const wait = formatDuration(MISSING_BATCH_WAIT_MS);

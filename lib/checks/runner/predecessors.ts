@@ -72,6 +72,8 @@ export class Predecessors {
   next(): Precedence {
     const { self, clock, own, listWitnessed, listSuspects } = this.#options;
     const rank = Math.min(RANK_MAX, Math.max(Math.floor(clock.wallMs()), this.#highestRank + 1));
+    // A batch is added only once it is durable. One that is issued meanwhile must not get the same rank.
+    this.#highestRank = rank;
     const ownUnderway = own.list();
     const oldest = ownUnderway.reduce((least, batch) => Math.min(least, batch.rank), Infinity);
     // Batches of earlier sessions count as ended, and are older than those that are underway.

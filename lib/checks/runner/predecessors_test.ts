@@ -68,3 +68,8 @@ Deno.test("a batch names the predecessors of cancelled batches in their place", 
   for (const { id } of [issue(2), issue(3)]) cancelled.add(id);
   assertEquals(predecessors.next().after.map(({ id }) => id), [first.id]);
 });
+
+Deno.test("batches that are issued in the same millisecond get rising ranks", () => {
+  const { predecessors } = bench();
+  assertEquals(predecessors.next().rank < predecessors.next().rank, true);
+});
