@@ -145,7 +145,7 @@ Deno.test("a download is dropped if it is another batch, and takes no part that 
   answer({ ...first, to: "b" });
   answer(first, { offset: 1 });
   answer(first, { bytes: new Uint8Array(200 * KIB) });
-  answer(first, { bytes: new Uint8Array(0) });
+  answer(first, { bytes: new Uint8Array(1) });
   assertEquals(requests(), []);
   answer(first);
   answer(requests()[0]);

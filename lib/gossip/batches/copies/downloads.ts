@@ -9,7 +9,6 @@
  * are current however long the transfer took.
  * @module
  */
-import { concat } from "@std/bytes";
 import { WireError } from "../../../base/errors.ts";
 import { WHOLE_COPY_MAX_BYTES } from "../../../base/limits.ts";
 import { batchOf } from "../../../model/batch.ts";
@@ -23,7 +22,7 @@ const RUNNING_MAX = 8;
 /** Downloads that run or wait. A further offer is dropped, and anti-entropy repeats it later. */
 const DOWNLOADS_MAX = 1_000;
 /** Offers to remember for one batch. */
-const OFFERS_MAX = 16;
+const OFFERS_MAX = 4;
 
 /** The time that a part should take, which is well below the deadline of a connection. */
 const PART_TARGET_MS = 3_000;
@@ -44,7 +43,8 @@ interface Download {
   source: OfferMessage;
   /** The latest offer of each member, by name. */
   readonly offers: Map<string, OfferMessage>;
-  parts: Uint8Array[];
+  /** Allocated for the first part. */
+  content?: Uint8Array | undefined;
   receivedBytes: number;
   /** The size of the next part. */
   partBytes: number;
@@ -80,7 +80,9 @@ export class Downloads {
   }
 
   /** Handles the offer of a batch that this node lacks. */
-  takeOffer(offer: OfferMessage): void {
+  takeOffer(message: OfferMessage): void {
+    // A copy: the signature is a view of the whole message.
+    const offer = { ...message, signature: message.signature.slice() };
     const { batchId, from: { name } } = offer;
     const download = this.#downloads.get(batchId);
     if (download === undefined) return this.#add(offer);
@@ -101,7 +103,8 @@ export class Downloads {
     const missingBytes = download.source.contentBytes - download.receivedBytes;
     if (part.offset !== download.receivedBytes || part.bytes.length > missingBytes) return;
     if (missingBytes === 0) return this.#complete(download, part);
-    if (part.bytes.length === 0) return;
+    // No request is for less. Smaller parts could keep a download running for ever.
+    if (part.bytes.length < Math.min(PART_MIN_BYTES, missingBytes)) return;
 
     const nowMs = this.#context.clock.nowMs();
     const tookMs = nowMs - download.request.sentAtMs;
@@ -110,7 +113,8 @@ export class Downloads {
     if (!download.request.isRepeated) {
       download.partBytes = Math.max(PART_MIN_BYTES, Math.floor(part.bytes.length * growth));
     }
-    download.parts.push(part.bytes);
+    download.content ??= new Uint8Array(download.source.contentBytes);
+    download.content.set(part.bytes, part.offset);
     download.receivedBytes += part.bytes.length;
     download.progressAtMs = nowMs;
     download.isStalled = false;
@@ -143,7 +147,6 @@ export class Downloads {
     this.#downloads.set(batchId, {
       source: offer,
       offers: new Map([[name, offer]]),
-      parts: [],
       receivedBytes: 0,
       partBytes: WHOLE_COPY_MAX_BYTES,
       isStalled: false,
@@ -209,10 +212,11 @@ export class Downloads {
     this.#request(download, { isRepeated: true });
   }
 
-  #complete({ source, parts }: Download, last: PartMessage): BatchMessage | undefined {
+  #complete(download: Download, last: PartMessage): BatchMessage | undefined {
+    const { source, offers, content = new Uint8Array(0) } = download;
     const { batchId, from, address, signature } = source;
     const batch = decodeOrDrop(this.#context, from.name, () => {
-      const decoded = batchOf({ content: concat(parts), address, signature });
+      const decoded = batchOf({ content, address, signature });
       if (decoded.id === batchId) return decoded;
       throw new WireError("unexpected", `batch ${decoded.id} was offered as ${batchId}`);
     });
@@ -220,7 +224,7 @@ export class Downloads {
       this.end(batchId);
       return undefined;
     }
-    const { asked, heads } = this.#downloads.get(batchId)!.offers.get(from.name) ?? source;
+    const { asked, heads } = offers.get(from.name) ?? source;
     const copy = { batch, ageMs: last.ageMs, cancelled: last.cancelled };
     return { type: "batch", from, asked, heads, copies: [copy] };
   }
@@ -229,7 +233,7 @@ export class Downloads {
 /** Copies of the same size have the same content, unless one is forged. Its signature then fails. */
 function changeSource(download: Download, offer: OfferMessage): void {
   if (offer.contentBytes !== download.source.contentBytes) {
-    download.parts = [];
+    download.content = undefined;
     download.receivedBytes = 0;
   }
   download.source = offer;
