@@ -17,7 +17,7 @@ import { REPORT_NOTES_MAX } from "../../base/limits.ts";
 import { onAbort } from "../../base/platform/on_abort.ts";
 import { MissingBatches, type MissingBatchesOptions } from "./missing_batches.ts";
 import type { LocalBatch, Overlaps } from "./overlaps.ts";
-import type { Wait } from "./waits.ts";
+import type { BatchWait } from "./waits.ts";
 
 /** The delay before an origin that has not answered is asked again. */
 const ASK_AGAIN_MS = 1_000;
@@ -50,7 +50,7 @@ export interface QueueEntry extends Disposable {
   readonly waits: boolean;
   readonly turn: Promise<Turn>;
   /** What the batch waits for now; `undefined` once it has its turn. */
-  findWait(): Wait | undefined;
+  findWait(): BatchWait | undefined;
   /** Call this when the batch joins the queues of its locks. */
   begin(): void;
 }
@@ -73,7 +73,7 @@ interface Waiting {
   /** Set until the origin has said whether the batch may run here at all. */
   isInDoubt: boolean;
   /** Set while it is the first in the queue. */
-  wait?: Wait | undefined;
+  wait?: BatchWait | undefined;
 }
 
 /** The queue of one node. */
@@ -197,7 +197,7 @@ export class BatchQueue {
   }
 
   /** A batch names only the one directly in front, so that a step of the queue changes few reports. */
-  #findWait(waiting: Waiting): Wait | undefined {
+  #findWait(waiting: Waiting): BatchWait | undefined {
     const index = this.#waiting.indexOf(waiting);
     if (index === -1) return undefined;
     const before = this.#waiting[index - 1];
@@ -215,18 +215,18 @@ export class BatchQueue {
     }
   }
 
-  #awaitDoubt(): Wait | undefined {
+  #awaitDoubt(): BatchWait | undefined {
     const doubted = this.#beginning.values().find(({ isInDoubt }) => isInDoubt);
     return doubted && { kind: "queued", behind: { id: doubted.local.batch.id } };
   }
 
-  #awaitMissing({ local }: Waiting): Wait | undefined {
+  #awaitMissing({ local }: Waiting): BatchWait | undefined {
     const id = this.#missing.await(local.batch);
     return id === undefined ? undefined : { kind: "missing", behind: { id } };
   }
 
   /** Finds a running batch that this one must wait for. Asks the origins if they may know better. */
-  #awaitRunning(waiting: Waiting): Wait | undefined {
+  #awaitRunning(waiting: Waiting): BatchWait | undefined {
     const { local: { batch: later }, answers, asked } = waiting;
     const blocking = [...this.#running].filter((running) =>
       !answers.get(running.batch.id) && !this.#options.overlaps.allows(running, later)

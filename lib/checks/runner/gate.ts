@@ -11,7 +11,7 @@
 import { abortReason } from "../../base/platform/on_abort.ts";
 import type { Clock, Timers } from "../../base/platform/runtime.ts";
 import type { Slot } from "../slots.ts";
-import { describeWait, keepsOrder, type Wait } from "./waits.ts";
+import { type BatchWait, describeWait, keepsOrder } from "./waits.ts";
 
 /** The interval at which a wait is reported if it has changed. Most waits are shorter, and cost no report. */
 const REPORT_MS = 1_000;
@@ -42,7 +42,7 @@ export interface GateOptions {
 }
 
 /** Returns what is awaited now. The run in front may change during a wait, but not whether it keeps the order. */
-export type FindWait = () => Wait;
+export type FindWait = () => BatchWait;
 
 /** The gate of one batch. Dispose of it when the batch has ended. */
 export class Gate implements Disposable {
@@ -147,7 +147,7 @@ export class Gate implements Disposable {
     }
   }
 
-  #findWait(): Wait | undefined {
+  #findWait(): BatchWait | undefined {
     const [find] = this.#waits;
     if (find !== undefined) return find();
     return this.#lacksSlot() ? { kind: "slot" } : undefined;

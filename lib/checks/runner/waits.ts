@@ -17,7 +17,7 @@ export interface RunName {
  * - `serial`, `repair`, `path`, `queue`, `host`: a lock (`locks.ts`).
  * - `slot`: other runs have all slots.
  */
-export type Wait =
+export type BatchWait =
   | {
     readonly kind: "missing" | "queued" | "running" | "serial" | "repair" | "path" | "queue";
     readonly behind: RunName;
@@ -26,7 +26,7 @@ export type Wait =
   | { readonly kind: "origin" | "slot" };
 
 /** Describes a wait in words that continue "waiting for". Every token may read them, so they name no path. */
-export function describeWait(wait: Wait): string {
+export function describeWait(wait: BatchWait): string {
   switch (wait.kind) {
     case "missing":
       return `the earlier ${nameRun(wait.behind)}, which has not arrived`;
@@ -54,7 +54,7 @@ export function describeWait(wait: Wait): string {
 }
 
 /** Whether a wait only keeps the order of sending. */
-export function keepsOrder(wait: Wait): boolean {
+export function keepsOrder(wait: BatchWait): boolean {
   if (wait.kind === "path") return wait.behind.schedule === undefined;
   return ["missing", "queued", "running", "origin"].includes(wait.kind);
 }
