@@ -294,7 +294,8 @@ export const SHARED_FLAGS = {
     meaning: "How long the batch stays valid after you send it. A member that is down " +
       "still runs the batch if it comes back within this time. A new member that joins " +
       "within this time also runs the batch, except in a roll-out or with -limit. After " +
-      "this time, no member starts the batch.",
+      "this time, no member starts the batch, even if it has been waiting there for another " +
+      "batch. Without this flag, a batch that waits only for its order still runs.",
   },
   sign: {
     field: "signKeyFile",
