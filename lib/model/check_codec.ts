@@ -66,11 +66,11 @@ import {
   type Severity,
 } from "./check.ts";
 import { CONFINED_PATHS } from "./confined_paths.ts";
-import { wholeOutput } from "./excerpts.ts";
+import { splitOutput, wholeOutput } from "./excerpts.ts";
 import { packCodes, PACKED_CODES, unpackCodes } from "./outcome_code_codec.ts";
 import { TARGET } from "./target.ts";
-import { decodePrivateSpan, locatePrivateSpan } from "./private_span.ts";
-import { isHeldReason, splitStoredOutput } from "./reason_patterns.ts";
+import { decodePrivateSpan, locatePrivateSpan, markServiceQuote } from "./private_span.ts";
+import { findServiceQuote, isHeldReason, resemblesJournal } from "./reason_patterns.ts";
 
 const reason = text({ max: REASON_MAX_BYTES });
 const checkName = text({ min: 1, max: CHECK_NAME_MAX_BYTES });
@@ -189,13 +189,25 @@ export const CHECK: Codec<Check> = {
 /** The name of a field as it travels. */
 export const FIELD_NAME: Codec<FieldName> = row<FieldName>({ check: checkName, name: reason });
 
-type SentOutcome = PlainOutcome & {
+interface MarkedQuotes {
+  /**
+   * Says that each quote of a service is marked, as a private span or an excerpt. Without it, the words of the
+   * text decide, as they must for release 0.9.0. It is left out if they would find no quote anyway.
+   */
+  readonly marksQuotes?: boolean | undefined;
+}
+
+type SentOutcome = PlainOutcome & MarkedQuotes & {
   readonly codes?: ValueType | undefined;
   /** Its start and its end. */
   readonly privateSpan?: readonly number[] | undefined;
 };
 
-const facts = { codes: PACKED_CODES, privateSpan: trailing(list(count(), 2)) };
+const facts = {
+  codes: PACKED_CODES,
+  privateSpan: trailing(list(count(), 2)),
+  marksQuotes: trailing(boolean),
+};
 
 /**
  * The encoding of an outcome in a report. An outcome that only a later version knows is decoded as `error`.
@@ -222,12 +234,16 @@ export const OUTCOME: Codec<Outcome> = tolerant(
         ...outcome,
         codes: packCodes(outcome),
         privateSpan: locatePrivateSpan(outcome),
+        marksQuotes: findServiceQuote(outcome.reason ?? "") === undefined ? undefined : true,
       }),
-      read: ({ codes: packed, privateSpan: span, ...outcome }) => {
+      read: ({ codes: packed, privateSpan: span, marksQuotes, ...outcome }) => {
         const codes = packed === undefined ? undefined : unpackCodes(packed, outcome.reason);
         const coded = codes ? { ...outcome, codes } : outcome;
-        if (span === undefined || !outcome.reason) return coded;
-        return { ...coded, privateSpan: decodePrivateSpan(outcome.reason, span) };
+        if (!outcome.reason) return coded;
+        const marked = span === undefined
+          ? coded
+          : { ...coded, privateSpan: decodePrivateSpan(outcome.reason, span) };
+        return marksQuotes ? marked : markServiceQuote(marked);
       },
     },
   ),
@@ -248,11 +264,12 @@ const ACTION_END: Codec<ActionEnd> = tolerant(
   (name) => ({ type: "unknown", name }),
 );
 
-const SENT_ACTION = row<Omit<ActionResult, "excerpts">>({
+const SENT_ACTION = row<Omit<ActionResult, "excerpts"> & MarkedQuotes>({
   end: ACTION_END,
   output: text({ max: ACTION_OUTPUT_MAX_BYTES }),
   droppedBytes: count(),
   durationMs: count(),
+  marksQuotes: trailing(boolean),
 });
 
 const ACTION_RESULT: Codec<ActionResult> = {
@@ -261,15 +278,20 @@ const ACTION_RESULT: Codec<ActionResult> = {
     SENT_ACTION.encode(
       action.excerpts
         ? { ...action, output: truncateUtf8(wholeOutput(action), ACTION_OUTPUT_MAX_BYTES).text }
-        : action,
+        : { ...action, marksQuotes: mayBeOlderJournal(action) || undefined },
     ),
   decode: (value, at) => {
-    const action = SENT_ACTION.decode(value, at);
-    const hasFailed = action.end.type === "exited" && action.end.code !== 0;
-    const texts = splitStoredOutput(action, { hasFailed });
-    return { ...action, end: markOlderBlock(action.end), ...texts };
+    const { marksQuotes, ...sent } = SENT_ACTION.decode(value, at);
+    const action = { ...sent, end: markOlderBlock(sent.end), ...splitOutput(sent.output) };
+    if (marksQuotes || action.excerpts || !mayBeOlderJournal(action)) return action;
+    return { ...action, output: "", excerpts: [{ kind: "service_log", text: action.output }] };
   },
 };
+
+function mayBeOlderJournal(action: ActionResult): boolean {
+  const hasFailed = action.end.type === "exited" && action.end.code !== 0;
+  return hasFailed && resemblesJournal(action);
+}
 
 /** Up to release 0.7.0, only the prefix of its reason marks a blocked action. */
 function markOlderBlock(end: ActionEnd): ActionEnd {

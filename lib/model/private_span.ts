@@ -1,6 +1,6 @@
 /**
- * The _private span_ of a reason: the part that quotes a file or the values of a template. Only the role
- * `admin` may read it. The code that writes the quote marks it, so no reader depends on the words around it.
+ * The _private span_ of a reason: the part that quotes a file, the values of a template or a service. Only
+ * the role `admin` may read it. The code that writes the quote marks it, so no reader depends on the words around it.
  *
  * A span stays valid if its reason is truncated, or gets a prefix or a suffix. Any other edit must use
  * `editReason`. If a span cannot be found, the whole reason is private.
@@ -9,7 +9,7 @@
 import { HostError } from "../base/errors.ts";
 import type { Coded, PrivateSpan } from "./outcome_code.ts";
 import { HIDDEN } from "./hidden.ts";
-import { withoutContent } from "./reason_patterns.ts";
+import { findServiceQuote, withoutFileContent } from "./reason_patterns.ts";
 
 /** What an outcome says about its reason, as data. */
 export type ReasonFacts = Omit<Coded, "reason">;
@@ -55,6 +55,18 @@ export function decodePrivateSpan(
   return makePrivateSpan(reason, start, isAmbiguous ? reason.length : end);
 }
 
+/**
+ * Extends the private span over the output of a service, in a reason that an older release may have written.
+ * Those releases mark no such output, so its words decide.
+ */
+export function markServiceQuote<T extends Coded>(outcome: T): T {
+  const { reason = "" } = outcome;
+  const quoteStart = findServiceQuote(reason);
+  if (quoteStart === undefined || quoteStart === reason.length) return outcome;
+  const [spanStart = quoteStart] = locatePrivateSpan(outcome) ?? [];
+  return { ...outcome, privateSpan: makePrivateSpan(reason, Math.min(spanStart, quoteStart)) };
+}
+
 function makePrivateSpan(reason: string, start: number, end = reason.length): PrivateSpan {
   return { after: reason.slice(0, start), length: end - start };
 }
@@ -71,7 +83,7 @@ export function hidePrivateSpan<T extends Coded>(outcome: T): T {
 
 /** The reason as alerts and roles other than `admin` get it, from a member of any release. */
 export function readPublicReason(outcome: Coded): string {
-  return withoutContent(hidePrivateSpan(outcome).reason ?? "");
+  return withoutFileContent(hidePrivateSpan(outcome).reason ?? "");
 }
 
 /**
@@ -82,7 +94,7 @@ export function embedReason(outcome: Coded): string {
   const { reason = "", privateSpan } = outcome;
   if (privateSpan === undefined) return reason;
   const open = readPublicReason(outcome);
-  return withoutContent(reason) === open ? reason : open;
+  return withoutFileContent(reason) === open ? reason : open;
 }
 
 /** The fields for an outcome whose `reason` contains the reason of `source`. */

@@ -3,7 +3,7 @@
  * as data. These patterns must not change. Older daemons apply them to the messages of this release too.
  * @module
  */
-import { type ActionTexts, DIFFERENCE, SERVICE_LOG_HEAD, splitOutput } from "./excerpts.ts";
+import { DIFFERENCE, SERVICE_LOG_HEAD } from "./excerpts.ts";
 import { carriedCodes, type Coded, type OutcomeCode } from "./outcome_code.ts";
 import { HIDDEN } from "./hidden.ts";
 import type { SilenceEdit } from "./silence_edit.ts";
@@ -159,9 +159,9 @@ const VALIDATE_WORDS = /(?<=not written: validate exited with \d+: ).*/s;
  * command of a change. They word the start of a service like any other repair.
  */
 const SERVICE_WORDS = [
-  /( failed on [^\n]{1,255}?: \S{1,255} wrote: ).*/s,
-  /(: its repair ended with [^:]{1,40}: ).*/s,
-  /(\bthe (?:restart|reload|start|stop|repair)(?: of (?:"(?:[^"\\]|\\.){1,255}"|\S{1,255}))? (?:failed with|timed out)[^:;()]{0,40}: ).*/s,
+  / failed on [^\n]{1,255}?: \S{1,255} wrote: /,
+  /: its repair ended with [^:]{1,40}: /,
+  /\bthe (?:restart|reload|start|stop|repair)(?: of (?:"(?:[^"\\]|\\.){1,255}"|\S{1,255}))? (?:failed with|timed out)[^:;()]{0,40}: /s,
 ];
 /**
  * The error of a template, which may quote any of its values. Only the messages about a missing name and
@@ -178,13 +178,32 @@ const EMPTY_TARGET =
  */
 const DIGEST = /(?<=\b(?:stdin|script|folder):)[0-9a-f]{16,64}/g;
 
+/** Where the output of a service would begin if release 0.9.0 had written this text. It reaches to the end. */
+export function findServiceQuote(text: string): number | undefined {
+  const matches = SERVICE_WORDS.flatMap((words) => {
+    const match = words.exec(text);
+    return match === null ? [] : [match.index + match[0].length];
+  });
+  return matches.length === 0 ? undefined : Math.min(...matches);
+}
+
+/** Hides the output of a service in a plain string that an older release may have stored. */
+export function withoutServiceQuote(text: string): string {
+  const start = findServiceQuote(text);
+  return start === undefined ? text : text.slice(0, start) + HIDDEN;
+}
+
+/** Like `withoutFileContent`, for a plain string that an older release may have stored. */
+export function withoutContent(text: string): string {
+  return withoutFileContent(withoutServiceQuote(text));
+}
+
 /**
- * Hides the content of a file, its digest, its values and the output of a service in a reason or a command.
- * This applies to every role except `admin`, and to notifications. It follows `hidePrivateSpan`, for the
- * results of older members and for plain strings (see `embedReason`).
+ * Hides the content of a file, its digest and its values in a reason or a command. This applies to every role
+ * except `admin`, and to notifications. It follows `hidePrivateSpan`, for the results of older members and for
+ * plain strings (see `embedReason`).
  */
-export function withoutContent(whole: string): string {
-  const reason = SERVICE_WORDS.reduce((text, words) => text.replace(words, `$1${HIDDEN}`), whole);
+export function withoutFileContent(reason: string): string {
   if (!/content |stdin:|script:|folder:|validate |template /.test(reason)) return reason;
   return withoutQuotedContent(reason)
     .replace(VALIDATE_WORDS, HIDDEN).replace(TEMPLATE_ERROR, HIDDEN)
@@ -199,17 +218,13 @@ const START_JOURNAL =
   /^(?:Starting \S+\.service\b.*\.\.\.$|\S+\.service: (?:(?:Main|Control) process exited|Failed with result))/m;
 
 /**
- * Splits the encoded output of an action, as `splitOutput` does. If the check of a service has an `action`,
- * releases up to 0.9.0 put no heading before the journal of a failed start. That output is an excerpt too.
+ * Whether the output of a failed action would be a journal if release 0.9.0 had written it. If the check of a
+ * service has an `action`, that release puts no heading before the journal of a failed start.
  */
-export function splitStoredOutput(
+export function resemblesJournal(
   { output, droppedBytes }: { readonly output: string; readonly droppedBytes: number },
-  { hasFailed }: { readonly hasFailed: boolean },
-): ActionTexts {
-  const texts = splitOutput(output);
-  if (!hasFailed || texts.excerpts !== undefined) return texts;
-  const isJournal = START_ERROR.test(output) || (droppedBytes > 0 && START_JOURNAL.test(output));
-  return isJournal ? { output: "", excerpts: [{ kind: "service_log", text: output }] } : texts;
+): boolean {
+  return START_ERROR.test(output) || (droppedBytes > 0 && START_JOURNAL.test(output));
 }
 
 /** A reason without what a matcher has quoted of the content of a file. */

@@ -81,6 +81,7 @@ export function makeDeployment(
     ignored,
     siblings: listSiblings(compared),
     judgesAll,
+    hasPlainCause: true,
     continues: continued.flatMap(({ id, continues }) => [...continues, id]),
     turn: 0,
     state: "running",

@@ -10,7 +10,11 @@ import { WireError } from "../../base/errors.ts";
 import { encodeContent, entryOf, HASH_BYTES } from "../../gossip/replication/entry.ts";
 import type { ActionResult, CommandOutput } from "../../model/check.ts";
 import { readPublicOutput, withLineEnd } from "../../model/excerpts.ts";
-import { withoutContent, withoutDifference } from "../../model/reason_patterns.ts";
+import {
+  withoutContent,
+  withoutDifference,
+  withoutFileContent,
+} from "../../model/reason_patterns.ts";
 import { checkForViewers } from "../../checks/fields/private_fields.ts";
 import { HIDDEN, hiddenCommand } from "../../model/passwords.ts";
 import { decodeReport, encodeReport } from "../../model/report.ts";
@@ -54,6 +58,7 @@ export class ReplyFilter {
     notice: (text: string) => text === "" ? undefined : NOTICE,
     passwords: hiddenCommand,
     content: withoutContent,
+    file_content: withoutFileContent,
     difference: withoutDifference,
     output: hiddenOutput,
     digest: (hash: string) => this.#keyed(hash),

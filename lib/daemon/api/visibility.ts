@@ -15,6 +15,8 @@ export type Hiding =
   | "passwords"
   /** The reason, without quoted file content, file digests and the output of services. */
   | "content"
+  /** The same for the reason of an outcome, whose private span covers the output of a service. */
+  | "file_content"
   /** The text before a file's diff. */
   | "difference"
   /**
@@ -125,12 +127,12 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   },
   // The codes contain only parts of the reason, and are dropped if one of those parts is redacted.
   Outcome: {
-    open: "status planned accepted due tolerated noAction codes",
-    admin: { reason: "content", privateSpan: "all" },
+    open: "status planned accepted due tolerated noAction codes marksQuotes",
+    admin: { reason: "file_content", privateSpan: "all" },
   },
   // The excerpts are encoded in the output. Other roles get a notice instead.
   Action: {
-    open: "droppedBytes durationMs",
+    open: "droppedBytes durationMs marksQuotes",
     parts: { end: "ActionEnd" },
     admin: { output: "difference" },
   },

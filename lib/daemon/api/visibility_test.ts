@@ -8,7 +8,7 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { MEMBER_SAMPLE, RUN_SAMPLE } from "../../../tests/support/samples/fleet_samples.ts";
-import { type Codec, encodeMessage, tryDecode } from "../../base/msgpack_codec.ts";
+import type { Codec } from "../../base/msgpack_codec.ts";
 import { checkNamed } from "../../../tests/support/samples/batches.ts";
 import { definitionWith } from "../../../tests/support/samples/schedules.ts";
 import { encodeContent, entryOf } from "../../gossip/replication/entry.ts";
@@ -16,6 +16,7 @@ import { DEFINITIONS, encodeDefinition } from "../../operations/schedules/defini
 import { encodeVersions } from "../../operations/schedules/versions.ts";
 import { CHECK_RESULT } from "../../model/check_codec.ts";
 import { wholeOutput } from "../../model/excerpts.ts";
+import { embedReason } from "../../model/private_span.ts";
 import { decodeReport, encodeReport, REPORT } from "../../model/report.ts";
 import { describeFailure } from "../../model/views/failure_text.ts";
 import { ReplyFilter } from "./hidden_replies.ts";
@@ -73,13 +74,6 @@ const RESULTS = [
       '/f: content cannot be compared: "hunter2" is not valid JSON',
       "/f: content cannot be compared: (hidden)",
     ],
-    ...[
-      'the change of "a" was undone: the restart failed with exit 1: ',
-      'on n1 the change of "a" was undone: the start of b.service timed out: ',
-      'its service has not started with it: the repair of "it: runs" failed with exit 1: ',
-      "app/runs failed on n1: its repair ended with exit 1: ",
-      "app/a failed on n1: validate wrote: ",
-    ].map((start) => [`${start}hunter2 (a); b`, `${start}(hidden)`]),
   ].map((reasons) => reasons.map((reason) => ({ outcome: { status: "fail", reason } }))),
   [`stdin:${DIGEST} copy`, "stdin:(hidden) copy"].map((command) => ({
     action: { end: { type: "would_run", command }, output: "", droppedBytes: 0, durationMs: 0 },
@@ -106,6 +100,36 @@ Deno.test("no reply with a result has the content, the difference or the digest 
   const output = { text: "up 3 days", droppedBytes: 0 };
   const open = { type: "history", events: [{ result: { ...RESULTS[0][0], output } }] };
   assertStrictEquals(filter.apply(open), open);
+});
+
+Deno.test("only in a result of an older release do the words decide what quotes a service", () => {
+  const filter = new ReplyFilter();
+  const send = (result) => CHECK_RESULT.decode(CHECK_RESULT.encode(result), "it");
+  const view = (result) =>
+    send(filter.apply({ type: "history", events: [{ result }] }).events[0].result);
+  const starts = [
+    'the change of "a" was undone: the restart failed with exit 1: ',
+    'on n1 the change of "a" was undone: the start of b.service timed out: ',
+    'its service has not started with it: the repair of "it: runs" failed with exit 1: ',
+    "app/runs failed on n1: its repair ended with exit 1: ",
+    "app/a failed on n1: validate wrote: ",
+  ];
+  const output = "hunter2\nFailed to start shop.service: Unit shop.service not found.\n";
+  const action = { end: { type: "exited", code: 5 }, output, droppedBytes: 0, durationMs: 0 };
+  for (const start of starts) {
+    const reason = `${start}hunter2 (a); b`;
+    const result = { check: "a", outcome: { status: "fail", reason }, durationMs: 1, action };
+    assertEquals([view(result), view(send(result))], [result, result]);
+    assertEquals(embedReason(send(result).outcome), reason);
+
+    const stored = ["a", ["fail", reason], 1, [["exited", 5], output, 0, 0]];
+    const older = CHECK_RESULT.decode(stored, "it");
+    for (const each of [older, send(older)]) {
+      assertEquals(each.outcome.reason, reason);
+      assertEquals(view(each).outcome.reason, `${start}(hidden)`);
+      assertNotMatch(JSON.stringify([view(each), embedReason(each.outcome)]), /hunter2/);
+    }
+  }
 });
 
 Deno.test("no version in the entry of a schedule has a password", () => {
@@ -147,14 +171,8 @@ Deno.test("the journal that 0.9.0 has stored for a service with an action is hid
   const problem =
     "Job for shop.service failed because the control process exited with error code.\n";
   const read = (output: string, droppedBytes = 0) => {
-    const action = { end: { type: "exited", code: 1 }, output, droppedBytes, durationMs: 1 };
-    const stored = {
-      check: "runs",
-      outcome: { status: "fail", reason: "no" },
-      action,
-      durationMs: 1,
-    };
-    const result = tryDecode(CHECK_RESULT, encodeMessage(CHECK_RESULT, stored));
+    const stored = ["runs", ["fail", "no"], 1, [["exited", 1], output, droppedBytes, 1]];
+    const result = CHECK_RESULT.decode(stored, "it");
     const [event] = new ReplyFilter().apply({ type: "history", events: [{ result }] }).events;
     assertStringIncludes(wholeOutput(result.action), output, "admin still reads all of it");
     return `${JSON.stringify(event)} ${describeFailure(result)}`;

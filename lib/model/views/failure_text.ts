@@ -5,6 +5,7 @@
 import { actionLine } from "../action_line.ts";
 import { type CheckResult, endText } from "../check.ts";
 import { embedReason } from "../private_span.ts";
+import { withoutServiceQuote } from "../reason_patterns.ts";
 
 /** Follows a reason in place of the output of a service or of `validate`, which only `admin` may read. */
 export const OUTPUT_HINT = 'see "gcheck history -v"';
@@ -26,6 +27,8 @@ export function describeActionError(
   if (action === undefined || validateOutput !== undefined || isUndone) return undefined;
   const { end } = action;
   if (end.type === "exited" && end.code === 0) return undefined;
+  // A refusal may repeat the cause of a block that an older release has stored.
+  if (end.type === "refused") return withoutServiceQuote(endText(end));
   const line = actionLine(action);
   return `${endText(end)}${line && `: ${line}`}`;
 }

@@ -6,12 +6,12 @@
 import { truncateUtf8 } from "../../base/utf8.ts";
 import { type CheckResult, isSuccess } from "../../model/check.ts";
 import { readPublicReason } from "../../model/private_span.ts";
-import { withoutContent } from "../../model/reason_patterns.ts";
+import { withoutContent, withoutFileContent } from "../../model/reason_patterns.ts";
 import type { CrashLog } from "../../checks/runner/change/service_log.ts";
 import { withCauseFirst, withPlainShellName } from "../../model/views/cause.ts";
 import { describeActionError, OUTPUT_HINT } from "../../model/views/failure_text.ts";
 import type { DeployFailure } from "./judge/situation.ts";
-import { CAUSE_MAX_BYTES } from "./record.ts";
+import { CAUSE_MAX_BYTES, type Deployment } from "./record.ts";
 import type { NewFailure } from "./report.ts";
 
 const FAILING_MAX = 10;
@@ -38,9 +38,13 @@ export function describeCause(failures: readonly DeployFailure[]): string {
   const head = check === undefined
     ? `${node} did not pass`
     : `${schedule}/${check} failed on ${node}`;
-  // The error from a member of 0.9.0 may quote its service.
-  const cause = withoutContent(error ? `${head}: ${error}` : head);
+  const cause = withoutFileContent(error ? `${head}: ${error}` : head);
   return truncateUtf8(cause, CAUSE_MAX_BYTES).text;
+}
+
+/** A cause of a deployment, as every token and receiver may read it. */
+export function toPublicCause({ hasPlainCause }: Deployment, cause = ""): string {
+  return hasPlainCause ? withoutFileContent(cause) : withoutContent(cause);
 }
 
 /** The output of the culprit's service, for the record of a deployment. Only `admin` may read it. */
@@ -74,7 +78,7 @@ function describeRepairError(failed: CheckResult): string | undefined {
   if (isUndone || validateOutput !== undefined) return reason;
   const error = action?.end.type === "refused" ? undefined : describeActionError(failed);
   if (error === undefined) return undefined;
-  const failure = `its repair failed (${withoutContent(withPlainShellName(error))})`;
+  const failure = `its repair failed (${withoutFileContent(withPlainShellName(error))})`;
   // If the error is in the log of a service, the reason at least names that service.
   return action?.excerpts ? `${failure}; ${reason}` : failure;
 }

@@ -3,7 +3,7 @@
  * @module
  */
 import { truncateUtf8 } from "../../base/utf8.ts";
-import { withoutContent } from "../../model/reason_patterns.ts";
+import { toPublicCause } from "./cause.ts";
 import { type ComparedFile, listVersionChanges } from "../schedules/file_difference.ts";
 import { REPAIR_NEWS_MS } from "../../model/views/fleet_model.ts";
 import type {
@@ -74,7 +74,7 @@ export function listEnds(host: Host): DeploymentEnd[] {
     const [node] = steps.flatMap(({ stages }) => stages?.[0]?.nodes ?? []);
     const open = {
       ...deployment,
-      cause: cause && withoutContent(cause),
+      cause: cause && toPublicCause(deployment, cause),
       rollbackEnd: rollbackEnd && withoutReasons(rollbackEnd),
       commitEnd: commitEnd && withoutReasons(commitEnd),
     };

@@ -116,8 +116,10 @@ export interface Deployment {
   readonly hasOutage?: boolean | undefined;
   /** `continued`: a later deployment has taken over all its stages. */
   readonly state: "running" | "committed" | "aborted" | "continued";
-  /** Why it was aborted. One of 0.9.0 may quote a service, so publish it through `withoutContent`. */
+  /** Why it was aborted. Publish it through `toPublicCause`. */
   readonly cause?: string | undefined;
+  /** Says that no cause of it quotes a service. Absent before 0.11.0; those of 0.9.0 may quote one. */
+  readonly hasPlainCause?: boolean | undefined;
   /** The schedules that the abort has withdrawn, or has prevented from being sent. */
   readonly rolledBack: readonly string[];
   readonly partialAbort?: PartialAbort | undefined;
@@ -184,6 +186,7 @@ export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
     row<PartialAbort>({ schedules: list(SCHEDULE_NAME), nodes: list(MEMBER) }),
   ),
   hasOutage: optional(boolean),
+  hasPlainCause: optional(boolean),
 });
 
 const DIGESTS = new WeakMap<Definition, string>();

@@ -2,7 +2,7 @@
  * Finds the deployments that need an operator. `gcheck status` shows them, and they raise a warning.
  * @module
  */
-import { withoutContent } from "../../model/reason_patterns.ts";
+import { toPublicCause } from "./cause.ts";
 import type { DeploymentWarning } from "../../model/views/schedule_model.ts";
 import type { DeploymentHost } from "./member/host.ts";
 import { type Deployment, isStopped } from "./record.ts";
@@ -35,7 +35,9 @@ export function findWarnings(
       warnings.set(staged, { nodes, reason: describeAbandoned(deployment, staged) });
     } else if (overruled && names.length > 0) {
       const reason = `${nameDeployment(deployment)} was completed while a member was rolling it ` +
-        `back, because ${withoutContent(overruled.cause ?? "")}; all members have the new version`;
+        `back, because ${
+          toPublicCause(deployment, overruled.cause)
+        }; all members have the new version`;
       warnings.set(names.at(-1)!, { nodes: [overruled.node], reason });
     }
   }
@@ -44,7 +46,7 @@ export function findWarnings(
 
 function describeAbandoned(deployment: Deployment, schedule: string): string {
   const { state } = deployment;
-  const cause = withoutContent(deployment.cause ?? "");
+  const cause = toPublicCause(deployment, deployment.cause);
   if (isStopped(deployment)) {
     return `${nameDeployment(deployment)} has stopped because ${cause}; the members that it has ` +
       "fixed keep the new version: remove the cause, and repeat the command";

@@ -163,7 +163,14 @@ Deno.test("a cause that 0.9.0 has stored is hidden when it is read, and stays wh
     .find(({ state }) => state === "running");
   const cause = "shop/runs failed on n0: shop.service wrote: error: Zq7unknown (it has restarted)";
   const endedAtMs = Math.floor(world.operator.host.clock.wallMs());
-  const aborted = { ...running, state: "aborted", rolledBack: ["shop"], cause, endedAtMs };
+  const aborted = {
+    ...running,
+    hasPlainCause: undefined,
+    state: "aborted",
+    rolledBack: ["shop"],
+    cause,
+    endedAtMs,
+  };
   await world.until(map.write(running.id, encodeMessage(DEPLOYMENT, aborted)), 1_000);
   await world.pass(240_000);
   assertEquals(JSON.parse(await run("deployments -o json")).deployments[0].cause, cause);

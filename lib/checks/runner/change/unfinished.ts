@@ -5,6 +5,7 @@
  */
 import { withShortReason } from "../../outcomes.ts";
 import type { CheckResult } from "../../../model/check.ts";
+import { markServiceQuote } from "../../../model/private_span.ts";
 import { hashSubject } from "../actions/owed.ts";
 import type { Task } from "../task.ts";
 import type { Change } from "./changes.ts";
@@ -38,8 +39,11 @@ export function withUnfinished(task: Task, found: CheckResult): CheckResult {
   return reason ? withFailure(task, found, reason) : found;
 }
 
-/** Turns a result into a failure or a warning, according to the severity of its check. */
+/**
+ * Turns a result into a failure or a warning, according to the severity of its check. An older release may have
+ * stored the reason.
+ */
 export function withFailure({ check }: Task, found: CheckResult, reason: string): CheckResult {
   const status = check.severity === "warning" ? "warning" : "fail";
-  return { ...found, outcome: withShortReason({ status, reason }) };
+  return { ...found, outcome: markServiceQuote(withShortReason({ status, reason })) };
 }

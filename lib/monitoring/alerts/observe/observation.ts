@@ -5,7 +5,11 @@
 import { weightOf } from "../../../base/rendezvous.ts";
 import { actionLine } from "../../../model/action_line.ts";
 import { type CheckResult, endText, isSuccess, type Severity } from "../../../model/check.ts";
-import { withoutContent } from "../../../model/reason_patterns.ts";
+import {
+  withoutContent,
+  withoutFileContent,
+  withoutServiceQuote,
+} from "../../../model/reason_patterns.ts";
 import { findNews, hasLines } from "../../../model/log_reason.ts";
 import { hidePrivateSpan } from "../../../model/private_span.ts";
 import { findHold } from "../../silences/holds.ts";
@@ -238,7 +242,7 @@ class AlertFinder {
     let whole = "";
     let redacted = "";
     const redact = (reason: string) => {
-      if (reason !== whole) redacted = withoutContent(reason);
+      if (reason !== whole) redacted = withoutFileContent(reason);
       whole = reason;
       return redacted;
     };
@@ -474,7 +478,7 @@ function listRepairs(
     ...repairs.map((it) => ({
       ...it,
       check: it.result.check,
-      reason: withoutContent(repairText(it)),
+      reason: withoutFileContent(repairText(it)),
     })),
   ].filter((each) => each.schedule === schedule && latestMs - each.atMs < REPAIR_NEWS_MS)
     .map(({ check, atMs, reason, deployment }) => (
@@ -496,5 +500,5 @@ function repairText({ result: { outcome, action } }: Repair): string {
   if (action === undefined) return `not repaired (${outcome.status})`;
   const hasRun = action.end.type === "exited" && action.end.code === 0;
   const line = hasRun ? "" : actionLine(action);
-  return `not repaired (${endText(action.end)}${line && `: ${line}`})`;
+  return `not repaired (${withoutServiceQuote(endText(action.end))}${line && `: ${line}`})`;
 }
