@@ -94,6 +94,12 @@ export function trimDirectorySuffix(path: string): string {
   return last === -1 ? path : names.slice(0, last + 1).join("/");
 }
 
+/** Whether two paths differ only by repeated or trailing slashes, and by `.`. Links and `..` are not resolved. */
+export function isSamePath(one: string, other: string): boolean {
+  const simplify = (path: string) => `${path}/`.replace(/\/(?:\.?\/)+/g, "/");
+  return one === other || (one !== "" && other !== "" && simplify(one) === simplify(other));
+}
+
 /** The name of a file in messages, if `-` stands for stdin. */
 export function shownPath(path: string): string {
   return path === "-" ? "stdin" : path;

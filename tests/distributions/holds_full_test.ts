@@ -11,12 +11,19 @@ import { commandOf } from "../support/programs.ts";
 const APT = {
   make: MANAGERS["apt-get"],
   install: "apt-get update; apt-get -y install",
+  hold: "apt-mark hold",
   holds: "apt-mark showhold",
 };
-const DNF = { make: MANAGERS.dnf, install: "dnf -y install", holds: "dnf -q versionlock list" };
+const DNF = {
+  make: MANAGERS.dnf,
+  install: "dnf -y install",
+  hold: "dnf versionlock add",
+  holds: "dnf -q versionlock list",
+};
 const ZYPPER = {
   make: MANAGERS.zypper,
   install: "rm -f /etc/zypp/systemCheck; zypper -n install",
+  hold: "zypper addlock",
   holds: "zypper locks",
 };
 const TOOLS = {
@@ -30,10 +37,10 @@ const TOOLS = {
 
 const named = (name, fields = {}) => ({ type: "package", name, ...fields });
 
-for (const [tool, { make, install, holds, root }] of Object.entries(TOOLS)) {
+for (const [tool, { make, install, hold, holds, root }] of Object.entries(TOOLS)) {
   containerTest(`a role holds and moves a package with ${tool}`, async (host) => {
     await host.sh(`${make}
-      make base 1; for version in 1 2 3; do make my-agent $version; done
+      make broken 1 'Requires: nothing'; make base 1; for version in 1 2 3; do make my-agent $version; done
       make my-agent 2.5 'Requires: base ${
       tool.startsWith("apt") ? "(>= 2)" : ">= 2"
     }'; finish; ${install} base; make base 2; finish`);
@@ -60,6 +67,23 @@ for (const [tool, { make, install, holds, root }] of Object.entries(TOOLS)) {
     await agent({ latest: true, hold: false }, /^repaired: upgraded .* to 3-1, released the hold/);
     await agent({ hold: true }, "repaired: held my-agent");
     await agent({ absent: true, hold: false }, /^repaired: released .*, removed my-agent/);
+    assertNotMatch(await host.sh(holds), /my-agent/);
+
+    if (tool.startsWith("dnf")) {
+      await agent({ absent: true, hold: true }, /^error: .* add the name to excludepkgs/);
+      await host.sh("dnf versionlock add my-agent-2-1");
+    } else {
+      await agent({}, /^repaired/);
+      await agent({ absent: true, hold: true }, /^repaired: removed my-agent .*, held my-agent/);
+      await agent({ absent: true, hold: true }, "pass");
+      await agent({}, /^(fail|refused)/);
+    }
+    // The failed repair must put the hold back.
+    await assertRole(host, { both: named(["my-agent", "broken"], { hold: false }) }, /refuses/);
+    await agent({ absent: true, hold: false }, "repaired: released the hold on my-agent");
+    assertNotMatch(await host.sh(holds), /my-agent/);
+    await host.sh(`${hold} my-agent`);
+    await agent({ hold: false }, /^repaired: installed my-agent.*, released the hold/);
     assertNotMatch(await host.sh(holds), /my-agent/);
   }, { root });
 

@@ -124,6 +124,7 @@ export const APT_CHANGES: string = `
   held() { apt-mark showhold; }
   can_hold() { :; }
   hold() { step apt-mark hold "$@"; }
+  hold_missing() { hold "$@"; }
   unhold() { step apt-mark unhold "$@"; }
   ignore_holds() {
     awk -v names=" $* " '$1 == "Package:" { isNamed = index(names, " " $2 " ") || index(names, " " $2 ":") }

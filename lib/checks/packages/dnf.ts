@@ -156,6 +156,11 @@ const CHANGES = `
       refuse "dnf cannot hold packages without its plugin; install python3-dnf-plugin-versionlock first"
   }
   hold() { step dnf -y --disablerepo='*' versionlock add "$@"; }
+  # Each lock names a version, so this can only restore the locks that were lifted.
+  hold_missing() {
+    set -- $(awk -v names=" $* " 'index(names, " " $1 " ") { print $1 "-" $2 }' "$work/holds")
+    [ $# = 0 ] || step dnf -y -C versionlock add "$@"
+  }
   unhold() { step dnf -y --disablerepo='*' versionlock delete "$@"; }
   ignore_holds() { unlocked='${WITH_HELD.join(" ")}'; }
   # dnf 4 calls the mark "install".

@@ -80,6 +80,7 @@ export interface PackageManager {
    * - `mark NAME…`: marks packages as manually installed.
    * - `held`: prints each package that is on hold, followed by a version if the hold names one.
    * - `hold NAME…` and `unhold NAME…`. `ignore_holds NAME…` acts like `unhold`, but only for this script.
+   * - `hold_missing NAME…`: `hold` for packages that are not installed. `$work/holds` has the earlier holds.
    * - `can_hold`: refuses if the manager lacks a plugin for that.
    * - `autoremove`: removes the packages of `unneeded`.
    * - `installed`: prints the name and version of each package.

@@ -39,7 +39,7 @@ const CHANGING = MANAGERS.filter(({ changes }) => changes !== undefined);
  * - `remove NAME…` removes only these, and `purge NAME…` also their configuration.
  *
  * `--unhold=NAME` ends the hold of a package before the transaction. `--hold=NAME` does so too, and puts the package
- * on hold afterwards. After a failure, the earlier holds are restored.
+ * on hold afterwards, even if it is not installed. After a failure, the earlier holds are restored.
  *
  * `--and` joins the last three into one transaction. That is refused if the resolver would remove or
  * downgrade another package. With `--dry-run`, the script only prints what would change.
@@ -149,12 +149,16 @@ select_listed() {
 lift_holds() {
   [ -n "$holds$unholds" ] || return 0
   step held || return
-  lifted=$(select_listed $holds $unholds <"$work/step")
+  cp "$work/step" "$work/holds"
+  lifted=$(select_listed $holds $unholds <"$work/holds")
   [ -z "$lifted" ] || "$1" $lifted
 }
 set_holds() {
-  [ $# = 0 ] || set -- $(installed | select_listed "$@")
-  [ $# = 0 ] || hold "$@"
+  [ $# != 0 ] || return 0
+  present=$(installed | select_listed "$@")
+  [ -z "$present" ] || hold $present || return
+  missing=$(printf '%s\\n' "$@" | grep -vxF -e "$present") || return 0
+  hold_missing $missing
 }
 change_packages() {
   [ -z "$holds" ] || can_hold || return
@@ -205,8 +209,8 @@ if [ -n "$dry" ]; then
   sort -u "$work/preview"
   exit
 fi
-# If this fails, a later version of the package may still help.
-finish
+# If this fails, a later version of the package may still help. A hold or a mark alone changes no package.
+[ -z "$installs$removals" ] && [ -n "$holds$unholds$marks" ] || finish
 # A full /boot would fail the upgrade, so old kernels go first.
 remove_unneeded
 case $operation in

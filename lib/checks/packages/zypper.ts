@@ -109,6 +109,7 @@ END
   }
   can_hold() { :; }
   hold() { step zypper --non-interactive addlock "$@"; }
+  hold_missing() { hold "$@"; }
   unhold() { step zypper --non-interactive removelock "$@"; }
   ignore_holds() { copy_locks && unhold "$@"; }
   # zypper has no command for this; libzypp reads the file at each start.

@@ -8,7 +8,7 @@
  */
 import type { ProbeContext } from "../check_type.ts";
 import { programError, runScript } from "./programs.ts";
-import { RUNNING_STATES, type ServiceStatus } from "./service_managers.ts";
+import { RUNNING_STATES, type ServiceStatus, unitName } from "./service_managers.ts";
 
 /** The relations that list the units that stop when this unit stops. */
 const STOPPED_WITH = ["RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo"];
@@ -123,11 +123,11 @@ export async function listDown(names: readonly string[], context: ProbeContext):
 /**
  * Describes the socket or path units that would start a stopped service again; undefined if there are none.
  * With `afterBoot`, units that are only enabled count too, and so do timers. Without `afterBoot`, timers are
- * ignored, since a job is normally stopped between its runs. Rejects with `HostError`.
+ * ignored, since a job is normally stopped between its runs. `name` is that of the check. Rejects with `HostError`.
  */
 export async function describeTriggers(
   { unit, unitFileState }: ServiceStatus,
-  { afterBoot }: { readonly afterBoot: boolean },
+  { name, afterBoot }: { readonly name: string; readonly afterBoot: boolean },
   context: ProbeContext,
 ): Promise<string | undefined> {
   if (unit === undefined || unitFileState === "masked") return undefined;
@@ -138,8 +138,11 @@ export async function describeTriggers(
   const triggers = await showUnits(listRelatedNames([unit], ["TriggeredBy"]), context);
   const ids = triggers.filter(canStartService).map(({ Id }) => Id);
   if (ids.length === 0) return undefined;
-  return `${ids.join(" and ")} can start it again; turn that unit off with a ` +
-    'check of its own, or add "masked: true"';
+  // The mask of an alias does not stop the unit, and a mask cannot replace a file.
+  const canMask = unitName(name) === unit.Id &&
+    unit.FragmentPath !== `/etc/systemd/system/${unit.Id}`;
+  return `${ids.join(" and ")} can start it again; turn that unit off with a check of its own, ` +
+    `and name that in "depends_on"${canMask ? ', or add "masked: true"' : ""}`;
 }
 
 /** How a start or a stop spreads from unit to unit. */

@@ -2,6 +2,7 @@
  * What follows from a user account: its groups, and paths in its home directory.
  * @module
  */
+import { isSamePath } from "../../base/paths.ts";
 import { HostError } from "../../base/errors.ts";
 import type { User } from "../../base/platform/accounts.ts";
 import type { ProbeContext } from "../check_type.ts";
@@ -11,7 +12,7 @@ export const NO_HOME = "/nonexistent";
 
 /** Whether a home directory is missing, and may be made. */
 export async function lacksHome(home: string, context: ProbeContext): Promise<boolean> {
-  return home.startsWith("/") && home !== NO_HOME &&
+  return home.startsWith("/") && !isSamePath(home, NO_HOME) &&
     await context.host.fileStatus(home, context) === undefined;
 }
 

@@ -13,7 +13,16 @@ import type { WriterAnswer } from "../../base/platform/writer.ts";
 import type { OrderStep, WriterFolders, WriterOrder } from "../writer/operations.ts";
 import { programShell } from "./plan_text.ts";
 import { isProgram, type Operation, type RepairPlan } from "./repair.ts";
-import { changesUnits, RELOAD_UNITS, RELOAD_UNITS_IF_ALLOWED } from "./unit_reload.ts";
+import {
+  forPaths,
+  listTriggers,
+  listUnitPaths,
+  LOAD_UNITS,
+  NOTE_UNITS,
+  RELOAD_UNITS,
+  RELOAD_UNITS_IF_ALLOWED,
+  REVIVE_UNITS,
+} from "./unit_reload.ts";
 
 /** What the writers of a daemon need to know. */
 export interface WriterAccess extends WriterFolders {
@@ -64,16 +73,17 @@ export function planCall({ operations }: RepairPlan, options: PlanCallOptions): 
     ...hasRun ? [] : [toStep(operation)],
     ...operation.done === undefined ? [] : [{ kind: "print", line: operation.done } as const],
   ]);
+  const unitPaths = listUnitPaths(operations);
+  if (listTriggers(unitPaths).length > 0) {
+    steps.unshift({ kind: "shell", command: programShell(NOTE_UNITS) });
+  }
   if (after !== undefined) {
     const undoes = options.undoes === true && operations.length > 0;
-    // If a unit file changed, reload systemd before the action, and again after a rollback.
-    const afterUndo = changesUnits(operations) ? programShell(RELOAD_UNITS) : undefined;
-    const command = `${afterUndo ? `${afterUndo} && ` : ""}/bin/sh -c ${quoteWord(after)} 6<&-`;
-    steps.push({ kind: "shell", command, undoes, afterUndo });
-  } else if (options.loadsUnits && changesUnits(operations)) {
-    // A failed reload rolls the file back, or else the next run would pass.
-    const command = programShell(RELOAD_UNITS_IF_ALLOWED);
-    steps.push({ kind: "shell", command, undoes: options.undoes === true, afterUndo: command });
+    steps.push({ kind: "shell", undoes, ...planAction(after, unitPaths) });
+  } else if (options.loadsUnits && unitPaths.length > 0) {
+    const command = programShell(forPaths(RELOAD_UNITS_IF_ALLOWED, unitPaths));
+    const afterUndo = programShell(RELOAD_UNITS_IF_ALLOWED);
+    steps.push({ kind: "shell", command, undoes: options.undoes === true, afterUndo });
   }
   const done = operations.flatMap(({ done }) => done ?? []);
   if (done.length > (after === undefined ? 1 : 0)) {
@@ -83,6 +93,17 @@ export function planCall({ operations }: RepairPlan, options: PlanCallOptions): 
   return steps.some(needsWriter)
     ? { order: { steps, sentAtMs, change, ...retainAs && { retainAs } } }
     : { shell: (steps as ShellStep[]).map(toShellLine).join("\n") };
+}
+
+/** If a unit file has changed, systemd is reloaded before the action, and again after a rollback. */
+function planAction(
+  action: string,
+  unitPaths: readonly string[],
+): { readonly command: string; readonly afterUndo?: string } {
+  const own = `/bin/sh -c ${quoteWord(action)} 6<&-`;
+  if (unitPaths.length === 0) return { command: own };
+  const parts = [programShell(LOAD_UNITS), own, programShell(forPaths(REVIVE_UNITS, unitPaths))];
+  return { command: parts.join(" && "), afterUndo: programShell(RELOAD_UNITS) };
 }
 
 /** Runs a call, and waits for its end. Rejects with `HostError` if it cannot be started. */

@@ -89,7 +89,7 @@ table("service", { name: "a" }, { unit: "a.service", isBooted: true }, [
   [{ running: true, enabled: true }, unit("failed"), [systemctl("enable"), "start-unit a.service"]],
   [{}, {}, ["start-unit a.service after unit a.service"]],
   [{ running: false }, unit("active", { unit: { NeedDaemonReload: "yes" } }), [
-    "systemctl --no-ask-password daemon-reload",
+    "reload-units",
     systemctl("stop"),
   ]],
   [{ running: false }, { ...unit("active"), isOwn: true }, /never stops or disables gossipcheck/],
@@ -105,6 +105,14 @@ table("service", { name: "a" }, { unit: "a.service", isBooted: true }, [
     systemctl("unmask"),
     "disable-unit a.service",
   ]],
+  [{ name: "b", masked: true }, { ...unit("active"), isInEtc: true }, [
+    "systemctl --no-ask-password --quiet --force mask -- b.service",
+  ]],
+  [{ enabled: true }, {
+    ...unit("active", { isEnabled: true }),
+    links: { missing: ["new.wants/a.service"], outdated: ["old.wants/a.service"] },
+  }, ["relink-unit a.service old.wants/a.service"]],
+  [{}, { ...unit("active"), dead: { holder: "b.service" } }, /while b.service runs/],
   [{ running: false }, unit("activating"), [systemctl("stop")]],
   [{ running: false }, { ...unit("inactive"), triggers: "a.socket can start it" }, /a.socket/],
   [

@@ -78,6 +78,8 @@ export type Operation = (FileOperation | ProgramOperation) & {
   readonly replaces?: readonly string[];
   /** For a write: the old content, so that the record of replaced files need not read it again. */
   readonly present?: StampedBytes;
+  /** Set if it changes nothing that a service reads, as the hold of a package. No subscriber restarts for it. */
+  readonly needsNoRestart?: boolean;
   /** The chunks that must be in the cache. They are fetched before the member is drained. */
   readonly pulls?: ArtifactPull;
 };
@@ -244,6 +246,11 @@ export class RepairRefusal extends HostError {}
 /** Whether an operation runs a program, and so is not one of the writer. */
 export function isProgram(operation: Operation): operation is Operation & ProgramOperation {
   return operation.kind === "run" || operation.kind === "packages";
+}
+
+/** Whether the services that subscribe to a check can stay as they are after these operations. */
+export function needsNoRestart(operations: readonly Operation[]): boolean {
+  return operations.length > 0 && operations.every((each) => each.needsNoRestart);
 }
 
 /** The only operation of a plan, if it can share its call with those of other checks. */

@@ -29,6 +29,7 @@ const PAST = {
   reload: "reloaded",
   remount: "remounted",
   remove: "removed",
+  restart: "restarted",
   restore: "restored",
   set: "set",
   shut: "shut",

@@ -1,9 +1,12 @@
 /**
- * Makes systemd read changed units.
+ * Makes systemd read changed units, and restarts the sockets and timers that would be dead afterwards.
  * @module
  */
+import { escapedPath } from "../../base/paths.ts";
 import { TOOL_ENVIRONMENT } from "../writer/tools.ts";
 import type { Operation, ProgramOperation } from "./repair.ts";
+import { STALE_UNITS } from "./stale_units.ts";
+import { wording } from "./steps.ts";
 
 /** The folders from which systemd reads units and their drop-ins. */
 const UNIT_FOLDER =
@@ -11,33 +14,82 @@ const UNIT_FOLDER =
 /** A unit or a drop-in in any folder, as for `systemctl link`, and the sources of Podman's units. */
 const UNIT_SOURCE =
   /\.(?:service|socket|timer|path|slice|mount|automount|target)(?:\.d(?:\/[^/]+\.conf)?)?$|\/containers\/systemd(?:\/|$)/;
+/** The name of a socket or a timer, in the path of its file or of a drop-in. */
+const TRIGGER_NAME = /([^/]+\.(?:socket|timer))(?:\.d(?:\/[^/]+)?)?$/;
 
-/** Reloads the units, unless systemd does not run. */
-export const RELOAD_UNITS: ProgramOperation = {
-  kind: "run",
-  command: [],
-  script: {
-    name: "reload-units",
-    text: `${TOOL_ENVIRONMENT}
-[ ! -d /run/systemd/system ] || exec systemctl --no-ask-password daemon-reload`,
-  },
-};
+const RELOAD = "note_units; systemctl --no-ask-password daemon-reload || exit; note_units";
+const REVIVE = 'revive_units "$@"';
+
+/** Builds a program that does nothing unless systemd runs. */
+function defineProgram(name: string, text: string): ProgramOperation {
+  const whole =
+    `${TOOL_ENVIRONMENT}\n[ -d /run/systemd/system ] || exit 0\n${STALE_UNITS}\n${text}`;
+  return { kind: "run", command: [], script: { name, text: whole } };
+}
 
 /**
- * Reloads the units after a write that no restart and no action follows. An unprivileged daemon may not do that, and
+ * Reloads the units, and restarts the stale ones. A failed restart fails the program only for the units that
+ * `forPaths` adds, so it cannot hold up a rollback.
+ */
+export const RELOAD_UNITS: ProgramOperation = defineProgram("reload-units", `${RELOAD}\n${REVIVE}`);
+
+/**
+ * Like `RELOAD_UNITS`, after a write that no restart and no action follows. An unprivileged daemon may not reload, and
  * its write must still succeed.
  */
-export const RELOAD_UNITS_IF_ALLOWED: ProgramOperation = {
-  ...RELOAD_UNITS,
-  script: {
-    name: "reload-units",
-    text: `[ -w /run/systemd/system ] || exit 0\n${RELOAD_UNITS.script!.text}`,
-  },
-};
+export const RELOAD_UNITS_IF_ALLOWED: ProgramOperation = defineProgram(
+  "reload-units",
+  `[ -w /run/systemd/system ] || exit 0\n${RELOAD}\n${REVIVE}`,
+);
+
+/** The first half of `RELOAD_UNITS`. An action follows it, which may restart a stale unit in its own way. */
+export const LOAD_UNITS: ProgramOperation = defineProgram("load-units", RELOAD);
+
+/** The second half of `RELOAD_UNITS`. */
+export const REVIVE_UNITS: ProgramOperation = defineProgram("revive-units", REVIVE);
+
+/** Precedes a write, because another program may reload systemd before this repair does. */
+export const NOTE_UNITS: ProgramOperation = defineProgram("note-units", "note_units; exit 0");
+
+/**
+ * Makes a program fail if it cannot restart a socket or timer whose file has one of these paths. It does not
+ * restart the units of `except`.
+ */
+export function forPaths(
+  program: ProgramOperation,
+  paths: readonly string[],
+  except: readonly string[] = [],
+): ProgramOperation {
+  // The file of a template counts for all its instances.
+  const patterns = listTriggers(paths).map((unit) => escapedPath(unit).replace("@.", "@*."));
+  return { ...program, command: [...except.map((unit) => `--except=${unit}`), ...patterns] };
+}
+
+/** The reload as a step of a plan. `path` is the file that it is for, if any. */
+export function planReload(path?: string): Operation {
+  const program = forPaths(RELOAD_UNITS, path === undefined ? [] : [path]);
+  return { ...program, ...wording("reload", "the units of systemd") };
+}
+
+/** The sockets and timers whose files or drop-ins have these paths. */
+export function listTriggers(paths: readonly string[]): string[] {
+  return [...new Set(paths.flatMap((path) => TRIGGER_NAME.exec(path)?.[1] ?? []))];
+}
 
 /** Whether a path is in one of systemd's own folders of units. */
 export function isInUnitFolder(path: string): boolean {
   return UNIT_FOLDER.test(path);
+}
+
+/** The unit files, drop-ins and folders of units that the operations change. */
+export function listUnitPaths(operations: readonly Operation[]): string[] {
+  return operations.flatMap((it) =>
+    "path" in it && isUnitPath(it.path) ? [it.path, ...it.replaces ?? []] : []
+  );
+}
+
+function isUnitPath(path: string): boolean {
+  return isInUnitFolder(path) || (UNIT_SOURCE.test(path) && !path.includes("/systemd/user/"));
 }
 
 /**
@@ -45,9 +97,5 @@ export function isInUnitFolder(path: string): boolean {
  * modification times, so it misses a new drop-in and a restored file.
  */
 export function changesUnits(operations: readonly Operation[]): boolean {
-  return operations.some((it) => {
-    if (!("path" in it)) return false;
-    const isSystemSource = UNIT_SOURCE.test(it.path) && !it.path.includes("/systemd/user/");
-    return isSystemSource || isInUnitFolder(it.path);
-  });
+  return listUnitPaths(operations).length > 0;
 }

@@ -17,11 +17,13 @@ import {
 import { uptimeMs } from "../probes/unit_history.ts";
 import { listDependents, listSockets } from "../probes/unit_relations.ts";
 import type { ProgramOperation } from "./repair.ts";
+import { STALE_UNITS } from "./stale_units.ts";
 import { isInUnitFolder } from "./unit_reload.ts";
 
 /**
  * Runs a systemctl command on a unit. It resets the unit first, since systemd refuses to start a unit that
- * has started too often. On failure it prints the unit's journal.
+ * has started too often. On failure it prints the unit's journal. A restart of a service is also the only time at
+ * which its sockets can get new addresses.
  *
  * If somebody else stops the unit meanwhile, as a package upgrade does, systemd cancels the job. That says
  * nothing about the unit's files, so the command is retried twice, each time after the stop has ended.
@@ -29,6 +31,8 @@ import { isInUnitFolder } from "./unit_reload.ts";
 const RESTART = {
   name: "restart-unit",
   text: `${TOOL_ENVIRONMENT}
+${STALE_UNITS}
+[ "$1" != restart ] || revive_sockets "$2" || exit
 systemctl reset-failed -- "$2" 2>/dev/null
 since=$(date +%s)
 for retries in 2 1 0; do

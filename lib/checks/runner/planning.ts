@@ -8,10 +8,12 @@ import { utf8Length } from "../../base/utf8.ts";
 import type { CheckType } from "../check_type.ts";
 import { plannedAction, refusedAction, withShortReason } from "../outcomes.ts";
 import type { Probe } from "../probe.ts";
+import { isOnlyReloaded, refuseBusySocket } from "../repairs/busy_socket.ts";
 import { PRESENT, projectPlan, reduceToRevocation } from "../repairs/projection.ts";
 import { describePlan } from "../repairs/plan_text.ts";
-import { type RepairPlan, RepairRefusal } from "../repairs/repair.ts";
+import { needsNoRestart, type RepairPlan, RepairRefusal } from "../repairs/repair.ts";
 import { actionText, findRepair, shownAction } from "../repairs/traits.ts";
+import { changesUnits, planReload } from "../repairs/unit_reload.ts";
 import { refuseUnreachablePath } from "../repairs/unreachable_path.ts";
 import type { ActionResult, CheckResult } from "../../model/check.ts";
 import { deriveReason, embedReason } from "../../model/private_span.ts";
@@ -53,6 +55,12 @@ export async function makePlan(
       plan = reduceToRevocation(repair.plan(fields, probed), before);
       const managed = repair.manages(fields);
       if (managed) await refuseUnreachablePath(managed.path, plan, context);
+      if (changesUnits(plan.operations)) {
+        const mayStrand = isOnlyReloaded(check, task.allChecks?.() ?? []);
+        if (mayStrand) await refuseBusySocket(plan.operations, context);
+      } else if (owed.hasReload(check)) {
+        plan = { ...plan, operations: [...plan.operations, planReload(managed?.path)] };
+      }
       const after = await projectPlan(plan, context, { before, isDryRun: !!projection });
       if (projection) task.projection = after;
       if (plan.operations.length > 0 || owed.has(check)) return { status: "pass" };
@@ -96,7 +104,8 @@ export async function previewAction(
   plan: RepairPlan | undefined,
   assumed: readonly string[],
 ): Promise<ActionResult> {
-  const serviceSteps = await describeServiceSteps?.() ?? "";
+  const sparesServices = needsNoRestart(plan?.operations ?? []);
+  const serviceSteps = sparesServices ? "" : await describeServiceSteps?.() ?? "";
   const command = revealed.reason(actionText(check) ?? "");
   if (plan === undefined && assumed.length === 0 && !serviceSteps) return plannedAction(command);
   const names = assumed.map((name) => JSON.stringify(name)).join(" and ");

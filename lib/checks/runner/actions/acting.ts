@@ -19,6 +19,7 @@ import {
   loadsUnits,
   withActionUser,
 } from "../../repairs/traits.ts";
+import { changesUnits } from "../../repairs/unit_reload.ts";
 import { describeRefusal, withRefusedFile } from "../../repairs/validation.ts";
 import {
   actionId,
@@ -169,6 +170,10 @@ async function recordStart(task: Task, { found, plan }: Intent): Promise<void> {
   await task.run.journal?.actionStarting(task.check, task.redactor.result(task, found));
   await announceRepair(task, plan?.operations ?? []);
   await task.pipeline.owed.starting(task.check);
+  const reloads = loadsUnits(task.check) || followingAction(task.check) !== undefined;
+  if (reloads && changesUnits(plan?.operations ?? [])) {
+    await task.pipeline.owed.oweReload(task.check);
+  }
 }
 
 type Start = Intent & Pick<ShellOptions, "environment" | "beforeTimeout">;

@@ -6,6 +6,7 @@
  * | kind | owed | until |
  * | --- | --- | --- |
  * | action | the `action` that follows a repair | it has exited with 0 |
+ * | reload | the reload of systemd after a write of a unit file | the repair has exited with 0 |
  * | `unread` | the restart after a repair that was not rolled back, as of a package | a change is verified |
  * | `unstarted` | the first start of a service with its files | a change is verified |
  * @module
@@ -31,6 +32,9 @@ interface ActionEntry {
   /** Applies whatever the check wants. A rollback does not know that of a secret or a template. */
   readonly anyKey: string;
   readonly reason: string;
+  /** The key and the reason for the reload of systemd. */
+  readonly reloadKey: string;
+  readonly reloadReason: string;
 }
 
 /** Returns a hash that identifies what a check manages, such as its file, in durable records. */
@@ -69,13 +73,24 @@ export class Owed {
     const probe: CheckType["probe"] = async (fields, context) => {
       const outcome = await type.probe(fields, context);
       if (outcome.status !== "pass" || !this.has(check)) return outcome;
-      return { status: "fail", reason: findActionEntry(check)!.reason };
+      const { reason, reloadReason } = findActionEntry(check)!;
+      return { status: "fail", reason: this.#hasAction(check) ? reason : reloadReason };
     };
     return { ...type, probe };
   }
 
-  /** Whether the action of a check is owed. */
+  /** Whether the action of a check is owed, or a reload of systemd. */
   has(check: Check): boolean {
+    return this.#hasAction(check) || this.hasReload(check);
+  }
+
+  /** Whether systemd may not have loaded the file of a check. The change of a service has its own record of that. */
+  hasReload(check: Check): boolean {
+    const entry = this.#entries.size > 0 && !check.isFollowed && findActionEntry(check);
+    return !!entry && this.#entries.has(entry.reloadKey);
+  }
+
+  #hasAction(check: Check): boolean {
     const entry = this.#entries.size > 0 && findActionEntry(check);
     return !!entry &&
       (this.#entries.has(entry.key) ||
@@ -85,12 +100,21 @@ export class Owed {
   /** Records the action of a check as owed. Call this before every action. Rejects with `HostError`. */
   async starting(check: Check, by: "key" | "anyKey" = "key"): Promise<void> {
     const entry = followingAction(check) && findActionEntry(check);
-    if (!entry) return;
-    const error = await this.#records?.put(entry[by], Uint8Array.of(1));
+    if (entry) await this.#add(entry[by]);
+  }
+
+  /** Records a reload of systemd as owed. Call this before the write of a unit file. Rejects with `HostError`. */
+  async oweReload(check: Check): Promise<void> {
+    const entry = findActionEntry(check);
+    if (entry) await this.#add(entry.reloadKey);
+  }
+
+  async #add(key: string): Promise<void> {
+    const error = await this.#records?.put(key, Uint8Array.of(1));
     if (error !== undefined) {
       throw new HostError(`not started: this node could not record the start: ${error.message}`);
     }
-    this.#entries.set(entry[by], "");
+    this.#entries.set(key, "");
   }
 
   /**
@@ -140,5 +164,7 @@ function findActionEntry(check: Check): ActionEntry | undefined {
     key: prefix + sha256Of(wanted),
     anyKey: prefix + sha256Of(`check ${check.name}`),
     reason,
+    reloadKey: prefix + sha256Of(`reload ${wanted}`),
+    reloadReason: `${subject} ${done}, but the reload of systemd after that has not succeeded`,
   };
 }

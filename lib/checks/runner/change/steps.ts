@@ -8,9 +8,15 @@ import { quote } from "../../../base/quote.ts";
 import { messageOf } from "../../outcomes.ts";
 import { planCall } from "../../repairs/calls.ts";
 import { programShell } from "../../repairs/plan_text.ts";
-import type { Operation } from "../../repairs/repair.ts";
+import { needsNoRestart, type Operation, type ProgramOperation } from "../../repairs/repair.ts";
 import { actionText, findRepair, followingAction } from "../../repairs/traits.ts";
-import { changesUnits, RELOAD_UNITS } from "../../repairs/unit_reload.ts";
+import {
+  changesUnits,
+  forPaths,
+  listUnitPaths,
+  LOAD_UNITS,
+  RELOAD_UNITS,
+} from "../../repairs/unit_reload.ts";
 import { unitProgram, type UnitState } from "../../repairs/units.ts";
 import { failureLine } from "../../../model/action_line.ts";
 import { endText, isSettled } from "../../../model/check.ts";
@@ -116,6 +122,10 @@ export class ChangeSteps {
   readonly #id = crypto.randomUUID();
   readonly #untilMs: number;
   readonly #changed = new Map<string, Changed>();
+  /** The changed checks for which no service restarts, as after the hold of a package. */
+  readonly #sparing = new Set<string>();
+  /** The unit files that the change has written. */
+  readonly #unitPaths: string[] = [];
   readonly #done: string[] = [];
   readonly #lasting: string[] = [];
   /** The services that must be running after the change. */
@@ -174,8 +184,7 @@ export class ChangeSteps {
         // This reason is shown only once the check is repaired, so it is in the past tense.
         const outcome = { status: "fail", reason: "its service had not started with it" } as const;
         const found = { check: check.name, outcome, durationMs: 0 };
-        const isOwed = this.#order.subjects?.includes(subject) && this.#order.supersedes?.length;
-        if (isOwed || owed.findRestart(check)) this.#changed.set(check.name, { found, output: "" });
+        if (this.#owesRestart(task)) this.#changed.set(check.name, { found, output: "" });
         continue;
       }
       await changes.record(this.#change, {
@@ -184,7 +193,9 @@ export class ChangeSteps {
         changesUnits: changesUnits(operations) ||
           this.#listAffected().some(({ hasOutsideSource }) => hasOutsideSource),
       });
-      if (operations.some(isLasting) || !findRepair(check)) {
+      this.#unitPaths.push(...listUnitPaths(operations));
+      const staysAfterRollback = operations.some(isLasting) || !findRepair(check);
+      if (staysAfterRollback && !this.#sparing.has(check.name)) {
         const reason = "it was repaired, but its service has not restarted since";
         await owed.oweRestart("unread", [subject], reason);
       }
@@ -193,7 +204,9 @@ export class ChangeSteps {
       await this.#carryOut(task, operations);
       if (followingAction(check)) withAction.push(task);
     }
-    if (this.#change.record.changesUnits && withAction.length > 0) await this.#reloadUnits();
+    if (this.#change.record.changesUnits && withAction.length > 0) {
+      await this.#reloadUnits(LOAD_UNITS);
+    }
     for (const task of withAction) await this.#runAction(task);
     for (const task of this.#listChanged()) await this.#recheck(task);
   }
@@ -210,7 +223,6 @@ export class ChangeSteps {
   async #restart(): Promise<void> {
     const { changes, clock, units } = this.#first.pipeline;
     const affected = sortForRestart(this.#listAffected());
-    if (affected.length === 0) return;
     // The repairs may have changed a unit, and a package may have started one.
     const readStates = () => Promise.all(affected.map(({ unit }) => units.read(unit)));
     let states = await readStates();
@@ -219,15 +231,17 @@ export class ChangeSteps {
       await changes.record(this.#change, { type: "repairing", subject, changesUnits: true });
     }
     if (this.#change.record.changesUnits) {
-      await this.#reloadUnits();
+      const subscribers = affected.map(({ unit }) => unit);
+      await this.#reloadUnits(forPaths(RELOAD_UNITS, this.#unitPaths, subscribers));
       states = await readStates();
     }
+    if (affected.length === 0) return;
     this.#step = "restart";
     this.#restartedAtMs = clock.wallMs();
     const restarted: RecordedService[] = [];
     for (const [index, service] of affected.entries()) {
       const recorded = {
-        ...recordService(service, chooseVerb(service, this.#changed.keys())!),
+        ...recordService(service, chooseVerb(service, this.#listCauses())!),
         // The change may have installed the unit, or changed its type.
         runsOnce: isRunOnce(service.task, states[index]!),
       };
@@ -408,7 +422,10 @@ export class ChangeSteps {
       this.#changed.set(task.check.name, { found, output: "" });
       await task.pipeline.replaced?.keep(task, plan, this.#id);
       auditStart(task, plan);
-      const subscribers = this.#order.services.filter(({ verbs }) => verbs.has(task.check.name))
+      const isSparing = needsNoRestart(plan?.operations ?? []) && !this.#owesRestart(task);
+      if (isSparing) this.#sparing.add(task.check.name);
+      const subscribers = this.#order.services
+        .filter(({ verbs }) => !isSparing && verbs.has(task.check.name))
         .map((service) => recordService(service, service.verbs.get(task.check.name)!));
       await announceRepair(task, plan?.operations ?? [], subscribers);
       return plan?.operations ?? [];
@@ -460,8 +477,15 @@ export class ChangeSteps {
     if (!isSettled(outcome)) throw new StepError(`${quote(check.name)} is ${embedReason(outcome)}`);
   }
 
-  #reloadUnits(): Promise<void> {
-    const call = { shell: programShell(RELOAD_UNITS) };
+  /** Whether an earlier repair of a check still lacks the restart of its services. */
+  #owesRestart({ check, pipeline: { owed } }: Task): boolean {
+    const { subjects = [], supersedes = [] } = this.#order;
+    const isTakenOver = supersedes.length > 0 && subjects.includes(hashSubject(check));
+    return isTakenOver || owed.findRestart(check) !== undefined;
+  }
+
+  #reloadUnits(program: ProgramOperation): Promise<void> {
+    const call = { shell: programShell(program) };
     const line = "systemctl daemon-reload";
     return this.#runAudited(this.#first, { call, name: line, line });
   }
@@ -516,8 +540,14 @@ export class ChangeSteps {
     return this.#listChanged().map(({ check }) => hashSubject(check));
   }
 
+  /** The names of the changed checks whose subscribers are reloaded or restarted. */
+  #listCauses(): string[] {
+    return [...this.#changed.keys()].filter((name) => !this.#sparing.has(name));
+  }
+
   #listAffected(): ChangedService[] {
-    return this.#order.services.filter((each) => chooseVerb(each, this.#changed.keys()));
+    const causes = this.#listCauses();
+    return this.#order.services.filter((each) => chooseVerb(each, causes));
   }
 }
 

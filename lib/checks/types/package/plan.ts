@@ -5,7 +5,7 @@
 import { HostError } from "../../../base/errors.ts";
 import type { FieldValue } from "../../../model/check.ts";
 import type { FieldValues, ProbeContext } from "../../check_type.ts";
-import { findHeld } from "../../packages/holds.ts";
+import { readPackageHolds } from "../../packages/holds.ts";
 import { findUpdates } from "../../packages/latest.ts";
 import { findAutomatic } from "../../packages/marks.ts";
 import { CATALOGS, type PackageCatalog, type PackageOffer } from "../../packages/offers.ts";
@@ -21,6 +21,7 @@ import { VERSION, withVersion } from "../../probes/wanted_version.ts";
 import { type RepairPlan, RepairRefusal, type RepairType } from "../../repairs/repair.ts";
 import { wording } from "../../repairs/steps.ts";
 import { OWES_AFTER_CHANGE, textRule, unrepairable, valueProblems } from "../../repairs/wanted.ts";
+import { ALL_HOLDS_SINCE } from "./hold.ts";
 import {
   hasPackageFile,
   isExactVersion,
@@ -59,6 +60,8 @@ export interface SeenPackage {
   readonly automatic?: readonly PackageOffer[];
   /** With `hold`: those that are on hold. */
   readonly held?: readonly PackageOffer[];
+  /** With `hold`: the holds that bind no installed version. */
+  readonly otherHolds?: readonly string[];
   /** Present if a version has to be installed. */
   readonly choice?: {
     readonly offers: readonly PackageOffer[];
@@ -76,6 +79,8 @@ export interface SeenPackages {
   /** The name of the package manager. */
   readonly tool: string;
   readonly hasNewLists: boolean;
+  /** False if the hold of a package that stays must be left alone with `absent`. */
+  readonly seesAllHolds?: boolean;
   readonly packages: readonly SeenPackage[];
   /** The packages that an installation must not pull in, as `PATTERN[=VERSION]`. */
   readonly unwanted?: readonly string[];
@@ -100,6 +105,9 @@ interface PackageStep {
   readonly doneObject?: string;
   readonly operands: readonly string[];
 }
+
+/** The steps that change only the records of the package manager, and no file of a package. */
+const MARKING_VERBS: readonly PackageStep["verb"][] = ["mark", "hold", "release"];
 
 /** The repair of `package`. It installs an older version only with `allow_downgrade`. */
 export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
@@ -131,7 +139,12 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
       version ? await withVersion(all, version, manager, context) : all;
     const updates = fields.latest === true ? await findUpdates(context) : undefined;
     const marked = fields.manual === true ? await findAutomatic(packages, context) : [];
-    const held = fields.hold === undefined ? [] : await findHeld(packages, context);
+    const holds = fields.hold === undefined
+      ? undefined
+      : await readPackageHolds({ manager, packages }, context);
+    const held = holds?.held ?? [];
+    // Such a hold has kept an earlier release from installing the package, and an upgrade alone must not end it.
+    const seesAllHolds = !context.isSentBefore?.(ALL_HOLDS_SINCE);
     const found = await Promise.all(
       PACKAGE_NAMES.read(fields.name!).map(async (name) => {
         const named = (all: readonly PackageOffer[]) =>
@@ -148,7 +161,8 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
           : installed.map((each) => updates?.find(each)).find(Boolean);
         const right = next ? [] : await suitable(installed);
         const purged = fields.purge === true && { leftovers: await suitable(named(leftovers)) };
-        const marks = { automatic: named(marked), held: named(held) };
+        const otherHolds = seesAllHolds ? holds?.listUninstalled(name) ?? [] : [];
+        const marks = { automatic: named(marked), held: named(held), otherHolds };
         const seen = { name: name.text, installed, right, ...marks, ...purged };
         return { named, next, seen };
       }),
@@ -181,18 +195,12 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
       return { ...each.seen, choice: { offers, chosen, present, isDowngrade, providers } };
     }));
     const unwanted = open.length === 0 ? [] : await listUnwanted(catalog, manager, context);
-    return { tool: tool.name, hasNewLists: context.hasNewLists, packages: all, unwanted, file };
+    const { hasNewLists } = context;
+    return { tool: tool.name, hasNewLists, packages: all, unwanted, file, seesAllHolds };
   },
   plan(fields, seen) {
     const { tool, packages, hasNewLists, unwanted = [] } = seen;
-    if (fields.absent === true) {
-      const verb = fields.purge === true ? "purge" : "remove";
-      const present = packages.filter(({ right }) => right.length > 0);
-      return planOf([verb], [
-        ...present.flatMap((each) => planHold(each, fields, tool)),
-        ...packages.flatMap((each) => planRemoval(each, verb, tool)),
-      ]);
-    }
+    if (fields.absent === true) return planAbsence(fields, seen);
     const unknown = packages.filter(({ choice }) => choice && !choice.chosen);
     const explain = (some: readonly SeenPackage[]) =>
       some.map((each) => explainUnknown(each, fields)).join("; ");
@@ -254,6 +262,26 @@ async function listUnwanted(
     }
   }
   return [...new Set(found)];
+}
+
+function planAbsence(fields: FieldValues, seen: SeenPackages): RepairPlan {
+  const { tool, packages, hasNewLists, seesAllHolds = true } = seen;
+  const verb = fields.purge === true ? "purge" : "remove";
+  const removals = packages.flatMap((each) => planRemoval(each, verb, tool));
+  if (fields.hold !== true) {
+    const released = packages.filter(({ right }) => seesAllHolds || right.length > 0);
+    const releases = released.flatMap((each) => planHold(each, fields, tool));
+    return planOf([verb], [...releases, ...removals]);
+  }
+  // A removal needs the hold lifted, and set again afterwards.
+  const holds = packages
+    .filter(({ right, leftovers = [], otherHolds = [] }) =>
+      right.length + leftovers.length > 0 || otherHolds.length === 0
+    )
+    .map(({ name }): PackageStep => ({ verb: "hold", object: name, operands: [`--hold=${name}`] }));
+  // apt holds only the packages that it knows.
+  const needsNewLists = tool === "apt" && holds.length > 0 && !hasNewLists;
+  return { ...planOf([verb], [...removals, ...holds]), needsNewLists };
 }
 
 function planRemoval(
@@ -344,7 +372,7 @@ function planMark({ name, automatic = [] }: SeenPackage): PackageStep[] {
 
 /** A package that gets another version needs its hold again. */
 function planHold(
-  { name, installed, held = [], choice }: SeenPackage,
+  { name, installed, held = [], otherHolds = [], choice }: SeenPackage,
   { hold }: FieldValues,
   tool: string,
 ): PackageStep[] {
@@ -354,8 +382,10 @@ function planHold(
   if (hold === true && (isChanged || held.length < installed.length)) {
     return [{ verb: "hold", object: name, operands: [`--hold=${operand}`] }];
   }
-  if (hold !== false || held.length === 0) return [];
-  return [{ verb: "release", object: `the hold on ${name}`, operands: [`--unhold=${operand}`] }];
+  const released = [...held.length > 0 ? [operand] : [], ...otherHolds];
+  if (hold !== false || released.length === 0) return [];
+  const operands = released.map((each) => `--unhold=${each}`);
+  return [{ verb: "release", object: `the hold on ${name}`, operands }];
 }
 
 function describeWanted(name: string, { version }: FieldValues): string {
@@ -396,6 +426,7 @@ function planOf(
       script: { name: "packages", text: PACKAGE_SCRIPT },
       command,
       operands: [...new Set(steps.flatMap(({ operands }) => operands)), ...more],
+      needsNoRestart: steps.every(({ verb }) => MARKING_VERBS.includes(verb)),
     }],
   };
 }

@@ -17,7 +17,6 @@ import { compare } from "../../matching/comparison.ts";
 import { BOOLEAN, MATCHER } from "../../fields/kinds.ts";
 import type { Matcher } from "../../matching/matcher.ts";
 import { judge } from "../../matching/observed.ts";
-import { findHeld } from "../../packages/holds.ts";
 import { findUpdates } from "../../packages/latest.ts";
 import { findAutomatic } from "../../packages/marks.ts";
 import {
@@ -30,6 +29,7 @@ import { VERSION, type WantedVersion, withVersion } from "../../probes/wanted_ve
 import { sameField, shownValue, withCompared } from "../../fields/same.ts";
 import { SOURCE } from "../../fields/url_source.ts";
 import { INPUT } from "../../probes/command_input.ts";
+import { ALL_HOLDS_SINCE, compareHolds, findHoldConflict } from "./hold.ts";
 import { findFileConflict, isExactVersion, withPackage } from "./package_file.ts";
 import { PACKAGE_REPAIR } from "./plan.ts";
 
@@ -72,7 +72,7 @@ export const PACKAGE: CheckType = defineCheckType({
       BOOLEAN,
       "Whether the package must be [on hold](types/package.md#hold-a-package), so that neither " +
         "`gcheck patch` nor the package manager upgrades it. The repair can still move it to " +
-        "another `version`. If you omit this field, holds are neither checked nor changed. " +
+        "another `version`. With `absent`, a hold keeps the package from being installed. If you omit this field, holds are neither checked nor changed. " +
         "Requires apt, dnf or zypper.",
     ),
     same: sameField("installed version"),
@@ -117,6 +117,10 @@ export const PACKAGE: CheckType = defineCheckType({
         "The default `action_timeout` is 1h.",
     }),
   },
+  listAddedUses: ({ hold, absent }) =>
+    hold === true && absent === true
+      ? [{ what: "the hold of an absent package", since: ALL_HOLDS_SINCE }]
+      : [],
   readsFiles: () => false,
   needsProcesses: true,
   addition: {
@@ -154,11 +158,12 @@ export const PACKAGE: CheckType = defineCheckType({
     if (latest === true && other) {
       return { field: "latest", message: `cannot be given with ${other}; remove one of them` };
     }
-    if (fields.hold === true && (latest === true || absent === true)) {
-      const field = latest === true ? "latest" : "absent";
-      return { field: "hold", message: `cannot be true with ${field}; set it to false` };
+    const holdConflict = findHoldConflict(fields);
+    if (holdConflict !== undefined) return holdConflict;
+    if (fields.allow_downgrade === true && other === "absent") {
+      return { field: "allow_downgrade", message: 'has no effect with "absent"; remove it' };
     }
-    if (fields.allow_downgrade === true && (absent === true || !isExactVersion(version))) {
+    if (fields.allow_downgrade === true && !isExactVersion(version)) {
       return {
         field: "allow_downgrade",
         message: 'needs an exact version to install, such as version: "1.2.3"',
@@ -194,13 +199,10 @@ export const PACKAGE: CheckType = defineCheckType({
         reasons.push(`package ${quote(name)} is installed only as a dependency`);
       }
     }
-    if (hold !== undefined && !wanted.absent) {
-      const installed = names.flatMap(findNamed);
-      const held = await findHeld(installed, context);
-      for (const { name } of installed.filter((each) => held.includes(each) !== hold)) {
-        reasons.push(`package ${quote(name)} is ${hold ? "not on hold" : "on hold"}`);
-      }
-    }
+    const holds = hold === undefined
+      ? undefined
+      : await compareHolds(names, { hold, absent: wanted.absent, host }, context);
+    if (!holds?.areNew) reasons.push(...holds?.reasons ?? []);
     if (latest && reasons.length === 0 && names.length > 0) {
       const { find, doubt } = await findUpdates(context);
       for (const each of names.flatMap(findNamed)) {
@@ -211,7 +213,11 @@ export const PACKAGE: CheckType = defineCheckType({
       }
       if (reasons.length === 0 && doubt !== undefined) throw new HostError(doubt);
     }
-    const reason = [...new Set(reasons)].join("; ");
+    const isCorrection = reasons.length === 0;
+    const reason = [...new Set([...reasons, ...holds?.reasons ?? []])].join("; ");
+    if (reason !== "" && isCorrection) {
+      return { status: "fail", reason, correctedIn: ALL_HOLDS_SINCE };
+    }
     if (reason !== "") return { status: "fail", reason, ...codes.length > 0 && { codes } };
     if (wanted.absent) return { status: "pass" };
     const order = (each: InstalledPackage) => `${each.name} ${each.version}`;

@@ -7,7 +7,6 @@ import { isFollower } from "../../../model/change_groups.ts";
 import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import type { FieldValues } from "../../check_type.ts";
 import {
-  type findService,
   known,
   RUNNING_STATES,
   serviceManager,
@@ -19,8 +18,16 @@ import {
   findRelations,
   type UnitRelations,
 } from "../../probes/unit_relations.ts";
-import { type Operation, RepairRefusal, type RepairType } from "../../repairs/repair.ts";
+import { LINK_FOLDER, type LinkDifference } from "../../probes/unit_links.ts";
+import type { DeadTrigger } from "../../probes/unit_triggers.ts";
+import {
+  type Operation,
+  type ProgramOperation,
+  RepairRefusal,
+  type RepairType,
+} from "../../repairs/repair.ts";
 import { wording } from "../../repairs/steps.ts";
+import { planReload } from "../../repairs/unit_reload.ts";
 import { isOwnUnit, isPlainOneshot } from "../../repairs/units.ts";
 import { SERVICE_LOG_HEAD } from "../../../model/excerpts.ts";
 import { unrepairable } from "../../repairs/wanted.ts";
@@ -63,13 +70,32 @@ done
 exit $status`,
 };
 
-type Verb = "unmask" | "enable" | "disable" | "start" | "stop" | "mask";
+/** Enables a unit, and removes the links that the further arguments name. */
+const RELINK = {
+  name: "relink-unit",
+  text: `${TOOL_ENVIRONMENT}
+unit=$1
+shift
+systemctl --no-ask-password --quiet --no-reload enable -- "$unit" || exit
+cd ${LINK_FOLDER} && rm -f -- "$@" && exec systemctl --no-ask-password daemon-reload`,
+};
+
+type Verb = "unmask" | "enable" | "disable" | "start" | "restart" | "stop" | "mask";
+
+/** What the check of a unit has read. */
+export interface FoundUnit {
+  /** Absent if there is no such unit. `unitId` is as in `findService`. */
+  readonly status: ServiceStatus & { readonly unitId?: string } | undefined;
+  /** Present if it must run, and is a dead socket or timer. */
+  readonly dead?: DeadTrigger | undefined;
+  /** Present if it must be enabled, and lacks links. */
+  readonly links?: LinkDifference | undefined;
+}
 
 /** A unit as its repair sees it. */
-export interface SeenUnit {
+export interface SeenUnit extends FoundUnit {
+  /** Its real name, also if the check names an alias. */
   readonly unit: string;
-  /** Absent if there is no such unit. */
-  readonly status: ServiceStatus | undefined;
   readonly isBooted: boolean;
   /** Whether the daemon runs in it. */
   readonly isOwn: boolean;
@@ -111,7 +137,8 @@ export const SERVICE_REPAIR: RepairType<SeenUnit> = {
     if (manager !== "systemd") {
       throw new HostError(`a repair needs systemd, and this host has ${manager}`);
     }
-    const status = context.seen as Awaited<ReturnType<typeof findService>>;
+    const found = context.seen as FoundUnit;
+    const { status } = found;
     const unit = status?.unit?.Id ?? status?.unitId ?? unitName(name);
     const relations = status?.unit && await findRelations(unit, context);
     const ownUnits: string[] = [];
@@ -119,15 +146,17 @@ export const SERVICE_REPAIR: RepairType<SeenUnit> = {
       if (await isOwnUnit(each, context)) ownUnits.push(each);
     }
     const triggers = status && fields.running === false
-      ? await describeTriggers(status, { afterBoot: fields.enabled === false }, context)
+      ? await describeTriggers(status, { name, afterBoot: fields.enabled === false }, context)
       : undefined;
     const isInEtc = status?.unit?.FragmentPath === `/etc/systemd/system/${unit}`;
     const isOwn = await isOwnUnit(unit, context);
-    return { unit, status, isBooted, isOwn, relations, ownUnits, triggers, isInEtc };
+    // A check that fails for another reason must not start these repairs only because of an upgrade.
+    const seen = context.isSentBefore?.("0.11.0") ? { status } : found;
+    return { ...seen, unit, isBooted, isOwn, relations, ownUnits, triggers, isInEtc };
   },
   plan(fields, seen) {
     const verbs = listVerbs(fields, seen);
-    const refusal = findRefusal(verbs, seen);
+    const refusal = findRefusal(verbs, fields, seen);
     if (refusal !== undefined) throw new RepairRefusal(refusal);
     if (verbs.length === 0 && seen.status === undefined && fields.optional !== true) {
       throw new RepairRefusal(
@@ -138,9 +167,7 @@ export const SERVICE_REPAIR: RepairType<SeenUnit> = {
     if (operations.length === 0 || seen.status?.unit?.NeedDaemonReload !== "yes") {
       return { operations };
     }
-    const command = ["systemctl", "--no-ask-password", "daemon-reload"];
-    const reload = { kind: "run", ...wording("reload", "the units of systemd"), command } as const;
-    return { operations: [reload, ...operations] };
+    return { operations: [planReload(), ...operations] };
   },
 };
 
@@ -154,7 +181,7 @@ function readRunning({ running, enabled, masked }: FieldValues): FieldValues[str
   return running ?? ((enabled ?? masked) === undefined ? true : undefined);
 }
 
-function listVerbs(fields: FieldValues, { status, isBooted }: SeenUnit): Verb[] {
+function listVerbs(fields: FieldValues, { status, isBooted, dead, links }: SeenUnit): Verb[] {
   const { enabled, masked } = fields;
   const running = readRunning(fields);
   const verbs: Verb[] = [];
@@ -164,7 +191,7 @@ function listVerbs(fields: FieldValues, { status, isBooted }: SeenUnit): Verb[] 
     enabled !== undefined && (verbs.length > 0 || enabled !== known(status?.isEnabled ?? false))
   ) {
     verbs.push(enabled ? "enable" : "disable");
-  }
+  } else if (links !== undefined) verbs.push("enable");
   // If an instance is down, start the unit although it is active: that starts the instances that it wants.
   const isRunning = () =>
     (RUNNING_STATES.includes(known(status?.state ?? "")) && !(running && status?.downInstance)) ||
@@ -172,17 +199,24 @@ function listVerbs(fields: FieldValues, { status, isBooted }: SeenUnit): Verb[] 
   if (running !== undefined && running !== isRunning()) {
     if (!isBooted) throw new HostError("systemd is installed but not running");
     verbs.push(running ? "start" : "stop");
-  }
+  } else if (dead !== undefined) verbs.push("restart");
   if (masked === true && status?.unitFileState !== "masked") verbs.push("mask");
   return verbs;
 }
 
-function findRefusal(verbs: readonly Verb[], seen: SeenUnit): string | undefined {
+function findRefusal(
+  verbs: readonly Verb[],
+  fields: FieldValues,
+  seen: SeenUnit,
+): string | undefined {
   const { unit, status, relations, ownUnits = [] } = seen;
   const has = (...some: Verb[]) => some.some((verb) => verbs.includes(verb));
   const state = status?.unitFileState ?? "";
   if (state.startsWith("masked") && has("enable", "start") && !has("unmask")) {
-    return `${unit} is masked; if it may run, add "masked: false"`;
+    // With `masked`, the check no longer assumes that the service must run.
+    const isAssumed = fields.running === undefined && has("start");
+    const advice = `"masked: false"${isAssumed ? ' and "running: true"' : ""}`;
+    return `${unit} is masked; if it may run, add ${advice}`;
   }
   if (state === "static" && has("enable", "disable")) {
     return `${unit} is static: its file has no [Install] section`;
@@ -193,39 +227,70 @@ function findRefusal(verbs: readonly Verb[], seen: SeenUnit): string | undefined
   const stopped = has("stop") ? relations?.stopped : has("start") ? relations?.displaced : [];
   const own = ownUnits.find((each) => stopped?.includes(each));
   if (own !== undefined) return `${own} would stop with that, and a repair never stops gossipcheck`;
-  if (has("mask") && seen.isInEtc) {
+  const holder = seen.dead?.holder;
+  if (has("restart") && holder !== undefined) {
+    const command = `systemctl stop ${holder} && systemctl restart ${unit}`;
+    return `${unit} cannot be restarted while ${holder} runs; to restart both, run "${command}"`;
+  }
+  const isAlias = unitName(String(fields.name)) !== unit;
+  if (has("mask") && seen.isInEtc && !isAlias) {
     return `${unit} cannot be masked, since its own file is in /etc/systemd/system`;
   }
   return verbs.length === 0 ? seen.triggers : undefined;
 }
 
-function planStep(
-  verb: Verb,
-  fields: FieldValues,
-  { unit, status, relations }: SeenUnit,
-): Operation {
+function planStep(verb: Verb, fields: FieldValues, seen: SeenUnit): Operation {
+  const { unit, status, relations, links } = seen;
   const { started = [], stopped = [], displaced = [], also = [] } = relations ?? {};
   const list = (what: string, units: readonly string[]) =>
     units.length === 0 ? [] : [`${what} ${units.join(", ")}`];
   const notes = {
     start: [...list("and with it", started), ...list("which stops", displaced)],
     stop: list("and with it", stopped),
-    enable: list("and with it", also),
+    enable: [
+      ...list("and with it", also),
+      ...list("adds the link", links?.missing ?? []),
+      ...list("removes the link", links?.outdated ?? []),
+    ],
+    restart: [],
     disable: list("and with it", also),
     mask: [],
     unmask: [],
   }[verb].join("; ");
-  const script = verb === "start" ? START : verb === "disable" ? DISABLE : undefined;
-  const isTemporary = verb === "unmask" && status?.unitFileState === "masked-runtime";
-  const flags = ["--no-ask-password", "--quiet", ...isTemporary ? ["--runtime"] : []];
   // An optional unit can be masked before it exists, so that installing its package does not start it.
   const isMissing = status === undefined && !(verb === "mask" && fields.optional === true);
   return {
     kind: "run",
     ...wording(verb, `${fields.name}${notes && ` (${notes})`}`),
-    ...script
-      ? { script, command: [unit] }
-      : { command: ["systemctl", ...flags, verb, "--", unit] },
+    ...planProgram(verb, unitName(String(fields.name)), seen),
     ...isMissing && { lacks: [{ kind: "unit", name: unit, refusal: `there is no unit ${unit}` }] },
   };
+}
+
+function planProgram(
+  verb: Verb,
+  named: string,
+  { unit, status, links }: SeenUnit,
+): Pick<ProgramOperation, "script" | "command"> {
+  const systemctl = (flags: readonly string[] = [], target = unit) => ({
+    command: ["systemctl", "--no-ask-password", "--quiet", ...flags, verb, "--", target],
+  });
+  switch (verb) {
+    case "start":
+      return { script: START, command: [unit] };
+    case "disable":
+      return { script: DISABLE, command: [unit] };
+    case "enable":
+      return links ? { script: RELINK, command: [unit, ...links.outdated] } : systemctl();
+    case "restart":
+      // By default, systemd would also restart the services that require the unit.
+      return systemctl(["--job-mode=ignore-requirements"]);
+    case "mask":
+      // A mask of an alias must leave the real unit usable. It may have to replace the link of the alias.
+      return systemctl(named === unit ? [] : ["--force"], named);
+    case "unmask":
+      return systemctl(status?.unitFileState === "masked-runtime" ? ["--runtime"] : []);
+    case "stop":
+      return systemctl();
+  }
 }

@@ -11,6 +11,7 @@ import {
   type FieldValues,
   optional,
   type ProbeContext,
+  type ProbeOutcome,
   required,
   withDefault,
 } from "../../check_type.ts";
@@ -40,9 +41,11 @@ import {
   type UnitProperties,
   uptimeMs,
 } from "../../probes/unit_history.ts";
+import { compareLinks, type LinkDifference } from "../../probes/unit_links.ts";
+import { type DeadTrigger, findDeadTrigger } from "../../probes/unit_triggers.ts";
 import { describeTriggers, listSockets } from "../../probes/unit_relations.ts";
 import { formatTimeSpan, type Quantity } from "../../fields/quantity.ts";
-import { isHealthyOneshot, SERVICE_REPAIR } from "./plan.ts";
+import { type FoundUnit, isHealthyOneshot, SERVICE_REPAIR } from "./plan.ts";
 
 const NO_SERVICE: ServiceStatus = { state: "does not exist", isEnabled: false, runlevels: [] };
 const RUNNING = BOOLEAN_MATCHER.read(true);
@@ -51,6 +54,8 @@ interface ProbedService {
   readonly name: string;
   readonly status: ServiceStatus;
   readonly context: ProbeContext;
+  readonly dead?: DeadTrigger | undefined;
+  readonly links?: LinkDifference | undefined;
 }
 
 /** What decides whether a service counts as running, besides its state. */
@@ -177,43 +182,67 @@ export const SERVICE: CheckType = defineCheckType({
   },
   repair: SERVICE_REPAIR,
   example: { name: "nginx", running: true, enabled: true },
-  async probe(fields, context, given) {
+  async probe(fields, context, given): Promise<ProbeOutcome> {
     const { name, running, failed, enabled, runlevels, optional: mayLack, absent } = fields;
     const found = await (absent ? serviceStatus : findService)(name, context, fields.enabled_as);
-    context.keepSeen?.(found);
     const status = found ?? (mayLack && !absent ? NO_SERVICE : undefined);
     const others = [failed, enabled, fields.masked, runlevels, fields.succeeded];
     const expected = running ?? (others.every((each) => each === undefined) ? RUNNING : undefined);
     const mustStop = fields.repair && given.running === false;
     const service = status && !absent ? { name, status, context } : undefined;
-    const outcome = await judge({
-      subject: `service ${name}`,
-      exists: status !== undefined,
-      absent,
-      attributes: service && [
-        await observeRunning(service, {
-          expected,
-          mustStop,
-          allowsRestarts: fields.allow_restarts,
-          isDone: isHealthyOneshot(given, status),
-        }),
-        measured("uptime", {
-          expected: fields.uptime,
-          read: () => ({ ms: readUptimeMs(service) }),
-          text: ({ ms = 0 }) => formatTimeSpan(ms),
-        }),
-        ...await observeSuccess(service, fields.succeeded),
-        observeFailed(service, failed),
-        observeEnabled(service, enabled),
-        ...observeMask(service, fields.masked),
-        { name: "runlevels", expected: runlevels, read: () => [...service.status.runlevels] },
-      ],
+    const faults = service && await findHiddenFaults(service, {
+      running: expected,
+      enabled: fields.enabled_as === "boot" ? enabled : undefined,
     });
+    context.keepSeen?.({ status: found, ...faults } satisfies FoundUnit);
+    const judgeService = async (service: ProbedService | undefined) =>
+      await judge({
+        subject: `service ${name}`,
+        exists: status !== undefined,
+        absent,
+        attributes: service && [
+          await observeRunning(service, {
+            expected,
+            mustStop,
+            allowsRestarts: fields.allow_restarts,
+            isDone: isHealthyOneshot(given, status),
+          }),
+          measured("uptime", {
+            expected: fields.uptime,
+            read: () => ({ ms: readUptimeMs(service) }),
+            text: ({ ms = 0 }) => formatTimeSpan(ms),
+          }),
+          ...await observeSuccess(service, fields.succeeded),
+          observeFailed(service, failed),
+          observeEnabled(service, enabled),
+          ...observeMask(service, fields.masked),
+          { name: "runlevels", expected: runlevels, read: () => [...service.status.runlevels] },
+        ],
+      });
+    const outcome = await judgeService(service && { ...service, ...faults });
+    if ((faults?.dead ?? faults?.links) && context.isSentBefore?.("0.11.0")) {
+      const earlier = await judgeService(service);
+      if (earlier.status !== outcome.status) return { ...outcome, correctedIn: "0.11.0" };
+    }
     const triggers = mustStop && found && outcome.status === "pass" &&
-      await describeTriggers(found, { afterBoot: given.enabled === false }, context);
+      await describeTriggers(found, { name, afterBoot: given.enabled === false }, context);
     return triggers ? { status: "fail", reason: `service ${name}: ${triggers}` } : outcome;
   },
 });
+
+/** Finds what keeps a unit from being running or enabled as expected, although systemd reports that it is. */
+async function findHiddenFaults(
+  { status: { unit, unitFileState }, context }: ProbedService,
+  { running, enabled }: Readonly<Record<"running" | "enabled", Attribute["expected"]>>,
+): Promise<Pick<FoundUnit, "dead" | "links">> {
+  if (unit === undefined) return {};
+  const mustRun = running?.matches(false) === false;
+  const needsLinks = enabled?.matches(false) === false && unitFileState === "enabled";
+  return {
+    dead: mustRun ? await findDeadTrigger(unit, context) : undefined,
+    links: needsLinks ? await compareLinks(unit.Id!, context) : undefined,
+  };
+}
 
 /** The conflict of `reload_after`, `restart_after` and `validate` with the other fields of a service. */
 function findFollowerConflict(fields: FieldValues): Required<FieldProblem> | undefined {
@@ -227,7 +256,7 @@ function findFollowerConflict(fields: FieldValues): Required<FieldProblem> | und
 
 /** The attribute `running`. Also notifies the context of a service that is still starting. */
 async function observeRunning(
-  { name, status, context }: ProbedService,
+  { name, status, context, dead }: ProbedService,
   { expected, mustStop, allowsRestarts, isDone }: RunningRules,
 ): Promise<Attribute> {
   const { unit } = status;
@@ -238,7 +267,7 @@ async function observeRunning(
   const mustRun = expected?.matches(false) === false;
   const loops = mustRun && unit !== undefined && !allowsRestarts && isActive(status) &&
     await isInCrashLoop(unit, context);
-  const idle = mustRun ? await describeIdle(status, context) : undefined;
+  const idle = mustRun ? dead?.problem ?? await describeIdle(status, context) : undefined;
   // A unit that is waiting for an automatic restart does not count as stopped.
   const isReturning = mustStop && status.state === "activating";
   const state = loops ? `crash loop, ${unit.NRestarts} restarts` : idle ?? `${status.state}`;
@@ -280,14 +309,16 @@ function observeFailed(
 }
 
 function observeEnabled(
-  { name, status }: ProbedService,
+  { name, status, links }: ProbedService,
   expected: Attribute["expected"],
 ): Attribute {
-  const unitFile = status.unitFileState?.replace(/^(?:en|dis)abled$/, "");
+  const unitFile = links
+    ? `it lacks the link ${links.missing[0]}`
+    : status.unitFileState?.replace(/^(?:en|dis)abled$/, "");
   return {
     name: "enabled",
     expected,
-    read: () => known(status.isEnabled),
+    read: () => known(status.isEnabled) && links === undefined,
     text: (isEnabled) => unitFile ? `${isEnabled} (${unitFile})` : `${isEnabled}`,
     code: flagCode(name, "enabled", unitFile),
   };

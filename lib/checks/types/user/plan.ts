@@ -10,6 +10,7 @@
  * @module
  */
 import { HostError } from "../../../base/errors.ts";
+import { isSamePath, trimDirectorySuffix } from "../../../base/paths.ts";
 import { quote } from "../../../base/quote.ts";
 import { parseUsers, type User } from "../../../base/platform/accounts.ts";
 import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
@@ -324,7 +325,7 @@ async function findFormerId(
   context: ProbeContext,
 ): Promise<number | undefined> {
   const id = (await context.host.fileStatus(home, context))?.userId;
-  const isOwn = home.endsWith(`/${fields.name}`);
+  const isOwn = trimDirectorySuffix(home).endsWith(`/${fields.name}`);
   if (id === undefined || !isOwn || id < FIRST_PERSON_ID !== (fields.system === true)) {
     return undefined;
   }
@@ -374,7 +375,9 @@ function planRest(fields: FieldValues, seen: SeenUser): Operation[] {
   const wanted = readLogin(fields);
   const { user, home, keys, login, obstacle } = seen;
   if (obstacle !== undefined) throw new RepairRefusal(obstacle);
-  if (keys && home === NO_HOME) throw new RepairRefusal(`the home ${home} cannot contain keys`);
+  if (keys && isSamePath(home, NO_HOME)) {
+    throw new RepairRefusal(`the home ${home} cannot contain keys`);
+  }
   if (keys?.badHome) throw new RepairRefusal(`${keys.badHome}; a repair does not change that`);
   const lock = login && findLockInTheWay(wanted, login);
   if (lock) throw new RepairRefusal(lock);
@@ -444,7 +447,7 @@ function planCreation(
   const isSystem = fields.system === true;
   const isLocked = fields.locked === true;
   const hasPassword = (fields.password_hash ?? NO_PASSWORD) !== NO_PASSWORD;
-  const hasHome = home !== NO_HOME && fields.create_home !== false;
+  const hasHome = !isSamePath(home, NO_HOME) && fields.create_home !== false;
   const command = [
     "useradd",
     hasHome ? "-m" : "-M",

@@ -3,10 +3,13 @@
  * @module
  */
 import { HostError } from "../../../base/errors.ts";
+import { isSamePath } from "../../../base/paths.ts";
+import type { User } from "../../../base/platform/accounts.ts";
 import { quote } from "../../../base/quote.ts";
 import {
   type CheckType,
   defineCheckType,
+  type FieldValues,
   optional,
   required,
   withDefault,
@@ -118,7 +121,9 @@ export const USER: CheckType = defineCheckType({
     const { name, uid, gid, group, groups, home, shell, absent } = fields;
     const { ssh_keys: keys, only_these_keys: only } = fields;
     if (only && keys === undefined) throw new HostError("only_these_keys needs ssh_keys");
-    const user = await context.host.accounts.user(name, context);
+    const listed = await context.host.accounts.user(name, context);
+    const user = listed && withSpellingOf(given, listed);
+    const isRespelled = user?.home !== listed?.home || user?.shell !== listed?.shell;
     const subject = `user ${quote(name)}`;
     const asksGroups = fields.repair || (!absent && (group ?? groups) !== undefined);
     const memberships = user && asksGroups ? await groupsOf(user, context) : [];
@@ -164,10 +169,18 @@ export const USER: CheckType = defineCheckType({
       const reason = `${subject}: its password has expired, so its keys work only to change that`;
       return { status: "warning", reason, noAction: true };
     }
-    if (all.length === 0) return outcome;
+    const isNewPass = isRespelled && outcome.status === "pass";
+    if (all.length === 0) return isNewPass ? { ...outcome, correctedIn: "0.11.0" } : outcome;
     const start = outcome.status === "pass" ? `${subject}:` : `${outcome.reason};`;
     const isCorrection = outcome.status === "pass" && differences.length === 0;
     const reason = `${start} ${all.join("; ")}`;
     return { status: "fail", reason, ...isCorrection && { correctedIn: "0.7.0" } };
   },
 });
+
+/** Spells the home and the shell of a user as the check does, if they are the same paths. */
+function withSpellingOf({ home, shell }: FieldValues, user: User): User {
+  const respell = (wanted: unknown, path: string) =>
+    typeof wanted === "string" && isSamePath(wanted, path) ? wanted : path;
+  return { ...user, home: respell(home, user.home), shell: respell(shell, user.shell) };
+}

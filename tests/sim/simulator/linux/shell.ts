@@ -143,9 +143,11 @@ class Shell {
           const value of command.words ? await this.#expand(command.words, streams) : this.#args
         ) {
           this.#variables[command.name] = value;
-          if (!await this.#iterate(command.body, streams)) break;
+          const goesOn = await this.#iterate(command.body, streams);
+          status = this.#status;
+          if (!goesOn) break;
         }
-        return this.#status;
+        return status;
       case "case": {
         const text = await this.#join(command.word, streams);
         for (const { patterns, body } of command.branches) {

@@ -13,7 +13,8 @@ export async function systemctl(systemd: Systemd, call: ProgramCall): Promise<nu
   const shown = args.filter((_, at) => args[at - 1] === "-p");
   const [verb, ...names] = args.filter((each) => each[0] !== "-" && !shown.includes(each));
   const print = args.includes("-q") || args.includes("--quiet") ? () => {} : call.print;
-  const units = names.flatMap((name) =>
+  // No simulated socket or timer has addresses or times that a reload could change.
+  const units = names.filter((name) => !/^\*\.(?:socket|timer)$/.test(name)).flatMap((name) =>
     name === "*.service" ? systemd.listServices() : systemd.unit(name)
   );
   const unit = units[0]!;
