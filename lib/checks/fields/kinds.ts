@@ -16,7 +16,7 @@ import {
   SERIAL_MAX_BYTES,
   TITLE_MAX_BYTES,
 } from "../../base/limits.ts";
-import { literalPath } from "../../base/paths.ts";
+import { literalPath, trimDirectorySuffix } from "../../base/paths.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import { invisibleIn } from "../../base/data_formats/pasted.ts";
 import { describe, isObject } from "../../base/data_formats/json_values.ts";
@@ -63,6 +63,8 @@ export interface Kind<T> {
   readonly urlKey?: string;
   /** Set if the value has special characters. Secrets are then escaped, so that they match literally. */
   readonly syntax?: Syntax | undefined;
+  /** Set if the value is a path that cannot be that of a directory. */
+  readonly isFilePath?: boolean;
   /** Set if numbers are used by their value and not by their spelling, so that `1e6` equals `1000000`. */
   readonly isNumeric?: boolean;
   /** Set if the value is a regular expression that is matched against each line. */
@@ -152,12 +154,24 @@ export const PATH: Kind<string> = {
   warning: invisibleWarning,
 };
 
+/** The path of a file. A slash at its end is ignored; see `trailing_slashes.ts`. */
+export const FILE_PATH: Kind<string> = {
+  ...PATH,
+  isFilePath: true,
+  read: (value) => trimDirectorySuffix(PATH.read(value)),
+  warning(value, field) {
+    const named = trimDirectorySuffix(String(value));
+    if (named === value) return PATH.warning?.(value, field);
+    return `names a file, so the slash at its end is ignored; write ${JSON.stringify(named)}`;
+  },
+};
+
 /** An absolute path whose names may have wildcards. If it has one, `path` keeps its backslashes. */
 export const PATH_PATTERN: Kind<{ readonly path: string; readonly isPattern: boolean }> = {
-  ...PATH,
+  ...FILE_PATH,
   read(value) {
     if (typeof value !== "string" || value === "" || pathProblem(value) === undefined) {
-      return { path: PATH.read(value), isPattern: false };
+      return { path: FILE_PATH.read(value), isPattern: false };
     }
     return { path: unless(pathPatternProblem)(value), isPattern: true };
   },

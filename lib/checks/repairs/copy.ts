@@ -85,7 +85,7 @@ async function compare(fields: FieldValues, context: ProbeContext): Promise<Prob
   const passed = (text: string) =>
     endCopy(fields, { status: 0, text: context.redactor?.output(text) ?? text });
   if (plan.operations.length === 0) return passed(`${UNCHANGED}\n`);
-  await refuseUnreachablePath(path, plan, context);
+  await refuseUnreachablePath(path, context);
   await projectPlan(plan, context, { before: PRESENT, isDryRun });
   context.keepSeen?.(plan);
   if (!isDryRun) return { status: "fail", reason: `${path} differs` };

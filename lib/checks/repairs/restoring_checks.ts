@@ -4,6 +4,7 @@
  * @module
  */
 import { CHECK_NAME_MAX_BYTES } from "../../base/limits.ts";
+import { trimDirectorySuffix } from "../../base/paths.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import { isObject } from "../../base/data_formats/json_values.ts";
 import {
@@ -86,9 +87,12 @@ function listEditedPlaces(check: Check): string[] {
   });
 }
 
-/** The checks that manage a path, by that path as it is written. */
+/** The checks that manage a path, by that path as it is written, without a trailing slash. */
 function groupByPath(checks: readonly Check[]): Map<string, Check[]> {
-  return Map.groupBy(checks.filter(findExtent), (check) => findNamedPath(check)!);
+  return Map.groupBy(
+    checks.filter(findExtent),
+    (check) => trimDirectorySuffix(findNamedPath(check)!),
+  );
 }
 
 function findExtent(check: Check): ManagedPath["extent"] | undefined {
@@ -119,11 +123,12 @@ function toRestoring(
   const restarting = writers.find(hasRestartAction);
   const { fields, actionTimeoutMs, recheckMs, templates = [] } = restarting ?? writers[0]!;
   const filled = templates.filter((it) => it === "path" || (it === "action" && restarting));
+  const path = trimDirectorySuffix(String(fields.path));
   const secret = writers.some(hasSecretFile) || namesSecret(writers);
   return {
     name,
     type: "file_original",
-    fields: { path: fields.path!, schedule, version: String(version), secret, repair: true },
+    fields: { path, schedule, version: String(version), secret, repair: true },
     action: restarting?.action ?? NO_COMMAND,
     actionTimeoutMs,
     ...recheckMs !== undefined && { recheckMs },

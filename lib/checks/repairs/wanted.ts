@@ -2,7 +2,7 @@
  * Validates the fields of a check with a repair. A check can use matchers, but a repair needs single values.
  * @module
  */
-import { literalPath } from "../../base/paths.ts";
+import { literalPath, trimDirectorySuffix } from "../../base/paths.ts";
 import { quoteWord } from "../../base/quote.ts";
 import type { FieldValue } from "../../model/check.ts";
 import type { FieldValues } from "../check_type.ts";
@@ -86,7 +86,7 @@ export function managedAt(
   how: Omit<ManagedPath, "path">,
 ): ManagedPath | undefined {
   const isAbsolute = typeof path === "string" && path.startsWith("/");
-  return isAbsolute ? { path: literalPath(path), ...how } : undefined;
+  return isAbsolute ? { path: trimDirectorySuffix(literalPath(path)), ...how } : undefined;
 }
 
 /**

@@ -54,7 +54,7 @@ export async function makePlan(
       });
       plan = reduceToRevocation(repair.plan(fields, probed), before);
       const managed = repair.manages(fields);
-      if (managed) await refuseUnreachablePath(managed.path, plan, context);
+      if (managed) await refuseUnreachablePath(managed.path, context);
       if (changesUnits(plan.operations)) {
         const mayStrand = isOnlyReloaded(check, task.allChecks?.() ?? []);
         if (mayStrand) await refuseBusySocket(plan.operations, context);

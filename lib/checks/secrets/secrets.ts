@@ -17,6 +17,7 @@
 import { Buffer } from "node:buffer";
 import { HostError } from "../../base/errors.ts";
 import { ACTION_OUTPUT_MAX_BYTES, REASON_MAX_BYTES } from "../../base/limits.ts";
+import { trimDirectorySuffix } from "../../base/paths.ts";
 import { isBinarySecret, keepLatestValues, secretAsText } from "../../base/secret_text.ts";
 import { truncateUtf8, utf8Length } from "../../base/utf8.ts";
 import {
@@ -443,9 +444,13 @@ function unnamedValue(value: string, placeholder: string): Redacted {
 
 /** The forms of a secret to redact for a check that uses it. */
 function listNamedForms(value: string, placeholder: string): Redacted[] {
+  // A reason names a file without the slash at its end.
+  const paths = value.startsWith("/") && value.endsWith("/") ? [trimDirectorySuffix(value)] : [];
   return [
     new Redacted(secretAsText(value), placeholder, NAMED_LEAST_LENGTH, findParts(value)),
-    ...urlForms(value).map((text) => new Redacted(text, placeholder, NAMED_LEAST_LENGTH)),
+    ...[...urlForms(value), ...paths].map((text) =>
+      new Redacted(text, placeholder, NAMED_LEAST_LENGTH)
+    ),
   ];
 }
 

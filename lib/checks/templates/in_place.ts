@@ -6,7 +6,7 @@ import { CHECK_TIMEOUT_MS } from "../../base/limits.ts";
 import type { Check } from "../../model/check.ts";
 import type { Host } from "../../base/platform/host.ts";
 import type { Timers } from "../../base/platform/runtime.ts";
-import { PATH } from "../fields/kinds.ts";
+import { FILE_PATH } from "../fields/kinds.ts";
 import { INPUT } from "../probes/command_input.ts";
 import { probeFile } from "../repairs/whole_file.ts";
 
@@ -31,7 +31,7 @@ export async function isInPlace(
   const signal = AbortSignal.any([stopping, late.signal]);
   const cancel = timers.after(check.timeoutMs ?? CHECK_TIMEOUT_MS, () => late.abort());
   try {
-    const file = { path: PATH.read(fields.path!) };
+    const file = { path: FILE_PATH.read(fields.path!) };
     const seen = await probeFile(file, INPUT.read(fields.content!), { host, signal });
     return seen.difference === undefined;
   } catch {

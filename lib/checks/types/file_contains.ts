@@ -4,7 +4,7 @@
  */
 import type { Outcome } from "../../model/check.ts";
 import { type CheckType, defineCheckType, optional, required, withDefault } from "../check_type.ts";
-import { BOOLEAN, LINE_EXPRESSION, listOf, PART, PATH } from "../fields/kinds.ts";
+import { BOOLEAN, FILE_PATH, LINE_EXPRESSION, listOf, PART } from "../fields/kinds.ts";
 import { searchFile, type Sought } from "../probes/text/text_search.ts";
 
 /** The definition of `file_contains`. */
@@ -18,7 +18,7 @@ export const FILE_CONTAINS: CheckType = defineCheckType({
     "/sys that expose memory or never end are refused. The outcome is error if the file " +
     "system does not respond within 10 s.",
   fields: {
-    path: required(PATH, "Absolute path of the file; symbolic links are followed."),
+    path: required(FILE_PATH, "Absolute path of the file; symbolic links are followed."),
     check: optional(PART, "The string to search for."),
     regex: optional(
       listOf(LINE_EXPRESSION),

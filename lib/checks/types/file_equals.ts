@@ -15,7 +15,7 @@ import {
 import { COPY_SCRIPT, LARGE_COPY_SCRIPT, VALIDATING_COPY_SCRIPT } from "../repairs/copy_script.ts";
 import { ACCOUNT, FILE_MODE, LOCAL_PATH } from "../fields/file_kinds.ts";
 import { isObject } from "../../base/data_formats/json_values.ts";
-import { BOOLEAN, PATH } from "../fields/kinds.ts";
+import { BOOLEAN, FILE_PATH, PATH } from "../fields/kinds.ts";
 import { outcomeOf } from "../matching/observed.ts";
 import { INPUT, sha256Of } from "../probes/command_input.ts";
 import { defineRepairedType } from "../repairs/define.ts";
@@ -33,7 +33,10 @@ export const FILE_EQUALS: CheckType = defineRepairedType({
     "owner. Results give the number of the first line that differs, but do not show any " +
     "content.",
   fields: {
-    path: required(PATH, "Absolute path on the host. The check fails if it is a symbolic link."),
+    path: required(
+      FILE_PATH,
+      "Absolute path on the host. The check fails if it is a symbolic link.",
+    ),
     source: optional(
       SOURCE,
       "The desired content: either a local file, relative to the check file, or a " +

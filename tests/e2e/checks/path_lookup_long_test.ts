@@ -14,14 +14,14 @@ import { inTemporaryFolder } from "../../support/temporary_folder.ts";
 const TREE = String.raw`
   cd "$0" && mkdir -p d/e && ln -s d/e link && ln -s loop loop
   echo inner | tee d/both d/inner d/unwanted "$(printf '\377')"
-  echo outer | tee both outer unwanted
+  echo outer | tee both outer unwanted edited revoked
   ln -s "$(printf '\377')" odd
   printf '\377\376\001\ncafe=1\n' >binary
 `;
 
 const makeTree = (folder: string) => mustRun({ program: "/bin/sh", args: ["-c", TREE, folder] });
 
-Deno.test("checks and repairs resolve .. and a trailing slash as the kernel does", () =>
+Deno.test("checks and repairs resolve .. as the kernel does, and ignore a slash after a file", () =>
   withCluster({ size: 1 }, async (cluster) => {
     const folder = cluster.directory;
     await makeTree(folder);
@@ -29,19 +29,22 @@ Deno.test("checks and repairs resolve .. and a trailing slash as the kernel does
     const cases = [
       ["file_contains", "link/../both", { check: "inner", absent: true }, /^fail/],
       ["file_contains", "link/../../link/..//both", { check: "inner" }, /^pass/],
-      ["file_contains", "both/", { check: "outer" }, /^fail/],
+      ["file_contains", "both/", { check: "outer" }, /^pass/],
       ["file_contains", "odd", { check: "inner" }, /^pass/],
       ["file_contains", "loop/../x", { check: "a" }, /loop\/\.\.\/x cannot.* symbolic links$/],
       ["file_exists", "odd", { content: ["inner"] }, /^pass/],
       ["file_exists", "link/../e/", {}, /^pass/],
       ["file_exists", "link/", { linked_to: "d/e" }, /^pass/],
-      ["file_exists", "both/", {}, /^fail/],
-      ["file_exists", "both/.", {}, /^fail/],
+      ["file_exists", "both/", {}, /^pass .* the slash after it is ignored/],
+      ["file_exists", "both/.", {}, /^pass/],
       ["file_exists", "both/../both", {}, /^fail/],
       ["file_exists", "link/../outer", { absent: true, repair: true }, /^pass/],
       ["file_exists", "link/../unwanted", { absent: true, repair: true }, /^repaired/],
       ["file_exists", "new/", { filetype: "directory", repair: true }, /^repaired/],
-      ["file_equals", "both/", write, /remove the trailing slash/],
+      ["file_equals", "written/", write, /^repaired/],
+      ["file_lines", "edited/", { lines: ["second"], repair: true }, /^repaired/],
+      ["file_exists", "revoked/", { absent: true, repair: true }, /^repaired/],
+      ["file_exists", "made/", { create: true, repair: true }, /^repaired/],
       ["file_equals", "missing/../d/both", write, /no directory before/],
     ] as const;
     const checks = cases.map(([type, path, fields], index) => [
@@ -50,7 +53,7 @@ Deno.test("checks and repairs resolve .. and a trailing slash as the kernel does
     ]);
     const file = `${folder}/checks.json`;
     Deno.writeTextFileSync(file, JSON.stringify(Object.fromEntries(checks)));
-    const { stdout } = await cluster.origin.gcheck([
+    const { stdout, stderr } = await cluster.origin.gcheck([
       `-file=${file}`,
       "-output=jsonl",
       "check",
@@ -63,6 +66,10 @@ Deno.test("checks and repairs resolve .. and a trailing slash as the kernel does
     const read = (name: string) => Deno.readTextFile(`${folder}/${name}`).catch(() => "");
     const texts = await Promise.all(["both", "d/both", "unwanted", "d/unwanted"].map(read));
     assertEquals(texts, ["outer\n", "inner\n", "outer\n", ""]);
+    const slashed = await Promise.all(["written", "edited", "revoked"].map(read));
+    assertEquals(slashed, ["new", "outer\nsecond\n", ""]);
+    assertMatch(stderr, /names a file, so the slash at its end is ignored; write ".*\/written"/);
+    assertMatch(stderr, /revoked is not a directory, so the slash after it is ignored/);
   }));
 
 Deno.test("a confined check finds no directory at the path of a file", () =>
@@ -76,7 +83,7 @@ Deno.test("a confined check finds no directory at the path of a file", () =>
     assertEquals(types, [undefined, undefined, "directory", "file"]);
   }));
 
-Deno.test("a verdict is marked as corrected only if release 0.9.0 had another", () =>
+Deno.test("a verdict is marked as corrected only if an earlier release had another", () =>
   inTemporaryFolder(async (folder) => {
     await makeTree(folder);
     const files = new HostFiles();
@@ -95,7 +102,14 @@ Deno.test("a verdict is marked as corrected only if release 0.9.0 had another", 
       // The repair would turn to another file.
       ["file_exists", "link/../both", { absent: true, repair: true }, "fail 0.10.0"],
       ["file_exists", "d/../both", { absent: true, repair: true }, "fail"],
-      ["file_exists", "both/", {}, "fail 0.10.0"],
+      ["file_exists", "both/", {}, "pass 0.11.0"],
+      ["file_exists", "both/", { absent: true }, "fail 0.11.0"],
+      ["file_exists", "both/", { mode: "0111" }, "fail"],
+      ["file_exists", "new/", { create: true, repair: true }, "fail 0.11.0"],
+      ["file_exists", "link/", {}, "pass"],
+      ["file_contains", "both/", { check: "outer" }, "pass 0.11.0"],
+      ["file_contains", "new/", { check: "outer" }, "fail"],
+      ["file_equals", "new/", { content: "a", mode: "0644", repair: true }, "fail 0.11.0"],
       ["file_exists", "new/", { filetype: "directory", repair: true }, "fail"],
       ["file_exists", "binary", { content: ["cafe"] }, "pass 0.10.0"],
       ["file_contains", "binary", { regex: "caf", absent: true }, "fail 0.10.0"],

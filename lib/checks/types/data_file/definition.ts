@@ -17,7 +17,7 @@ import {
 import { comparisonSteps } from "../../matching/comparison.ts";
 import { type DataCheck, JUDGE_DATA } from "../../probes/text/data_values.ts";
 import { compileJsonPath } from "../../probes/text/json_path.ts";
-import { BOOLEAN, type Kind, listOf, mapOf, MATCHER, PATH, TEXT } from "../../fields/kinds.ts";
+import { BOOLEAN, FILE_PATH, type Kind, listOf, mapOf, MATCHER, TEXT } from "../../fields/kinds.ts";
 import { readText } from "../../probes/text/read_text.ts";
 
 const LOCATION: Kind<string> = {
@@ -54,7 +54,7 @@ export interface DataFileFormat {
 
 /** The fields of all three types. */
 export const DATA_FIELDS = {
-  path: required(PATH, "Absolute path of the file."),
+  path: required(FILE_PATH, "Absolute path of the file."),
   values: optional(
     VALUES,
     "Expected values. Each key is a path in gjson syntax, such as server.port, " +

@@ -11,8 +11,10 @@ import type { FileStatus } from "../../../base/platform/host.ts";
 import {
   type CheckType,
   defineCheckType,
+  type FieldValues,
   optional,
   type ProbeContext,
+  type ReadFields,
   required,
   withDefault,
 } from "../../check_type.ts";
@@ -27,6 +29,8 @@ import {
   PURGE_PATTERNS,
   type UnmanagedFiles,
 } from "../../probes/unmanaged_files.ts";
+import { withBroadMatch } from "../../outcomes.ts";
+import { findFileBeforeSlash, SLASHES_CORRECTED_IN } from "../../trailing_slashes.ts";
 import { readPathDetails } from "./details.ts";
 import { belowHome } from "../../probes/users.ts";
 import { formatTimeSpan, type Quantity } from "../../fields/quantity.ts";
@@ -87,98 +91,100 @@ const NAMED_FILES_MAX = 5;
 /** Tolerance for modification times in the future, since a file server's clock may be ahead. */
 const AHEAD_MAX_MS = 300_000;
 
+const FIELDS = {
+  path: required(PATH, "Absolute path to test."),
+  home: optional(
+    HOME,
+    "Makes `path` relative to a home directory: `~deploy`, or `~` for the daemon's user.",
+  ),
+  newest: optional(
+    NAMES,
+    'A pattern such as "*" or "db-*.gz". The check then applies to the newest matching ' +
+      'file in the directory `path`. The pattern "*/" selects the newest subdirectory. ' +
+      "Symbolic links are ignored. Hidden files match only a pattern that begins with a " +
+      "dot.",
+  ),
+  age: optional(
+    quantity("ms"),
+    'Time since the content was last modified, such as "<26h". The outcome is error if ' +
+      "the modification time is more than 5 minutes in the future.",
+  ),
+  filetype: optional(
+    MATCHER,
+    "Type of the path itself: file, directory, symlink, pipe, socket, character-device " +
+      "or block-device.",
+  ),
+  mode: optional(MODE, 'Permissions in octal digits, such as "0644".'),
+  owner: optional(
+    MATCHER,
+    "Name of the user that owns the file. If that user has no name, the numeric id is " +
+      "compared instead.",
+  ),
+  group: optional(
+    MATCHER,
+    "Name of the group that owns the file. If that group has no name, the numeric id is " +
+      "compared instead.",
+  ),
+  uid: optional(MATCHER, "Id of the user that owns the file."),
+  gid: optional(MATCHER, "Id of the group that owns the file."),
+  size: optional(quantity("bytes"), 'Size: 1024, ">0" or ">=1M,<2G".'),
+  linked_to: optional(
+    MATCHER,
+    "What the symbolic link at the path points to, as `readlink` shows it.",
+  ),
+  content: optional(
+    WANTED_TEXT,
+    "Expected content. Give either a list of patterns that are matched against the " +
+      'lines of the file, such as ["listen 80", "/^user .*;/", "!debug"], or a matcher ' +
+      "for the whole content. With a matcher, the file may be up to 1 MiB in size.",
+  ),
+  secret: withDefault(BOOLEAN, {
+    default: false,
+    summary: "If true, results do not show the content.",
+  }),
+  md5: optional(MATCHER, "MD5 checksum of the content."),
+  sha256: optional(MATCHER, "SHA-256 checksum of the content."),
+  sha512: optional(MATCHER, "SHA-512 checksum of the content."),
+  same: sameField("content"),
+  follow: withDefault(BOOLEAN, {
+    summary: "If false, a symbolic link is not followed: its own attributes are checked, and a " +
+      "dangling link counts as existing.",
+    default: true,
+  }),
+  recursive: withDefault(BOOLEAN, {
+    summary: "If true, `owner` and `group`, or `uid` and `gid`, also apply to everything below " +
+      "the directory. Links are not followed, and other file systems are skipped.",
+    default: false,
+  }),
+  create: withDefault(BOOLEAN, {
+    summary: "If true, `repair` creates an empty file if the path does not exist.",
+    default: false,
+  }),
+  purge: optional(
+    PURGE_PATTERNS,
+    'For a directory: a pattern such as "*.conf". Every matching file or link must be ' +
+      "managed by a check or belong to a package. `repair` removes all other matching " +
+      "files and links.",
+  ),
+  absent: withDefault(BOOLEAN, {
+    summary: "If true, the check passes if nothing is at the path, not even a symbolic link.",
+    default: false,
+  }),
+  repair: withDefault(BOOLEAN, {
+    default: false,
+    summary: "If true, the repair creates the directory or the link, and sets the mode, owner " +
+      "and group. With `absent`, it removes a file, a link or an empty directory. The " +
+      "`action`, if any, runs afterwards.",
+  }),
+};
+
 /** The definition of `file_exists`. */
 export const FILE_EXISTS: CheckType = defineCheckType({
   name: "file_exists",
   summary: "Passes if the path exists and has all the given attributes. The path may be a " +
     "file, a directory or anything else. Symbolic links are followed. The outcome is " +
     "error if the file system does not respond within 10 s.",
-  fields: {
-    path: required(PATH, "Absolute path to test."),
-    home: optional(
-      HOME,
-      "Makes `path` relative to a home directory: `~deploy`, or `~` for the daemon's user.",
-    ),
-    newest: optional(
-      NAMES,
-      'A pattern such as "*" or "db-*.gz". The check then applies to the newest matching ' +
-        'file in the directory `path`. The pattern "*/" selects the newest subdirectory. ' +
-        "Symbolic links are ignored. Hidden files match only a pattern that begins with a " +
-        "dot.",
-    ),
-    age: optional(
-      quantity("ms"),
-      'Time since the content was last modified, such as "<26h". The outcome is error if ' +
-        "the modification time is more than 5 minutes in the future.",
-    ),
-    filetype: optional(
-      MATCHER,
-      "Type of the path itself: file, directory, symlink, pipe, socket, character-device " +
-        "or block-device.",
-    ),
-    mode: optional(MODE, 'Permissions in octal digits, such as "0644".'),
-    owner: optional(
-      MATCHER,
-      "Name of the user that owns the file. If that user has no name, the numeric id is " +
-        "compared instead.",
-    ),
-    group: optional(
-      MATCHER,
-      "Name of the group that owns the file. If that group has no name, the numeric id is " +
-        "compared instead.",
-    ),
-    uid: optional(MATCHER, "Id of the user that owns the file."),
-    gid: optional(MATCHER, "Id of the group that owns the file."),
-    size: optional(quantity("bytes"), 'Size: 1024, ">0" or ">=1M,<2G".'),
-    linked_to: optional(
-      MATCHER,
-      "What the symbolic link at the path points to, as `readlink` shows it.",
-    ),
-    content: optional(
-      WANTED_TEXT,
-      "Expected content. Give either a list of patterns that are matched against the " +
-        'lines of the file, such as ["listen 80", "/^user .*;/", "!debug"], or a matcher ' +
-        "for the whole content. With a matcher, the file may be up to 1 MiB in size.",
-    ),
-    secret: withDefault(BOOLEAN, {
-      default: false,
-      summary: "If true, results do not show the content.",
-    }),
-    md5: optional(MATCHER, "MD5 checksum of the content."),
-    sha256: optional(MATCHER, "SHA-256 checksum of the content."),
-    sha512: optional(MATCHER, "SHA-512 checksum of the content."),
-    same: sameField("content"),
-    follow: withDefault(BOOLEAN, {
-      summary: "If false, a symbolic link is not followed: its own attributes are checked, and a " +
-        "dangling link counts as existing.",
-      default: true,
-    }),
-    recursive: withDefault(BOOLEAN, {
-      summary: "If true, `owner` and `group`, or `uid` and `gid`, also apply to everything below " +
-        "the directory. Links are not followed, and other file systems are skipped.",
-      default: false,
-    }),
-    create: withDefault(BOOLEAN, {
-      summary: "If true, `repair` creates an empty file if the path does not exist.",
-      default: false,
-    }),
-    purge: optional(
-      PURGE_PATTERNS,
-      'For a directory: a pattern such as "*.conf". Every matching file or link must be ' +
-        "managed by a check or belong to a package. `repair` removes all other matching " +
-        "files and links.",
-    ),
-    absent: withDefault(BOOLEAN, {
-      summary: "If true, the check passes if nothing is at the path, not even a symbolic link.",
-      default: false,
-    }),
-    repair: withDefault(BOOLEAN, {
-      default: false,
-      summary: "If true, the repair creates the directory or the link, and sets the mode, owner " +
-        "and group. With `absent`, it removes a file, a link or an empty directory. The " +
-        "`action`, if any, runs afterwards.",
-    }),
-  },
+  fields: FIELDS,
   readsFiles: () => false,
   inputs: (fields) =>
     ALWAYS_PROBED.some((name) => name in fields) ? undefined : ["files", "accounts"],
@@ -204,75 +210,94 @@ export const FILE_EXISTS: CheckType = defineCheckType({
   repair: FILE_EXISTS_REPAIR,
   example: { path: "/etc/shadow", mode: "0640", owner: "root", group: "shadow" },
   async probe(fields, context, given) {
-    const { home, newest, absent, follow } = fields;
-    const named = home === undefined ? fields.path : await belowHome(fields.path, home, context);
-    const path = newest === undefined ? named : await newestIn(named, newest, context);
-    if (path === undefined) {
-      return await judge({
-        subject: `${named.replace(/\/$/, "")}/${newest}`,
-        exists: false,
-        absent,
-      });
+    const { home, absent, repair } = fields;
+    const written = home === undefined ? fields.path : await belowHome(fields.path, home, context);
+    const file = await findFileBeforeSlash(written, context);
+    const outcome = await judgePath(file ?? written, { fields, given }, context);
+    // Release 0.10.0 found nothing at the path of such a file, and refused to change or create it.
+    const corrected = { ...outcome, correctedIn: SLASHES_CORRECTED_IN } as const;
+    const wasRefused = repair && home === undefined && outcome.status === "fail";
+    if (file === undefined) {
+      return wasRefused && fields.create && written.endsWith("/") ? corrected : outcome;
     }
-    const { host } = context;
-    const allowsLossyTarget = !fields.linked_to && !fields.same && !fields.repair;
-    const own = await host.fileStatus(path, { ...context, follow: false, allowsLossyTarget });
-    context.keepSeen?.({ path, own } satisfies FoundPath);
-    const isLink = own?.type === "symlink";
-    const file = isLink && follow && !absent ? await host.fileStatus(path, context) : own;
-    if (isLink && file === undefined) {
-      return {
-        status: "fail",
-        reason: `${path} is a link to ${own.linkTarget}, which does not exist` +
-          ("linked_to" in given ? '; if that is intended, add "follow: false"' : ""),
-      };
-    }
-    if (own === undefined || file === undefined) {
-      return await judge({ subject: path, exists: false, absent });
-    }
-    const outcome = await judge({
-      subject: path,
-      exists: true,
-      absent,
-      attributes: [
-        { name: "filetype", expected: fields.filetype, read: () => own.type },
-        { name: "linked_to", expected: fields.linked_to, read: () => own.linkTarget ?? "" },
-        ...statusAttributes(fields, { file, context }),
-        measured("age", {
-          expected: fields.age,
-          read: () => ({ ms: ageOf(path, file, context) }),
-          text: ({ ms = 0 }) => formatTimeSpan(ms),
-        }),
-        ...(fields.content ? [{ ...fields.content(path, context), secret: fields.secret }] : []),
-        ...(["md5", "sha256", "sha512"] as const).map((name) => ({
-          name,
-          expected: fields[name],
-          read: () => checksum(path, { algorithm: name, context }),
-        })),
-      ],
-    });
-    if (outcome.status === "pass" && fields.recursive && !absent && file.type === "directory") {
-      const other = await findOtherOwner(path, wantedOwners(given), context);
-      const reason = `${path} has another owner or group below it, such as that of ${
-        quote(other ?? "")
-      }`;
-      if (other !== undefined) return { status: "fail", reason };
-    }
-    if (outcome.status === "pass" && fields.purge) {
-      if (file.type !== "directory") {
-        return { status: "fail", reason: `${path} is a ${file.type}; purge needs a directory` };
-      }
-      const found = await findUnmanagedFiles(path, fields.purge, context);
-      if (found.files.length > 0) return describeUnmanaged(path, found);
-    }
-    return await withCompared(outcome, fields.same, async () =>
-      hiddenValue(
-        file.type === "symlink"
-          ? `link to ${file.linkTarget}`
-          : await checksum(path, { algorithm: "sha256", context }),
-      ));
+    const isCorrected = wasRefused || outcome.status !== (absent ? "pass" : "fail");
+    const warning = `${file} is not a directory, so the slash after it is ignored; remove it`;
+    return withBroadMatch(isCorrected ? corrected : outcome, warning);
   },
 });
+
+async function judgePath(
+  named: string,
+  { fields, given }: { readonly fields: ReadFields<typeof FIELDS>; readonly given: FieldValues },
+  context: ProbeContext,
+): Promise<Outcome> {
+  const { newest, absent, follow } = fields;
+  const path = newest === undefined ? named : await newestIn(named, newest, context);
+  if (path === undefined) {
+    return await judge({
+      subject: `${named.replace(/\/$/, "")}/${newest}`,
+      exists: false,
+      absent,
+    });
+  }
+  const { host } = context;
+  const allowsLossyTarget = !fields.linked_to && !fields.same && !fields.repair;
+  const own = await host.fileStatus(path, { ...context, follow: false, allowsLossyTarget });
+  context.keepSeen?.({ path, own } satisfies FoundPath);
+  const isLink = own?.type === "symlink";
+  const file = isLink && follow && !absent ? await host.fileStatus(path, context) : own;
+  if (isLink && file === undefined) {
+    return {
+      status: "fail",
+      reason: `${path} is a link to ${own.linkTarget}, which does not exist` +
+        ("linked_to" in given ? '; if that is intended, add "follow: false"' : ""),
+    };
+  }
+  if (own === undefined || file === undefined) {
+    return await judge({ subject: path, exists: false, absent });
+  }
+  const outcome = await judge({
+    subject: path,
+    exists: true,
+    absent,
+    attributes: [
+      { name: "filetype", expected: fields.filetype, read: () => own.type },
+      { name: "linked_to", expected: fields.linked_to, read: () => own.linkTarget ?? "" },
+      ...statusAttributes(fields, { file, context }),
+      measured("age", {
+        expected: fields.age,
+        read: () => ({ ms: ageOf(path, file, context) }),
+        text: ({ ms = 0 }) => formatTimeSpan(ms),
+      }),
+      ...(fields.content ? [{ ...fields.content(path, context), secret: fields.secret }] : []),
+      ...(["md5", "sha256", "sha512"] as const).map((name) => ({
+        name,
+        expected: fields[name],
+        read: () => checksum(path, { algorithm: name, context }),
+      })),
+    ],
+  });
+  if (outcome.status === "pass" && fields.recursive && !absent && file.type === "directory") {
+    const other = await findOtherOwner(path, wantedOwners(given), context);
+    const reason = `${path} has another owner or group below it, such as that of ${
+      quote(other ?? "")
+    }`;
+    if (other !== undefined) return { status: "fail", reason };
+  }
+  if (outcome.status === "pass" && fields.purge) {
+    if (file.type !== "directory") {
+      return { status: "fail", reason: `${path} is a ${file.type}; purge needs a directory` };
+    }
+    const found = await findUnmanagedFiles(path, fields.purge, context);
+    if (found.files.length > 0) return describeUnmanaged(path, found);
+  }
+  return await withCompared(outcome, fields.same, async () =>
+    hiddenValue(
+      file.type === "symlink"
+        ? `link to ${file.linkTarget}`
+        : await checksum(path, { algorithm: "sha256", context }),
+    ));
+}
 
 function describeUnmanaged(directory: string, { files, doubt }: UnmanagedFiles): Outcome {
   const names = listSome(files.map(({ name }) => quote(name)), NAMED_FILES_MAX);

@@ -14,7 +14,7 @@ import {
   required,
   withDefault,
 } from "../../check_type.ts";
-import { BOOLEAN, choice, PATH } from "../../fields/kinds.ts";
+import { BOOLEAN, choice, FILE_PATH } from "../../fields/kinds.ts";
 import { outcomeOf } from "../../matching/observed.ts";
 import { withBroadMatch } from "../../outcomes.ts";
 import { sha256Of } from "../../probes/command_input.ts";
@@ -57,7 +57,10 @@ export const FILE_LINES: CheckType = defineRepairedType({
     "a wrong line, and the first word of a missing line. To see whole lines, do a dry run " +
     "with admin permissions.",
   fields: {
-    path: required(PATH, "Absolute path on the host. The check fails if it is a symbolic link."),
+    path: required(
+      FILE_PATH,
+      "Absolute path on the host. The check fails if it is a symbolic link.",
+    ),
     lines: required(
       RULES,
       "The lines to manage. Each item is a line of plain text, or an object with `line`, " +

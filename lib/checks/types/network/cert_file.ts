@@ -9,7 +9,7 @@ import {
   required,
   withDefault,
 } from "../../check_type.ts";
-import { PATH, quantity } from "../../fields/kinds.ts";
+import { FILE_PATH, quantity } from "../../fields/kinds.ts";
 import { NAMES_MATCHER } from "../../matching/name_matchers.ts";
 import { judge } from "../../matching/observed.ts";
 import { daysLeft, names, readCertificates } from "../../probes/tls/pem_files.ts";
@@ -22,7 +22,7 @@ export const CERT_FILE: CheckType = defineCheckType({
     "outcome is error if the file contains no certificate.",
   fields: {
     path: required(
-      PATH,
+      FILE_PATH,
       "Absolute path of the file. It may contain one or more certificates in PEM format, " +
         "or one certificate in DER format.",
     ),

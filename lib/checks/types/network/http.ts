@@ -20,7 +20,15 @@ import {
   withoutUser,
 } from "../../probes/http/http_fields.ts";
 import { answerTo, type HttpAnswer } from "../../probes/http/http_redirects.ts";
-import { BOOLEAN, choice, LINES_MATCHER, mapOf, MATCHER, PATH, TEXT } from "../../fields/kinds.ts";
+import {
+  BOOLEAN,
+  choice,
+  FILE_PATH,
+  LINES_MATCHER,
+  mapOf,
+  MATCHER,
+  TEXT,
+} from "../../fields/kinds.ts";
 import { judge } from "../../matching/observed.ts";
 import { withClause } from "../../outcomes.ts";
 import { clientFiles, requiredCertificates } from "../../probes/tls/pem_files.ts";
@@ -96,13 +104,13 @@ export const HTTP: CheckType = defineCheckType({
       summary: "If false, the server's certificate is not verified.",
     }),
     ca_file: optional(
-      PATH,
+      FILE_PATH,
       "PEM file with certificates to trust in addition to the host's CAs. It may contain " +
         "CA certificates, or the server's own certificate.",
     ),
-    cert_file: optional(PATH, "PEM file with a client certificate."),
+    cert_file: optional(FILE_PATH, "PEM file with a client certificate."),
     key_file: optional(
-      PATH,
+      FILE_PATH,
       "PEM file with the private key of the client certificate. Default: the key is read " +
         "from `cert_file`.",
     ),

@@ -11,7 +11,7 @@ import {
   required,
   withDefault,
 } from "../../check_type.ts";
-import { BOOLEAN, choice, MATCHER, PATH, quantity } from "../../fields/kinds.ts";
+import { BOOLEAN, choice, FILE_PATH, MATCHER, quantity } from "../../fields/kinds.ts";
 import { NAMES_MATCHER } from "../../matching/name_matchers.ts";
 import { judge } from "../../matching/observed.ts";
 import { daysLeft, names, requiredCertificates } from "../../probes/tls/pem_files.ts";
@@ -81,7 +81,7 @@ export const TLS: CheckType = defineCheckType({
         "verified.",
     }),
     ca_file: optional(
-      PATH,
+      FILE_PATH,
       "PEM file with certificates to trust in addition to the host's CAs. It may contain " +
         "CA certificates, or the server's own certificate.",
     ),
