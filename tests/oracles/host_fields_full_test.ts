@@ -182,7 +182,7 @@ containerTest("the repairs of services name all units that they change", async (
   assertMatch((await assertRole(host, role, /^repaired/)).db, /stopped db \(and with it front/);
   await assertRole(host, role, "pass");
   await host.sh(
-    "! systemctl start noisy && ! systemctl start swap@a && ! systemctl is-active shop",
+    "! systemctl start loud && ! systemctl start swap@a && ! systemctl is-active shop",
   );
   const on = { running: true, enabled: true, masked: false };
   await assertRole(host, { shop: service("shop", on), loud: service("loud", on) }, /^repaired/);

@@ -158,8 +158,8 @@ const CHANGES = `
   hold() { step dnf -y --disablerepo='*' versionlock add "$@"; }
   # Each lock names a version, so this can only restore the locks that were lifted.
   hold_missing() {
-    set -- $(awk -v names=" $* " 'index(names, " " $1 " ") { print $1 "-" $2 }' "$work/holds")
-    [ $# = 0 ] || step dnf -y -C versionlock add "$@"
+    planned=$(awk -v names=" $* " 'index(names, " " $1 " ") { print $1 "-" $2 }' "$work/holds")
+    [ -z "$planned" ] || step dnf -y -C versionlock add $planned
   }
   unhold() { step dnf -y --disablerepo='*' versionlock delete "$@"; }
   ignore_holds() { unlocked='${WITH_HELD.join(" ")}'; }

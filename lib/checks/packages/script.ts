@@ -155,10 +155,10 @@ lift_holds() {
 }
 set_holds() {
   [ $# != 0 ] || return 0
-  present=$(installed | select_listed "$@")
-  [ -z "$present" ] || hold $present || return
-  missing=$(printf '%s\\n' "$@" | grep -vxF -e "$present") || return 0
-  hold_missing $missing
+  packages=$(installed | select_listed "$@")
+  [ -z "$packages" ] || hold $packages || return
+  others=$(printf '%s\\n' "$@" | grep -vxF -e "$packages") || return 0
+  hold_missing $others
 }
 change_packages() {
   [ -z "$holds" ] || can_hold || return
@@ -210,7 +210,7 @@ if [ -n "$dry" ]; then
   exit
 fi
 # If this fails, a later version of the package may still help. A hold or a mark alone changes no package.
-[ -z "$installs$removals" ] && [ -n "$holds$unholds$marks" ] || finish
+if [ -n "$installs$removals" ] || [ -z "$holds$unholds$marks" ]; then finish; fi
 # A full /boot would fail the upgrade, so old kernels go first.
 remove_unneeded
 case $operation in

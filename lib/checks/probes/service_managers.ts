@@ -293,10 +293,15 @@ export async function serviceStatus(
   };
 }
 
-/** Prints the lines `Alias=` of the units of the type $1, each after the path of its file. */
+/**
+ * Prints the lines `Alias=` of the units of the type $1, each after the path of its file. A unit file with the name
+ * $2 counts as if it declared that alias.
+ */
 const ALIAS_SCRIPT = `
   for directory in /etc /usr/local/lib /usr/lib /lib; do
     grep -sH '^Alias *=' "$directory"/systemd/system/*."$1"
+    own=$directory/systemd/system/$2
+    [ ! -f "$own" ] || [ -L "$own" ] || printf '%s\\n' "$own:Alias=$2"
   done
 `;
 
@@ -311,15 +316,24 @@ export async function findService(
 ): Promise<ServiceStatus & { readonly unitId?: string } | undefined> {
   const status = await serviceStatus(name, context, enabledAs);
   if (status !== undefined || enabledAs === "systemctl") return status;
+  const unitId = await findAliasOwner(name, context);
+  if (unitId === undefined) return undefined;
+  const found = await serviceStatus(unitId, context);
+  return found?.unitFileState === undefined ? undefined : { ...found, unitId };
+}
+
+/** The only unit that declares an alias, even if its link is missing or masked. Rejects with `HostError`. */
+export async function findAliasOwner(
+  name: string,
+  context: ProbeContext,
+): Promise<string | undefined> {
   const alias = unitName(name);
-  const { stdout } = await runScript(ALIAS_SCRIPT, [alias.replace(/.*\./, "")], context);
+  const { stdout } = await runScript(ALIAS_SCRIPT, [alias.replace(/.*\./, ""), alias], context);
   const [unitId, other] = new Set(
     stdout.matchAll(/([^/\n]+):Alias *=(.*)/g)
       .flatMap(([, unit, names]) => names!.split(/\s+/).includes(alias) ? [unit!] : []),
   );
-  if (unitId === undefined || other !== undefined) return undefined;
-  const found = await serviceStatus(unitId, context);
-  return found?.unitFileState === undefined ? undefined : { ...found, unitId };
+  return other === undefined ? unitId : undefined;
 }
 
 const INSTANCES_SCRIPT = 'systemctl show -p Id,Type,ActiveState,SubState -- "$@"';

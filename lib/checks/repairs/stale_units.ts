@@ -36,20 +36,20 @@ describe_units() {
 }
 note_units() {
   [ -w /run ] || return 0
-  noted=$(cat $notes 2>/dev/null)
+  noted=$(cat "$notes" 2>/dev/null)
   describe_units active | while read -r line; do
-    case $noted in *"$line"*) ;; *) printf '%s\\n' "$line" >>$notes ;; esac
+    case $noted in *"$line"*) ;; *) printf '%s\\n' "$line" >>"$notes" ;; esac
   done
 }
 list_stale() {
-  [ -f $notes ] || return 0
+  [ -f "$notes" ] || return 0
   loaded=$(describe_units active,failed)
   while read -r id since settings; do
     case $loaded in
     *"$id $since $settings"*) ;;
     *"$id $since "*) printf '%s\\n' "$id" ;;
     esac
-  done <$notes | sort -u
+  done <"$notes" | sort -u
 }
 find_holder() {
   [ "$(property Accept "$1")" != yes ] || return 0
@@ -88,7 +88,7 @@ revive_units() {
     done
     if [ -n "$is_own" ]; then revive "$stale" || result=1; else revive "$stale" | grep '^restarted '; fi
   done
-  return $result
+  return "$result"
 }
 revive_sockets() {
   for stale in $(list_stale); do

@@ -7,6 +7,7 @@ import { isFollower } from "../../../model/change_groups.ts";
 import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import type { FieldValues } from "../../check_type.ts";
 import {
+  findAliasOwner,
   known,
   RUNNING_STATES,
   serviceManager,
@@ -96,6 +97,8 @@ export interface FoundUnit {
 export interface SeenUnit extends FoundUnit {
   /** Its real name, also if the check names an alias. */
   readonly unit: string;
+  /** The name whose mask applies, if it is masked. Default: `unit`. */
+  readonly maskedName?: string;
   readonly isBooted: boolean;
   /** Whether the daemon runs in it. */
   readonly isOwn: boolean;
@@ -139,7 +142,10 @@ export const SERVICE_REPAIR: RepairType<SeenUnit> = {
     }
     const found = context.seen as FoundUnit;
     const { status } = found;
-    const unit = status?.unit?.Id ?? status?.unitId ?? unitName(name);
+    const shown = status?.unit?.Id ?? status?.unitId ?? unitName(name);
+    // A mask hides that a name is an alias, and its removal does not bring the link of the alias back.
+    const unmasks = fields.masked === false && status?.unitFileState?.startsWith("masked");
+    const unit = (unmasks ? await findAliasOwner(shown, context) : undefined) ?? shown;
     const relations = status?.unit && await findRelations(unit, context);
     const ownUnits: string[] = [];
     for (const each of relations ? [...relations.stopped, ...relations.displaced] : []) {
@@ -152,7 +158,17 @@ export const SERVICE_REPAIR: RepairType<SeenUnit> = {
     const isOwn = await isOwnUnit(unit, context);
     // A check that fails for another reason must not start these repairs only because of an upgrade.
     const seen = context.isSentBefore?.("0.11.0") ? { status } : found;
-    return { ...seen, unit, isBooted, isOwn, relations, ownUnits, triggers, isInEtc };
+    return {
+      ...seen,
+      unit,
+      maskedName: shown,
+      isBooted,
+      isOwn,
+      relations,
+      ownUnits,
+      triggers,
+      isInEtc,
+    };
   },
   plan(fields, seen) {
     const verbs = listVerbs(fields, seen);
@@ -270,7 +286,7 @@ function planStep(verb: Verb, fields: FieldValues, seen: SeenUnit): Operation {
 function planProgram(
   verb: Verb,
   named: string,
-  { unit, status, links }: SeenUnit,
+  { unit, maskedName, status, links }: SeenUnit,
 ): Pick<ProgramOperation, "script" | "command"> {
   const systemctl = (flags: readonly string[] = [], target = unit) => ({
     command: ["systemctl", "--no-ask-password", "--quiet", ...flags, verb, "--", target],
@@ -289,7 +305,7 @@ function planProgram(
       // A mask of an alias must leave the real unit usable. It may have to replace the link of the alias.
       return systemctl(named === unit ? [] : ["--force"], named);
     case "unmask":
-      return systemctl(status?.unitFileState === "masked-runtime" ? ["--runtime"] : []);
+      return systemctl(status?.unitFileState === "masked-runtime" ? ["--runtime"] : [], maskedName);
     case "stop":
       return systemctl();
   }
