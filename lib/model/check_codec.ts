@@ -258,7 +258,7 @@ const ACTION_END: Codec<ActionEnd> = tolerant(
     aborted: { survivors: optional(reason) },
     interrupted: { survivors: optional(reason) },
     refused: { reason, blocked: trailing(boolean) },
-    would_run: { command: reason, words: optional(reason) },
+    would_run: { command: reason, words: optional(reason), needsNoRestart: trailing(boolean) },
     unknown: { name: text({ max: REASON_MAX_BYTES }) },
   }),
   (name) => ({ type: "unknown", name }),

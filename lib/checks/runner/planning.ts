@@ -116,7 +116,9 @@ export async function previewAction(
       ` (if the ${
         assumed.length === 1 ? `action of ${names} helps` : `actions of ${names} help`
       })`);
-  const action = plannedAction(command, revealed.reason(words));
+  const planned = plannedAction(command, revealed.reason(words));
+  const marked = { ...planned, end: { ...planned.end, needsNoRestart: true } };
+  const action = sparesServices && check.isFollowed ? marked : planned;
   if (plan?.difference) {
     const { output: text } = revealed.action({ ...action, output: plan.difference });
     return { ...action, excerpts: [{ kind: "difference", text }] };

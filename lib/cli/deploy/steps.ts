@@ -117,7 +117,9 @@ export function listSteps(run: MemberDryRun): PlanStep[] {
       return [{ ...step, kind: "unknown" }];
     }
     if (found.kind !== "change") return [step];
-    const restarts = services.map((each) => withoutMemberValues(findServiceTraits(each)!.name));
+    const end = run.results.get(check.name)?.action?.end;
+    const restarted = end?.type === "would_run" && end.needsNoRestart ? [] : services;
+    const restarts = restarted.map((each) => withoutMemberValues(findServiceTraits(each)!.name));
     if (restarts.length > 0 && mayHaveValue(check, run)) {
       const description = `${step.description} (unless the file already has the secret's value)`;
       return [{ ...step, description, restarts, mayNotRestart: true }];

@@ -137,7 +137,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     admin: { output: "difference" },
   },
   ActionEnd: {
-    open: "type code signal survivors name blocked",
+    open: "type code signal survivors name blocked needsNoRestart",
     admin: { reason: "content", command: "content", words: "content" },
   },
 
