@@ -3,7 +3,13 @@
  * @module
  */
 import type { Release } from "../base/features.ts";
-import type { CheckResult, CommandOutput, FieldValue, Outcome } from "../model/check.ts";
+import type {
+  CheckResult,
+  CommandOutput,
+  FieldValue,
+  LongIntegers,
+  Outcome,
+} from "../model/check.ts";
 import type { ClockOffset } from "../base/platform/clock_offset.ts";
 import type { Host, OutputStream } from "../base/platform/host.ts";
 import type { WrittenFile } from "../base/platform/writer.ts";
@@ -134,6 +140,8 @@ export interface ProbeContext {
   hasSecret?(field: string, key?: string): boolean;
   /** As in `Check`. */
   readonly isOutputUnasked?: boolean | undefined;
+  /** As in `Check`. */
+  readonly longIntegers?: LongIntegers | undefined;
   /** Whether the check's schedule was last sent with an earlier release. See `corrections.ts`. */
   isSentBefore?(release: Release): boolean;
   /** As in `HostCall`. See `corrected_reads.ts`. */

@@ -11,14 +11,16 @@ import {
   checked,
   type Codec,
   decodeMessage,
+  dictionary,
   encodeMessage,
   list,
   mapped,
+  oneOf,
   optional,
   taggedRow,
   text,
 } from "../base/msgpack_codec.ts";
-import type { Check, Meta } from "./check.ts";
+import type { Check, LongIntegers, Meta } from "./check.ts";
 import { CHECK, META } from "./check_codec.ts";
 import { findGroupCycle } from "./change_groups.ts";
 import { dependencyOrder, unknownDependencies } from "./dependencies.ts";
@@ -69,6 +71,7 @@ interface SentChecks {
   readonly metas?: readonly (Meta | undefined)[];
   readonly furtherFields?: readonly (Meta | undefined)[];
   readonly isCompared?: boolean;
+  readonly longIntegers?: readonly (LongIntegers | undefined)[];
 }
 type SentBody =
   | Extract<BatchBody, { readonly type: "keys" | "tags" | "stored_dry_run" }>
@@ -84,11 +87,18 @@ const WITH_CHECKS = {
   isCompared: optional(boolean),
 };
 
+/** Comes last in each row. */
+const LONG_INTEGERS = {
+  longIntegers: optional(
+    list(optional(dictionary(oneOf(["number", "string"] as const))), CHECKS_MAX),
+  ),
+};
+
 const BODY: Codec<BatchBody> = mapped<BatchBody, SentBody>(
   taggedRow<SentBody, "type">("type", {
-    checks: WITH_CHECKS,
-    guarded: { guard: GUARD, ...WITH_CHECKS },
-    dry_run: { ...WITH_CHECKS, showsFiles: optional(boolean) },
+    checks: { ...WITH_CHECKS, ...LONG_INTEGERS },
+    guarded: { guard: GUARD, ...WITH_CHECKS, ...LONG_INTEGERS },
+    dry_run: { ...WITH_CHECKS, showsFiles: optional(boolean), ...LONG_INTEGERS },
     keys: { operation: KEY_OPERATION },
     tags: { changes: TAG_CHANGES },
     stored_dry_run: {
@@ -127,7 +137,8 @@ const SHORTEST_BODY: Codec<BatchBody> = {
   encode(body) {
     const items = BODY.encode(body);
     if (!("checks" in body) || !Array.isArray(items) || items.at(-1)) return items;
-    return items.slice(0, body.type === "dry_run" ? -2 : -1);
+    if (items.at(-2)) return items.slice(0, -1);
+    return items.slice(0, body.type === "dry_run" ? -3 : -2);
   },
 };
 
@@ -139,19 +150,27 @@ function separated(checks: readonly Check[]): SentChecks {
   });
   const metas = checks.map(({ meta }) => meta);
   const furtherFields = parts.map(({ further }) => further);
+  const longIntegers = checks.map((check) => check.longIntegers);
   return {
     checks: parts.map(({ check }) => check),
     ...(metas.some(Boolean) && { metas }),
     ...(furtherFields.some(Boolean) && { furtherFields }),
+    ...(longIntegers.some(Boolean) && { longIntegers }),
   };
 }
 
-function joined({ checks, metas = [], furtherFields = [] }: SentChecks): readonly Check[] {
+function joined({ checks, metas = [], furtherFields = [], ...sent }: SentChecks): readonly Check[] {
   return checks.map((check, index) => {
     const meta = metas[index];
     const further = furtherFields[index];
-    if (meta === undefined && further === undefined) return check;
-    return { ...check, fields: { ...check.fields, ...further }, ...(meta && { meta }) };
+    const longIntegers = sent.longIntegers?.[index];
+    if ((meta ?? further ?? longIntegers) === undefined) return check;
+    return {
+      ...check,
+      fields: { ...check.fields, ...further },
+      ...(meta && { meta }),
+      ...(longIntegers && { longIntegers }),
+    };
   });
 }
 

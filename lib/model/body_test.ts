@@ -32,7 +32,7 @@ Deno.test("a newer version may append to a body and to each check of it", () => 
     ...Array<null>(30).fill(null),
     "more",
   ];
-  const body = decodeBody(encode(["checks", [check], null, null, null, { more: 1 }]));
+  const body = decodeBody(encode(["checks", [check], null, null, null, null, { more: 1 }]));
   assertEquals(body, {
     type: "checks",
     checks: [{
@@ -163,6 +163,18 @@ Deno.test("the meta of a check travels beside the checks, where release 0.1.0 sk
   assertEquals(decodeBody(encodeBody(body)), body);
   const without = encodeBody({ type: "checks", checks: [plain, { ...plain, name: "b" }] });
   assertEquals(encodeBody(body).subarray(0, without.length - 2), without.subarray(0, -2));
+});
+
+Deno.test("long integers travel behind all that earlier releases read", () => {
+  const plain = { name: "a", type: "json", fields: {}, actionTimeoutMs: 1 };
+  const checks = [{ ...plain, longIntegers: { "9223372036854775807": "number" } }];
+  for (const body of [{ type: "checks" }, { type: "dry_run", showsFiles: true }]) {
+    const sent = encodeBody({ ...body, checks });
+    assertEquals(decodeBody(sent), { ...body, checks });
+    // The first byte has the length of the row.
+    const known = encodeBody({ ...body, checks: [plain] }).slice(1);
+    assertEquals(sent.slice(1, known.length + 1), known);
+  }
 });
 
 Deno.test("enabled_as travels beside its check, where earlier releases skip it", () => {

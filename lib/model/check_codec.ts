@@ -111,7 +111,10 @@ const PROBED = {
 };
 
 type SentCheck =
-  & Omit<Check, "problem" | "problemFacts" | "meta" | "source" | "isOutputUnasked" | "sentWith">
+  & Omit<
+    Check,
+    "problem" | "problemFacts" | "meta" | "longIntegers" | "source" | "isOutputUnasked" | "sentWith"
+  >
   & {
     /** Makes earlier releases refuse the check. They would use the placeholder of a secret as its value. */
     readonly hasSecrets?: boolean;

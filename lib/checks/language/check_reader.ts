@@ -12,7 +12,7 @@ import type { CheckType } from "../check_type.ts";
 import { commonOf } from "./common.ts";
 import { type Clause, isCompound, readBoolean } from "./conditions.ts";
 import { COMMON_FIELDS, type FieldProblem, fieldProblems, valueProblem } from "../fields/fields.ts";
-import { fieldValueOf } from "./files/field_value.ts";
+import { fieldValueOf, listLongIntegers } from "./files/field_value.ts";
 import { reviewFields } from "./files/review.ts";
 import {
   adviseOnField,
@@ -22,7 +22,7 @@ import {
   warnOfOperator,
 } from "./files/ansible_habits.ts";
 import { adviseOnColon, findJoinedField } from "./files/yaml_layout.ts";
-import type { SourceNode as Node } from "../../base/data_formats/source.ts";
+import { propertyNamed, type SourceNode as Node } from "../../base/data_formats/source.ts";
 import { NAME, TEXT } from "../fields/kinds.ts";
 import { checkType } from "../registry.ts";
 import { suggestType } from "../type_hints.ts";
@@ -158,6 +158,7 @@ export class CheckReader {
       ...settings,
       ...(onlyIf !== undefined && { onlyIf: this.#reviewCondition(onlyIf, found) }),
       ...(found.templates.length > 0 && { templates: found.templates }),
+      ...(ownFields.repair === true && readLongIntegers(propertyNamed("values", body))),
     };
     return { check, clauses, found };
   }
@@ -453,4 +454,10 @@ function isCommon(field: string): boolean {
 export function describeNodeType(node: Node): string {
   if (node.type === "null") return "null";
   return `${/^[aeiou]/.test(node.type) ? "an" : "a"} ${node.type}`;
+}
+
+/** Records how the long integers are written in the values that a repair sets, if they have any. */
+function readLongIntegers(node: Node | undefined): Pick<Check, "longIntegers"> {
+  const longIntegers = node === undefined ? {} : listLongIntegers(node);
+  return Object.keys(longIntegers).length === 0 ? {} : { longIntegers };
 }

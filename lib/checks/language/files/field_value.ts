@@ -2,7 +2,7 @@
  * Reads the value of a field, and preserves what the author meant by numbers such as `0o644` or `3.10`.
  * @module
  */
-import type { FieldValue } from "../../../model/check.ts";
+import type { FieldValue, LongIntegers } from "../../../model/check.ts";
 import {
   BOUND_NAMES,
   isLongInteger,
@@ -32,4 +32,15 @@ export function fieldValueOf(
     if (warning !== undefined) warn?.(`has ${warning}`);
     return isLongInteger(written) ? written : value as number;
   });
+}
+
+/** Lists the integers beyond 2^53 in a value. One that is written both with and without quotes is a string. */
+export function listLongIntegers(node: SourceNode): LongIntegers {
+  const types: Record<string, "number" | "string"> = {};
+  mapNode(node, ({ value, written }) => {
+    if (isLongInteger(written)) types[written] ??= "number";
+    if (isLongInteger(value)) types[value] = "string";
+    return null;
+  });
+  return types;
 }

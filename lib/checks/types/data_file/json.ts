@@ -127,7 +127,7 @@ async function probeEdit(
     wanted,
     secret,
     isAscii,
-    longIntegers: {},
+    longIntegers: context.longIntegers ?? {},
     isSentBefore11: context.isSentBefore?.("0.11.0") ?? false,
   } as const;
   // The text is parsed up to three times. Each element of a plain list is compared with a list of the file.

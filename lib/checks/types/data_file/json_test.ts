@@ -58,8 +58,14 @@ testEdits("the repair of json does not guess", "json", [
 ]);
 
 const BIG = "9223372036854775807";
+const written = (type: string, values: object) => ({ values, longIntegers: { [BIG]: type } });
 
 testEdits("an integer beyond 2^53 keeps the type that was written", "json", [
+  ['{"a":1}', written("number", { a: { equal: BIG }, b: BIG }), `{"a":${BIG},"b":${BIG}}`],
+  ['{"a":"x"}', written("number", { a: BIG, b: [BIG] }), `{"a":${BIG},"b":[${BIG}]}`],
+  [`{"a":["${BIG}"]}`, written("number", { a: { equal: [BIG] } }), `{"a":[${BIG}]}`],
+  ['{"a":"1"}', written("number", { a: BIG }), `{"a":"${BIG}"}`],
+  ['{"a":1}', written("string", { a: { equal: BIG }, b: BIG }), `{"a":"${BIG}","b":"${BIG}"}`],
   ['{"a":{"b":1}}', set({ a: { equal: { b: BIG, c: BIG } } }), `{"a":{"b":${BIG},"c":"${BIG}"}}`],
 ]);
 
