@@ -6,6 +6,7 @@
 import { join } from "@std/path";
 import { startCluster, type TestCluster } from "../support/cluster.ts";
 import { pause } from "../support/faults/soak_batches.ts";
+import type { CommandResult } from "../support/process.ts";
 import { type Figure, median, type Section } from "./figure.ts";
 import { meanProcessorMs } from "./programs.ts";
 import { missingExecutables } from "./release.ts";
@@ -23,8 +24,8 @@ const LAG_GOAL_MS = 2_000;
 
 /** What a stream has cost. */
 interface StreamCost {
-  /** The commands that a daemon did not accept. */
-  readonly refused: number;
+  /** The error of each client that has failed. */
+  readonly errors: readonly string[];
   /** For each quarter: the CPU time of a daemon for one command. */
   readonly processorMs: readonly number[];
 }
@@ -38,8 +39,8 @@ export const STREAM: Section = {
     await using cluster = await startCluster({ size: MEMBERS, flags: ["-max-parallel=32"] });
     const stamps = cluster.path("starts");
     Deno.mkdirSync(stamps);
-    const { refused, processorMs } = await sendStream(cluster, stamps);
-    const expected = MEMBERS * (COMMANDS - refused);
+    const { errors, processorMs } = await sendStream(cluster, stamps);
+    const expected = MEMBERS * (COMMANDS - errors.length);
     const countStarts = () => [...Deno.readDirSync(stamps)].length;
     const deadlineMs = performance.now() + GRACE_MS;
     while (countStarts() < expected && performance.now() < deadlineMs) await pause(INTERVAL_MS);
@@ -48,8 +49,12 @@ export const STREAM: Section = {
       what: `commands that have started, of ${COMMANDS} on each of ${MEMBERS} members`,
       value: 100 * countStarts() / (MEMBERS * COMMANDS),
       unit: "%",
-      note: `${refused} were refused`,
+      note: `${errors.length} clients have failed`,
     });
+    if (errors.length > 0) {
+      // The other figures would describe a shorter stream.
+      throw new Error(`the stream is incomplete; the first error: ${errors[0]}`);
+    }
     tell(measureLag(cluster, stamps));
     tell({
       what: "processor time of a daemon for a command, last quarter",
@@ -62,7 +67,7 @@ export const STREAM: Section = {
 
 async function sendStream(cluster: TestCluster, stamps: string): Promise<StreamCost> {
   const frozen = cluster.node(MEMBERS - 1);
-  const clients: Promise<{ code: number }>[] = [];
+  const clients: Promise<CommandResult>[] = [];
   const processorMs: number[] = [];
   const startMs = performance.now();
   for (let quarter = 0; quarter < 4; quarter++) {
@@ -74,14 +79,16 @@ async function sendStream(cluster: TestCluster, stamps: string): Promise<StreamC
     while (clients.length < (quarter + 1) * COMMANDS_A_QUARTER) {
       const number = clients.length;
       const command = `: >'${stamps}'/${number}-$GOSSIPCHECK_NODE; sleep ${COMMAND_SECONDS}`;
-      clients.push(cluster.node(number % ORIGINS).gcheck(["run", "-no-wait", command]));
+      // With `-timeout`, the client also waits that long for a busy daemon to answer.
+      const args = ["run", "-no-wait", "-timeout=1m", command];
+      clients.push(cluster.node(number % ORIGINS).gcheck(args));
       await pause(Math.max(0, startMs + clients.length * INTERVAL_MS - performance.now()));
     }
     processorMs.push((meanProcessorMs(cluster) - beforeMs) / COMMANDS_A_QUARTER);
   }
   // The exit code is 3 if a member was down when the command was accepted.
-  const refused = (await Promise.all(clients)).filter(({ code }) => code !== 0 && code !== 3);
-  return { refused: refused.length, processorMs };
+  const failed = (await Promise.all(clients)).filter(({ code }) => code !== 0 && code !== 3);
+  return { errors: failed.map(({ stderr }) => stderr.trim()), processorMs };
 }
 
 /** A command that has not started counts as starting now. */
