@@ -21,6 +21,7 @@ import { repairs } from "./repairs.ts";
 import { services } from "./services.ts";
 import { shop } from "./shop.ts";
 import { starvation } from "./starvation.ts";
+import { stream } from "./stream.ts";
 import { trust } from "./trust.ts";
 
 /** In the order in which each step calls them. */
@@ -43,4 +44,5 @@ export const FEATURES: readonly ((lab: Lab) => Feature)[] = [
   repairs,
   shop,
   maintenance,
+  stream,
 ];
