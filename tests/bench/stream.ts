@@ -21,6 +21,8 @@ const FREEZE_MS = 4_000;
 /** After the last command was sent, the members have this long to start the rest. */
 const GRACE_MS = 10_000;
 const LAG_GOAL_MS = 2_000;
+/** With more clients waiting, each further one would only take CPU time from the daemons. */
+const WAITING_CLIENTS_MAX = 20;
 
 /** What a stream has cost. */
 interface StreamCost {
@@ -70,6 +72,7 @@ async function sendStream(cluster: TestCluster, stamps: string): Promise<StreamC
   const clients: Promise<CommandResult>[] = [];
   const processorMs: number[] = [];
   const startMs = performance.now();
+  let ended = 0;
   for (let quarter = 0; quarter < 4; quarter++) {
     const beforeMs = meanProcessorMs(cluster);
     if (quarter === 1) {
@@ -78,10 +81,13 @@ async function sendStream(cluster: TestCluster, stamps: string): Promise<StreamC
     }
     while (clients.length < (quarter + 1) * COMMANDS_A_QUARTER) {
       const number = clients.length;
+      if (number - ended > WAITING_CLIENTS_MAX) {
+        throw new Error(`the daemons fell behind after ${number} commands: use an idle machine`);
+      }
       const command = `: >'${stamps}'/${number}-$GOSSIPCHECK_NODE; sleep ${COMMAND_SECONDS}`;
       // With `-timeout`, the client also waits that long for a busy daemon to answer.
       const args = ["run", "-no-wait", "-timeout=1m", command];
-      clients.push(cluster.node(number % ORIGINS).gcheck(args));
+      clients.push(cluster.node(number % ORIGINS).gcheck(args).finally(() => ended++));
       await pause(Math.max(0, startMs + clients.length * INTERVAL_MS - performance.now()));
     }
     processorMs.push((meanProcessorMs(cluster) - beforeMs) / COMMANDS_A_QUARTER);
