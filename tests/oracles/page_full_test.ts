@@ -332,7 +332,9 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
       await open("deployments", "conf/conf failed on web-");
       await audit(page);
       await page.locator(".summary a").first().click();
-      await page.getByText("Canary").waitFor();
+      await page.locator("p", { hasText: "Canary" }).getByText("failed, rolled back").waitFor();
+      await page.getByText("1 of 2 members changed").waitFor();
+      await page.getByText("Duration").waitFor();
       await page.getByText("+ bad").waitFor();
       await audit(page);
       await gcheck("schedule", "remove", "conf");

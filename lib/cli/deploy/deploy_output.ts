@@ -13,10 +13,14 @@ import type {
 import type { StageFailureRecord } from "../../model/views/records/schedule_records.ts";
 import { plural } from "../../model/views/text/counts.ts";
 import { paint, type TextOptions } from "../../model/views/text/table.ts";
+import { lengthText } from "../../model/views/text/times.ts";
+import { proseText } from "../../model/views/text/wrap.ts";
+import { printable } from "../../base/printable.ts";
+import { checkType } from "../../checks/registry.ts";
 import { describeState, linesText, listNames } from "./plan_output.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { isChange } from "./steps.ts";
-import { RedrawnLines } from "../redrawn_lines.ts";
+import { DEFAULT_COLUMNS, RedrawnLines } from "../redrawn_lines.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { findProgress, type MemberAnswer } from "../../operations/deployments/report.ts";
 import { describeNames } from "../../model/views/name_list.ts";
@@ -26,6 +30,8 @@ import type { FleetFile } from "../commands/schedules/fleet_reader.ts";
 
 /** Without `-v`, a line names at most this many things that stay on a member. */
 const SUBJECTS_MAX = 10;
+/** The most rows of a terminal that the waiting line takes. */
+const WAITING_ROWS_MAX = 3;
 
 /** The line for a schedule that has not failed; undefined if it is unchanged. */
 export function describeResult(
@@ -148,7 +154,8 @@ export function endText(
     ...schedules.flatMap((each, at) => describeLeavers(each, plan.schedules[at]!, options) ?? []),
     ...result === "deployed" ? [] : list("these schedules stay deployed", select("deployed")),
     ...list("not deployed", select("skipped")),
-    ...result === "deployed" ? [] : [adviseNext(record, file)],
+    ...summarizeRun(record, options),
+    ...result === "deployed" ? [] : [...adviseRepair(record, file), adviseNext(record, file)],
   ];
   const command = rollback ? "Rollback" : "Deploy";
   const [summary, style] = result === "deployed"
@@ -158,6 +165,48 @@ export function endText(
     : [`${command} incomplete.`, "yellow"] as const;
   return rollbacks.join("") + linesText(notes, options) +
     `${paint(summary, { style, color: options.color })}\n`;
+}
+
+/** The id and the duration of the deployment, and the checks that have failed while it ran. */
+function summarizeRun(record: DeployRecord, options: TextOptions): string[] {
+  const { deployment, duration_ms: durationMs, failed_meanwhile: failures = [] } = record;
+  if (deployment === undefined || durationMs === undefined) return [];
+  const longestFirst = failures.toSorted((a, b) => b.duration_ms - a.duration_ms);
+  const shown = options.verbose ? longestFirst : longestFirst.slice(0, SUBJECTS_MAX);
+  const lines = shown.map(({ schedule, check, nodes, duration_ms: ms, ended }) => {
+    const time = `${ended ? "" : "at least "}${lengthText(ms)}`;
+    return `${schedule}/${check} failed on ${listNames(nodes, options)} for ${time}`;
+  });
+  const more = andMore(failures.length - shown.length, { hint: " (-v)" });
+  return [
+    `deployment ${deployment} took ${lengthText(durationMs)}${
+      lines.length > 0 ? "; meanwhile:" : ""
+    }`,
+    ...[...lines, ...more].map((line) => `  ${line}`),
+  ];
+}
+
+/** Names the new checks that have failed before and after the change, and could have had a repair. */
+function adviseRepair({ plan, schedules }: DeployRecord, file: FleetFile): string[] {
+  if (file.rollback !== undefined) return [];
+  const names = schedules.flatMap(({ schedule, failures }, index) => {
+    const { checks = [] } = file.wanted.find(({ draft }) => draft.name === schedule)?.draft ?? {};
+    const failed = new Set(failures.map(({ check }) => check));
+    const steps = plan.schedules[index]!.steps.filter((it) =>
+      it.kind === "failing" && it.introduced
+    );
+    const failedBefore = new Set(steps.map(({ check }) => check));
+    return checks
+      .filter(({ name }) => failed.has(name) && failedBefore.has(name))
+      .filter(({ type, action }) => action === undefined && checkType(type)?.repair !== undefined)
+      .map(({ name }) => name);
+  });
+  if (names.length === 0) return [];
+  const [subject, them] = names.length === 1 ? ["check", "it"] : ["checks", "them"];
+  return [
+    `nothing repairs the ${subject} ${listSome(names, SUBJECTS_MAX)}: ` +
+    `if deploy should make ${them} pass, add "repair: true"`,
+  ];
 }
 
 /** The next command after a rollback from which some members have not recovered. */
@@ -220,14 +269,18 @@ export function printFailures(
   if (context.settings.output === "text") context.print(failureText(head, failures, context));
 }
 
-/** Shows a line with the elapsed time on a terminal, until it is disposed. */
-export function showProgress(
-  context: CommandContext,
-  describe: () => string,
-): Disposable & Pick<RedrawnLines, "above"> {
-  const { clock, live, timers, columns, printError: write } = context;
+/** A line on a terminal that says what the command waits for, until it is disposed. */
+export type WaitingLine = Disposable & Pick<RedrawnLines, "above">;
+
+/** Shows such a line with the elapsed time. A long one wraps, since it may end with why a check fails. */
+export function showProgress(context: CommandContext, describe: () => string): WaitingLine {
+  const { clock, live, timers, columns = DEFAULT_COLUMNS, printError: write } = context;
   const startMs = clock.nowMs();
-  const lines = () => [`  ${Math.floor((clock.nowMs() - startMs) / 1_000)}s  ${describe()}`];
+  const lines = () => {
+    const text = `${Math.floor((clock.nowMs() - startMs) / 1_000)}s  ${printable(describe())}`;
+    const rows = proseText(text, { columns: columns - 3 }).split("\n");
+    return rows.slice(0, WAITING_ROWS_MAX).map((row) => `  ${row}`);
+  };
   const line = new RedrawnLines({ live, timers, columns, write, lines });
   line.start();
   return { above: (print) => line.above(print), [Symbol.dispose]: () => line.stop() };

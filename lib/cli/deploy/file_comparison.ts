@@ -24,6 +24,11 @@ import { requireRoom } from "../commands/schedules/schedule_size.ts";
 import { withStage } from "../commands/schedules/schedule_rollout.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
 import { requireSharers, selectPart } from "./part_of_file.ts";
+import type { Author } from "../../model/sender.ts";
+import { findStep } from "../../operations/deployments/lineage.ts";
+import { digestVersion, isDeployed } from "../../operations/deployments/record.ts";
+import type { Plan } from "../commands/schedules/schedule_plan.ts";
+import { readOpenDeployments } from "./session.ts";
 import { listMistakes } from "../commands/schedules/origins.ts";
 
 /** A file, compared with the definitions of a cluster. */
@@ -33,6 +38,8 @@ export interface FileComparison extends Pick<FleetChange, "secrets" | "signer" |
   readonly file: FleetFile;
   readonly caller: Caller;
   readonly facts: PreviewFacts;
+  /** By schedule whose entry a rollback has written: who has deployed the restored version, if that is known. */
+  readonly restoredAuthors: ReadonlyMap<string, Author>;
 }
 
 /**
@@ -65,8 +72,10 @@ export async function compareInput(
   requireSharers(file, secrets?.planned ?? []);
   const drafts = new Map(file.wanted.map(({ draft }) => [draft.name, draft]));
   const access = caller.role === "admin" || caller.role === "check" ? caller.role : "view";
+  const plans = access === "admin" ? steps.map(({ plan }) => plan) : [];
   return {
     ...{ file, secrets, signer, unlisted, caller },
+    restoredAuthors: await findRestoredAuthors(context, plans),
     edits: steps.map(({ name, plan, recordOrigin }, index) => ({
       plan,
       recordOrigin,
@@ -76,6 +85,24 @@ export async function compareInput(
     })),
     facts: { ...cluster, silences, secrets: secrets?.planned ?? [], signer, access },
   };
+}
+
+async function findRestoredAuthors(
+  context: CommandContext,
+  plans: readonly Plan[],
+): Promise<Map<string, Author>> {
+  const restored = plans.filter(({ versions, change }) =>
+    versions.isRollback && versions.present && change.change !== "unchanged"
+  );
+  const known = restored.length > 0 ? await readOpenDeployments(context, { all: true }) : [];
+  return new Map(restored.flatMap(({ name, versions }) => {
+    const digest = digestVersion(versions.present!);
+    const { deployment } = known.find(({ deployment }) => {
+      const { isChanged, to } = findStep(deployment, name) ?? {};
+      return isChanged && to === digest && isDeployed(deployment, name);
+    }) ?? {};
+    return deployment ? [[name, deployment.author]] : [];
+  }));
 }
 
 /**

@@ -1,6 +1,7 @@
 /**
  * Polls the members of a deployment until their reports decide something. Every such wait is bounded, and is
- * explained once it has lasted ten seconds, and again before a minute has passed.
+ * explained: on a terminal in one line that is updated, and otherwise once it has lasted ten seconds, and again
+ * before a minute has passed.
  * @module
  */
 import { formatDuration } from "../../base/duration.ts";
@@ -18,8 +19,9 @@ import { pause } from "../../base/platform/on_abort.ts";
 import type { Definition } from "../../operations/schedules/definition.ts";
 import { guardMs, runMs } from "../../operations/schedules/timing.ts";
 import { foldNames } from "../../model/views/name_list.ts";
+import type { TextOptions } from "../../model/views/text/table.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
-import { showProgress } from "./deploy_output.ts";
+import { MemberLines } from "./member_lines.ts";
 import { listNames } from "./plan_output.ts";
 import { type DeploymentSession, untilAnswered } from "./session.ts";
 import { describeAbsence, describeLoss, LOSS_MS } from "../../operations/deployments/absences.ts";
@@ -72,7 +74,13 @@ export async function pollMembers<T extends { readonly type: string }>(
   let wasStuck = false;
   const describe = () =>
     `waiting for ${foldNames(waits.map(({ node }) => node)).join(", ") || "the members"}`;
-  using line = order.isQuiet ? undefined : showProgress(context, describe);
+  const summarize = () => describeWaits(waits, context).join("; ") || describe();
+  using line = order.isQuiet ? undefined : session.showWait(summarize);
+  const { schedule, round } = order.query;
+  const isChanging = order.needsChanged && schedule !== undefined && round === undefined;
+  const memberLines = isChanging && context.terminal
+    ? new MemberLines(session, schedule)
+    : undefined;
   const say = (lines: readonly string[]) => {
     for (const text of lines) {
       if (clock.nowMs() - (saidAtMs.get(text) ?? -Infinity) < REPEAT_MS) continue;
@@ -83,15 +91,16 @@ export async function pollMembers<T extends { readonly type: string }>(
   for (let pauseMs = FIRST_POLL_MS;; pauseMs = Math.min(POLL_MS, 1.5 * pauseMs)) {
     const cancel = timers.after(
       Math.max(0, session.explainedAtMs + EXPLAIN_MS - clock.nowMs()) + LATE_ANSWER_MS,
-      () => say([`${describe()}: an answer is overdue`]),
+      () => say(context.live ? [] : [`${describe()}: an answer is overdue`]),
     );
     const asked = await Promise.all(
       Array.from(groups, ([part, nodes]) => session.ask(nodes, makeQuery(order, part))),
     ).finally(cancel);
     const members = patience.review(asked.flatMap(({ answers }) => answers), waits);
     const decision = decide(members, asked[0]!.view);
+    waits = decision.type === "wait" ? (decision as Waiting).waits : [];
+    memberLines?.print(members, waits, asked[0]!.view);
     if (decision.type !== "wait") return decision as Exclude<T, Waiting>;
-    ({ waits } = decision as Waiting);
     // Only the user can end the wait for a last server, so it is explained at once.
     const isStuck = members.some((each) => findProgress(each, order.query.schedule)?.isLastServer);
     const isUrgent = isStuck && !wasStuck;
@@ -212,16 +221,23 @@ class Patience {
   }
 }
 
+function describeWaits(waits: readonly MemberWait[], options: TextOptions): string[] {
+  return Array.from(
+    Map.groupBy(waits, ({ activity }) => activity),
+    ([activity, same]) =>
+      `waiting for ${listNames(same.map((it) => it.node), options)}: ${activity}`,
+  );
+}
+
+/** The lines that explain a wait. Beside the waiting line of a terminal, only those that ask the user to act. */
 async function explain(
   { context }: DeploymentSession,
   schedule: string | undefined,
   { members, waits }: { members: readonly Participant[]; waits: readonly MemberWait[] },
 ): Promise<string[]> {
-  const lines = Array.from(
-    Map.groupBy(waits, ({ activity }) => activity),
-    ([activity, same]) =>
-      `waiting for ${listNames(same.map((it) => it.node), context)}: ${activity}`,
-  );
+  const lastServers = members.filter((each) => findProgress(each, schedule)?.isLastServer);
+  const needsUser = ({ node }: MemberWait) => lastServers.some((each) => each.node === node);
+  const lines = describeWaits(context.live ? waits.filter(needsUser) : waits, context);
   if (!members.some((each) => findProgress(each, schedule)?.phase === "waiting")) return lines;
   const status = await untilAnswered(context, () => apiOf(context).status());
   const ahead = status.members.filter(({ name }) => !waits.some(({ node }) => node === name));
@@ -230,6 +246,7 @@ async function explain(
       return `${name} comes first, and stays drained after a failure: repair it, or run ` +
         `"gcheck maintenance end -nodes ${name}"`;
     }
-    return repairing.some((it) => it.schedule === schedule) ? `${name} repairs first` : [];
+    const isRepairing = repairing.some((it) => it.schedule === schedule);
+    return isRepairing && !context.live ? `${name} repairs first` : [];
   }));
 }

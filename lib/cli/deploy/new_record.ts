@@ -106,6 +106,7 @@ function makeStep(plan: Plan, { secrets, file }: FileComparison): DeploymentStep
     oldKey: old && findKey(plan, old),
     newKey: present && findKey(plan, present),
     isChanged: present !== old,
+    targeted: plan.change.runsOn?.length,
     secrets: staged.filter((it) => present && mayUseSecret(present, it)),
     batchSizes: rollout && [...rollout.firstSizes ?? [], rollout.size],
     stageDelayMs: watchMs && Math.ceil(watchMs),

@@ -27,6 +27,7 @@ import { isChange, type PlanStep } from "./steps.ts";
 import { timeText } from "../../model/views/text/times.ts";
 import { foldLines, splitDifference } from "./script_lines.ts";
 import { mayUseSecret } from "../../checks/secrets/named.ts";
+import type { Author } from "../../model/sender.ts";
 import type { SecretChange } from "../commands/secrets/secret_plan.ts";
 
 /** The sign of a step, what follows the name of its check, and its color. */
@@ -51,6 +52,8 @@ const CHANGES: Readonly<Record<PlannedScheduleRecord["change"], string>> = {
 const TERMINAL_LINES = 200;
 
 const LINE_STYLES: Readonly<Record<string, Style>> = { "+": "green", "-": "red" };
+
+type PlanTextOptions = TextOptions & { readonly authors: FileComparison["restoredAuthors"] };
 
 /** The record of a plan. */
 export function planRecord(
@@ -127,7 +130,7 @@ export function planText(
     ],
   ];
   return linesText(secrets.flatMap((each) => describeSecret(each, options)), options) +
-    schedulesText(record, previews, options) +
+    schedulesText(record, previews, { ...options, authors: compared.restoredAuthors }) +
     linesText(notes, options) +
     `${
       paint(proseText(summarize(record, previews, options), options), {
@@ -141,11 +144,16 @@ export function planText(
 function schedulesText(
   { schedules, members_asked: isAsked }: PlanRecord,
   previews: readonly SchedulePreview[],
-  options: TextOptions,
+  options: PlanTextOptions,
 ): string {
+  const idle = options.terminal ? schedules.filter(onlyLacksMembers) : [];
+  const merged = idle.length > 1 ? idle : [];
   const render = (shorten: (record: PlannedScheduleRecord) => PlannedScheduleRecord) =>
-    schedules.map((each, at) => scheduleText(shorten(each), previews[at]!, { ...options, isAsked }))
-      .join("");
+    schedules.map((each, at) =>
+      merged.includes(each)
+        ? ""
+        : scheduleText(shorten(each), previews[at]!, { ...options, isAsked })
+    ).join("") + idleText(merged, options);
   const isLong = (text: string) => text.split("\n").length > TERMINAL_LINES;
   const whole = render((each) => each);
   if (!options.terminal || options.verbose || !isLong(whole)) return whole;
@@ -156,6 +164,25 @@ function schedulesText(
   return `${
     isLong(plain) ? render(countSteps) : plain
   }the plan is long, so this is a summary: -v shows all of it\n`;
+}
+
+/** Whether all that a plan says of a schedule is that some of its members are down. */
+function onlyLacksMembers(record: PlannedScheduleRecord): boolean {
+  const { change, state, steps, silenced, left_behind: left, unreached } = record;
+  const hasNews = state !== undefined || steps.length + silenced.length + left.length > 0;
+  return change === "unchanged" && !hasNews && unreached.length > 0;
+}
+
+/** Such schedules together, since one member that is down would otherwise repeat for each of them. */
+function idleText(schedules: readonly PlannedScheduleRecord[], options: TextOptions): string {
+  if (schedules.length === 0) return "";
+  const head = `schedules ${schedules.map(({ schedule }) => schedule).join(", ")} are unchanged`;
+  const down = [...new Set(schedules.flatMap(({ unreached }) => unreached))];
+  return headText(head, options) + linesText([`  ${DOWN}: ${listNames(down, options)}`], options);
+}
+
+function headText(head: string, options: TextOptions): string {
+  return `${paint(proseText(printable(head), options), { style: "bold", color: options.color })}\n`;
 }
 
 /** Replaces the steps of each kind by their number, if they are many. Those that cannot work all stay. */
@@ -177,11 +204,17 @@ function countSteps(
 /** Lets the operator notice that a colleague has deployed since the checkout was updated. */
 function describeReplaced(
   { plan: { current: { entry }, versions, change: { change } } }: SchedulePreview,
+  deployer: Author | undefined,
 ): string[] {
-  const { user = "another operator", atMs, comment } = entry?.author ?? {};
-  if (atMs === undefined || (change !== "replaced" && change !== "removed")) return [];
-  if (versions.isRollback) return [`  last rolled back by ${user} at ${timeText(atMs)}`];
-  return [`  last changed by ${user} at ${timeText(atMs)}${comment ? `: ${comment}` : ""}`];
+  const author = entry?.author;
+  if (author === undefined || (change !== "replaced" && change !== "removed")) return [];
+  const describe = ({ user = "another operator", atMs }: Author) => `${user} at ${timeText(atMs)}`;
+  const withComment = (each: Author) => describe(each) + (each.comment ? `: ${each.comment}` : "");
+  if (!versions.isRollback) return [`  last changed by ${withComment(author)}`];
+  return [
+    ...deployer ? [`  last changed by ${withComment(deployer)}`] : [],
+    `  last rolled back by ${describe(author)}`,
+  ];
 }
 
 function describeSecret(
@@ -223,7 +256,7 @@ function describeStaleUsers(
 function scheduleText(
   record: PlannedScheduleRecord,
   preview: SchedulePreview,
-  options: TextOptions & { readonly isAsked: boolean },
+  options: PlanTextOptions & { readonly isAsked: boolean },
 ): string {
   const { schedule, change, targeted, steps, unreached, silenced, state } = record;
   const { draft } = preview;
@@ -252,10 +285,8 @@ function scheduleText(
   const isBrief = options.isAsked && !options.verbose;
   const differences = isBrief ? shortenDifferences(record) : record.differences;
   const head = `schedule ${schedule} ${CHANGES[change]}${members}`;
-  return `${
-    paint(proseText(printable(head), options), { style: "bold", color: options.color })
-  }\n` +
-    linesText(describeReplaced(preview), options) +
+  return headText(head, options) +
+    linesText(describeReplaced(preview, options.authors.get(schedule)), options) +
     differenceText(differences.flatMap(splitDifference), options).replace(/^(?=.)/gm, "  ") +
     stepsText(steps, options) + linesText(notes.map((note) => `  ${note}`), options);
 }

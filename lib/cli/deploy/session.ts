@@ -21,7 +21,7 @@ import type { CommandContext, ContextWith } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
 import { deriveContext } from "../commands/derived_context.ts";
 import { writerOf } from "../commands/entries.ts";
-import { printProgress } from "./deploy_output.ts";
+import { printProgress, showProgress, type WaitingLine } from "./deploy_output.ts";
 import { AbsenceTimer } from "../../operations/deployments/absences.ts";
 
 const RENEW_MS = DEPLOYMENT_LEASE_MS / 5;
@@ -104,6 +104,7 @@ export async function untilAnswered<T>(context: CommandContext, ask: () => Promi
 export class DeploymentSession implements AsyncDisposable {
   #deployment: Deployment;
   #cancelRenewal = () => {};
+  #waitingLine: WaitingLine | undefined;
 
   readonly context: ContextWith<"isConfirmed">;
   readonly signer: Signer | undefined;
@@ -128,7 +129,15 @@ export class DeploymentSession implements AsyncDisposable {
   /** Prints a line of progress. */
   announce(line: string): void {
     this.explainedAtMs = this.context.clock.nowMs();
-    printProgress(this.context, line);
+    const print = () => printProgress(this.context, line);
+    if (this.#waitingLine) this.#waitingLine.above(print);
+    else print();
+  }
+
+  /** As `showProgress`. `announce` prints above that line. */
+  showWait(describe: () => string): WaitingLine {
+    this.#waitingLine = showProgress(this.context, describe);
+    return this.#waitingLine;
   }
 
   /** Changes and stores the record. */

@@ -5,29 +5,45 @@
 import type { RequestSource } from "../../daemon/api/client.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { deriveContext } from "../commands/derived_context.ts";
+import { showProgress, type WaitingLine } from "./deploy_output.ts";
 
 const SILENT_MS = 9_000;
 /** A request that has taken less is not the cause of a silence. */
 const SLOW_MS = 1_000;
 
-/** A context whose slow requests print a line, once in each silence. */
+/** A context whose slow requests print a line, once in each silence. A terminal shows it only meanwhile. */
 export function explainSlowRequests<Context extends CommandContext>(context: Context): Context {
   const { client, clock, timers } = context;
   let printedAtMs = clock.nowMs();
   let isExplained = false;
+  let line: WaitingLine | undefined;
   const noting = (print: (text: string) => void) => (text: string) => {
     [printedAtMs, isExplained] = [clock.nowMs(), false];
+    line?.[Symbol.dispose]();
     print(text);
   };
   const watch = (what: string): Disposable => {
+    let own: WaitingLine | undefined;
+    const explain = () => {
+      if (!context.live) return context.printError(`  waiting for the members ${what}\n`);
+      own = showProgress(context, () => `waiting for the members ${what}`);
+      line = own;
+    };
     const review = () => {
       const leftMs = printedAtMs + SILENT_MS - clock.nowMs();
-      if (leftMs <= 0 && !isExplained) context.printError(`  waiting for the members ${what}\n`);
+      if (leftMs <= 0 && !isExplained) explain();
       isExplained ||= leftMs <= 0;
       cancel = timers.after(Math.max(SLOW_MS, leftMs), review);
     };
     let cancel = timers.after(SLOW_MS, review);
-    return { [Symbol.dispose]: () => cancel() };
+    return {
+      [Symbol.dispose]() {
+        cancel();
+        own?.[Symbol.dispose]();
+        // The next slow request takes the place of the erased line.
+        if (own) isExplained = false;
+      },
+    };
   };
   return deriveContext(context, {
     print: noting(context.print),

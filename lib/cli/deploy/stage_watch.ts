@@ -6,7 +6,6 @@ import { formatDuration } from "../../base/duration.ts";
 import { INSPECTION_INTERVAL_MS } from "../../operations/deployments/member/rounds.ts";
 import { pause } from "../../base/platform/on_abort.ts";
 import { CANARY_WATCH_MS, LAST_WATCH_MS } from "../definitions/deploy.ts";
-import { showProgress } from "./deploy_output.ts";
 import type { DeploymentJudge, JudgedStage, PassedStage } from "./judge.ts";
 import { listNames } from "./plan_output.ts";
 import type { DeploymentSession } from "./session.ts";
@@ -42,8 +41,9 @@ export async function watchStage(
 ): Promise<PassedStage | undefined> {
   if (durationMs <= 0) return undefined;
   const { context, context: { clock, timers, interrupted } } = session;
+  const hint = context.terminal ? " (-stage-delay)" : "";
   session.announce(
-    `  watching ${listNames(stage.nodes, context)} for ${formatDuration(durationMs)}`,
+    `  watching ${listNames(stage.nodes, context)} for ${formatDuration(durationMs)}${hint}`,
   );
   let endMs = clock.nowMs() + durationMs;
   const leftMs = () => Math.max(0, endMs - clock.nowMs());
@@ -57,8 +57,7 @@ export async function watchStage(
       );
     }
     {
-      using _line = showProgress(
-        context,
+      using _line = session.showWait(
         () => `watching for ${Math.ceil(leftMs() / 1_000)}s more`,
       );
       await pause(Math.min(INSPECTION_INTERVAL_MS, leftMs()), timers, interrupted);

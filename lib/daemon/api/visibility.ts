@@ -216,7 +216,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   },
   Deployment: {
     open:
-      "id started_at ended_at user token source commit comment outcome ending rollback shortfall",
+      "id started_at ended_at user token source commit comment outcome ending rollback shortfall failed_nodes",
     parts: {
       schedules: "DeploymentSchedule",
       not_recovered: "DeploymentRemark",
@@ -228,7 +228,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   },
   DeploymentRemark: { open: "schedule check count nodes", admin: { reason: "all" } },
   DeploymentSchedule: {
-    open: "schedule change state",
+    open: "schedule change state targeted",
     parts: { stages: "DeploymentStage" },
     admin: { diff: "all" },
   },

@@ -12,11 +12,14 @@ import type {
   DeploymentShortfall,
   DeploymentStageRecord,
 } from "./records/deployment_records.ts";
+import { plural } from "./text/counts.ts";
 
 /** How long a failed deployment is news, unless a later one has changed its schedules. */
 const NEWS_MS = 24 * 3_600_000;
 /** Maximum length of an abridged summary. The notification log stores no longer reason. */
 const BRIEF_BYTES = 120;
+/** Maximum length of the name of a file in a headline. */
+const FILE_NAME_BYTES = 40;
 
 /** A state in a few words. */
 export interface DeploymentLabel {
@@ -88,6 +91,45 @@ export function labelDeployedSchedule(
   return isLeft || isReturning ? labelDeployment(record) : LABELS[state];
 }
 
+/** The named members of one stage of a schedule, grouped by their state. */
+export function groupStagedMembers(
+  record: DeploymentRecord,
+  step: DeploymentScheduleRecord,
+  stageIndex: number,
+): (DeploymentLabel & { readonly nodes: readonly string[] })[] {
+  const stages = step.stages!;
+  const isLastStep = record.schedules.findLast((each) => each.stages?.length) === step;
+  const isNamed = (remarks: readonly DeploymentRemarkRecord[] = [], node: string) =>
+    remarks.some(({ schedule, nodes }) => schedule === step.schedule && nodes.includes(node));
+  const labelMember = (node: string): DeploymentLabel => {
+    const whole = labelDeployedSchedule(record, step);
+    if (isNamed(record.not_recovered, node)) return { label: "not recovered", tone: "fail" };
+    if (isNamed(record.failures, node)) return { label: "failed", tone: "fail" };
+    if (isNamed(record.left_out, node)) return { label: "left out", tone: "warning" };
+    // The record does not say in which schedule a member has failed. It was the last one to begin.
+    if (isLastStep && record.failed_nodes?.includes(node)) {
+      const label = step.state === "rolled_back" ? `failed, ${whole.label}` : "failed";
+      return { label: record.rollback ? "failed" : label, tone: "fail" };
+    }
+    if (step.state !== "staged") return whole;
+    const isCurrent = record.outcome === "running" && isLastStep &&
+      stageIndex === stages.length - 1;
+    return { label: isCurrent ? "in progress" : "changed", tone: isCurrent ? "busy" : "pass" };
+  };
+  const groups = Map.groupBy(stages[stageIndex]!.nodes, (node) => labelMember(node).label);
+  return Array.from(groups.values(), (nodes) => ({ ...labelMember(nodes[0]!), nodes }));
+}
+
+/** How far the stages of a schedule have come: `1 of 2 members changed`. Undefined if it has none. */
+export function describeReach(
+  { stages = [], targeted }: DeploymentScheduleRecord,
+): string | undefined {
+  const count = stages.reduce((sum, stage) => sum + stage.count, 0);
+  if (count === 0) return undefined;
+  if (targeted === undefined) return `${plural(count, "member")} changed`;
+  return `${count} of ${plural(Math.max(count, targeted), "member")} changed`;
+}
+
 /** Whether a deployment will stay as it is, and has left nothing to finish. */
 export function hasDeploymentEnded(
   { outcome, ending }: Pick<DeploymentRecord, "outcome" | "ending">,
@@ -131,6 +173,15 @@ export function summarizeDeployment(record: DeploymentRecord): string {
     ? `${subject} is ${label}`
     : `${subject} failed (${label}): ${cause}`;
   return `${[head, ...listAftermath(record)].join("; ")} (${names})`;
+}
+
+/** The first words of the notification of a failed deployment; undefined for any other. */
+export function headlineFailure(record: DeploymentRecord): string | undefined {
+  const { outcome, shortfall, rollback, source } = record;
+  if (outcome === "deployed" && shortfall !== "failed") return undefined;
+  if (rollback) return "Rollback failed";
+  // A phone shows only the start of a message, so the folders of the file must not come first.
+  return `Deploy of ${truncateUtf8(source.split("/").at(-1)!, FILE_NAME_BYTES).text} failed`;
 }
 
 /**

@@ -107,6 +107,8 @@ export interface DeploymentEnd {
   /** Its first canary. */
   readonly node: string;
   readonly reason: string;
+  /** Present if it has failed: the words with which its notification begins. */
+  readonly headline?: string | undefined;
   /** The part of `reason` that a shortened notification keeps. */
   readonly brief: string;
   /** Whether it has succeeded, and has left nothing to do. */

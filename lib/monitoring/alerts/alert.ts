@@ -27,6 +27,8 @@ export interface AlertSubject {
 export interface Incident {
   /** As in `DeploymentEnd`. */
   readonly brief?: string | undefined;
+  /** As in `ReasonGroup`. */
+  readonly headline?: string | undefined;
   /** As in `DeploymentEnd`. */
   readonly isRoutine?: boolean;
   /** Its `hashIncident`. */
@@ -99,6 +101,8 @@ export interface Alert extends AlertSubject {
 export interface ReasonGroup {
   /** For a deployment: its id, its outcome and what was not rolled back. */
   readonly brief?: string;
+  /** For a deployment that has failed: the words with which the text of its alert begins. */
+  readonly headline?: string;
   readonly reason: string;
   readonly count: number;
   /** Folded, as `-nodes` takes them: `web-[1-500]`. */

@@ -28,6 +28,7 @@ import { decodeStoredVersion } from "./versions.ts";
 import {
   abridgeDeployment,
   hasDeploymentEnded,
+  headlineFailure,
   labelDeployment,
   summarizeDeployment,
 } from "../../model/views/deployment_story.ts";
@@ -58,7 +59,8 @@ export async function listHistory(host: Host, id: string | undefined): Promise<D
   const steps = listActive(deployment);
   const schedules = await Promise.all(summary.schedules.map(async (each, index) => {
     const diff = await readDiff(steps[index]!, host, Math.floor(DIFF_LINES / steps.length));
-    return { ...each, stages: steps[index]!.stages ?? [], ...diff && { diff } };
+    const { stages = [], targeted } = steps[index]!;
+    return { ...each, targeted, stages, ...diff && { diff } };
   }));
   return [{ ...summary, log: deployment.log, schedules }];
 }
@@ -83,7 +85,8 @@ export function listEnds(host: Host): DeploymentEnd[] {
     if (node === undefined || !(hasDeploymentEnded(record) || hasStopped)) return [];
     const isRoutine = labelDeployment(record).tone === "pass";
     const brief = abridgeDeployment(record);
-    return { atMs, node, reason: summarizeDeployment(record), brief, isRoutine, errorLine };
+    const [reason, headline] = [summarizeDeployment(record), headlineFailure(record)];
+    return { atMs, node, reason, headline, brief, isRoutine, errorLine };
   });
 }
 
@@ -101,6 +104,7 @@ function describe(deployment: Deployment, host: Host): DeploymentRecord {
     started_at: isoTime(atMs),
     ended_at: hasEnded && endedAtMs !== undefined ? isoTime(endedAtMs) : undefined,
     ...{ user, token, source, commit, comment, ...state, cause },
+    failed_nodes: deployment.failing,
     error_line: deployment.errorLine,
     not_recovered: rollbackEnd?.failures,
     not_rolled_back: (rollbackEnd ?? commitEnd)?.lasting,

@@ -6,13 +6,14 @@ import { PATH_MAX_BYTES } from "../../base/limits.ts";
 import {
   boolean,
   type Codec,
+  count,
   list,
   oneOf,
   optional,
   record,
   text,
 } from "../../base/msgpack_codec.ts";
-import { SCHEDULE_NAME } from "../../model/schedule_codec.ts";
+import { MEMBER, SCHEDULE_NAME } from "../../model/schedule_codec.ts";
 import type {
   DeploymentRecord,
   DeploymentScheduleRecord,
@@ -44,6 +45,7 @@ export const DEPLOYMENT_RECORD: Codec<DeploymentRecord> = record<DeploymentRecor
     ]),
   ),
   cause: optional(TEXT),
+  failed_nodes: optional(list(MEMBER)),
   error_line: optional(TEXT),
   log: optional(list(TEXT)),
   not_recovered: optional(DEPLOYMENT_REMARKS),
@@ -56,6 +58,7 @@ export const DEPLOYMENT_RECORD: Codec<DeploymentRecord> = record<DeploymentRecor
     schedule: SCHEDULE_NAME,
     change: oneOf(["added", "replaced", "removed", "unchanged"]),
     state: oneOf(["waiting", "staged", "deployed", "rolled_back", "skipped"]),
+    targeted: optional(count()),
     stages: optional(list(STAGE)),
     diff: optional(list(TEXT)),
   })),

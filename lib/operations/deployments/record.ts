@@ -67,6 +67,8 @@ export interface DeploymentStep {
   readonly oldFailures?: readonly string[] | undefined;
   /** The first of the checks that it adds or changes. A retry is recognized by them. Absent in 0.9.0. */
   readonly changedChecks?: readonly string[] | undefined;
+  /** The number of members in its target at the start, for people. Absent in 0.10.0. */
+  readonly targeted?: number | undefined;
 }
 
 /** The members that run a schedule's checks of other hosts for a deployment, even if it does not change them. */
@@ -165,6 +167,7 @@ export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
     restoredKey: optional(ENTRY_NAME),
     oldFailures: trailing(list(text({ max: CHECK_NAME_MAX_BYTES }))),
     changedChecks: trailing(list(text({ max: CHECK_NAME_MAX_BYTES }))),
+    targeted: trailing(count()),
   })),
   secrets: NAMED_VERSIONS,
   observers: list(row<Observers>({ schedule: SCHEDULE_NAME, nodes: list(MEMBER) })),

@@ -91,6 +91,8 @@ export interface ScheduleProgress {
   readonly isRepairing: boolean;
   /** Whether it has started, restarted or reloaded a service, or has run the action of a file. */
   readonly hasRestarted: boolean;
+  /** Present if it was drained for these repairs: whether it still is. Absent in 0.10.0. */
+  readonly drain?: "active" | "ended" | undefined;
   /** Whether it has made a change that a rollback leaves in place, such as a migration. */
   readonly isIrreversible?: boolean | undefined;
   /** The old failures that have ended with this version, as `SCHEDULE/CHECK`. Absent in 0.9.0. */
@@ -191,6 +193,7 @@ const REPORT = record<DeploymentReport>({
     repairs: count(),
     isRepairing: boolean,
     hasRestarted: boolean,
+    drain: optional(oneOf(["active", "ended"])),
     isIrreversible: optional(boolean),
     originals: optional(record<SavedOriginals>({ folder: TEXT, first: TEXT, count: count() })),
     failures: REGRESSIONS,

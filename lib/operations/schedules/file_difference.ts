@@ -4,6 +4,7 @@
  */
 import { decodeText, diffLines } from "../../base/text_difference.ts";
 import { INPUT } from "../../checks/probes/command_input.ts";
+import { COMMON_FIELDS } from "../../checks/fields/fields.ts";
 import { checkType } from "../../checks/registry.ts";
 import { namesSecret } from "../../checks/secrets/named.ts";
 import { isPackedTemplate, unpackTemplate } from "../../checks/templates/packed.ts";
@@ -53,7 +54,7 @@ export function compareFiles(
 }
 
 /**
- * All changes of a schedule as the lines of one diff, for a reader who may not have its files. `folders` has the
+ * All changes of a schedule as the lines of one diff, the files first, for a reader who may not have its files. `folders` has the
  * changed paths of those folders whose lists are known, by check.
  */
 export function listVersionChanges(
@@ -66,13 +67,23 @@ export function listVersionChanges(
   );
   const fields = diffDefinitions(before, after)
     .filter(({ check, name }) => name !== "content" || !files.has(check));
+  const byCheck = Map.groupBy(fields.filter(isWritten), ({ check }) => check);
+  const compared = compareFiles(before?.checks ?? [], after.checks, isConfidential);
   return [
-    ...fields.map((change) => withArtifacts(change, before, after)).flatMap(describeField),
-    ...compareFiles(before?.checks ?? [], after.checks, isConfidential).concat([
-      ...folders.values(),
-    ])
-      .flatMap(({ head, lines = [] }) => [` ${head}`, ...lines]),
+    ...[...compared, ...folders.values()].flatMap(({ head, lines = [] }) => [` ${head}`, ...lines]),
+    ...Array.from(byCheck).flatMap(([check, changes]) => {
+      const lines = changes.map((it) => withArtifacts(it, before, after)).flatMap(describeField);
+      const head = check === undefined ? " settings:" : ` check ${check}:`;
+      return lines.length === 0 ? [] : [head, ...lines];
+    }),
   ];
+}
+
+/** False for a default value that only comes or goes with its check or its action. */
+function isWritten({ check, name, before, after }: DefinitionChange): boolean {
+  if (check === undefined || (before !== undefined && after !== undefined)) return true;
+  const hasDefault = name === "action_timeout" || name === "recheck";
+  return !hasDefault || (before ?? after) !== COMMON_FIELDS[name].default;
 }
 
 /** Identifies a folder or a package in place of its hidden content. */
@@ -95,8 +106,8 @@ function withArtifacts(
   };
 }
 
-function describeField({ check, name, ...values }: DefinitionChange): string[] {
-  const field = check === undefined ? name : `check ${check}: ${name}`;
+function describeField({ name, ...values }: DefinitionChange): string[] {
+  const field = `  ${name}`;
   const before = writtenValue(name, values.before);
   const after = writtenValue(name, values.after);
   if (before !== undefined && before === after) return [` ${field}: changed, but confidential`];

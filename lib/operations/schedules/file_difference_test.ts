@@ -13,7 +13,8 @@ Deno.test("the diff of a folder names its two artifacts", () => {
     }],
   });
   assertEquals(listVersionChanges(release("a", 10), release("b", 20)), [
-    "-check code: content: artifact aaaaaaaa, 10 bytes",
-    "+check code: content: artifact bbbbbbbb, 20 bytes",
+    " check code:",
+    "-  content: artifact aaaaaaaa, 10 bytes",
+    "+  content: artifact bbbbbbbb, 20 bytes",
   ]);
 });

@@ -101,7 +101,8 @@ const VARYING: readonly (readonly [RegExp, string])[] = [
   [/\b[0-9a-f]{16}\b/g, "KEY"],
   [/\b(silence|maintenance|ack|accept) [0-9a-f]{8}\b/g, "$1 ID"],
   [/\b\d+\.\d+\.\d+\.\d+:\d+\b/g, "ADDRESS"],
-  [/\b\d+(?:\.\d+)?(?:ms|s|m|h)\b/g, "DURATION"],
+  [/\bdeployment [0-9a-z]{7}\b/g, "deployment ID"],
+  [/\b(?:\d+(?:\.\d+)?(?:ms|s|m|h))+\b/g, "DURATION"],
   [/ {2,}/g, "  "],
 ];
 

@@ -143,6 +143,7 @@ async function planAndRun(
   return {
     result,
     ...stored && { deployment: shortenId(stored.id), ending: judgeRollback(stored) },
+    duration_ms: stored && Math.max(0, Math.round(context.clock.wallMs() - stored.author.atMs)),
     plan,
     schedules,
     ...compared.secrets && { secrets: compared.secrets.records },

@@ -3,17 +3,19 @@
  * @module
  */
 import { EXIT_STATUS } from "../../../base/errors.ts";
+import { andMore } from "../../../base/lists.ts";
 import { printable } from "../../../base/printable.ts";
 import type {
   DeploymentRecord,
   DeploymentScheduleRecord,
 } from "../../../model/views/records/deployment_records.ts";
 import { paint, type Style, table, type TextOptions } from "../../../model/views/text/table.ts";
-import { timeText } from "../../../model/views/text/times.ts";
+import { ageText, lengthText, timeText } from "../../../model/views/text/times.ts";
 import { printOutput } from "../../output.ts";
 import type { ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import {
+  groupStagedMembers,
   labelDeployedSchedule,
   labelDeployment,
   listAftermath,
@@ -36,21 +38,31 @@ const STYLES: Readonly<Record<string, Style>> = {
 export async function deployments(context: ContextOf<"deployments">): Promise<number> {
   const { argument: id } = context.settings;
   const lines = await apiOf(context).deployments(id);
+  const nowMs = context.clock.wallMs();
   printOutput(
     context,
     id === undefined
-      ? { text: (options) => listText(lines, options), document: { deployments: lines }, lines }
+      ? {
+        text: (options) => listText(lines, { ...options, nowMs }),
+        document: { deployments: lines },
+        lines,
+      }
       : { text: (options) => detailText(lines[0]!, options), document: lines[0] },
   );
   return EXIT_STATUS.ok;
 }
 
-function listText(all: readonly DeploymentRecord[], options: TextOptions): string {
+function listText(
+  all: readonly DeploymentRecord[],
+  options: TextOptions & { readonly nowMs: number },
+): string {
   if (all.length === 0) return 'there is no deployment yet: "gcheck deploy FILE" makes one\n';
   const rows = all.map((each) => {
     const { id, started_at: start, comment, cause, error_line: errorLine } = each;
     const { ending, ...state } = describeState(each, options);
-    const first = [id, timeText(Date.parse(start)), nameAuthor(each), nameSource(each)];
+    const startMs = Date.parse(start);
+    const time = options.terminal ? `${ageText(options.nowMs - startMs)} ago` : timeText(startMs);
+    const first = [id, time, nameAuthor(each), nameSource(each)];
     const last = [comment, errorLine, cause, ending].filter(Boolean).join("; ");
     return [...first.map((text) => ({ text: printable(text) })), state, { text: printable(last) }];
   });
@@ -68,6 +80,7 @@ function detailText(record: DeploymentRecord, options: TextOptions): string {
     comment,
     started,
     ended,
+    duration: end && lengthText(Date.parse(end) - Date.parse(start)),
     ending: state.ending,
     cause,
     error: record.error_line,
@@ -84,14 +97,25 @@ function detailText(record: DeploymentRecord, options: TextOptions): string {
         `schedule ${each.schedule} (${each.change}): ${labelDeployedSchedule(record, each).label}`,
         "bold",
       ),
-      ...describeStages(each).map((text) => line(`  ${text}`)),
+      ...describeStages(record, each, options).map((text) => line(`  ${text}`)),
       ...each.diff?.map((text) => line(`    ${text}`, STYLES[text[0] ?? ""])) ?? [],
     ]),
   ].join("");
 }
 
-function describeStages({ stages = [] }: DeploymentScheduleRecord): string[] {
-  return stages.map((stage, index) => `stage ${index + 1}: ${nameNotedMembers(stage)}`);
+/** On a terminal, each stage also has the states of its members. */
+function describeStages(
+  record: DeploymentRecord,
+  step: DeploymentScheduleRecord,
+  { terminal }: TextOptions,
+): string[] {
+  return (step.stages ?? []).map((stage, index) => {
+    const head = `stage ${index + 1}`;
+    if (!terminal) return `${head}: ${nameNotedMembers(stage)}`;
+    const groups = groupStagedMembers(record, step, index)
+      .map(({ nodes, label }) => `${nodes.join(", ")} (${label})`);
+    return `${head}: ${[...groups, ...andMore(stage.count - stage.nodes.length)].join(", ")}`;
+  });
 }
 
 /** In a pipe, the state is the `outcome` of the JSON, and a label that says more becomes the `ending`. */

@@ -3,7 +3,7 @@
  * `deploy` stages a changed value instead, and promotes or drops it after the schedules.
  * @module
  */
-import { UsageError } from "../../../base/errors.ts";
+import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
 import { withSource } from "../../../base/flag_errors.ts";
 import { SECRET_MAX_BYTES } from "../../../base/secret_text.ts";
 import { encodeUtf8 } from "../../../base/utf8.ts";
@@ -53,10 +53,18 @@ export class FleetSecrets {
   readonly #context: ContextWith<"dryRun">;
   readonly #writes: readonly SecretPlan[];
   readonly #removals: readonly SecretPlan[];
+  readonly #isBrief: boolean;
   /** The last step of each change. */
   readonly #done = new Map<SecretPlan, ShownChange>();
 
-  constructor(context: ContextWith<"dryRun">, writes: SecretPlan[], removals: SecretPlan[]) {
+  /** With `isBrief`, a secret that is unchanged and on all its members gets no line. */
+  constructor(
+    context: ContextWith<"dryRun">,
+    writes: SecretPlan[],
+    removals: SecretPlan[],
+    { isBrief = false } = {},
+  ) {
+    this.#isBrief = isBrief;
     this.#context = context;
     this.#writes = writes;
     this.#removals = removals;
@@ -149,6 +157,9 @@ export class FleetSecrets {
     for (const plan of plans) {
       const shown = dryRun ? { ...plan, dryRun } : await send(plan);
       this.#done.set(plan, shown);
+      const isRoutine = shown.change === "unchanged" &&
+        secretChangeStatus(shown) === EXIT_STATUS.ok;
+      if (isRoutine && this.#isBrief) continue;
       if (output === "text") context.print(secretChangeText(shown, context));
     }
   }
@@ -239,7 +250,10 @@ export async function planFleetSecrets(
         `"secrets", or take it out of the checks; nothing was sent`,
     );
   }
-  return new FleetSecrets(given, writes, pruned.map((it) => planSecretRemoval(given, it, signer)));
+  const removals = pruned.map((it) => planSecretRemoval(given, it, signer));
+  // A deploy has shown its plan before.
+  const isBrief = stages && given.terminal && !given.verbose;
+  return new FleetSecrets(given, writes, removals, { isBrief });
 }
 
 async function readSource(

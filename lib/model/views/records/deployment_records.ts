@@ -51,6 +51,8 @@ export interface DeploymentRecord {
     | "interrupted";
   /** Why it was aborted. */
   readonly cause?: string;
+  /** The first members whose failures have caused the abort. */
+  readonly failed_nodes?: readonly string[];
   /** The error that the service or its `validate` has written, unless it has a confidential file. Only for `admin`. */
   readonly error_line?: string;
   /** The last lines of the service that has failed. Only in the record of a single deployment, for `admin`. */
@@ -80,6 +82,8 @@ export interface DeploymentScheduleRecord {
   readonly change: "added" | "replaced" | "removed" | "unchanged";
   /** `skipped`: the deployment has ended before the schedule's turn. */
   readonly state: "waiting" | "staged" | "deployed" | "rolled_back" | "skipped";
+  /** The number of members in its target when the deployment began. Only in the record of a single deployment. */
+  readonly targeted?: Integer;
   /** The first 50 stages. Only in the record of a single deployment. */
   readonly stages?: readonly DeploymentStageRecord[];
   /**

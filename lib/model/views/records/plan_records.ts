@@ -88,12 +88,28 @@ export interface DeployRecord {
   readonly result: "deployed" | "refused" | "failed" | "incomplete";
   /** The id for `gcheck deployments`. Absent if there was nothing to do. */
   readonly deployment?: string;
+  /** The time from the start of that deployment to the end of the command. */
+  readonly duration_ms?: Integer;
   /** How its rollback has ended. */
   readonly ending?: "recovered" | "not_recovered" | "changes_stay";
   readonly plan: PlanRecord;
   readonly schedules: readonly DeployedScheduleRecord[];
   /** Present if the file has the key `secrets`. */
   readonly secrets?: readonly SecretChangeRecord[];
+  /** The checks that have failed while they waited for a later schedule. Absent if there are none. */
+  readonly failed_meanwhile?: readonly OpenFailureRecord[];
+}
+
+/** A check that a deploy has broken for a time. */
+export interface OpenFailureRecord {
+  readonly schedule: string;
+  readonly check: string;
+  /** The members on which it was seen to fail. */
+  readonly nodes: readonly string[];
+  /** For how long it was seen to fail. */
+  readonly duration_ms: Integer;
+  /** False if it was not seen to recover. */
+  readonly ended: boolean;
 }
 
 /** What `gcheck deploy` has done to one schedule. */

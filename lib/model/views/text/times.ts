@@ -2,6 +2,7 @@
  * Formats times.
  * @module
  */
+import { formatDuration } from "../../../base/duration.ts";
 
 /** A Unix time in the local zone, as `-since` takes it: `2025-01-31 14:00:05`. */
 export function timeText(timeMs: number): string {
@@ -31,6 +32,12 @@ export function ageText(durationMs: number): string {
   return splitDuration(Math.floor(durationMs / 1_000)).map(({ count, unit }) => count + unit).join(
     "",
   );
+}
+
+/** How long something has taken: `0.4s`, `34s`, `2m26s`. */
+export function lengthText(durationMs: number): string {
+  if (durationMs < 950) return `${(Math.max(0, durationMs) / 1_000).toFixed(1)}s`;
+  return formatDuration(Math.round(durationMs / 1_000) * 1_000);
 }
 
 /** A Unix time in ISO 8601, UTC; in milliseconds if a daemon's clock is beyond the range of `Date`. */

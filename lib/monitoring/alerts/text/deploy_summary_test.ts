@@ -1,10 +1,14 @@
 /** The summary of a deployment, through each place that shortens it. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { utf8Length } from "../../../base/utf8.ts";
-import { abridgeDeployment, summarizeDeployment } from "../../../model/views/deployment_story.ts";
+import {
+  abridgeDeployment,
+  headlineFailure,
+  summarizeDeployment,
+} from "../../../model/views/deployment_story.ts";
 import { RECORD_REASON_BYTES } from "../log/log_codec.ts";
 import { describeMessage } from "./news.ts";
-import { composeNotification, escapeForChat, listForms } from "./notification.ts";
+import { composeNotification, escapeForChat, listForms, makeSubjectLine } from "./notification.ts";
 import { withErrorLine } from "./wording.ts";
 
 function aborted(id, checks = ["migrate"]) {
@@ -25,6 +29,8 @@ function notify(records, { textBytes, errorLine } = {}) {
       node: "n1",
       reason: summarizeDeployment(record),
       brief: abridgeDeployment(record),
+      headline: headlineFailure(record),
+      isRoutine: record.outcome === "deployed",
       errorLine,
     })
   );
@@ -53,6 +59,16 @@ Deno.test("each form of a summary has the ids, and what was not rolled back", ()
       }
     }
   }
+});
+
+Deno.test("each form of a failure begins with that fact, also beside a success", () => {
+  const failure = { ...aborted("aaaaaaa"), source: `${"/long".repeat(30)}/shop.yaml` };
+  const success = { id: "bbbbbbb", source: "shop.yaml", outcome: "deployed", schedules: [] };
+  const full = notify([success, failure]);
+  for (const text of [makeSubjectLine(full), ...listForms(full).map((form) => form.text)]) {
+    assertMatch(text, /^\[DEPLOY] Deploy of shop.yaml failed/);
+  }
+  assertMatch(notify([success]).text, /^\[DEPLOY] the cluster has finished deploying/);
 });
 
 Deno.test("a summary that fits is sent whole", () => {

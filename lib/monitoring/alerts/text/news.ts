@@ -118,7 +118,7 @@ function listDeployments(ends: readonly (Named & Partial<Incident>)[]): AlertNew
   return [...failures, ...successes].map((end) => {
     // An end that only the log still has was shortened when it was stored.
     const brief = end.brief ?? end.reason;
-    return { ...groupReasons([end])[0]!, brief };
+    return { ...groupReasons([end])[0]!, brief, ...end.headline && { headline: end.headline } };
   });
 }
 

@@ -104,6 +104,8 @@ function describeEvent(news: AlertNews): string {
   const { text: members } = nameMembers([news]);
   if (news.over) return describePast(news, members, news.past!, name);
   if (isFlapping(news)) return `${name} is flapping on ${members}`;
+  const failure = news.reasons.find(({ headline }) => headline)?.headline;
+  if (failure !== undefined) return `${failure}, with the canary ${members}`;
   if (problem !== undefined) return `${name} ${problem} ${members}`;
   return describeAlerts([{ ...news, severity: "critical" }]);
 }

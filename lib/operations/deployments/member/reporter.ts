@@ -54,6 +54,8 @@ export class Reporter {
   readonly #passed = new Map<string, { readonly digest: string; readonly watch: ServiceWatch }>();
   /** By schedule: the watch over the actions that have run since its last `ServiceWatch` began. */
   readonly #actions = new Map<string, ActionWatch>();
+  /** The schedules for whose repairs this member was drained. */
+  readonly #drained = new Set<string>();
   readonly #rounds: InspectionRounds;
 
   /** Raises `StoreError`. */
@@ -111,6 +113,7 @@ export class Reporter {
 
   /** To be called for each start and end of a repair. */
   noteRepair({ type, schedule, result }: RepairEvent): void {
+    if (isUnderWay(this.#host.schedules.findDrain(schedule))) this.#drained.add(schedule);
     if (this.#isExcused) return this.forgetStarts();
     for (const [name, { watch }] of this.#passed) {
       watch.noteRepair(name === schedule && type === "repair_started" ? result : undefined);
@@ -184,6 +187,7 @@ export class Reporter {
       repairs: repaired.size,
       isRepairing: repairing.size > 0,
       hasRestarted: services.length > 0 || changed.some(mayLoadChange),
+      drain: this.#readDrain(name),
       mended: isHarmed ? [] : this.#inspector.listMended(name),
       isIrreversible: changed.some((it) =>
         isIrreversible(it, schedule?.versions.present?.checks ?? [])
@@ -197,6 +201,11 @@ export class Reporter {
     }
     await this.#inspector.store();
     return this.#inspector.storeError ? { ...progress, phase: "blocked" } : progress;
+  }
+
+  #readDrain(name: string): ScheduleProgress["drain"] {
+    if (!this.#drained.has(name)) return undefined;
+    return this.#host.schedules.findDrain(name) === undefined ? "ended" : "active";
   }
 
   #findChanges(name: string): StagedChanges | undefined {
@@ -219,6 +228,10 @@ export class Reporter {
     const isIdle = state.phase === "running" && state.activity === undefined;
     if (isIdle && schedule.isWithdrawn && schedule.control.paused) {
       return { phase: "blocked", failures: late };
+    }
+    if (isIdle && this.#host.schedules.findDrain(name)?.state === "draining") {
+      const activity = "it is drained, and lets the load balancer notice that (-drain)";
+      return { phase: "running", activity, failures: late };
     }
     if (state.phase !== "finished") return { ...state, failures: late };
     const { final, open, isSilenced } = this.#judgeRun(schedule, state.ran);

@@ -59,7 +59,7 @@ Deno.test("the last lines name an old failure, and the health check that it bloc
   lab.world.daemons[0].break("disk");
   assertMatch(
     await deploy(lab, "two", more),
-    /app does not pass on n0; .*: disk, answers\nDeploy complete/,
+    /app does not pass on n0; .*: disk, answers\ndeployment .*\nDeploy complete/,
   );
 });
 

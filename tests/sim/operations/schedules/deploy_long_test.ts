@@ -32,7 +32,10 @@ Deno.test("a good change goes to a canary, is watched for a minute, and then to 
     text,
     /canary of shop: n\d\n {2}watching n\d for 1m\nstage 2 of shop: n\d, n\d\nstage 3 of/,
   );
-  assertMatch(text, /schedule shop deployed to 5 members, version 5\nDeploy complete\.\n$/);
+  assertMatch(
+    text,
+    /schedule shop deployed to 5 members, version 5\ndeployment .*\nDeploy complete\.\n$/,
+  );
   assertEquals(services.map(({ starts }) => starts), Array(5).fill(["two two"]));
   assert(restartsMs[1] - restartsMs[0] > 60_000);
   await run("status");

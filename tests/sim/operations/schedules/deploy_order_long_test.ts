@@ -15,9 +15,9 @@ Deno.test("a change that fails at once touches only the canary, and stops the la
   const text = await run("deploy fleet.json", 1);
   assertMatch(text, /\nfailed on n\d: check file a: .*"answers" failed/);
   assertMatch(text, /\nnot rolled back on n\d: check migration: run: repair migration\n/);
-  assertStringIncludes(
+  assertMatch(
     text,
-    "these schedules stay deployed: base\nnot deployed: last\nnext: correct the cause, and repeat the command\nDeploy failed.\n",
+    /these schedules stay deployed: base\nnot deployed: last\ndeployment .*\nnext: correct the cause, and repeat the command\nDeploy failed\.\n/,
   );
   assertEquals(states(lab), Array(3).fill("one one/one one"));
   assertEquals([touched(lab).length, lab.texts("/srv/other")], [1, Array(3).fill(undefined)]);

@@ -10,11 +10,14 @@ import { type PageQuery, type Route, withQuery } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
 import { countRecordedSteps, listSteps, STEP_TONES, trimSteps } from "../model/bars.ts";
 import { TONES } from "../model/tones.ts";
-import { clockText, listText, percentText, stepText } from "../model/words.ts";
+import { clockText, listText, percentText, spanText, stepText } from "../model/words.ts";
 import { rangeOf } from "./history.tsx";
 
 /** Reading the availability queries every member, so it is done at most this often. */
 const PAUSE_MS = 60_000;
+
+/** `isShortened`: whether the bars cover less than the selected range. */
+type ShownAvailability = ApiResource<AvailabilityRecord> & { readonly isShortened: boolean };
 
 /**
  * The availability in the route's time range, starting at the first data. If no range is selected and the
@@ -24,7 +27,7 @@ const PAUSE_MS = 60_000;
 export function useAvailability(
   route: Route,
   query: PageQuery = {},
-): ApiResource<AvailabilityRecord> {
+): ShownAvailability {
   const usePeriod = (period: string) =>
     useResource<AvailabilityRecord>(
       period && withQuery("availability", { period, ...query }),
@@ -37,7 +40,8 @@ export function useAvailability(
   const hour = usePeriod(isNew ? "hour" : "");
   const fits = isNew && (!hour.data || countRecordedSteps(hour.data) < PERIODS.hour.steps);
   const shown = fits ? hour : chosen;
-  return { ...shown, data: shown.data && trimSteps(shown.data) };
+  const data = shown.data && trimSteps(shown.data);
+  return { ...shown, data, isShortened: !!fits || data?.from !== shown.data?.from };
 }
 
 /** The bar of a schedule, or of one of its checks. An empty placeholder is shown while the data loads. */
@@ -93,11 +97,18 @@ export function Bar(
 }
 
 /** Explains the bars, and says what they lack. */
-export function Legend({ of: { data, error } }: { of: ApiResource<AvailabilityRecord> }): VNode {
+export function Legend({ of: { data, error, isShortened } }: { of: ShownAvailability }): VNode {
+  const nowMs = useShell().connection.now();
   return (
     <p class="counts legend">
       {error && `The availability could not be loaded: ${error.message}.`}
       {!!data?.unanswered.length && `The history of ${listText(data.unanswered)} is missing.`}
+      {data && isShortened && (
+        <span>
+          The bars show only the last{" "}
+          {spanText(nowMs - Date.parse(data.from))}: no older results are recorded.
+        </span>
+      )}
       {data && STEP_TONES.map((tone) => (
         <span key={tone}>
           <span class={`swatch ${tone}`} />

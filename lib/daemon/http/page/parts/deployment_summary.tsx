@@ -4,16 +4,29 @@
  */
 import { labelDeployment, listAftermath } from "../../../../model/views/deployment_story.ts";
 import type { DeploymentRecord } from "../../../../model/views/records/deployment_records.ts";
+import { lengthText } from "../../../../model/views/text/times.ts";
 import { Fragment, h, type VNode } from "../../../../base/npm/preact.ts";
 import { href } from "../data/route.ts";
 import { Card } from "./layout.tsx";
 import { Badge } from "./marks.tsx";
 import { Elapsed } from "./time.tsx";
 
+/** How long a deployment has taken; undefined until it has ended. */
+export function describeDuration({ started_at, ended_at }: DeploymentRecord): string | undefined {
+  return ended_at && lengthText(Date.parse(ended_at) - Date.parse(started_at));
+}
+
 /** Who has deployed what, why it has failed, and what it has left. */
 export function DeploymentSummary({ record }: { record: DeploymentRecord }): VNode {
   const { id, comment, source, user, commit, cause, schedules } = record;
-  const facts = [user, comment && source, commit, schedules.map((it) => it.schedule).join(", ")];
+  const duration = describeDuration(record);
+  const facts = [
+    duration && `took ${duration}`,
+    user,
+    comment && source,
+    commit,
+    schedules.map((it) => it.schedule).join(", "),
+  ];
   return (
     <>
       <p class="muted">

@@ -12,11 +12,13 @@ import { useResource } from "../data/resource.ts";
 import { href } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
 import {
+  describeReach,
+  groupStagedMembers,
   labelDeployedSchedule,
   labelDeployment,
   listAftermath,
 } from "../../../../model/views/deployment_story.ts";
-import { DeploymentSummary } from "../parts/deployment_summary.tsx";
+import { DeploymentSummary, describeDuration } from "../parts/deployment_summary.tsx";
 import { Card, Caution, Empty, Fields, Heading, Loaded, Members, Some } from "../parts/layout.tsx";
 import { Badge } from "../parts/marks.tsx";
 import { Difference } from "../parts/results.tsx";
@@ -84,6 +86,7 @@ export function DeploymentView({ id }: { id: string }): VNode {
                     <Elapsed at={record.started_at} /> ago
                   </>
                 ),
+                Duration: describeDuration(record),
               }}
             />
             {record.schedules.map((each) => (
@@ -121,6 +124,7 @@ function Step(
   { record, step }: { record: DeploymentRecord; step: DeploymentScheduleRecord },
 ): VNode {
   const { schedule, change, stages = [], diff } = step;
+  const reach = describeReach(step);
   const isAdmin = useShell().session.role === "admin";
   const note = change === "removed"
     ? "This removes the schedule."
@@ -130,13 +134,19 @@ function Step(
   return (
     <Card title={`Schedule ${schedule}`} aside={<Badge {...labelDeployedSchedule(record, step)} />}>
       <div class="lines padded">
+        {reach && <p>{reach}</p>}
         {stages.map(({ count, nodes }, index) => (
           <p class="inline" key={index}>
             <span class="muted">
               {index === 0 && count === 1 ? "Canary" : `Stage ${index + 1}`}
             </span>
-            <Members names={nodes} />
-            {count > nodes.length && <span class="muted">of {count}</span>}
+            {groupStagedMembers(record, step, index).map(({ nodes, ...state }) => (
+              <Fragment key={state.label}>
+                <Members names={nodes} />
+                <Badge {...state} />
+              </Fragment>
+            ))}
+            {count > nodes.length && <span class="muted">and {count - nodes.length} more</span>}
           </p>
         ))}
         {note ? <p class="muted">{note}</p> : diff!.length > 0 && <Difference lines={diff!} />}

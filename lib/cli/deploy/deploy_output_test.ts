@@ -1,0 +1,23 @@
+import { assertEquals } from "@std/assert";
+import { endText } from "./deploy_output.ts";
+
+Deno.test("the summary has the checks that failed meanwhile, the longest first, before the last line", () => {
+  const failed = (check, duration_ms, ended) => (
+    { schedule: "lb", check, nodes: ["lb-1"], duration_ms, ended }
+  );
+  const record = {
+    result: "deployed",
+    deployment: "4f2k9qa",
+    duration_ms: 200_400,
+    plan: { schedules: [], empty: false },
+    schedules: [],
+    failed_meanwhile: [failed("tls", 400, false), failed("site", 146_000, true)],
+  };
+  assertEquals(endText(record, {}, {}).split("\n"), [
+    "deployment 4f2k9qa took 3m20s; meanwhile:",
+    "  lb/site failed on lb-1 for 2m26s",
+    "  lb/tls failed on lb-1 for at least 0.4s",
+    "Deploy complete.",
+    "",
+  ]);
+});

@@ -1,0 +1,98 @@
+/** What an operator sees of a deploy, in a terminal and in a pipe. */
+import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
+import { shopRole } from "../../simulator/service.ts";
+import { managed, shop, withSecret } from "./deploy_lab.ts";
+import { app, startSite } from "./deploy_site.ts";
+
+const TERMINAL = { terminal: true, columns: 80 };
+
+/** Runs a command on a terminal. Resolves with all that it has written, and with the rows that stay. */
+async function type({ run }, line, expected = 0) {
+  let written = "";
+  const print = (text) => {
+    written += text;
+  };
+  await run(line, expected, { context: { ...TERMINAL, live: true, print, printError: print } });
+  const rows = [""];
+  // deno-lint-ignore no-control-regex
+  for (const part of written.split(/(\n|\r\x1b\[K|\x1b\[A\x1b\[K)/)) {
+    if (part === "\x1b[A\x1b[K") rows.pop();
+    if (part === "\n") rows.push("");
+    else rows.push(part.endsWith("\x1b[K") ? rows.pop().slice(0, 0) : rows.pop() + part);
+  }
+  return { written, screen: rows.join("\n") };
+}
+
+Deno.test("a terminal gets a line for each member, and no waiting line stays", async () => {
+  using lab = await shop(2, { drain: "15s" });
+  lab.files["shop.json"] = shopRole({ a: "two", b: "one" });
+  const { written, screen } = await type(lab, "deploy fleet.json -yes");
+  assertMatch(written, /\d+s {2}waiting for n\d: it is drained, and lets the load balancer/);
+  const member = "  n\\d: drained, changed \\d checks?, restarted, serving again \\(\\d+s\\)";
+  const rows = [
+    "canary of shop: n\\d",
+    member,
+    "  watching n\\d for 1m \\(-stage-delay\\)",
+    "stage 2 of shop: n\\d",
+    member,
+    "  watching n\\d for 30s \\(-stage-delay\\)",
+    "schedule shop deployed to 2 members, version \\d",
+    "(?:.*\n)*deployment \\w{7} took 2m\\d+s",
+    "Deploy complete\\.\n$",
+  ];
+  assertMatch(screen, RegExp(rows.join("\n")));
+  assertNotMatch(screen, /waiting for|watching for/);
+
+  lab.files["shop.json"] = shopRole({ a: "three", b: "one" });
+  const piped = await lab.run("deploy fleet.json");
+  assertMatch(
+    piped,
+    /\ndeployment \w{7} took 2m\d+s\nDeploy complete\.\n {2}waiting for n\d: it is drained/,
+  );
+  assertNotMatch(piped, /serving again|-stage-delay/);
+});
+
+Deno.test("the record and the next plan say who has failed, and whose version runs", async () => {
+  using site = await startSite(2);
+  const { run, write } = site;
+  write({ app: app("one") });
+  await run("deploy fleet.json -comment first");
+  write({ app: app("bad") });
+  const { deployment: id, duration_ms: tookMs } = JSON.parse(
+    await run("deploy fleet.json -o json", 1),
+  );
+  assertEquals(tookMs > 0, true);
+  const { failed_nodes: failed, schedules: [step] } = JSON.parse(
+    await run(`deployments ${id} -o json`),
+  );
+  assertEquals([failed, step.targeted], [step.stages[0].nodes, 2]);
+  assertMatch(step.diff[0], /^ file \/srv\/app of check conf/);
+  const { screen } = await type(site, `deployments ${id}`);
+  assertMatch(screen, /duration: [\d.]+s\n[^]*stage 1: n\d \(failed, rolled back\)/);
+  await site.world.pass(120_000);
+  assertMatch((await type(site, "deployments")).screen, RegExp(`${id} +2m ago `));
+  assertMatch(await run("plan fleet.json"), /last changed by .*: first\n {2}last rolled back by /);
+});
+
+Deno.test("a failure names a forgotten repair, but not for a check that the change has broken", async () => {
+  using site = await startSite(1);
+  const { run, write } = site;
+  const conf = managed("/srv/other", "x", { repair: undefined });
+  for (const role of [{ conf }, { ...app("one"), other: conf }]) {
+    write({ app: role });
+    assertMatch(await run("deploy fleet.json", 1), /repairs the check \w+: .* add "repair: true"/);
+  }
+  write({ app: app("bad") });
+  assertNotMatch(await run("deploy fleet.json", 1), /repair: true/);
+});
+
+Deno.test("a terminal names a member that is down once, and no unchanged secret", async () => {
+  using lab = await withSecret();
+  lab.files["other.json"] = { motd: managed("/srv/motd", "x") };
+  assertNotMatch((await type(lab, "deploy fleet.json -yes")).screen, /secret db/);
+  assertStringIncludes(await lab.run("deploy fleet.json"), "secret db unchanged");
+  lab.world.daemons[1].kill();
+  await lab.world.pass(30_000);
+  const { screen } = await type(lab, "plan fleet.json", 3);
+  assertStringIncludes(screen, "schedules db, other, app are unchanged\n  down: n1\nnot in");
+});
