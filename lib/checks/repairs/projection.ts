@@ -133,11 +133,13 @@ async function requireDestination(
       throw new RepairRefusal(`the directory ${missing} does not exist; ${MAKE_DIRECTORY}`);
     }
   } else if (isDryRun && operation.kind === "write" && !before.isOpen && !/\n/.test(directory)) {
-    const { output } = await context.host.inspect('[ -w "$1" ] || echo no', {
-      ...context,
-      args: [directory],
-    });
-    if (output !== "") throw new RepairRefusal(`the directory ${directory} is not writable`);
+    const script = '[ -w "$1" ] || echo "user $(id -un 2>/dev/null)"';
+    const { output } = await context.host.inspect(script, { ...context, args: [directory] });
+    if (output !== "") {
+      const problem =
+        `the directory ${directory} is not writable for the daemon's ${output.trim()}`;
+      throw new RepairRefusal(problem);
+    }
   }
   return place.path;
 }
