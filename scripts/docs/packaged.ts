@@ -23,7 +23,7 @@ export function packagedDocuments(root: string): string[] {
 
 /**
  * The text of the page at `path` for a package. A link to a file that is not among `documents`
- * becomes its label and its path in the source: "Drill (`docs/design/drill.md` in the source)".
+ * becomes its label and its path in the source: "Protocol (`docs/design/protocol.md` in the source)".
  */
 export function withoutDeadLinks(text: string, { path, documents }: {
   readonly path: string;

@@ -26,10 +26,10 @@ Deno.test("no link of a packaged page is dead", () => {
 Deno.test("a link out of the package names the file in the source", () => {
   assertEquals(
     withoutDeadLinks(
-      "[The judge](design/drill.md#the-judge), [LICENSE](../LICENSE), [Limits](reference/limits.md#sizes)",
+      "[The link](design/protocol.md#link), [LICENSE](../LICENSE), [Limits](reference/limits.md#sizes)",
       { path: "docs/README.md", documents },
     ),
-    "The judge (`docs/design/drill.md` in the source), `LICENSE` (in the source), " +
+    "The link (`docs/design/protocol.md` in the source), `LICENSE` (in the source), " +
       "[Limits](reference/limits.md#sizes)",
   );
 });

@@ -67,7 +67,7 @@ function resolveLinks(markdown) {
     const link = tokens[index];
     const href = link.attrGet("href");
     if (/^(\w+:|#)|\.md(#|$)/.test(href)) {
-      link.attrSet("href", href.replace(/^([./]*|docs\/)README\.md/, "$1index.md"));
+      link.attrSet("href", href.replace(/(^|\/)README\.md/, "$1index.md"));
       return render(...args);
     }
     const path = posix.join(posix.dirname(page.relativePath), href);
@@ -133,7 +133,9 @@ const tokenizeQuery = (text) => text.split(/[^\p{L}\p{N}_]+/u);
  * sent to the browser.
  */
 const boostDocument = (id) => {
-  if (/\/(ARCHITECTURE|CHANGELOG|CONTRIBUTING|design\/(?!performance|threat))/.test(id)) return 0.2;
+  if (/\/(ARCHITECTURE|CHANGELOG|CONTRIBUTING|tests\/|design\/(?!performance|threat))/.test(id)) {
+    return 0.2;
+  }
   return id.includes("/guide/") ? 1.3 : 1;
 };
 

@@ -23,12 +23,16 @@ const PAGES = [
   "CHANGELOG.md",
   "CONTRIBUTING.md",
   "SECURITY.md",
+  "tests/drill/README.md",
+  "tests/sim/README.md",
 ];
 
 /** The files that are served as they are: schemas, pictures, examples and unit files. */
 const FILES = [
   "LICENSE",
-  ...["docs", "examples", "packaging"].flatMap((folder) => filesBelow(ROOT, folder)),
+  ...["docs", "examples", "packaging", "tests/sim/charts"].flatMap((folder) =>
+    filesBelow(ROOT, folder)
+  ),
 ].filter((path) => !path.endsWith(".md"));
 
 /** Copies a file of the project to a path in the source folder of VitePress. */

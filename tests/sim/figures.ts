@@ -1,5 +1,5 @@
 /**
- * Measurements of simulated clusters, for the tables of `docs/design/performance.md`.
+ * Measurements of simulated clusters, for the tables of `tests/sim/README.md`.
  * @module
  */
 import process from "node:process";

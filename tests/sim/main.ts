@@ -1,6 +1,6 @@
 /**
  * The simulator on the command line: one seed again with all that was done to it, thousands of
- * seeds, or the figures of `docs/design/performance.md`.
+ * seeds, or the figures of `tests/sim/README.md`.
  */
 import { parseArgs } from "@std/cli/parse-args";
 import { runChaos } from "./chaos.ts";
@@ -17,7 +17,7 @@ import { measureScale } from "./scale.ts";
 
 const USAGE = `deno task sim --seed N       one run again, with what was done to the cluster
 deno task sim --seeds N      N runs, from seed 1 or --from; exit status 1 where one is bad
-deno task sim --figures      the tables of docs/design/performance.md (minutes)
+deno task sim --figures      the tables of tests/sim/README.md (minutes)
 deno task sim --nodes N      joins, news and ten failures in a cluster of N
 deno task sim --scale        one batch in up to 10,000 nodes (minutes); also --seed, --nodes
 deno task sim --day          batches through a day of churn; also --seed, --nodes, --minutes, --expires`;
@@ -171,7 +171,7 @@ async function day(options: DayOptions): Promise<boolean> {
 /** Prints a table, and writes its charts beside the page that shows them. */
 async function scale(options: { nodes: number; seed: number }): Promise<boolean> {
   for (const [name, chart] of await measureScale({ ...options, write })) {
-    await Deno.writeTextFile(new URL(`../../docs/design/${name}`, import.meta.url), chart);
+    await Deno.writeTextFile(new URL(`charts/${name}`, import.meta.url), chart);
   }
   return true;
 }

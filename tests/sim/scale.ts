@@ -1,6 +1,6 @@
 /**
  * The figures and charts of one batch in clusters of up to 10,000 nodes, for
- * `docs/design/performance.md`.
+ * `tests/sim/README.md`.
  * @module
  */
 import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/gossip/batches/settings.ts";
@@ -54,9 +54,9 @@ export async function measureScale(
   const faults: BurstFigures[] = [];
   for (const [loss, dying] of FAULTS) faults.push(await measure({ nodes, loss, dying }));
   const charts = {
-    "simulation-push.svg": pushChart(sizes),
-    "simulation-faults.svg": faultsChart([sizes.at(-1)!, ...faults]),
-    "simulation-results.svg": resultsChart(sizes),
+    "push.svg": pushChart(sizes),
+    "faults.svg": faultsChart([sizes.at(-1)!, ...faults]),
+    "results.svg": resultsChart(sizes),
   };
   return new Map(Object.entries(charts).map(([name, chart]) => [name, drawChart(chart)]));
 }
