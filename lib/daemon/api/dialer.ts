@@ -19,7 +19,7 @@ import {
   UsageError,
   WireError,
 } from "../../base/errors.ts";
-import { CLIENT_HANDSHAKE_MAX_BYTES } from "../../base/limits.ts";
+import { CLIENT_FRAME_TIMEOUT_MS, CLIENT_HANDSHAKE_MAX_BYTES } from "../../base/limits.ts";
 import { VERSION } from "../../base/version.ts";
 import { FrameChannel } from "./channel.ts";
 import { decodeHandshake, encodeHandshake } from "./codec.ts";
@@ -47,9 +47,9 @@ export interface DialerOptions {
   readonly random: Random;
   /** The daemon's client address; a name is resolved, and all its addresses are tried. */
   readonly server: Address | HostPort;
-  /** How long connecting and the handshake may take, in milliseconds. */
+  /** How long connecting and the greeting may take, in milliseconds. */
   readonly timeoutMs: number;
-  /** Replaces `timeoutMs` for the handshake. */
+  /** Replaces `timeoutMs` for the greeting. */
   readonly handshakeTimeoutMs?: number;
   /** The token that authenticates both ends; with it, a daemon without a token is refused. */
   readonly token?: Uint8Array | NamedToken;
@@ -118,22 +118,27 @@ export class Dialer {
     signal.addEventListener("abort", () => stream.close());
     if (signal.aborted) stream.close();
     let timedOut = false;
-    // One deadline is for the whole handshake.
     const { timers, timeoutMs, handshakeTimeoutMs = timeoutMs } = this.#options;
-    const cancel = timers.after(handshakeTimeoutMs, () => {
+    let isGreeted = false;
+    const giveUp = (): void => {
       timedOut = true;
       stream.close();
-    });
+    };
+    let cancel = timers.after(handshakeTimeoutMs, giveUp);
     const fail = (error: unknown): never => {
       cancel();
       stream.close();
       if (error instanceof UnreachableError) throw error;
-      if (timedOut) throw this.#silent(error);
+      if (timedOut) throw isGreeted ? this.#stalled(error) : this.#silent(error);
       throw error instanceof WireError ? this.#notGossipcheckd(error) : this.lost(error);
     };
     const { node, release, secrets } = await this.#greet(stream).catch(fail).catch((error) => {
       throw isLost(error) ? this.#notGreeted(error) : error;
     });
+    // Requests do not wait for the welcome, and a slow daemon still carries them out. So it gets the time of a reply.
+    isGreeted = true;
+    cancel();
+    cancel = timers.after(Math.max(handshakeTimeoutMs, CLIENT_FRAME_TIMEOUT_MS), giveUp);
     const grant = this.#welcome(stream, secrets).finally(cancel).catch(fail);
     if (release === undefined) {
       // Its welcome has the release, which the error should name.
@@ -375,6 +380,14 @@ export class Dialer {
       `what listens at ${this.#where} says nothing: ` +
         "if it is a gossipcheckd, its process may be suspended or its machine overloaded",
       { reason: "not_gossipcheck", cause },
+    );
+  }
+
+  #stalled(cause: unknown): UnreachableError {
+    return new UnreachableError(
+      `the gossipcheckd at ${this.#where} has stopped answering, and may still carry out the command: ` +
+        'see "gcheck results" before you repeat it',
+      { reason: "lost", cause },
     );
   }
 

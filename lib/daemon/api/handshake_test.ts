@@ -359,6 +359,24 @@ Deno.test("what else may listen at the address is told apart", async () => {
   assertStringIncludes(error.message, 'start one with "gossipcheckd -bind 127.0.0.1:2000 ');
 });
 
+Deno.test("a daemon that stalls after its greeting gets 30 s, and may have the request", async () => {
+  const network = new MemoryNetwork();
+  const time = new VirtualTime();
+  const listener = network.listenStreams(SERVER);
+  const errors: UnreachableError[] = [];
+  const asking = collect(clientOn(network, time).request(MEMBERS)).catch((error) =>
+    errors.push(error)
+  );
+  await say((await listener.accept())!, { ...hello(), node: "a", release: VERSION } as Handshake);
+  await settle();
+  await time.pass(29_000);
+  assertEquals(errors, []);
+  await time.pass(1_000);
+  await asking;
+  assertStringIncludes(errors[0]!.message, "may still carry out the command");
+  listener.close();
+});
+
 Deno.test("the token itself never crosses the socket", async () => {
   await using served = new TestServer({ token: "a-token-of-some-length" });
   const written: number[] = [];
