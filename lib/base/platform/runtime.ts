@@ -83,6 +83,8 @@ export interface ByteStream {
   write(bytes: Uint8Array): Promise<void>;
   /** Closes both directions and ends a waiting read or write. Idempotent. */
   close(): void;
+  /** Makes `close` discard the written bytes that the other end has not received, if the platform can. */
+  discardOnClose?(): void;
 }
 
 /** A listening TCP socket. */

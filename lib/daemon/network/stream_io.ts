@@ -22,7 +22,10 @@ export interface Dial {
   readonly timeoutMs: number;
   /** Deadline until the connection is open. Default: `timeoutMs`. */
   readonly connectTimeoutMs?: number;
-  /** Closes the connection. If that is not open yet, `use` is not called. */
+  /**
+   * Withdraws what `use` sends: resets the connection, as the deadline then does too. If that is not open yet,
+   * `use` is not called.
+   */
   readonly signal?: AbortSignal;
 }
 
@@ -36,11 +39,16 @@ export async function withStream<T>(
 ): Promise<T> {
   let late = false;
   let stream: ByteStream | undefined;
+  const giveUp = (): void => {
+    // Otherwise the kernel would deliver the message when the network returns, and nobody could withdraw it.
+    if (signal !== undefined) stream?.discardOnClose?.();
+    stream?.close();
+  };
   const cancel = timers.after(timeoutMs, () => {
     late = true;
-    stream?.close();
+    giveUp();
   });
-  signal?.addEventListener("abort", () => stream?.close());
+  signal?.addEventListener("abort", giveUp);
   try {
     stream = await network.connect(to, { timeoutMs: Math.min(connectTimeoutMs, timeoutMs) });
     if (late) throw new StreamError("connected after the deadline");

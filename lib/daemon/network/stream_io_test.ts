@@ -116,3 +116,26 @@ Deno.test("a connection that opens after the deadline is closed unused", async (
   await settle();
   assertEquals([used, state.closed], [false, true]);
 });
+
+Deno.test("a message that is withdrawn, or late, is discarded with its connection", async () => {
+  for (const end of ["withdrawn", "late", "sent"]) {
+    const { given, opened, time } = dial();
+    const { stream } = streamOf(new Uint8Array(0));
+    const use = Promise.withResolvers<void>();
+    const calls: string[] = [];
+    stream.discardOnClose = () => void calls.push("discard");
+    stream.close = () => {
+      calls.push("close");
+      use.resolve();
+    };
+    opened.resolve(stream);
+    const withdrawal = new AbortController();
+    const sending = withStream({ ...given, signal: withdrawal.signal }, () => use.promise);
+    await settle();
+    if (end === "withdrawn") withdrawal.abort();
+    else if (end === "late") await time.pass(1_000);
+    else use.resolve();
+    await sending;
+    assertEquals(calls[0], end === "sent" ? "close" : "discard", end);
+  }
+});

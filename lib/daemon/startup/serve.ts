@@ -21,6 +21,7 @@ import { keepReturningFreeMemory } from "../../base/deno/startup/free_memory.ts"
 import { StderrLog } from "../../base/deno/log.ts";
 import { LogOutput } from "../../base/deno/log_output.ts";
 import { openServiceManager } from "../../base/deno/host/service_manager.ts";
+import { openConnectionReset, type PrepareReset } from "../../base/deno/net/connection_reset.ts";
 import { receiveBufferEnlarger } from "../../base/deno/net/receive_buffers.ts";
 import { openWaitCalls, type WaitCalls } from "../../base/deno/process/reaper.ts";
 import { type RemainingNeeds, revokePermissions } from "../../base/deno/startup/permissions.ts";
@@ -42,6 +43,7 @@ import { chooseStateRoot, createRuntime } from "./runtime.ts";
 export interface NativeCalls {
   readonly openFilesMax: number;
   readonly enlargeReceiveBuffers: () => void;
+  readonly prepareReset: PrepareReset | undefined;
   readonly serviceManager: ReturnType<typeof openServiceManager>;
   readonly waitCalls: WaitCalls | undefined;
 }
@@ -53,6 +55,7 @@ export function openNativeCalls(): NativeCalls {
   return {
     openFilesMax,
     enlargeReceiveBuffers: receiveBufferEnlarger(),
+    prepareReset: openConnectionReset(),
     serviceManager: openServiceManager(),
     waitCalls: openWaitCalls(),
   };
@@ -95,7 +98,7 @@ export async function serve(
     readonly onUserSignal: (handle: (signal: string) => void) => void;
   },
 ): Promise<void> {
-  const { openFilesMax, enlargeReceiveBuffers, serviceManager, waitCalls } = native;
+  const { openFilesMax, enlargeReceiveBuffers, prepareReset, serviceManager, waitCalls } = native;
   // A reload needs the variables after the permission to read them is revoked.
   const variables = readEnvironment();
   const machine = { ...CONFIG_MACHINE, variable: (name: string) => variables[name] };
@@ -133,7 +136,7 @@ export async function serve(
   };
   protect(configuration);
   const runtime = {
-    ...createRuntime(settings, { log, openFilesMax, root }),
+    ...createRuntime(settings, { log, openFilesMax, prepareReset, root }),
     ownPaths: () => [...ownPaths],
   };
   if (settings.checkConfig) {

@@ -167,6 +167,12 @@ class Direction {
     if (this.#segments.length === 1) this.#arriveAfter(atMs - sentAtMs, 0);
   }
 
+  /** Drops the bytes that have not arrived. */
+  discard(): void {
+    const others = this.#segments.filter(({ content }) => typeof content === "string");
+    this.#segments.splice(0, Infinity, ...others);
+  }
+
   #arriveAfter(delayMs: number, attempt: number): void {
     this.#network.schedule.after(delayMs, () => this.#arrive(attempt));
   }
@@ -293,6 +299,10 @@ export class VirtualStream implements ByteStream {
     if (this.#closed) return;
     this.cut();
     this.#notify();
+  }
+
+  discardOnClose(): void {
+    if (!this.#closed) this.#outgoing.discard();
   }
 
   /** For the process: it was killed, so its kernel closes the connection and nothing is called back. */

@@ -9,6 +9,7 @@ import { formatAddress } from "../../address.ts";
 import { AddressError, StreamError } from "../../errors.ts";
 import { DATAGRAM_MAX_BYTES, LISTEN_BACKLOG } from "../../limits.ts";
 import { KeyedLimiter } from "../../platform/keyed_limiter.ts";
+import type { PrepareReset } from "./connection_reset.ts";
 import { defaultInterfaces4, defaultInterfaces6, ROUTE_FILES } from "./routes.ts";
 import { readThroughShellSync } from "../host/helper.ts";
 import type {
@@ -38,7 +39,13 @@ const LOOKUPS = { active: 8, total: 8 };
 /** The network of the host that this program runs on. */
 export class DenoNetwork implements Network {
   readonly #lookups = new KeyedLimiter(LOOKUPS);
+  readonly #prepareReset: PrepareReset | undefined;
   #interfaces: readonly InterfaceAddress[] | undefined;
+
+  /** With `prepareReset`, the connections that it opens can discard what they have not sent. */
+  constructor(prepareReset?: PrepareReset) {
+    this.#prepareReset = prepareReset;
+  }
 
   /** Binds a UDP socket; port 0 binds a free port. Raises `AddressError`. */
   listenDatagrams(local: Address): DatagramSocket {
@@ -68,7 +75,7 @@ export class DenoNetwork implements Network {
     to: Address,
     options: { timeoutMs: number; signal?: AbortSignal },
   ): Promise<ByteStream> {
-    return new DenoByteStream(await this.connectTcp(to, options));
+    return new DenoByteStream(await this.connectTcp(to, options), this.#prepareReset);
   }
 
   /** As `connect`, for a caller that starts TLS on the connection. */
@@ -254,10 +261,12 @@ class DenoStreamListener implements StreamListener {
 /** A connection of Deno, with TLS or without, as a `ByteStream`. */
 export class DenoByteStream implements ByteStream {
   readonly #connection: Deno.Conn;
+  readonly #prepareReset: PrepareReset | undefined;
   #closed = false;
   readonly remote: Address;
 
-  constructor(connection: Deno.Conn) {
+  constructor(connection: Deno.Conn, prepareReset?: PrepareReset) {
+    this.#prepareReset = prepareReset;
     this.#connection = connection;
     this.remote = addressOf(connection.remoteAddr);
   }
@@ -285,6 +294,11 @@ export class DenoByteStream implements ByteStream {
     if (this.#closed) return;
     this.#closed = true;
     this.#connection.close();
+  }
+
+  /** Makes `close` reset the connection. */
+  discardOnClose(): void {
+    if (!this.#closed) this.#prepareReset?.(addressOf(this.#connection.localAddr), this.remote);
   }
 
   #error(doing: string, error: unknown): StreamError {

@@ -6,6 +6,7 @@ import {
   assertStringIncludes,
   assertThrows,
 } from "@std/assert";
+import { openConnectionReset } from "../../../../lib/base/deno/net/connection_reset.ts";
 import { DenoNetwork } from "../../../../lib/base/deno/net/network.ts";
 import { AddressError, StreamError } from "../../../../lib/base/errors.ts";
 
@@ -152,4 +153,29 @@ Deno.test("names are resolved, addresses are taken as they are", async () => {
   const error = await assertRejects(() => network.resolve("nothing.invalid"), AddressError);
   assertStringIncludes(error.message, 'cannot resolve the name "nothing.invalid"');
   assert(network.interfaceAddresses().includes("127.0.0.1"));
+});
+
+Deno.test("a connection that discards on close sends no more of what the kernel has taken", async () => {
+  const network = new DenoNetwork(openConnectionReset());
+  const listener = network.listenStreams(LOOPBACK);
+  // More than the receiver's window, and less than both buffers together.
+  const message = new Uint8Array(512 * 1024);
+  const received: number[] = [];
+  for (const discards of [false, true]) {
+    const client = await network.connect(listener.local, { timeoutMs: 5_000 });
+    const server = (await listener.accept())!;
+    await client.write(message);
+    if (discards) client.discardOnClose!();
+    client.close();
+    let total = 0;
+    while (true) {
+      const count = await server.read(new Uint8Array(65_536)).catch(() => undefined);
+      if (count === undefined) break;
+      total += count;
+    }
+    server.close();
+    received.push(total);
+  }
+  listener.close();
+  assertEquals(received.map((total) => total === message.length), [true, false]);
 });
