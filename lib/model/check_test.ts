@@ -60,7 +60,7 @@ Deno.test("a newer version may append to every record", () => {
     outcome: { status: "pass" },
     durationMs: 5,
   });
-  const action = [["exited", 0, "more"], "out", 0, 12, "more"];
+  const action = [["exited", 0, "more"], "out", 0, 12, ...nils(5), "more"];
   assertEquals(read(CHECK_RESULT, ["a", ["fail", "no", "more"], 5, action]), {
     check: "a",
     outcome: { status: "fail", reason: "no" },
