@@ -157,7 +157,7 @@ export class BatchQueue {
     } else {
       const before = this.#waiting.findLastIndex((it) => compareRanks(it.local.batch, batch) < 0);
       this.#waiting.splice(before + 1, 0, waiting);
-      this.#advance();
+      this.#advance(waiting);
     }
     const isQueued = this.#waiting.includes(waiting);
     const removeListener = isQueued ? onAbort(signal, leaveEarly) : undefined;
@@ -204,7 +204,8 @@ export class BatchQueue {
     return before ? { kind: "queued", behind: { id: before.local.batch.id } } : waiting.wait;
   }
 
-  #advance(): void {
+  /** `entering` is a batch whose caller does not await its turn yet. */
+  #advance(entering?: Waiting): void {
     while (!this.#closed && this.#waiting[0] !== undefined) {
       const first = this.#waiting[0];
       first.wait = this.#awaitDoubt() ?? this.#awaitMissing(first) ?? this.#awaitRunning(first);
@@ -212,6 +213,8 @@ export class BatchQueue {
       this.#waiting.shift();
       this.#beginning.add(first);
       first.resolve({ type: "start", notes: this.#start(first.local) });
+      // The batches behind it are awaited already, and would go on first.
+      if (first === entering) return queueMicrotask(() => this.#advance());
     }
   }
 

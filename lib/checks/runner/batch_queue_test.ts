@@ -200,7 +200,7 @@ Deno.test("a chain of missing batches is fetched without a pause for each", asyn
     assertEquals([state.fetched.at(-1), state.started], [testId(rank), []]);
     await send(rank, { after: rank > 1 ? after(rank - 1) : [] });
   }
-  assertEquals(state.started.length, 10);
+  assertEquals(state.started, [1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
 });
 
 Deno.test("a batch that arrives after the wait for it is skipped", async () => {
