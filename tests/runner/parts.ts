@@ -49,6 +49,7 @@ export const PARTS: Readonly<Record<string, TestPart>> = {
   churn: { makeJobs: (seed) => makeSeedJobs("churn", seed, 100) },
   schedules: { makeJobs: (seed) => makeSeedJobs("schedules", seed, 100) },
   histories: { makeJobs: (seed) => makeSeedJobs("histories", seed, 100) },
+  stream: { makeJobs: (seed) => makeSeedJobs("stream", seed, 200) },
   drill: { makeJobs: (seed) => [makeDrillJob(seed, 2)] },
 };
 

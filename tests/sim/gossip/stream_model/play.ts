@@ -1,0 +1,241 @@
+/**
+ * Plays a story on whole daemons, and records what the hosts and the senders saw.
+ * @module
+ */
+import { ACTIONS_EXPIRE_DEFAULT_MS } from "../../../../lib/base/limits.ts";
+import type { Reply, Request } from "../../../../lib/daemon/api/protocol.ts";
+import { encodeBody } from "../../../../lib/model/body.ts";
+import type { Check } from "../../../../lib/model/check.ts";
+import { DaemonWorld, type WorldDaemon } from "../../simulator/daemons.ts";
+import { idIn } from "../../simulator/order_world.ts";
+import { hash, SeededRandom } from "../../simulator/time.ts";
+import { type Fault, type Job, SLOTS, type Story, STREAM_END_MS } from "./story.ts";
+
+/** A large input takes 12 s over a slow link, which is more than the timeout of an ordinary message. */
+const SLOW = { bytesPerMs: 10, inputBytes: 90_000 };
+const TIMEOUT_MS = 600_000;
+/** The time after the stream in which the flood is sent, and everything ends. */
+const REST_MS = 20_000;
+
+/** One run of a command on a host. Times count from the start of the story. */
+export interface HostRun {
+  readonly startMs: number;
+  /** `Infinity` while it runs. */
+  endMs: number;
+}
+
+/** What became of a job that its origin has issued. */
+export interface Sent extends Job {
+  readonly id: string;
+  /** When its sender asked the origin, and when the origin had issued it. */
+  readonly askedMs: number;
+  readonly sentMs: number;
+  /** By member: when it logged the arrival. */
+  readonly arrivals: Map<string, number>;
+  readonly runs: Map<string, HostRun[]>;
+  /** The members whose report says that all has passed. */
+  readonly passed: Set<string>;
+  /** When a sender that waits was told of the end. */
+  settledMs?: number;
+  /** When the origin confirmed the cancellation. */
+  cancelledMs?: number;
+}
+
+/** Resolves with the batches in the order of their issue. */
+export async function play(story: Story): Promise<Sent[]> {
+  using world = new DaemonWorld({ seed: story.seed, settings: { maxParallel: SLOTS } });
+  for (const name of story.members) await world.add(name);
+  world.network.quality = { ...world.network.quality, delayMs: story.delayMs };
+  for (const daemon of story.hasWrongClocks ? world.daemons : []) {
+    daemon.setClock(world.random.below(7_200_000) - 3_600_000);
+  }
+  // A daemon takes a jump of its clock for a suspend, and distrusts the ages of batches for ten seconds.
+  await world.pass(story.hasWrongClocks ? 12_000 : 5_000);
+  return await new Player(world, story).play();
+}
+
+class Player {
+  readonly #world: DaemonWorld;
+  readonly #story: Story;
+  readonly #zeroMs: number;
+  readonly #jobs = new Map<string, Job & Pick<Sent, "askedMs">>();
+  /** By id. */
+  readonly #sent = new Map<string, Sent>();
+
+  constructor(world: DaemonWorld, story: Story) {
+    this.#world = world;
+    this.#story = story;
+    this.#zeroMs = world.nowMs;
+  }
+
+  async play(): Promise<Sent[]> {
+    const world = this.#world;
+    for (const daemon of world.daemons) {
+      this.#watchCommands(daemon);
+      this.#watchDaemon(daemon);
+    }
+    for (const { atMs, job } of this.#story.stream) this.#after(atMs, () => this.#send(job));
+    for (const fault of this.#story.faults) this.#after(fault.startMs, () => this.#inject(fault));
+    this.#after(0, () => this.#runScript());
+    await world.pass(STREAM_END_MS + REST_MS);
+    return [...this.#sent.values()];
+  }
+
+  get #nowMs(): number {
+    return this.#world.nowMs - this.#zeroMs;
+  }
+
+  #after(delayMs: number, step: () => Promise<unknown>): void {
+    this.#world.operator.after(delayMs, () => void step().catch((it) => this.#world.fail(it)));
+  }
+
+  #sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.#world.operator.after(ms, resolve));
+  }
+
+  #daemon(name: string): WorldDaemon {
+    return this.#world.daemons.find((daemon) => daemon.name === name)!;
+  }
+
+  /** A daemon that is down or frozen gives no replies. */
+  #ask(name: string, request: Request): Promise<Reply[]> {
+    return this.#daemon(name).ask(request).catch(() => []);
+  }
+
+  async #send(job: Job, { wait = false } = {}): Promise<void> {
+    this.#jobs.set(job.name, { ...job, askedMs: this.#nowMs });
+    const replies = await this.#ask(job.origin, makeRequest(job, wait));
+    if (!replies.some(({ type }) => type === "accepted")) return;
+    const sent = this.#sent.get(idIn(replies))!;
+    if (wait && replies.at(-1)!.type === "settled") sent.settledMs = this.#nowMs;
+    if (job.cancelAfterMs !== undefined) await this.#cancel(sent);
+  }
+
+  async #cancel(sent: Sent): Promise<void> {
+    await this.#sleep(sent.cancelAfterMs!);
+    while (sent.cancelledMs === undefined) {
+      const [reply] = await this.#ask(sent.origin, { type: "cancel", batchId: sent.id });
+      if (reply !== undefined && reply.type !== "error") sent.cancelledMs = this.#nowMs;
+      else await this.#sleep(1_000);
+    }
+  }
+
+  async #runScript(): Promise<void> {
+    for (const job of this.#story.script) {
+      if (this.#nowMs > STREAM_END_MS) return;
+      await this.#send(job, { wait: true });
+    }
+  }
+
+  async #inject({ kind, member, startMs, endMs }: Fault): Promise<void> {
+    const world = this.#world;
+    const daemon = this.#daemon(member);
+    const ended = this.#sleep(endMs - startMs);
+    switch (kind) {
+      case "freeze":
+        return daemon.host.pause(endMs - startMs);
+      case "cut":
+        world.partition([daemon]);
+        await ended;
+        return world.heal();
+      case "slow":
+        world.network.limitRate(daemon.host.address, SLOW.bytesPerMs);
+        await ended;
+        return world.network.limitRate(daemon.host.address, Infinity);
+      case "crash":
+      case "stop":
+        if (kind === "stop") await Promise.race([daemon.stop({ graceMs: 0 }), ended]);
+        daemon.kill();
+        for (const { runs } of this.#sent.values()) {
+          for (const run of runs.get(member) ?? []) run.endMs = Math.min(run.endMs, this.#nowMs);
+        }
+        await ended;
+        await daemon.start();
+        return this.#watchDaemon(daemon);
+      default:
+        return kind satisfies never;
+    }
+  }
+
+  /** Records the arrivals of batches, and the results that the daemon shows as an origin. */
+  #watchDaemon({ name, daemon: { events } }: WorldDaemon): void {
+    events.on("batch_accepted", ({ batch: { id }, body }) => {
+      const job = body.type === "checks" ? this.#jobs.get(body.checks[0]!.name) : undefined;
+      const empty = { arrivals: new Map(), runs: new Map(), passed: new Set<string>() };
+      const sent = this.#sent.get(id) ?? { ...job!, ...empty, id, sentMs: this.#nowMs };
+      this.#sent.set(id, sent);
+      sent.arrivals.set(name, this.#nowMs);
+    });
+    events.on("progress", ({ batchId, node, progress }) => {
+      if (progress.state === "done" && progress.passed) this.#sent.get(batchId)!.passed.add(node);
+    });
+  }
+
+  /** Lets the command `work MS` take about that long. It goes on while its daemon is frozen. */
+  #watchCommands({ name, machine, host }: WorldDaemon): void {
+    const runShell = machine.runShell.bind(machine);
+    machine.runShell = (command, options) => {
+      const { runs, name: job } = this.#sent.get(options.environment.GOSSIPCHECK_BATCH!)!;
+      const run = { startMs: this.#nowMs, endMs: Infinity };
+      const end = () => {
+        run.endMs = Math.min(run.endMs, this.#nowMs);
+      };
+      runs.set(name, [...runs.get(name) ?? [], run]);
+      const ended = runShell(command, options);
+      const [shell, process] = [machine.shells.pop()!, host.process!];
+      const slowness = 1 + (hash(`${job} ${name}`)[0] >>> 0) % 3 / 4;
+      const takesMs = Number(
+        /work (\d+)/.exec(options.environment.GOSSIPCHECK_COMMAND ?? command)![1],
+      );
+      // The shell of a command confirms its start on stderr.
+      const errors = { output: `${options.id}\n`, droppedBytes: 0 };
+      this.#world.operator.after(takesMs * slowness, () => {
+        end();
+        process.input(() => shell.end({ errors }));
+      });
+      return ended.finally(end);
+    };
+  }
+}
+
+function makeRequest(job: Job, wait: boolean): Request {
+  const { targets, expiresMs: expiresInMs = ACTIONS_EXPIRE_DEFAULT_MS } = job;
+  const body = encodeBody({ type: "checks", checks: makeChecks(job) });
+  const order = { type: "unsigned", body, target: { nodes: targets }, expiresInMs } as const;
+  return { type: "check", order, wait };
+}
+
+/** The first check has the name of the job. */
+function makeChecks({ name, kind, takesMs }: Job): Check[] {
+  const limits = { timeoutMs: TIMEOUT_MS, actionTimeoutMs: TIMEOUT_MS };
+  const command = (fields: Check["fields"], checkName = name): Check => (
+    {
+      name: checkName,
+      type: "command",
+      fields: { command: `work ${takesMs}`, ...fields },
+      ...limits,
+    }
+  );
+  const failing = { name, type: "file_exists", fields: { path: "/none" }, recheckMs: 0, ...limits };
+  switch (kind) {
+    case "run":
+      return [command({ output: true })];
+    case "large":
+      return [command({ output: true, stdin: { base64: makeInput() } })];
+    case "repair":
+      return [{ ...failing, action: "work 2000" }];
+    case "serial":
+      return [{ ...failing, action: `work ${takesMs} ${name}`, serial: "all" }];
+    case "probe":
+      return [command({})];
+    case "flood":
+      return Array.from({ length: 2 * SLOTS }, (_, at) => command({}, at === 0 ? name : `c${at}`));
+    default:
+      return kind satisfies never;
+  }
+}
+
+/** Bytes that compression cannot shorten. */
+function makeInput(): string {
+  return new SeededRandom("input").bytes(SLOW.inputBytes).toBase64();
+}

@@ -1,0 +1,93 @@
+/**
+ * What follows from the faults of a story and from the runs on the hosts: who was in contact, and when a batch
+ * had ended. It is written from the manual, and imports nothing from `lib/`.
+ * @module
+ */
+import type { HostRun, Sent } from "./play.ts";
+import type { Fault, Story } from "./story.ts";
+
+/**
+ * After its fault, a member needs up to this long to be back in the cluster. For ten seconds after a freeze, it
+ * overestimates the ages of batches, and may drop one as expired.
+ */
+const RETURN_MS = { freeze: 11_000, crash: 6_000, stop: 6_000, slow: 6_000, cut: 20_000 };
+/** A member that is away for this long is unreachable for every origin. */
+const UNREACHABLE_MS = 8_000;
+/** The time in which a batch or a report crosses a healthy network. */
+export const TRANSIT_MS = 500;
+
+/** A played story. */
+export class Timeline {
+  readonly story: Story;
+  /** In the order of their issue. */
+  readonly batches: readonly Sent[];
+  /** Those that may change a host. */
+  readonly changes: readonly Sent[];
+
+  constructor(story: Story, batches: readonly Sent[]) {
+    this.story = story;
+    this.batches = batches;
+    this.changes = batches.filter(({ kind }) => kind !== "flood" && kind !== "probe");
+  }
+
+  /** The faults of a member that affect it at some moment between two times. */
+  listFaults(member: string, fromMs: number, untilMs: number): Fault[] {
+    return this.story.faults.filter((fault) =>
+      fault.member === member && fault.startMs <= untilMs && fromMs <= returnMs(fault)
+    );
+  }
+
+  /** Whether a member was in contact with the cluster all that time. */
+  isCalm(member: string, fromMs: number, untilMs: number): boolean {
+    return this.listFaults(member, fromMs, untilMs).length === 0;
+  }
+
+  /** A time by which a batch had surely ended; `Infinity` if there is none. */
+  findEndMs(batch: Sent): number {
+    const { origin, sentMs, settledMs = Infinity, targets } = batch;
+    const awayFromMs = this.story.faults.map(({ startMs }) => startMs + UNREACHABLE_MS);
+    const doneMs = (member: string) => (runOn(batch, member)?.endMs ?? Infinity) + TRANSIT_MS;
+    const isAllDone = (atMs: number) =>
+      targets.every((member) => doneMs(member) <= atMs || this.#isUnreachable(member, atMs));
+    const moments = [sentMs, ...targets.map(doneMs), ...awayFromMs].filter((it) => it >= sentMs);
+    const endMs = Math.min(settledMs, ...moments.filter(isAllDone));
+    // An origin that is cut off sees every batch end.
+    return this.isCalm(origin, sentMs, endMs) ? endMs : Infinity;
+  }
+
+  /**
+   * Whether a member can know that `earlier` had not ended when `later` was sent: as its own experience, as
+   * that of the later origin, or from the earlier origin, which it can ask from `askMs` on.
+   */
+  canKnowOverlap(
+    member: string,
+    { earlier, later, askMs }: { earlier: Sent; later: Sent; askMs: number },
+  ): boolean {
+    const { origin, sentMs, targets } = earlier;
+    if (!this.isCalm(origin, sentMs, sentMs + TRANSIT_MS)) return false;
+    const isWitness = (name: string, atMs: number) =>
+      this.isCalm(name, sentMs, atMs) && (runOn(earlier, name)?.endMs ?? 0) > atMs;
+    if (this.isCalm(member, sentMs, askMs)) return true;
+    const hasArrived = (earlier.arrivals.get(later.origin) ?? Infinity) < later.sentMs;
+    if (hasArrived && isWitness(later.origin, later.sentMs)) return true;
+    const toldMs = later.arrivals.get(origin) ?? Infinity;
+    return this.isCalm(origin, sentMs, askMs) && this.isCalm(member, askMs, askMs) &&
+      targets.some((name) => isWitness(name, toldMs));
+  }
+
+  #isUnreachable(member: string, atMs: number): boolean {
+    return this.story.faults.some(({ kind, member: name, startMs, endMs }) =>
+      name === member && kind !== "slow" && startMs + UNREACHABLE_MS <= atMs && atMs <= endMs
+    );
+  }
+}
+
+/** The first run of a batch on a member. */
+export function runOn(batch: Sent, member: string): HostRun | undefined {
+  return batch.runs.get(member)?.[0];
+}
+
+/** When the member of a fault is surely back. */
+export function returnMs({ kind, endMs }: Fault): number {
+  return endMs + RETURN_MS[kind];
+}
