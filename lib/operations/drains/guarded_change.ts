@@ -7,7 +7,7 @@
  */
 import type { Guard } from "../../model/guard.ts";
 import type { Phase } from "../../model/progress.ts";
-import { pause } from "../../base/platform/on_abort.ts";
+import { LinkedAbort, pause } from "../../base/platform/on_abort.ts";
 import type { Runtime } from "../../base/platform/runtime.ts";
 import type { HealthSource, ServiceLock } from "./service_guard.ts";
 import { type DrainEvent, type DrainOwner, nextDrain } from "./states.ts";
@@ -17,6 +17,8 @@ import { untilHealthy } from "./until_healthy.ts";
 const DRAIN_MARGIN_MS = 5 * 60_000;
 /** The interval at which a failed write of the end of a drain is retried. */
 const STORE_RETRY_MS = 30_000;
+/** The pause between two probes of a service that seems to be down. */
+const CONFIRM_MS = 3_000;
 
 /** What a guarded change needs of its node. */
 export interface ChangeHost extends Runtime {
@@ -38,6 +40,14 @@ export interface ChangePlan {
   readonly enter?: (phase: Phase) => void;
 }
 
+/** What may spare a member the wait of its drain. */
+export interface DrainOptions {
+  /** Whether an earlier failure has kept it out of service. */
+  readonly isOut?: boolean;
+  /** Probes whether its service is down. */
+  readonly isDown?: (() => Promise<boolean>) | undefined;
+}
+
 /** How a change has ended. */
 export interface ChangeEnd {
   /** Present if the member stays drained. */
@@ -57,17 +67,17 @@ export class GuardedChange {
   }
 
   /**
-   * Drains this member, and waits for the `-drain` period, unless an earlier failure has kept it out of service
-   * (`isOut`). Resolves with the reason if the drain fails.
+   * Drains this member, and waits for the `-drain` period, unless it has no requests to finish. Resolves with the
+   * reason if the drain fails.
    */
-  async drain({ isOut = false } = {}): Promise<string | undefined> {
+  async drain({ isOut, isDown }: DrainOptions = {}): Promise<string | undefined> {
     const { guard: { drainMs = 0 }, owner, logFields, enter } = this.#plan;
     const error = await this.#record({ type: "drain", limitMs: DRAIN_MARGIN_MS + drainMs });
     if (error !== undefined) return error;
     const message = `drained this node for a ${owner.schedule ? "repair" : "roll-out"}`;
     this.#host.log.write("info", "drain_started", message, logFields);
     enter?.("draining");
-    if (!isOut) await this.#waitForBalancer();
+    if (!isOut) await this.#waitForRequests(isDown);
     return undefined;
   }
 
@@ -109,6 +119,24 @@ export class GuardedChange {
     const { guard, signal, enter } = this.#plan;
     if (guard.drainMs && !signal.aborted) enter?.("returning");
     await this.#waitForBalancer();
+  }
+
+  /** Waits for the `-drain` period, or until two probes have found the service down. A slow probe adds no time. */
+  async #waitForRequests(isDown: DrainOptions["isDown"]): Promise<void> {
+    const { guard: { drainMs = 0 }, signal } = this.#plan;
+    const { timers } = this.#host;
+    if (isDown === undefined || drainMs <= CONFIRM_MS) return await this.#waitForBalancer();
+    const ended = new AbortController();
+    using waiting = new LinkedAbort([signal, ended.signal]);
+    const probeTwice = async () => {
+      if (!await isDown() || waiting.signal.aborted) return;
+      await pause(CONFIRM_MS, timers, waiting.signal);
+      if (!waiting.signal.aborted && await isDown()) ended.abort();
+    };
+    if (signal.aborted) return;
+    void probeTwice();
+    await pause(drainMs, timers, waiting.signal);
+    ended.abort();
   }
 
   async #waitForBalancer(): Promise<void> {

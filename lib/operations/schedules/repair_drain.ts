@@ -18,7 +18,7 @@ import type { Check, CheckResult } from "../../model/check.ts";
 import type { Guard } from "../../model/guard.ts";
 import { describeFailure } from "../../model/views/failure_text.ts";
 import { findUnhealthy, healthProblem } from "../../model/views/schedule_model.ts";
-import type { Schedule } from "./catalog.ts";
+import { findDeployment, type Schedule } from "./catalog.ts";
 import type { RepairBlock } from "./repair_log.ts";
 import { withoutFollowed, withoutTolerated } from "./serving_memory.ts";
 import type { LeaseUser, RetainedLease } from "./shared_lease.ts";
@@ -37,6 +37,8 @@ export interface DrainHost extends ChangeHost {
    * do not count, as after a rollback, and neither do the failures that its deployment tolerates.
    */
   readonly health: (schedule: string, repaired?: string) => HealthSource;
+  /** As `ScheduleHealth.isDown`. */
+  readonly isDown: (healthy: string, repairing: string) => Promise<boolean>;
   /** Whether the deployment of a schedule tolerates the failure of one of its checks. */
   readonly isTolerated: (schedule: string, check: string) => boolean;
   /** Returns why a schedule does not run on this node; undefined if it does. */
@@ -175,8 +177,9 @@ export class RepairDrain {
     });
   }
 
-  async #begin({ definition }: Schedule, lease: LeaseUser): Promise<RepairBlock | undefined> {
-    const { health, service, whyNotRun } = this.#host;
+  async #begin(schedule: Schedule, lease: LeaseUser): Promise<RepairBlock | undefined> {
+    const { health, service, whyNotRun, isDown } = this.#host;
+    const { definition } = schedule;
     const guard = definition.guard!;
     const { target } = definition;
     const refuse = (reason: string, isQueued = false): RepairBlock => {
@@ -201,7 +204,11 @@ export class RepairDrain {
     const before = this.#kept;
     this.#kept = lease.keep();
     before?.end();
-    const error = await this.#change().drain({ isOut: service.drain?.state === "failed" });
+    const isDeployed = findDeployment(schedule) !== undefined;
+    const error = await this.#change().drain({
+      isOut: service.drain?.state === "failed",
+      isDown: isDeployed ? () => isDown(guard.schedule, this.#name) : undefined,
+    });
     if (error === undefined) return undefined;
     if (this.#drain === undefined) this.#releaseLease();
     return refuse(error);

@@ -2,6 +2,9 @@
  * Uses the schedules that `-healthy` names as the health check of this node, for drains and guarded batches.
  * @module
  */
+import { checkType } from "../../checks/registry.ts";
+import { wantsRunningService } from "../../checks/repairs/restarts.ts";
+import { findWaiting } from "../../model/change_groups.ts";
 import type { Check, CheckResult } from "../../model/check.ts";
 import { healthSchedules } from "../../model/guard.ts";
 import type { HealthSource } from "../drains/service_guard.ts";
@@ -95,6 +98,31 @@ export class ScheduleHealth {
     if (wanted.length === 0) return undefined;
     const probed = await this.#host.probe(schedule, wanted);
     return healthProblem(probed.results, checks);
+  }
+
+  /**
+   * Whether a service of `healthy` fails now, so that a load balancer gets no answers from this node. Drift is no
+   * such failure. In the schedule that is `repairing`, only its services and the checks behind its repairs count.
+   */
+  async isDown(healthy: string, repairing: string): Promise<boolean> {
+    const { serving, isAccepted, probe } = this.#host;
+    const answers = await Promise.all(
+      this.#listActive(healthy).map(async (schedule) => {
+        const { name, definition: { checks } } = schedule;
+        const repaired = checks.filter(({ action }) => action).map((check) => check.name);
+        const behind = findWaiting(checks, repaired, { inGroups: false });
+        const asksService = (check: Check) =>
+          check.action === undefined && !!checkType(check.type)?.seesOtherHosts &&
+          (name !== repairing || behind.has(check.name));
+        const wanted = checks.filter((check) => asksService(check) || wantsRunningService(check))
+          .filter((check) => !check.skip && check.severity !== "warning")
+          .filter((check) =>
+            !serving.isNew(schedule, check.name) && !isAccepted?.(name, check.name)
+          );
+        return (await probe(schedule, wanted)).results;
+      }),
+    );
+    return answers.flat().some(({ outcome }) => outcome.status === "fail");
   }
 
   /** Returns a schedule as a health check for drains. `repaired` is as in `DrainHost`. */

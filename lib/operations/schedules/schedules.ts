@@ -218,6 +218,7 @@ export class Schedules implements ScheduleView {
       stopping: this.#stopping.signal,
       isTolerated: (name, check) => isTolerated(name, name, check),
       health: (name, repaired) => this.#health.asSource(name, repaired),
+      isDown: (healthy, repairing) => this.#health.isDown(healthy, repairing),
       whyNotRun: (name) => this.whyNotRun(name),
       active: (name) =>
         this.#stopping.signal.aborted || !this.#applying.has(name) ? undefined : catalog.get(name),
