@@ -15,11 +15,20 @@ import {
   settingValues,
   writtenValue,
 } from "../operations/schedules/difference.ts";
-import { type DefinitionVersions, sharedDefinition } from "../operations/schedules/versions.ts";
+import {
+  type DefinitionVersions,
+  sharedDefinition,
+  withoutStage,
+  withStageAsPresent,
+} from "../operations/schedules/versions.ts";
 import { authorText } from "../model/views/author.ts";
 import { compareNames, describeNames } from "../model/views/name_list.ts";
 import { withOldNames } from "../model/views/records/old_names.ts";
-import { lacksMajority, type ScheduleInfo } from "../model/views/schedule_model.ts";
+import {
+  isCommittedVersion,
+  lacksMajority,
+  type ScheduleInfo,
+} from "../model/views/schedule_model.ts";
 import {
   blockedText,
   type FirstResultsRecord,
@@ -121,12 +130,20 @@ export function describeNextRuns(schedules: readonly ScheduleInfo[], nowMs: numb
   });
 }
 
+/** Without its client, the entry of a deployment keeps a stage that the record has committed or withdrawn. */
+function readInEffect(schedule: ScheduleInfo, stored: DefinitionVersions): DefinitionVersions {
+  if (stored.stage === undefined || schedule.stage !== undefined) return stored;
+  if (isCommittedVersion(schedule.version)) return withStageAsPresent(stored);
+  return stored.present ? withoutStage(stored) : stored;
+}
+
 /** The output of `schedule show` at a Unix time. */
 export function showOutput(
   schedule: ScheduleInfo,
-  versions: DefinitionVersions,
+  stored: DefinitionVersions,
   nowMs: number,
 ): Output {
+  const versions = readInEffect(schedule, stored);
   const { checks } = sharedDefinition(versions);
   const { present, stage } = versions;
   const staged = present && stage ? diffDefinitions(present, stage.definition) : [];
