@@ -42,12 +42,12 @@ export interface StepFacts {
 
 /** The members of one step. Checks are named `SCHEDULE/CHECK`, since any schedule may show a failure. */
 export class FailingMembers {
-  readonly #facts: StepFacts;
+  #facts: StepFacts;
   readonly #statuses: ReadonlyMap<string, MemberStatus>;
   /** The members on which the step plans a repair. */
-  readonly #changing: ReadonlySet<string>;
+  #changing: ReadonlySet<string> = new Set();
   /** The checks of the schedule that the step repairs, and those that wait for them. */
-  readonly #affected: ReadonlySet<string>;
+  #affected: ReadonlySet<string> = new Set();
   readonly #isIrreversible: boolean;
   /** The checks that the step has mended on some member. */
   readonly #fixed = new Set<string>();
@@ -62,14 +62,20 @@ export class FailingMembers {
   }
 
   constructor(facts: StepFacts, statuses: readonly MemberStatus[]) {
-    const changes = facts.preview.steps.filter(isChange);
-    const repaired = changes.map(({ check }) => check);
-    const waiting = findWaiting(facts.preview.draft!.checks, repaired).keys();
     this.#facts = facts;
     this.#statuses = new Map(statuses.map((member) => [member.name, member]));
+    this.#isIrreversible = describeLaterStep(facts.index, facts.preview).isIrreversible;
+    this.replan(facts.preview);
+  }
+
+  /** To be called when the plan of the step has gained members. */
+  replan(preview: SchedulePreview): void {
+    const changes = preview.steps.filter(isChange);
+    const repaired = changes.map(({ check }) => check);
+    const waiting = findWaiting(preview.draft!.checks, repaired).keys();
+    this.#facts = { ...this.#facts, preview };
     this.#changing = new Set(changes.map(({ node }) => node));
     this.#affected = new Set([...repaired, ...waiting]);
-    this.#isIrreversible = describeLaterStep(facts.index, facts.preview).isIrreversible;
   }
 
   /** Whether a member has recovered with the step. */
@@ -97,6 +103,12 @@ export class FailingMembers {
   hasProvenFix(node: string): boolean {
     const failures = [...this.#listOld(node), ...this.#listOpen(node)];
     return failures.some((failure) => this.#fixed.has(nameCheck(failure)));
+  }
+
+  /** Whether a member had a failure before the deployment that the step has mended elsewhere. */
+  hasOldFailureFixed(node: string): boolean {
+    return this.#facts.judge.hasFirstBaseline(node) &&
+      this.#listOld(node).some((failure) => this.#fixed.has(nameCheck(failure)));
   }
 
   /** Whether a member comes before the healthy ones. One that still serves waits if the change was no fix. */
@@ -127,7 +139,7 @@ export class FailingMembers {
     const ranks = new Map(nodes.map((node) => [node, [
       this.#rankUrgency(node),
       // A member that has missed the plan takes its baseline late, which excuses what earlier steps have broken.
-      Number(!judge.baselines.has(node)),
+      Number(!judge.hasFirstBaseline(node)),
       Number(needsCanary && this.isBroken(node)),
       hit.includes(node) && this.#changing.has(node) ? hit.indexOf(node) : hit.length,
       // A failure that all members share must not hide the one that is down.
@@ -155,7 +167,7 @@ export class FailingMembers {
     if (drain?.schedule === name) return "drained";
     if (this.#isDamaged(node)) return "damaged";
     // The failures of a member that has missed the baseline may be those of an earlier step.
-    if (!this.#changing.has(node) || !this.#facts.judge.baselines.has(node)) return "healthy";
+    if (!this.#changing.has(node) || !this.#facts.judge.hasFirstBaseline(node)) return "healthy";
     const health = guard?.schedule.split(",") ?? [];
     if (failures.some(({ schedule }) => health.includes(schedule))) return "out of service";
     return failures.some((failure) => this.#canMend(failure)) ? "failing" : "healthy";

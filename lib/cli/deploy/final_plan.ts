@@ -15,6 +15,7 @@ import { printFailures } from "./deploy_output.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { type FileComparison, previewAgain } from "./file_comparison.ts";
 import type { SchedulePreview } from "./preview.ts";
+import type { StepMembers } from "./step_members.ts";
 import { isChange } from "./steps.ts";
 import { listRollbackLeftovers } from "./rollback_leftovers.ts";
 
@@ -53,9 +54,10 @@ export function hasFilesToPurge({ draft, steps, state }: SchedulePreview): boole
  * `excused` steps, whose checks are listed as not passing.
  */
 export function withFinalPlan(
-  { record, preview: before }: {
+  { record, preview: before, members }: {
     readonly record: DeployedScheduleRecord;
     readonly preview: SchedulePreview;
+    readonly members?: Pick<StepMembers, "isDismissed">;
   },
   after: SchedulePreview,
   excused: SchedulePreview["steps"] = [],
@@ -81,7 +83,12 @@ export function withFinalPlan(
   ));
   printFailures(context, `schedule ${name} still differs`, differences);
   const failures = [...record.failures, ...differences];
-  const leftOut = new Set([...record.left_out, ...unreached, ...silenced, ...late]);
+  // A member that has returned since the commit is not missing if it passes all the checks.
+  const hasCaughtUp = (node: string) =>
+    after !== before && after.results.has(node) && !members?.isDismissed(node) &&
+    !steps.some((step) => step.node === node);
+  const missing = record.left_out.filter((node) => !hasCaughtUp(node));
+  const leftOut = new Set([...missing, ...unreached, ...silenced, ...late]);
   const isDeployed = record.result === "deployed" && failures.length === 0 && !state;
   const notPassing = isDeployed
     ? listNotPassing(after).filter(({ node }) => !leftOut.has(node))

@@ -29,7 +29,8 @@ import { DeployNotices } from "./notices.ts";
 import { findSecretSpan } from "../../operations/deployments/judge/open_failures.ts";
 import { hasPartialOutage } from "../../operations/deployments/judge/outage.ts";
 import { type OpenFailure, spansStep } from "../../operations/deployments/open_failure.ts";
-import { isStopped } from "../../operations/deployments/record.ts";
+import { isStopped, mayBreakAbsent } from "../../operations/deployments/record.ts";
+import { OpenFailureLog } from "./open_failure_log.ts";
 
 /** An inspection starts again at most this often, so that it ends even if members keep coming and going. */
 const RETURNS_MAX = 5;
@@ -54,7 +55,7 @@ export class DeploymentFailed extends Error {
 export class DeploymentUnverified extends DeploymentFailed {}
 
 /** A stage to judge. */
-export interface JudgedStage extends Pick<Situation, "step" | "ends" | "pending"> {
+export interface JudgedStage extends Pick<Situation, "step" | "ends" | "pending" | "watched"> {
   readonly nodes: readonly string[];
   readonly definition?: Definition;
 }
@@ -64,6 +65,13 @@ export type PassedStage = Extract<DeployDecision, { readonly untried: unknown }>
   readonly members: Participant[];
   readonly absentMs: number;
 };
+
+/** Why a member cannot be changed now. */
+export interface Obstacle {
+  readonly reason: string;
+  /** Whether the member is only absent. */
+  readonly mayReturn: boolean;
+}
 
 /** One poll for a decision. */
 interface Inquiry extends Omit<PollOrder, "definition">, Pick<Situation, "awaited"> {
@@ -90,6 +98,11 @@ export class DeploymentJudge {
   readonly inherited: Map<string, ChecksByMember> = new Map();
   /** By member that is to be changed: its report after its last `prepare`. */
   readonly baselines: Map<string, DeploymentReport> = new Map();
+  /** The members that have missed the first baseline. Theirs may excuse what earlier stages have broken. */
+  readonly #late = new Set<string>();
+  /** As `StepMembers.behind`, for all steps. */
+  behind: ReadonlySet<string> = new Set();
+  readonly openFailures: OpenFailureLog;
   /** As in `Situation`. */
   readonly broken: Set<string> = new Set();
   /** The old failures that any step has ended on some member, as `SCHEDULE/CHECK`. */
@@ -104,6 +117,7 @@ export class DeploymentJudge {
   /** `listSteps` returns the steps that have work left. */
   constructor(session: DeploymentSession, listSteps: () => readonly LaterStep[] = () => []) {
     this.#notices = new DeployNotices(session.context);
+    this.openFailures = new OpenFailureLog(session);
     this.#listSteps = listSteps;
     this.#session = session;
     this.#round = Math.floor(session.context.clock.wallMs());
@@ -112,6 +126,11 @@ export class DeploymentJudge {
   /** Whether a failure or a warning may have been put off, and must be judged before the commit. */
   get needsLastInspection(): boolean {
     return this.#open.length > 0 || this.#isPartial;
+  }
+
+  /** Whether the baseline of a member is from before the first change. */
+  hasFirstBaseline(node: string): boolean {
+    return this.baselines.has(node) && !this.#late.has(node);
   }
 
   /** The last step that a failure or a new secret of `step` waits for; `step` itself if there is none. */
@@ -143,7 +162,7 @@ export class DeploymentJudge {
   async prepare(
     nodes: readonly string[],
     { withWarnings = false } = {},
-  ): Promise<Map<string, string>> {
+  ): Promise<Map<string, Obstacle>> {
     if (nodes.length === 0) return new Map();
     const isFirst = this.baselines.size === 0;
     const round = ++this.#round;
@@ -156,14 +175,18 @@ export class DeploymentJudge {
     );
     const prepared = members.filter(({ part }) => part !== "observer");
     for (const { node, report } of prepared) {
+      if (!isFirst && !this.baselines.has(node)) this.#late.add(node);
       if (report) this.baselines.set(node, report);
     }
     if (isFirst) await this.#recordStart(members);
     return new Map(
-      prepared.flatMap((member) => {
+      prepared.flatMap((member): [string, Obstacle][] => {
         const { node, lost, report: { storeError } = {} } = member;
-        if (storeError !== undefined) return [[node, `it cannot write its state: ${storeError}`]];
-        return lost === undefined ? [] : [[node, describeAbsence(member)]];
+        if (storeError !== undefined) {
+          return [[node, { reason: `it cannot write its state: ${storeError}`, mayReturn: false }]];
+        }
+        if (lost === undefined) return [];
+        return [[node, { reason: describeAbsence(member), mayReturn: true }]];
       }),
     );
   }
@@ -266,6 +289,12 @@ export class DeploymentJudge {
     return assignPart(this.#session.deployment.observers.flatMap(({ nodes }) => nodes), "observer");
   }
 
+  /** As `Situation.behind`. */
+  #listEndangered({ ends }: Pick<JudgedStage, "ends">): ReadonlySet<string> {
+    const isAtRisk = ends !== "rollback" && mayBreakAbsent(this.#session.deployment);
+    return isAtRisk ? this.behind : new Set();
+  }
+
   /** Runs one inspection. Resolves with undefined if a question is `answered` first. */
   async #compare(
     stage: JudgedStage,
@@ -279,6 +308,7 @@ export class DeploymentJudge {
     const schedule = this.#isPartial ? deployment.steps[stage.step]!.schedule : undefined;
     const parts = new Map([
       ...this.#isPartial ? [] : this.#observers,
+      ...assignPart(this.#listEndangered(stage), "observer"),
       ...assignPart(this.changed.keys(), "changed"),
       ...assignPart(stage.nodes, "stage"),
     ]);
@@ -310,6 +340,7 @@ export class DeploymentJudge {
       if (passed === undefined) continue;
       const { open, unmended } = passed;
       if (JSON.stringify(open) !== JSON.stringify(this.#open)) await this.#session.write({ open });
+      this.openFailures.note({ members: passed.members, round, schedule });
       this.unmended = unmended;
       const progress = passed.members.flatMap(({ report }) => report?.schedules ?? []);
       for (const check of progress.flatMap(({ mended = [] }) => mended)) this.mended.add(check);
@@ -320,18 +351,20 @@ export class DeploymentJudge {
   }
 
   async #decide(
-    { step, ends, definition, pending }: JudgedStage,
+    { step, ends, definition, pending = [], watched }: JudgedStage,
     { awaited, isOver, isPatient, ...inquiry }: Inquiry,
   ): Promise<PassedStage | undefined> {
     const { clock, timers, interrupted } = this.#session.context;
     const goesOn = ends === "stage" || ends === "step";
+    const behind = this.#listEndangered({ ends });
     const situation: Omit<Situation, "members"> = {
       step,
       ends,
       awaited,
       round: inquiry.query.round,
       thresholds: this.thresholds,
-      pending,
+      behind,
+      watched,
       later: goesOn ? this.#listSteps().filter(({ index }) => index > step) : [],
       broken: ends === "rollback" ? undefined : this.broken,
       isInherited: (node, it) => !!this.inherited.get(it.schedule)?.get(node)?.has(it.check),
@@ -346,7 +379,16 @@ export class DeploymentJudge {
       const members = answers.map((each) =>
         each.part === "changed" ? { ...each, lastStep: this.changed.get(each.node) } : each
       );
-      return { ...next(view.deployment, { ...situation, members }), members, absentMs };
+      // A member that has returned during this stage is due at the next roll call.
+      const returned = members.filter(({ node, part, report }) =>
+        behind.has(node) && part !== "stage" && report !== undefined
+      );
+      const now = {
+        ...situation,
+        members,
+        pending: [...pending, ...returned.map((it) => it.node)],
+      };
+      return { ...next(view.deployment, now), members, absentMs };
     });
     if (decision.type === "over") return undefined;
     if (decision.type === "unverified") throw new DeploymentUnverified({ ...decision, from: step });

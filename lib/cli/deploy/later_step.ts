@@ -10,8 +10,16 @@ import { listDefinitions } from "../../operations/schedules/versions.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { isChange } from "./steps.ts";
 
+const DESCRIBED = new WeakMap<SchedulePreview, LaterStep>();
+
 /** Describes a step with a new version. */
-export function describeLaterStep(
+export function describeLaterStep(index: number, preview: SchedulePreview): LaterStep {
+  const step = DESCRIBED.get(preview) ?? describe(index, preview);
+  DESCRIBED.set(preview, step);
+  return step;
+}
+
+function describe(
   index: number,
   { plan: { versions, next, leaving = [] }, steps, targeted }: SchedulePreview,
 ): LaterStep {

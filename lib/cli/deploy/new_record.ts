@@ -25,7 +25,7 @@ import { isSilenced } from "./steps.ts";
 import { findKey } from "./stored_versions.ts";
 import { findRecordedOrigin } from "../commands/schedules/origins.ts";
 import { isTooOld } from "../../base/features.ts";
-import { inheritFailures } from "../../operations/deployments/failed_tries.ts";
+import { inheritFailures, type ScheduleChange } from "../../operations/deployments/failed_tries.ts";
 import { hashCheck } from "../../operations/schedules/repair_log.ts";
 
 /** The most unchanged members that run the checks of one schedule for the judge. */
@@ -92,6 +92,16 @@ export function makeDeployment(
   return { ...deployment, open, observers: chooseObservers(compared, { changing, damaged }) };
 }
 
+/** What a plan does to the version of its schedule. */
+export function describeChange({ name, versions: { present: old }, next }: Plan): ScheduleChange {
+  return {
+    schedule: name,
+    from: old && digestVersion(old),
+    to: next.present && digestVersion(next.present),
+    isChanged: next.present !== old,
+  };
+}
+
 function makeStep(plan: Plan, { secrets, file }: FileComparison): DeploymentStep {
   const { name, current, versions: { present: old }, next: { present } } = plan;
   const { rollout, watchMs } = plan.context.settings;
@@ -99,13 +109,10 @@ function makeStep(plan: Plan, { secrets, file }: FileComparison): DeploymentStep
   const oldHashes = new Set(old?.checks.map(hashCheck));
   const changed = present?.checks.filter((check) => !oldHashes.has(hashCheck(check))) ?? [];
   return {
-    schedule: name,
+    ...describeChange(plan),
     counter: current.entry?.counter ?? 0,
-    from: old && digestVersion(old),
-    to: present && digestVersion(present),
     oldKey: old && findKey(plan, old),
     newKey: present && findKey(plan, present),
-    isChanged: present !== old,
     targeted: plan.change.runsOn?.length,
     secrets: staged.filter((it) => present && mayUseSecret(present, it)),
     batchSizes: rollout && [...rollout.firstSizes ?? [], rollout.size],

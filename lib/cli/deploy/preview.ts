@@ -113,6 +113,29 @@ export async function previewSchedules(
   );
 }
 
+/** A preview in which `nodes` have the results of a `later` one. */
+export function withLateMembers(
+  preview: SchedulePreview,
+  later: SchedulePreview,
+  nodes: readonly string[],
+): SchedulePreview {
+  const late = new Set(nodes);
+  const merge = <T>(read: (from: SchedulePreview) => Iterable<T>, name: (item: T) => string) => [
+    ...[...read(preview)].filter((item) => !late.has(name(item))),
+    ...[...read(later)].filter((item) => late.has(name(item))),
+  ];
+  const mergeNames = (key: "targeted" | "unreached" | "silenced") =>
+    sortNames(merge((from) => from[key], (node) => node));
+  return {
+    ...preview,
+    targeted: mergeNames("targeted"),
+    unreached: mergeNames("unreached"),
+    silenced: mergeNames("silenced"),
+    steps: merge((from) => from.steps, ({ node }) => node),
+    results: new Map(merge((from) => from.results, ([node]) => node)),
+  };
+}
+
 async function dryRunSchedule(
   context: CommandContext,
   { plan, draft, placeholders, adopted }: ScheduleEdit,
@@ -291,7 +314,10 @@ function summarize(
  * The targeted members. A member in the state `left` is included and counts as down, unless it is
  * ephemeral.
  */
-function listTargeted(members: readonly MemberInfo[], target: Target | undefined): MemberInfo[] {
+export function listTargeted(
+  members: readonly MemberInfo[],
+  target: Target | undefined,
+): MemberInfo[] {
   return members.filter((member) =>
     target && member.runsGossipcheck && !(member.state === "left" && member.ephemeral) &&
     isTargeted(member, target)

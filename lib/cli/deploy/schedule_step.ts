@@ -6,7 +6,6 @@
 import type { MemberReceipt } from "../../daemon/api/message_parts.ts";
 import { findProgress } from "../../operations/deployments/report.ts";
 import { resolveAmount } from "../../model/amount.ts";
-import { runsAtOnce } from "../../operations/schedules/timing.ts";
 import {
   type AssignedVersion,
   type DefinitionVersions,
@@ -15,7 +14,7 @@ import {
   withoutStage,
 } from "../../operations/schedules/versions.ts";
 import { sortNames } from "../../model/views/name_list.ts";
-import { isUp, type MemberInfo } from "../../model/views/read_model.ts";
+import type { MemberInfo } from "../../model/views/read_model.ts";
 import type { DeployedScheduleRecord } from "../../model/views/records/plan_records.ts";
 import { DEPLOY_STAGES } from "../definitions/deploy.ts";
 import { warn } from "../safety_checks.ts";
@@ -34,21 +33,19 @@ import { listRefusals, withStage } from "../commands/schedules/schedule_rollout.
 import { type MemberStage, runStages } from "../commands/schedules/stage_loop.ts";
 import { findOldFailures } from "./canary.ts";
 import { printOriginals, printProgress } from "./deploy_output.ts";
-import {
-  DeploymentFailed,
-  type DeploymentJudge,
-  type JudgedStage,
-  type PassedStage,
-} from "./judge.ts";
+import { DeploymentFailed, type DeploymentJudge, type JudgedStage } from "./judge.ts";
 import { FailingMembers } from "./failing_members.ts";
 import { listNames } from "./plan_output.ts";
 import { hasNewDefinition, withPlaceholders, withStagedMark } from "./planned_versions.ts";
-import type { SchedulePreview } from "./preview.ts";
+import { type SchedulePreview, withLateMembers } from "./preview.ts";
+import type { RollCall } from "./roll_call.ts";
+import { StepMembers } from "./step_members.ts";
 import { type DeploymentSession, Overtaken, untilAnswered } from "./session.ts";
-import { isChange, isSilenced } from "./steps.ts";
+import { isChange } from "./steps.ts";
 import { isTargeted } from "../../model/views/member_selection.ts";
 import { isTooOld } from "../../base/features.ts";
 import { describeAbsence } from "../../operations/deployments/absences.ts";
+import { UNTARGETED } from "../../operations/deployments/judge/member_states.ts";
 import type { DeployFailure } from "../../operations/deployments/judge/situation.ts";
 import { chooseWatchMs, listJudged } from "./stage_watch.ts";
 import { listHitMembers } from "../../operations/deployments/failed_tries.ts";
@@ -66,6 +63,7 @@ export interface RunningDeployment {
   readonly session: DeploymentSession;
   readonly judge: DeploymentJudge;
   readonly steps: readonly ScheduleStep[];
+  readonly rollCall: RollCall;
   /** The earlier deployments, the newest first. */
   readonly history: readonly Deployment[];
 }
@@ -82,16 +80,14 @@ export class ScheduleStep {
   #staged = new Set<string>();
   /** The members that were given the change, in that order. */
   readonly #reached = new Set<string>();
-  readonly #leftOut = new Set<string>();
-  /** Those of them that are too old. */
+  /** The members that are left out because they are too old. */
   readonly #tooOld = new Set<string>();
-  /** The members that get the change in a further `run`, after a later step has had its turn. */
-  readonly #postponed = new Set<string>();
+  #hasHadTurn = false;
   /** Whether this `run` must change no further healthy member, because of a failure that only a later step can end. */
   #isDeferred = false;
   /** The number of the last stage that has passed. */
   #passedStage = 0;
-  /** Present from the first `run` on. */
+  /** Present from the first `run` with members on. */
   #failing: FailingMembers | undefined;
   #watch: StepWatch | undefined;
   /** Whether no healthy member has been watched to the end yet. */
@@ -103,7 +99,8 @@ export class ScheduleStep {
 
   readonly plan: Plan;
   /** What an unchanged schedule had to repair before the deployment. */
-  readonly drift: SchedulePreview["steps"];
+  drift: SchedulePreview["steps"];
+  readonly members: StepMembers;
   /** The newest plan of what the step does to the members. */
   preview: SchedulePreview;
   /** `staged`: its entry has a stage of the deployment. `stored`: its final entry is written. */
@@ -123,11 +120,12 @@ export class ScheduleStep {
     this.plan = preview.steps.some(isChange) ? withStagedMark(preview.plan) : preview.plan;
     this.preview = preview;
     this.drift = hasNewDefinition(this.plan) ? [] : preview.steps;
+    this.members = new StepMembers(this);
   }
 
   /** What it has done so far. A stage is followed by one more version, which ends it. */
   get record(): DeployedScheduleRecord {
-    const { preview: { unreached, silenced, state }, outcome: { result, ...rest } } = this;
+    const { preview: { state }, outcome: { result, ...rest } } = this;
     const version = (this.#current.entry?.counter ?? 0) + Number(this.state === "staged");
     const leaving = result === "deployed" ? this.plan.leaving ?? [] : [];
     return {
@@ -135,7 +133,7 @@ export class ScheduleStep {
       result,
       ...this.hasWritten && { version },
       reached: [...this.#reached],
-      left_out: sortNames(new Set([...unreached, ...silenced, ...this.#leftOut])),
+      left_out: this.members.leftOut,
       ...this.#tooOld.size > 0 && { too_old: sortNames(this.#tooOld) },
       ...leaving.length > 0 && { left_target: sortNames(leaving.map(({ name }) => name)) },
       ...state && { state },
@@ -148,27 +146,19 @@ export class ScheduleStep {
     return this.#current.entry?.hash !== this.plan.current.entry?.hash;
   }
 
-  /** The members that it is going to change. */
-  get members(): string[] {
-    const { preview, record: { left_out: leftOut } } = this;
-    if (!runsAtOnce(preview.draft) || preview.state !== undefined) return [];
-    const drifted = new Set(preview.steps.filter(isChange).map(({ node }) => node));
-    return preview.targeted
-      .filter((node) => !leftOut.includes(node) && (this.#isNew || drifted.has(node)));
-  }
-
   /** Whether a member has recovered with it. */
   get hasMended(): boolean {
     return this.#failing?.hasMended ?? false;
   }
 
-  get #isNew(): boolean {
+  /** Whether it has a version to send. */
+  get isNew(): boolean {
     return hasNewDefinition(this.plan) && this.state !== "stored";
   }
 
   /** Whether `run` must be called again. */
   get isPostponed(): boolean {
-    return this.#postponed.size > 0;
+    return this.#hasHadTurn && this.members.due.length > 0;
   }
 
   /** The members that have an earlier fix, to which they return if this version is withdrawn. */
@@ -179,7 +169,7 @@ export class ScheduleStep {
   /** Takes over the stage that an interrupted command has left, so that an abort withdraws it too. */
   async adopt(running: RunningDeployment): Promise<void> {
     const { name, versions: { stage } } = this.plan;
-    if (stage === undefined || !this.#isNew) return;
+    if (stage === undefined || !this.isNew) return;
     const earlier = running.history.find(({ id }) => id === stage.deployment);
     const isStaged = (node: string) => !earlier || !isWithdrawnFrom(earlier, name, node);
     const kept = stage.kept && selectAssigned(stage.kept, isStaged);
@@ -202,7 +192,7 @@ export class ScheduleStep {
   /** Finds the members of an adopted stage that keep its fix. To be called once they have their baselines. */
   keepFixes({ judge }: RunningDeployment): void {
     const { context, name, versions: { stage } } = this.plan;
-    if (stage === undefined || !this.#isNew) return;
+    if (stage === undefined || !this.isNew) return;
     const definition = this.#definition;
     const fixes = listKeptFixes(stage, definition, judge.listMended(this.#index, stage.nodes));
     const nodes = fixes.flatMap((each) => each.nodes);
@@ -220,58 +210,59 @@ export class ScheduleStep {
     );
   }
 
-  /** Runs the stages, or those that were postponed. Resolves with whether a member has passed. */
+  /** Takes a newer plan, before its first turn. */
+  replan(preview: SchedulePreview): void {
+    const lost = preview.unreached.filter((node) => !this.preview.unreached.includes(node));
+    for (const node of lost) this.members.noteLost(node);
+    this.preview = preview;
+  }
+
+  /** Adds the dry runs of its members that have joined or returned. */
+  admit(later: SchedulePreview): void {
+    const nodes = this.members.unplanned;
+    if (nodes.length === 0) return;
+    const steps = later.steps.filter(({ node }) => nodes.includes(node));
+    if (!hasNewDefinition(this.plan)) this.drift = [...this.drift, ...steps];
+    this.preview = withLateMembers(this.preview, later, nodes);
+    this.members.notePlanned(nodes);
+    this.#failing?.replan(this.preview);
+  }
+
+  /** Runs the stages of the members that are due. Resolves with whether any member has passed so far. */
   async run(running: RunningDeployment): Promise<boolean> {
-    const {
-      plan,
-      members: order,
-      plan: { context, name, versions: { stage }, next: { present } },
-    } = this;
-    const due = new Set(this.isPostponed ? this.#postponed : order);
-    if (order.length === 0) return false;
-    if (this.isPostponed) await this.finishWatch({ step: this.#index, ends: "stage" });
-    else {
-      const { failWhen } = present!;
-      if (failWhen) running.judge.thresholds.set(name, resolveAmount(failWhen, order.length));
-      if (this.#isNew) warnOfForeignVersion(plan, this.#signer);
-      // The file has the version from before an interrupted roll-out, whose members must first return to it.
-      else if (stage && this.state === "unsent") await this.store();
-      this.#staged = new Set(this.#resumed);
-      this.#passedStage = 0;
-      this.#needsCanary = true;
-      const index = this.#index;
-      const { preview, keepers } = this;
-      const hit = listHitMembers(running.history, running.session.deployment, index);
-      this.#failing = await FailingMembers.read({ ...running, index, preview, hit, keepers });
-      this.#watch = new StepWatch(running, plan, this.#failing);
-      const hasBroken = order.some((node) => this.#failing!.isBroken(node));
-      // A repair of the old version may still fail on a silenced member, and halt the new one there.
-      const mayHalt = preview.silenced.length > 0 && present!.brakes.maxFailures !== undefined;
-      this.replacesFailure = this.#isNew && (preview.isHalted || hasBroken || mayHalt);
-    }
-    this.#postponed.clear();
+    this.#hasHadTurn = true;
+    if (this.members.due.length === 0) return this.#passedStage > 0;
+    if (this.#failing === undefined) await this.#begin(running);
+    else await this.finishWatch({ step: this.#index, ends: "stage" });
     this.#isDeferred = false;
     const failing = this.#failing!;
     await runStages({
-      order,
+      order: this.members.due,
+      count: this.members.count,
       isUrgent: (node) => failing.isUrgent(node),
       isCanary: (node) => this.#isCanary(node),
-      sizes: context.settings.rollout ?? DEPLOY_STAGES,
+      sizes: this.plan.context.settings.rollout ?? DEPLOY_STAGES,
       resumed: this.#resumed,
       passed: this.#passedStage,
-      select: async (queue) => {
-        if (await this.#isStuckBeside(running)) return [];
-        const able = await this.#selectAble(running, queue.filter((node) => due.has(node)));
-        return failing.sort(able, { needsCanary: this.#needsCanary });
-      },
-      run: (each) => this.#runStage(running, { ...each, isLast: each.isLast && !this.isPostponed }),
+      select: async () =>
+        failing.sort(await this.#selectAble(running), { needsCanary: this.#needsCanary }),
+      run: (stage) => this.#runStage(running, stage),
     });
+    await running.rollCall.take(running);
     return this.#passedStage > 0;
+  }
+
+  /** Runs the stored version once more, in stages, on the members that have these `steps` left. */
+  async runAgain(running: RunningDeployment, steps: SchedulePreview["steps"]): Promise<void> {
+    this.preview = { ...this.preview, steps };
+    this.#failing = undefined;
+    this.members.startOver();
+    await this.run(running);
   }
 
   /** As `StepWatch.finish`. */
   async finishWatch(now: Pick<JudgedStage, "step" | "ends">): Promise<void> {
-    const isJudged = await this.#watch?.finish({ ...now, pending: [...this.#postponed] });
+    const isJudged = await this.#watch?.finish({ ...now, pending: this.members.due });
     if (isJudged === false) this.#needsCanary = true;
   }
 
@@ -290,7 +281,7 @@ export class ScheduleStep {
   /** Leaves out those of its members that have the change, and cannot be judged. */
   leaveOutUnjudged(unjudged: readonly DeployFailure[]): void {
     for (const { node, reason } of unjudged) {
-      if (this.#reached.has(node) && !this.#leftOut.has(node)) this.#leaveOut(node, reason);
+      if (this.#reached.has(node) && !this.members.isDismissed(node)) this.#leaveOut(node, reason);
     }
   }
 
@@ -334,6 +325,28 @@ export class ScheduleStep {
     return withPlaceholders(this.plan, this.preview).next.present!;
   }
 
+  async #begin(running: RunningDeployment): Promise<void> {
+    const { plan, preview, keepers, members: { due } } = this;
+    const { name, versions: { stage }, next: { present } } = plan;
+    const { failWhen, brakes } = present!;
+    const index = this.#index;
+    if (failWhen) running.judge.thresholds.set(name, resolveAmount(failWhen, due.length));
+    if (this.isNew) warnOfForeignVersion(plan, this.#signer);
+    // The file has the version from before an interrupted roll-out, whose members must first return to it.
+    else if (stage && this.state === "unsent") await this.store();
+    this.#staged = new Set(this.#resumed);
+    this.#passedStage = 0;
+    this.#needsCanary = true;
+    const hit = listHitMembers(running.history, running.session.deployment, index);
+    const failing = await FailingMembers.read({ ...running, index, preview, hit, keepers });
+    this.#failing = failing;
+    this.#watch = new StepWatch(running, plan, failing);
+    const hasBroken = due.some((node) => failing.isBroken(node));
+    // A repair of the old version may still fail on a silenced member, and halt the new one there.
+    const mayHalt = preview.silenced.length > 0 && brakes.maxFailures !== undefined;
+    this.replacesFailure = this.isNew && (preview.isHalted || hasBroken || mayHalt);
+  }
+
   #isCanary(node: string): boolean {
     return this.#needsCanary && !this.#failing!.isBroken(node) &&
       !this.#failing!.hasProvenFix(node);
@@ -341,17 +354,20 @@ export class ScheduleStep {
 
   async #runStage(
     running: RunningDeployment,
-    { number, added, isLast, waiting }: MemberStage,
+    { number, added, waiting }: MemberStage,
   ): Promise<"passed" | "untried"> {
     const [{ judge }, { context, name }] = [running, this.plan];
     const isFirst = this.#passedStage === 0 || added.some((node) => this.#isCanary(node));
-    for (const [node, why] of await judge.prepare(added, { withWarnings: isFirst })) {
-      this.#leaveOut(node, why);
+    const obstacles = await judge.prepare(added, { withWarnings: isFirst });
+    for (const [node, { reason, mayReturn }] of obstacles) {
+      this.#leaveOut(node, reason, { mayReturn });
     }
-    const able = added.filter((node) => !this.#leftOut.has(node));
+    const able = added.filter((node) => !obstacles.has(node));
     if (able.length === 0) return "untried";
     await judge.awaitChanged(this.#index);
-    const pending = [...waiting, ...this.#postponed];
+    this.members.noteServed(able);
+    const pending = this.members.due;
+    const isLast = pending.length === 0;
     for (const node of [...able, ...pending]) {
       if (this.#failing!.isBroken(node)) judge.broken.add(node);
       else if (!judge.unmended.some((it) => it.node === node)) judge.broken.delete(node);
@@ -368,17 +384,18 @@ export class ScheduleStep {
       definition: this.#definition,
       ends,
       pending,
+      watched: name,
     } as const;
     const awaited = { entry: this.#current.entry!.hash, runsBefore };
     const { untried, members } = await judge.awaitRepairs(stage, awaited, this.#reached);
     for (const member of members.filter(({ node }) => untried.includes(node))) {
-      const usual = member.excuse ? describeAbsence(member) : "the schedule no longer targets it";
+      const usual = member.excuse ? describeAbsence(member) : UNTARGETED;
       const [{ reason = usual } = {}] = findProgress(member, name)!.failures;
       this.#leaveOut(member.node, reason);
       for (const all of [this.#reached, this.#staged]) all.delete(member.node);
     }
     // Otherwise these members would apply the version as soon as they can, and nobody would judge them.
-    if (untried.length > 0 && this.#isNew) await this.#start(running, [], false);
+    if (untried.length > 0 && this.isNew) await this.#start(running, [], false);
     const nodes = able.filter((node) => !untried.includes(node));
     if (nodes.length === 0) return "untried";
     for (const node of nodes) judge.changed.set(node, this.#index);
@@ -389,7 +406,7 @@ export class ScheduleStep {
     const changed = { ...stage, nodes };
     const passed = await this.#watch!.judge(changed, { isFirst, watchMs, waiting });
     this.leaveOutUnjudged(passed.unjudged);
-    if (passed.deferred.length > 0 && !this.#isDeferred) this.#defer(running, passed);
+    if (passed.deferred.length > 0 && !this.#isDeferred) this.#defer(running);
     const judged = listJudged(changed, passed);
     if (judged.length === 0) return "untried";
     if (isFirst && judged.some((node) => this.#isCanary(node))) this.#needsCanary = false;
@@ -397,13 +414,10 @@ export class ScheduleStep {
     return "passed";
   }
 
-  #defer({ session, judge, steps }: RunningDeployment, { deferred }: PassedStage): void {
-    const { node, schedule, check } = deferred[0]!;
+  #defer({ session, judge, steps }: RunningDeployment): void {
     const { name } = steps[judge.findAwaitedStep(this.#index)]!.plan;
     this.#isDeferred = true;
-    session.announce(
-      `  ${schedule}/${check} fails on ${node}, and a later step may fix it: going on to ${name}`,
-    );
+    session.announce(`  a later step may fix it: going on to ${name}`);
   }
 
   /** Makes members run the version. Resolves with their earlier runs, if those have the same entry. */
@@ -413,7 +427,7 @@ export class ScheduleStep {
     isLast: boolean,
   ): Promise<Map<string, number> | undefined> {
     const { context, name: schedule, leaving = [] } = this.plan;
-    if (this.#isNew) {
+    if (this.isNew) {
       // The members that leave the target must stop now, since a later schedule may take over their files.
       for (const node of [...nodes, ...isLast ? leaving.map(({ name }) => name) : []]) {
         this.#staged.add(node);
@@ -435,34 +449,34 @@ export class ScheduleStep {
   }
 
   /**
-   * Leaves out the members that have gone down or were silenced since the plan, and those that have missed an
-   * earlier step: a release must not start before its migration. Postpones those that are still to get that step.
+   * The members for the next stages. A release must not start before its migration, so a member waits if it is
+   * still to get an earlier step, and is left out if it cannot get one.
    */
-  async #selectAble({ steps }: RunningDeployment, queue: readonly string[]): Promise<string[]> {
-    const [api, schedule] = [apiOf(this.plan.context), this.plan.name];
-    const [members, silences] = await Promise.all([api.members(), api.silences()]);
-    const up = new Map(members.filter(isUp).map((member) => [member.name, member]));
-    for (const node of queue) {
-      const member = isSilenced(silences, { node, schedule }) ? undefined : up.get(node);
-      const missed = member && steps.slice(0, this.#index).find((step) => step.#hasMissed(member));
-      if (member === undefined) this.#leftOut.add(node);
-      else if (isTooOld(member)) {
+  async #selectAble(running: RunningDeployment): Promise<string[]> {
+    const { members } = await running.rollCall.take(running);
+    if (await this.#isStuckBeside(running)) this.members.noteServed(this.members.due);
+    const earlier = running.steps.slice(0, this.#index);
+    const waiting = new Set(earlier.flatMap((step) => step.members.due));
+    const due = new Set(this.members.due);
+    const able: string[] = [];
+    for (const member of members.filter(({ name }) => due.has(name))) {
+      const node = member.name;
+      const isSpared = this.#isDeferred && !this.#failing!.isPastHarm(node);
+      const missed = earlier.find((step) => step.#hasMissed(member));
+      if (isTooOld(member)) {
         this.#tooOld.add(node);
         this.#leaveOut(node, describeAbsence({ excuse: "unsupported", isUp: true }));
-      } else if (
-        (this.#isDeferred && !this.#failing!.isPastHarm(node)) ||
-        steps.slice(0, this.#index).some((step) => step.#postponed.has(node))
-      ) {
-        this.#postponed.add(node);
-      } else if (missed) this.#leaveOut(node, `it must first get schedule ${missed.plan.name}`);
+      } else if (isSpared || waiting.has(node)) continue;
+      else if (missed) this.#leaveOut(node, `it must first get schedule ${missed.plan.name}`);
+      else able.push(node);
     }
-    return queue.filter((node) => !this.#leftOut.has(node) && !this.#postponed.has(node));
+    return able;
   }
 
   /** Whether a failed repair of an unchanged schedule keeps the lease, for which the real changes must not wait. */
   async #isStuckBeside({ session }: RunningDeployment): Promise<boolean> {
     const { context, name } = this.plan;
-    const isBeside = !this.#isNew && hasChanges(session.deployment);
+    const isBeside = !this.isNew && hasChanges(session.deployment);
     if (!isBeside || this.#passedStage === 0 || !this.#definition.guard) return false;
     const { members } = await untilAnswered(context, () => apiOf(context).status());
     return members.some(({ drain }) => drain?.schedule === name && !drain.isChanging);
@@ -473,8 +487,9 @@ export class ScheduleStep {
       isTargeted(member, this.#definition.target);
   }
 
-  #leaveOut(node: string, why: string): void {
-    this.#leftOut.add(node);
+  #leaveOut(node: string, why: string, { mayReturn = false } = {}): void {
+    if (mayReturn) this.members.noteLost(node);
+    else this.members.dismiss(node);
     warn(this.plan.context, `${node} is left out of the stages of ${this.plan.name}: ${why}`);
   }
 

@@ -1,9 +1,11 @@
 /**
  * Decides when the stages of one step are watched. A watch must not prolong an outage, so it is put off while
- * broken members wait for a proven fix, or while the system is down until a later step.
+ * broken members wait for a proven fix, or while the system is down until a later step. Members that the deployment
+ * has locked out with a new secret do wait for the canary: a rollback ends their failure too.
  * @module
  */
 import { printable } from "../../base/printable.ts";
+import { findSecretSpan } from "../../operations/deployments/judge/open_failures.ts";
 import type { Plan } from "../commands/schedules/schedule_plan.ts";
 import type { FailingMembers, StepFacts } from "./failing_members.ts";
 import type { JudgedStage, PassedStage } from "./judge.ts";
@@ -30,6 +32,8 @@ export class StepWatch {
   #open: { readonly nodes: readonly string[]; readonly endMs: number } | undefined;
   /** The length of a watch that moves to the next stage. */
   #owedMs = 0;
+  /** Whether a stage has been watched to the end. */
+  #hasWatched = false;
 
   constructor(running: Running, plan: Plan, failing: FailingMembers) {
     this.#running = running;
@@ -60,9 +64,11 @@ export class StepWatch {
     const { nodes, endMs } = this.#open;
     this.#open = undefined;
     const seconds = Math.ceil((endMs - this.#plan.context.clock.nowMs()) / 1_000);
-    const stage = { ...now, nodes };
+    const stage = { ...now, nodes, watched: this.#plan.name };
     const passed = await watchStage(this.#running, stage, seconds * 1_000);
-    return passed === undefined || listJudged(stage, passed).length > 0;
+    const isJudged = passed === undefined || listJudged(stage, passed).length > 0;
+    this.#hasWatched ||= isJudged;
+    return isJudged;
   }
 
   async #watch(stage: JudgedStage, order: WatchOrder, first: PassedStage): Promise<PassedStage> {
@@ -78,6 +84,7 @@ export class StepWatch {
       : await watchStage(this.#running, stage, watchMs, isPutOff) ?? first;
     const hurry = watchMs > 0 ? this.#findHurry(stage, order, passed) : undefined;
     if (hurry !== undefined) this.#open = { nodes: stage.nodes, endMs };
+    else this.#hasWatched ||= listJudged(stage, passed).length > 0;
     this.#owedMs = hurry === "proven fix" || hurry === "not mended" ? watchMs : 0;
     if (hurry === "proven fix") {
       const names = listNames(this.#listAwaitingFix(stage), context);
@@ -88,8 +95,12 @@ export class StepWatch {
     return passed;
   }
 
-  #listAwaitingFix({ pending = [] }: Pick<JudgedStage, "pending">): string[] {
-    return pending.filter((node) => this.#failing.hasProvenFix(node));
+  #listAwaitingFix({ step, pending = [] }: Pick<JudgedStage, "step" | "pending">): string[] {
+    const { since = step } = findSecretSpan(this.#running.session.deployment, step) ?? {};
+    const awaitsCanary = since < step && !this.#hasWatched;
+    return pending.filter((node) =>
+      awaitsCanary ? this.#failing.hasOldFailureFixed(node) : this.#failing.hasProvenFix(node)
+    );
   }
 
   /** The reason to go on without a watch, if there is one. */

@@ -4,7 +4,8 @@
  * Invariants:
  * - The record is stored, and the members have their baselines, before any schedule or secret changes.
  * - Schedules get their stages in the order of the file. After a failure, no later schedule is sent.
- *   If a step needs a later one, the two take turns, and each member still gets them in order.
+ *   If a step needs a later one, the two take turns, and each member still gets them in order. So does a member
+ *   that joins or returns before the commit.
  * - The record says how the deployment ends before any stage is closed, so any client can finish the job.
  * - A secret's new value becomes current only if all schedules of the file that use it stay deployed. If no
  *   member can compare the value with the current one, it is set at once.
@@ -19,6 +20,7 @@ import { runsAtOnce } from "../../operations/schedules/timing.ts";
 import type {
   DeployedScheduleRecord,
   DeployRecord,
+  OpenFailureRecord,
 } from "../../model/views/records/plan_records.ts";
 import type { ContextWith } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
@@ -49,9 +51,15 @@ import { toFailureRecords } from "./verified_rollback.ts";
 import { describeLaterStep } from "./later_step.ts";
 import { stopTransaction } from "./stop.ts";
 import type { DeployFailure, LaterStep } from "../../operations/deployments/judge/situation.ts";
-import { hasChanges, isDeployed, isStopped } from "../../operations/deployments/record.ts";
+import {
+  type Deployment,
+  hasChanges,
+  isDeployed,
+  isStopped,
+} from "../../operations/deployments/record.ts";
 import { resetFailures } from "./halts.ts";
-import { withUnmetGoals } from "./rollback_repeat.ts";
+import { withLastingDamage } from "./lasting_damage.ts";
+import { RollCall } from "./roll_call.ts";
 import { canAwaitCommit, findFirstSuccessor } from "./untested_steps.ts";
 
 type Result = DeployRecord["result"];
@@ -70,6 +78,9 @@ export class DeployTransaction {
   readonly #begun = new Set<ScheduleStep>();
   #finalRecords: DeployedScheduleRecord[] | undefined;
   #session: DeploymentSession | undefined;
+  #judge: DeploymentJudge | undefined;
+  /** The earlier deployments, the newest first. */
+  #history: readonly Deployment[] = [];
 
   constructor(
     context: ContextWith<"forces">,
@@ -93,6 +104,11 @@ export class DeployTransaction {
     return this.#session?.deployment;
   }
 
+  /** The checks that have failed while they waited for a later step. */
+  get openFailures(): OpenFailureRecord[] {
+    return this.#judge?.openFailures.records ?? [];
+  }
+
   /** The last schedule that has a stage, unless all have passed. */
   get unfinished(): string | undefined {
     if (this.deployment?.state === "committed") return undefined;
@@ -103,7 +119,7 @@ export class DeployTransaction {
   async run(): Promise<Result> {
     const [context, steps, { signer, secrets }] = [this.#context, this.#steps, this.#compared];
     if (!steps.some(hasWork) && secrets?.isUnchanged !== false) return await this.#resend();
-    const changing = new Set(steps.flatMap(({ members }) => members));
+    const changing = new Set(steps.flatMap(({ members }) => members.due));
     const [plans, known] = [
       steps.map(({ plan }) => plan),
       await readOpenDeployments(context, { all: true }),
@@ -111,14 +127,11 @@ export class DeployTransaction {
     const deployment = makeDeployment(context, this.#compared, { plans, changing, known });
     await using session = new DeploymentSession(context, signer, deployment);
     this.#session = session;
-    const planned = steps.flatMap(({ plan, preview }, index): LaterStep[] =>
-      hasNewDefinition(plan) && runsAtOnce(preview.draft) ? [describeLaterStep(index, preview)] : []
-    );
-    // Before its first stage, the step in progress is still to come for a repeated inspection of an earlier one.
-    const listSteps = () =>
-      planned.filter(({ index }) => index === this.#turn || !this.#isDone(steps[index]!));
-    const judge = new DeploymentJudge(session, listSteps);
-    const running = { session, steps, judge, history: known.map((view) => view.deployment) };
+    const judge = new DeploymentJudge(session, () => this.#listOpenSteps());
+    this.#judge = judge;
+    const rollCall = new RollCall(context, this.#compared);
+    this.#history = known.map((view) => view.deployment);
+    const running = { session, steps, judge, rollCall, history: this.#history };
     await this.#begin(session);
     await storeVersions(session, plans, known[0]?.deployment);
     try {
@@ -147,12 +160,20 @@ export class DeployTransaction {
   /** Without any work there is no deployment. Sending the schedules again finds the members that lack them. */
   async #resend(): Promise<Result> {
     await this.#compared.secrets?.set();
-    try {
+    const storeAll = async () => {
       for (const [index, step] of this.#steps.entries()) {
         this.#turn = index;
         await step.store();
         this.#pass(step);
       }
+    };
+    try {
+      // Both share one round trip.
+      const [known] = await Promise.all([
+        this.#steps.length > 0 ? readOpenDeployments(this.#context, { all: true }) : [],
+        storeAll(),
+      ]);
+      this.#history = known.map((view) => view.deployment);
     } catch (error) {
       return this.#report(error);
     }
@@ -190,13 +211,30 @@ export class DeployTransaction {
   /** Resolves with false if it has stopped at a new version that no member could test. */
   async #runSteps(running: RunningDeployment): Promise<boolean> {
     const steps = this.#steps;
-    const { judge } = running;
+    do {
+      if (!await this.#takeTurns(running)) return false;
+      await this.#inspectAll(running);
+      await running.rollCall.take(running);
+    } while (steps.some(({ isPostponed }) => isPostponed));
+    return true;
+  }
+
+  /** As `#runSteps`, until no step has a member that is due. */
+  async #takeTurns(running: RunningDeployment): Promise<boolean> {
+    const steps = this.#steps;
     for (let index = 0; index < steps.length;) {
       const step = steps[index]!;
       if (!this.#isDone(step) && !await this.#runStep(running, index)) return false;
       const postponed = steps.findIndex(({ isPostponed }) => isPostponed);
-      index = postponed >= 0 && index >= judge.findAwaitedStep(index) ? postponed : index + 1;
+      const goesBack = postponed >= 0 && index >= running.judge.findAwaitedStep(index);
+      index = goesBack ? postponed : index + 1;
     }
+    return true;
+  }
+
+  /** Judges what the stages have put off. */
+  async #inspectAll({ judge }: RunningDeployment): Promise<void> {
+    const steps = this.#steps;
     this.#turn = Math.max(0, steps.findLastIndex(({ record }) => record.reached.length > 0));
     const end = { step: this.#turn, ends: "deployment" } as const;
     if (judge.needsLastInspection) {
@@ -205,7 +243,17 @@ export class DeployTransaction {
     for (const step of steps) await step.finishWatch(end);
     const unjudged = await judge.awaitChanged(this.#turn);
     for (const step of steps) step.leaveOutUnjudged(unjudged);
-    return true;
+  }
+
+  /** The new versions that some members are still to get. */
+  #listOpenSteps(): LaterStep[] {
+    return this.#steps.flatMap((step, index) => {
+      const { plan, preview } = step;
+      // Before its first stage, the step in progress is still to come for a repeated inspection of an earlier one.
+      const isOpen = index === this.#turn || !this.#isDone(step);
+      const isTested = hasNewDefinition(plan) && runsAtOnce(preview.draft);
+      return isOpen && isTested ? describeLaterStep(index, preview) : [];
+    });
   }
 
   #isDone(step: ScheduleStep): boolean {
@@ -267,7 +315,7 @@ export class DeployTransaction {
       earlier.some(({ outcome }) => outcome.result !== "unchanged");
     if (hasChanged && step.preview.results.size > 0) {
       const part = { ...this.#compared, edits: [this.#compared.edits[index]!] };
-      step.preview = (await previewAgain(this.#context, part, { hasSecrets: false }))[0]!;
+      step.replan((await previewAgain(this.#context, part, { hasSecrets: false }))[0]!);
     }
     const successor = findFirstSuccessor(this.#steps.map(({ preview }) => preview));
     const turn = Math.min(judge.findTurn(index), successor);
@@ -305,8 +353,7 @@ export class DeployTransaction {
     for (const [index, step] of steps.entries()) {
       if (!hasFilesToPurge(previews[index]!)) continue;
       this.#turn = index;
-      step.preview = { ...step.preview, steps: previews[index]!.steps };
-      await step.run(running);
+      await step.runAgain(running, previews[index]!.steps);
       this.#pass(step);
     }
     return this.#conclude(await planAgain());
@@ -349,7 +396,11 @@ export class DeployTransaction {
       const line = describeRepairs(record, previews[at]!);
       if (line !== undefined) printProgress(this.#context, line);
     }
-    this.#finalRecords = await withUnmetGoals(this.#context, this.#compared, { records, previews });
+    this.#finalRecords = await withLastingDamage(this.#context, this.#compared, {
+      records,
+      history: this.#history,
+    });
+    if (this.deployment !== undefined) await this.#compared.secrets?.refresh();
     return findResult(this.#finalRecords, this.#compared);
   }
 

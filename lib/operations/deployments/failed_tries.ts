@@ -47,11 +47,53 @@ export function listLeftovers(
   all: readonly Deployment[],
   step: DeploymentStep,
 ): StageFailureRecord[] {
-  const { lasting = [] } = listFailedTries(all, step)[0]?.rollbackEnd ?? {};
-  return lasting.filter(({ schedule }) => schedule === step.schedule)
-    .flatMap(({ nodes, check, reason = "an earlier try has changed it" }) =>
-      nodes.map((node) => ({ node, ...check && { check }, reason }))
+  return listLasting(listFailedTries(all, step)[0])
+    .flatMap(({ schedule, ...change }) => schedule === step.schedule ? change : []);
+}
+
+/** The changes that the rollback of a deployment has left on the members. */
+export function listLasting(tried: Deployment | undefined): StageFailureRecord[] {
+  const { lasting = [] } = tried?.rollbackEnd ?? {};
+  return lasting.flatMap(({ schedule, nodes, check, reason = "an earlier try has changed it" }) =>
+    nodes.map((node) => ({ node, schedule, ...check && { check }, reason }))
+  );
+}
+
+/** What a command does to one schedule. */
+export type ScheduleChange = Pick<DeploymentStep, "schedule" | "from" | "to" | "isChanged">;
+
+/**
+ * The last failed deploy that has left members not recovered, if `changes` are the files from before it and bring
+ * nothing new. Only a whole file shows that it lacks a schedule which that deploy has added.
+ */
+export function findRevertedTry(
+  all: readonly Deployment[],
+  changes: readonly ScheduleChange[],
+  { isWholeFile }: { readonly isWholeFile: boolean },
+): Deployment | undefined {
+  const replaced = new Set<string>();
+  for (const tried of all) {
+    const changed = tried.steps.filter(({ isChanged }) => isChanged);
+    const isSameFile = isWholeFile && changes.some(({ schedule }) => findStep(tried, schedule));
+    const isAsBefore = ({ schedule, from }: DeploymentStep) => {
+      const now = changes.find((each) => each.schedule === schedule);
+      return now ? now.to === from : isSameFile && from === undefined;
+    };
+    const suspects = changed.filter(({ schedule, stages }) =>
+      stages !== undefined && tried.rolledBack.includes(schedule) && !replaced.has(schedule)
     );
+    const hasDamage = !tried.isRollback && !!tried.rollbackEnd?.failures.length;
+    const bringsNothingNew = changes.every((it) => !it.isChanged || revertsStep(it, tried));
+    if (hasDamage && bringsNothingNew && suspects.some(isAsBefore)) return tried;
+    for (const { schedule } of changed) if (isDeployed(tried, schedule)) replaced.add(schedule);
+  }
+  return undefined;
+}
+
+/** Whether a change takes back a step that a failed deployment has left deployed. */
+function revertsStep({ schedule, from, to }: ScheduleChange, tried: Deployment): boolean {
+  const step = findStep(tried, schedule);
+  return from !== to && step !== undefined && step.to === from && step.from === to;
 }
 
 /** The failures that a new deployment must end: the damage of its last try, and those of one that it continues. */

@@ -12,7 +12,12 @@
  */
 import { describeAbsence } from "./absences.ts";
 import { hasVersion, listFailures, listWarnings, weigh } from "./judge/findings.ts";
-import { findMissingEvidence, readState, type ReportState } from "./judge/member_states.ts";
+import {
+  findMissingEvidence,
+  listUntargeted,
+  readState,
+  type ReportState,
+} from "./judge/member_states.ts";
 import { findMended } from "./judge/mended.ts";
 import { finishesFirst, listPossibleFixes, trackOpenFailures } from "./judge/open_failures.ts";
 import type {
@@ -91,7 +96,7 @@ export function next(recorded: Deployment, situation: Situation): DeployDecision
   return {
     type: ends === "deployment" ? "commit" : "advance",
     untried: select("untried").map(({ node }) => node),
-    unjudged: select("unjudged").map(describe),
+    unjudged: [...select("unjudged").map(describe), ...listUntargeted(select("done"), situation)],
     deferred: finishesFirst(deployment, step) ? [] : deferred.map(withoutMember),
     warnings: warnings.map(withoutMember),
     outside: certain.map(withoutMember),

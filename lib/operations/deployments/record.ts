@@ -226,6 +226,11 @@ export function hasChanges({ steps }: Pick<Deployment, "steps">): boolean {
   return steps.some(({ isChanged }) => isChanged);
 }
 
+/** Whether a member that misses a step may fail for that reason: there is a new secret, or an open failure. */
+export function mayBreakAbsent({ steps, open = [] }: Deployment): boolean {
+  return open.length > 0 || steps.some(({ secrets }) => secrets.length > 0);
+}
+
 /** Whether it has failed, and stays unfinished so that the members that it has mended keep their version. */
 export function isStopped({ state, cause }: Deployment): boolean {
   return state === "running" && cause !== undefined;

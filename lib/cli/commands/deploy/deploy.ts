@@ -135,7 +135,7 @@ async function planAndRun(
     signer: compared.signer,
   });
   if (result === "deployed") await completeRollbacks(context, compared);
-  const { deployment: stored } = deployment;
+  const { deployment: stored, openFailures } = deployment;
   if (isUnrecovered && stored?.state === "committed") {
     const commitEnd = summarizeCommit(result, schedules);
     await writeDeployment(context, { ...stored, commitEnd }, compared.signer);
@@ -147,6 +147,7 @@ async function planAndRun(
     plan,
     schedules,
     ...compared.secrets && { secrets: compared.secrets.records },
+    ...openFailures.length > 0 && { failed_meanwhile: openFailures },
   };
 }
 

@@ -21,11 +21,13 @@ export interface MemberStage {
 export interface StageLoop {
   readonly order: readonly string[];
   readonly sizes: RolloutOptions;
+  /** The number of members that a percentage in `sizes` refers to. By default, that of `order`. */
+  readonly count?: number;
   /** The members that have the version from an interrupted roll-out. They are the first stage. */
   readonly resumed: readonly string[];
   /** The number of the last stage that has passed, if the loop has run before. */
   readonly passed?: number;
-  /** Those of the remaining members that can still take part. By default, all can. */
+  /** The members that can take part now. By default, all that remain of `order`. */
   select?(queue: readonly string[]): Promise<readonly string[]>;
   /** Whether a member needs the version at once. A stage with such members has no others. */
   isUrgent?(node: string): boolean;
@@ -37,9 +39,9 @@ export interface StageLoop {
 
 /** Runs the stages, up to the first that fails. */
 export async function runStages(
-  { order, sizes, resumed, select, isUrgent, isCanary, run, passed = 0 }: StageLoop,
+  { order, sizes, count, resumed, select, isUrgent, isCanary, run, passed = 0 }: StageLoop,
 ): Promise<void> {
-  const rollout = resolveRollout(sizes, order.length);
+  const rollout = resolveRollout(sizes, count ?? order.length);
   let queue = order;
   while (queue.length > 0) {
     queue = await select?.(queue) ?? queue;

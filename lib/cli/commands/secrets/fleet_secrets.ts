@@ -110,6 +110,18 @@ export class FleetSecrets {
     });
   }
 
+  /** Asks again about the members that were unreachable. Those that have returned may have the values by now. */
+  async refresh(): Promise<void> {
+    for (const [plan, done] of this.#done) {
+      const { name, members: before } = done.secret;
+      if (!before.some(({ state }) => state === "unreached")) continue;
+      const [now] = await askSecrets(this.#context, name);
+      const holders = now?.members.filter(({ state }) => state === "held") ?? [];
+      const members = before.map((old) => holders.find(({ node }) => node === old.node) ?? old);
+      this.#done.set(plan, { ...done, secret: { ...done.secret, members } });
+    }
+  }
+
   /** The plan of a schedule, with the versions that its secrets are going to have. */
   bind(plan: Plan): Plan {
     const planned = this.#writes.filter(({ version }) => version > 0).map((

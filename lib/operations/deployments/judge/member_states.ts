@@ -7,6 +7,9 @@ import { type Deployment, isJudged } from "../record.ts";
 import { findProgress } from "../report.ts";
 import type { DeployFailure, MemberWait, Participant, Situation } from "./situation.ts";
 
+/** Why a member that has left the target takes no further part. */
+export const UNTARGETED = "the schedule no longer targets it";
+
 /** The state of one member. */
 export interface ReportState {
   /** `outdated`: it has no report that could be judged, such as one about the awaited run. */
@@ -65,6 +68,16 @@ function readChange(
 function readAbsence(member: Participant): ReportState {
   if (member.lost === undefined) return { type: "outdated", activity: describeAbsence(member) };
   return { type: member.excuse === undefined ? "lost" : "unjudged" };
+}
+
+/** The members of a stage that have left the target. They run none of its checks, so their silence proves nothing. */
+export function listUntargeted(
+  members: readonly Participant[],
+  { watched: schedule }: Situation,
+): DeployFailure[] {
+  return members
+    .filter((it) => it.part === "stage" && findProgress(it, schedule)?.phase === "absent")
+    .map(({ node }) => ({ node, schedule, reason: UNTARGETED }));
 }
 
 /** The schedules that no observer runs any more: the members to wait for, and those that have had their time. */

@@ -2,7 +2,13 @@
  * Keeps the list of open failures: finds the later step that can end a new failure, and notes when it has.
  * @module
  */
-import { type FailureSpan, nameCheck, type OpenFailure, spansStep } from "../open_failure.ts";
+import {
+  type FailureSpan,
+  nameCheck,
+  type OpenFailure,
+  type ScheduleCheck,
+  spansStep,
+} from "../open_failure.ts";
 import { type Deployment, isJudged } from "../record.ts";
 import { findProgress } from "../report.ts";
 import { hasVersion, mayProveFix, weigh } from "./findings.ts";
@@ -10,6 +16,9 @@ import type { LaterStep, Participant, ReportedFailure, Situation } from "./situa
 
 /** An open failure names this many members. */
 const NODES_MAX = 100;
+
+/** A span, and the check for which it was found. That of a secret has none. */
+type CheckSpan = FailureSpan & Partial<ScheduleCheck>;
 
 /**
  * The open failures after an inspection. The failures of one moment share one span, since one cause has many
@@ -30,10 +39,11 @@ export function trackOpenFailures(
     // A step must pass its own checks.
     return known ? known.since === step : failure.schedule !== deployment.steps[step]?.schedule;
   });
-  const span = findSpan(deployment, situation, caused);
+  const spans = listSpans(deployment, situation, caused);
   for (const same of Map.groupBy(found, nameCheck).values()) {
     const failure = same[0]!;
     const { schedule, check } = failure;
+    const span = findSpan(failure, spans, situation);
     const index = findIndex(failure);
     const known = open[index];
     const all = new Set([...known?.nodes ?? [], ...same.map(({ node }) => node)]);
@@ -96,11 +106,27 @@ export function listPossibleFixes(deployment: Deployment, situation: Situation):
   return repairing.slice(0, 1).filter((step) => !step.isIrreversible);
 }
 
+/** The span of a failure, if one of the `spans` of its moment ends with a step that may end it. */
 function findSpan(
+  failure: ScheduleCheck,
+  spans: readonly CheckSpan[],
+  { later = [] }: Situation,
+): FailureSpan | undefined {
+  const usable = spans.filter((span) => {
+    const onlyWatches = later.find(({ index }) => index === span.until)?.repaired.size === 0;
+    // A step without a repair can end only the failure of a check that it changes.
+    return !onlyWatches || span.check === undefined || nameCheck(span) === nameCheck(failure);
+  });
+  const until = joinSpans(usable)?.until;
+  return until === undefined ? undefined : { ...joinSpans(spans)!, until };
+}
+
+/** The spans of the failures that the step in progress has `caused`, and those that it is within. */
+function listSpans(
   deployment: Deployment,
   situation: Situation,
   caused: readonly ReportedFailure[],
-): FailureSpan | undefined {
+): CheckSpan[] {
   const { step } = situation;
   const { certain } = weigh(caused, deployment, situation);
   const fixes = listPossibleFixes(deployment, situation);
@@ -111,9 +137,9 @@ function findSpan(
     spansStep(it, step) && (step < it.until || it.isShared)
   );
   const secret = findSecretSpan(deployment, step);
-  const span = joinSpans([...own, ...running ?? [], ...secret ? [secret] : []]);
-  return span &&
-    { ...span, isIrreversible: span.isIrreversible || isIrreversible(deployment, situation) };
+  const isLasting = isIrreversible(deployment, situation);
+  return [...own, ...running ?? [], ...secret ? [secret] : []]
+    .map((span) => isLasting ? { ...span, isIrreversible: true } : span);
 }
 
 /** A span for each later step that may end a failure. */
@@ -122,7 +148,7 @@ function listRemedies(
   fixes: readonly LaterStep[],
   deployment: Deployment,
   situation: Situation,
-): FailureSpan[] {
+): CheckSpan[] {
   const { steps } = deployment;
   const { step: since, later = [], pending = [], members } = situation;
   // What a member without the version sees, the members of the stage have caused.
@@ -138,7 +164,8 @@ function listRemedies(
   if (!own?.repaired.has(node) && !own?.handled.has(check)) return spans;
   // The check sees the changed members from outside, so its step cannot follow them one by one.
   const isOutside = isObserved && stage.some((each) => !own.members.has(each));
-  return [...spans, { since, until: own.index, isShared: isOutside && pending.length > 0 }];
+  const isShared = isOutside && pending.length > 0;
+  return [...spans, { schedule, check, since, until: own.index, isShared }];
 }
 
 function isIrreversible({ steps, open = [] }: Deployment, { members, step }: Situation): boolean {

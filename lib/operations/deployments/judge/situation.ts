@@ -73,6 +73,10 @@ export interface Situation {
   readonly pending?: readonly string[];
   /** The members that were broken when their change began, or are broken and wait for it. */
   readonly broken?: ReadonlySet<string>;
+  /** The members that have missed a step while they were down, and that the change may have broken for that reason. */
+  readonly behind?: ReadonlySet<string>;
+  /** The schedule whose version the members of the stage are to prove. */
+  readonly watched?: string | undefined;
   /** Whether a failure is older than a stage that was adopted without a baseline. */
   readonly isInherited?: (node: string, failure: NewFailure) => boolean;
 }
@@ -106,7 +110,7 @@ export type DeployDecision =
     readonly type: "advance" | "commit";
     /** The members of the stage that could not try the version, and have changed nothing. */
     readonly untried: readonly string[];
-    /** The changed members that have an excuse, and are no longer waited for. */
+    /** The changed members that have an excuse, and are no longer waited for, or have left the target. */
     readonly unjudged: readonly DeployFailure[];
     /** The failures for which the step must reach no further healthy member until a later step has been tried. */
     readonly deferred: readonly DeployFailure[];

@@ -24,6 +24,8 @@ export interface FailureFacts {
   readonly hasLaterStep: boolean;
   /** It is open, the step in progress must end it, and members that may cause it still lack that step. */
   readonly hasUnfixedMembers: boolean;
+  /** Its member has returned, and is still to get the steps that it has missed. */
+  readonly isOfLateMember: boolean;
   /** Its member has the fix, and no open failure has ended anywhere. */
   readonly refutesFix: boolean;
   /** Its member was broken, and the failure may have a local cause. */
@@ -36,6 +38,7 @@ export interface FailureFacts {
 export function judgeFailure(facts: FailureFacts): FailureVerdict {
   if (facts.isOfOldVersion) return "old version";
   if (facts.hasLaterStep) return "awaits step";
+  if (facts.isOfLateMember) return "awaits members";
   if (facts.hasUnfixedMembers && !facts.refutesFix) return "awaits members";
   if (facts.mayBeLocal && facts.goesForward) return "unmended";
   return "counts";
@@ -44,8 +47,10 @@ export function judgeFailure(facts: FailureFacts): FailureVerdict {
 /** Returns the function that classifies the failures of one moment. */
 export function readFacts(
   deployment: Deployment,
-  { step, ends, members, awaited, later = [], pending = [], broken = new Set() }: Situation,
+  situation: Situation,
 ): (failure: ReportedFailure) => FailureFacts {
+  const { step, ends, members, awaited, later = [], pending = [] } = situation;
+  const { broken = new Set(), behind = new Set() } = situation;
   const { steps, open = [], isRollback = false } = deployment;
   const schedule = steps[step]?.schedule;
   const due = open.filter(({ until }) => until === step);
@@ -65,13 +70,16 @@ export function readFacts(
     const index = findStepIndex(deployment, failure.schedule);
     const entry = selectOpen(deployment, failure).find(({ until }) => step <= until);
     const isReplaced = ends !== "rollback" && index <= step && !!steps[index]?.isChanged;
+    // Without a client, no further member gets the secret that the old version lacks.
+    const staysLockedOut = ends === "abandoned" && !!steps[index]?.secrets.length;
     const needsAll = !!entry?.isShared && index !== step;
     const hasRegressed = !isNew &&
       member.report!.regressions.map(nameCheck).includes(nameCheck(failure));
     // A health check that passed until the change is harm, also on a broken member.
     const isUnfinishedFix = failure.hasRepair || entry !== undefined;
     return {
-      isOfOldVersion: isReplaced && !hasVersion(member, failure.schedule),
+      isOfOldVersion: isReplaced && !staysLockedOut && !hasVersion(member, failure.schedule),
+      isOfLateMember: behind.has(node) && !hasVersion(member, failure.schedule),
       hasLaterStep: entry !== undefined && later.some((each) => each.index <= entry.until),
       hasUnfixedMembers: entry?.until === step && (needsAll ? pending.length > 0 : hasBrokenLeft),
       refutesFix: hasVersion(member, schedule) && !isFixProven && !needsAll,

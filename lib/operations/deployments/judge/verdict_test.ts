@@ -8,6 +8,7 @@ Deno.test("a failure counts unless a whole reason excuses it", () => {
     [["hasLaterStep", "refutesFix"], "awaits step"],
     [["hasUnfixedMembers"], "awaits members"],
     [["hasUnfixedMembers", "refutesFix"], "counts"],
+    [["isOfLateMember", "refutesFix"], "awaits members"],
     [["mayBeLocal"], "counts"],
     [["goesForward"], "counts"],
     [["mayBeLocal", "goesForward"], "unmended"],

@@ -6,7 +6,15 @@
 import { managesPath } from "../../../checks/repairs/traits.ts";
 import { checkType } from "../../../checks/registry.ts";
 import { CHECK_NAME_MAX_BYTES } from "../../../base/limits.ts";
-import { boolean, type Codec, list, optional, row, text } from "../../../base/msgpack_codec.ts";
+import {
+  boolean,
+  type Codec,
+  list,
+  optional,
+  row,
+  text,
+  trailing,
+} from "../../../base/msgpack_codec.ts";
 import { type Check, type CheckResult, isAtMostWarning, isSuccess } from "../../../model/check.ts";
 import { sameOf } from "../../../model/same.ts";
 import { SCHEDULE_NAME } from "../../../model/schedule_codec.ts";
@@ -32,6 +40,8 @@ export interface ScheduleBaseline {
   readonly skipped?: readonly string[] | undefined;
   /** Absent in a baseline of 0.9.0. */
   readonly mended?: readonly MendedCheck[] | undefined;
+  /** Whether the deployment may have caused its failures, whose end then proves no fix. Absent in 0.10.0. */
+  readonly isLate?: boolean | undefined;
 }
 
 /** A lasting failure that has ended after a change. */
@@ -58,6 +68,7 @@ export const BASELINES: Codec<readonly ScheduleBaseline[]> = list(row<ScheduleBa
       row<MendedCheck>({ check: text({ max: CHECK_NAME_MAX_BYTES }), by: optional(SCHEDULE_NAME) }),
     ),
   ),
+  isLate: trailing(boolean),
 }));
 
 /** The checks of a schedule that tell whether a deployment has broken something. */
@@ -126,6 +137,7 @@ export function withMended(
   results: readonly CheckResult[],
   { by, checks }: { readonly by: string; readonly checks: readonly Check[] },
 ): ScheduleBaseline {
+  if (baseline.isLate) return baseline;
   const mended = new Map(baseline.mended?.map((each) => [each.check, each]));
   const failing = new Set(
     results.filter((it) => !isAtMostWarning(it.outcome)).map((it) => it.check),

@@ -142,7 +142,7 @@ export class UnattendedGuard {
     await store.abort(id, { failing: listFailing(failures), cause, rolledBack });
   }
 
-  /** The report of this member; undefined if it is neither changed nor an observer. */
+  /** The report of this member; undefined if the deployment needs none. */
   async #inspect(
     { id, observers }: Deployment,
     changed: readonly string[],
@@ -150,8 +150,9 @@ export class UnattendedGuard {
   ): Promise<DeploymentReport | undefined> {
     const { members: { self }, clock, timers } = this.#host;
     const isChanged = changed.includes(self);
-    if (!isChanged && !observers.some(({ nodes }) => nodes.includes(self))) return undefined;
+    const isObserver = observers.some(({ nodes }) => nodes.includes(self));
     const reporter = this.#parts.reporter();
+    if (!isChanged && !isObserver && !reporter.hasOldSecret) return undefined;
     const before = await reporter.report({});
     if (isChanging(before)) {
       if (!this.#hasFinished) this.#changingAtMs = clock.nowMs();

@@ -13,7 +13,14 @@ import { readRecord, type Records } from "../../../base/platform/records.ts";
 import { findDeployment, type Schedule } from "../../schedules/catalog.ts";
 import { hashCheck } from "../../schedules/repair_log.ts";
 import { runsAtOnce } from "../../schedules/timing.ts";
-import { type Deployment, findStepIndex, hasChanges, isIgnored, mayMend } from "../record.ts";
+import {
+  type Deployment,
+  findStepIndex,
+  hasChanges,
+  isIgnored,
+  mayBreakAbsent,
+  mayMend,
+} from "../record.ts";
 import type { NewFailure, OldFailure, ReportQuery } from "../report.ts";
 import {
   BASELINES,
@@ -115,8 +122,24 @@ export class Inspector {
 
   /** The schedules that an inspection covers. */
   listInspected({ isChanged, schedule: only }: ReportQuery): Schedule[] {
-    return this.#listSchedules(isChanged).filter(({ name }) => name === (only ?? name))
+    const known = this.#listSchedules(isChanged)
       .filter((schedule) => this.#baselines.has(schedule.name) || this.isStaged(schedule));
+    return [...known, ...this.listWithOldSecret()].filter(({ name }) => name === (only ?? name));
+  }
+
+  /**
+   * The schedules that an abandoned deployment leaves with the old value of a secret, on a member that has missed its
+   * start. They have no baseline, so each lasting failure of a check of other hosts counts.
+   */
+  listWithOldSecret(): Schedule[] {
+    const { store, schedules } = this.#host;
+    const { id, steps, state } = this.#record;
+    if (state !== "running" || store.isLive(id)) return [];
+    const sent = new Set(steps.flatMap(({ secrets, stages }) => stages ? secrets : []));
+    return steps.filter(({ secrets }) => secrets.some((name) => sent.has(name)))
+      .flatMap(({ schedule }) => schedules.findActive(schedule) ?? [])
+      .filter(({ definition, control }) => runsAtOnce(definition) && !control.paused)
+      .filter((schedule) => !this.#baselines.has(schedule.name) && !this.isStaged(schedule));
   }
 
   /** Whether this member runs a version of this deployment. */
@@ -298,6 +321,8 @@ export class Inspector {
   #mayFailByChance({ name, definition }: Schedule, failure: NewFailure): boolean {
     const { check, isFlaky, isOfOwnService } = failure;
     if (isFlaky) return true;
+    // After a boot, a service may still be starting.
+    if (this.listWithOldSecret().some((each) => each.name === name)) return true;
     if (!this.#record.hasOutage || isOfOwnService || this.#isOpen(name, check)) return false;
     const { type } = definition.checks.find((each) => each.name === check)!;
     return checkType(type)?.seesOtherHosts === true;
@@ -344,7 +369,9 @@ export class Inspector {
     const scope = { isWhole: isChanged, withWarnings: runsAll || withWarnings };
     const checks = runsAll ? definition.checks : selectJudged(schedule, scope);
     const { results } = await this.#host.schedules.probe(schedule, checks);
-    const baseline = makeBaseline(schedule, { ...scope, results }, this.#runs.of(name));
+    const isLate = mayBreakAbsent(this.#record) && this.#record.steps.some(({ stages }) => stages);
+    const taken = makeBaseline(schedule, { ...scope, results }, this.#runs.of(name));
+    const baseline = isLate ? { ...taken, isLate } : taken;
     this.#baselines.set(name, baseline);
     this.#passes.delete(name);
     if (isStep) this.#runs.forgetRepairs(name);

@@ -103,6 +103,11 @@ export class Reporter {
     return this.#inspector.tolerates(schedule, check);
   }
 
+  /** Whether `Inspector.listWithOldSecret` has a schedule. */
+  get hasOldSecret(): boolean {
+    return this.#inspector.listWithOldSecret().length > 0;
+  }
+
   /** Resolves when a repair of a staged schedule may start. */
   async beforeRepair({ name }: Schedule, check: Check): Promise<void> {
     if (!mayLoadChange(check)) return;

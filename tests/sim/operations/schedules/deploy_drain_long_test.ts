@@ -76,7 +76,7 @@ Deno.test("deploy names the last server and the remedy, and gives up after two m
 Deno.test("the last server is changed if another one returns in time", async () => {
   using lab = await startServers();
   await lab.run("maintenance start -nodes n2 -for 1m -comment disk");
-  const { text } = await deploy(lab, 3);
+  const { text } = await deploy(lab, 0);
   assertMatch(text, /last server in service: .* while n2 is in maintenance/);
-  assertEquals(lab.texts("/srv/conf")[1], "two");
+  assertEquals(lab.texts("/srv/conf"), [undefined, "two", "two"]);
 });

@@ -110,7 +110,7 @@ Deno.test("the lease of a member that has died in a repair is named, and is not 
   await rollback.printed(/n1 is down, and may still be repairing .* "gcheck forget n1"/);
   assertEquals(site.versions(), "two two two");
   await site.run("forget n1");
-  assertMatch(await rollback.end(3), /-to ID/);
+  await rollback.end(0);
   assertEquals(site.versions(), "one one two");
 });
 

@@ -1,0 +1,97 @@
+/**
+ * Prints each open failure when it begins and when it ends, and measures how long it has lasted.
+ * @module
+ */
+import { formatDuration } from "../../base/duration.ts";
+import { sortNames } from "../../model/views/name_list.ts";
+import type { OpenFailureRecord } from "../../model/views/records/plan_records.ts";
+import {
+  nameCheck,
+  type OpenFailure,
+  type ScheduleCheck,
+} from "../../operations/deployments/open_failure.ts";
+import type { MemberAnswer } from "../../operations/deployments/report.ts";
+import { listNames } from "./plan_output.ts";
+import type { DeploymentSession } from "./session.ts";
+
+/** What is known of one check. */
+interface Outage extends ScheduleCheck {
+  readonly nodes: Set<string>;
+  /** The length of its failures that have ended. */
+  endedMs: number;
+  /** Present while it fails. */
+  sinceMs: number | undefined;
+}
+
+/** One inspection. */
+export interface Inspection {
+  readonly members: readonly MemberAnswer[];
+  readonly round: number;
+  /** Present if it has covered only this schedule. */
+  readonly schedule: string | undefined;
+}
+
+/** The open failures of one deployment, as its client has seen them. */
+export class OpenFailureLog {
+  readonly #session: DeploymentSession;
+  /** By `SCHEDULE/CHECK`. */
+  readonly #outages = new Map<string, Outage>();
+
+  constructor(session: DeploymentSession) {
+    this.#session = session;
+  }
+
+  /** The checks that have failed so far. */
+  get records(): OpenFailureRecord[] {
+    const nowMs = this.#session.context.clock.nowMs();
+    return Array.from(this.#outages.values(), ({ schedule, check, nodes, endedMs, sinceMs }) => ({
+      schedule,
+      check,
+      nodes: sortNames(nodes),
+      duration_ms: Math.round(endedMs + nowMs - (sinceMs ?? nowMs)),
+      ended: sinceMs === undefined,
+    }));
+  }
+
+  /** To be called after each inspection, once the record has its open failures. */
+  note({ members, round, schedule }: Inspection): void {
+    const { open = [] } = this.#session.deployment;
+    const inspected = members.filter(({ report }) => report?.round === round);
+    // A check that has failed in two spans has two entries, and the later one is in effect.
+    for (const [name, failure] of new Map(open.map((each) => [nameCheck(each), each]))) {
+      if (schedule !== undefined && schedule !== failure.schedule) continue;
+      const failing = inspected.filter((member) => fails(member, name)).map(({ node }) => node);
+      if (failing.length > 0) this.#noteFailing(failure, failing);
+      else if (inspected.some(({ node }) => failure.nodes.includes(node))) this.#notePassing(name);
+    }
+  }
+
+  #noteFailing({ schedule, check, until }: OpenFailure, failing: readonly string[]): void {
+    const { context, deployment: { steps } } = this.#session;
+    const name = nameCheck({ schedule, check });
+    const outage = this.#outages.get(name) ??
+      { schedule, check, nodes: new Set(), endedMs: 0, sinceMs: undefined };
+    this.#outages.set(name, outage);
+    for (const node of failing) outage.nodes.add(node);
+    if (outage.sinceMs !== undefined) return;
+    outage.sinceMs = context.clock.nowMs();
+    const remedy = `should recover with schedule ${steps[until]!.schedule}`;
+    this.#session.announce(`  ${name} fails on ${listNames(failing, context)}, and ${remedy}`);
+  }
+
+  #notePassing(name: string): void {
+    const outage = this.#outages.get(name);
+    if (outage?.sinceMs === undefined) return;
+    const lastedMs = this.#session.context.clock.nowMs() - outage.sinceMs;
+    outage.endedMs += lastedMs;
+    outage.sinceMs = undefined;
+    const duration = formatDuration(Math.ceil(lastedMs / 1_000) * 1_000);
+    this.#session.announce(`  ${name} has recovered after ${duration}`);
+  }
+}
+
+function fails({ report }: MemberAnswer, name: string): boolean {
+  const { regressions, schedules } = report!;
+  const failures = [...regressions, ...schedules.flatMap((each) => each.failures)];
+  return failures.some((failure) => nameCheck(failure) === name);
+}
