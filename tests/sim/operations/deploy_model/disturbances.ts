@@ -51,6 +51,10 @@ export const DISTURBANCES: Readonly<
       player.ask(`maintenance start -nodes ${member.name} -for 1h -comment work`),
     end: ({ member }, player) => player.ask(`maintenance end -nodes ${member.name}`),
   },
+  "other role": {
+    command: ({ member }, player) => player.ask(`tags set role=spare -nodes ${member.name}`),
+    end: ({ member }, player) => player.ask(`tags set role=web -nodes ${member.name}`),
+  },
   "new member": { command: (_host, player) => player.addMember() },
   "second deploy": { command: (_host, player) => player.deploy(player.trace.wanted, "bob") },
   "secret set": {

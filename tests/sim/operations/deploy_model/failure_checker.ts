@@ -29,7 +29,12 @@ export function* checkGoodCommand(trace: Trace, command: Command): Generator<Vio
   if (code !== 2 && trace.round.outage?.stuck) return;
   // The end of the round shows whether there was really nothing to roll back.
   if (code === 2 && line.startsWith("rollback") && !isWanted) return;
-  const absent = listStruck(trace, command, [...MEMBER_FAULTS, "new member", "balancer lost"]);
+  const absent = listStruck(trace, command, [
+    ...MEMBER_FAULTS,
+    "new member",
+    "balancer lost",
+    "other role",
+  ]);
   const allowance = code === 3 ? absent.length > 0 && "left out" : excuseCommand(trace, command);
   const detail = `${line}: exit code ${code}`;
   yield {

@@ -1,5 +1,6 @@
 /**
- * Draws the story of a seed. Those of even seeds have a command in or just after an outage.
+ * Draws the story of a seed. Those of even seeds have a command in or just after an outage. In those that
+ * end in 9, a member returns, joins or changes its tags during a deploy.
  * @module
  */
 import { SeededRandom } from "../../simulator/time.ts";
@@ -63,6 +64,8 @@ export function drawStory(seed: number): Story {
       drawAfterOutage,
       drawLastingDamage,
     ]
+    : seed % 10 === 9
+    ? [drawArrival, drawArrival, drawOtherRole]
     : random.chance(0.7)
     ? [drawMixed]
     : [drawCommit, drawOutsideView, drawLastingDamage];
@@ -142,6 +145,36 @@ function drawRollback(random: SeededRandom, size: number): Plot {
     disturbances: stuck ? [] : drawDisturbances(random, [CLIENT_ENDS], 0.25),
   };
   return { rounds: [{ edits }, rollback] };
+}
+
+/** A member returns or joins while a deploy watches its stages. */
+function drawArrival(random: SeededRandom): Plot {
+  const edits = random.pick([["release"], ["migration"], ["password"], ["port"], ["rename"]]);
+  const disturbance: Disturbance = random.chance(0.3)
+    ? { kind: "new member", at: "restart", afterMs: random.below(40_000) }
+    : {
+      kind: random.pick(["kill", "power cut"]),
+      at: random.pick(["before", "entry"]),
+      isElsewhere: random.chance(0.5),
+      forMs: random.pick([20_000, 40_000, 70_000]),
+    };
+  const flaw = random.pick([undefined, undefined, "bad proxy", "late crash"]);
+  return { size: 3, rounds: [{ edits, flaw, watches: true, disturbances: [disturbance] }] };
+}
+
+/** The canary or another member leaves the target for a while. */
+function drawOtherRole(random: SeededRandom): Plot {
+  const disturbance: Disturbance = {
+    kind: "other role",
+    at: random.pick(["before", "restart", "restart"]),
+    afterMs: random.below(15_000),
+    isElsewhere: random.chance(0.3),
+    forMs: random.pick([25_000, undefined]),
+  };
+  const edits = random.pick([["release"], ["release", "migration"]]);
+  const flaw = random.pick([undefined, "late crash"]);
+  const round = { edits, flaw, watches: true, disturbances: [disturbance] };
+  return { size: 3, balancer: undefined, rounds: [round] };
 }
 
 /** A key is revoked during an outage. */

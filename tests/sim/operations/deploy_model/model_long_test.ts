@@ -68,6 +68,11 @@ const ROUNDS: Record<string, Partial<Round>> = {
     edits: ["migration"],
     disturbances: [{ kind: "new member", at: "entry", skips: 0, afterMs: 700 }],
   },
+  "the canary of a release that crashes later gets another role": {
+    flaw: "late crash",
+    watches: true,
+    disturbances: [{ kind: "other role", at: "restart", afterMs: 8_000 }],
+  },
   "a colleague deploys too": {
     edits: ["release"],
     disturbances: [{ kind: "second deploy", at: "restart" }],

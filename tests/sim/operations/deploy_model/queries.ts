@@ -146,11 +146,11 @@ export function listVictims(trace: Trace): Start[] {
     if (listBroken(trace).includes(node)) return false;
     // This flaw passes the checks of its schedule, and cannot harm a member that a new password has locked out.
     if (flaw === "port alone" && !servingBefore.includes(node)) return false;
-    // A canary that a maintenance takes away before it is seen to fail has shown nothing.
-    const silence = facts.find((it) =>
-      it.kind === "silence" && it.node === node && it.endMs > atMs
+    // A canary that a maintenance or a tag takes away before it is seen to fail has shown nothing.
+    const isTakenAway = facts.some((it) =>
+      ["silence", "other role"].includes(it.kind) && it.node === node && it.endMs > atMs
     );
-    return !silence ||
+    return !isTakenAway ||
       facts.some((it) => it.type === "failure" && it.node === node && it.atMs > atMs);
   });
   const firsts = Array.from(Map.groupBy(starts, ({ node }) => node).values(), ([first]) => first!);

@@ -98,4 +98,56 @@ export const STORED_STORIES: Record<string, Story> = {
     size: 2,
     rounds: [{ edits: [], flaw: "no answer", followsApply: true }],
   },
+  "a member that returns locked out gets the migration and the new password": {
+    seed: 567801,
+    size: 3,
+    drains: true,
+    limit: "max-failures",
+    flaky: "db",
+    sharesFile: true,
+    rounds: [{
+      edits: ["password", "migration"],
+      disturbances: [
+        { kind: "power cut", at: "entry", skips: 4, afterMs: 230, isElsewhere: true, forMs: 25000 },
+      ],
+      sequel: "old files",
+    }],
+  },
+  "a member that returns locked out ends an abandoned rotation": {
+    seed: 5055,
+    size: 3,
+    drains: true,
+    limit: "max-failures",
+    flaky: "schema",
+    rounds: [{
+      edits: ["takeover", "password"],
+      flaw: "bad proxy",
+      disturbances: [
+        { kind: "Ctrl-C", at: "restart", skips: 2, afterMs: 109, isElsewhere: true, forMs: 25000 },
+        { kind: "power cut", at: "before" },
+      ],
+      staysAway: true,
+      sequel: "rollback",
+    }],
+  },
+  "the canary of a new password is watched, although the others are locked out": {
+    seed: 822033,
+    size: 2,
+    balancer: "each",
+    restartsItself: true,
+    failing: "schema",
+    flaky: "app",
+    rounds: [{
+      edits: ["migration", "port"],
+      flaw: "no start",
+      disturbances: [{ kind: "partition", at: "before", forMs: 3000 }],
+      sequel: "repeat",
+    }, {
+      edits: ["password"],
+      flaw: "kills its member",
+      watches: true,
+      disturbances: [{ kind: "power cut", at: "entry", skips: 1, forMs: 3000 }],
+      sequel: "old files",
+    }],
+  },
 };

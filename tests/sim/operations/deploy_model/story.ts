@@ -65,7 +65,8 @@ export const ACTIVITIES = [
 export interface Disturbance {
   readonly kind:
     | (typeof MEMBER_FAULTS | typeof CLIENT_ENDS | typeof ACTIVITIES)[number]
-    | "balancer lost";
+    | "balancer lost"
+    | "other role";
   /** `before` the command, when the client sends an `entry` or one after its `commit`, or at the `restart` of a service. */
   readonly at: "before" | "entry" | "commit" | "restart";
   /** The number of such moments that pass first. */

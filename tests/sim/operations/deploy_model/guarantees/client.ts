@@ -36,14 +36,7 @@ export function* checkClient(trace: Trace): Generator<Violation> {
 
 /** Without a client, the members end each failure, and complete a commit. */
 export function* checkUnattended(trace: Trace, snapshot: Snapshot): Generator<Violation> {
-  const { old, wanted, facts, commands: [first] } = trace;
-  // A member that was down from the start is not judged, and only a client can give it a new password.
-  const isLockedOut = (node: string) =>
-    old.db.key !== wanted.db.key && !first!.hasCommitted &&
-    facts.some((it) =>
-      it.node === node && ["kill", "power cut"].includes(it.kind) && it.atMs < first!.startMs
-    );
-  for (const state of listFailing(trace, snapshot).filter(({ node }) => !isLockedOut(node))) {
+  for (const state of listFailing(trace, snapshot)) {
     yield { guarantee: 6, rule: "stays broken without a client", detail: describeState(state) };
   }
   for (const state of trace.commands[0]!.hasCommitted ? snapshot.services : []) {

@@ -18,6 +18,9 @@ import { type Command, describeState, type Trace } from "../trace.ts";
 
 /** A member that goes down this shortly before the end of a command may have sent its last report. */
 const LAST_REPORT_MS = 15_000;
+/** The disturbances at whose end a member arrives, and the time that it then needs to be noticed. */
+const ARRIVALS = ["kill", "power cut", "new member"];
+const ARRIVAL_MS = 45_000;
 /** By the effect of a release: the check that must be named as a new warning. */
 const WARNINGS = { warns: "app/quiet", wobbles: "app/steady" };
 
@@ -29,6 +32,23 @@ export function* checkEvidence(trace: Trace): Generator<Violation> {
     yield* checkObserver(trace, command);
   }
   yield* checkWarnings(trace);
+  yield* checkLateMembers(trace);
+}
+
+/** A member that joins or returns well before the end gets each new version in a stage, and is not called down. */
+function* checkLateMembers(trace: Trace): Generator<Violation> {
+  const [{ record, end, hasCommitted }] = trace.commands;
+  if (!hasCommitted || record?.schedules === undefined || trace.commands.length > 1) return;
+  const strikes = trace.facts.filter(({ type }) => type === "disturbance");
+  const isInTime = ({ kind, endMs }) => ARRIVALS.includes(kind) && endMs + ARRIVAL_MS < end.atMs;
+  for (const [node, own] of Map.groupBy(strikes, (it) => it.node)) {
+    if (!own.every(isInTime)) continue;
+    for (const { schedule, version, reached, left_out: leftOut } of record.schedules) {
+      const isOfWeb = version !== undefined && ["schema", "app", "proxy"].includes(schedule);
+      if (!isOfWeb || (reached.includes(node) && !leftOut.includes(node))) continue;
+      yield { guarantee: 1, rule: "a late member gets no stage", detail: `${schedule} of ${node}` };
+    }
+  }
 }
 
 function* checkSuccess(trace: Trace, command: Command): Generator<Violation> {
@@ -51,7 +71,9 @@ function* checkSuccess(trace: Trace, command: Command): Generator<Violation> {
 
 /** Whether a member is out of service in a way that is no reason for exit code 3. */
 function isAway(trace: Trace, command: Command, node: string): boolean {
-  if (listStruck(trace, command, ["new member", "patch job"]).includes(node)) return true;
+  if (listStruck(trace, command, ["new member", "patch job", "other role"]).includes(node)) {
+    return true;
+  }
   const isTargeted = command.record!.plan.schedules.some(({ change, targeted }) =>
     change !== "unchanged" && targeted.includes(node)
   );

@@ -5,7 +5,7 @@
 import type { Violation } from "../checker.ts";
 import { hasEffect } from "../fleet.ts";
 import { findApply, isBad, isDisturbed, isHarmful, listUpdates, listVictims } from "../queries.ts";
-import { describeFact, type Start, type Trace } from "../trace.ts";
+import { describeFact, type Trace } from "../trace.ts";
 
 /** Judges which members get a version during the first command. */
 export function* checkSpread(trace: Trace): Generator<Violation> {
@@ -15,12 +15,7 @@ export function* checkSpread(trace: Trace): Generator<Violation> {
   }
   // A request to a random backend can miss the canary.
   const isVisible = round.flaw !== "loopback" || story.balancer === "each";
-  const [canary, ...others] = listVictims(trace);
-  // Guarantee 4: a member that a new password has locked out follows as soon as the canary serves.
-  const isOwedFix = ({ node, servingBefore }: Start) =>
-    round.edits.includes("password") && !servingBefore.includes(node) &&
-    servingBefore.includes(canary!.node);
-  const second = others.find((start) => !isOwedFix(start));
+  const [, second] = listVictims(trace);
   if (isVisible && second?.atMs <= first!.end!.atMs) {
     yield { guarantee: 2, rule: "a bad version spreads", detail: describeFact(second) };
   }
