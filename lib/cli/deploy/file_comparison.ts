@@ -28,7 +28,6 @@ import type { Author } from "../../model/sender.ts";
 import { findStep } from "../../operations/deployments/lineage.ts";
 import { digestVersion, isDeployed } from "../../operations/deployments/record.ts";
 import type { Plan } from "../commands/schedules/schedule_plan.ts";
-import { readOpenDeployments } from "./session.ts";
 import { listMistakes } from "../commands/schedules/origins.ts";
 
 /** A file, compared with the definitions of a cluster. */
@@ -94,7 +93,9 @@ async function findRestoredAuthors(
   const restored = plans.filter(({ versions, change }) =>
     versions.isRollback && versions.present && change.change !== "unchanged"
   );
-  const known = restored.length > 0 ? await readOpenDeployments(context, { all: true }) : [];
+  if (restored.length === 0) return new Map();
+  const replies = await apiOf(context).replies({ type: "open_deployments", all: true });
+  const known = replies.flatMap((reply) => reply.type === "deployment" ? [reply.view] : []);
   return new Map(restored.flatMap(({ name, versions }) => {
     const digest = digestVersion(versions.present!);
     const { deployment } = known.find(({ deployment }) => {

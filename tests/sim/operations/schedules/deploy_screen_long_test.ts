@@ -14,11 +14,12 @@ async function type({ run }, line, expected = 0) {
   };
   await run(line, expected, { context: { ...TERMINAL, live: true, print, printError: print } });
   const rows = [""];
-  // deno-lint-ignore no-control-regex
-  for (const part of written.split(/(\n|\r\x1b\[K|\x1b\[A\x1b\[K)/)) {
-    if (part === "\x1b[A\x1b[K") rows.pop();
+  const marked = written.replaceAll("\x1b[A\x1b[K", "<up>").replaceAll("\r\x1b[K", "<erase>");
+  for (const part of marked.split(/(\n|<up>|<erase>)/)) {
     if (part === "\n") rows.push("");
-    else rows.push(part.endsWith("\x1b[K") ? rows.pop().slice(0, 0) : rows.pop() + part);
+    else if (part === "<up>") rows.splice(-2, 2, "");
+    else if (part === "<erase>") rows.splice(-1, 1, "");
+    else rows.push(rows.pop() + part);
   }
   return { written, screen: rows.join("\n") };
 }
@@ -95,4 +96,15 @@ Deno.test("a terminal names a member that is down once, and no unchanged secret"
   await lab.world.pass(30_000);
   const { screen } = await type(lab, "plan fleet.json", 3);
   assertStringIncludes(screen, "schedules db, other, app are unchanged\n  down: n1\nnot in");
+});
+
+Deno.test("a plan names the daemon's user if a directory is not writable", async () => {
+  using site = await startSite(1);
+  const { machine } = site.webs[0];
+  const inspect = machine.inspect.bind(machine);
+  machine.inspect = async (script, call) =>
+    script.startsWith("[ -w ") ? { code: 0, output: "user shop\n" } : await inspect(script, call);
+  site.write({ app: app("one") });
+  const text = await site.run("plan fleet.json", 1);
+  assertStringIncludes(text, "/srv is not writable for the daemon's user shop");
 });
