@@ -147,11 +147,15 @@ export function listVictims(trace: Trace): Start[] {
     // This flaw passes the checks of its schedule, and cannot harm a member that a new password has locked out.
     if (flaw === "port alone" && !servingBefore.includes(node)) return false;
     // A canary that a maintenance or a tag takes away before it is seen to fail has shown nothing.
-    const isTakenAway = facts.some((it) =>
+    const away = facts.find((it) =>
       ["silence", "other role"].includes(it.kind) && it.node === node && it.endMs > atMs
     );
-    return !isTakenAway ||
-      facts.some((it) => it.type === "failure" && it.node === node && it.atMs > atMs);
+    // Outside the target, it runs no checks. Its successor does not wait for its return.
+    const seenUntilMs = away?.kind === "other role" ? away.atMs : Infinity;
+    return !away ||
+      facts.some((it) =>
+        it.type === "failure" && it.node === node && it.atMs > atMs && it.atMs < seenUntilMs
+      );
   });
   const firsts = Array.from(Map.groupBy(starts, ({ node }) => node).values(), ([first]) => first!);
   return flaw === "second member" ? firsts.slice(1) : firsts;
