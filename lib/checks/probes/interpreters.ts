@@ -17,6 +17,10 @@ interface Interpreter {
   readonly script?: readonly string[];
   /** Words before the options, such as `run`. */
   readonly commands?: readonly string[];
+  /** What it adds to the name of a script if no file has that name. */
+  readonly extension?: string;
+  /** The option whose value is a module, such as `shop.worker`, and the extension of that module's file. */
+  readonly module?: { readonly option: string; readonly extension: string };
 }
 
 const INTERPRETERS: readonly Interpreter[] = [
@@ -29,6 +33,7 @@ const INTERPRETERS: readonly Interpreter[] = [
     executable: /^(python|pypy)[\d.]*(-dbg)?$/,
     withValue: ["-W", "-X", "--check-hash-based-pycs"],
     instead: ["-c", "-m"],
+    module: { option: "-m", extension: ".py" },
   },
   { executable: /^perl[\d.]*$/, withValue: ["-I"], instead: ["-e", "-E"] },
   { executable: /^ruby[\d.]*$/, withValue: ["-I", "-r", "-C", "-E"], instead: ["-e"] },
@@ -36,6 +41,7 @@ const INTERPRETERS: readonly Interpreter[] = [
     executable: /^node(js)?[\d.]*$/,
     withValue: ["-r", "--require", "--import", "--loader", "-C", "--conditions"],
     instead: ["-e", "--eval", "-p", "--print"],
+    extension: ".js",
   },
   { executable: /^(deno|bun)$/, withValue: ["-c", "--config"], commands: ["run", "serve"] },
   {
@@ -114,6 +120,19 @@ export function findWrittenScript(process: ProcessEntry): string | undefined {
   const interpreter = findInterpreter(programName(process));
   const script = interpreter && scriptArgument(interpreter, fromProgram(process).slice(1));
   return script?.startsWith("file:///") ? script.slice("file://".length) : script;
+}
+
+/** The file that arguments without an extension stand for, as in `node server` and `python3 -m shop.worker`. */
+export function findCompletedScript(process: ProcessEntry): string | undefined {
+  const interpreter = findInterpreter(programName(process));
+  if (interpreter === undefined) return undefined;
+  const { extension, module, instead = [] } = interpreter;
+  const written = findWrittenScript(process);
+  if (written !== undefined) return extension && `${written}${extension}`;
+  if (module === undefined) return undefined;
+  const others = instead.filter((option) => option !== module.option);
+  const name = scriptArgument({ ...interpreter, instead: others }, fromProgram(process).slice(1));
+  return name && `${name.replaceAll(".", "/")}${module.extension}`;
 }
 
 /**

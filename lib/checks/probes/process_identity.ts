@@ -11,12 +11,14 @@ import type { ProcessEntry } from "../../base/platform/host.ts";
 import type { ProbeContext } from "../probe_context.ts";
 import {
   fileName,
+  findCompletedScript,
   findWrittenScript,
   inWorkingDirectory,
   isInterpreter,
   isMultiCall,
   isShell,
   programName,
+  scriptOf,
 } from "./interpreters.ts";
 import { hasName } from "./process_names.ts";
 
@@ -78,6 +80,10 @@ export class WantedProgram {
     if (isKernelThread) return undefined;
     const script = this.#findNamedScript(process);
     if (script !== undefined) return await this.#locateScript(script, process).catch(asUnknown);
+    const completed = findCompletedScript(process);
+    if (completed !== undefined && this.#isNamed(completed)) {
+      return await this.#locateCompleted(completed, process).catch(asUnknown);
+    }
     if (!this.#showsName(process)) return undefined;
     if (executable === undefined || executable.startsWith("/memfd:")) return UNKNOWN;
     const hidesScript = isInterpreter(programName(process)) &&
@@ -127,6 +133,16 @@ export class WantedProgram {
 
   #isNamed(path: string): boolean {
     return this.#names.includes(fileName(path));
+  }
+
+  /** An interpreter adds an extension only if no file has the name as it is written. */
+  async #locateCompleted(completed: string, process: ProcessEntry): Promise<ProcessIdentity> {
+    const written = scriptOf(process);
+    const status = written?.startsWith("/")
+      ? await this.#context.host.fileStatus(written, this.#context)
+      : undefined;
+    if (status?.type === "file") return { program: written };
+    return await this.#locateScript(completed, process);
   }
 
   async #locateScript(script: string, process: ProcessEntry): Promise<ProcessIdentity> {

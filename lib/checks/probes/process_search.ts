@@ -98,7 +98,8 @@ export class ProcessSearch {
     const where = this.#wanted.scope === "host" ? " of the host itself" : "";
     if (found.length === 1) return `pid ${pidsOf(found)}${where} has ${wanted}`;
     if (found.length > 1) {
-      return `${found.length} processes${where} have ${wanted}: pid ${pidsOf(found)}`;
+      const shared = this.#description("their");
+      return `${found.length} processes${where} have ${shared}: pid ${pidsOf(found)}`;
     }
     const passedOver = list.processes.filter((process) =>
       roles.isPassedOver(process) && this.#matchesByArguments(process)
@@ -209,12 +210,14 @@ export class ProcessSearch {
     return { found: [...found], unidentified, ...superseded.length > 0 && { otherRelease } };
   }
 
-  #description(): string {
+  #description(whose: "its" | "their" = "its"): string {
     const { path, exact, check, comm, user } = this.#wanted;
     const place = exact ? "as" : "in";
     return [
-      ...(path === undefined ? [] : [`${JSON.stringify(path)} ${place} its executable's path`]),
-      ...(check === undefined ? [] : [`${JSON.stringify(check)} in its command line`]),
+      ...(path === undefined
+        ? []
+        : [`${JSON.stringify(path)} ${place} ${whose} executable's path`]),
+      ...(check === undefined ? [] : [`${JSON.stringify(check)} in ${whose} command line`]),
       ...(comm === undefined ? [] : [`the name ${JSON.stringify(comm)}`]),
       ...(user === undefined ? [] : [`the user ${JSON.stringify(user)}`]),
     ].join(" and ");

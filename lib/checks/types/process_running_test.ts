@@ -343,6 +343,47 @@ Deno.test("a process that shows the program's name is absent only if it is anoth
   }
 });
 
+const NODE = { executable: "/usr/bin/node", name: "node" };
+
+/** A process, its directory, the wanted file in /opt/app, and what the check gives. */
+const COMPLETIONS = [
+  [{ ...NODE, command: "node server" }, "/opt/app", "server.js", "pass since 0.11.0"],
+  [{ ...NODE, command: "node -r x /opt/app/server" }, "/data", "server.js", "pass since 0.11.0"],
+  [{ ...NODE, command: "node server" }, "/opt/other", "server.js", "fail"],
+  [{ ...NODE, command: "node server" }, "/data", "server.js", "pid 7"],
+  [{ ...NODE, command: "node both" }, "/opt/app", "both.js", "fail"],
+  [{ ...PYTHON, command: "python3 -m job --fast" }, "/opt/app", "job.py", "pass since 0.11.0"],
+  [{ ...PYTHON, command: "python3 -um app.job" }, "/opt", "job.py", "pass since 0.11.0"],
+  [{ ...PYTHON, command: "python3 -m job" }, "/data", "job.py", "pid 7"],
+  [{ ...PYTHON, command: "python3 -m pdb job" }, "/opt/app", "job.py", "fail"],
+  [{ ...PYTHON, command: "python3 -c job" }, "/opt/app", "job.py", "fail"],
+  [{ ...PYTHON, command: "python3 job" }, "/opt/app", "job.py", "fail"],
+];
+
+Deno.test("a script is found if its interpreter has added the extension", async () => {
+  for (const [process, workingDirectory, name, expected] of COMPLETIONS) {
+    const host = new FakeHost();
+    const path = `/opt/app/${name}`;
+    for (const file of [path, "/opt/other/server.js", "/opt/app/both"]) host.files.set(file, "");
+    host.running.push(processEntry({ pid: 7, workingDirectory, ...process }));
+    assertEquals(await verdict(host, { path, exact: true }), expected, process.command);
+  }
+});
+
+Deno.test("a script other than a shell's is taken for the file in its present directory", async () => {
+  const host = new FakeHost();
+  const other = "/opt/other/worker";
+  for (const path of [WORKER, other]) host.files.set(path, "#!");
+  const moved = { ...PYTHON, command: "python3 worker", workingDirectory: "/opt/other" };
+  host.running.push(processEntry({ pid: 7, ...moved }), processEntry({ pid: 8, ...moved }));
+  assertEquals(await verdict(host, { path: WORKER }), "fail");
+  assertEquals(await probe(host, { path: other, check: "worker", count: 1 }), {
+    status: "fail",
+    reason: `2 processes have "${other}" in their executable's path and "worker" in their ` +
+      "command line: pid 7, 8; expected 1",
+  });
+});
+
 Deno.test("comm compares bytes, and marks a changed verdict as a correction", async () => {
   const host = new FakeHost();
   const start = "bestellungs-pr";
