@@ -11,6 +11,7 @@ import {
   withoutServiceQuote,
 } from "../../../model/reason_patterns.ts";
 import { findNews, hasLines } from "../../../model/log_reason.ts";
+import { carriedCodes } from "../../../model/outcome_code.ts";
 import { hidePrivateSpan } from "../../../model/private_span.ts";
 import { findHold } from "../../silences/holds.ts";
 import {
@@ -459,7 +460,14 @@ function describeCause(
   if (!error) return reason;
   const failure = `its repair failed (${error})`;
   // Keep the log lines first, because senders look there for a new wording.
-  return countsLines(check) ? `${reason}; ${failure}` : `${failure}; ${reason}`;
+  const cause = countsLines(check) ? `${reason}; ${failure}` : `${failure}; ${reason}`;
+  // Only the run that has killed the action knows that its program stayed in the foreground.
+  const advice = repair && !findForegroundAdvice(outcome) && findForegroundAdvice(repair.outcome);
+  return advice ? `${cause}; ${advice}` : cause;
+}
+
+function findForegroundAdvice(outcome: CheckResult["outcome"]): string | undefined {
+  return carriedCodes(outcome)?.find(({ type }) => type === "foreground")?.text;
 }
 
 function isOverdue({ overdue, stale, standing }: MemberStatus, schedule: string): boolean {

@@ -405,6 +405,28 @@ for (const end of ["timed out", "interrupted"]) {
   });
 }
 
+Deno.test("a pager is told that the program of a repair stayed in the foreground", async () => {
+  using world = await watched(3, { settings: notifying({ severity: "critical" }) });
+  const n1 = world.daemons[1];
+  n1.machine.repairMs = () => 10 * MINUTE;
+  const runShell = n1.machine.runShell.bind(n1.machine);
+  n1.machine.runShell = async (command, options) => {
+    const result = await runShell(command, options);
+    if (result.end.type !== "timed_out") return result;
+    // The check passes until the action is killed.
+    n1.machine.broken.delete("disk");
+    await options.beforeTimeout();
+    n1.break("disk");
+    return result;
+  };
+  const checks = repaired("disk", { action_timeout: "5s" });
+  await n1.addSchedule("base", "-every 30s -max-repairs 1", checks);
+  await world.pass(MINUTE);
+  n1.break("disk");
+  const page = (await world.after(2 * MINUTE)).find((line) => line.includes("disk fails"));
+  assertEquals(page.match(/stayed in the foreground/g)?.length, 1, page);
+});
+
 Deno.test("a second full disk is an update once it has lasted, and its recovery is none", async () => {
   using world = await DaemonWorld.of(1, { settings: notifying() });
   const [{ machine }] = world.daemons;
