@@ -25,7 +25,7 @@ import { isSilenced } from "./steps.ts";
 import { findKey } from "./stored_versions.ts";
 import { findRecordedOrigin } from "../commands/schedules/origins.ts";
 import { isTooOld } from "../../base/features.ts";
-import { inheritFailures, type ScheduleChange } from "../../operations/deployments/failed_tries.ts";
+import { inheritFailures, type StepDigests } from "../../operations/deployments/failed_tries.ts";
 import { hashCheck } from "../../operations/schedules/repair_log.ts";
 
 /** The most unchanged members that run the checks of one schedule for the judge. */
@@ -93,7 +93,7 @@ export function makeDeployment(
 }
 
 /** What a plan does to the version of its schedule. */
-export function describeChange({ name, versions: { present: old }, next }: Plan): ScheduleChange {
+export function describeChange({ name, versions: { present: old }, next }: Plan): StepDigests {
   return {
     schedule: name,
     from: old && digestVersion(old),

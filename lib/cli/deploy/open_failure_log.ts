@@ -24,7 +24,7 @@ interface Outage extends ScheduleCheck {
 }
 
 /** One inspection. */
-export interface Inspection {
+export interface InspectionReports {
   readonly members: readonly MemberAnswer[];
   readonly round: number;
   /** Present if it has covered only this schedule. */
@@ -54,7 +54,7 @@ export class OpenFailureLog {
   }
 
   /** To be called after each inspection, once the record has its open failures. */
-  note({ members, round, schedule }: Inspection): void {
+  note({ members, round, schedule }: InspectionReports): void {
     const { open = [] } = this.#session.deployment;
     const inspected = members.filter(({ report }) => report?.round === round);
     // A check that has failed in two spans has two entries, and the later one is in effect.

@@ -38,8 +38,7 @@ import { FailingMembers } from "./failing_members.ts";
 import { listNames } from "./plan_output.ts";
 import { hasNewDefinition, withPlaceholders, withStagedMark } from "./planned_versions.ts";
 import { type SchedulePreview, withLateMembers } from "./preview.ts";
-import type { RollCall } from "./roll_call.ts";
-import { StepMembers } from "./step_members.ts";
+import { type Attendance, StepMembers } from "./step_members.ts";
 import { type DeploymentSession, Overtaken, untilAnswered } from "./session.ts";
 import { isChange } from "./steps.ts";
 import { isTargeted } from "../../model/views/member_selection.ts";
@@ -63,7 +62,8 @@ export interface RunningDeployment {
   readonly session: DeploymentSession;
   readonly judge: DeploymentJudge;
   readonly steps: readonly ScheduleStep[];
-  readonly rollCall: RollCall;
+  /** As `RollCall`. */
+  readonly rollCall: { take(running: RunningDeployment): Promise<Attendance> };
   /** The earlier deployments, the newest first. */
   readonly history: readonly Deployment[];
 }

@@ -60,7 +60,7 @@ export function listLasting(tried: Deployment | undefined): StageFailureRecord[]
 }
 
 /** What a command does to one schedule. */
-export type ScheduleChange = Pick<DeploymentStep, "schedule" | "from" | "to" | "isChanged">;
+export type StepDigests = Pick<DeploymentStep, "schedule" | "from" | "to" | "isChanged">;
 
 /**
  * The last failed deploy that has left members not recovered, if `changes` are the files from before it and bring
@@ -68,7 +68,7 @@ export type ScheduleChange = Pick<DeploymentStep, "schedule" | "from" | "to" | "
  */
 export function findRevertedTry(
   all: readonly Deployment[],
-  changes: readonly ScheduleChange[],
+  changes: readonly StepDigests[],
   { isWholeFile }: { readonly isWholeFile: boolean },
 ): Deployment | undefined {
   const replaced = new Set<string>();
@@ -91,7 +91,7 @@ export function findRevertedTry(
 }
 
 /** Whether a change takes back a step that a failed deployment has left deployed. */
-function revertsStep({ schedule, from, to }: ScheduleChange, tried: Deployment): boolean {
+function revertsStep({ schedule, from, to }: StepDigests, tried: Deployment): boolean {
   const step = findStep(tried, schedule);
   return from !== to && step !== undefined && step.to === from && step.from === to;
 }
