@@ -642,7 +642,7 @@ export const BATCH_COMMANDS = {
     details: "ID is the id of a batch, or a unique prefix of that id. `gcheck results` lists the " +
       "ids. You can cancel a batch through any daemon that knows it.\n\n" +
       "The command returns as soon as the daemon has started to send the cancellation. A member " +
-      "that is down receives the cancellation if it comes back before the batch expires. If all " +
+      "that is down receives the cancellation when it returns, even after the expiry. If all " +
       "members have already reported their results, the command only says that the batch has " +
       "ended.",
     exitCodes: {
