@@ -56,7 +56,10 @@ for (const [tool, { make, install, hold, holds, root }] of Object.entries(TOOLS)
     await agent(held("1"), "repaired: installed my-agent 1-1, held my-agent");
     await assertRole(host, { base: named("base", { hold: true }) }, "repaired: held base");
     await patch("");
-    await agent({ version: "2" }, /^(fail|refused)/);
+    const isHeld = /my-agent is on hold; to change it, set "hold" in its check/;
+    await agent({ version: "2" }, isHeld);
+    await agent({ absent: true }, isHeld, "-dry-run");
+    await agent({ absent: true }, isHeld);
     await agent(held("2"), "would upgrade my-agent from 1-1 to 2-1, hold my-agent", "-dry-run");
     await agent(held("2.5"), /base is on hold/);
     await agent({ version: "2.5", hold: false }, /refuses/);

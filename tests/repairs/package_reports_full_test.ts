@@ -46,7 +46,7 @@ for (const [tool, name, options] of MANAGERS) {
       }, {
         pinned: "pass",
         latest: "pass",
-        newer: /^fail: .*held packages will be changed: editor$/,
+        newer: /^fail: .*held packages will be changed: editor; editor is on hold; /,
       });
       // Nothing purges what was removed earlier (saltstack/salt 42306).
       await host.sh("dpkg --remove tools");

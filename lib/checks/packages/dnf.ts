@@ -133,9 +133,19 @@ const CHANGES = `
     done
   }
   read_plan() { awk '${TABLE}' "$work/step" >"$work/plan"; }
+  # A version lock does not keep dnf from removing its package.
+  refuse_held() {
+    [ -n "$removals" ] || return 0
+    step held || return
+    sed 's/ 0:/ /' "$work/step" >"$work/locks"
+    for locked in $(rpm -q --qf '%{NAME} %{EVR}\\n' $removals | sed 's/ 0:/ /' | grep -xFf "$work/locks" | cut -d ' ' -f 1); do
+      is_released "$locked" || refuse "$(advise_hold "$locked")" || return
+    done
+  }
   resolve() {
+    refuse_held || return
     if ! change --assumeno && ! grep -q '^Operation aborted' "$work/step"; then
-      sed -n -E 's/^ *(Problem[ 0-9]*:|- )//p; /^(No match for argument|All matches were filtered)/p' "$work/step" |
+      sed -n -E 's/^ *(Problem[ 0-9]*:|- )//p; /^(No match for argument|All matches were filtered|Argument .* matches only)/p' "$work/step" |
         sed '/conflicting requests/d' | sed '$!s/$/;/' >"$work/problem"
       refuse_with
       return

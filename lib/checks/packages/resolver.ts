@@ -59,12 +59,16 @@ const JUDGE = `
  */
 export const RESOLVER: string = `
 refuse() { echo "$1" >"$work/refusal"; return ${REFUSED_STATUS}; }
+is_released() { case "$holds $unholds " in *" $1 "*) ;; *) return 1 ;; esac; }
+advise_hold() { echo "$1 is on hold; to change it, set \\"hold\\" in its check"; }
 # Reads the lines in which a manager explains a problem. Without any, its failure has another cause.
 refuse_with() {
   problem=$(tr -s ' \\t\\n' ' ' <"$work/problem" | cut -c -600 | sed 's/^ //; s/ $//')
   [ -n "$problem" ] || return $((status == 0 ? 1 : status))
-  [ -z "$holds" ] || for each in $(held | cut -d ' ' -f 1); do
-    case "$holds " in *" $each "*) continue ;; esac
+  for each in $(held | cut -d ' ' -f 1 | sort -u); do
+    ! is_released "$each" || continue
+    case "$installs$removals " in *" $each"[\\ =]*) problem="\${problem%.}; $(advise_hold "$each")"; continue ;; esac
+    [ -n "$holds" ] || continue
     case $problem in *" $each "* | *" $each-"[0-9]*) problem="$problem; $each is on hold, so move both in one check" ;; esac
   done
   refuse "$manager refuses: $problem"
