@@ -33,6 +33,7 @@ Deno.test("the content of a batch has its fields in the documented order", () =>
     target: {},
     held: true,
     body: new Uint8Array(1),
+    hasDeadline: true,
   };
   const [context, id, ...others] = decode(encodeBatchContent(content)) as readonly unknown[];
   const declared = interfacesIn("lib/model/batch.ts").find(({ name }) => name === "BatchContent");

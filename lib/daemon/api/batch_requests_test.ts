@@ -350,9 +350,9 @@ for (const { name, order, more, message } of NOT_AS_SIGNED) {
   });
 }
 
-/** The same array with one item more, as a later version would write it. */
+/** The same array with more items, as a later version would write it. */
 function appended(bytes: Uint8Array): Uint8Array {
-  return encode([...decode(bytes) as ValueType[], null, "later"]);
+  return encode([...decode(bytes) as ValueType[], null, null, "later"]);
 }
 
 Deno.test("the signed bytes are stored and sent unchanged, also fields that this version does not know", async () => {

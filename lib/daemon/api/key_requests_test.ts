@@ -82,7 +82,7 @@ const NOT_FOR_ALL: readonly {
   {
     name: "a target of tags",
     more: {},
-    order: { target: { where: "role=web" } },
+    order: { target: { where: "role!=web" } },
   },
   { name: "no expiry", more: {}, order: { expiresInMs: 0 } },
   {
