@@ -126,6 +126,7 @@ export function endText(
   const tooOld = [...new Set(schedules.flatMap((each) => each.too_old ?? []))];
   const absent = leftOut.filter((node) => !tooOld.includes(node));
   const hasDeployed = select("deployed").length > 0;
+  const awaited = result === "failed" ? "only the schedules that stay deployed" : "the changes";
   const { label } = labelDeployment({ outcome: "aborted", ending, rollback });
   const notes = [
     ...ending && (rollback || ending !== "recovered") ? [`deployment ${deployment}: ${label}`] : [],
@@ -136,7 +137,7 @@ export function endText(
     ),
     ...absent.length > 0 && (result !== "failed" || hasDeployed)
       ? [
-        `down or silenced: ${listNames(absent, options)}; they get the changes when they are back`,
+        `down or silenced: ${listNames(absent, options)}; they get ${awaited} when they are back`,
       ]
       : [],
     ...tooOld.length > 0 && hasDeployed ? [describeOldMembers(listNames(tooOld, options))] : [],

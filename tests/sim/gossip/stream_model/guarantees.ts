@@ -152,8 +152,8 @@ function* checkCancellations(timeline: Timeline, member: string): Iterable<strin
     if (run === undefined || cancelledMs === undefined) continue;
     const knownMs = cancelledMs + TRANSIT_MS;
     const faults = [origin, member].flatMap((it) => timeline.listFaults(it, cancelledMs, knownMs));
-    // Nobody can withdraw a copy from the socket of a frozen member, or from the buffer of a slow link.
-    const hasBuffer = faults.some(({ kind }) => kind === "freeze" || kind === "slow");
+    // Nobody can withdraw a copy from the socket of a frozen member.
+    const hasBuffer = faults.some(({ kind }) => kind === "freeze");
     const isUnaware = !timeline.isCalm(origin, batch.sentMs, knownMs);
     if (arrivals.get(member)! > knownMs && !hasBuffer && !isUnaware) {
       yield `5: ${member} got ${name} after its cancellation, and started it`;
