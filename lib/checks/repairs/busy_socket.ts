@@ -27,6 +27,11 @@ export function isOnlyReloaded(check: Check, checks: readonly Check[]): boolean 
   return followingAction(check) === undefined && !checks.some(hasRestartAction);
 }
 
+/** Whether two texts of a socket's file or drop-in have different addresses. */
+export function hasOtherAddresses(one: string, other: string): boolean {
+  return listAddresses(new Map([["", one]])) !== listAddresses(new Map([["", other]]));
+}
+
 /** Rejects with `RepairRefusal` if an operation gives such a socket other addresses. */
 export async function refuseBusySocket(
   operations: readonly Operation[],
