@@ -152,6 +152,18 @@ for (const [name, root] of Object.entries({ "Debian 12": debianRoot, "Debian 13"
       await assertRole(host, role, "pass");
     });
 
+    await test.step("a mask that is not the name's own is not reported as removed", async () => {
+      await host.sh(`cd /usr/lib/systemd/system; printf '%s\\n' '${SLEEP}' >real.service
+        ln -s real.service other.service; ln -s /dev/null vendor.service
+        systemctl start real; systemctl mask -q real`);
+      const unmask = (name) => ({ unit: service(name, { masked: false }) });
+      await assertRole(host, unmask("vendor"), /^refused: .*masked by .*vendor.service/);
+      // systemd does not resolve a link to a masked unit that is running.
+      await assertRole(host, unmask("other"), /^refused: .*write "name: real.service"/);
+      await assertRole(host, unmask("real.service"), "repaired: unmasked real.service");
+      await assertRole(host, unmask("other"), "pass");
+    });
+
     await test.step("an alias is masked as the alias", async () => {
       const masks = { masked: true };
       const role = { keys: service("ctrl-alt-del.target", masks), w: service("w", masks) };

@@ -336,6 +336,43 @@ export async function findAliasOwner(
   return other === undefined ? unitId : undefined;
 }
 
+/**
+ * Prints the first file of the unit $1, and the target if that is a link. Prints nothing if the unit has a mask
+ * that `systemctl unmask` removes.
+ */
+const MASK_SCRIPT = `
+  for directory in /etc /run; do
+    file=$directory/systemd/system/$1
+    [ ! -e "$file" ] || [ -s "$file" ] || exit 0
+  done
+  for directory in /etc /run /usr/local/lib /usr/lib /lib; do
+    file=$directory/systemd/system/$1
+    [ -e "$file" ] || [ -L "$file" ] || continue
+    printf '%s\\n' "$file"
+    readlink -- "$file"
+    exit 0
+  done
+`;
+
+/**
+ * Says why `systemctl unmask` would leave a masked unit as it is, and what to do; undefined if no such reason is
+ * known. Rejects with `HostError`.
+ */
+export async function explainForeignMask(
+  unit: string,
+  context: ProbeContext,
+): Promise<string | undefined> {
+  const [file, target] = nonBlankLines((await runScript(MASK_SCRIPT, [unit], context)).stdout);
+  if (file === undefined) return undefined;
+  if (target !== undefined && UNIT_TYPE.test(target)) {
+    const other = target.replace(/.*\//, "");
+    if (other === unit) return undefined;
+    return `${unit} is a link to ${other}, which is masked; to unmask that, write "name: ${other}"`;
+  }
+  if (target !== "/dev/null") return undefined;
+  return `${unit} is masked by ${file}, which systemctl does not remove; install a unit file in its place`;
+}
+
 const INSTANCES_SCRIPT = 'systemctl show -p Id,Type,ActiveState,SubState -- "$@"';
 
 /**

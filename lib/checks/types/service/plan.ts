@@ -7,6 +7,7 @@ import { isFollower } from "../../../model/change_groups.ts";
 import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import type { FieldValues } from "../../check_type.ts";
 import {
+  explainForeignMask,
   findAliasOwner,
   known,
   RUNNING_STATES,
@@ -99,6 +100,8 @@ export interface SeenUnit extends FoundUnit {
   readonly unit: string;
   /** The name whose mask applies, if it is masked. Default: `unit`. */
   readonly maskedName?: string;
+  /** Why a mask that must end cannot be removed under this name. */
+  readonly foreignMask?: string | undefined;
   readonly isBooted: boolean;
   /** Whether the daemon runs in it. */
   readonly isOwn: boolean;
@@ -146,6 +149,7 @@ export const SERVICE_REPAIR: RepairType<SeenUnit> = {
     // A mask hides that a name is an alias, and its removal does not bring the link of the alias back.
     const unmasks = fields.masked === false && status?.unitFileState?.startsWith("masked");
     const unit = (unmasks ? await findAliasOwner(shown, context) : undefined) ?? shown;
+    const foreignMask = unmasks ? await explainForeignMask(shown, context) : undefined;
     const relations = status?.unit && await findRelations(unit, context);
     const ownUnits: string[] = [];
     for (const each of relations ? [...relations.stopped, ...relations.displaced] : []) {
@@ -162,6 +166,7 @@ export const SERVICE_REPAIR: RepairType<SeenUnit> = {
       ...seen,
       unit,
       maskedName: shown,
+      foreignMask,
       isBooted,
       isOwn,
       relations,
@@ -228,6 +233,7 @@ function findRefusal(
   const { unit, status, relations, ownUnits = [] } = seen;
   const has = (...some: Verb[]) => some.some((verb) => verbs.includes(verb));
   const state = status?.unitFileState ?? "";
+  if (has("unmask") && seen.foreignMask !== undefined) return seen.foreignMask;
   if (state.startsWith("masked") && has("enable", "start") && !has("unmask")) {
     // With `masked`, the check no longer assumes that the service must run.
     const isAssumed = fields.running === undefined && has("start");
