@@ -3,7 +3,7 @@
  * @module
  */
 import type { ProbeContext } from "../check_type.ts";
-import { nonBlankLines, runScript } from "../probes/programs.ts";
+import { nonBlankLines } from "../probes/programs.ts";
 import { APT_CHANGES, APT_SCOPE, KEEP_NEEDED, KERNELS } from "./apt_changes.ts";
 import { listFiles, repositoryOf } from "./lists.ts";
 import {
@@ -12,6 +12,7 @@ import {
   inScope,
   type PackageManager,
   readHolds,
+  runQuery,
   type UpdateScope,
 } from "./manager.ts";
 
@@ -111,7 +112,7 @@ export const APT: PackageManager = {
     return captures(await ask("apt", ...inScope(script, scope), context), /^Remv (\S+)/gm);
   },
 
-  holds: async (context) => readHolds("apt", await runScript("apt-mark showhold", [], context)),
+  holds: async (context) => readHolds("apt", await runQuery("apt-mark showhold", [], context)),
 
   kernels: {
     list: async (context) =>

@@ -111,6 +111,23 @@ export function inScope(
   ];
 }
 
+/** The temporary file in which apt builds its cache. `apt-get update` removes those of other processes. */
+const APT_CACHE_DRAFT = /pkgcache\.bin\.\w/;
+const QUERY_ATTEMPTS = 3;
+
+/** Like `runScript`, but repeats a query of apt that a concurrent refresh of the index has made fail. */
+export async function runQuery(
+  script: string,
+  args: readonly string[],
+  context: ProbeContext,
+): Promise<ProgramOutput> {
+  for (let attempt = 1;; attempt++) {
+    const output = await runScript(script, args, context);
+    const hasLostCache = output.code !== 0 && APT_CACHE_DRAFT.test(output.stderr);
+    if (!hasLostCache || attempt === QUERY_ATTEMPTS) return output;
+  }
+}
+
 /** Runs a script and returns its stdout. Rejects with `HostError` unless it exits with 0. */
 export async function ask(
   manager: string,
@@ -118,7 +135,7 @@ export async function ask(
   args: readonly string[],
   context: ProbeContext,
 ): Promise<string> {
-  const output = await runScript(script, args, context);
+  const output = await runQuery(script, args, context);
   if (output.code === 0) return output.stdout;
   throw programError(`${manager} cannot list the pending updates`, output);
 }

@@ -5,7 +5,8 @@
 import { HostError } from "../../base/errors.ts";
 import type { ProbeContext } from "../check_type.ts";
 import type { InstalledPackage } from "../probes/package_managers.ts";
-import { nonBlankLines, programError, runScript } from "../probes/programs.ts";
+import { nonBlankLines, programError } from "../probes/programs.ts";
+import { runQuery } from "./manager.ts";
 import { packageManager } from "./registry.ts";
 
 /** For each manager, a script that prints the packages that are marked as automatically installed. */
@@ -27,7 +28,7 @@ export async function findAutomatic(
   if (script === undefined) {
     throw new HostError(`"manual" needs apt, dnf or zypper, but this host has ${manager}`);
   }
-  const output = await runScript(script, [], context);
+  const output = await runQuery(script, [], context);
   if (output.code !== 0) throw programError(`${manager} cannot list its marks`, output);
   const marked = new Set(nonBlankLines(output.stdout));
   return packages.filter((each) =>

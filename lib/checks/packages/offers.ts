@@ -5,7 +5,7 @@
 import type { ProbeContext } from "../check_type.ts";
 import type { InstalledPackage } from "../probes/package_managers.ts";
 import { nonBlankLines, runScript } from "../probes/programs.ts";
-import { ask, captures } from "./manager.ts";
+import { ask, captures, runQuery } from "./manager.ts";
 import { queryZypper } from "./zypper.ts";
 
 /** A version that can be installed, written as it would appear once installed. */
@@ -62,7 +62,7 @@ export const CATALOGS: Readonly<Record<string, PackageCatalog>> = {
     },
     async providers(name, context) {
       const script = 'apt-cache -o APT::Cmd::Pattern-Only=true showpkg -- "$1"';
-      const { stdout } = await runScript(script, [name], context);
+      const { stdout } = await runQuery(script, [name], context);
       const [, list = ""] = stdout.startsWith(`Package: ${name}\n`)
         ? stdout.split("Reverse Provides:")
         : [];
