@@ -17,6 +17,12 @@ Deno.test("bad values of their fields are refused", () => {
       [name, "values", {}, "must not be empty"],
       [name, "values", ["a"], "must be an object, not an array"],
       [name, "values", { a: {} }, noMatcher],
+      [
+        name,
+        "values",
+        { server: { port: 1 } },
+        'there is no matcher "port"; for a nested key, write its whole path, such as server.port',
+      ],
       [name, "values", { "": 1 }, "must not be empty"],
       [
         name,

@@ -4,7 +4,10 @@
  */
 import type { FieldValue } from "../../../model/check.ts";
 import { bytesText } from "../../../base/byte_size.ts";
+import { isObject } from "../../../base/data_formats/json_values.ts";
 import { UsageError } from "../../../base/errors.ts";
+import { nearWord } from "../../../base/near_word.ts";
+import { quote } from "../../../base/quote.ts";
 import {
   type FieldValues,
   optional,
@@ -15,6 +18,7 @@ import {
   withDefault,
 } from "../../check_type.ts";
 import { comparisonSteps } from "../../matching/comparison.ts";
+import { MATCHERS } from "../../matching/matchers/registry.ts";
 import { type DataCheck, JUDGE_DATA } from "../../probes/text/data_values.ts";
 import { compileJsonPath } from "../../probes/text/json_path.ts";
 import { BOOLEAN, FILE_PATH, type Kind, listOf, mapOf, MATCHER, TEXT } from "../../fields/kinds.ts";
@@ -37,12 +41,27 @@ const VALUES: Kind<readonly { readonly path: string; readonly notation: FieldVal
   ...VALUES_BY_PATH,
   schema: { ...VALUES_BY_PATH.schema, minProperties: 1 },
   read(value) {
+    if (isObject(value)) Object.entries(value).forEach(refuseNestedKeys);
     VALUES_BY_PATH.read(value);
     const values = Object.entries(value as FieldValues);
     if (values.length === 0) throw new UsageError("must not be empty");
     return values.map(([path, notation]) => ({ path: LOCATION.read(path), notation }));
   },
 };
+
+/** An object in `values` is a matcher, but users often mean the keys below the path. */
+function refuseNestedKeys([path, notation]: [string, FieldValue]): void {
+  const keys = isObject(notation) ? Object.keys(notation) : [];
+  const names = MATCHERS.map(({ name }) => name);
+  // A misspelled matcher keeps the error that lists the matchers.
+  if (keys.length === 0 || keys.some((key) => names.includes(key) || nearWord(key, names))) return;
+  const nested = `${path}.${keys[0]!.replaceAll(".", "\\.")}`;
+  throw new UsageError(
+    `there is no matcher ${
+      quote(keys[0]!)
+    }; for a nested key, write its whole path, such as ${nested}`,
+  );
+}
 
 /** A format of data files, and its check type. */
 export interface DataFileFormat {
