@@ -17,7 +17,7 @@ import { rangeOf } from "./history.tsx";
 const PAUSE_MS = 60_000;
 
 /** `isShortened`: whether the bars cover less than the selected range. */
-type ShownAvailability = ApiResource<AvailabilityRecord> & { readonly isShortened: boolean };
+export type ShownAvailability = ApiResource<AvailabilityRecord> & { readonly isShortened: boolean };
 
 /**
  * The availability in the route's time range, starting at the first data. If no range is selected and the

@@ -3,7 +3,6 @@
  * @module
  */
 import { mergeMeasurements } from "../../../../model/views/display_patterns.ts";
-import type { AvailabilityRecord } from "../../../../model/views/availability.ts";
 import type {
   MemberStatusRecord,
   StatusRecord,
@@ -13,7 +12,7 @@ import { NAMED_MEMBERS_MAX, statusHeadline } from "../../../../model/views/fleet
 import { receiverProblems } from "../../../../model/views/receiver_model.ts";
 import { Fragment, h, useMemo, useState, type VNode } from "../../../../base/npm/preact.ts";
 import { describeError } from "../data/request.ts";
-import { type ApiResource, useResource } from "../data/resource.ts";
+import { useResource } from "../data/resource.ts";
 import { href, type Route } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
 import { useStatus } from "../data/status.tsx";
@@ -23,7 +22,7 @@ import { absences, type FailingCheck, openAbsences } from "../model/problems.ts"
 import { finds, foundMembers } from "../model/search.ts";
 import { memberLabel, memberTone, type Tone, TONES } from "../model/tones.ts";
 import { counted, groupsOf, timingText } from "../model/words.ts";
-import { Bar, Legend, useAvailability } from "../parts/availability.tsx";
+import { Bar, Legend, type ShownAvailability, useAvailability } from "../parts/availability.tsx";
 import { LatestChanges } from "../parts/changes.tsx";
 import { Deploys, PastDeploys } from "../parts/deploys.tsx";
 import { Filter } from "../parts/controls.tsx";
@@ -55,8 +54,6 @@ import { Clock, Since } from "../parts/time.tsx";
 import { Rollouts } from "./batches.tsx";
 import { FirstSchedule, RunNow, ScheduleNotice } from "./schedules.tsx";
 import { describeDegradations } from "../../../../model/views/degradation.ts";
-
-type Past = ApiResource<AvailabilityRecord>;
 
 /** The view `#/`. */
 export function Overview({ route }: { route: Route }): VNode {
@@ -135,7 +132,11 @@ function Headline({ status, stale }: { status: StatusRecord; stale: boolean }): 
  * remaining schedules.
  */
 function Sections(
-  { status, text, past }: { status: StatusRecord; text: string | undefined; past: Past },
+  { status, text, past }: {
+    status: StatusRecord;
+    text: string | undefined;
+    past: ShownAvailability;
+  },
 ): VNode {
   const { connection } = useShell();
   const sections = useMemo(() => sectionsOf(status, connection.now(), text), [status, text]);
@@ -174,7 +175,7 @@ function Schedule(
   { section, members, past, isFound }: {
     section: Section;
     members: readonly MemberStatusRecord[];
-    past: Past;
+    past: ShownAvailability;
     isFound: boolean;
   },
 ): VNode {
