@@ -63,7 +63,7 @@ Deno.test("a target is taken back with its deployment, and the last lines name w
     await lab.release(word, "-nodes n0,n1");
     assertMatch(
       await lab.run("rollback app"),
-      /no longer runs on n1; left there unchanged: \/srv\/app\n.*\n$/,
+      /no longer runs on n1; left there unchanged: \/srv\/app\ndeployment \w+ took .*\n.*\n$/,
     );
     assertEquals(lab.running(), `good,${word}`);
   }
