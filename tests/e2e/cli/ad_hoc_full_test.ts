@@ -7,7 +7,7 @@ import { TestBuild } from "../../support/test_build.ts";
 /** A node of a version from before dry runs. */
 const BEFORE = [{
   file: "lib/model/body.ts",
-  find: "    dry_run: { ...WITH_CHECKS, showsFiles: optional(boolean) },\n",
+  find: "    dry_run: { ...WITH_CHECKS, showsFiles: optional(boolean), ...LONG_INTEGERS },\n",
   replace: "",
 }];
 

@@ -6,11 +6,11 @@ import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { PATIENCE_MS, TestCluster } from "../../../support/cluster.ts";
 import { type Patch, TestBuild } from "../../../support/test_build.ts";
 
-const VERSIONS = "{ min: 3, max: 4, current: 3 }";
+const VERSIONS = "{ min: 3, max: 5, current: 3 }";
 
 /** The next version: neighbours in a batch's content, a check, a kind of body, an outcome, an end. */
 const NEXT: readonly Patch[] = [
-  { file: "lib/base/version.ts", find: VERSIONS, replace: "{ min: 3, max: 5, current: 3 }" },
+  { file: "lib/base/version.ts", find: VERSIONS, replace: "{ min: 3, max: 6, current: 3 }" },
   {
     file: "lib/model/batch.ts",
     find: "    hasDeadline: trailing(boolean),\n",
@@ -56,7 +56,7 @@ const NEXT: readonly Patch[] = [
 
 /** A version after that one, which no longer reads what this one writes. */
 const AFTER_NEXT: readonly Patch[] = [
-  { file: "lib/base/version.ts", find: VERSIONS, replace: "{ min: 4, max: 5, current: 4 }" },
+  { file: "lib/base/version.ts", find: VERSIONS, replace: "{ min: 4, max: 6, current: 4 }" },
 ];
 
 const there = { type: "file_exists", path: "/" };
