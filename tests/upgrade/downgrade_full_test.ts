@@ -17,7 +17,6 @@ import { WireError } from "../../lib/base/errors.ts";
 /** The kinds that the last release never reads, and why that does no harm. Review them with each release. */
 const UNREAD = {
   "fleet.test_writes": "no version reads it",
-  "notify.waits": "the last release counts these waits from its start",
 };
 
 /** The kinds that the story does not store, and why the last release cannot misread them. */

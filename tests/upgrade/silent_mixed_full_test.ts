@@ -36,7 +36,10 @@ const SAME = {
   long: command("seq 20000"),
   bytes: command("printf '\\357\\273\\277\\303\\244\\377\\r\\n'"),
   secret: command("echo a", { secret: true }),
-  environment: command("echo $PATH $HOME $LANG $LC_ALL $PWD; umask; id"),
+  // Under `deno run`, 0.10.0 has Deno's stand-in for `node` on the PATH. The release notes announce its removal.
+  environment: command(
+    "echo $PATH | tr : '\\n' | grep -v node_compat_bin; echo $HOME $LANG $LC_ALL $PWD; umask; id",
+  ),
   facts: command(`echo ${BASIC_FACTS.map((fact) => `{{facts.${fact}}}`).join(" ")}`),
 };
 
