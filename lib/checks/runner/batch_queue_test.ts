@@ -57,17 +57,25 @@ function bench() {
     options: Partial<Precedence> & {
       origin?: string;
       ageMs?: number;
+      lifetimeMs?: number;
       signal?: AbortSignal;
       doubt?: Promise<void>;
     } = {},
   ) => {
-    const { origin = "a", ageMs = 0, signal = new AbortController().signal, doubt, ...stated } =
-      options;
+    const {
+      origin = "a",
+      ageMs = 0,
+      signal = new AbortController().signal,
+      doubt,
+      lifetimeMs,
+      ...stated
+    } = options;
     const precedence = { rank, after: [], endedRank: rank, underway: [], ...stated };
     const batch = checkBatch({
       id: testId(rank),
       origin: { name: origin, address: ADDRESS },
       precedence,
+      ...lifetimeMs !== undefined && { issuedAtMs: 1, expiresAtMs: 1 + lifetimeMs },
     });
     issuedAtMs.set(batch.id, time.nowMs() - ageMs);
     queue.accepted(batch);
@@ -218,6 +226,15 @@ Deno.test("a batch that was taken for expired is skipped if it arrives after all
   await send(2, { ageMs: 5_000, after: [{ id: testId(1), rank: 1, expiresInMs: 1_000 }] });
   await send(1);
   assertEquals([state.started, state.skipped], [[2], [1]]);
+});
+
+Deno.test("an older batch for which an expired one has stood is skipped with it", async () => {
+  const { state, send } = bench();
+  await send(4, { ageMs: 5_000, after: [{ id: testId(3), rank: 3, expiresInMs: 2_000 }] });
+  await send(2, { lifetimeMs: 2_000 });
+  // The expired batch cannot stand for one that lives much longer.
+  await send(1, { lifetimeMs: 900_000 });
+  assertEquals([state.started, state.skipped], [[4, 1], [2]]);
 });
 
 Deno.test("a batch that is stopped leaves the queue at once, and frees no other", async () => {

@@ -3,7 +3,7 @@
  * that arrives after that must not run, since later ones already have.
  * @module
  */
-import type { Batch } from "../../model/batch.ts";
+import { type Batch, lifetimeMs } from "../../model/batch.ts";
 import type { BatchId } from "../../model/id.ts";
 import { rankOf } from "../../model/precedence.ts";
 import { BoundedMap } from "../../base/bounded_map.ts";
@@ -51,9 +51,16 @@ interface Gap {
   readonly rank: number;
   /** By the monotonic clock. */
   readonly expiresAtMs: number;
+  /** The same by the clock of the ranks, which does not depend on this node's estimates of ages. */
+  readonly expiryRank: number;
   /** When the wait for this predecessor ends. Set when the first batch begins to wait for it. */
   deadlineMs?: number;
   isRequested?: boolean;
+}
+
+/** The predecessors that were taken for expired: their highest rank and expiry, and the batch that started. */
+interface ExpiredGaps extends Pick<Gap, "rank" | "expiryRank"> {
+  readonly by: BatchId;
 }
 
 /** The missing batches of one node. */
@@ -64,6 +71,7 @@ export class MissingBatches {
   /** Batches that this node has refused or skipped. The value is the batch that started without one. */
   readonly #excluded = new BoundedMap<BatchId, BatchId | undefined>({ max: IDS_MAX });
   #cutoff: Cutoff | undefined;
+  #expired: ExpiredGaps | undefined;
   #nextFetch: { readonly isFirst: boolean; readonly cancel: () => void } | undefined;
 
   /** `onChange` is called when a batch that has waited may be free to go on. */
@@ -74,14 +82,16 @@ export class MissingBatches {
   }
 
   /** Call this for each batch that this node accepts, whatever its target. */
-  accepted({ id, precedence }: Batch): void {
+  accepted(batch: Batch): void {
+    const { id, precedence } = batch;
     const { batches, clock } = this.#options;
     for (const { id: earlier, rank, expiresInMs } of precedence?.after ?? []) {
       if (batches.hasSeen(earlier) || this.#gaps.has(earlier) || this.#excluded.has(earlier)) {
         continue;
       }
       const expiresAtMs = clock.nowMs() - (batches.ageMs(id) ?? 0) + (expiresInMs || Infinity);
-      this.#gaps.set(earlier, { rank, expiresAtMs });
+      const expiryRank = rankOf(batch) + (expiresInMs || Infinity);
+      this.#gaps.set(earlier, { rank, expiresAtMs, expiryRank });
     }
     this.#closeGap(id);
   }
@@ -96,7 +106,7 @@ export class MissingBatches {
   findOvertaker(batch: Batch): BatchId | undefined {
     const { batches, clock } = this.#options;
     // A batch that was taken for expired may still arrive, because ages are estimates.
-    const overtaker = this.#excluded.get(batch.id);
+    const overtaker = this.#excluded.get(batch.id) ?? this.#findOvertakerOfExpired(batch);
     if (overtaker !== undefined) return overtaker;
     const cutoff = this.#cutoff;
     if (cutoff === undefined || batch.held || rankOf(batch) > cutoff.rank) return undefined;
@@ -123,7 +133,14 @@ export class MissingBatches {
         rank = Math.max(rank ?? 0, gap.rank);
         const wait = formatDuration(MISSING_BATCH_WAIT_MS);
         notes.push(`skipped the earlier batch ${id}, which did not arrive within ${wait}`);
-      } else if (batch.precedence?.after.some((earlier) => earlier.id === id)) {
+        continue;
+      }
+      this.#expired = {
+        by: batch.id,
+        rank: Math.max(gap.rank, this.#expired?.rank ?? 0),
+        expiryRank: Math.max(gap.expiryRank, this.#expired?.expiryRank ?? 0),
+      };
+      if (batch.precedence?.after.some((earlier) => earlier.id === id)) {
         notes.push(`skipped the earlier batch ${id}, which expired before it arrived`);
       }
     }
@@ -137,6 +154,17 @@ export class MissingBatches {
   /** Fetches nothing more. */
   close(): void {
     this.#nextFetch?.cancel();
+  }
+
+  /**
+   * A predecessor also stands for the older batches that expire no later than it does, so nobody names those. If it
+   * was taken for expired, they were skipped with it. The margin covers the estimates of their origins.
+   */
+  #findOvertakerOfExpired(batch: Batch): BatchId | undefined {
+    const expired = this.#expired;
+    if (expired === undefined || batch.held || rankOf(batch) > expired.rank) return undefined;
+    const expiryRank = rankOf(batch) + lifetimeMs(batch);
+    return expiryRank <= expired.expiryRank + MISSING_BATCH_WAIT_MS ? expired.by : undefined;
   }
 
   #closeGap(id: BatchId): void {
