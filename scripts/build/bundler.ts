@@ -11,10 +11,10 @@ const ROOT = fromFileUrl(new URL("../../", import.meta.url));
 /** It is not in `deno.lock`, because a plain `deno compile` embeds all packages of that file. */
 const MINIFIER = "npm:esbuild@0.28.2";
 /**
- * Without `--minify`, the bundler names the initializer of each module by its path, which may be one of the
- * machine that builds. No code reads these names, so the minifier replaces them.
+ * Without `--minify`, the bundler wraps each module in an object with one method, which is named by the module's path.
+ * The first group is the text before that name.
  */
-const SHORTEN_MODULE_PATHS = [String.raw`--mangle-props=/.+\.[cm]?[jt]s$`, "--mangle-quoted"];
+const MODULE_PATH = /^(var \w+ = __(?:esm|commonJS)\(\{\n +(?:async )?)"[^"]+"/gm;
 
 /** Modules of one folder, each of which becomes a script with all that it imports. */
 export interface ScriptSources {
@@ -39,11 +39,21 @@ export async function buildScripts(sources: ScriptSources, folder: string): Prom
     ...external.map((pattern) => `--external=${pattern}`),
     ...modules,
   ]);
+  for (const script of scripts) await removeModulePaths(script);
   await runDeno("the minifier", [
     ...["run", "--quiet", "--no-config", "--allow-all", MINIFIER, ...common],
-    ...["--minify", ...SHORTEN_MODULE_PATHS, "--platform=neutral", "--log-level=error"],
+    ...["--minify", "--platform=neutral", "--log-level=error"],
     ...["--allow-overwrite", `--outdir=${folder}`, ...scripts],
   ]);
+}
+
+/**
+ * Gives the methods of all modules one name, which no code reads. A path may be one of the machine that builds,
+ * and a program starts slower if over a thousand objects each have a key of their own.
+ */
+async function removeModulePaths(script: string): Promise<void> {
+  const text = await Deno.readTextFile(script);
+  await Deno.writeTextFile(script, text.replaceAll(MODULE_PATH, "$1m"));
 }
 
 async function runDeno(what: string, args: readonly string[]): Promise<void> {
