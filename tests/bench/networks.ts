@@ -1,14 +1,15 @@
 /**
- * Batches through a network of several hosts, each a network namespace: with packet loss, and bytes
- * on the wire.
+ * Batches through a network of several hosts, each a network namespace: with packet loss or delay,
+ * and bytes on the wire.
  * @module
  */
 import { nodeName, TestCluster } from "../support/cluster.ts";
+import { missingForGo } from "../support/go_tools.ts";
 import { missingForNetwork, TestNetwork } from "../support/hosts/namespaces.ts";
 import type { CommandLine } from "../support/process.ts";
 import { pause } from "../support/faults/soak_batches.ts";
-import { measureRounds, SETTLE_MS } from "./bursts.ts";
-import type { Section } from "./figure.ts";
+import { measureRounds, REST_MS, ROUNDS, runRound, SETTLE_MS } from "./bursts.ts";
+import { median, type Section } from "./figure.ts";
 import { makeEmptyProgram } from "./floors.ts";
 
 const HOSTS = 50;
@@ -20,6 +21,10 @@ const STARTS_AT_ONCE = 2;
 const LARGE_BYTES = 512 * 1024;
 /** Size of the action of each of its checks. */
 const PART_BYTES = 4 * 1024;
+/** The cluster of `latency`, which has the default fan-out. */
+const DISTANT_HOSTS = 20;
+/** Round-trip times between any two of its hosts. */
+const LATENCIES_MS = [0, 40, 150];
 
 /** The section `networks`. */
 export const NETWORKS: Section = {
@@ -28,7 +33,7 @@ export const NETWORKS: Section = {
   measure: async (tell) => {
     await using empty = await makeEmptyProgram();
     await using network = await TestNetwork.create(HOSTS);
-    await using cluster = await startOn(network);
+    await using cluster = await startOn(network, [`-gossip-group=${GROUP}`]);
     await pause(SETTLE_MS);
     const beforeBytes = await receivedBytes(network);
     await cluster.check(cluster.writeChecks("large.json", largeChecks()));
@@ -45,9 +50,33 @@ export const NETWORKS: Section = {
   },
 };
 
-async function startOn(network: TestNetwork): Promise<TestCluster> {
+/** The section `latency`. */
+export const LATENCY: Section = {
+  name: "latency",
+  missing: async () => await missingForNetwork() ?? await missingForGo(),
+  measure: async (tell) => {
+    await using network = await TestNetwork.create(DISTANT_HOSTS);
+    await using cluster = await startOn(network, []);
+    await pause(SETTLE_MS);
+    const lastMs = LATENCIES_MS.map((): number[] => []);
+    // The latencies take turns, so that a change in the speed of the machine affects all alike.
+    for (let round = 0; round < ROUNDS * LATENCIES_MS.length; round++) {
+      const index = round % LATENCIES_MS.length;
+      await network.setDelay({ delayMs: LATENCIES_MS[index]! / 2 });
+      await pause(REST_MS);
+      lastMs[index]!.push((await runRound(cluster, round)).lastMs);
+    }
+    const floor = { what: "no delay", value: median(lastMs[0]!) };
+    for (const [index, latencyMs] of LATENCIES_MS.entries()) {
+      const what = `last action, ${DISTANT_HOSTS} nodes, ${latencyMs} ms apart, median`;
+      tell({ what, value: median(lastMs[index]!), unit: "ms", floor });
+    }
+  },
+};
+
+async function startOn(network: TestNetwork, flags: readonly string[]): Promise<TestCluster> {
   await using starting = new AsyncDisposableStack();
-  const cluster = starting.use(new TestCluster({ flags: [`-gossip-group=${GROUP}`, "-insecure"] }));
+  const cluster = starting.use(new TestCluster({ flags: [...flags, "-insecure"] }));
   const hosts = [...network.hosts.entries()];
   const startSome = async () => {
     while (hosts.length > 0) {

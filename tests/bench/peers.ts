@@ -25,7 +25,7 @@ const ANSWER = "host-answer";
 const READY_MS = 300_000;
 
 /** Round-trip times between the issuing host and the others. */
-const LATENCIES_MS = [50, 150];
+const LATENCIES_MS = [40, 150];
 
 /** The tools that `--tools` can select. */
 export const PEER_TOOLS = ["pdsh", "ansible", "salt"];
