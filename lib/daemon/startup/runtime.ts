@@ -14,7 +14,7 @@ import { DenoHost } from "../../base/deno/host/host.ts";
 import { readMachine } from "../../base/deno/host/machine.ts";
 import { endActionsSync } from "../../base/deno/process/marked_processes.ts";
 import { StderrLog } from "../../base/deno/log.ts";
-import type { PrepareReset } from "../../base/deno/net/connection_reset.ts";
+import type { SocketOptions } from "../../base/deno/net/socket_options.ts";
 import { DenoNetwork } from "../../base/deno/net/network.ts";
 import { DenoTlsListener } from "../../base/deno/net/tls_listener.ts";
 import { readTlsIdentity } from "../../base/deno/net/tls_identity.ts";
@@ -98,10 +98,10 @@ function environmentOfActions(
 /** The operating system interfaces of the daemon, on Deno. */
 export function createRuntime(
   settings: DaemonSettings,
-  { log, openFilesMax, prepareReset, root }: {
+  { log, openFilesMax, socketOptions, root }: {
     readonly log: StderrLog;
     readonly openFilesMax: number;
-    readonly prepareReset: PrepareReset | undefined;
+    readonly socketOptions: SocketOptions | undefined;
     readonly root: string | undefined;
   },
 ): DaemonRuntime {
@@ -115,7 +115,7 @@ export function createRuntime(
     log: isTrial ? withoutCoveredWarnings(log) : log,
     random: new DenoRandom(),
     timers,
-    network: new DenoNetwork(prepareReset),
+    network: new DenoNetwork(socketOptions),
     host: new DenoHost({
       environment,
       spareTimers: timers,

@@ -21,8 +21,7 @@ import { keepReturningFreeMemory } from "../../base/deno/startup/free_memory.ts"
 import { StderrLog } from "../../base/deno/log.ts";
 import { LogOutput } from "../../base/deno/log_output.ts";
 import { openServiceManager } from "../../base/deno/host/service_manager.ts";
-import { openConnectionReset, type PrepareReset } from "../../base/deno/net/connection_reset.ts";
-import { receiveBufferEnlarger } from "../../base/deno/net/receive_buffers.ts";
+import { openSocketOptions, type SocketOptions } from "../../base/deno/net/socket_options.ts";
 import { openWaitCalls, type WaitCalls } from "../../base/deno/process/reaper.ts";
 import { type RemainingNeeds, revokePermissions } from "../../base/deno/startup/permissions.ts";
 import { DenoClock } from "../../base/deno/runtime.ts";
@@ -42,8 +41,7 @@ import { chooseStateRoot, createRuntime } from "./runtime.ts";
 /** What the daemon gets from the C library. */
 export interface NativeCalls {
   readonly openFilesMax: number;
-  readonly enlargeReceiveBuffers: () => void;
-  readonly prepareReset: PrepareReset | undefined;
+  readonly socketOptions: SocketOptions | undefined;
   readonly serviceManager: ReturnType<typeof openServiceManager>;
   readonly waitCalls: WaitCalls | undefined;
 }
@@ -54,8 +52,7 @@ export function openNativeCalls(): NativeCalls {
   keepReturningFreeMemory();
   return {
     openFilesMax,
-    enlargeReceiveBuffers: receiveBufferEnlarger(),
-    prepareReset: openConnectionReset(),
+    socketOptions: openSocketOptions(),
     serviceManager: openServiceManager(),
     waitCalls: openWaitCalls(),
   };
@@ -98,7 +95,7 @@ export async function serve(
     readonly onUserSignal: (handle: (signal: string) => void) => void;
   },
 ): Promise<void> {
-  const { openFilesMax, enlargeReceiveBuffers, prepareReset, serviceManager, waitCalls } = native;
+  const { openFilesMax, socketOptions, serviceManager, waitCalls } = native;
   // A reload needs the variables after the permission to read them is revoked.
   const variables = readEnvironment();
   const machine = { ...CONFIG_MACHINE, variable: (name: string) => variables[name] };
@@ -136,7 +133,7 @@ export async function serve(
   };
   protect(configuration);
   const runtime = {
-    ...createRuntime(settings, { log, openFilesMax, prepareReset, root }),
+    ...createRuntime(settings, { log, openFilesMax, socketOptions, root }),
     ownPaths: () => [...ownPaths],
   };
   if (settings.checkConfig) {
@@ -152,9 +149,9 @@ export async function serve(
     Service.start({
       settings: { ...settings, ...resolved },
       runtime,
-      onRestart: enlargeReceiveBuffers,
+      onRestart: () => socketOptions?.enlargeReceiveBuffers(),
     }));
-  enlargeReceiveBuffers();
+  socketOptions?.enlargeReceiveBuffers();
   const needs = remainingNeeds(settings, service.daemon);
   const reloader = new Reloader({
     configuration,

@@ -9,7 +9,7 @@ import { formatAddress } from "../../address.ts";
 import { AddressError, StreamError } from "../../errors.ts";
 import { DATAGRAM_MAX_BYTES, LISTEN_BACKLOG } from "../../limits.ts";
 import { KeyedLimiter } from "../../platform/keyed_limiter.ts";
-import type { PrepareReset } from "./connection_reset.ts";
+import type { SocketOptions } from "./socket_options.ts";
 import { defaultInterfaces4, defaultInterfaces6, ROUTE_FILES } from "./routes.ts";
 import { readThroughShellSync } from "../host/helper.ts";
 import type {
@@ -39,12 +39,12 @@ const LOOKUPS = { active: 8, total: 8 };
 /** The network of the host that this program runs on. */
 export class DenoNetwork implements Network {
   readonly #lookups = new KeyedLimiter(LOOKUPS);
-  readonly #prepareReset: PrepareReset | undefined;
+  readonly #socketOptions: SocketOptions | undefined;
   #interfaces: readonly InterfaceAddress[] | undefined;
 
-  /** With `prepareReset`, the connections that it opens can discard what they have not sent. */
-  constructor(prepareReset?: PrepareReset) {
-    this.#prepareReset = prepareReset;
+  /** With `socketOptions`, the connections that it opens can discard what they have not sent. */
+  constructor(socketOptions?: SocketOptions) {
+    this.#socketOptions = socketOptions;
   }
 
   /** Binds a UDP socket; port 0 binds a free port. Raises `AddressError`. */
@@ -75,7 +75,7 @@ export class DenoNetwork implements Network {
     to: Address,
     options: { timeoutMs: number; signal?: AbortSignal },
   ): Promise<ByteStream> {
-    return new DenoByteStream(await this.connectTcp(to, options), this.#prepareReset);
+    return new DenoByteStream(await this.connectTcp(to, options), this.#socketOptions);
   }
 
   /** As `connect`, for a caller that starts TLS on the connection. */
@@ -261,12 +261,12 @@ class DenoStreamListener implements StreamListener {
 /** A connection of Deno, with TLS or without, as a `ByteStream`. */
 export class DenoByteStream implements ByteStream {
   readonly #connection: Deno.Conn;
-  readonly #prepareReset: PrepareReset | undefined;
+  readonly #socketOptions: SocketOptions | undefined;
   #closed = false;
   readonly remote: Address;
 
-  constructor(connection: Deno.Conn, prepareReset?: PrepareReset) {
-    this.#prepareReset = prepareReset;
+  constructor(connection: Deno.Conn, socketOptions?: SocketOptions) {
+    this.#socketOptions = socketOptions;
     this.#connection = connection;
     this.remote = addressOf(connection.remoteAddr);
   }
@@ -298,7 +298,9 @@ export class DenoByteStream implements ByteStream {
 
   /** Makes `close` reset the connection. */
   discardOnClose(): void {
-    if (!this.#closed) this.#prepareReset?.(addressOf(this.#connection.localAddr), this.remote);
+    if (!this.#closed) {
+      this.#socketOptions?.prepareReset(addressOf(this.#connection.localAddr), this.remote);
+    }
   }
 
   #error(doing: string, error: unknown): StreamError {

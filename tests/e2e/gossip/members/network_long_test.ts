@@ -6,7 +6,7 @@ import {
   assertStringIncludes,
   assertThrows,
 } from "@std/assert";
-import { openConnectionReset } from "../../../../lib/base/deno/net/connection_reset.ts";
+import { openSocketOptions } from "../../../../lib/base/deno/net/socket_options.ts";
 import { DenoNetwork } from "../../../../lib/base/deno/net/network.ts";
 import { AddressError, StreamError } from "../../../../lib/base/errors.ts";
 
@@ -156,7 +156,7 @@ Deno.test("names are resolved, addresses are taken as they are", async () => {
 });
 
 Deno.test("a connection that discards on close sends no more of what the kernel has taken", async () => {
-  const network = new DenoNetwork(openConnectionReset());
+  const network = new DenoNetwork(openSocketOptions());
   const listener = network.listenStreams(LOOPBACK);
   // More than the receiver's window, and less than both buffers together.
   const message = new Uint8Array(512 * 1024);

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { receiveBufferEnlarger } from "./receive_buffers.ts";
+import { SocketOptions } from "./socket_options.ts";
 
 Deno.test("of the first 256 descriptors, the UDP sockets with less than 2 MiB get that", () => {
   const [PROTOCOL, BUFFER, UDP, TCP, MIB] = [38, 8, 17, 6, 2 ** 20];
@@ -19,16 +19,6 @@ Deno.test("of the first 256 descriptors, the UDP sockets with less than 2 MiB ge
     setsockopt: (...[descriptor, , name, value]: Call) =>
       sockets.get(descriptor)!.set(name, value[0]),
   };
-  // In place of the C library, which unit tests may not open.
-  using cleanup = new DisposableStack();
-  cleanup.adopt(Deno.dlopen, (real) => {
-    Deno.dlopen = real;
-  });
-  cleanup.adopt(Deno.permissions.querySync, (real) => {
-    Deno.permissions.querySync = real;
-  });
-  Object.assign(Deno, { dlopen: () => ({ symbols }) });
-  Object.assign(Deno.permissions, { querySync: () => ({ state: "granted" }) });
-  receiveBufferEnlarger()();
+  new SocketOptions(symbols).enlargeReceiveBuffers();
   assertEquals([...sockets.values()].map((options) => options.get(BUFFER)! / MIB), [2, 1, 4, 2, 1]);
 });
