@@ -42,13 +42,8 @@ export function cancelOutput(cancellation: Cancellation): Output {
 
 function cancelText({ batchId, ended, origin, seeLater }: Cancellation, noun: string): string {
   const batch = `batch ${printable(batchId)}`;
-  if (origin !== undefined) {
-    const see = `run "gcheck results ${printable(batchId)}" there`;
-    return `${batch} is cancelled if it was still running, which only ${
-      printable(origin)
-    } knows: ${see}\n`;
-  }
   const see = `see it with "${printable(seeLater)}"`;
+  if (origin !== undefined) return `${batch} is cancelled wherever it had not ended: ${see}\n`;
   if (ended === undefined) return `${batch} is cancelled: ${see}\n`;
   if (ended.reason === "expired") return `${batch} had ended: it had expired: ${see}\n`;
   const nodes = ended.reported === 1 ? `the only ${noun}` : `all ${ended.reported} ${noun}s`;

@@ -93,7 +93,7 @@ Deno.test("without the origin, the results of another node are said to be a part
   const cancelled = await other.gcheck(["cancel", batch]);
   assertStringIncludes(
     cancelled.stdout,
-    `is cancelled if it was still running, which only ${N0} knows`,
+    "is cancelled wherever it had not ended",
   );
   await cluster.origin.leave();
   await other.waitFor("left", { name: N0 });
