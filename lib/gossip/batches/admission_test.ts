@@ -126,13 +126,14 @@ Deno.test("a signed batch that is not for this node, or not as it was signed, is
   node.expectEvents();
 });
 
-Deno.test("a batch that may have waited to be read until it expired does not run, and is fetched again later", () => {
+Deno.test("a batch that may have waited to be read until it expired does not run, and its sender is asked again", () => {
   const waited = { ms: 3_600_000 };
   const ages = { nowMs: () => node.nowMs, waitedMs: () => waited.ms };
   const node = new GossipRecorder({ peers: ["a", "b"], machine: { ages } });
   const batch = batchOf("a");
   node.receive(pushOf(batch, "a"));
-  node.expectEvents("dropped");
+  node.expectEvents();
+  assertEquals(node.takeSends({ type: "want" }).length, 1);
   waited.ms = 3_599_000;
   node.receive(pushOf(batch, "a"));
   node.expectEvents("batch_accepted");

@@ -133,15 +133,25 @@ export class Intake {
   takeBatches(message: BatchMessage, bytes: number): void {
     const { from, asked, heads } = message;
     const copyBytes = Math.floor(bytes / message.copies.length);
-    const waitedMs = Math.round(this.#context.ages.waitedMs());
+    const { antiEntropy } = this.#parts;
+    const pauseMs = this.#context.ages.waitedMs();
+    const doubted: BatchId[] = [];
     for (const { batch, ageMs, cancelled } of message.copies) {
       if (cancelled) this.#learnOfCancellation(batch.id);
+      // After a pause of this process, a copy may have waited in its socket. An answer is newer than its request.
+      const longestDelayMs = antiEntropy.findLongestDelayMs(batch.id);
+      const waitedMs = Math.round(asked ? Math.min(pauseMs, longestDelayMs) : pauseMs);
       const copy = { batch, ageMs: ageMs + waitedMs };
+      const mayBeFresh = !asked && ageMs < lifetimeMs(batch) && !this.knows(batch.id);
+      if (mayBeFresh && copy.ageMs >= lifetimeMs(batch)) {
+        doubted.push(batch.id);
+        continue;
+      }
       const isNew = this.#isAcceptable(copy, from, copyBytes);
       const targeted = isNew && this.#accept(copy, asked);
       // A refused batch stays marked as requested. Otherwise every member that announces it would be asked at
       // once.
-      if (isNew || this.knows(batch.id)) this.#parts.antiEntropy.came(batch.id);
+      if (isNew || this.knows(batch.id)) antiEntropy.came(batch.id);
       // Push even a batch that was already fetched, because this node's part of the tree is waiting for it.
       if (!asked) this.#push(batch.id, { from: from.name, heads });
       if (!isNew) continue;
@@ -150,6 +160,8 @@ export class Intake {
       this.#emitAccepted(batch, targeted);
       this.#startIfEarly(batch);
     }
+    // The sender answers with the present age, or not at all if the batch has expired.
+    if (doubted.length > 0) antiEntropy.ask(currentReference(this.#context.peers, from), doubted);
   }
 
   /** Handles `offer`: downloads the batch, or else pushes it on as if it had come whole. */

@@ -60,13 +60,9 @@ export class Copies {
   preparePush(entry: RememberedBatch, heads: readonly number[]): PushSender {
     const route = { asked: false, heads };
     const untilMs = agesValidUntilMs(this.#context);
-    // A copy states its age when it is encoded. One that a broken link delays must not arrive after the expiry.
-    const { ages, effects, settings, transport } = this.#context;
-    const isAbandoned = () => this.#isCancelled(entry) || ages.nowMs() >= entry.expiresAtLocalMs;
-    if (entry.expiresAtLocalMs < untilMs + settings.sendTimeoutMs) {
-      const leftMs = Math.ceil(entry.expiresAtLocalMs - ages.nowMs());
-      effects.setTimer("expire", leftMs + 1, () => transport.withdrawAbandoned());
-    }
+    const { transport } = this.#context;
+    const hasExpired = this.#watchExpiry([entry]);
+    const isAbandoned = () => this.#isCancelled(entry) || hasExpired();
     let whole: Uint8Array | undefined;
     let offer: Uint8Array | undefined;
     return (outgoing) => {
@@ -120,11 +116,12 @@ export class Copies {
     // Only the last, empty part makes the member accept the batch. The others are harmless without it.
     const isLast = bytes.length === 0;
     const lacksFlag = () => isLast && !cancelled && this.#isCancelled(entry);
+    const hasExpired = this.#watchExpiry(isLast ? [entry] : []);
     transport.send({
       to,
       message: encodeGossip({ type: "part", from: selfReference(peers), ...part }),
       untilMs: agesValidUntilMs(this.#context),
-      isAbandoned: () => !isLatest() || lacksFlag(),
+      isAbandoned: () => !isLatest() || lacksFlag() || hasExpired(),
       done: ended,
       dropped: ended,
     });
@@ -139,7 +136,8 @@ export class Copies {
       const message = this.#encodeWhole(entries, ANSWER);
       const isLarge = message.length > PACKETS_FIRST_MAX_BYTES;
       const unflagged = entries.filter(({ cancelled }) => !cancelled);
-      const isAbandoned = () => unflagged.some((entry) => this.#isCancelled(entry));
+      const hasExpired = this.#watchExpiry(entries);
+      const isAbandoned = () => hasExpired() || unflagged.some((entry) => this.#isCancelled(entry));
       // After a failure the member asks again, or asks another member.
       const goOn = (ok: boolean) => {
         if (isLarge) this.#sendAnswers(to, ok ? backlog : new Set());
@@ -191,6 +189,20 @@ export class Copies {
         outgoing.dropped?.();
       },
     });
+  }
+
+  /**
+   * A copy states its age when it is encoded, so one that a broken link delays must not arrive after the expiry.
+   * Returns a test of whether one of these batches has expired, and withdraws abandoned messages at that time.
+   */
+  #watchExpiry(entries: readonly RememberedBatch[]): () => boolean {
+    const { ages, effects, settings, transport } = this.#context;
+    const expiresAtMs = Math.min(...entries.map(({ expiresAtLocalMs }) => expiresAtLocalMs));
+    if (expiresAtMs < agesValidUntilMs(this.#context) + settings.sendTimeoutMs) {
+      const leftMs = Math.ceil(expiresAtMs - ages.nowMs());
+      effects.setTimer("expire", leftMs + 1, () => transport.withdrawAbandoned());
+    }
+    return () => ages.nowMs() >= expiresAtMs;
   }
 
   /** Returns a batch if it is stored whole, and the member may get a copy of it. */

@@ -38,6 +38,8 @@ export class AntiEntropy {
   readonly #history: BatchHistory;
   /** By id: until when no other member is asked for the batch. */
   readonly #askedUntilMs = new Map<BatchId, number>();
+  /** By id, for batches that are still missing: when this node first asked for one, by the clock of the ages. */
+  readonly #firstAskedMs = new BoundedMap<BatchId, number>({ max: DIGEST_MAX_IDS });
   /** By `refusalKey`: until when a member is not asked again for a batch. */
   readonly #refusedUntilMs = new BoundedMap<string, number>({ max: MAX_REFUSED });
 
@@ -117,7 +119,10 @@ export class AntiEntropy {
     if (this.#askedUntilMs.size + ids.length > DIGEST_MAX_IDS) this.#forgetUnanswered();
     const asked = ids.slice(0, DIGEST_MAX_IDS - this.#askedUntilMs.size);
     if (asked.length === 0) return;
-    asked.forEach((id) => this.#askedUntilMs.set(id, untilMs));
+    for (const id of asked) {
+      this.#askedUntilMs.set(id, untilMs);
+      if (!this.#firstAskedMs.has(id)) this.#firstAskedMs.set(id, this.#context.ages.nowMs());
+    }
     this.#context.transport.send({
       to: member,
       message: encodeGossip({ type: "want", from: selfReference(this.#context.peers), ids: asked }),
@@ -125,9 +130,15 @@ export class AntiEntropy {
     });
   }
 
+  /** The longest time for which an answer with this batch can have been on its way; `Infinity` if none was asked for. */
+  findLongestDelayMs(id: BatchId): number {
+    return this.#context.ages.nowMs() - (this.#firstAskedMs.get(id) ?? -Infinity);
+  }
+
   /** To be called when a batch has come, or will not come from the member that was asked. */
   came(id: BatchId): void {
     this.#askedUntilMs.delete(id);
+    if (this.#firstAskedMs.has(id) && this.#history.hasSeen(id)) this.#firstAskedMs.delete(id);
   }
 
   /**
