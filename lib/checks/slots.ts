@@ -50,19 +50,28 @@ export class Slots {
     return new Slot(this, owner);
   }
 
+  /** Returns true if the caller has got a slot without a wait. It must `release` that slot. */
+  tryAcquire(owner: SlotOwner = {}): boolean {
+    const key = shareKey(owner);
+    const share = this.#shares.get(key) ?? this.#addShare(key, owner);
+    if (!this.#mayTake(share)) {
+      this.#removeIfIdle(key, share);
+      return false;
+    }
+    this.#free--;
+    share.held++;
+    return true;
+  }
+
   /**
    * Resolves true when the caller has a slot, which it must `release`; false if `signal` aborts
    * first.
    */
   acquire(signal: AbortSignal, owner: SlotOwner = {}): Promise<boolean> {
     if (signal.aborted) return Promise.resolve(false);
+    if (this.tryAcquire(owner)) return Promise.resolve(true);
     const key = shareKey(owner);
     const share = this.#shares.get(key) ?? this.#addShare(key, owner);
-    if (this.#mayTake(share)) {
-      this.#free--;
-      share.held++;
-      return Promise.resolve(true);
-    }
     return new Promise((resolve) => {
       const forget = onAbort(signal, () => {
         share.waiting.delete(onSlot);
@@ -144,6 +153,12 @@ export class Slot implements Disposable {
   }
 
   get isHeld(): boolean {
+    return this.#held;
+  }
+
+  /** Takes it if that needs no wait. Returns whether it is held. */
+  tryTake(): boolean {
+    this.#held ||= this.#slots.tryAcquire(this.#owner);
     return this.#held;
   }
 

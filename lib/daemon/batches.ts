@@ -19,6 +19,7 @@ import type { Core } from "./core.ts";
 import { EarlierBatches } from "./batches/earlier_batches.ts";
 import { logBatches } from "./events.ts";
 import type { GuardedRuns } from "./batches/guarded_runs.ts";
+import { OriginAges } from "./batches/origin_ages.ts";
 import { OriginClocks } from "./batches/origin_clocks.ts";
 import { OrphanedRollouts } from "./batches/orphaned_rollouts.ts";
 import type { Running } from "./running.ts";
@@ -64,6 +65,7 @@ export class Batches {
       queue: this.order.queue,
       ageMs: (id) => dissemination.ageMs(id),
       ageClock: node.lag.suspendClock,
+      ages: new OriginAges({ batches: dissemination, calls, clock: node.lag.suspendClock }),
       earlier: new EarlierBatches({
         node,
         hasLostState: () => !state.wasInUse && node.hasRefuted,

@@ -25,6 +25,10 @@ const ASK_AGAIN_MS = 1_000;
 const AGE_MARGIN_MS = 2_000;
 /** If this many batches are queued or running, the node refuses to issue another batch that changes hosts. */
 const UNFINISHED_MAX = 1_000;
+/** For each batch in front of it, a batch may name an outdated blocker for this long. */
+const STALE_PER_PLACE_MS = 100;
+
+const ORIGIN: BatchWait = { kind: "origin" };
 
 export interface BatchQueueOptions extends MissingBatchesOptions {
   readonly overlaps: Overlaps;
@@ -32,7 +36,7 @@ export interface BatchQueueOptions extends MissingBatchesOptions {
 
 /**
  * How the wait of a batch ended:
- * - `start`: the batch may run, and `notes` go into its report. A cancelled or expired batch gets this too.
+ * - `start`: the batch may run, and `notes` go into its report. A batch that leaves the queue early gets this too.
  * - `skip`: the batch must not run.
  * - `closed`: this node is stopping.
  */
@@ -43,16 +47,22 @@ export type Turn =
 
 /** The entry of a batch in the queue. Dispose of it when the batch has ended. */
 export interface QueueEntry extends Disposable {
-  /**
-   * Whether the batch is behind another one. It must then record its beginning in the journal. The journal
-   * keeps the order of its records, so the batch cannot overtake one that has had its turn but has not begun.
-   */
+  /** Whether the batch did not get its turn at once. */
   readonly waits: boolean;
   readonly turn: Promise<Turn>;
-  /** What the batch waits for now; `undefined` once it has its turn. */
-  findWait(): BatchWait | undefined;
-  /** Call this when the batch joins the queues of its locks. */
-  begin(): void;
+  /** What keeps the batch from starting, while it waits. */
+  readonly findWait: () => BatchWait;
+}
+
+/** The circumstances in which a batch enters the queue. */
+export interface EntryOptions {
+  /**
+   * Resolves when the origin has said whether the batch may run here at all. Its turn comes after that. If the
+   * result is not `undefined`, the batch must not run, and leaves the queue at once.
+   */
+  readonly doubt?: Promise<unknown> | undefined;
+  /** Whether an earlier session has queued it. It has then arrived before the batches that have started since. */
+  readonly wasQueued?: boolean;
 }
 
 /** The batches that wait for their order. */
@@ -72,8 +82,9 @@ interface Waiting {
   readonly asked: Set<string>;
   /** Set until the origin has said whether the batch may run here at all. */
   isInDoubt: boolean;
-  /** Set while it is the first in the queue. */
   wait?: BatchWait | undefined;
+  /** When `wait` is next copied from the first batch. */
+  staleAtMs: number;
 }
 
 /** The queue of one node. */
@@ -83,8 +94,6 @@ export class BatchQueue {
   /** Sorted by rank. */
   readonly #waiting: Waiting[] = [];
   readonly #running = new Set<LocalBatch>();
-  /** The running batches that have not begun yet. */
-  readonly #beginning = new Set<Waiting>();
   /** The most recently issued batch that has started here, and its time of issue by the monotonic clock. */
   #newest: { readonly id: BatchId; readonly issuedAtMs: number } | undefined;
   #closed = false;
@@ -97,6 +106,11 @@ export class BatchQueue {
   /** Whether too many batches are unfinished for this node to issue another. */
   get isFull(): boolean {
     return this.#waiting.length + this.#running.size >= UNFINISHED_MAX;
+  }
+
+  /** Whether this node is stopping. */
+  get isClosed(): boolean {
+    return this.#closed;
   }
 
   /** The length and the age of the queue, for metrics. */
@@ -123,11 +137,8 @@ export class BatchQueue {
     this.#missing.refused(id);
   }
 
-  /**
-   * Queues a batch that targets this node. If `signal` aborts, the batch leaves the queue with `start`. If it
-   * cannot begin before `doubt` resolves, later batches wait for that too.
-   */
-  enter(batch: Batch, signal: AbortSignal, doubt?: Promise<unknown>): QueueEntry {
+  /** Queues a batch that targets this node. If `signal` aborts, the batch leaves the queue with `start`. */
+  enter(batch: Batch, signal: AbortSignal, { doubt, wasQueued }: EntryOptions = {}): QueueEntry {
     const { batches, clock, overlaps } = this.#options;
     const { promise: turn, resolve } = Promise.withResolvers<Turn>();
     const local = overlaps.admit(batch, batches.ageMs(batch.id) ?? Infinity);
@@ -138,18 +149,19 @@ export class BatchQueue {
       answers: new Map(),
       asked: new Set(),
       isInDoubt: doubt !== undefined,
+      staleAtMs: -Infinity,
     };
-    void doubt?.then(() => {
-      waiting.isInDoubt = false;
-      this.#advance();
-    });
-    const isBehind = this.#beginning.size > 0;
     const leaveEarly = () => {
       const index = this.#waiting.indexOf(waiting);
       if (index !== -1) this.#waiting.splice(index, 1);
       resolve({ type: "start", notes: [] });
     };
-    const overtaker = this.#missing.findOvertaker(batch);
+    void doubt?.then((objection) => {
+      waiting.isInDoubt = false;
+      if (objection !== undefined) leaveEarly();
+      this.#advance();
+    });
+    const overtaker = wasQueued ? undefined : this.#missing.findOvertaker(batch);
     if (signal.aborted) leaveEarly();
     else if (overtaker !== undefined) {
       const reason = `it arrived after this node had started the later batch ${overtaker}`;
@@ -163,13 +175,11 @@ export class BatchQueue {
     const removeListener = isQueued ? onAbort(signal, leaveEarly) : undefined;
     if (isQueued && this.#closed) resolve({ type: "closed" });
     return {
-      waits: isQueued || (isBehind && this.#beginning.has(waiting)),
+      waits: isQueued,
       turn,
       findWait: () => this.#findWait(waiting),
-      begin: () => void this.#beginning.delete(waiting),
       [Symbol.dispose]: () => {
         removeListener?.();
-        this.#beginning.delete(waiting);
         this.#ended(local);
       },
     };
@@ -196,31 +206,33 @@ export class BatchQueue {
     this.#advance();
   }
 
-  /** A batch names only the one directly in front, so that a step of the queue changes few reports. */
-  #findWait(waiting: Waiting): BatchWait | undefined {
-    const index = this.#waiting.indexOf(waiting);
-    if (index === -1) return undefined;
-    const before = this.#waiting[index - 1];
-    return before ? { kind: "queued", behind: { id: before.local.batch.id } } : waiting.wait;
+  /**
+   * All batches wait for what the first one waits for. Those far behind it notice a change later, because each
+   * change costs a report.
+   */
+  #findWait(waiting: Waiting): BatchWait {
+    const [first] = this.#waiting;
+    const nowMs = this.#options.clock.nowMs();
+    if (first === undefined || first === waiting) return waiting.wait ?? ORIGIN;
+    if (waiting.wait !== undefined && nowMs < waiting.staleAtMs) return waiting.wait;
+    const queued = { kind: "queued", behind: { id: first.local.batch.id } } as const;
+    waiting.wait = first.wait === undefined || first.wait === ORIGIN ? queued : first.wait;
+    waiting.staleAtMs = nowMs + this.#waiting.indexOf(waiting) * STALE_PER_PLACE_MS;
+    return waiting.wait;
   }
 
   /** `entering` is a batch whose caller does not await its turn yet. */
   #advance(entering?: Waiting): void {
     while (!this.#closed && this.#waiting[0] !== undefined) {
       const first = this.#waiting[0];
-      first.wait = this.#awaitDoubt() ?? this.#awaitMissing(first) ?? this.#awaitRunning(first);
+      const doubt = first.isInDoubt ? ORIGIN : undefined;
+      first.wait = this.#awaitMissing(first) ?? this.#awaitRunning(first) ?? doubt;
       if (first.wait !== undefined) return;
       this.#waiting.shift();
-      this.#beginning.add(first);
       first.resolve({ type: "start", notes: this.#start(first.local) });
       // The batches behind it are awaited already, and would go on first.
       if (first === entering) return queueMicrotask(() => this.#advance());
     }
-  }
-
-  #awaitDoubt(): BatchWait | undefined {
-    const doubted = this.#beginning.values().find(({ isInDoubt }) => isInDoubt);
-    return doubted && { kind: "queued", behind: { id: doubted.local.batch.id } };
   }
 
   #awaitMissing({ local }: Waiting): BatchWait | undefined {

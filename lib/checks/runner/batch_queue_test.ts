@@ -59,7 +59,8 @@ function bench() {
       ageMs?: number;
       lifetimeMs?: number;
       signal?: AbortSignal;
-      doubt?: Promise<void>;
+      doubt?: Promise<unknown>;
+      wasQueued?: boolean;
     } = {},
   ) => {
     const {
@@ -67,6 +68,7 @@ function bench() {
       ageMs = 0,
       signal = new AbortController().signal,
       doubt,
+      wasQueued,
       lifetimeMs,
       ...stated
     } = options;
@@ -79,7 +81,7 @@ function bench() {
     });
     issuedAtMs.set(batch.id, time.nowMs() - ageMs);
     queue.accepted(batch);
-    const entry = queue.enter(batch, signal, doubt);
+    const entry = queue.enter(batch, signal, { doubt, wasQueued });
     entries.set(rank, entry);
     void entry.turn.then(({ type }) =>
       (type === "start" ? state.started : state.skipped).push(rank)
@@ -90,7 +92,7 @@ function bench() {
     entries.get(rank)![Symbol.dispose]();
     return time.pass(0);
   };
-  const waitOf = (rank: number) => describeWait(entries.get(rank)!.findWait()!);
+  const waitOf = (rank: number) => describeWait(entries.get(rank)!.findWait());
   return { time, contact, queue, entries, state, send, end, waitOf };
 }
 
@@ -103,10 +105,7 @@ Deno.test("a late member runs batches one by one if nothing says that they overl
   for (const rank of [1, 3, 2]) await send(rank, OLD);
   await time.pass(5_000);
   assertEquals(state.started, [1]);
-  assertEquals([waitOf(2), waitOf(3)], [
-    `the end of batch ${testId(1)}`,
-    `the start of batch ${testId(2)}`,
-  ]);
+  for (const rank of [2, 3]) assertEquals(waitOf(rank), `the end of batch ${testId(1)}`);
   assertEquals(queue.status(), { waiting: 2, oldestWaitMs: 5_000 });
   await end(1);
   assertEquals(state.started, [1, 2]);
@@ -249,18 +248,40 @@ Deno.test("a batch that is stopped leaves the queue at once, and frees no other"
   assertEquals(state.started, [1, 2]);
 });
 
-Deno.test("a batch does not overtake one that has its turn but has not begun", async () => {
-  const { time, entries, state, send } = bench();
+Deno.test("a batch in doubt keeps its place, and leaves at once if it must not run", async () => {
+  const { time, state, send, waitOf } = bench();
   const doubt = Promise.withResolvers<void>();
   await send(1, { doubt: doubt.promise });
   await send(2);
-  assertEquals(state.started, [1]);
+  await send(3, { doubt: Promise.resolve("it has run before") });
+  assertEquals([state.started, waitOf(1), waitOf(2)], [
+    [3],
+    "an answer from the origin",
+    `the start of batch ${testId(1)}`,
+  ]);
   doubt.resolve();
   await time.pass(0);
-  entries.get(1)!.begin();
-  await send(3);
-  for (const rank of [2, 3]) entries.get(rank)!.begin();
-  await send(4);
-  assertEquals(state.started, [1, 2, 3, 4]);
-  assertEquals([...entries.values()].map(({ waits }) => waits), [false, true, true, false]);
+  assertEquals(state.started, [3, 1, 2]);
+});
+
+Deno.test("a batch far behind in the queue names a new blocker later than the next one does", async () => {
+  const { time, send, end, waitOf } = bench();
+  for (let rank = 1; rank <= 50; rank++) await send(rank, OLD);
+  const listWaits = () => [4, 50].map(waitOf);
+  const [first, second] = [1, 2].map((rank) => `the end of batch ${testId(rank)}`);
+  assertEquals(listWaits(), [first, first]);
+  await end(1);
+  await time.pass(1_000);
+  assertEquals(listWaits(), [second, first]);
+  await time.pass(4_000);
+  assertEquals(listWaits(), [second, second]);
+});
+
+Deno.test("a missing batch stands for older ones, but not for one that an earlier session has queued", async () => {
+  const { time, state, send } = bench();
+  await send(5, { after: after(4) });
+  await time.pass(MISSING_BATCH_WAIT_MS + 1_000);
+  await send(3, OLD);
+  await send(2, { ...OLD, wasQueued: true });
+  assertEquals([state.started, state.skipped], [[5, 2], [3]]);
 });

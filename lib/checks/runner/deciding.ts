@@ -7,7 +7,7 @@ import type { CheckType } from "../check_type.ts";
 import { validateExpressions } from "../matching/comparison.ts";
 import { errorOutcome, refusedAction, withShortReason } from "../outcomes.ts";
 import type { Probe } from "../probe.ts";
-import { isChangingCommand } from "../effects.ts";
+import { isChangingCommand, runsCommand } from "../effects.ts";
 import { findType } from "../registry.ts";
 import { findRepair, followingAction, isUpgradeStep, renewsLists } from "../repairs/traits.ts";
 import {
@@ -159,6 +159,12 @@ async function runProbe(task: Task, probe: Probe, mode: Run["mode"]): Promise<Pr
   const excluded = await unmetCondition(probe, prober, self, witnesses);
   if (excluded !== undefined) return ended(excluded);
   if (turn && locks.passGate() !== undefined) return ended(stopped(task));
+  // The command of a check with an action is only a test, which is repeated after each wait anyway.
+  const runsOnce = isChange || (runsCommand(check) && !mayAct(task));
+  const refusal = runsOnce ? await locks.beginRun() : undefined;
+  if (refusal !== undefined) {
+    return ended(stopping.aborted ? stopped(task) : { status: "error", reason: refusal });
+  }
   if (turn && check.detach && check.action === undefined) {
     return { found: await runDetachedCommand(task, probe) };
   }

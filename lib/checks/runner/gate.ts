@@ -37,6 +37,13 @@ export interface GateOptions {
   readonly signal: AbortSignal;
   /** Must abort `signal`. */
   readonly expire: () => void;
+  /** Called at once when the batch begins to wait for another run. */
+  readonly onBlocked?: (() => void) | undefined;
+  /**
+   * Called at the first wait that counts. Resolves with the time by which `limit` was too long; negative if it
+   * was too short.
+   */
+  readonly findAgeErrorMs?: (() => Promise<number>) | undefined;
   /** Called with what the batch waits for whenever that changes, and with `undefined` after the wait. */
   readonly onWait: (what: string | undefined) => void;
 }
@@ -56,6 +63,7 @@ export class Gate implements Disposable {
   readonly #slots = new Set<Slot>();
   #leftMs: number;
   #isRenewed = false;
+  #hasAskedAge = false;
   /** What the batch has been waiting for, and since when. */
   #blocked: { readonly by: "order" | "lock"; readonly sinceMs: number } | undefined;
   #reported: string | undefined;
@@ -73,6 +81,7 @@ export class Gate implements Disposable {
     const count = isExempt ? "exempt" : reason;
     this.#waits.add(find);
     this.#counts[count]++;
+    this.#options.onBlocked?.();
     this.#update();
     const leave = () => {
       if (!this.#waits.delete(find)) return;
@@ -84,7 +93,15 @@ export class Gate implements Disposable {
 
   /** Like `Slot.take`. The wait is the batch's own time while one of its checks has a slot. */
   async takeSlot(slot: Slot, signal: AbortSignal): Promise<boolean> {
+    if (signal.aborted) return false;
+    if (slot.tryTake()) {
+      this.#slots.add(slot);
+      if (this.#slotWaits > 0) this.#update();
+      return true;
+    }
     this.#slotWaits++;
+    // With further waits, a slot may just be passing from one of the batch's checks to another.
+    if (this.#slotWaits === 1 && this.#lacksSlot()) this.#options.onBlocked?.();
     this.#update();
     const isTaken = await slot.take(signal);
     this.#slotWaits--;
@@ -115,9 +132,19 @@ export class Gate implements Disposable {
     if (blocked !== undefined) this.#charge(blocked.by, nowMs - blocked.sinceMs);
     const by = this.#findBlocker();
     this.#blocked = by && { by, sinceMs: nowMs };
+    if (by !== undefined && !this.#hasAskedAge) void this.#correctAge();
     // The end of a wait is reported at once, since the change may take the member down.
     if (this.#findWait() === undefined) this.#report();
     this.#arm(nowMs);
+  }
+
+  async #correctAge(): Promise<void> {
+    const { findAgeErrorMs } = this.#options;
+    this.#hasAskedAge = true;
+    if (findAgeErrorMs === undefined || this.#leftMs === Infinity) return;
+    const errorMs = await findAgeErrorMs();
+    this.#leftMs -= errorMs;
+    this.#update();
   }
 
   #findBlocker(): "order" | "lock" | undefined {

@@ -204,12 +204,21 @@ export class TaskLocks implements Disposable {
 
   /** Registers the repair as a running change of the host. Resolves with a reason if it must not start. */
   begin(beforeAction: BeforeAction<ActionObstacle>): Promise<ActionObstacle | undefined> {
-    return this.#turn!.take(async () => this.passGate() ?? await beforeAction());
+    return this.#turn!.take(async () =>
+      this.passGate() ?? await this.beginRun() ?? await beforeAction()
+    );
   }
 
   /** Call this just before a change. Returns the reason if its batch is cancelled or has expired. */
   passGate(): string | undefined {
     return this.#run.gate?.pass();
+  }
+
+  /** Call this just before a step that must not happen twice. Resolves with a reason if it must not start. */
+  beginRun(): Promise<string | undefined> | string | undefined {
+    const { begin } = this.#run;
+    // A batch that is stopped before it has begun runs after the restart.
+    return begin && this.#stopping.aborted ? abortReason(this.#stopping) : begin?.();
   }
 
   /** Takes a slot for the probe or the action. Resolves with false if the run is stopped first. */

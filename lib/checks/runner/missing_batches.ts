@@ -14,7 +14,7 @@ import type { Clock, Timers } from "../../base/platform/runtime.ts";
 /** A missing predecessor is fetched only after this delay, because it is often already on its way. */
 const FIRST_FETCH_MS = 50;
 const FETCH_INTERVAL_MS = 1_000;
-/** Maximum number of missing batches, and of excluded batches, to remember. The oldest are evicted. */
+/** Maximum number of missing, of skipped and of refused batches to remember. The oldest are evicted. */
 const IDS_MAX = 1_000;
 
 /**
@@ -58,9 +58,12 @@ interface Gap {
   isRequested?: boolean;
 }
 
-/** The predecessors that were taken for expired: their highest rank and expiry, and the batch that started. */
-interface ExpiredGaps extends Pick<Gap, "rank" | "expiryRank"> {
-  readonly by: BatchId;
+/**
+ * A predecessor that this node has given up on. It also stands for older batches, which nobody else names: those
+ * that have no higher rank, were issued before `wallMs`, and expire by `expiryRank`.
+ */
+interface Skip extends Cutoff {
+  readonly expiryRank: number;
 }
 
 /** The missing batches of one node. */
@@ -68,17 +71,20 @@ export class MissingBatches {
   readonly #options: MissingBatchesOptions;
   readonly #onChange: () => void;
   readonly #gaps = new BoundedMap<BatchId, Gap>({ max: IDS_MAX });
-  /** Batches that this node has refused or skipped. The value is the batch that started without one. */
-  readonly #excluded = new BoundedMap<BatchId, BatchId | undefined>({ max: IDS_MAX });
-  #cutoff: Cutoff | undefined;
-  #expired: ExpiredGaps | undefined;
+  /** By the id of the predecessor. The stored cutoff has no id. */
+  readonly #skips = new BoundedMap<BatchId | undefined, Skip>({ max: IDS_MAX });
+  readonly #refused = new BoundedMap<BatchId, true>({ max: IDS_MAX });
+  /** The rank of the stored cutoff. */
+  #cutoffRank: number;
   #nextFetch: { readonly isFirst: boolean; readonly cancel: () => void } | undefined;
 
   /** `onChange` is called when a batch that has waited may be free to go on. */
   constructor(options: MissingBatchesOptions, onChange: () => void) {
     this.#options = options;
     this.#onChange = onChange;
-    this.#cutoff = options.cutoff;
+    const { cutoff } = options;
+    this.#cutoffRank = cutoff?.rank ?? 0;
+    if (cutoff !== undefined) this.#skips.set(undefined, { ...cutoff, expiryRank: Infinity });
   }
 
   /** Call this for each batch that this node accepts, whatever its target. */
@@ -86,9 +92,8 @@ export class MissingBatches {
     const { id, precedence } = batch;
     const { batches, clock } = this.#options;
     for (const { id: earlier, rank, expiresInMs } of precedence?.after ?? []) {
-      if (batches.hasSeen(earlier) || this.#gaps.has(earlier) || this.#excluded.has(earlier)) {
-        continue;
-      }
+      if (batches.hasSeen(earlier) || this.#gaps.has(earlier)) continue;
+      if (this.#skips.has(earlier) || this.#refused.has(earlier)) continue;
       const expiresAtMs = clock.nowMs() - (batches.ageMs(id) ?? 0) + (expiresInMs || Infinity);
       const expiryRank = rankOf(batch) + (expiresInMs || Infinity);
       this.#gaps.set(earlier, { rank, expiresAtMs, expiryRank });
@@ -98,20 +103,21 @@ export class MissingBatches {
 
   /** Call this if the node refuses a batch, so that no other batch waits for it. */
   refused(id: BatchId): void {
-    this.#excluded.set(id, this.#excluded.get(id));
+    this.#refused.set(id, true);
     this.#closeGap(id);
   }
 
   /** Returns the batch whose start forbids that of this one, if there is one. */
   findOvertaker(batch: Batch): BatchId | undefined {
+    if (this.#skips.size === 0 || batch.held) return undefined;
     const { batches, clock } = this.#options;
-    // A batch that was taken for expired may still arrive, because ages are estimates.
-    const overtaker = this.#excluded.get(batch.id) ?? this.#findOvertakerOfExpired(batch);
-    if (overtaker !== undefined) return overtaker;
-    const cutoff = this.#cutoff;
-    if (cutoff === undefined || batch.held || rankOf(batch) > cutoff.rank) return undefined;
+    const rank = rankOf(batch);
     const issuedAtMs = clock.wallMs() - (batches.ageMs(batch.id) ?? 0);
-    return issuedAtMs < cutoff.wallMs ? cutoff.by : undefined;
+    // The margin covers the estimates of ages at the origins.
+    const expiryRank = rank + lifetimeMs(batch) - MISSING_BATCH_WAIT_MS;
+    const covers = (skip: Skip) =>
+      rank <= skip.rank && issuedAtMs < skip.wallMs && expiryRank <= skip.expiryRank;
+    return (this.#skips.get(batch.id) ?? this.#skips.values().find(covers))?.by;
   }
 
   /** Returns a predecessor that a batch must still wait for, if there is one, and fetches all of them. */
@@ -123,31 +129,25 @@ export class MissingBatches {
 
   /** Call this when a batch starts. Returns a note for its report on each predecessor that it has skipped. */
   giveUp(batch: Batch): string[] {
-    const { clock, saveCutoff } = this.#options;
+    const { clock } = this.#options;
     const notes: string[] = [];
-    let rank: number | undefined;
-    for (const [id, gap] of this.#listBefore(batch)) {
+    const by = batch.id;
+    for (const [id, { rank, expiresAtMs, expiryRank }] of this.#listBefore(batch)) {
       this.#gaps.delete(id);
-      this.#excluded.set(id, batch.id);
-      if (gap.expiresAtMs > clock.nowMs()) {
-        rank = Math.max(rank ?? 0, gap.rank);
+      if (expiresAtMs > clock.nowMs()) {
+        const wallMs = Math.floor(clock.wallMs());
+        this.#skips.set(id, { by, rank, wallMs, expiryRank: Infinity });
+        this.#saveCutoff({ by, rank, wallMs });
         const wait = formatDuration(MISSING_BATCH_WAIT_MS);
         notes.push(`skipped the earlier batch ${id}, which did not arrive within ${wait}`);
         continue;
       }
-      this.#expired = {
-        by: batch.id,
-        rank: Math.max(gap.rank, this.#expired?.rank ?? 0),
-        expiryRank: Math.max(gap.expiryRank, this.#expired?.expiryRank ?? 0),
-      };
+      // It may still arrive, because ages are estimates. A batch that lives longer is named by itself.
+      this.#skips.set(id, { by, rank, wallMs: Infinity, expiryRank });
       if (batch.precedence?.after.some((earlier) => earlier.id === id)) {
         notes.push(`skipped the earlier batch ${id}, which expired before it arrived`);
       }
     }
-    if (rank === undefined) return notes;
-    rank = Math.max(rank, this.#cutoff?.rank ?? 0);
-    this.#cutoff = { by: batch.id, rank, wallMs: Math.floor(clock.wallMs()) };
-    saveCutoff(this.#cutoff);
     return notes;
   }
 
@@ -156,15 +156,9 @@ export class MissingBatches {
     this.#nextFetch?.cancel();
   }
 
-  /**
-   * A predecessor also stands for the older batches that expire no later than it does, so nobody names those. If it
-   * was taken for expired, they were skipped with it. The margin covers the estimates of their origins.
-   */
-  #findOvertakerOfExpired(batch: Batch): BatchId | undefined {
-    const expired = this.#expired;
-    if (expired === undefined || batch.held || rankOf(batch) > expired.rank) return undefined;
-    const expiryRank = rankOf(batch) + lifetimeMs(batch);
-    return expiryRank <= expired.expiryRank + MISSING_BATCH_WAIT_MS ? expired.by : undefined;
+  #saveCutoff({ by, rank, wallMs }: Cutoff): void {
+    this.#cutoffRank = Math.max(this.#cutoffRank, rank);
+    this.#options.saveCutoff({ by, rank: this.#cutoffRank, wallMs });
   }
 
   #closeGap(id: BatchId): void {

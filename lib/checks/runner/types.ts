@@ -99,6 +99,11 @@ export interface RunContext {
   /** For a batch: is told of each wait for another run, and is passed before each change. */
   readonly gate?: Pick<Gate, "enter" | "takeSlot" | "pass">;
   /**
+   * For a batch: called before each change, and before each command that must not run twice. The result resolves
+   * with a reason if that step must not start.
+   */
+  readonly begin?: (() => Promise<string | undefined> | undefined) | undefined;
+  /**
    * Called with what a check waits for on this host, such as `the change "a" of batch 01JG`, and with
    * `undefined` after the wait. `found` is the result to report if the check stopped waiting now.
    */

@@ -6,7 +6,7 @@
 import { formatPeer, type PeerEntry } from "../../base/peers.ts";
 import type { Batch } from "../../model/batch.ts";
 import type { BatchId } from "../../model/id.ts";
-import type { DoneProgress, MemberProgress } from "../../model/progress.ts";
+import type { MemberProgress } from "../../model/progress.ts";
 import { decodeReport, reportPassed } from "../../model/report.ts";
 import { matchesNames } from "../../model/node_patterns.ts";
 import { matchesTarget, namesAll, type Target } from "../../model/target.ts";
@@ -46,8 +46,8 @@ export interface BatchResultsOptions {
   readonly followers: Pick<Followers, "subscribe">;
   /** Reports of this node. */
   readonly store: Pick<BatchStore, "report" | "origin" | "collection" | "description">;
-  /** A report of this node that could not be stored yet. */
-  readonly unstored: (batchId: BatchId) => DoneProgress | undefined;
+  /** The progress of this node while the store has no report. */
+  readonly unstored: (batchId: BatchId) => MemberProgress | undefined;
   /** For the results of other origins, and the phases of members. */
   readonly remote:
     & Pick<OriginResultsOptions, "calls" | "timers">

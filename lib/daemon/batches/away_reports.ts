@@ -68,8 +68,14 @@ export class AwayReports {
     this.#cancelRenewal?.();
   }
 
-  #report(): void {
+  /** What the reports say that the batch waits for. */
+  findWait(): string | undefined {
     const [waitsFor = this.#batchWait] = this.#waits.values();
+    return waitsFor;
+  }
+
+  #report(): void {
+    const waitsFor = this.findWait();
     this.#send({ state: "detached", awayMs: this.#awayMs, ...(waitsFor && { waitsFor }) });
   }
 }

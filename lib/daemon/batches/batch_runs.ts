@@ -6,13 +6,19 @@ import { errorOutcome } from "../../checks/outcomes.ts";
 import { type Batch, hasChosenExpiry, lifetimeMs } from "../../model/batch.ts";
 import { isFolderCopy } from "../../model/description.ts";
 import { guardOf, type ReadBody, readBody } from "../../model/body.ts";
-import { type Check, type CheckResult, type Outcome, resultOf } from "../../model/check.ts";
+import {
+  type Check,
+  type CheckResult,
+  isSettled,
+  type Outcome,
+  resultOf,
+} from "../../model/check.ts";
 import { isDetached } from "../../checks/repairs/traits.ts";
 import type { BatchId } from "../../model/id.ts";
 import type { KeyOperation } from "../../model/key_operation.ts";
 import { changesHost } from "../../checks/effects.ts";
 import { compareRanks, rankOf } from "../../model/precedence.ts";
-import type { DoneProgress, Phase } from "../../model/progress.ts";
+import type { MemberProgress, Phase } from "../../model/progress.ts";
 import { encodeReport, type Report, reportPassed } from "../../model/report.ts";
 import { type TagChange, tagsReport } from "../../model/tag_change.ts";
 import type { OriginView } from "../../checks/check_type.ts";
@@ -26,7 +32,7 @@ import { ANNOUNCE_TIMEOUT_MS, STATE_GRACE_MS } from "../../base/limits.ts";
 import type { BatchQueue, QueueEntry, Turn } from "../../checks/runner/batch_queue.ts";
 import { Gate, type WaitLimit } from "../../checks/runner/gate.ts";
 import { detachedId } from "../../checks/runner/actions/detached.ts";
-import { isPlainReboot } from "../../checks/runner/actions/reboots.ts";
+import { isPlainReboot, rebootOptions } from "../../checks/runner/actions/reboots.ts";
 import type { Runner } from "../../checks/runner/runner.ts";
 import type { Run, RunContext } from "../../checks/runner/types.ts";
 import type { Clock, Timers } from "../../base/platform/runtime.ts";
@@ -38,13 +44,16 @@ import type { SilenceInfo } from "../../model/views/silence_model.ts";
 import { withSilenceNotes } from "../../monitoring/silences/report_notes.ts";
 import type { GuardedRun, GuardedRuns } from "./guarded_runs.ts";
 import type { OrphanedRollouts } from "./orphaned_rollouts.ts";
+import type { OriginAges } from "./origin_ages.ts";
+import { describeUnrecorded, type RunStart, RunStarts } from "./run_starts.ts";
 import { UnstoredReports } from "./unstored_reports.ts";
 import { within } from "../../base/platform/on_abort.ts";
 
 const EXPIRED = "the batch expired before this node could start it";
+const STOPPING = "this node is stopping";
 
 /** Why a run is ended early: the reason in its results. */
-type StopReason = "the batch was cancelled" | "this node is stopping" | typeof EXPIRED;
+type StopReason = "the batch was cancelled" | typeof STOPPING | typeof EXPIRED;
 
 export interface BatchRunsOptions {
   readonly events: DaemonEvents;
@@ -52,11 +61,13 @@ export interface BatchRunsOptions {
   readonly origins: { of(batch: Batch): OriginView };
   readonly runner: Pick<Runner, "run" | "resume">;
   /** Orders the batches that change this host. Default: each starts at once. */
-  readonly queue?: Pick<BatchQueue, "enter" | "resume">;
+  readonly queue?: Pick<BatchQueue, "enter" | "resume" | "isClosed">;
   /** Time since the issue of a batch; `undefined` if it has expired. */
   readonly ageMs?: (batchId: BatchId) => number | undefined;
   /** The clock of those ages, which includes suspends. Default: `clock`. */
   readonly ageClock?: Clock;
+  /** Corrects those ages. Default: they are exact. */
+  readonly ages?: Pick<OriginAges, "findErrorMs">;
   /** Decides whether a batch from before this session may run. By default, all of them run. */
   readonly earlier?: Pick<EarlierBatches, "objection">;
   /** Default: no origin is forgotten. */
@@ -106,11 +117,13 @@ export class BatchRuns {
   readonly #rechecked = new Map<BatchId, Check>();
   readonly #away = new Map<BatchId, AwayReports>();
   readonly #unstored: UnstoredReports;
+  readonly #starts: RunStarts;
   #allSettled: (() => void) | undefined;
 
   constructor(options: BatchRunsOptions) {
     this.#options = options;
     this.#unstored = new UnstoredReports(options);
+    this.#starts = new RunStarts(options.store);
     const { events } = options;
     events.on("batch_accepted", ({ batch, body, targeted, cancelled }) => {
       if (targeted) this.#begin(batch, options.complete?.(body) ?? body, cancelled);
@@ -172,9 +185,11 @@ export class BatchRuns {
     }
   }
 
-  /** The report on a batch that has ended here, if the journal could not store it yet. */
-  unstored(batchId: BatchId): DoneProgress | undefined {
-    return this.#unstored.get(batchId);
+  /** The progress of a batch that runs here, or whose report the journal could not store yet. */
+  unstored(batchId: BatchId): MemberProgress | undefined {
+    if (!this.#runs.has(batchId)) return this.#unstored.get(batchId);
+    const waitsFor = this.#away.get(batchId)?.findWait();
+    return { state: "running", ...waitsFor && { waitsFor } };
   }
 
   /**
@@ -184,7 +199,7 @@ export class BatchRuns {
   async drain(graceMs: number): Promise<void> {
     const { timers } = this.#options;
     const cancelStop = timers.after(graceMs, () => {
-      for (const batchId of this.#runs.keys()) this.#stop(batchId, "this node is stopping");
+      for (const batchId of this.#runs.keys()) this.#stop(batchId, STOPPING);
     });
     const allEnded = async () => {
       while (this.#runs.size > 0) await Promise.all(this.#runs.values().map((run) => run.ended));
@@ -279,60 +294,68 @@ export class BatchRuns {
     signal: AbortSignal,
     { wasQueued = false, objection }: { wasQueued?: boolean; objection: Objection },
   ): Promise<Report | undefined> {
-    const { events, queue, store } = this.#options;
-    using gate = this.#makeGate(batch, body, { signal, objection });
-    const execute = () => this.#execute(batch, body, { signal, gate });
+    const { events, queue } = this.#options;
     if (queue === undefined || !changesHost(body)) {
+      using gate = this.#makeGate(batch, body, { signal, objection });
       const outcome = objection && await objection;
-      return outcome ? uniformReport(body, outcome) : await execute();
+      if (outcome !== undefined) return uniformReport(body, outcome);
+      return await this.#execute(batch, body, { signal, gate });
     }
     const expired = () => uniformReport(body, { status: "skipped", reason: EXPIRED });
-    const { id: batchId } = batch;
-    using entry = queue.enter(batch, signal, objection);
-    if (entry.waits) {
-      // In the same commit as the acceptance.
-      store.keep({ type: "waiting", batchId });
-      events.publish({ type: "batch_waiting", batchId });
-    }
-    const turn = await awaitTurn(entry, { gate, objection });
+    const start = this.#starts.open(batch.id, { wasQueued });
+    using gate = this.#makeGate(batch, body, { signal, objection, start });
+    using entry = queue.enter(batch, signal, { doubt: objection, wasQueued });
+    if (entry.waits) events.publish({ type: "batch_waiting", batchId: batch.id });
+    // Each batch takes the same number of steps from its turn to its locks, so that none overtakes another.
+    const turn = await awaitTurn(entry, gate);
     if (turn.type === "closed") return undefined;
-    const outcome = objection && await objection;
+    const outcome = await objection;
     if (outcome !== undefined) return uniformReport(body, outcome);
     if (signal.reason === EXPIRED) return expired();
-    // While the journal says that the batch waits, a restart would run it again.
-    const why = entry.waits || wasQueued
-      ? await this.#record({ type: "begun", batchId })
-      : undefined;
-    if (why !== undefined) {
-      const reason = `not started: this node could not record the start: ${why}`;
-      return uniformReport(body, { status: "error", reason });
-    }
     if (turn.type === "skip") {
       return uniformReport(body, { status: "skipped", reason: turn.reason });
     }
-    entry.begin();
-    const report = await execute();
+    const refusal = await (mayRestart(body) ? start.endWaiting() : start.begin());
+    if (refusal !== undefined) return uniformReport(body, { status: "error", reason: refusal });
+    const report = await this.#execute(batch, body, { signal, gate, start });
+    if (!start.hasBegun && this.#isLeftToNextSession(batch, report, signal)) {
+      start.markWaiting();
+      return undefined;
+    }
     // A check that only warns would hide that its action has not run.
     if (signal.reason === EXPIRED && report && reportPassed(report)) return expired();
     const { notes } = turn;
     return report?.type === "checks" && notes.length > 0 ? { ...report, notes } : report;
   }
 
+  /** Whether the stop of this node has cut a batch short that the next session can still run. */
+  #isLeftToNextSession(batch: Batch, report: Report | undefined, signal: AbortSignal): boolean {
+    const { ageMs, detached, queue } = this.#options;
+    if (!queue?.isClosed || report?.type !== "checks") return false;
+    const hasStateDirectory = detached !== undefined;
+    const isOver = ageMs?.(batch.id) === undefined ||
+      (signal.aborted && signal.reason !== STOPPING);
+    return hasStateDirectory && !isOver && report.results.some(isLeftUndone);
+  }
+
   #makeGate(
     batch: Batch,
     body: ReadBody,
-    { signal, objection }: { signal: AbortSignal; objection: Objection },
+    { signal, objection, start }: { signal: AbortSignal; objection: Objection; start?: RunStart },
   ): Gate {
-    const { ageMs, clock, ageClock = clock, timers } = this.#options;
+    const { ageMs, ages, clock, ageClock = clock, timers } = this.#options;
     const checks = body.type === "checks" ? body.checks : [];
     const report = (what: string | undefined) =>
       this.#awayReports(batch.id).batchWaits(checks, what);
+    const limit = ageMs && changesHost(body) ? limitWaits(batch, ageMs(batch.id) ?? 0) : undefined;
     return new Gate({
       clock: ageClock,
       timers,
-      limit: ageMs && changesHost(body) ? limitWaits(batch, ageMs(batch.id) ?? 0) : undefined,
+      limit,
       signal,
       expire: () => this.#stop(batch.id, EXPIRED),
+      onBlocked: start?.markWaiting,
+      findAgeErrorMs: ages && hasChosenExpiry(batch) ? () => ages.findErrorMs(batch) : undefined,
       // As in `#begin`, nothing is reported before the origin has answered.
       onWait: (what) => objection ? void objection.then(() => report(what)) : report(what),
     });
@@ -341,7 +364,7 @@ export class BatchRuns {
   async #execute(
     batch: Batch,
     body: ReadBody,
-    { signal, gate }: { signal: AbortSignal; gate: Gate },
+    { signal, gate, start }: { signal: AbortSignal; gate: Gate; start?: RunStart },
   ): Promise<Report | undefined> {
     const { keys, runner, trust } = this.#options;
     try {
@@ -381,6 +404,7 @@ export class BatchRuns {
         const run = {
           ...context,
           journal,
+          begin: start?.begin,
           checks,
           mode,
           showsFiles,
@@ -459,7 +483,7 @@ export class BatchRuns {
         ...detached,
       });
       if (why === undefined) return;
-      throw new StoreError(`not started: this node could not record the start: ${why}`);
+      throw new StoreError(describeUnrecorded(why));
     };
     const keep = (result: CheckResult) =>
       store.keep({ type: "check_ended", batchId: batch.id, result });
@@ -526,16 +550,24 @@ function limitWaits(batch: Batch, ageMs: number): WaitLimit {
   return { leftMs: lifeMs - ageMs, renewalMs: hasChosenExpiry(batch) ? undefined : lifeMs };
 }
 
-/** Waits for the turn of a batch and for the answer of its origin, and registers that wait at its gate. */
-async function awaitTurn(
-  entry: QueueEntry,
-  { gate, objection }: { gate: Gate; objection: Objection },
-): Promise<Turn> {
-  if (!entry.waits && objection === undefined) return await entry.turn;
-  using _wait = gate.enter(() => entry.findWait() ?? { kind: "origin" });
-  const turn = await entry.turn;
-  if (turn.type !== "closed") await objection;
-  return turn;
+/** Waits for the turn of a batch, and registers that wait at its gate. */
+async function awaitTurn(entry: QueueEntry, gate: Gate): Promise<Turn> {
+  using _wait = entry.waits ? gate.enter(entry.findWait) : undefined;
+  return await entry.turn;
+}
+
+/**
+ * Whether a batch that has left the queue may start again after a restart, as long as it has changed nothing. A
+ * guard may drain the member before any check runs. A reboot may be what the restart has just done.
+ */
+function mayRestart(body: ReadBody): boolean {
+  if (body.type !== "checks" || body.guard !== undefined) return false;
+  return body.checks.every((check) => rebootOptions(check) === undefined);
+}
+
+/** Whether a check, or the action that it needs, has not run. */
+function isLeftUndone({ outcome, action }: CheckResult): boolean {
+  return action?.end.type === "refused" || (outcome.status === "skipped" && !isSettled(outcome));
 }
 
 /** A report with the same outcome for all checks of a batch. */

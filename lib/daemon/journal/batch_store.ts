@@ -22,7 +22,7 @@ import { TimerSet } from "../../base/platform/timer_set.ts";
  * - `check_ended`: a check and its action have ended. If the action was only waiting for a slot, a later
  *   `action_starting` cancels this record.
  * - `finished`: the run has ended. The node sends the encoded `report` until the origin acknowledges it.
- * - `waiting`: the run waits for earlier batches, and is queued again after a restart.
+ * - `waiting`: the run waits for other runs, and has changed nothing. It is queued again after a restart.
  * - `begun`: that wait has ended.
  */
 export type RunJournalEntry =

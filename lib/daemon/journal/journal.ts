@@ -75,7 +75,7 @@ export type EndActions = (
   checks: readonly string[],
 ) => ReadonlyMap<string, string>;
 
-/** The collection of records whose keys are the ids of runs that wait for earlier batches. */
+/** The collection of records whose keys are the ids of runs that wait, and have not begun. */
 const QUEUED = "queued_runs";
 /** The collection that maps the id of a run to the boot in which its actions were started. */
 const BOOTS = "run_boots";
@@ -134,7 +134,7 @@ export class Journal implements BatchStore {
   /** The interrupted runs that this session must finish, oldest first. */
   readonly resumable: readonly ResumableRun[];
 
-  /** The batches that were waiting for earlier ones: nothing of them has run. */
+  /** The batches that were waiting, and have changed nothing. */
   readonly queued: readonly Batch[];
 
   /**
@@ -386,6 +386,8 @@ export class Journal implements BatchStore {
         const batch = { ...stored, origin: headerOf(row.header).origin };
         if (queuedIds.delete(batch.id)) {
           queued.push(batch);
+          // Its checks run again, so their results no longer say what a crash has interrupted.
+          this.#store.run("DELETE FROM ended_check WHERE id = ?", batch.id);
           continue;
         }
         const run = this.#interruptedRun(batch);
@@ -447,7 +449,7 @@ export class Journal implements BatchStore {
     for (const table of ["run", "started_action", "ended_check"]) {
       this.#store.run(`DELETE FROM ${table} WHERE id = ?`, id);
     }
-    this.#store.run("DELETE FROM record WHERE collection = ? AND key = ?", BOOTS, id);
+    this.#store.run("DELETE FROM record WHERE collection IN (?, ?) AND key = ?", BOOTS, QUEUED, id);
   }
 
   #insertCollection({ batch, collection }: DurableRecord & { type: "accepted" }): void {

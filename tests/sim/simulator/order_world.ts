@@ -8,6 +8,7 @@ import type { Target } from "../../../lib/model/target.ts";
 import { nodeResults } from "../../../lib/model/views/node_results.ts";
 import { progressIn } from "../../support/fakes/handler_bench.ts";
 import { DaemonWorld, type WorldDaemon } from "./daemons.ts";
+import { isArchiving } from "./machine.ts";
 
 /** One run of an action. */
 export interface ActionRun {
@@ -35,7 +36,8 @@ export class OrderWorld extends DaemonWorld {
     const { machine } = daemon;
     const runShell = machine.runShell.bind(machine);
     machine.runShell = (command, options) => {
-      const [action = "", ms] = command.split(" ");
+      if (isArchiving(command)) return runShell(command, options);
+      const [action = "", ms] = (options.environment?.GOSSIPCHECK_COMMAND ?? command).split(" ");
       const run = { command: action, startMs: this.nowMs, endMs: Infinity };
       runs.push(run);
       const ended = runShell(command, options);

@@ -94,3 +94,77 @@ Deno.test("a copy that a short partition delays beyond the expiry does not run",
   await world.pass(30_000);
   assertEquals([world.started("a"), world.started("b")], [["brief"], []]);
 });
+
+Deno.test("a batch expires behind the lock of a path, unless it only keeps its order without -expires", async () => {
+  using world = await OrderWorld.named(1, ["a"]);
+  const { machine } = world.daemons[0]!;
+  const write = (content: string, flags = "") => {
+    const file = { type: "file_equals", path: "/srv/motd", content, mode: "0644", repair: true };
+    return send(world, { motd: { ...file, action_timeout: "1h" } }, flags);
+  };
+  const slowWrite = Promise.withResolvers<void>();
+  machine.beforeOrder = () => slowWrite.promise;
+  const first = await write("first");
+  await write("second");
+  const brief = await write("brief", "-expires 3s");
+  await world.pass(1_500);
+  assertStringIncludes(
+    (await results(world, brief)).stdout,
+    `${first}, which changes the same path`,
+  );
+  await world.pass(ACTIONS_EXPIRE_DEFAULT_MS + 10_000);
+  slowWrite.resolve();
+  await world.pass(5_000);
+  assertEquals(machine.folders.text("/srv/motd"), "second");
+  const { status, stdout } = await results(world, brief);
+  assertStringIncludes(stdout, EXPIRED);
+  assertEquals(status === 0, false);
+});
+
+Deno.test("a batch expires behind a reboot, but a reboot does not expire behind a batch", async () => {
+  using world = await OrderWorld.named(1, ["a"]);
+  const [a] = world.daemons;
+  await send(world, failing("long", "long 10000"));
+  const reboot = (await a!.gcheck("reboot -no-wait -nodes a -expires 3s")).stdout.trim();
+  await world.passUntil(() => a!.detached.started.size > 0, 15_000);
+  const briefs = [
+    await send(world, failing("action", "action 10"), "-expires 3s"),
+    (await a!.gcheck("run -no-wait -expires 3s command 10")).stdout.trim(),
+  ];
+  await world.pass(1_500);
+  for (const id of briefs) {
+    assertStringIncludes((await results(world, id)).stdout, `of batch ${reboot}`);
+  }
+  await world.pass(2_000);
+  assertEquals(world.started("a"), ["long"]);
+  for (const id of briefs) {
+    const { status, stdout } = await results(world, id);
+    assertStringIncludes(stdout, EXPIRED);
+    assertEquals(status === 0, false);
+  }
+});
+
+Deno.test("the time for which a link has held a copy counts towards the deadline", async () => {
+  using world = await OrderWorld.named(1, ["a", "b"]);
+  await send(world, failing("one", "same 5500"), "-nodes b");
+  await world.pass(100);
+  world.partition([world.daemons[1]!]);
+  const brief = await send(world, failing("two", "same 5500"), "-nodes b -expires 5s");
+  await world.pass(900);
+  world.heal();
+  await world.pass(30_000);
+  assertEquals(world.started("b"), ["same"]);
+  assertStringIncludes((await results(world, brief)).stdout, EXPIRED);
+});
+
+Deno.test("a member that has just resumed runs a new batch, but none that has expired in its socket", async () => {
+  using world = await OrderWorld.named(1, ["a", "b", "c"]);
+  world.daemons[2]!.host.pause(16_000);
+  await send(world, failing("old", "old 10"), "-expires 5s");
+  await world.pass(17_000);
+  await send(world, failing("new", "new 10"), "-expires 5s");
+  await world.pass(1_000);
+  assertEquals(world.started("c"), ["new"]);
+  await world.pass(30_000);
+  assertEquals(world.started("c"), ["new"]);
+});

@@ -52,7 +52,7 @@ Deno.test("a file of slow checks delays no other batch", async () => {
   using world = await makeWorld();
   const [a, b] = world.daemons;
   const slow = Array.from({ length: 12 }, (_, index) => {
-    return [`slow-${index}`, { type: "command", command: `hang ${index}` }];
+    return [`slow-${index}`, { type: "command", command: `hang 900000 ${index}` }];
   });
   await a.gcheck("check checks.json -no-wait", { file: Object.fromEntries(slow) });
   await world.pass(2_000);
@@ -61,4 +61,26 @@ Deno.test("a file of slow checks delays no other batch", async () => {
   const { status, stdout } = await b.gcheck("check checks.json -timeout 2s", { file });
   assertMatch(stdout, /^PASS/m);
   assertEquals([status, world.started("c").length], [0, 2]);
+});
+
+Deno.test("each queued batch names the batch that blocks the queue, also while the origin is down", async () => {
+  using world = await makeWorld();
+  const [a, b] = world.daemons;
+  await world.until(b.stop({ graceMs: 0 }), 10_000);
+  const ids = [];
+  for (const action of ["long 500000", "second 10", "third 10"]) {
+    ids.push(idIn(await world.send(a, change(action, { target: { nodes: ["b"] } }))));
+  }
+  await b.start();
+  await world.pass(10_000);
+  const wait = `not answered, waiting for the end of batch ${ids[0]} (1): b\n`;
+  assertStringIncludes((await b.gcheck(`results ${ids[2]}`)).stdout, wait);
+
+  a.kill();
+  await world.pass(20_000);
+  const { status, stdout } = await b.gcheck(`results ${ids[2]}`);
+  assertStringIncludes(stdout, wait);
+  assertStringIncludes(stdout, "a has the results of all nodes, and does not answer");
+  assertStringIncludes((await b.gcheck(`results ${ids[0]}`)).stdout, "running (1): b\n");
+  assertEquals(status, 3);
 });
