@@ -3,15 +3,13 @@
  * @module
  */
 import type { Sent } from "./play.ts";
-import { STREAM_END_MS } from "./story.ts";
-import { returnMs, runOn, type Timeline, TRANSIT_MS } from "./timeline.ts";
+import { STORY_END_MS, STREAM_END_MS } from "./story.ts";
+import { returnMs, runOn, type Timeline } from "./timeline.ts";
 
-/** A member that may start a batch does so within this time. */
-const START_MS = 1_500;
 /** The time for which a member waits for a missing batch. */
 const MISSING_MS = 30_000;
 /** While one batch fills the slots, another begins within this time. */
-const SHARE_MS = 3_000;
+const SHARE_MS = 2_500;
 
 /** A rule yields a line for each violation, which begins with the number of its guarantee. */
 type Rule = (timeline: Timeline, member: string) => Iterable<string>;
@@ -42,9 +40,7 @@ function* checkOrder(timeline: Timeline, member: string): Iterable<string> {
       // Batches that are sent at the same time have no order.
       if (second.startMs >= first.endMs || later.askedMs <= earlier.sentMs) continue;
       // A daemon that was away may send a batch before it has heard of the earlier one.
-      const isOrdered = (earlier.arrivals.get(later.origin) ?? Infinity) <= later.sentMs ||
-        (earlier.sentMs + TRANSIT_MS < later.sentMs &&
-          [earlier, later].every((it) => timeline.isCalm(it.origin, earlier.sentMs, later.sentMs)));
+      const isOrdered = timeline.isOrdered(earlier, later);
       const hasBegunFirst = first.startMs <= second.startMs;
       const names = `${member} started ${later.name} before`;
       const isKnown = isOrdered ||
@@ -53,8 +49,10 @@ function* checkOrder(timeline: Timeline, member: string): Iterable<string> {
         yield `1: ${names} it had finished ${earlier.name}, which had ended at ${
           Math.round(endedMs)
         }`;
-      } else if (isOrdered && earlier.kind === "serial" && later.kind === "serial") {
-        yield `1: ${names} it had finished ${earlier.name}, which has the same serial`;
+      } else if (sharesLock(earlier, later) && second.endMs > first.startMs) {
+        yield `1: ${names} it had finished ${earlier.name}, which has the same ${later.kind}`;
+      } else if (isOrdered && sharesLock(earlier, later) && later.kind !== "repair") {
+        yield `1: ${names} ${earlier.name}, which has the same ${later.kind}`;
       } else if (isOrdered && ![earlier, later].some(needsLock) && !hasBegunFirst) {
         yield `1: ${names} ${earlier.name}`;
       }
@@ -66,19 +64,22 @@ function* checkOrder(timeline: Timeline, member: string): Iterable<string> {
 function* checkWaits(timeline: Timeline, member: string): Iterable<string> {
   for (const batch of timeline.changes) {
     const run = runOn(batch, member);
-    if (run === undefined || needsLock(batch) || batch.sentMs > STREAM_END_MS) continue;
-    if (run.startMs <= batch.sentMs + START_MS) continue;
-    const allowedMs = findAllowedMs(timeline, batch, member);
-    if (run.startMs <= allowedMs + START_MS) continue;
+    if (run === undefined || batch.sentMs > STREAM_END_MS) continue;
+    if (run.startMs <= batch.sentMs + timeline.startMs) continue;
+    const allowedMs = findAllowedMs(timeline, batch, { member, startMs: run.startMs });
+    if (run.startMs <= allowedMs + timeline.startMs) continue;
     const guarantee = timeline.isCalm(member, 0, run.startMs) ? 2 : 3;
     const lateMs = Math.round(run.startMs - allowedMs);
     yield `${guarantee}: ${member} started ${batch.name} ${lateMs} ms later than the order allowed`;
   }
 }
 
-/** The time from which nothing justifies that a member has not started a batch. */
-function findAllowedMs(timeline: Timeline, later: Sent, member: string): number {
-  const { startMs } = runOn(later, member)!;
+/** The time from which nothing justifies that a member has not started a batch until `startMs`. */
+function findAllowedMs(
+  timeline: Timeline,
+  later: Sent,
+  { member, startMs }: { member: string; startMs: number },
+): number {
   const times = [findArrivalMs(timeline, later, member)];
   const others = timeline.changes.filter((it) => it !== later && it.sentMs < startMs);
   for (const earlier of others) {
@@ -93,9 +94,13 @@ function findAllowedMs(timeline: Timeline, later: Sent, member: string): number 
     // A batch that never runs here keeps its place until it expires or is cancelled.
     const leftMs = earlier.cancelledMs ?? arrivalMs + (earlier.expiresMs ?? 0);
     if (run === undefined && isSentBefore) times.push(Math.min(leftMs, startMs));
-    if (run === undefined || run.startMs > startMs) continue;
-    times.push(run.startMs);
-    const mayOverlap = timeline.canKnowOverlap(member, { earlier, later, askMs: startMs });
+    if (run === undefined || (run.startMs > startMs && runOn(later, member))) continue;
+    if (run.startMs > startMs && !isSentBefore) continue;
+    if (!needsLock(earlier) || !timeline.isCalm(member, arrivalMs, run.startMs)) {
+      times.push(Math.min(run.startMs, startMs));
+    }
+    const mayOverlap = !sharesLock(earlier, later) &&
+      timeline.canKnowOverlap(member, { earlier, later, askMs: startMs });
     if (!mayOverlap) times.push(Math.min(run.endMs, startMs));
   }
   const allowedMs = Math.max(...times);
@@ -107,39 +112,57 @@ function findAllowedMs(timeline: Timeline, later: Sent, member: string): number 
 /** When a batch reached a member. Between two calm members, it must do so at once. */
 function findArrivalMs(timeline: Timeline, batch: Sent, member: string): number {
   const { origin, sentMs, arrivals, kind } = batch;
-  const isCalm = [origin, member].every((it) => timeline.isCalm(it, sentMs, sentMs + START_MS));
+  const untilMs = sentMs + timeline.startMs;
+  const isCalm = [origin, member].every((it) => timeline.isCalm(it, sentMs, untilMs));
   const arrivalMs = arrivals.get(member) ?? Infinity;
-  return isCalm && kind !== "large" ? Math.min(arrivalMs, sentMs + TRANSIT_MS) : arrivalMs;
+  return isCalm && kind !== "large" ? Math.min(arrivalMs, sentMs + timeline.transitMs) : arrivalMs;
 }
 
 function* checkCatchingUp(timeline: Timeline, member: string): Iterable<string> {
-  const due = timeline.changes.filter(({ targets, expiresMs, cancelAfterMs }) =>
-    targets.includes(member) && expiresMs === undefined && cancelAfterMs === undefined
+  const due = timeline.changes.filter(({ targets, cancelAfterMs }) =>
+    targets.includes(member) && cancelAfterMs === undefined
   );
-  for (const batch of due.filter((it) => runOn(it, member) === undefined)) {
-    // A stop or a crash interrupts a batch that has begun, even if its action still waits for a lock.
-    const arrivalMs = batch.arrivals.get(member) ?? Infinity;
-    const isInterrupted = timeline.listFaults(member, arrivalMs, Infinity)
-      .some(({ kind }) => kind === "crash" || kind === "stop");
-    if (isInterrupted && needsLock(batch)) continue;
+  for (const batch of due) {
+    if (runOn(batch, member) !== undefined || mayStayUnrun(timeline, batch, member)) continue;
     yield `${batch.kind === "large" ? 6 : 3}: ${member} never ran ${batch.name}`;
   }
-  const last = due.findLast((it) => it.kind === "run" && it.sentMs <= STREAM_END_MS);
+  const last = due.findLast(({ kind, expiresMs, sentMs }) =>
+    kind === "run" && expiresMs === undefined && sentMs <= STREAM_END_MS
+  );
   const lagMs = last === undefined ? 0 : (runOn(last, member)?.startMs ?? 0) - last.sentMs;
-  if (lagMs > START_MS) yield `3: ${member} still lags by ${Math.round(lagMs)} ms at the end`;
+  if (lagMs > timeline.startMs) {
+    yield `3: ${member} still lags by ${Math.round(lagMs)} ms at the end`;
+  }
+}
+
+/** Whether a batch could not start before its expiry or the end of the story, or a later one has set its path. */
+function mayStayUnrun(timeline: Timeline, batch: Sent, member: string): boolean {
+  const isOverwritten = batch.kind === "path" && timeline.changes.some((other) => {
+    const hasNoOrder = !timeline.isOrdered(batch, other) && !timeline.isOrdered(other, batch);
+    return other.kind === "path" && hasNoOrder && runOn(other, member) !== undefined;
+  });
+  if (isOverwritten) return true;
+  if (batch.expiresMs === undefined && !needsLock(batch)) return false;
+  const lastMs = Math.min(STORY_END_MS, batch.sentMs + (batch.expiresMs ?? Infinity));
+  if (batch.expiresMs === undefined && !batch.arrivals.has(member)) return false;
+  const allowedMs = findAllowedMs(timeline, batch, { member, startMs: lastMs });
+  return allowedMs + timeline.startMs > lastMs;
 }
 
 function* checkDeadlines(timeline: Timeline, member: string): Iterable<string> {
   for (const batch of timeline.changes) {
-    const { name, sentMs, expiresMs = Infinity, passed } = batch;
+    const { name, origin, sentMs, expiresMs = Infinity, passed } = batch;
     const run = runOn(batch, member);
     if (run === undefined) {
       if (passed.has(member)) yield `4: ${member} reported a pass for ${name}, which it never ran`;
       continue;
     }
-    // The age of a batch does not include the time for which a broken link has held its copy.
-    const lateMs = run.startMs - findArrivalMs(timeline, batch, member) - expiresMs;
-    if (lateMs > TRANSIT_MS) {
+    // Only the origin can tell a member for how long a link has held a copy.
+    const arrivalMs = batch.arrivals.get(member)!;
+    const canAsk = [origin, member].every((it) => timeline.isFaultless(it, arrivalMs, run.startMs));
+    const deadlineMs = (canAsk ? sentMs : findArrivalMs(timeline, batch, member)) + expiresMs;
+    const hasArrivedLate = arrivalMs > sentMs + expiresMs + timeline.transitMs;
+    if (hasArrivedLate || run.startMs > deadlineMs + timeline.transitMs) {
       yield `4: ${member} started ${name} ${Math.round(run.startMs - sentMs)} ms after it was sent`;
     }
   }
@@ -150,7 +173,7 @@ function* checkCancellations(timeline: Timeline, member: string): Iterable<strin
     const { name, origin, cancelledMs, arrivals } = batch;
     const run = runOn(batch, member);
     if (run === undefined || cancelledMs === undefined) continue;
-    const knownMs = cancelledMs + TRANSIT_MS;
+    const knownMs = cancelledMs + timeline.transitMs;
     const faults = [origin, member].flatMap((it) => timeline.listFaults(it, cancelledMs, knownMs));
     // Nobody can withdraw a copy from the socket of a frozen member.
     const hasBuffer = faults.some(({ kind }) => kind === "freeze");
@@ -158,7 +181,9 @@ function* checkCancellations(timeline: Timeline, member: string): Iterable<strin
     if (arrivals.get(member)! > knownMs && !hasBuffer && !isUnaware) {
       yield `5: ${member} got ${name} after its cancellation, and started it`;
     }
-    const dueMs = faults.length === 0 ? knownMs + START_MS : Math.max(...faults.map(returnMs));
+    const dueMs = faults.length === 0
+      ? knownMs + timeline.startMs
+      : Math.max(...faults.map(returnMs));
     const isAwayAgain = !timeline.isCalm(member, dueMs + 1, dueMs + 1);
     if (run.endMs > (isAwayAgain ? Number.MAX_VALUE : dueMs)) {
       yield `5: ${member} still ran ${name} after its cancellation`;
@@ -168,9 +193,9 @@ function* checkCancellations(timeline: Timeline, member: string): Iterable<strin
 
 function* checkSharing(timeline: Timeline, member: string): Iterable<string> {
   for (const batch of timeline.batches) {
-    if (batch.sentMs <= STREAM_END_MS + SHARE_MS || !batch.targets.includes(member)) continue;
+    if (batch.askedMs <= STREAM_END_MS + SHARE_MS || !batch.targets.includes(member)) continue;
     const waitedMs = (runOn(batch, member)?.startMs ?? Infinity) - batch.sentMs;
-    if (waitedMs > SHARE_MS) {
+    if (waitedMs > SHARE_MS + timeline.transitMs) {
       yield `6: ${batch.name} waited ${Math.round(waitedMs)} ms on ${member}`;
     }
   }
@@ -178,5 +203,9 @@ function* checkSharing(timeline: Timeline, member: string): Iterable<string> {
 
 /** Whether the action of a batch may start later than the batch itself. */
 function needsLock({ kind }: Sent): boolean {
-  return kind === "repair" || kind === "serial";
+  return kind === "repair" || kind === "serial" || kind === "path";
+}
+
+function sharesLock(one: Sent, other: Sent): boolean {
+  return needsLock(one) && one.kind === other.kind;
 }

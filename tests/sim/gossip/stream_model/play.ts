@@ -6,16 +6,16 @@ import { ACTIONS_EXPIRE_DEFAULT_MS } from "../../../../lib/base/limits.ts";
 import type { Reply, Request } from "../../../../lib/daemon/api/protocol.ts";
 import { encodeBody } from "../../../../lib/model/body.ts";
 import type { Check } from "../../../../lib/model/check.ts";
+import { parseCheckFile } from "../../../support/samples/check_file.ts";
 import { DaemonWorld, type WorldDaemon } from "../../simulator/daemons.ts";
-import { idIn } from "../../simulator/order_world.ts";
+import { isArchiving } from "../../simulator/machine.ts";
 import { hash, SeededRandom } from "../../simulator/time.ts";
-import { type Fault, type Job, SLOTS, type Story, STREAM_END_MS } from "./story.ts";
+import { type Fault, type Job, SLOTS, type Story, STORY_END_MS, STREAM_END_MS } from "./story.ts";
 
 /** A large input takes 12 s over a slow link, which is more than the timeout of an ordinary message. */
 const SLOW = { bytesPerMs: 10, inputBytes: 90_000 };
+const PATH = "/srv/file";
 const TIMEOUT_MS = 600_000;
-/** The time after the stream in which the flood is sent, and everything ends. */
-const REST_MS = 20_000;
 
 /** One run of a command on a host. Times count from the start of the story. */
 export interface HostRun {
@@ -45,7 +45,7 @@ export interface Sent extends Job {
 export async function play(story: Story): Promise<Sent[]> {
   using world = new DaemonWorld({ seed: story.seed, settings: { maxParallel: SLOTS } });
   for (const name of story.members) await world.add(name);
-  world.network.quality = { ...world.network.quality, delayMs: story.delayMs };
+  world.network.quality = { ...world.network.quality, delayMs: story.delayMs, loss: story.loss };
   for (const daemon of story.hasWrongClocks ? world.daemons : []) {
     daemon.setClock(world.random.below(7_200_000) - 3_600_000);
   }
@@ -72,12 +72,13 @@ class Player {
     const world = this.#world;
     for (const daemon of world.daemons) {
       this.#watchCommands(daemon);
+      this.#watchWrites(daemon);
       this.#watchDaemon(daemon);
     }
     for (const { atMs, job } of this.#story.stream) this.#after(atMs, () => this.#send(job));
     for (const fault of this.#story.faults) this.#after(fault.startMs, () => this.#inject(fault));
     this.#after(0, () => this.#runScript());
-    await world.pass(STREAM_END_MS + REST_MS);
+    await world.pass(STORY_END_MS);
     return [...this.#sent.values()];
   }
 
@@ -105,9 +106,9 @@ class Player {
   async #send(job: Job, { wait = false } = {}): Promise<void> {
     this.#jobs.set(job.name, { ...job, askedMs: this.#nowMs });
     const replies = await this.#ask(job.origin, makeRequest(job, wait));
-    if (!replies.some(({ type }) => type === "accepted")) return;
-    const sent = this.#sent.get(idIn(replies))!;
-    if (wait && replies.at(-1)!.type === "settled") sent.settledMs = this.#nowMs;
+    const sent = this.#sent.values().find(({ name }) => name === job.name);
+    if (sent === undefined) return;
+    if (wait && replies.at(-1)?.type === "settled") sent.settledMs = this.#nowMs;
     if (job.cancelAfterMs !== undefined) await this.#cancel(sent);
   }
 
@@ -175,15 +176,12 @@ class Player {
   #watchCommands({ name, machine, host }: WorldDaemon): void {
     const runShell = machine.runShell.bind(machine);
     machine.runShell = (command, options) => {
-      const { runs, name: job } = this.#sent.get(options.environment.GOSSIPCHECK_BATCH!)!;
-      const run = { startMs: this.#nowMs, endMs: Infinity };
-      const end = () => {
-        run.endMs = Math.min(run.endMs, this.#nowMs);
-      };
-      runs.set(name, [...runs.get(name) ?? [], run]);
+      if (isArchiving(command)) return runShell(command, options);
+      const sent = this.#sent.get(options.environment.GOSSIPCHECK_BATCH!)!;
+      const end = this.#recordRun(sent, name);
       const ended = runShell(command, options);
       const [shell, process] = [machine.shells.pop()!, host.process!];
-      const slowness = 1 + (hash(`${job} ${name}`)[0] >>> 0) % 3 / 4;
+      const slowness = 1 + (hash(`${sent.name} ${name}`)[0] >>> 0) % 3 / 4;
       const takesMs = Number(
         /work (\d+)/.exec(options.environment.GOSSIPCHECK_COMMAND ?? command)![1],
       );
@@ -194,6 +192,32 @@ class Player {
         process.input(() => shell.end({ errors }));
       });
       return ended.finally(end);
+    };
+  }
+
+  /** Lets each write of the managed file take the time of its job. */
+  #watchWrites({ name, machine, host }: WorldDaemon): void {
+    const runWriter = machine.runWriter.bind(machine);
+    machine.folders.put(PATH, "old");
+    machine.runWriter = async (order, options) => {
+      const sent = this.#sent.get(options.environment?.GOSSIPCHECK_BATCH ?? "");
+      if (sent === undefined) return await runWriter(order, options);
+      const process = host.process!;
+      const end = this.#recordRun(sent, name);
+      await this.#sleep(sent.takesMs);
+      end();
+      // The writer of a daemon that was killed meanwhile never goes on.
+      await new Promise<void>((resolve) => process.input(resolve));
+      return await runWriter(order, options);
+    };
+  }
+
+  /** Records that a batch starts on a member now. Returns the function that records the end. */
+  #recordRun({ runs }: Sent, member: string): () => void {
+    const run = { startMs: this.#nowMs, endMs: Infinity };
+    runs.set(member, [...runs.get(member) ?? [], run]);
+    return () => {
+      run.endMs = Math.min(run.endMs, this.#nowMs);
     };
   }
 }
@@ -226,6 +250,11 @@ function makeChecks({ name, kind, takesMs }: Job): Check[] {
       return [{ ...failing, action: "work 2000" }];
     case "serial":
       return [{ ...failing, action: `work ${takesMs} ${name}`, serial: "all" }];
+    case "path": {
+      const file = { type: "file_equals", path: PATH, content: name, mode: "0644", repair: true };
+      const content = new TextEncoder().encode(JSON.stringify({ [name]: file }));
+      return parseCheckFile(content).map((check) => ({ ...check, ...limits }));
+    }
     case "probe":
       return [command({})];
     case "flood":

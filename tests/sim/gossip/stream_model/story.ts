@@ -10,15 +10,18 @@ export const SLOTS = 24;
 const FAULTS_END_MS = 35_000;
 /** The senders stop at this time. */
 export const STREAM_END_MS = 75_000;
+/** Until this time, the flood is sent, and the members finish the stream. */
+export const STORY_END_MS = 95_000;
 
 /**
  * What a batch contains:
  * - `run`: a command, as `gcheck run` sends it. `large`: the same with a large input.
  * - `repair`: an action that all such batches share, so that they wait for each other.
  * - `serial`: an action with the same `serial` as all such batches.
+ * - `path`: a new content for the one file that all such batches manage.
  * - `flood`: slow checks that fill the slots twice. `probe`: one quick check. Neither changes a host.
  */
-export type Kind = "run" | "large" | "repair" | "serial" | "flood" | "probe";
+export type Kind = "run" | "large" | "repair" | "serial" | "path" | "flood" | "probe";
 
 /** One batch. */
 export interface Job {
@@ -45,6 +48,8 @@ export interface Story {
   readonly seed: number;
   readonly members: readonly string[];
   readonly delayMs: number;
+  /** The share of packets that each link loses, all the time. */
+  readonly loss: number;
   /** Whether the wall clocks are wrong, by up to an hour. */
   readonly hasWrongClocks: boolean;
   /** Sent at their times, without waiting for anything. */
@@ -78,11 +83,13 @@ export function drawStory(seed: number): Story {
     const deadline = { expiresMs: between(1_000, 4_000) };
     const cancelled = { takesMs: 300_000, cancelAfterMs: between(50, 1_000) };
     const serial = { kind: "serial", takesMs: 500 } as const;
-    return random.pick([deadline, cancelled, serial, { kind: "repair", ...deadline }]);
+    const repair = { kind: "repair", ...random.chance(0.5) && deadline } as const;
+    const path = { kind: "path", takesMs: 1_500, ...random.chance(0.3) && deadline } as const;
+    return random.pick([deadline, cancelled, serial, repair, path]);
   };
   const intervalMs = seed % 10 === 0 ? 250 : between(800, 1_500);
   for (let atMs = 0; atMs < STREAM_END_MS; atMs += intervalMs / 2 + random.below(intervalMs)) {
-    send(atMs, random.chance(0.25) ? drawVariant() : {});
+    send(atMs, random.chance(0.3) ? drawVariant() : {});
   }
 
   const faults: Fault[] = [];
@@ -100,6 +107,12 @@ export function drawStory(seed: number): Story {
       send(endMs - 900, { ...endless, cancelAfterMs: 100 });
       send(startMs - 500, { ...endless, expiresMs: 1_000, cancelAfterMs: 1_500 });
     }
+    // Batches wait for a lock when their member goes down, or are sent just after its return.
+    const kindWithLock = random.pick(["repair", "serial", "path"] as const);
+    for (const atMs of [startMs - 600, startMs - 500, startMs - 400]) {
+      send(atMs, { kind: kindWithLock, origin, targets: members, takesMs: 800 });
+    }
+    send(endMs + 200, { origin, targets: members, expiresMs: between(3_000, 6_000) });
     // A long command loses its origin, or a member falls behind with it.
     if (random.chance(0.5)) {
       send(startMs - 1_000, { origin: random.pick([member, origin]), takesMs: 12_000 });
@@ -115,6 +128,7 @@ export function drawStory(seed: number): Story {
     seed,
     members,
     delayMs: random.pick([1, 5, 40]),
+    loss: random.pick([0, 0, 0.03]),
     hasWrongClocks: random.chance(0.3),
     stream,
     script: Array.from({ length: 30 }, () => makeJob({ takesMs: between(200, 1_500) })),

@@ -13,8 +13,8 @@ import type { Fault, Story } from "./story.ts";
 const RETURN_MS = { freeze: 11_000, crash: 6_000, stop: 6_000, slow: 6_000, cut: 20_000 };
 /** A member that is away for this long is unreachable for every origin. */
 const UNREACHABLE_MS = 8_000;
-/** The time in which a batch or a report crosses a healthy network. */
-export const TRANSIT_MS = 500;
+/** The time in which a batch or a report crosses a healthy network, and one that loses packets. */
+const TRANSIT_MS = { healthy: 500, lossy: 2_500 };
 
 /** A played story. */
 export class Timeline {
@@ -23,10 +23,16 @@ export class Timeline {
   readonly batches: readonly Sent[];
   /** Those that may change a host. */
   readonly changes: readonly Sent[];
+  /** The time in which a batch or a report crosses the network. */
+  readonly transitMs: number;
+  /** A member that may start a batch does so within this time. */
+  readonly startMs: number;
 
   constructor(story: Story, batches: readonly Sent[]) {
     this.story = story;
     this.batches = batches;
+    this.transitMs = story.loss > 0 ? TRANSIT_MS.lossy : TRANSIT_MS.healthy;
+    this.startMs = this.transitMs + 1_000;
     this.changes = batches.filter(({ kind }) => kind !== "flood" && kind !== "probe");
   }
 
@@ -42,11 +48,24 @@ export class Timeline {
     return this.listFaults(member, fromMs, untilMs).length === 0;
   }
 
+  /** Whether a member was running, and had a good link, all that time. It may not have been back in the cluster. */
+  isFaultless(member: string, fromMs: number, untilMs: number): boolean {
+    return this.listFaults(member, fromMs, untilMs).every(({ endMs }) => endMs <= fromMs);
+  }
+
+  /** Whether `later` was sent after `earlier`, by an origin that could know of it. */
+  isOrdered(earlier: Sent, later: Sent): boolean {
+    if (later.askedMs <= earlier.sentMs) return false;
+    if ((earlier.arrivals.get(later.origin) ?? Infinity) <= later.sentMs) return true;
+    return earlier.sentMs + this.transitMs < later.sentMs &&
+      [earlier, later].every(({ origin }) => this.isCalm(origin, earlier.sentMs, later.sentMs));
+  }
+
   /** A time by which a batch had surely ended; `Infinity` if there is none. */
   findEndMs(batch: Sent): number {
     const { origin, sentMs, settledMs = Infinity, targets } = batch;
     const awayFromMs = this.story.faults.map(({ startMs }) => startMs + UNREACHABLE_MS);
-    const doneMs = (member: string) => (runOn(batch, member)?.endMs ?? Infinity) + TRANSIT_MS;
+    const doneMs = (member: string) => (runOn(batch, member)?.endMs ?? Infinity) + this.transitMs;
     const isAllDone = (atMs: number) =>
       targets.every((member) => doneMs(member) <= atMs || this.#isUnreachable(member, atMs));
     const moments = [sentMs, ...targets.map(doneMs), ...awayFromMs].filter((it) => it >= sentMs);
@@ -64,7 +83,7 @@ export class Timeline {
     { earlier, later, askMs }: { earlier: Sent; later: Sent; askMs: number },
   ): boolean {
     const { origin, sentMs, targets } = earlier;
-    if (!this.isCalm(origin, sentMs, sentMs + TRANSIT_MS)) return false;
+    if (!this.isCalm(origin, sentMs, sentMs + this.transitMs)) return false;
     const isWitness = (name: string, atMs: number) =>
       this.isCalm(name, sentMs, atMs) && (runOn(earlier, name)?.endMs ?? 0) > atMs;
     if (this.isCalm(member, sentMs, askMs)) return true;
