@@ -12,9 +12,13 @@ import type { TestCluster } from "../../../../support/cluster.ts";
 import { declaredFields } from "../../../../support/declared_fields.ts";
 import { bearer, httpUrlOf } from "../../../../support/http_client.ts";
 import { eventually } from "../../../../support/process.ts";
+import { isFullRun } from "../../../../support/seeds.ts";
 
 /** Where markers stand. The caller has written that of `configuration`. */
 export const PLACES = ["managed", "replaced", "copied", "stdin", "script", "configuration"];
+
+/** Each command is a process, so only the full run tries them with the other roles too. */
+const COMMAND_ROLES = isFullRun() ? ROLES : ["view", "check", "admin"];
 
 /** A `validate` that refuses a file, and quotes it otherwise than it is written. */
 const QUOTING = `sed 's/^/1:/' "$GOSSIPCHECK_FILE"; false`;
@@ -199,6 +203,7 @@ export async function assertFilesHidden(
       });
       answers.set(`${role}: ${method} ${path}`, await answer.text());
     }
+    if (!COMMAND_ROLES.includes(role)) return [...answers];
     for (const line of commandLines(batches)) {
       const flags = `-token-file=@/${role}.token -output=json`;
       const { stdout, stderr } = await gcheck(`${flags} ${line.replace("ROLE", role)}`);
