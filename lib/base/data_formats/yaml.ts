@@ -393,8 +393,13 @@ function offsetOf(event: Event): number | undefined {
   }
 }
 
-/** Serializes a value as YAML, without folding lines. The entries of a `Map` keep their order. */
+/**
+ * Serializes a value as YAML, without folding lines.
+ * The entries of a `Map` keep their order, and a `bigint` its digits.
+ */
 export function writeYaml(value: unknown): string {
-  const schema = DUMP_SCHEMA.withTags(realMapTag);
+  const integer = DUMP_SCHEMA.tags.find(({ tagName }) => tagName === intCoreTag.tagName)!;
+  const identify = (each: unknown) => typeof each === "bigint" || integer.identify!(each);
+  const schema = DUMP_SCHEMA.withTags(realMapTag, { ...integer, identify });
   return dump(value, { schema, lineWidth: -1, quoteStyle: "double" });
 }

@@ -6,6 +6,7 @@
 import { UsageError } from "../../../base/errors.ts";
 import { quote } from "../../../base/quote.ts";
 import { wideEncodingOf } from "../../../base/text_encoding.ts";
+import type { FieldValue, LongIntegers } from "../../../model/check.ts";
 import type { FieldValues } from "../../check_type.ts";
 import { readCheckSources } from "../parse.ts";
 import type { Language } from "../../../base/data_formats/format_names.ts";
@@ -19,6 +20,8 @@ export interface WrittenCheck {
   /** All fields, `type` first. */
   readonly fields: FieldValues;
   readonly suggestion?: Suggestion;
+  /** As in `Check`. Only `yamlOf` uses it. */
+  readonly longIntegers?: LongIntegers;
 }
 
 /** Further fields and a further check, which are written as comments if the format has comments. */
@@ -69,7 +72,20 @@ function prefixLines(text: string, prefix: string): string {
 /** The text of a check file in YAML with these checks. */
 export async function yamlOf(checks: readonly WrittenCheck[]): Promise<string> {
   const { writeYaml } = await import("../../../base/data_formats/yaml.ts");
-  return writeYaml(new Map(checks.map(({ name, fields }) => [name, fields])));
+  const entries = checks.map(({ name, fields, longIntegers = {} }) =>
+    [name, withBigInts(fields, longIntegers)] as const
+  );
+  return writeYaml(new Map(entries));
+}
+
+/** Turns the long integers that were written without quotes into numbers again. */
+function withBigInts(value: FieldValue, longIntegers: LongIntegers): unknown {
+  if (typeof value === "string") return longIntegers[value] === "number" ? BigInt(value) : value;
+  if (Array.isArray(value)) return value.map((each) => withBigInts(each, longIntegers));
+  if (!isObject(value)) return value;
+  return Object.fromEntries(
+    Object.entries(value).map(([key, each]) => [key, withBigInts(each, longIntegers)]),
+  );
 }
 
 /**

@@ -2,7 +2,7 @@
  * Reads the value of a field, and preserves what the author meant by numbers such as `0o644` or `3.10`.
  * @module
  */
-import type { FieldValue, LongIntegers } from "../../../model/check.ts";
+import type { Check, FieldValue, LongIntegers } from "../../../model/check.ts";
 import {
   BOUND_NAMES,
   isLongInteger,
@@ -43,4 +43,19 @@ export function listLongIntegers(node: SourceNode): LongIntegers {
     return null;
   });
   return types;
+}
+
+/**
+ * Adds the types of the long integers that the `values` of a repair have got from variables. `readAll` lists those
+ * of all files.
+ */
+export function withVariableIntegers(check: Check, readAll: () => LongIntegers): Check {
+  const { repair, values } = check.fields;
+  if (repair !== true || values === undefined) return check;
+  // The values of a variable for several targets are inside one string.
+  const digits = JSON.stringify(values).match(/-?\d{16,}/g) ?? [];
+  const added = digits.filter((each) => !check.longIntegers?.[each] && readAll()[each])
+    .map((each) => [each, readAll()[each]!] as const);
+  if (added.length === 0) return check;
+  return { ...check, longIntegers: { ...check.longIntegers, ...Object.fromEntries(added) } };
 }

@@ -49,6 +49,8 @@ export interface IncludeReaderOptions {
   readonly variables: ScopeVariables;
   readonly warn: Warn;
   readonly refuse: (problem: Problem) => void;
+  /** Called with the syntax tree of each file, except for Goss files. */
+  readonly onParsed: (root: SourceNode) => void;
 }
 
 /** A parsed file. A Goss file has no `parts`. */
@@ -237,6 +239,7 @@ export class IncludeReader {
           throw isProgram ? positions.refusal(NOT_DATA) : error;
         },
       );
+      this.#options.onParsed(root);
       const names = new Set(positions.text.matchAll(/\bvars\.([\w-]+)/g).map(([, name]) => name!));
       this.#files.set(path, { ...read, names, parts: splitFile(root) });
     });

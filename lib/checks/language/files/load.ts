@@ -29,7 +29,7 @@ import { shownPath } from "../../../base/paths.ts";
 import { quote } from "../../../base/quote.ts";
 import { encodeBody } from "../../../model/body.ts";
 import { encodeChecks, roundTripChecks } from "../../../model/encoded_checks.ts";
-import type { Check } from "../../../model/check.ts";
+import type { Check, LongIntegers } from "../../../model/check.ts";
 import { CHECK } from "../../../model/check_codec.ts";
 import type { FormatName } from "../../../base/data_formats/format_names.ts";
 import type { FieldValues } from "../../check_type.ts";
@@ -41,7 +41,7 @@ import { loadVariables, type VariableSources } from "../variables/load.ts";
 import { NO_VARIABLES, type Scope, type Variables } from "../../variables/names.ts";
 import { type LoneName, type SharedVariables, warnOfLoneNames } from "../variables/near_misses.ts";
 import type { WrittenCheck } from "./extend.ts";
-import { fieldValueOf } from "./field_value.ts";
+import { fieldValueOf, listLongIntegers, withVariableIntegers } from "./field_value.ts";
 import { type FileUse, IncludeReader } from "./include_reader.ts";
 import { type FileAccess, filesAt } from "./paths.ts";
 import { passwordWarnings } from "../../../model/passwords.ts";
@@ -105,8 +105,11 @@ export async function loadWritten(
 async function loaded(options: LoadOptions, access: FileAccess): Promise<Loader> {
   const loneNames: (readonly LoneName[])[] = [];
   const onLoneNames = (names: readonly LoneName[]) => void loneNames.push(names);
-  const variables = await loadVariables({ ...options, onLoneNames }, access);
-  const loader = new Loader(options, { access, variables, loneNames: loneNames.flat() });
+  const variableRoots: SourceNode[] = [];
+  const onParsed = (root: SourceNode) => void variableRoots.push(root);
+  const variables = await loadVariables({ ...options, onLoneNames, onParsed }, access);
+  const given = { access, variables, variableRoots, loneNames: loneNames.flat() };
+  const loader = new Loader(options, given);
   options.onVariables?.({ names: Object.keys(variables.value), used: loader.usedVariables });
   for (const path of options.paths) {
     const files = await filesAt(path, access);
@@ -140,6 +143,9 @@ class Loader {
   readonly #files: IncludeReader;
   /** The user's variables that may be misspelled (see `LoneName`). */
   readonly #loneNames: readonly LoneName[];
+  /** The files of variables, and the check files, which have the items of `for` and the parameters of includes. */
+  readonly #roots: SourceNode[];
+  #longIntegers: LongIntegers | undefined;
   /** The uses that have produced each check. Several includes of one file can produce the same check. */
   readonly #makers = new Map<Check, Maker[]>();
   readonly #problems: Problem[] = [];
@@ -150,13 +156,15 @@ class Loader {
 
   constructor(
     options: LoadOptions,
-    { access, variables, loneNames }: {
+    { access, variables, variableRoots, loneNames }: {
       readonly access: FileAccess;
       readonly variables: Written<Variables>;
+      readonly variableRoots: readonly SourceNode[];
       readonly loneNames: readonly LoneName[];
     },
   ) {
     this.#loneNames = loneNames;
+    this.#roots = [...variableRoots];
     this.#options = options;
     this.#access = options.isOffline ? { ...access, download: undefined } : access;
     this.#files = new IncludeReader({
@@ -165,6 +173,7 @@ class Loader {
       variables,
       warn: (warning) => this.#warn(warning),
       refuse: (problem) => this.refuse(problem),
+      onParsed: (root) => this.#roots.push(root),
     });
   }
 
@@ -284,7 +293,7 @@ class Loader {
   /** The checks of all files. Rejects with `CheckFileError`. */
   async checks(): Promise<Check[]> {
     const given = this.#read();
-    let checks = [...given];
+    let checks = given.map((check) => this.#withVariableIntegers(check));
     for (const [index, check] of given.entries()) {
       if (!namesFile(check)) continue;
       const makers = this.#makers.get(check) ?? [];
@@ -332,14 +341,26 @@ class Loader {
     return this.#files.uses.flatMap(({ source, isRole }) => {
       const { root, variables, isUnused } = source;
       if (isUnused) return [];
-      if (isRole) return (made.get(source) ?? []).map(([check]) => writtenRoleCheck(check));
+      if (isRole) {
+        return (made.get(source) ?? []).map(([check]) =>
+          writtenRoleCheck(this.#withVariableIntegers(check))
+        );
+      }
       return (root.children ?? []).flatMap(({ children: [key, body] = [] }) => {
         // Skips `$schema`, which is not a check.
         if (key === undefined || body?.type !== "object") return [];
         const check = { name: String(key.value), fields: writtenFields(body) };
         // Double braces have no meaning in a translated file, so escape them.
-        return [variables === undefined ? escapedTexts(check) as typeof check : check];
+        const escaped = variables === undefined ? escapedTexts(check) as typeof check : check;
+        return [{ ...escaped, longIntegers: listLongIntegers(body) }];
       });
+    });
+  }
+
+  #withVariableIntegers(check: Check): Check {
+    return withVariableIntegers(check, () => {
+      this.#longIntegers ??= listLongIntegers({ type: "array", offset: 0, children: this.#roots });
+      return this.#longIntegers;
     });
   }
 

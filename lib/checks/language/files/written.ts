@@ -34,7 +34,11 @@ export function writtenCheck(check: Check): WrittenCheck {
     title: check.title,
     description: check.description,
   };
-  return { name: escapedTexts(check.name) as string, fields: escapedFields(fields, templates) };
+  return {
+    name: escapedTexts(check.name) as string,
+    fields: escapedFields(fields, templates),
+    ...check.longIntegers && { longIntegers: check.longIntegers },
+  };
 }
 
 /** The value of the field `retry`. */

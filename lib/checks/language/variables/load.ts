@@ -9,7 +9,12 @@ import type { Language } from "../../../base/data_formats/format_names.ts";
 import { formatOfPath, formatOfText, parseSource } from "../../../base/data_formats/formats.ts";
 import { mistakesIn } from "../files/mistakes.ts";
 import type { FileAccess } from "../files/paths.ts";
-import { asWritten, SourceText, type Written } from "../../../base/data_formats/source.ts";
+import {
+  asWritten,
+  type SourceNode,
+  SourceText,
+  type Written,
+} from "../../../base/data_formats/source.ts";
 import { mergeVariables } from "../../variables/sections.ts";
 import {
   findNamesInValues,
@@ -33,6 +38,8 @@ export interface VariableSources {
   readonly warn?: (warning: Problem) => void;
   /** Called with the variables of each file that may be misspelled, for `warnOfLoneNames`. */
   readonly onLoneNames?: (names: readonly LoneName[]) => void;
+  /** Called with the syntax tree of each file. */
+  readonly onParsed?: (root: SourceNode) => void;
 }
 
 /**
@@ -40,13 +47,16 @@ export interface VariableSources {
  * file, or with `UsageError` if a file cannot be read.
  */
 export async function loadVariables(
-  { variableFiles = [], inlineVariables = [], variables = {}, warn, onLoneNames }: VariableSources,
+  sources: VariableSources,
   access: Pick<FileAccess, "read">,
 ): Promise<Written<Variables>> {
+  const { variableFiles = [], inlineVariables = [], variables = {} } = sources;
+  const { warn, onLoneNames, onParsed } = sources;
+  const listeners = { warn, onLoneNames, onParsed };
   const found: Written<Variables>[] = [];
   for (const path of variableFiles) {
     const content = await access.read(path);
-    const from = { file: shownPath(path), format: formatOfPath(path), warn, onLoneNames };
+    const from = { file: shownPath(path), format: formatOfPath(path), ...listeners };
     found.push(await variablesIn(() => SourceText.decode(content), from));
   }
   for (const text of inlineVariables) {
@@ -55,8 +65,7 @@ export async function loadVariables(
       await variablesIn(() => new SourceText(text), {
         file: "-vars-inline",
         format: "yaml",
-        warn,
-        onLoneNames,
+        ...listeners,
       }),
     );
   }
@@ -79,6 +88,7 @@ interface Origin {
   readonly format: Language | undefined;
   readonly warn: VariableSources["warn"];
   readonly onLoneNames: VariableSources["onLoneNames"];
+  readonly onParsed: VariableSources["onParsed"];
 }
 
 /** Parses variables, and names their file in each error. */
@@ -95,7 +105,7 @@ async function variablesIn(decode: () => SourceText, origin: Origin): Promise<Wr
 
 async function parseVariables(
   source: SourceText,
-  { file, format, warn, onLoneNames }: Origin,
+  { file, format, warn, onLoneNames, onParsed }: Origin,
 ): Promise<Written<Variables>> {
   if (source.text.trim() === "") return NO_VARIABLES;
   const root = await parseSource(source, format ?? formatOfText(source.text), { isPrivate: true });
@@ -121,5 +131,6 @@ async function parseVariables(
   }
   const placeOf = (offset: number) => ({ file, ...source.position(offset) });
   onLoneNames?.([...listPlainNames(root, placeOf), ...listLoneNames(root, placeOf)]);
+  onParsed?.(root);
   return asWritten(root) as Written<Variables>;
 }
