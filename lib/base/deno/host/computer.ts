@@ -21,6 +21,8 @@ const INLINE_MAX_STEPS = 300_000;
  * A computation that takes longer is restarted in the second worker, so that it does not delay quick ones.
  */
 const QUICK_MAX_MS = 1_000;
+/** What may take that long. A costlier computation starts in the second worker if that is free. */
+const QUICK_MAX_STEPS = 20_000_000;
 
 /** Implements `Host.compute` and `Host.pace`. A worker starts when it is needed, and ends when idle. */
 export class Computer {
@@ -48,8 +50,10 @@ export class Computer {
       return await this.inTurn(run);
     }
     const { name } = computation;
-    const first = await this.#quick.run({ name, input, limitMs: QUICK_MAX_MS }, signal);
-    const reply = first.type === "timed_out"
+    const first = steps > QUICK_MAX_STEPS && this.#slow.isIdle
+      ? undefined
+      : await this.#quick.run({ name, input, limitMs: QUICK_MAX_MS }, signal);
+    const reply = first === undefined || first.type === "timed_out"
       ? await this.#slow.run({ name, input, limitMs: timeoutMs }, signal)
       : first;
     switch (reply.type) {

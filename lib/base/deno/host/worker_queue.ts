@@ -33,6 +33,11 @@ export class WorkerQueue<Request, Reply> {
     this.#endsWorker = endsWorker;
   }
 
+  /** Whether a request would start at once. */
+  get isIdle(): boolean {
+    return this.#running === undefined;
+  }
+
   /**
    * Resolves with the worker's reply. Rejects with `HostError` if the worker fails or the signal
    * aborts. A request that has started then runs to its end or its time limit: `Worker.terminate` of

@@ -15,6 +15,8 @@ import { type LineRule, listExpressions, listWritten } from "./rules.ts";
 const PARSE_STEPS = 2;
 /** How often an edit reads the file, besides once for each item in the worst case. */
 const READINGS = 4;
+/** The further cost of each line, for the structure of the file and its indexes. */
+const LINE_STEPS = 1_000;
 
 /** A file, and what a check wants of it. */
 export interface LinesCheck extends Omit<EditOptions, "read"> {
@@ -40,9 +42,15 @@ export const EDIT_LINES: Computation<LinesCheck, ComparedEdit> = {
 /** The worst-case cost of `EDIT_LINES`, in the steps of `Host.compute`. */
 export function estimateSteps({ rules, bytes }: LinesCheck): number {
   const length = rules.flatMap(listWritten).reduce((sum, line) => sum + line.length, bytes.length);
-  const parsing = length * PARSE_STEPS * (rules.length + READINGS);
+  const parsing = length * PARSE_STEPS * (rules.length + READINGS) + countLines(bytes) * LINE_STEPS;
   return rules.flatMap(listExpressions)
     .reduce((sum, each) => sum + searchSteps(each, length), parsing);
+}
+
+function countLines(text: string): number {
+  let count = 0;
+  for (let at = text.indexOf("\n"); at !== -1; at = text.indexOf("\n", at + 1)) count++;
+  return count;
 }
 
 function editLines({ rules, bytes, isSentBefore11, ...options }: LinesCheck): ComparedEdit {
