@@ -295,13 +295,13 @@ export async function serviceStatus(
 
 /**
  * Prints the lines `Alias=` of the units of the type $1, each after the path of its file. A unit file with the name
- * $2 counts as if it declared that alias.
+ * $2, or the unit to which a link of that name leads, counts as if it declared that alias.
  */
 const ALIAS_SCRIPT = `
   for directory in /etc /usr/local/lib /usr/lib /lib; do
     grep -sH '^Alias *=' "$directory"/systemd/system/*."$1"
     own=$directory/systemd/system/$2
-    [ ! -f "$own" ] || [ -L "$own" ] || printf '%s\\n' "$own:Alias=$2"
+    [ ! -f "$own" ] || printf '%s\\n' "$(readlink -f -- "$own"):Alias=$2"
   done
 `;
 

@@ -88,6 +88,8 @@ type Verb = "unmask" | "enable" | "disable" | "start" | "restart" | "stop" | "ma
 export interface FoundUnit {
   /** Absent if there is no such unit. `unitId` is as in `findService`. */
   readonly status: ServiceStatus & { readonly unitId?: string } | undefined;
+  /** Set if the check names a masked alias. `status` is then that of the unit behind it. */
+  readonly aliasMask?: string | undefined;
   /** Present if it must run, and is a dead socket or timer. */
   readonly dead?: DeadTrigger | undefined;
   /** Present if it must be enabled, and lacks links. */
@@ -202,7 +204,8 @@ function readRunning({ running, enabled, masked }: FieldValues): FieldValues[str
   return running ?? ((enabled ?? masked) === undefined ? true : undefined);
 }
 
-function listVerbs(fields: FieldValues, { status, isBooted, dead, links }: SeenUnit): Verb[] {
+function listVerbs(fields: FieldValues, seen: SeenUnit): Verb[] {
+  const { status, isBooted, dead, links, aliasMask = status?.unitFileState } = seen;
   const { enabled, masked } = fields;
   const running = readRunning(fields);
   const verbs: Verb[] = [];
@@ -221,7 +224,7 @@ function listVerbs(fields: FieldValues, { status, isBooted, dead, links }: SeenU
     if (!isBooted) throw new HostError("systemd is installed but not running");
     verbs.push(running ? "start" : "stop");
   } else if (dead !== undefined) verbs.push("restart");
-  if (masked === true && status?.unitFileState !== "masked") verbs.push("mask");
+  if (masked === true && aliasMask !== "masked") verbs.push("mask");
   return verbs;
 }
 

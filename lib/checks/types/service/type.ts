@@ -28,12 +28,14 @@ import {
 import { type Attribute, flagCode, judge, measured } from "../../matching/observed.ts";
 import {
   FAILED_STATES,
+  findAliasOwner,
   findService,
   known,
   RUNNING_STATES,
   SERVICE_NAME,
   type ServiceStatus,
   serviceStatus,
+  unitName,
 } from "../../probes/service_managers.ts";
 import {
   isInCrashLoop,
@@ -54,6 +56,7 @@ interface ProbedService {
   readonly name: string;
   readonly status: ServiceStatus;
   readonly context: ProbeContext;
+  readonly aliasMask?: FoundUnit["aliasMask"];
   readonly dead?: DeadTrigger | undefined;
   readonly links?: LinkDifference | undefined;
 }
@@ -194,7 +197,13 @@ export const SERVICE: CheckType = defineCheckType({
       running: expected,
       enabled: fields.enabled_as === "boot" ? enabled : undefined,
     });
-    context.keepSeen?.({ status: found, ...faults } satisfies FoundUnit);
+    const isTurnedOff = fields.masked !== false && requiresOnlyOff([expected, enabled]);
+    const behind = service && isTurnedOff
+      ? await findBehindMask(service, fields.enabled_as)
+      : undefined;
+    const isEarlier = context.isSentBefore?.("0.11.0") ?? false;
+    const seen: FoundUnit = { status: found, ...faults, ...!isEarlier && behind };
+    context.keepSeen?.(seen);
     const judgeService = async (service: ProbedService | undefined) =>
       await judge({
         subject: `service ${name}`,
@@ -219,13 +228,13 @@ export const SERVICE: CheckType = defineCheckType({
           { name: "runlevels", expected: runlevels, read: () => [...service.status.runlevels] },
         ],
       });
-    const outcome = await judgeService(service && { ...service, ...faults });
-    if ((faults?.dead ?? faults?.links) && context.isSentBefore?.("0.11.0")) {
+    const outcome = await judgeService(service && { ...service, ...faults, ...behind });
+    if ((faults?.dead ?? faults?.links ?? behind) && isEarlier) {
       const earlier = await judgeService(service);
       if (earlier.status !== outcome.status) return { ...outcome, correctedIn: "0.11.0" };
     }
-    const triggers = mustStop && found && outcome.status === "pass" &&
-      await describeTriggers(found, { name, afterBoot: given.enabled === false }, context);
+    const triggers = mustStop && seen.status && outcome.status === "pass" &&
+      await describeTriggers(seen.status, { name, afterBoot: given.enabled === false }, context);
     return triggers ? { status: "fail", reason: `service ${name}: ${triggers}` } : outcome;
   },
 });
@@ -242,6 +251,24 @@ async function findHiddenFaults(
     dead: mustRun ? await findDeadTrigger(unit, context) : undefined,
     links: needsLinks ? await compareLinks(unit.Id!, context) : undefined,
   };
+}
+
+/** Whether one of these fields requires false, and none requires true. */
+function requiresOnlyOff(fields: readonly Attribute["expected"][]): boolean {
+  const given = fields.filter((each) => each !== undefined);
+  return given.every((each) => each.matches(false)) && given.some((each) => !each.matches(true));
+}
+
+/** Finds the unit behind a masked alias. The mask neither stops nor disables it, but systemd no longer shows it. */
+async function findBehindMask(
+  { name, status: { unitFileState: aliasMask, unit }, context }: ProbedService,
+  enabledAs: "boot" | "systemctl",
+): Promise<{ status: ServiceStatus & { unitId: string }; aliasMask: string } | undefined> {
+  if (!aliasMask?.startsWith("masked")) return undefined;
+  const unitId = await findAliasOwner(name, context);
+  if (unitId === undefined || unitId === (unit?.Id ?? unitName(name))) return undefined;
+  const status = await serviceStatus(unitId, context, enabledAs);
+  return status && { status: { ...status, unitId }, aliasMask };
 }
 
 /** The conflict of `reload_after`, `restart_after` and `validate` with the other fields of a service. */
@@ -325,8 +352,11 @@ function observeEnabled(
 }
 
 /** The attribute `masked`. A runtime mask, which ends at the next boot, matches neither true nor false. */
-function observeMask({ name, status }: ProbedService, wanted: boolean | undefined): Attribute[] {
-  const state = status.unitFileState;
+function observeMask(
+  { name, status, aliasMask }: ProbedService,
+  wanted: boolean | undefined,
+): Attribute[] {
+  const state = aliasMask ?? status.unitFileState;
   if (wanted === undefined) return [];
   const isTemporary = state === "masked-runtime";
   return [{
