@@ -4,7 +4,7 @@
  * @module
  */
 import { HostError } from "../base/errors.ts";
-import type { ArtifactName, FileEntry } from "../model/artifact.ts";
+import type { ArtifactName, FileEntry, ListEntry } from "../model/artifact.ts";
 import type { Ownership } from "../base/platform/folders.ts";
 import type { FolderChanges } from "./writer/operations.ts";
 
@@ -68,6 +68,8 @@ export interface ArtifactAccess {
     wanted: { readonly paths: readonly string[]; readonly maxBytes: number },
     signal: AbortSignal,
   ): Promise<Map<string, Uint8Array>>;
+  /** The entries of a directory artifact, in the order of its list. */
+  listEntries(artifact: ArtifactName, signal: AbortSignal): Promise<readonly ListEntry[]>;
   compareFolder(request: FolderRequest, signal: AbortSignal): Promise<FolderFindings>;
   /** The chunks that store an artifact's file list; none if this node has no artifact cache. */
   listParts(artifact: ArtifactName, signal: AbortSignal): Promise<readonly string[]>;

@@ -19,6 +19,7 @@ import {
   optional,
   taggedRow,
   text,
+  trailing,
 } from "../base/msgpack_codec.ts";
 import type { Check, LongIntegers, Meta } from "./check.ts";
 import { CHECK, META } from "./check_codec.ts";
@@ -49,6 +50,8 @@ export type BatchBody =
     readonly checks: readonly Check[];
     /** Set by `-diff`. */
     readonly showsFiles?: boolean;
+    /** Set by `gcheck rollback`. Earlier releases skip it. */
+    readonly isRollback?: boolean;
   }
   | {
     /** A dry run with `showsFiles` of the checks that the members have stored for a schedule. */
@@ -77,7 +80,7 @@ type SentBody =
   | Extract<BatchBody, { readonly type: "keys" | "tags" | "stored_dry_run" }>
   | { readonly type: "checks" } & SentChecks
   | { readonly type: "guarded"; readonly guard: Guard } & SentChecks
-  | { readonly type: "dry_run"; readonly showsFiles?: boolean } & SentChecks;
+  | Extract<BatchBody, { readonly type: "dry_run" }> & SentChecks;
 
 const BESIDE = optional(list(optional(META), CHECKS_MAX));
 const WITH_CHECKS = {
@@ -87,7 +90,7 @@ const WITH_CHECKS = {
   isCompared: optional(boolean),
 };
 
-/** Comes last in each row. */
+/** Comes last in each row, except for trailing items. */
 const LONG_INTEGERS = {
   longIntegers: optional(
     list(optional(dictionary(oneOf(["number", "string"] as const))), CHECKS_MAX),
@@ -98,7 +101,12 @@ const BODY: Codec<BatchBody> = mapped<BatchBody, SentBody>(
   taggedRow<SentBody, "type">("type", {
     checks: { ...WITH_CHECKS, ...LONG_INTEGERS },
     guarded: { guard: GUARD, ...WITH_CHECKS, ...LONG_INTEGERS },
-    dry_run: { ...WITH_CHECKS, showsFiles: optional(boolean), ...LONG_INTEGERS },
+    dry_run: {
+      ...WITH_CHECKS,
+      showsFiles: optional(boolean),
+      ...LONG_INTEGERS,
+      isRollback: trailing(boolean),
+    },
     keys: { operation: KEY_OPERATION },
     tags: { changes: TAG_CHANGES },
     stored_dry_run: {
@@ -115,13 +123,15 @@ const BODY: Codec<BatchBody> = mapped<BatchBody, SentBody>(
         ...separated(body.checks),
         ...(body.type === "checks" && body.isCompared && { isCompared: true }),
         ...(body.type === "dry_run" && body.showsFiles && { showsFiles: true }),
+        ...(body.type === "dry_run" && body.isRollback && { isRollback: true }),
       };
     },
     read: (body) => {
       if (!("checks" in body)) return body;
       const checks = joined(body);
-      if (body.type === "dry_run" && body.showsFiles) {
-        return { type: "dry_run", checks, showsFiles: true };
+      if (body.type === "dry_run") {
+        const { type, showsFiles, isRollback } = body;
+        return { type, checks, ...showsFiles && { showsFiles }, ...isRollback && { isRollback } };
       }
       const compared = body.isCompared && { isCompared: true };
       return "guard" in body

@@ -177,6 +177,15 @@ Deno.test("long integers travel behind all that earlier releases read", () => {
   }
 });
 
+Deno.test("the mark of a rollback travels behind all that earlier releases read", () => {
+  const checks = [{ name: "a", type: "json", fields: {}, actionTimeoutMs: 1 }];
+  const body = { type: "dry_run", checks, showsFiles: true };
+  const sent = encodeBody({ ...body, isRollback: true });
+  assertEquals(decodeBody(sent), { ...body, isRollback: true });
+  const known = encodeBody(body).slice(1);
+  assertEquals(sent.slice(1, known.length + 1), known);
+});
+
 Deno.test("enabled_as travels beside its check, where earlier releases skip it", () => {
   const plain = { name: "a", type: "service", fields: { name: "ssh" }, actionTimeoutMs: 1 };
   const checks = [{ ...plain, fields: { name: "ssh", enabled_as: "systemctl" } }];

@@ -46,7 +46,9 @@ for (const [name, root] of Object.entries({ "Debian 12": debianRoot, "Debian 13"
 
     await test.step("a socket listens where its file says", async () => {
       const client = await show("MainPID", "client");
-      await assertRole(host, { port: file("hello.socket", listen(7002)) }, /^repaired/);
+      const port = file("hello.socket", listen(7002));
+      await assertRole(host, { port }, /, then restart hello.socket$/, ["-dry-run"]);
+      await assertRole(host, { port }, /^repaired/);
       await assertPorts(70, [7002]);
       const dropIn = file("hello.socket.d/port.conf", listen(7003), { action: "true" });
       await assertRole(host, { dropIn }, /^repaired/);
@@ -98,6 +100,29 @@ for (const [name, root] of Object.entries({ "Debian 12": debianRoot, "Debian 13"
       const pid = await show("MainPID", "held");
       const port = file("held.socket", listen(7102, "no"));
       await assertRole(host, { port }, /^refused: .*"name: held.socket".*"restart_after"/);
+      const REFUSED = /^refused: held.socket cannot get other addresses/;
+      await host.sh(`mkdir -p /units/held.socket.d
+        printf '%s\\n' '${listen(7102, "no")}' | tee /units/held.socket.d/a.conf >/held.socket`);
+      const link = (name, target) => (
+        { type: "file_exists", path: `${UNITS}/${name}`, linked_to: target }
+      );
+      const folder = (path, source) => ({ type: "directory_equals", path, source });
+      for (
+        const other of [
+          folder(UNITS, "/units"),
+          folder(`${UNITS}/held.socket.d`, "/units/held.socket.d"),
+          link("held.socket.d", "/units/held.socket.d"),
+          { type: "file_lines", path: port.path, lines: "ListenStream=7104", format: "plain" },
+        ]
+      ) await assertRole(host, { other }, REFUSED);
+      for (const runs of [{ restart_after: "port", name: "client" }, { reload_after: "port" }]) {
+        await assertRole(host, { port, runs: service("held", runs) }, {
+          port: REFUSED,
+          runs: "pass",
+        });
+      }
+      // systemd has not loaded this edit, so taking it back changes no address.
+      await host.sh(`cp /held.socket ${UNITS}`);
       await assertRole(host, { port: file("held.socket", `# a\n${listen(7101, "no")}`) }, /^rep/);
       assertEquals(await show("MainPID", "held"), pid);
       for (const [number, unit] of [[7102, "held.socket"], [7103, "held.service"]]) {
@@ -108,6 +133,11 @@ for (const [name, root] of Object.entries({ "Debian 12": debianRoot, "Debian 13"
         await assertPorts(71, [number]);
       }
       assertNotEquals(await show("MainPID", "held"), pid);
+    });
+
+    await test.step("systemd starts no socket while its service runs", async () => {
+      await host.sh(`systemctl --job-mode=ignore-dependencies restart held.socket && exit 1
+        systemctl stop held.service; systemctl start held.socket; systemctl start held`);
     });
 
     await test.step("a socket that somebody has left dead fails", async () => {
@@ -157,7 +187,11 @@ for (const [name, root] of Object.entries({ "Debian 12": debianRoot, "Debian 13"
         ln -s real.service other.service; ln -s /dev/null vendor.service
         systemctl start real; systemctl mask -q real`);
       const unmask = (name) => ({ unit: service(name, { masked: false }) });
-      await assertRole(host, unmask("vendor"), /^refused: .*masked by .*vendor.service/);
+      await assertRole(host, unmask("vendor"), /^refused: .*vendor.service.*install a unit file/);
+      await assertRole(host, {
+        file: file("vendor.service", SLEEP),
+        unit: service("vendor", { masked: false, depends_on: "file" }),
+      }, { file: /^repaired/, unit: "pass" });
       // systemd does not resolve a link to a masked unit that is running.
       await assertRole(host, unmask("other"), /^refused: .*write "name: real.service"/);
       await assertRole(host, unmask("real.service"), "repaired: unmasked real.service");
@@ -170,6 +204,23 @@ for (const [name, root] of Object.entries({ "Debian 12": debianRoot, "Debian 13"
       await host.sh("systemctl start worker");
       await assertRole(host, role, /^repaired: masked/);
       await assertRole(host, { ...role, worker: service("worker", { enabled: true }) }, "pass");
+      await host.sh(`cd /usr/lib/systemd/system; ln -s real.service vendor-alias.service
+        systemctl mask -q vendor-alias; systemctl is-active real`);
+      const off = { ...masks, running: false };
+      await assertRows(host, [
+        [{ type: "service", name: "w", ...off }, /running is true/],
+        [{ type: "service", name: "w", enabled: false }, /enabled is true/],
+      ]);
+      const stopped = {
+        w: service("w", { ...off, enabled: false }),
+        v: service("vendor-alias", off),
+      };
+      await assertRole(host, stopped, {
+        w: /^repaired: disabled w, stopped w$/,
+        v: /^repaired: stopped/,
+      });
+      await assertRole(host, stopped, "pass");
+      assertEquals(await host.sh("systemctl is-active worker real || :"), "inactive\ninactive");
       assertMatch(
         await host.sh("systemctl is-enabled reboot.target || :"),
         /^(?:dis|en)abled|static/,

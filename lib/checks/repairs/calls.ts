@@ -14,9 +14,9 @@ import type { OrderStep, WriterFolders, WriterOrder } from "../writer/operations
 import { programShell } from "./plan_text.ts";
 import { isProgram, type Operation, type RepairPlan } from "./repair.ts";
 import {
-  forPaths,
+  forFiles,
+  listReloadedFiles,
   listTriggers,
-  listUnitPaths,
   LOAD_UNITS,
   NOTE_UNITS,
   RELOAD_UNITS,
@@ -67,22 +67,23 @@ type ShellStep = Extract<OrderStep, { readonly kind: "print" | "shell" }>;
 /**
  * Builds the call that runs a plan and then the check's action. On success, its last line says what was done.
  */
-export function planCall({ operations }: RepairPlan, options: PlanCallOptions): RepairCall {
+export function planCall(plan: RepairPlan, options: PlanCallOptions): RepairCall {
+  const { operations } = plan;
   const { after, hasRun = false, sentAtMs, change, retainAs } = options;
   const steps = operations.flatMap((operation): OrderStep[] => [
     ...hasRun ? [] : [toStep(operation)],
     ...operation.done === undefined ? [] : [{ kind: "print", line: operation.done } as const],
   ]);
-  const unitPaths = listUnitPaths(operations);
-  if (listTriggers(unitPaths).length > 0) {
+  const files = listReloadedFiles(plan);
+  if (listTriggers(files.written).length > 0) {
     steps.unshift({ kind: "shell", command: programShell(NOTE_UNITS) });
   }
   if (after !== undefined) {
     const undoes = options.undoes === true && operations.length > 0;
-    steps.push({ kind: "shell", undoes, ...planAction(after, unitPaths) });
-  } else if (options.loadsUnits && unitPaths.length > 0) {
-    const command = programShell(forPaths(RELOAD_UNITS_IF_ALLOWED, unitPaths));
-    const afterUndo = programShell(RELOAD_UNITS_IF_ALLOWED);
+    steps.push({ kind: "shell", undoes, ...planAction(after, files) });
+  } else if (options.loadsUnits && files.written.length > 0) {
+    const command = programShell(forFiles(RELOAD_UNITS_IF_ALLOWED, files));
+    const afterUndo = programShell(forFiles(RELOAD_UNITS_IF_ALLOWED, { restored: files.written }));
     steps.push({ kind: "shell", command, undoes: options.undoes === true, afterUndo });
   }
   const done = operations.flatMap(({ done }) => done ?? []);
@@ -98,12 +99,13 @@ export function planCall({ operations }: RepairPlan, options: PlanCallOptions): 
 /** If a unit file has changed, systemd is reloaded before the action, and again after a rollback. */
 function planAction(
   action: string,
-  unitPaths: readonly string[],
+  files: ReturnType<typeof listReloadedFiles>,
 ): { readonly command: string; readonly afterUndo?: string } {
   const own = `/bin/sh -c ${quoteWord(action)} 6<&-`;
-  if (unitPaths.length === 0) return { command: own };
-  const parts = [programShell(LOAD_UNITS), own, programShell(forPaths(REVIVE_UNITS, unitPaths))];
-  return { command: parts.join(" && "), afterUndo: programShell(RELOAD_UNITS) };
+  if (files.written.length === 0) return { command: own };
+  const parts = [programShell(LOAD_UNITS), own, programShell(forFiles(REVIVE_UNITS, files))];
+  const afterUndo = programShell(forFiles(RELOAD_UNITS, { restored: files.written }));
+  return { command: parts.join(" && "), afterUndo };
 }
 
 /** Runs a call, and waits for its end. Rejects with `HostError` if it cannot be started. */

@@ -7,10 +7,16 @@ import { TOOL_ENVIRONMENT } from "../writer/tools.ts";
 import { isProgram, type Operation, type ProgramOperation, type RepairPlan } from "./repair.ts";
 
 /** What a plan would do, to follow the word "would". `after` is the check's own action. */
-export function describePlan({ operations }: RepairPlan, after: string | undefined): string {
+export function describePlan(
+  { operations, movedSockets = [] }: RepairPlan,
+  after: string | undefined,
+): string {
   const own = operations.flatMap(({ words }) => words ?? []).join(", ");
-  if (after === undefined) return own;
-  return own === "" ? `run: ${after}` : `${own}, then run: ${after}`;
+  const action = after === undefined ? [] : [`run: ${after}`];
+  const restarts = movedSockets.map(({ socket, service }) =>
+    service === undefined ? `restart ${socket}` : `restart ${socket} with ${service}`
+  );
+  return [own, ...action, ...restarts].filter(Boolean).join(", then ");
 }
 
 /** An operation for the audit log: a program with its arguments, or what the writer does to a path. */

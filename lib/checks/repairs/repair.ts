@@ -84,6 +84,13 @@ export type Operation = (FileOperation | ProgramOperation) & {
   readonly pulls?: ArtifactPull;
 };
 
+/** An active socket that gets other addresses. */
+export interface MovedSocket {
+  readonly socket: string;
+  /** The running service that has taken over its old addresses. */
+  readonly service: string | undefined;
+}
+
 /** What a repair would do now. */
 export interface RepairPlan {
   /** They run in order until one fails. If there are none, the action runs only if it is still pending. */
@@ -94,6 +101,8 @@ export interface RepairPlan {
   readonly needsNewLists?: boolean;
   /** Present if the package index lacks a package. `refusal` is set if a refresh is unlikely to help. */
   readonly notInLists?: { readonly refusal?: string };
+  /** What the reload of systemd after the operations restarts. */
+  readonly movedSockets?: readonly MovedSocket[];
   /** Lines that a dry run shows beside the words of the operations. */
   readonly details?: string;
   /** The diff of the file, which a dry run shows to tokens with `admin` permissions. */

@@ -1,7 +1,6 @@
 /**
  * Makes the checks with which a rollback restores the files that only newer versions of a schedule have managed,
- * and subscribes the same services to them. It also subscribes a service to the old file of a socket, which
- * cannot get its old addresses back without a restart (`busy_socket.ts`).
+ * and subscribes the same services to them.
  * @module
  */
 import { CHECK_NAME_MAX_BYTES } from "../../base/limits.ts";
@@ -10,7 +9,6 @@ import { truncateUtf8 } from "../../base/utf8.ts";
 import { isObject } from "../../base/data_formats/json_values.ts";
 import {
   findChangeGroups,
-  findGroupCycle,
   listPatterns,
   namesCheck,
   type Verb,
@@ -20,11 +18,9 @@ import type { Check } from "../../model/check.ts";
 import { findNamedPath, hasSecretFile } from "../file_fields.ts";
 import { unitName } from "../probes/service_managers.ts";
 import { namesSecret } from "../secrets/named.ts";
-import { hasOtherAddresses, isOnlyReloaded } from "./busy_socket.ts";
 import { type ManagedPath, NO_COMMAND } from "./repair.ts";
 import { findServiceTraits, hasRestartAction } from "./restarts.ts";
 import { findManagedPath, findRepair } from "./traits.ts";
-import { listTriggers } from "./unit_reload.ts";
 
 /** The versions of a schedule between which a rollback moves. */
 export interface RestoredVersions {
@@ -40,27 +36,17 @@ export interface RestoredVersions {
 interface Subscription {
   readonly service: Check;
   readonly verb: Verb;
-  /** The name of the check that restores the file. */
+  /** The name of the restoring check. */
   readonly name: string;
 }
 
 /** The checks to run with `old`. One that has the name of an old check replaces it. */
 export function makeRestoringChecks(versions: RestoredVersions): Check[] {
-  const { old } = versions;
-  const sockets = old.flatMap((check) => listSocketSubscriptions(check, versions));
-  const checks = makeChecks(versions, sockets);
-  if (sockets.length === 0) return checks;
-  const joined = new Map([...old, ...checks].map((check) => [check.name, check]));
-  // A file and its socket cannot change together if another check must run between them.
-  return findGroupCycle([...joined.values()]) ? makeChecks(versions, []) : checks;
-}
-
-function makeChecks(versions: RestoredVersions, sockets: readonly Subscription[]): Check[] {
   const { old, newer } = versions;
   const names = new Set(old.map(({ name }) => name));
   const oldByPath = groupByPath(old);
   const restoring = new Map<string, Check>();
-  const subscriptions = [...sockets];
+  const subscriptions: Subscription[] = [];
   for (const checks of newer) {
     for (const [path, writers] of groupByPath(checks)) {
       if (restoring.has(path) || !needsRestore(writers, oldByPath.get(path) ?? [])) continue;
@@ -73,39 +59,7 @@ function makeChecks(versions: RestoredVersions, sockets: readonly Subscription[]
   }
   const byUnit = Map.groupBy(subscriptions, ({ service }) => findUnit(service));
   const services = Array.from(byUnit.values(), (same) => subscribe(same, old, names));
-  const socketFiles = old.filter(({ name }) => sockets.some((each) => each.name === name))
-    .map((check) => ({ ...check, isFollowed: true }));
-  return [...restoring.values(), ...socketFiles, ...services];
-}
-
-/**
- * The restarts that must follow an old check of a socket's file, if the old version has none: those of a newer
- * version, or else that of the socket itself, if its addresses change.
- */
-function listSocketSubscriptions(check: Check, { old, newer }: RestoredVersions): Subscription[] {
-  const path = findExtent(check) && findNamedPath(check);
-  const [socket] = listTriggers(path ? [path] : []);
-  const runsAlone = !!check.serial || !!check.detach;
-  if (!socket?.endsWith(".socket") || runsAlone || !isOnlyReloaded(check, old)) return [];
-  const { name, fields: { content } } = check;
-  const listWriters = (checks: readonly Check[]) => groupByPath(checks).get(path!) ?? [];
-  const restarts = newer.flatMap((checks) =>
-    listWriters(checks).flatMap((writer) => listSubscribers(checks, writer))
-  ).filter(({ verb }) => verb === "restart");
-  const isMoved = newer.flatMap(listWriters).some(({ fields }) =>
-    typeof content === "string" && typeof fields.content === "string" &&
-    hasOtherAddresses(content, fields.content)
-  );
-  const own = isMoved ? findServiceRepair([...old, ...newer.flat()], socket) : undefined;
-  const services = restarts.length > 0 ? restarts.map(({ service }) => service) : own ? [own] : [];
-  return services.filter((service) => {
-    const { serial, detach, isFollowed } = findServiceRepair(old, findUnit(service)) ?? service;
-    return !serial && !detach && !isFollowed;
-  }).map((service) => ({ service, verb: "restart", name }));
-}
-
-function findServiceRepair(checks: readonly Check[], unit: string | undefined): Check | undefined {
-  return checks.find((it) => !it.skip && findRepair(it) && findUnit(it) === unit);
+  return [...restoring.values(), ...services];
 }
 
 /** The newer checks that edit other lines of a file than the old version does. No rollback reverts those lines. */
@@ -201,7 +155,8 @@ function subscribe(
   names: Set<string>,
 ): Check {
   const newer = same[0]!.service;
-  const base = findServiceRepair(old, findUnit(newer)) ?? toTemporary(newer, names);
+  const base = old.find((it) => !it.skip && findRepair(it) && findUnit(it) === findUnit(newer)) ??
+    toTemporary(newer, names);
   const fields = { ...base.fields };
   for (const verb of VERBS) {
     const covers = (check: Check, name: string) =>
@@ -212,7 +167,7 @@ function subscribe(
       old.every(({ name }) => covers(base, name) === covers(newer, name));
     fields[`${verb}_after`] = fitsNewer
       ? newer.fields[`${verb}_after`]!
-      : [...listPatterns(base, verb), ...new Set(missing.map(({ name }) => name))];
+      : [...listPatterns(base, verb), ...missing.map(({ name }) => name)];
   }
   return { ...base, fields };
 }

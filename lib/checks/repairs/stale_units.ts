@@ -13,8 +13,11 @@ import { HAS_NEXT_DATE } from "../probes/unit_triggers.ts";
  * Defines these functions:
  * - `note_units` records what systemd has loaded.
  * - `revive_units PATTERN…` restarts the stale units that need it. It fails only for a unit that matches a pattern,
- *   and leaves out the units of `--except=UNIT`. It never restarts or stops a service.
+ *   and leaves out the units of `--except=UNIT` and their sockets. It restarts a service only with a socket that
+ *   matches a `--restored=PATTERN`.
  * - `revive_sockets SERVICE` stops a service if a socket of it is stale, and restarts that socket.
+ *
+ * Their jobs ignore requirements, since systemd would otherwise also restart the services that require a unit.
  */
 export const STALE_UNITS: string = `
 notes=/run/gossipcheck-loaded-units
@@ -62,28 +65,39 @@ should_fire() {
   case $(property TimersMonotonic "$1") in *OnUnit*) return 0 ;; esac
   has_next_date "$1"
 }
-revive() {
-  case $(property LoadState "$1") in not-found | masked) return 0 ;; esac
-  case $1 in
-  *.timer) should_fire "$1" || return 0 ;;
-  *) holder=$(find_holder "$1")
-    [ -z "$holder" ] || { printf '%s\\n' "$1 keeps its old addresses while $holder runs"; return 0; } ;;
-  esac
+run_job() { systemctl --no-ask-password --job-mode=ignore-requirements "$@" >/dev/null 2>&1; }
+restart_stale() {
+  # A socket that listens would start its service again for the next connection.
+  [ -z "$2" ] || [ "$(property LoadState "$1")" != loaded ] || run_job stop -- "$1" "$2"
   systemctl reset-failed -- "$1" 2>/dev/null
-  # By default, systemd would also restart the services that require the unit.
-  if systemctl --no-ask-password --job-mode=ignore-requirements restart -- "$1" >/dev/null 2>&1; then
+  if run_job restart -- "$1"; then
     printf '%s\\n' "restarted $1, which needs that for its new settings"
   else
     printf '%s\\n' "error: $1 does not start with its new settings; see journalctl -u $1"
     return 1
   fi
 }
+is_gone() { case $(property LoadState "$1") in not-found | masked) ;; *) return 1 ;; esac; }
+revive() {
+  ! is_gone "$1" || return 0
+  case $1 in *.timer) should_fire "$1" || return 0 ;; esac
+  [ -n "$holder" ] || { restart_stale "$1"; return; }
+  [ -n "$is_restored" ] || { printf '%s\\n' "$1 keeps its old addresses while $holder runs"; return 0; }
+  restart_stale "$1" "$holder"
+  outcome=$?
+  systemctl reset-failed -- "$holder" 2>/dev/null
+  if systemctl --no-ask-password start -- "$holder" >/dev/null 2>&1; then return "$outcome"; fi
+  printf '%s\\n' "error: $holder does not start again; see journalctl -u $holder"
+  return 1
+}
 revive_units() {
   result=0
   for stale in $(list_stale); do
-    is_own=
+    is_own= is_restored= holder=
+    case $stale in *.socket) holder=$(find_holder "$stale") ;; esac
     for pattern; do
-      case $pattern in "--except=$stale") continue 2 ;; esac
+      case $pattern in "--except=$stale" | "--except=$holder") continue 2 ;; esac
+      case --restored=$stale in $pattern) is_restored=1 ;; esac
       case $stale in $pattern) is_own=1 ;; esac
     done
     if [ -n "$is_own" ]; then revive "$stale" || result=1; else revive "$stale" | grep '^restarted '; fi
@@ -94,6 +108,6 @@ revive_sockets() {
   for stale in $(list_stale); do
     case $stale in *.timer) continue ;; esac
     [ "$(find_holder "$stale")" = "$1" ] || continue
-    systemctl --no-ask-password stop -- "$1" && revive "$stale" || return
+    is_gone "$stale" || restart_stale "$stale" "$1" || return
   done
 }`;

@@ -3,8 +3,9 @@
  * @module
  */
 import { escapedPath } from "../../base/paths.ts";
+import type { Verb } from "../../model/change_groups.ts";
 import { TOOL_ENVIRONMENT } from "../writer/tools.ts";
-import type { Operation, ProgramOperation } from "./repair.ts";
+import type { Operation, ProgramOperation, RepairPlan } from "./repair.ts";
 import { STALE_UNITS } from "./stale_units.ts";
 import { wording } from "./steps.ts";
 
@@ -29,7 +30,7 @@ function defineProgram(name: string, text: string): ProgramOperation {
 
 /**
  * Reloads the units, and restarts the stale ones. A failed restart fails the program only for the units that
- * `forPaths` adds, so it cannot hold up a rollback.
+ * `forFiles` adds as written, so it cannot hold up a rollback.
  */
 export const RELOAD_UNITS: ProgramOperation = defineProgram("reload-units", `${RELOAD}\n${REVIVE}`);
 
@@ -51,24 +52,51 @@ export const REVIVE_UNITS: ProgramOperation = defineProgram("revive-units", REVI
 /** Precedes a write, because another program may reload systemd before this repair does. */
 export const NOTE_UNITS: ProgramOperation = defineProgram("note-units", "note_units; exit 0");
 
-/**
- * Makes a program fail if it cannot restart a socket or timer whose file has one of these paths. It does not
- * restart the units of `except`.
- */
-export function forPaths(
-  program: ProgramOperation,
-  paths: readonly string[],
-  except: readonly string[] = [],
-): ProgramOperation {
-  // The file of a template counts for all its instances.
-  const patterns = listTriggers(paths).map((unit) => escapedPath(unit).replace("@.", "@*."));
-  return { ...program, command: [...except.map((unit) => `--except=${unit}`), ...patterns] };
+/** The files that a reload is for. The name of a unit may stand for its file. */
+export interface ReloadedFiles {
+  /** The reload fails if it cannot restart a socket or timer with one of these files. */
+  readonly written?: readonly string[];
+  /** The files that a rollback has brought back. The running service of such a socket restarts with it. */
+  readonly restored?: readonly string[];
+  /** The units that are reloaded or restarted next. The reload leaves to them what they restart anyway. */
+  readonly subscribers?: readonly { readonly unit: string; readonly verb: Verb }[];
 }
 
-/** The reload as a step of a plan. `path` is the file that it is for, if any. */
-export function planReload(path?: string): Operation {
-  const program = forPaths(RELOAD_UNITS, path === undefined ? [] : [path]);
-  return { ...program, ...wording("reload", "the units of systemd") };
+/** Gives a program of this module its arguments. */
+export function forFiles(
+  program: ProgramOperation,
+  { written = [], restored = [], subscribers = [] }: ReloadedFiles,
+): ProgramOperation {
+  // The file of a template counts for all its instances.
+  const toPatterns = (paths: readonly string[]) =>
+    listTriggers(paths).map((unit) => escapedPath(unit).replace("@.", "@*."));
+  // Only a service can reload. Any other unit is restarted instead.
+  const restarting = subscribers.filter(({ unit, verb }) =>
+    verb === "restart" || !unit.endsWith(".service")
+  );
+  const command = [
+    ...restarting.map(({ unit }) => `--except=${unit}`),
+    ...toPatterns(restored).map((pattern) => `--restored=${pattern}`),
+    ...toPatterns(written),
+  ];
+  return { ...program, command };
+}
+
+/** The files of a plan that systemd must reload. */
+export function listReloadedFiles(
+  { operations, movedSockets = [] }: RepairPlan,
+): Required<Pick<ReloadedFiles, "written" | "restored">> {
+  // The operation of a folder does not name all its files.
+  const written = [...listUnitPaths(operations), ...movedSockets.map(({ socket }) => socket)];
+  return {
+    written,
+    restored: movedSockets.flatMap(({ socket, service }) => service ? socket : []),
+  };
+}
+
+/** The reload as a step of a plan. */
+export function planReload(files: ReloadedFiles = {}): Operation {
+  return { ...forFiles(RELOAD_UNITS, files), ...wording("reload", "the units of systemd") };
 }
 
 /** The sockets and timers whose files or drop-ins have these paths. */

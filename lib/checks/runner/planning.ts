@@ -5,14 +5,14 @@
  */
 import { REASON_MAX_BYTES } from "../../base/limits.ts";
 import { utf8Length } from "../../base/utf8.ts";
-import type { CheckType } from "../check_type.ts";
+import type { CheckType, ProbeContext } from "../check_type.ts";
 import { plannedAction, refusedAction, withShortReason } from "../outcomes.ts";
 import type { Probe } from "../probe.ts";
-import { isOnlyReloaded, refuseBusySocket } from "../repairs/busy_socket.ts";
+import { planMovedSockets } from "../repairs/moved_sockets.ts";
 import { PRESENT, projectPlan, reduceToRevocation } from "../repairs/projection.ts";
 import { describePlan } from "../repairs/plan_text.ts";
 import { needsNoRestart, type RepairPlan, RepairRefusal } from "../repairs/repair.ts";
-import { actionText, findRepair, shownAction } from "../repairs/traits.ts";
+import { actionText, findManagedPath, findRepair, shownAction } from "../repairs/traits.ts";
 import { changesUnits, planReload } from "../repairs/unit_reload.ts";
 import { refuseUnreachablePath } from "../repairs/unreachable_path.ts";
 import type { ActionResult, CheckResult } from "../../model/check.ts";
@@ -55,12 +55,7 @@ export async function makePlan(
       plan = reduceToRevocation(repair.plan(fields, probed), before);
       const managed = repair.manages(fields);
       if (managed) await refuseUnreachablePath(managed.path, context);
-      if (changesUnits(plan.operations)) {
-        const mayStrand = isOnlyReloaded(check, task.allChecks?.() ?? []);
-        if (mayStrand) await refuseBusySocket(plan.operations, context);
-      } else if (owed.hasReload(check)) {
-        plan = { ...plan, operations: [...plan.operations, planReload(managed?.path)] };
-      }
+      plan = await withReload(plan, task, context);
       const after = await projectPlan(plan, context, { before, isDryRun: !!projection });
       if (projection) task.projection = after;
       if (plan.operations.length > 0 || owed.has(check)) return { status: "pass" };
@@ -93,6 +88,25 @@ export async function makePlan(
       outcome: withShortReason({ status, ...deriveReason(found.outcome, whole) }),
     },
   };
+}
+
+/** Adds what the reload of systemd restarts after a plan, or the reload that an earlier repair has not finished. */
+async function withReload(
+  plan: RepairPlan,
+  task: Task,
+  context: ProbeContext,
+): Promise<RepairPlan> {
+  const { pipeline: { owed }, run, check } = task;
+  const { operations } = plan;
+  const isRollback = run.isRollback?.(check.name) ?? false;
+  if (changesUnits(operations)) {
+    const repair = { check, operations, checks: task.allChecks?.() ?? [], isRollback };
+    return { ...plan, movedSockets: await planMovedSockets(repair, context) };
+  }
+  if (!owed.hasReload(check)) return plan;
+  const written = [findManagedPath(check)?.path ?? []].flat();
+  const reload = planReload({ written, restored: isRollback ? written : [] });
+  return { ...plan, operations: [...operations, reload] };
 }
 
 /**

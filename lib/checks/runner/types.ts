@@ -8,6 +8,7 @@ import type { OriginView } from "../check_type.ts";
 import type { NamedVersion } from "../../model/secret_versions.ts";
 import type { RecordedService } from "./change/states.ts";
 import type { Gate } from "./gate.ts";
+import type { SpannedReason } from "../../model/private_span.ts";
 
 /** What the audit log records of one check of a run. */
 export type RunAuditEntry =
@@ -85,6 +86,8 @@ export interface RunContext {
   readonly usesWitnesses?: boolean;
   /** Whether a dry run shows the lines that would change in files. */
   readonly showsFiles?: boolean | undefined;
+  /** Whether the repair of a check is part of a rollback to an earlier version of its schedule. */
+  isRollback?(check: string): boolean;
   /** All checks of the same file, if the run has only some of them. */
   allChecks?(): readonly Check[];
   /** Why no action and no command of a check may start in this run, whatever the policy allows. */
@@ -155,7 +158,7 @@ export interface BlockRetry {
 /** Why a change must not be tried now. */
 export interface ChangeBlock {
   /** What has failed, and on which member. */
-  readonly cause: string;
+  readonly cause: SpannedReason;
   /** The reason for users, which says how the block ends. */
   readonly reason: string;
   /** Set if the change was not rolled back, because its service crashed only after the verification. */

@@ -28,9 +28,11 @@ export interface MemberOrder {
 /** Like `runOn`, but as a dry run. `showsFiles` asks for diffs, which requires an admin token. */
 export function dryRunOn(
   context: CommandContext,
-  { showsFiles = false, ...order }: MemberOrder & { readonly showsFiles?: boolean },
+  { showsFiles = false, isRollback = false, ...order }:
+    & MemberOrder
+    & Partial<Record<"showsFiles" | "isRollback", boolean>>,
 ): Promise<Map<string, ResultsByCheck>> {
-  return runOn(context, order, { type: "dry_run", checks: order.checks, showsFiles });
+  return runOn(context, order, { type: "dry_run", checks: order.checks, showsFiles, isRollback });
 }
 
 /** Like `dryRunOn` with `showsFiles`. Sends the checks only to the members that have not stored them. */

@@ -100,8 +100,9 @@ export async function previewSchedules(
     }
   };
   for (const own of byMember.values()) findSteps(own);
+  const isRollback = edits.some(({ draft }) => draft?.restores !== undefined);
   const chains = Array.from(byMember.values(), (own) => selectChain(own, steps));
-  for (const [node, chained] of await dryRunChains(context, chains, facts)) {
+  for (const [node, chained] of await dryRunChains(context, chains, { ...facts, isRollback })) {
     findSteps(byMember.get(node)!, chained);
   }
   return edits.map((edit, index) =>
@@ -149,7 +150,8 @@ async function dryRunSchedule(
   const changed = new Set(plan.change.differences?.map(({ check }) => check));
   for (const { name } of restoration?.checks ?? []) changed.add(name);
   const before = plan.versions.present?.target;
-  const isKnown = isAdmin && !restoration && mayBeStored(plan, schedules);
+  const isRollback = draft.restores !== undefined;
+  const isKnown = isAdmin && !isRollback && mayBeStored(plan, schedules);
   const rotated = secrets.filter(({ isSame }) => isSame === false).map(({ secret }) => secret.name);
   const listAdopted = (member: MemberInfo) =>
     adopted.filter((it) => isTargeted(member, it.target)).map((it) => it.placeholder);
@@ -170,7 +172,7 @@ async function dryRunSchedule(
       isAdmin,
     });
     const nodes = group.map(({ name }) => name);
-    const order = { checks: adapted.checks, nodes, showsFiles: isAdmin, signer };
+    const order = { checks: adapted.checks, nodes, showsFiles: isAdmin, isRollback, signer };
     const isStored = isKnown && added.length === 0 && adapted.withNewSecret.size === 0 &&
       !members.filter(isUp).some(isTooOld);
     const answers = isStored
@@ -244,7 +246,7 @@ function selectChain(
 async function dryRunChains(
   context: CommandContext,
   chains: readonly (readonly MemberDryRun[])[],
-  { signer, access }: PreviewFacts,
+  { signer, access, isRollback }: PreviewFacts & { readonly isRollback: boolean },
 ): Promise<[node: string, ResultsByCheck][]> {
   const ids = new Map<AdaptedChecks, number>();
   const identify = ({ adapted }: MemberDryRun) =>
@@ -258,7 +260,7 @@ async function dryRunChains(
       same[0]!.map(({ schedule, adapted }) => ({ name: schedule, checks: adapted.checks })),
     ) ?? [];
     const nodes = same.map(([first]) => first!.node);
-    return dryRunOn(context, { checks, nodes, showsFiles: access === "admin", signer });
+    return dryRunOn(context, { checks, nodes, showsFiles: access === "admin", isRollback, signer });
   }));
   return answers.flatMap((each) => [...each]);
 }

@@ -408,6 +408,7 @@ export class BatchRuns {
           checks,
           mode,
           showsFiles,
+          isRollback: () => body.type === "dry_run" && body.isRollback === true,
           usesWitnesses: isPlan || isFolderCopy(body.checks, batch.sender),
         } as const;
         const work = async (hooks?: Pick<Run, "beforeAction">): Promise<Report | undefined> => {

@@ -17,6 +17,7 @@ import {
   decodeList,
   digestOfChunk,
   type FileEntry,
+  type ListEntry,
   listFileChunks,
 } from "../../model/artifact.ts";
 import type { FolderThread } from "../../base/platform/folders.ts";
@@ -70,7 +71,7 @@ export class NodeArtifacts implements ArtifactAccess {
     signal: AbortSignal,
   ): Promise<Map<string, Uint8Array>> {
     const wanted = new Set(paths);
-    const files = [...decodeList(await this.#options.readList(artifact, signal))]
+    const files = (await this.listEntries(artifact, signal))
       .filter((entry): entry is FileEntry =>
         entry.type === "file" && entry.size <= maxBytes && wanted.has(entry.path)
       );
@@ -86,6 +87,10 @@ export class NodeArtifacts implements ArtifactAccess {
       found.set(file.path, whole.slice(offset, offset + file.size));
     }
     return found;
+  }
+
+  async listEntries(artifact: ArtifactName, signal: AbortSignal): Promise<ListEntry[]> {
+    return [...decodeList(await this.#options.readList(artifact, signal))];
   }
 
   async listParts(artifact: ArtifactName, signal: AbortSignal): Promise<readonly string[]> {

@@ -46,8 +46,9 @@ import {
   withoutStage,
   withStageAsPresent,
 } from "./versions.ts";
+import { restoresOriginal } from "../../checks/repairs/traits.ts";
 import { isSettled } from "../../model/check.ts";
-import { listRestoredFiles, type Restorations } from "./restoration.ts";
+import type { Restorations } from "./restoration.ts";
 import { makeSubstitute } from "./unreadable.ts";
 
 /** The newest version of a schedule with its state. Each change makes a new object. */
@@ -107,6 +108,8 @@ export interface CatalogChange {
 export interface StageAbort {
   readonly endedAtMs?: number | undefined;
   readonly cause?: string | undefined;
+  /** As in `Deployment`. */
+  readonly hasPlainCause?: boolean | undefined;
 }
 
 /** How deployments have ended, according to their records. */
@@ -255,7 +258,7 @@ export class Catalog {
     if (schedule?.definition.ownChecks === undefined || schedule.isStaged) return false;
     if (schedule.version.hash !== version.hash || pending?.size) return false;
     const settled = new Set(results.filter((it) => isSettled(it.outcome)).map((it) => it.check));
-    const restoring = listRestoredFiles(schedule.definition);
+    const restoring = schedule.definition.checks.filter(restoresOriginal);
     if (!restoring.every((check) => settled.has(check.name))) return false;
     const definition = this.#restorations.end(name, schedule.definition);
     this.#schedules.set(name, { ...schedule, definition });

@@ -65,7 +65,7 @@ export interface Definition extends ScheduleSettings {
   readonly mark?: ReleaseMark | undefined;
   /** The versions of the secrets that it was sent with; absent before 0.7.0. */
   readonly secrets?: readonly NamedVersion[] | undefined;
-  /** Present if a rollback has sent the version, and has files to restore. */
+  /** Present if a rollback has sent the version. It has no checks if there are no files to restore. */
   readonly restoration?: Restoration | undefined;
   /** While `checks` include those of `restoration`: the checks of the version itself. It is not stored. */
   readonly ownChecks?: readonly Check[] | undefined;

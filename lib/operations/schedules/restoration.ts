@@ -1,14 +1,11 @@
 /**
- * A _restoration_ is the part of a rollback that restores the files which only newer versions have managed, and
- * restarts the sockets that get their old addresses back. It consists of checks that travel beside the old
- * version. A member runs both together until those checks have succeeded once, so that all files of a service
- * change together, also on a member that gets the version late.
+ * A _restoration_ is the part of a rollback that restores the files which only newer versions have managed. It
+ * consists of checks that travel beside the old version. A member runs both together until those checks have
+ * succeeded once, so that all files of a service change together, also on a member that gets the version late.
  * Members without the feature `restorations` ignore it.
  * @module
  */
 import { count, encodeMessage, tryDecode } from "../../base/msgpack_codec.ts";
-import { managesPath, restoresOriginal } from "../../checks/repairs/traits.ts";
-import { listPatterns } from "../../model/change_groups.ts";
 import type { Check } from "../../model/check.ts";
 import type { Originals } from "../../checks/runner/originals.ts";
 import type { Records } from "../../base/platform/records.ts";
@@ -21,24 +18,6 @@ export function joinRestoration(
   if (restoration === undefined) return checks;
   const byName = new Map([...checks, ...restoration.checks].map((check) => [check.name, check]));
   return [...byName.values()];
-}
-
-/** The checks that must succeed before a restoration ends, in a result of `Restorations.apply`. */
-export function listRestoredFiles({ checks, restoration }: Definition): Check[] {
-  return [...checks.filter(restoresOriginal), ...restoration!.checks.filter(isSocketFile)];
-}
-
-/** Whether a check of a restoration is an old check of a socket's file, to which a service now subscribes. */
-function isSocketFile(check: Check): boolean {
-  return check.isFollowed === true && managesPath(check) && !restoresOriginal(check);
-}
-
-/** The part of a restoration that needs no saved original: the files of sockets, and their subscribers. */
-function selectSocketChecks(checks: readonly Check[]): Check[] {
-  const files = new Set(checks.filter(isSocketFile).map(({ name }) => name));
-  return checks.filter((check) =>
-    files.has(check.name) || listPatterns(check, "restart").some((name) => files.has(name))
-  );
 }
 
 /** The restorations that one member has yet to run. */
@@ -58,14 +37,10 @@ export class Restorations {
   /** A definition as this member runs it. Raises `StoreError`. */
   apply(name: string, definition: Definition): Definition {
     const { restoration, checks } = definition;
-    const isOpen = restoration !== undefined && restoration.from > (this.#ended.get(name) ?? 0);
-    if (!isOpen) return definition;
-    const due = this.#originals.hasReplacedSince(name, restoration.to)
-      ? restoration.checks
-      : selectSocketChecks(restoration.checks);
-    if (due.length === 0) return definition;
-    const joined = joinRestoration({ checks, restoration: { ...restoration, checks: due } });
-    return { ...definition, checks: joined, ownChecks: checks };
+    const isDue = !!restoration?.checks.length && restoration.from > (this.#ended.get(name) ?? 0) &&
+      this.#originals.hasReplacedSince(name, restoration.to);
+    if (!isDue) return definition;
+    return { ...definition, checks: joinRestoration(definition), ownChecks: checks };
   }
 
   /** Records the end of the restoration in a result of `apply`. Returns the definition without its checks. */

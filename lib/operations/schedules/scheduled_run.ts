@@ -201,6 +201,7 @@ export class ScheduledRun {
       },
       onWait: (_, what, found) => what !== undefined && onWait(found),
       isAccepted: (check) => this.#isAccepted(check),
+      isRollback: (check) => this.#host.serving.isRollingBack(this.#schedule, check),
       onUnfetched: ({ name }) => this.#waits.set(name, {}),
       beforeAction: (check) => this.#beforeAction(check),
       limits: this.#makeChangeLimits(),
@@ -224,6 +225,7 @@ export class ScheduledRun {
         if (!this.#tentative.has(result.check) || !isAtMostWarning(result.outcome)) {
           this.#host.serving.noteResult(this.#schedule.name, check, result, fingerprint);
         }
+        this.#host.serving.noteRolledBack(this.#schedule, result);
         onResult(result, this.#findWait(result));
       },
     });

@@ -114,6 +114,8 @@ export class ServingMemory {
   readonly #records: Records;
   readonly #isAccepted: (schedule: string, check: string) => boolean;
   readonly #states = new Map<string, ServingState>();
+  /** By the entry of a rollback: the checks that have since reached their old state. It is not stored. */
+  readonly #rolledBack = new WeakMap<Schedule["entry"], Set<string>>();
 
   /** Raises `StoreError`. */
   constructor(records: OpenRecords, isAccepted = (_schedule: string, _check: string) => false) {
@@ -147,6 +149,26 @@ export class ServingMemory {
       form && hashCheck(present).startsWith(form.hash) &&
       (form.fingerprint ?? now) === (now ?? form.fingerprint)
     );
+  }
+
+  /**
+   * Whether a rollback has brought a check back, and it has not passed since. After that, its repairs are for
+   * drift again.
+   */
+  isRollingBack({ name, entry, definition, versions }: Schedule, check: string): boolean {
+    // The withdrawal of a stage returns only to a state that this member has had.
+    const isWithdrawn = versions.isRollback === true && this.hasPassed(name, check);
+    const isRollback = definition.restoration !== undefined || isWithdrawn;
+    return isRollback && !this.#rolledBack.get(entry)?.has(check);
+  }
+
+  /** Call this with each result, for `isRollingBack`. */
+  noteRolledBack(schedule: Schedule, { check, outcome }: CheckResult): void {
+    if (!["pass", "repaired"].includes(outcome.status) || !this.isRollingBack(schedule, check)) {
+      return;
+    }
+    const { entry } = schedule;
+    this.#rolledBack.set(entry, (this.#rolledBack.get(entry) ?? new Set<string>()).add(check));
   }
 
   /** Whether this member was healthy by its last results. */

@@ -8,7 +8,12 @@ import { HostError } from "../../../base/errors.ts";
 import { runOrder } from "../../repairs/calls.ts";
 import { planArchive } from "../../repairs/archive.ts";
 import { isProgram, type Operation } from "../../repairs/repair.ts";
-import { changesUnits, RELOAD_UNITS } from "../../repairs/unit_reload.ts";
+import {
+  changesUnits,
+  forFiles,
+  RELOAD_UNITS,
+  type ReloadedFiles,
+} from "../../repairs/unit_reload.ts";
 import type { Check } from "../../../model/check.ts";
 import type { ChangedPaths } from "../../../base/platform/writer.ts";
 import { hashSubject } from "../actions/owed.ts";
@@ -133,8 +138,9 @@ export class RetainedFiles {
   }
 
   /** Makes systemd read its units again. */
-  reloadUnits(): Promise<void> {
-    return runProgram(newLimits(), this.#parts, RELOAD_UNITS, "systemctl daemon-reload");
+  reloadUnits(files: ReloadedFiles): Promise<void> {
+    const reload = forFiles(RELOAD_UNITS, files);
+    return runProgram(newLimits(), this.#parts, reload, "systemctl daemon-reload");
   }
 
   /** Reloads or restarts services now, in place of the changes that the checks `owing` wait for. */

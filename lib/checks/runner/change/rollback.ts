@@ -9,7 +9,7 @@ import { ACTION_OUTPUT_MAX_BYTES } from "../../../base/limits.ts";
 import { type OrderEnd, runOrder, type WriterAccess } from "../../repairs/calls.ts";
 import { programShell } from "../../repairs/plan_text.ts";
 import type { ProgramOperation } from "../../repairs/repair.ts";
-import { RELOAD_UNITS } from "../../repairs/unit_reload.ts";
+import { forFiles, RELOAD_UNITS } from "../../repairs/unit_reload.ts";
 import { unitProgram } from "../../repairs/units.ts";
 import { endText } from "../../../model/check.ts";
 import type { Host } from "../../../base/platform/host.ts";
@@ -76,7 +76,7 @@ export async function restoreFiles(
     throwIfFailed(await order("restore"));
     parts.replaced?.markUndone(id);
   };
-  const { edited = [] } = throwIfFailed(await order("compare"));
+  const { edited = [], changed } = throwIfFailed(await order("compare"));
   if (edited.length === 0) await restore();
   else if (review === undefined || parts.closing.aborted) {
     throw new HostError(`${edited[0]} was edited meanwhile, and the service is not checked yet`);
@@ -88,7 +88,11 @@ export async function restoreFiles(
     await review.save(edited, restore);
     onEditsReverted(edited);
   }
-  if (record.changesUnits) await runProgram(record, parts, RELOAD_UNITS, "systemctl daemon-reload");
+  if (record.changesUnits) {
+    const restored = [...changed?.replaced ?? [], ...changed?.added ?? []];
+    const reload = forFiles(RELOAD_UNITS, { restored, subscribers: record.restarts });
+    await runProgram(record, parts, reload, "systemctl daemon-reload");
+  }
   const states = new Map(
     await Promise.all(
       listUnits(record).map(async (it) => [it, await parts.units.read(it)] as const),

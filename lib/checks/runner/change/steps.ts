@@ -12,8 +12,8 @@ import { needsNoRestart, type Operation, type ProgramOperation } from "../../rep
 import { actionText, findRepair, followingAction } from "../../repairs/traits.ts";
 import {
   changesUnits,
-  forPaths,
-  listUnitPaths,
+  forFiles,
+  listReloadedFiles,
   LOAD_UNITS,
   RELOAD_UNITS,
 } from "../../repairs/unit_reload.ts";
@@ -124,8 +124,8 @@ export class ChangeSteps {
   readonly #changed = new Map<string, Changed>();
   /** The changed checks for which no service restarts, as after the hold of a package. */
   readonly #sparing = new Set<string>();
-  /** The unit files that the change has written. */
-  readonly #unitPaths: string[] = [];
+  /** The unit files of the repairs so far. */
+  readonly #unitFiles = { written: [] as string[], restored: [] as string[] };
   readonly #done: string[] = [];
   readonly #lasting: string[] = [];
   /** The services that must be running after the change. */
@@ -193,7 +193,6 @@ export class ChangeSteps {
         changesUnits: changesUnits(operations) ||
           this.#listAffected().some(({ hasOutsideSource }) => hasOutsideSource),
       });
-      this.#unitPaths.push(...listUnitPaths(operations));
       const staysAfterRollback = operations.some(isLasting) || !findRepair(check);
       if (staysAfterRollback && !this.#sparing.has(check.name)) {
         const reason = "it was repaired, but its service has not restarted since";
@@ -231,8 +230,10 @@ export class ChangeSteps {
       await changes.record(this.#change, { type: "repairing", subject, changesUnits: true });
     }
     if (this.#change.record.changesUnits) {
-      const subscribers = affected.map(({ unit }) => unit);
-      await this.#reloadUnits(forPaths(RELOAD_UNITS, this.#unitPaths, subscribers));
+      const subscribers = affected.map((service) => (
+        { unit: service.unit, verb: chooseVerb(service, this.#listCauses())! }
+      ));
+      await this.#reloadUnits(forFiles(RELOAD_UNITS, { ...this.#unitFiles, subscribers }));
       states = await readStates();
     }
     if (affected.length === 0) return;
@@ -422,6 +423,9 @@ export class ChangeSteps {
       this.#changed.set(task.check.name, { found, output: "" });
       await task.pipeline.replaced?.keep(task, plan, this.#id);
       auditStart(task, plan);
+      const { written, restored } = listReloadedFiles(plan ?? { operations: [] });
+      this.#unitFiles.written.push(...written);
+      this.#unitFiles.restored.push(...restored);
       const isSparing = needsNoRestart(plan?.operations ?? []) && !this.#owesRestart(task);
       if (isSparing) this.#sparing.add(task.check.name);
       const subscribers = this.#order.services

@@ -238,8 +238,10 @@ export function planOf(
   // A token from which values are hidden cannot write, so redact the draft in the same way to compare it.
   const checks = current.hidden ? draft.checks.map(checkForViewers) : draft.checks;
   const mark = restores ? restores.mark : markFor(draft.target, members);
+  const restoration = draft.restoration ??
+    (restores && { from: version - 1, to: version - 1, checks: [] });
   const definition = decodeDefinition(
-    encodeDefinition({ ...draft, ...choice, brakes: limits, checks, mark }),
+    encodeDefinition({ ...draft, ...choice, brakes: limits, checks, mark, restoration }),
   );
   // If the voters are being replaced, the diff shows the current voters, not the initial ones.
   const isKept = arbiters.join() === before?.brakes.arbiters.join();

@@ -94,7 +94,10 @@ export class UndoSteps {
     for (const entry of reverted.toReversed().filter((each) => !isRestored(each))) {
       await this.#audited(entry.check, `restore ${entry.path}`, retained.restore(entry.id));
     }
-    if (reverted.some(({ changesUnits }) => changesUnits)) await retained.reloadUnits();
+    if (reverted.some(({ changesUnits }) => changesUnits)) {
+      const restored = reverted.flatMap(({ changed }) => [...changed!.replaced, ...changed!.added]);
+      await retained.reloadUnits({ restored, subscribers: listServices(reverted) });
+    }
     await this.#restart(own);
     // Stored first, so that no action runs twice.
     await this.#log.move({ state: "restored" });
