@@ -1,6 +1,7 @@
 /** Each test does what a message of `package` or `service` advises, and the error goes away. */
 import { assertEquals, assertNotEquals } from "@std/assert";
 import { containerTest } from "../support/hosts/container_checks.ts";
+import { unpack } from "../support/hosts/debian_root.ts";
 import { MANAGERS } from "../support/hosts/package_repairs.ts";
 import { assertRole, describeRole, startDaemon } from "../support/hosts/roles.ts";
 
@@ -20,7 +21,12 @@ for (const tool of ["apt-get", "dnf"]) {
   containerTest(`the advice of package works with ${tool}`, async (host) => {
     await host.sh(`${MANAGERS[tool]}
       make real 1 'Provides: virtual'; make agent 1; make agent 2
-      make old 1; install_now old; make new 1 'Conflicts: old'; finish`);
+      make old 1; install_now old; make new 1 'Conflicts: old'
+      for step in 1 2; do
+        make core $step; make cli $step "Requires: core ${
+      tool === "dnf" ? "= $step-1" : "(= $step-1)"
+    }"
+      done; finish`);
     await startDaemon(host);
     await assertRole(host, { agent: named("agent") }, WORKS);
     await followAdvice(host, [
@@ -32,7 +38,19 @@ for (const tool of ["apt-get", "dnf"]) {
       ],
       [named("new"), /absent: true|refuses/, {}, { old: named("old", { absent: true }) }],
     ]);
+    if (tool === "dnf") {
+      await host.sh(`${unpack("dnf-plugins-core")} rm /etc/dnf/plugins/local.conf`);
+    }
+    await assertRole(host, { both: named(["cli", "core"], { version: "1", hold: true }) }, WORKS);
+    await followAdvice(host, [[
+      named("cli", { version: "2", hold: true }),
+      /core is on hold, so move both in one check/,
+      { name: ["cli", "core"] },
+    ]]);
     if (tool !== "dnf") return;
+    await assertRole(host, { old: named("old", { absent: true, hold: true }) }, /to excludepkgs/);
+    await host.sh("echo excludepkgs=old >>/etc/dnf/dnf.conf; ! dnf -q install --assumeno old");
+    await assertRole(host, { old: named("old", { absent: true }) }, "pass");
     await followAdvice(host, [[
       named("agent-1", { absent: true }),
       /write name: agent and version: "1-1"/,
@@ -65,6 +83,23 @@ containerTest("the advice of service works", async (host) => {
     [service("each@"), /name an instance/, { name: "each@a" }],
   ]);
   await host.sh("systemctl is-active hidden");
+
+  await host.sh(`printf '%s\\n' '[Service]' 'ExecStart=/bin/sleep 1d' ExecReload=/bin/true \\
+    >/etc/systemd/system/gossipcheck.service; systemctl start gossipcheck`);
+  const conf = (content, more) => ({
+    type: "file_equals",
+    path: "/conf",
+    content,
+    mode: "0644",
+    ...more,
+  });
+  const own = (verb) => service("gossipcheck", { [`${verb}_after`]: "conf" });
+  await assertRole(host, { conf: conf("a"), own: own("restart") }, {
+    conf: /its own restart; use reload_after, or an action/,
+    own: "pass",
+  });
+  await assertRole(host, { conf: conf("a"), own: own("reload") }, WORKS);
+  await assertRole(host, { conf: conf("b", { action: "systemctl restart gossipcheck" }) }, WORKS);
 }, { boot: true });
 
 containerTest("only a change of a package's files restarts its service", async (host) => {

@@ -11,8 +11,9 @@ import { FakeHost } from "./fakes/fake_host.ts";
 /** The outcome, and the file after the repair. Texts have one character for each byte. */
 export async function editFile(name: string, given: object, before?: string, sentWith?: object) {
   const type = checkType(name)!;
-  const { longIntegers, ...fields } = { path: "/a", repair: true, ...given };
+  const { longIntegers, links = {}, ...fields } = { path: "/a", repair: true, ...given };
   const host = new FakeHost();
+  for (const [path, target] of Object.entries(links)) host.links.set(path, target);
   if (before !== undefined) {
     host.files.set(
       fields.path,
@@ -39,7 +40,7 @@ export async function editFile(name: string, given: object, before?: string, sen
   try {
     const [write] = type.repair!.plan(fields, seen).operations;
     assertEquals(outcome.status === "pass", write === undefined);
-    return { outcome, after: write ? atob(write.content.base64) : before };
+    return { outcome, after: write ? atob(write.content.base64) : before, lacks: write?.lacks };
   } catch (error) {
     if (!(error instanceof RepairRefusal)) throw error;
     return { outcome, after: before, refusal: error.message };
