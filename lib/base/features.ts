@@ -39,6 +39,8 @@ export function isTooOld(
 export const FEATURES = {
   /** A member answers the call `batch.newest`. */
   newestBatches: "0.11.0",
+  /** A member's answer about its health never quotes the output of a service. */
+  markedQuotes: "0.11.0",
 } as const satisfies Record<string, Release>;
 
 /** The name of a feature that not every release has. */

@@ -70,7 +70,7 @@ import { splitOutput, wholeOutput } from "./excerpts.ts";
 import { packCodes, PACKED_CODES, unpackCodes } from "./outcome_code_codec.ts";
 import { TARGET } from "./target.ts";
 import { decodePrivateSpan, locatePrivateSpan, markServiceQuote } from "./private_span.ts";
-import { findServiceQuote, isHeldReason, resemblesJournal } from "./reason_patterns.ts";
+import { isHeldReason, markQuotes, type QuoteMark, resemblesJournal } from "./reason_patterns.ts";
 
 const reason = text({ max: REASON_MAX_BYTES });
 const checkName = text({ min: 1, max: CHECK_NAME_MAX_BYTES });
@@ -192,15 +192,7 @@ export const CHECK: Codec<Check> = {
 /** The name of a field as it travels. */
 export const FIELD_NAME: Codec<FieldName> = row<FieldName>({ check: checkName, name: reason });
 
-interface MarkedQuotes {
-  /**
-   * Says that each quote of a service is marked, as a private span or an excerpt. Without it, the words of the
-   * text decide, as they must for release 0.9.0. It is left out if they would find no quote anyway.
-   */
-  readonly marksQuotes?: boolean | undefined;
-}
-
-type SentOutcome = PlainOutcome & MarkedQuotes & {
+type SentOutcome = PlainOutcome & QuoteMark & {
   readonly codes?: ValueType | undefined;
   /** Its start and its end. */
   readonly privateSpan?: readonly number[] | undefined;
@@ -237,7 +229,7 @@ export const OUTCOME: Codec<Outcome> = tolerant(
         ...outcome,
         codes: packCodes(outcome),
         privateSpan: locatePrivateSpan(outcome),
-        marksQuotes: findServiceQuote(outcome.reason ?? "") === undefined ? undefined : true,
+        ...markQuotes(outcome.reason ?? ""),
       }),
       read: ({ codes: packed, privateSpan: span, marksQuotes, ...outcome }) => {
         const codes = packed === undefined ? undefined : unpackCodes(packed, outcome.reason);
@@ -260,14 +252,14 @@ const ACTION_END: Codec<ActionEnd> = tolerant(
     timed_out: { survivors: optional(reason) },
     aborted: { survivors: optional(reason) },
     interrupted: { survivors: optional(reason) },
-    refused: { reason, blocked: trailing(boolean) },
+    refused: { reason, blocked: trailing(boolean), marksQuotes: trailing(boolean) },
     would_run: { command: reason, words: optional(reason), needsNoRestart: trailing(boolean) },
     unknown: { name: text({ max: REASON_MAX_BYTES }) },
   }),
   (name) => ({ type: "unknown", name }),
 );
 
-const SENT_ACTION = row<Omit<ActionResult, "excerpts"> & MarkedQuotes>({
+const SENT_ACTION = row<Omit<ActionResult, "excerpts"> & QuoteMark>({
   end: ACTION_END,
   output: text({ max: ACTION_OUTPUT_MAX_BYTES }),
   droppedBytes: count(),

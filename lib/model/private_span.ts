@@ -9,10 +9,13 @@
 import { HostError } from "../base/errors.ts";
 import type { Coded, PrivateSpan } from "./outcome_code.ts";
 import { HIDDEN } from "./hidden.ts";
-import { findServiceQuote, withoutFileContent } from "./reason_patterns.ts";
+import { findServiceQuote, type QuoteMark, withoutFileContent } from "./reason_patterns.ts";
 
 /** What an outcome says about its reason, as data. */
 export type ReasonFacts = Omit<Coded, "reason">;
+
+/** A reason with its private span. */
+export type SpannedReason = Pick<Coded, "privateSpan"> & { readonly reason: string };
 
 /** An error whose message becomes the reason of an outcome with these facts. */
 export class ReasonError extends HostError {
@@ -67,6 +70,11 @@ export function markServiceQuote<T extends Coded>(outcome: T): T {
   return { ...outcome, privateSpan: makePrivateSpan(reason, Math.min(spanStart, quoteStart)) };
 }
 
+/** Makes a reason of a text that contains a stored string with this mark. */
+export function readStoredReason(reason: string, { marksQuotes }: QuoteMark): SpannedReason {
+  return marksQuotes ? { reason } : markServiceQuote({ reason });
+}
+
 function makePrivateSpan(reason: string, start: number, end = reason.length): PrivateSpan {
   return { after: reason.slice(0, start), length: end - start };
 }
@@ -98,10 +106,7 @@ export function embedReason(outcome: Coded): string {
 }
 
 /** The fields for an outcome whose `reason` contains the reason of `source`. */
-export function deriveReason(
-  source: Coded,
-  reason: string,
-): Pick<Coded, "privateSpan"> & { readonly reason: string } {
+export function deriveReason(source: Coded, reason: string): SpannedReason {
   return { reason, ...locatePrivateSpan(source) && { privateSpan: source.privateSpan } };
 }
 

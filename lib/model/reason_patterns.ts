@@ -187,15 +187,30 @@ export function findServiceQuote(text: string): number | undefined {
   return matches.length === 0 ? undefined : Math.min(...matches);
 }
 
+/** What a value says about the origin of its text. */
+export interface QuoteMark {
+  /**
+   * Says that each quote of a service is marked, as a private span or an excerpt, so a plain string has none.
+   * Without it, the words of the text decide, as they must for release 0.9.0. It is left out if they would find
+   * no quote anyway.
+   */
+  readonly marksQuotes?: boolean | undefined;
+}
+
+/** The mark for a text that this release has composed. */
+export function markQuotes(text: string): QuoteMark {
+  return findServiceQuote(text) === undefined ? {} : { marksQuotes: true };
+}
+
 /** Hides the output of a service in a plain string that an older release may have stored. */
-export function withoutServiceQuote(text: string): string {
-  const start = findServiceQuote(text);
+export function withoutServiceQuote(text: string, { marksQuotes }: QuoteMark = {}): string {
+  const start = marksQuotes ? undefined : findServiceQuote(text);
   return start === undefined ? text : text.slice(0, start) + HIDDEN;
 }
 
 /** Like `withoutFileContent`, for a plain string that an older release may have stored. */
-export function withoutContent(text: string): string {
-  return withoutFileContent(withoutServiceQuote(text));
+export function withoutContent(text: string, mark: QuoteMark = {}): string {
+  return withoutFileContent(withoutServiceQuote(text, mark));
 }
 
 /**

@@ -11,6 +11,7 @@ import { encodeContent, entryOf, HASH_BYTES } from "../../gossip/replication/ent
 import type { ActionResult, CommandOutput } from "../../model/check.ts";
 import { readPublicOutput, withLineEnd } from "../../model/excerpts.ts";
 import {
+  type QuoteMark,
   withoutContent,
   withoutDifference,
   withoutFileContent,
@@ -53,7 +54,7 @@ export class ReplyFilter {
   readonly #key = crypto.randomUUID();
   readonly #hashes = new BoundedMap<string, string>({ max: 1_000 });
 
-  readonly #hidings: { readonly [H in Hiding]: (value: never) => unknown } = {
+  readonly #hidings: { readonly [H in Hiding]: (value: never, owner: QuoteMark) => unknown } = {
     all: (value: unknown) => Array.isArray(value) ? [] : undefined,
     notice: (text: string) => text === "" ? undefined : NOTICE,
     passwords: hiddenCommand,
@@ -86,9 +87,9 @@ export class ReplyFilter {
     let result =
       (shape === VISIBILITY.Action ? withoutExcerpts(value as ActionResult) : value) as Fields;
     if (shape === VISIBILITY.Outcome) result = hidePrivateSpan(result);
-    const change = (field: string, hide: (value: never) => unknown) => {
+    const change = (field: string, hide: (value: never, owner: QuoteMark) => unknown) => {
       if (result[field] === undefined) return;
-      const hidden = hide(result[field] as never);
+      const hidden = hide(result[field] as never, result);
       if (hidden !== result[field]) result = { ...result, [field]: hidden };
     };
     const { parts = {}, admin = {} } = shape;

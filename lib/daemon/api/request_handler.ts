@@ -252,9 +252,11 @@ export class RequestHandler implements ClientService {
     compare_secret: async ({ comparison }) => (
       { type: "secret_compared", isSame: await this.#options.secrets.survey.compare(comparison) }
     ),
-    deployments: async ({ id }) => {
+    deployments: async ({ id }, _signal, { role }) => {
       try {
-        const records = await this.#options.deployments.describe(id);
+        const records = await this.#options.deployments.describe(id, {
+          isPublic: role !== "admin",
+        });
         return [
           ...records.map((record) => ({ type: "deployment_record" as const, record })),
           SETTLED,

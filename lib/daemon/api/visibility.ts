@@ -13,10 +13,10 @@ export type Hiding =
   | "notice"
   /** The command, with any recognizable passwords removed. */
   | "passwords"
-  /** The reason, without quoted file content, file digests and the output of services. */
-  | "content"
-  /** The same for the reason of an outcome, whose private span covers the output of a service. */
+  /** The text without quoted file content and file digests. */
   | "file_content"
+  /** Also without the output of a service that an older release has stored; see `QuoteMark`. */
+  | "content"
   /** The text before a file's diff. */
   | "difference"
   /**
@@ -109,13 +109,13 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   SkipCounts: { open: "rollout_stopped cancelled expired not_targeted not_alive" },
   BatchEnd: { open: "reason reported" },
   Rollout: {
-    open: "stage stages failures maxFailures stopped paused",
+    open: "stage stages failures maxFailures stopped paused marksQuotes",
     admin: { objection: "content" },
   },
   Conflict: { open: "name", parts: { member: "Address", other: "Address" } },
   Progress: {
     open: "state node awayMs waitsFor phase phaseMs passed provisional memberState",
-    admin: { report: "report", reason: "content" },
+    admin: { report: "report", reason: "file_content" },
   },
 
   Report: { open: "type notes", parts: { results: "Result", outcome: "Outcome", listing: "Keys" } },
@@ -137,8 +137,8 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     admin: { output: "difference" },
   },
   ActionEnd: {
-    open: "type code signal survivors name blocked needsNoRestart",
-    admin: { reason: "content", command: "content", words: "content" },
+    open: "type code signal survivors name blocked needsNoRestart marksQuotes",
+    admin: { reason: "content", command: "file_content", words: "file_content" },
   },
 
   MemberInfo: {
@@ -159,7 +159,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     },
   },
   PassingMembers: { open: "members passed skipped" },
-  Drain: { open: "isChanging schedule isJob", admin: { failure: "content" } },
+  Drain: { open: "isChanging schedule isJob marksQuotes", admin: { failure: "content" } },
   Receiver: { open: "name kind queued sent failed error refused refusal idle differs" },
   RunState: {
     open: "schedule atMs durationMs omitted outcomes provisional isRestored awaitsTurn criticals",
@@ -175,8 +175,8 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   Series: { open: "runs recent flapping" },
   Repair: { open: "schedule atMs deployment isRolledBack", parts: { result: "Result" } },
   Event: {
-    open:
-      "type atMs node schedule reason change seenBy kind name version signer check nodes deployment isRolledBack",
+    open: "type atMs node schedule reason change seenBy kind name version signer check nodes " +
+      "deployment isRolledBack marksQuotes",
     parts: { result: "Result", author: "Author", silence: "SilenceEdit" },
     admin: { id: "digest", detail: "content" },
   },
@@ -224,7 +224,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
       failures: "DeploymentRemark",
       left_out: "DeploymentRemark",
     },
-    admin: { cause: "content", error_line: "all", log: "all" },
+    admin: { cause: "file_content", error_line: "all", log: "all" },
   },
   DeploymentRemark: { open: "schedule check count nodes", admin: { reason: "all" } },
   DeploymentSchedule: {

@@ -19,6 +19,8 @@ import { wholeOutput } from "../../model/excerpts.ts";
 import { embedReason } from "../../model/private_span.ts";
 import { decodeReport, encodeReport, REPORT } from "../../model/report.ts";
 import { describeFailure } from "../../model/views/failure_text.ts";
+import { refusedAction } from "../../checks/outcomes.ts";
+import { decodeDrain, encodeDrain, nextDrain } from "../../operations/drains/states.ts";
 import { ReplyFilter } from "./hidden_replies.ts";
 import { REPLIES } from "./requests.ts";
 import { VISIBILITY } from "./visibility.ts";
@@ -212,4 +214,44 @@ Deno.test("the reason why a roll-out has paused quotes no file", () => {
   assertEquals(new ReplyFilter().apply({ type: "state", state: { rollout } }).state.rollout, {
     objection: 'no longer passes: a: /f: content is (hidden), expected "x"',
   });
+});
+
+Deno.test("a plain string of this release is shown, although it sounds like a journal", () => {
+  const text = "the restart failed with status 3: hunter2";
+  const failure = nextDrain(
+    { state: "changing" },
+    { type: "end", failure: text, isChanged: true },
+    {},
+  );
+  // A later change that ends before it has started keeps the earlier failure.
+  const keep = (drain) => {
+    const next = nextDrain(decodeDrain(encodeDrain(drain)), { type: "drain", limitMs: 1 }, {});
+    return nextDrain(next, { type: "end", failure: "other", isChanged: false }, {});
+  };
+  const store = (action) =>
+    CHECK_RESULT.decode(
+      CHECK_RESULT.encode({
+        check: "a",
+        outcome: { status: "fail", reason: "no" },
+        durationMs: 1,
+        action,
+      }),
+      "it",
+    );
+  const refused = refusedAction(text);
+  const older = { ...refused, end: { type: "refused", reason: text } };
+  const rows = [
+    [
+      failure,
+      { state: "failed", failure: text },
+      (it) => ({ type: "status", members: [{ drain: keep(it) }] }),
+    ],
+    [refused, older, (it) => ({ type: "history", events: [{ result: store(it) }] })],
+    [refused, older, (it) => ({ type: "error", message: describeFailure(store(it)) })],
+  ];
+  for (const [present, earlier, toReply] of rows) {
+    const show = (value) => JSON.stringify(new ReplyFilter().apply(toReply(value)));
+    assertStringIncludes(show(present), text);
+    assertStringIncludes(show(earlier), "status 3: (hidden)");
+  }
 });

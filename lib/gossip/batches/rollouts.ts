@@ -23,6 +23,7 @@ import {
   rolloutState,
 } from "./stages.ts";
 import type { StageVerdict } from "./types.ts";
+import { markQuotes } from "../../model/reason_patterns.ts";
 
 /** A roll-out that has unsettled members. */
 interface ActiveRollout {
@@ -123,7 +124,12 @@ export class Rollouts {
     }
     if (objection === undefined) active.cleared = new Set(nodes);
     else if (this.#unstarted(collected, active).some((name) => nodes.includes(name))) {
-      this.#replace(collected, { ...collected.rollout!, paused: true, objection });
+      this.#replace(collected, {
+        ...collected.rollout!,
+        paused: true,
+        objection,
+        ...markQuotes(objection),
+      });
     }
     this.advance(collected);
     active.cleared = undefined;
@@ -177,7 +183,7 @@ export class Rollouts {
     const active = this.#activeOf(collected);
     if (collected.unsettled === 0) active.dueStage = rolloutStanding(members, rollout).stage + 1;
     active.stopped = false;
-    const { objection: _, ...rest } = rollout;
+    const { objection: _, marksQuotes: _mark, ...rest } = rollout;
     this.#replace(collected, { ...rest, paused: false, ...excused });
     this.#parts.results.reopen(collected, skipped);
   }

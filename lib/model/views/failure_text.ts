@@ -3,7 +3,7 @@
  * @module
  */
 import { actionLine } from "../action_line.ts";
-import { type CheckResult, endText } from "../check.ts";
+import { type ActionEnd, type CheckResult, endText } from "../check.ts";
 import { embedReason } from "../private_span.ts";
 import { withoutServiceQuote } from "../reason_patterns.ts";
 
@@ -20,6 +20,11 @@ export function describeFailure(result: CheckResult): string {
   return error === undefined ? reason : `${error}; ${reason}`;
 }
 
+/** How an action ended. The refusal of an older release may repeat the output of a service, which is hidden. */
+export function describeEnd(end: ActionEnd): string {
+  return end.type === "refused" ? withoutServiceQuote(endText(end), end) : endText(end);
+}
+
 /** How a failed action ended, and its error message: `exit 1: unknown setting`. */
 export function describeActionError(
   { action, validateOutput, isUndone }: CheckResult,
@@ -27,8 +32,7 @@ export function describeActionError(
   if (action === undefined || validateOutput !== undefined || isUndone) return undefined;
   const { end } = action;
   if (end.type === "exited" && end.code === 0) return undefined;
-  // A refusal may repeat the cause of a block that an older release has stored.
-  if (end.type === "refused") return withoutServiceQuote(endText(end));
+  if (end.type === "refused") return describeEnd(end);
   const line = actionLine(action);
   return `${endText(end)}${line && `: ${line}`}`;
 }

@@ -44,7 +44,7 @@ export function describeCause(failures: readonly DeployFailure[]): string {
 
 /** A cause of a deployment, as every token and receiver may read it. */
 export function toPublicCause({ hasPlainCause }: Deployment, cause = ""): string {
-  return hasPlainCause ? withoutFileContent(cause) : withoutContent(cause);
+  return withoutContent(cause, { marksQuotes: hasPlainCause });
 }
 
 /** The output of the culprit's service, for the record of a deployment. Only `admin` may read it. */

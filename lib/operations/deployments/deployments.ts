@@ -31,7 +31,7 @@ import {
 import { StageUndo } from "./undo/stage_undo.ts";
 import { findWarnings } from "./warning.ts";
 import { findOrigin } from "./origins.ts";
-import { listEnds, listHistory } from "./history.ts";
+import { type HistoryReader, listEnds, listHistory } from "./history.ts";
 import type { DeploymentRecord } from "../../model/views/records/deployment_records.ts";
 import { findExcuse, UpkeepAnnouncer } from "./member/excuses.ts";
 import { RollbackRecorder } from "./member/rollback_recorder.ts";
@@ -125,8 +125,8 @@ export class Deployments {
   }
 
   /** As `listHistory`. */
-  describe(id: string | undefined): Promise<DeploymentRecord[]> {
-    return listHistory(this.#host, id);
+  describe(id: string | undefined, reader: HistoryReader): Promise<DeploymentRecord[]> {
+    return listHistory(this.#host, id, reader);
   }
 
   /** As `listEnds`. */

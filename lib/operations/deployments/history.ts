@@ -50,9 +50,21 @@ const LISTS_MS = 3_000;
 
 type Host = OutcomeHost & Pick<DeploymentHost, "versions" | "clock" | "timers" | "artifacts">;
 
+/** Who reads the history. */
+export interface HistoryReader {
+  /** Whether the reader may not see the output of a service. */
+  readonly isPublic: boolean;
+}
+
 /** The last deployments, or the one with this id and its details. Raises `UsageError`. */
-export async function listHistory(host: Host, id: string | undefined): Promise<DeploymentRecord[]> {
-  const all = host.store.all();
+export async function listHistory(
+  host: Host,
+  id: string | undefined,
+  { isPublic }: HistoryReader,
+): Promise<DeploymentRecord[]> {
+  const all = host.store.all().map((each) =>
+    isPublic && each.cause ? { ...each, cause: toPublicCause(each, each.cause) } : each
+  );
   if (id === undefined) return all.slice(0, RECENT).map((each) => describe(each, host));
   const deployment = findById(all, id);
   const summary = describe(deployment, host);

@@ -11,6 +11,8 @@ import type { Method, PeerCalls } from "../../gossip/transport/peer_calls.ts";
 import { GUARD_SCHEDULE } from "../../model/guard.ts";
 import type { Drains } from "./drains.ts";
 import { isUnderWay } from "./states.ts";
+import { supports } from "../../base/features.ts";
+import { withoutServiceQuote } from "../../model/reason_patterns.ts";
 
 /** A member's answer about itself. The member is serving if no field is set. */
 export interface Health {
@@ -77,13 +79,17 @@ export function serveHealth(options: ServeHealthOptions): void {
  * Asks one member for its health. A member that is down while drained, as in a reboot, counts as changing.
  */
 export async function askHealth(
-  { name, state }: Peer,
+  member: Peer,
   schedule: string,
   { calls, drains }: { readonly calls: PeerCalls; readonly drains: Pick<Drains, "of"> },
 ): Promise<HealthAnswer> {
+  const { name, state } = member;
   const without = (failure: Required<HealthAnswer>["failure"]): HealthAnswer =>
     isUnderWay(drains.of(name)) ? { isChanging: true } : { failure };
   if (state === "dead" || state === "left") return without("down");
   const answer = await calls.call(name, HEALTH, schedule, ANSWER_MS);
-  return answer.ok ? answer.response : without("unanswered");
+  if (!answer.ok) return without("unanswered");
+  const { problem } = answer.response;
+  if (problem === undefined || supports(member, "markedQuotes")) return answer.response;
+  return { ...answer.response, problem: withoutServiceQuote(problem) };
 }

@@ -21,9 +21,11 @@ import {
   optional,
   row,
   text,
+  trailing,
 } from "../../base/msgpack_codec.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import { SCHEDULE_NAME } from "../../model/schedule_codec.ts";
+import { markQuotes, type QuoteMark } from "../../model/reason_patterns.ts";
 
 /** The schedule for whose repairs a member is drained. For a roll-out, no field is set. */
 export interface DrainOwner {
@@ -33,7 +35,7 @@ export interface DrainOwner {
 }
 
 /** A drain as its member stores it. */
-export interface StoredDrain extends DrainOwner {
+export interface StoredDrain extends DrainOwner, QuoteMark {
   /**
    * - `draining`: the load balancer gets time to notice. Nothing has been changed.
    * - `changing`: the change has started, and the member has not passed its schedule since.
@@ -58,13 +60,16 @@ export function nextDrain(
   event: DrainEvent,
   owner: DrainOwner,
 ): StoredDrain | undefined {
+  const earlier = { failure: drain?.failure, ...drain?.marksQuotes && { marksQuotes: true } };
   if (event.type !== "end") {
     const state = event.type === "drain" ? "draining" : "changing";
-    return { ...owner, state, failure: drain?.failure, limitMs: event.limitMs };
+    return { ...owner, state, ...earlier, limitMs: event.limitMs };
   }
   const isBroken = drain?.state === "changing" && event.isChanged;
-  const failure = event.failure && (isBroken ? event.failure : drain?.failure);
-  return failure ? { ...owner, state: "failed", failure } : undefined;
+  const { failure } = event;
+  if (!failure) return undefined;
+  const shown = isBroken ? { failure, ...markQuotes(failure) } : earlier;
+  return shown.failure ? { ...owner, state: "failed", ...shown } : undefined;
 }
 
 /** Whether a member is drained for a change that has not ended. */
@@ -85,6 +90,7 @@ const DRAIN = row<DrainRow>({
   limitMs: optional(count()),
   schedule: optional(SCHEDULE_NAME),
   isJob: optional(boolean),
+  marksQuotes: trailing(boolean),
 });
 
 /** Encodes the value of an entry. */

@@ -34,6 +34,7 @@ import {
   optional,
   row,
   text,
+  trailing,
   tryDecode,
 } from "../../base/msgpack_codec.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
@@ -56,6 +57,8 @@ import type { Schedule } from "./catalog.ts";
 import { watchUnits } from "./late_failures.ts";
 import { hashCheck } from "./repair_log.ts";
 import type { ServingMemory } from "./serving_memory.ts";
+import { readStoredReason } from "../../model/private_span.ts";
+import { markQuotes, type QuoteMark } from "../../model/reason_patterns.ts";
 
 /** The collection of the changes that were rolled back. */
 export const FAILED_CHANGES = "schedule_undone";
@@ -66,7 +69,7 @@ const INCONCLUSIVE_TRIES_MAX = 4;
 const INCONCLUSIVE_PAUSE_MS = 60_000;
 
 /** A change that has failed. Release 0.6.0 knows the first three fields. */
-export interface FailedChange {
+export interface FailedChange extends QuoteMark {
   /** In the replicated map: a digest of the checks as they were sent. Otherwise as in `ChangeSubject`. */
   readonly digest: string;
   readonly cause: string;
@@ -129,6 +132,7 @@ export const FAILED_CHANGE: Codec<FailedChange> = row<FailedChange>({
   isLate: optional(boolean),
   isProvisional: optional(boolean),
   newCheck: optional(CHECK_NAME),
+  marksQuotes: trailing(boolean),
 });
 const OWN_RECORD = row<OwnRecord>({
   failed: optional(FAILED_CHANGE),
@@ -253,7 +257,7 @@ export class BlockedChanges {
     const ifPasses = (own?.inconclusiveTries ?? Infinity) < INCONCLUSIVE_TRIES_MAX &&
       (shared === undefined || shared.inconclusiveTries !== undefined);
     return {
-      cause: `on ${own ? self : entry!.writer} ${cause}`,
+      cause: readStoredReason(`on ${own ? self : entry!.writer} ${cause}`, failed),
       reason: isLate
         ? `the change waits until that service has been stable for 5m, or for ${retry}`
         : `the change was undone; ${retry} tries it again`,
@@ -305,10 +309,10 @@ export class BlockedChanges {
     // Keep the entry of an earlier attempt: it has a verdict, and must survive if this host is at fault.
     const earlier = this.#readEntry(schedule, change);
     if (!this.#isNew(schedule, change)) return;
-    if (earlier) return await this.#renew(schedule, key, { ...earlier, cause });
+    if (earlier) return await this.#renew(schedule, key, { ...earlier, ...toStoredCause(cause) });
     if (this.#own.get(key)?.failed) return;
     const failed = {
-      cause: truncateUtf8(cause, REASON_MAX_BYTES).text,
+      ...toStoredCause(cause),
       check,
       notBeforeMs: Math.floor(this.#options.clock.wallMs()) + INCONCLUSIVE_PAUSE_MS,
       inconclusiveTries: 1,
@@ -352,7 +356,7 @@ export class BlockedChanges {
         inconclusiveTries: isInconclusive ? tries + 1 : undefined,
       };
     }
-    const failed = { ...details, cause: truncateUtf8(cause, REASON_MAX_BYTES).text };
+    const failed = { ...details, ...toStoredCause(cause) };
     const isNew = this.#isNew(schedule, change);
     const own = { ...failed, digest: change.digest() };
     await Promise.all([
@@ -391,7 +395,6 @@ export class BlockedChanges {
     const atMs = Math.floor(this.#options.clock.wallMs()) + INCONCLUSIVE_PAUSE_MS;
     await this.#publish(key, {
       ...entry,
-      cause: truncateUtf8(entry.cause, REASON_MAX_BYTES).text,
       retry: entry.retry &&
         { version: schedule.entry.hash, atMs: Math.max(entry.retry.atMs, atMs) },
       notBeforeMs: Math.max(entry.notBeforeMs ?? 0, atMs),
@@ -501,6 +504,10 @@ export class BlockedChanges {
     const isOwn = failed && entry?.value && entry.writer === this.#options.self;
     if (isOwn && this.#own.has(key)) await this.#update(key, { published: entry.hash });
   }
+}
+
+function toStoredCause(cause: string): Pick<FailedChange, "cause" | "marksQuotes"> {
+  return { cause: truncateUtf8(cause, REASON_MAX_BYTES).text, ...markQuotes(cause) };
 }
 
 function chooseRetry({ check, newCheck }: FailedChange, ifPasses: boolean): BlockRetry | undefined {

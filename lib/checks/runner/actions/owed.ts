@@ -18,8 +18,12 @@ import { sha256Of } from "../../probes/command_input.ts";
 import { findOwedAction, findRepair, followingAction } from "../../repairs/traits.ts";
 import type { Check } from "../../../model/check.ts";
 import type { Records } from "../../../base/platform/records.ts";
+import { readStoredReason, type SpannedReason } from "../../../model/private_span.ts";
+import { markQuotes } from "../../../model/reason_patterns.ts";
 
 const RESTART_KINDS = ["unstarted", "unread"] as const;
+/** Precedes the key of a restart in that of a copy of its reason. The copy stands for the reason's `QuoteMark`. */
+const MARKED = "marked ";
 
 /** Why a service still needs a restart. */
 export type OwedRestart = typeof RESTART_KINDS[number];
@@ -128,22 +132,33 @@ export class Owed {
   }
 
   /** Returns why a restart of one of these kinds is owed for a check; undefined if none is. */
-  findRestart(check: Check, kinds: readonly OwedRestart[] = RESTART_KINDS): string | undefined {
+  findRestart(
+    check: Check,
+    kinds: readonly OwedRestart[] = RESTART_KINDS,
+  ): SpannedReason | undefined {
     if (this.#entries.size === 0 || !check.isFollowed) return undefined;
-    return kinds.map((kind) => this.#entries.get(`${kind} ${hashSubject(check)}`)).find(Boolean);
+    for (const key of kinds.map((kind) => `${kind} ${hashSubject(check)}`)) {
+      const reason = this.#entries.get(key);
+      const marksQuotes = this.#entries.get(MARKED + key) === reason;
+      if (reason) return readStoredReason(reason, { marksQuotes });
+    }
+    return undefined;
   }
 
   /** Records that a restart is owed for some subjects. Never rejects. */
   async oweRestart(kind: OwedRestart, subjects: readonly string[], reason: string): Promise<void> {
-    await Promise.all(subjects.map((subject) => {
-      this.#entries.set(`${kind} ${subject}`, reason);
-      return this.#records?.put(`${kind} ${subject}`, encodeUtf8(reason));
+    const keys = subjects.map((subject) => `${kind} ${subject}`);
+    const marks = markQuotes(reason).marksQuotes ? keys.map((key) => MARKED + key) : [];
+    await Promise.all([...keys, ...marks].map((key) => {
+      this.#entries.set(key, reason);
+      return this.#records?.put(key, encodeUtf8(reason));
     }));
   }
 
   /** Deletes the owed restarts of these subjects. Call this when their change is verified. Never rejects. */
   settleRestarts(subjects: readonly string[]): Promise<void> {
-    return this.#delete(subjects.flatMap((it) => RESTART_KINDS.map((kind) => `${kind} ${it}`)));
+    const keys = subjects.flatMap((it) => RESTART_KINDS.map((kind) => `${kind} ${it}`));
+    return this.#delete([...keys, ...keys.map((key) => MARKED + key)]);
   }
 
   async #delete(keys: readonly string[]): Promise<void> {

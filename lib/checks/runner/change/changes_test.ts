@@ -58,7 +58,7 @@ function makeHost() {
   };
   const host = {
     runWriter: ({ change, steps: [{ kind }] }) => take(`${kind} ${change}`),
-    runShell: (shell) => take(/set -- (.*)/.exec(shell)[1] || "daemon-reload"),
+    runShell: (shell) => take(/daemon-reload/.exec(shell)?.[0] ?? /set -- (.*)/.exec(shell)[1]),
     inspect: (_, { args: [name] }) =>
       Promise.resolve({ code: 0, output: `Id=${name}.service\nActiveState=active\n` }),
   };
@@ -102,10 +102,10 @@ Deno.test("a restart that release 0.6.0 has owed stays owed, in the one table", 
   const [records, changes] = [makeRecords(), makeRecords()];
   const check = { name: "conf", type: "file_exists", fields: {}, isFollowed: true };
   await changes.put(`unread ${hashSubject(check)}`, encodeUtf8("it was repaired"));
-  assertEquals(new Owed(records, changes).findRestart(check), "it was repaired");
+  assertEquals(new Owed(records, changes).findRestart(check).reason, "it was repaired");
   await new VirtualTime().pass(0);
   const owed = new Owed(records, changes);
-  assertEquals([owed.findRestart(check), changes.stored.size], ["it was repaired", 0]);
+  assertEquals([owed.findRestart(check).reason, changes.stored.size], ["it was repaired", 0]);
   await owed.settleRestarts([hashSubject(check)]);
   assertEquals(new Owed(records, changes).findRestart(check), undefined);
 });

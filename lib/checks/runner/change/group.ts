@@ -499,9 +499,9 @@ class GroupChange {
    * Reports a late failure on the check of a file. The check of the service cannot show it reliably, because
    * a service that keeps crashing may be running at this moment.
    */
-  #showLateFailure(cause: string): void {
+  #showLateFailure(reason: string): void {
     const task = this.#parts.find(({ check }) => check.severity !== "warning") ?? this.#parts[0];
-    if (task) this.#results.set(task.check.name, withFailure(task, this.#found(task), cause));
+    if (task) this.#results.set(task.check.name, withFailure(task, this.#found(task), { reason }));
   }
 
   /** Skips the other failing checks, so that one cause shows as one failure, as with `depends_on`. */

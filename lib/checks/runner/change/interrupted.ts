@@ -31,11 +31,12 @@ export async function decideInterrupted(
   const unended = own.find(({ record }) => record.state !== "ended");
   if (unended) return { ...withCause(found, describeUnended(unended, task)), action };
   if (own.some(({ record }) => record.skipsRollback && record.cause)) {
-    const cause = `the change stays, since a file was edited meanwhile: ${CRASH}`;
-    return { ...withCause(found, cause), action };
+    const reason = `the change stays, since a file was edited meanwhile: ${CRASH}`;
+    return { ...withCause(found, { reason }), action };
   }
   if (isSettled(await probeOnly(task)) && !findUnfinished(task)) {
     return { ...asRepaired(found), action };
   }
-  return { ...withCause(found, `the change was undone: ${CRASH}`), action, isUndone: true };
+  const reason = `the change was undone: ${CRASH}`;
+  return { ...withCause(found, { reason }), action, isUndone: true };
 }

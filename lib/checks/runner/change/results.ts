@@ -13,7 +13,7 @@ import { truncateUtf8 } from "../../../base/utf8.ts";
 import { withShortReason } from "../../outcomes.ts";
 import type { CheckResult } from "../../../model/check.ts";
 import { reasonWithCodes } from "../../../model/outcome_code.ts";
-import { markServiceQuote } from "../../../model/private_span.ts";
+import type { SpannedReason } from "../../../model/private_span.ts";
 import type { ChangeFailure, ChangeResult } from "./steps.ts";
 
 /** What `describeEnd` needs beside the result. */
@@ -59,7 +59,7 @@ export function describeEnd(
     if (failure === undefined) return { ...asRepaired(found), action };
     const { validateOutput: words, serviceLog: text, errorLine, state } = failure;
     return {
-      ...withReason(found, describeFailure(failure, [...before.keys()])),
+      ...withCause(found, { reason: describeFailure(failure, [...before.keys()]) }),
       action: { ...action, ...text && { excerpts: [{ kind: "service_log", text }] } },
       ...words !== undefined &&
         { validateOutput: truncateUtf8(words.trim(), VALIDATE_OUTPUT_MAX_BYTES).text },
@@ -75,16 +75,10 @@ export function asRepaired(found: CheckResult): CheckResult {
 }
 
 /**
- * Replaces the reason of a result with the stored cause of a failed change. An older release may have written
- * that cause.
+ * Replaces the reason of a result with the cause of a failed change. All checks of a change get the same reason,
+ * so that outputs and alerts can show it once.
  */
-export function withCause(found: CheckResult, cause: string): CheckResult {
-  const result = withReason(found, cause);
-  return { ...result, outcome: markServiceQuote(result.outcome) };
-}
-
-/** All checks of a change get the same reason, so that outputs and alerts can show it once. */
-function withReason(found: CheckResult, cause: string): CheckResult {
+export function withCause(found: CheckResult, cause: SpannedReason): CheckResult {
   const status = found.outcome.status === "warning" ? "warning" : "fail";
-  return { ...found, outcome: withShortReason({ status, reason: cause }) };
+  return { ...found, outcome: withShortReason({ status, ...cause }) };
 }

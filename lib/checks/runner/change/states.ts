@@ -26,11 +26,13 @@ import {
   optional,
   row,
   text,
+  trailing,
 } from "../../../base/msgpack_codec.ts";
 import { truncateUtf8 } from "../../../base/utf8.ts";
 import type { UnitState } from "../../repairs/units.ts";
 import type { UnrestoredFiles } from "../../../base/platform/writer.ts";
 import { type Verb, VERBS } from "../../../model/change_groups.ts";
+import { markQuotes } from "../../../model/reason_patterns.ts";
 
 /** The recorded state of a service in a change. Release 0.6.0 stored only the first two fields. */
 export interface RecordedService extends Pick<UnitState, "unit" | "invocation" | "changedAt"> {
@@ -80,6 +82,8 @@ export interface ChangeRecord {
   readonly filesId?: string | undefined;
   /** Set if the rollback stops the services instead of restarting them, because they never ran before. */
   readonly stopsServices?: boolean | undefined;
+  /** For `cause`, as in `QuoteMark`. */
+  readonly marksQuotes?: boolean | undefined;
 }
 
 /** What moves a change to its next state. */
@@ -126,6 +130,7 @@ export const CHANGE_RECORD: Codec<ChangeRecord> = row<ChangeRecord>({
   isAlone: optional(boolean),
   filesId: optional(ID),
   stopsServices: optional(boolean),
+  marksQuotes: trailing(boolean),
 });
 
 /** Returns the record after an event. Returns the same object if the event changes nothing. */
@@ -155,6 +160,7 @@ export function nextChange(record: ChangeRecord, event: ChangeEvent): ChangeReco
         ...stopsServices && { stopsServices },
         state: "restoring",
         cause,
+        ...markQuotes(cause),
       };
     }
     case "restored":

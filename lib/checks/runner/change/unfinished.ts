@@ -5,7 +5,7 @@
  */
 import { withShortReason } from "../../outcomes.ts";
 import type { CheckResult } from "../../../model/check.ts";
-import { markServiceQuote } from "../../../model/private_span.ts";
+import { readStoredReason, type SpannedReason } from "../../../model/private_span.ts";
 import { hashSubject } from "../actions/owed.ts";
 import type { Task } from "../task.ts";
 import type { Change } from "./changes.ts";
@@ -19,14 +19,15 @@ export function isPartOf({ record: { subjects } }: Change, { check }: Task): boo
 }
 
 /** Describes what an unfinished change is waiting for. */
-export function describeUnended({ record, problem }: Change, { redactor }: Task): string {
-  if (record.state === "open") return "a change of it is under way";
+export function describeUnended({ record, problem }: Change, { redactor }: Task): SpannedReason {
+  if (record.state === "open") return { reason: "a change of it is under way" };
   const detail = problem === undefined ? "" : ` (${redactor.text(problem)})`;
-  return `its change has failed, and the rollback is not complete${detail}: ${record.cause}`;
+  const head = `its change has failed, and the rollback is not complete${detail}`;
+  return readStoredReason(`${head}: ${record.cause}`, record);
 }
 
 /** Why a check must not pass yet; undefined if nothing is unfinished. */
-export function findUnfinished(task: Task): string | undefined {
+export function findUnfinished(task: Task): SpannedReason | undefined {
   const { pipeline: { changes, owed }, check } = task;
   if (!check.isFollowed) return undefined;
   const change = changes.listUnended().find((each) => isPartOf(each, task));
@@ -39,11 +40,12 @@ export function withUnfinished(task: Task, found: CheckResult): CheckResult {
   return reason ? withFailure(task, found, reason) : found;
 }
 
-/**
- * Turns a result into a failure or a warning, according to the severity of its check. An older release may have
- * stored the reason.
- */
-export function withFailure({ check }: Task, found: CheckResult, reason: string): CheckResult {
+/** Turns a result into a failure or a warning, according to the severity of its check. */
+export function withFailure(
+  { check }: Task,
+  found: CheckResult,
+  cause: SpannedReason,
+): CheckResult {
   const status = check.severity === "warning" ? "warning" : "fail";
-  return { ...found, outcome: markServiceQuote(withShortReason({ status, reason })) };
+  return { ...found, outcome: withShortReason({ status, ...cause }) };
 }

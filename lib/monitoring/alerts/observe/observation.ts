@@ -4,18 +4,15 @@
  */
 import { weightOf } from "../../../base/rendezvous.ts";
 import { actionLine } from "../../../model/action_line.ts";
-import { type CheckResult, endText, isSuccess, type Severity } from "../../../model/check.ts";
-import {
-  withoutContent,
-  withoutFileContent,
-  withoutServiceQuote,
-} from "../../../model/reason_patterns.ts";
+import { type CheckResult, isSuccess, type Severity } from "../../../model/check.ts";
+import { withoutContent, withoutFileContent } from "../../../model/reason_patterns.ts";
 import { findNews, hasLines } from "../../../model/log_reason.ts";
 import { carriedCodes } from "../../../model/outcome_code.ts";
 import { hidePrivateSpan } from "../../../model/private_span.ts";
 import { findHold } from "../../silences/holds.ts";
 import {
   describeActionError,
+  describeEnd,
   describeFailure,
   OUTPUT_HINT,
 } from "../../../model/views/failure_text.ts";
@@ -164,7 +161,9 @@ class AlertFinder {
         "it was shut down, and its checks do not run"),
       find("member_drained", (member) =>
         Boolean(member.drain?.failure) &&
-        `${withoutContent(member.drain!.failure!)}; ${describeRetry(member, status)}`),
+        `${withoutContent(member.drain!.failure!, member.drain)}; ${
+          describeRetry(member, status)
+        }`),
       this.#findOfDegraded(),
     ];
   }
@@ -508,5 +507,5 @@ function repairText({ result: { outcome, action } }: Repair): string {
   if (action === undefined) return `not repaired (${outcome.status})`;
   const hasRun = action.end.type === "exited" && action.end.code === 0;
   const line = hasRun ? "" : actionLine(action);
-  return `not repaired (${withoutServiceQuote(endText(action.end))}${line && `: ${line}`})`;
+  return `not repaired (${describeEnd(action.end)}${line && `: ${line}`})`;
 }
