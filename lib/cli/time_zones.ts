@@ -4,9 +4,6 @@
  */
 import { UsageError } from "../base/errors.ts";
 
-/** The time zone of a cron expression that names none. */
-export const DEFAULT_TIME_ZONE = "UTC";
-
 /** Abbreviations that ICU maps to an unexpected region: BST becomes Dhaka, and AST becomes Alaska. */
 const MISLEADING = /^(?:ACT|ART|AST|BST|ECT|NST|SST)$/i;
 /**

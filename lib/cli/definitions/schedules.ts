@@ -6,18 +6,11 @@ import { formatDuration } from "../../base/duration.ts";
 import { UsageError } from "../../base/errors.ts";
 import { EVERY_MAX_MS, EVERY_MIN_MS, SCHEDULE_COUNT_MAX } from "../../base/limits.ts";
 import { durationBetween, integerBetween, wordList } from "../../base/flags/value_kinds.ts";
+import { SCHEDULE_DEFAULTS } from "../../model/schedule_defaults.ts";
 import { AMOUNT_FLAG } from "../flag_values.ts";
-import { DEFAULT_TIME_ZONE } from "../time_zones.ts";
 import { checkNeededFlag, defineCommand, requireTextForDiff } from "./command.ts";
 import { CHANGE_EXIT_CODES } from "./exit_codes.ts";
 import { ASKING, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
-
-/** The values of the flags that are not given. */
-export const SCHEDULE_DEFAULTS = {
-  timeZone: DEFAULT_TIME_ZONE,
-  maxRepairs: 3,
-  repairWindowMs: 3_600_000,
-} as const;
 
 const COUNT = integerBetween({ least: 1, most: SCHEDULE_COUNT_MAX });
 const PERIOD = durationBetween({

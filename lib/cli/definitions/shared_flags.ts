@@ -30,6 +30,7 @@ import {
   VARIABLE_VALUES,
 } from "../../base/flags/value_kinds.ts";
 import { GUARD_MAX_MS, HEALTHY_TIMEOUT_MS } from "../../model/guard.ts";
+import { SCHEDULE_DEFAULTS } from "../../model/schedule_defaults.ts";
 import { FORMAT_NAMES } from "../../base/data_formats/format_names.ts";
 import { limitedPatterns, parseNodePatterns } from "../../model/node_patterns.ts";
 import { parseExpression, withPlainSizes } from "../../model/target_expression.ts";
@@ -43,7 +44,7 @@ import {
   STAGE_SIZES,
   textUpTo,
 } from "../flag_values.ts";
-import { DEFAULT_TIME_ZONE, parseTimeZone } from "../time_zones.ts";
+import { parseTimeZone } from "../time_zones.ts";
 import type { ClientFlagTable } from "./command.ts";
 
 const TARGET: ValueKind<string> = {
@@ -362,7 +363,7 @@ export const SHARED_FLAGS = {
     field: "timeZone",
     brief: "time zone of -cron, instead of UTC",
     value: ZONE,
-    unset: DEFAULT_TIME_ZONE,
+    unset: SCHEDULE_DEFAULTS.timeZone,
     meaning: "The time zone of the -cron expression, such as `Europe/Berlin`.",
   },
   comment: {

@@ -165,7 +165,7 @@ function findStepState(
 }
 
 async function readDiff(
-  { oldKey, newKey }: DeploymentStep,
+  { schedule, oldKey, newKey }: DeploymentStep,
   host: Host,
   maxLines: number,
 ): Promise<string[] | undefined> {
@@ -177,7 +177,7 @@ async function readDiff(
     listChangedFolders(before?.checks ?? [], after.checks),
     host,
   );
-  const lines = listVersionChanges(before, after, folders);
+  const lines = listVersionChanges(schedule, before, after, folders);
   const more = lines.splice(maxLines).length;
   return [
     ...lines.map((line) => truncateUtf8(line, LINE_BYTES).text),

@@ -12,6 +12,7 @@ import type { Check } from "../../model/check.ts";
 import { listArtifacts } from "../../model/artifact.ts";
 import { withoutMemberValues } from "../../model/member_values.ts";
 import { looksConfidential } from "../../model/confidential_files.ts";
+import { listDefaultFlags } from "./default_flags.ts";
 import type { Definition } from "./definition.ts";
 import { type DefinitionChange, diffDefinitions, writtenValue } from "./difference.ts";
 
@@ -44,8 +45,8 @@ export function compareFiles(
     if (both.some(({ fields }) => fields.secret)) return { head: `${head} it is secret` };
     if (listArtifacts(both).length > 0) return { head: `${head} it is large` };
     if (both.some(isHidden)) return { head: `${head} it is confidential` };
-    const from = old === undefined ? "" : textOf(old);
-    const to = textOf(check);
+    const from = old === undefined ? "" : readFileText(old);
+    const to = readFileText(check);
     if (from === undefined || to === undefined) return { head: `${head} it is not text` };
     const lines = diffLines(from, to, CHANGED_LINES_MAX);
     const isLong = lines.filter((line) => /^[+-]/.test(line)).length > CHANGED_LINES_MAX;
@@ -58,6 +59,7 @@ export function compareFiles(
  * changed paths of those folders whose lists are known, by check.
  */
 export function listVersionChanges(
+  schedule: string,
   before: Definition | undefined,
   after: Definition,
   folders: ReadonlyMap<string, ComparedFile> = new Map(),
@@ -67,7 +69,8 @@ export function listVersionChanges(
   );
   const fields = diffDefinitions(before, after)
     .filter(({ check, name }) => name !== "content" || !files.has(check));
-  const byCheck = Map.groupBy(fields.filter(isWritten), ({ check }) => check);
+  const written = fields.filter((change) => isWritten(change, schedule, before, after));
+  const byCheck = Map.groupBy(written, ({ check }) => check);
   const compared = compareFiles(before?.checks ?? [], after.checks, isConfidential);
   return [
     ...[...compared, ...folders.values()].flatMap(({ head, lines = [] }) => [` ${head}`, ...lines]),
@@ -79,9 +82,18 @@ export function listVersionChanges(
   ];
 }
 
-/** False for a default value that only comes or goes with its check or its action. */
-function isWritten({ check, name, before, after }: DefinitionChange): boolean {
-  if (check === undefined || (before !== undefined && after !== undefined)) return true;
+/** False for a default value that only comes or goes with its schedule, its check or another value. */
+function isWritten(
+  { check, name, before, after }: DefinitionChange,
+  schedule: string,
+  oldVersion: Definition | undefined,
+  newVersion: Definition,
+): boolean {
+  if (before !== undefined && after !== undefined) return true;
+  if (check === undefined) {
+    const version = after === undefined ? oldVersion! : newVersion;
+    return !listDefaultFlags(schedule, version).has(name);
+  }
   const hasDefault = name === "action_timeout" || name === "recheck";
   return !hasDefault || (before ?? after) !== COMMON_FIELDS[name].default;
 }
@@ -119,10 +131,11 @@ function describeField({ name, ...values }: DefinitionChange): string[] {
 
 function isConfidential(check: Check): boolean {
   return namesSecret([check]) ||
-    looksConfidential(textOf(check) ?? "", check.fields.mode?.toString());
+    looksConfidential(readFileText(check) ?? "", check.fields.mode?.toString());
 }
 
-function textOf({ fields: { content = "" } }: Check): string | undefined {
+/** The text that a check with `hasFileContent` writes, or its template. Undefined for binary and large files. */
+export function readFileText({ fields: { content = "" } }: Check): string | undefined {
   if (typeof content === "string") return content;
   if (isPackedTemplate(content)) {
     const { text, variables } = unpackTemplate(content);

@@ -12,7 +12,7 @@ Deno.test("the diff of a folder names its two artifacts", () => {
       fields: { path: "/srv/app", content: { list: digit.repeat(64), size } },
     }],
   });
-  assertEquals(listVersionChanges(release("a", 10), release("b", 20)), [
+  assertEquals(listVersionChanges("app", release("a", 10), release("b", 20)), [
     " check code:",
     "-  content: artifact aaaaaaaa, 10 bytes",
     "+  content: artifact bbbbbbbb, 20 bytes",

@@ -16,7 +16,7 @@ import { defaultAlertAfter, makeTimetable } from "../../../operations/schedules/
 import type { MemberInfo } from "../../../model/views/read_model.ts";
 import type { ScheduleSettings } from "../../../model/schedule_settings.ts";
 import { countsLines, type Timing } from "../../../model/views/schedule_model.ts";
-import { SCHEDULE_DEFAULTS } from "../../definitions/schedules.ts";
+import { SCHEDULE_DEFAULTS } from "../../../model/schedule_defaults.ts";
 import {
   changeStatus,
   describeNextRuns,

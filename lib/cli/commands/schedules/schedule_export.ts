@@ -11,15 +11,13 @@ import { SourceText } from "../../../base/data_formats/source.ts";
 import { writtenCheck } from "../../../checks/language/files/written.ts";
 import { writeYaml } from "../../../base/data_formats/yaml.ts";
 import { isGossFile } from "../../../checks/language/goss/recognize.ts";
-import { type Definition, hasNamedArbiters } from "../../../operations/schedules/definition.ts";
+import { listDefaultFlags } from "../../../operations/schedules/default_flags.ts";
+import type { Definition } from "../../../operations/schedules/definition.ts";
 import { diffDefinitions, settingValues } from "../../../operations/schedules/difference.ts";
-import { defaultAlertAfter } from "../../../operations/schedules/timing.ts";
 import { type ExportRecord, stageNotes } from "../../../model/views/records/schedule_records.ts";
 import { plural } from "../../../model/views/text/counts.ts";
-import { formatDuration } from "../../../base/duration.ts";
 import { printOutput } from "../../output.ts";
 import { warn } from "../../safety_checks.ts";
-import { SCHEDULE_DEFAULTS } from "../../definitions/schedules.ts";
 import type { CommandContext } from "../context.ts";
 import { planWanted } from "./fleet_comparison.ts";
 import { readFleet } from "./fleet_reader.ts";
@@ -46,7 +44,11 @@ export async function exportSchedules(context: CommandContext, directory: string
     const file = `checks/${name}.yaml`;
     const text = await yamlOf(present.checks.map(writtenCheck));
     texts.set(join(directory, file), text);
-    listed.set(name, { file, ...(isGossFile(text) && { format: "yaml" }), ...keysOf(present) });
+    listed.set(name, {
+      file,
+      ...(isGossFile(text) && { format: "yaml" }),
+      ...keysOf(name, present),
+    });
   }
   const file = join(directory, "fleet.yaml");
   for (const path of [...texts.keys(), file]) {
@@ -100,22 +102,12 @@ async function lostValues(
 }
 
 /** The flags that differ from their defaults. */
-function keysOf(definition: Definition): object {
-  const defaults: Readonly<Record<string, unknown>> = {
-    "time-zone": SCHEDULE_DEFAULTS.timeZone,
-    "max-repairs": SCHEDULE_DEFAULTS.maxRepairs,
-    "repair-window": formatDuration(SCHEDULE_DEFAULTS.repairWindowMs),
-    "alert-after": !definition.isAlertAfterGiven &&
-      defaultAlertAfter(definition.timing, definition.job),
-  };
+function keysOf(name: string, definition: Definition): object {
+  const defaults = listDefaultFlags(name, definition);
   // `settingValues` writes numbers, switches and strings that need quotes as JSON.
   const flags = Array.from(
     settingValues(definition),
     ([flag, text]) => [flag, /^"|^(?:\d+|true)$/.test(text) ? JSON.parse(text) : text],
   );
-  return Object.fromEntries(
-    flags.filter(([flag, value]) =>
-      flag === "arbiters" ? hasNamedArbiters(definition) : value !== defaults[flag]
-    ),
-  );
+  return Object.fromEntries(flags.filter(([flag]) => !defaults.has(flag)));
 }
