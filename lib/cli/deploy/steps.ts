@@ -145,7 +145,7 @@ function classify(
     return repairs
       ? {
         kind: "change",
-        description: `if it fails with the new secret: ${actionText(hiddenCheck(check))}`,
+        description: `if it fails with the new secret: ${showAction(check, true)}`,
       }
       : undefined;
   }
