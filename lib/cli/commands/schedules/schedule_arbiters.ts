@@ -69,7 +69,8 @@ export function arbitersOf(context: ContextWith<"arbiters">, facts: ArbiterFacts
       ? "name others with -arbiters only if they are lost for good, and never during a partition"
       : "they will be replaced automatically";
     const effect = isLost ? ", so no member repairs" : "";
-    warn(context, `voters that are not alive: ${down.join(", ")}${effect}; ${remedy}`);
+    const subject = `schedule ${name} has voters that are not alive`;
+    warn(context, `${subject}: ${down.join(", ")}${effect}; ${remedy}`);
   } else if (isNamed && next.length < 3 && alive.length >= 3) {
     warn(context, "no member repairs while a voter is down: name three or five with -arbiters");
   }
