@@ -3,6 +3,10 @@
  * `web-2: drained, changed 2 checks, restarted, serving again (34s)`.
  * @module
  */
+import { findChangeGroups } from "../../model/change_groups.ts";
+import type { Check } from "../../model/check.ts";
+import { followingAction } from "../../checks/repairs/traits.ts";
+import type { Definition } from "../../operations/schedules/definition.ts";
 import { plural } from "../../model/views/text/counts.ts";
 import { lengthText } from "../../model/views/text/times.ts";
 import type { MemberWait, Participant } from "../../operations/deployments/judge/situation.ts";
@@ -13,20 +17,36 @@ import {
 } from "../../operations/deployments/report.ts";
 import { listNames } from "./plan_output.ts";
 import type { DeploymentSession } from "./session.ts";
+import { isChange, type PlanStep } from "./steps.ts";
 
 /** In a larger stage, the members that report the same at the same time share a line, unless `-v` is given. */
 const SINGLE_LINES_MAX = 20;
+
+/** What the members of a stage are to do. */
+interface StageWork {
+  readonly definition?: Definition | undefined;
+  readonly planned?: readonly PlanStep[] | undefined;
+}
 
 /** The lines of one stage. */
 export class MemberLines {
   readonly #session: DeploymentSession;
   readonly #schedule: string;
+  readonly #checks: readonly Check[];
+  /** The planned changes, by member. */
+  readonly #changes: ReadonlyMap<string, readonly PlanStep[]>;
   readonly #startMs: number;
   readonly #printed = new Set<string>();
 
-  constructor(session: DeploymentSession, schedule: string) {
+  constructor(
+    session: DeploymentSession,
+    schedule: string,
+    { definition, planned = [] }: StageWork,
+  ) {
     this.#session = session;
     this.#schedule = schedule;
+    this.#checks = definition?.checks ?? [];
+    this.#changes = Map.groupBy(planned.filter(isChange), ({ node }) => node);
     this.#startMs = session.context.clock.nowMs();
   }
 
@@ -40,7 +60,8 @@ export class MemberLines {
       const progress = findProgress(member, this.#schedule);
       const isOpen = awaited.has(member.node) || this.#printed.has(member.node);
       if (isOpen || progress?.phase !== "finished" || progress.entry !== hash) return [];
-      return { node: member.node, story: describeProgress(progress) };
+      const restart = describeRestart(this.#checks, this.#changes.get(member.node) ?? []);
+      return { node: member.node, story: describeProgress(progress, restart) };
     });
     const isShared = stage.length > SINGLE_LINES_MAX && !context.verbose;
     const time = lengthText(context.clock.nowMs() - this.#startMs);
@@ -52,7 +73,27 @@ export class MemberLines {
   }
 }
 
-function describeProgress({ drain, repairs, hasRestarted, failures }: ScheduleProgress): string {
+/** A member reports only that it has loaded its change. The plan says how. */
+function describeRestart(checks: readonly Check[], changes: readonly PlanStep[]): string {
+  const subscriptions = findChangeGroups(checks).flatMap(({ services }) => [...services.values()]);
+  const verbs = new Set(
+    changes.filter(({ restarts }) => restarts.length > 0).flatMap(({ check }) => {
+      const subscribed = subscriptions.flatMap((verbs) => verbs.get(check) ?? []);
+      return subscribed.length > 0 ? subscribed : ["start"];
+    }),
+  );
+  if (verbs.has("start")) return "started";
+  if (verbs.has("restart")) return "restarted";
+  if (verbs.has("reload")) return "reloaded";
+  const changed = new Set(changes.map(({ check }) => check));
+  const hasAction = checks.some((check) => changed.has(check.name) && followingAction(check));
+  return hasAction ? "ran an action" : "restarted or reloaded";
+}
+
+function describeProgress(
+  { drain, repairs, hasRestarted, failures }: ScheduleProgress,
+  restart: string,
+): string {
   if (failures.length > 0) {
     return drain === "active" ? "drained, failed" : "failed";
   }
@@ -60,7 +101,7 @@ function describeProgress({ drain, repairs, hasRestarted, failures }: SchedulePr
   return [
     ...drain ? ["drained"] : [],
     `changed ${plural(repairs, "check")}`,
-    ...hasRestarted ? ["restarted"] : [],
+    ...hasRestarted ? [restart] : [],
     ...drain ? [drain === "ended" ? "serving again" : "still drained"] : [],
   ].join(", ");
 }

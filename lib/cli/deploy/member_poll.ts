@@ -23,6 +23,7 @@ import type { TextOptions } from "../../model/views/text/table.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
 import { MemberLines } from "./member_lines.ts";
 import { listNames } from "./plan_output.ts";
+import type { PlanStep } from "./steps.ts";
 import { type DeploymentSession, untilAnswered } from "./session.ts";
 import { describeAbsence, describeLoss, LOSS_MS } from "../../operations/deployments/absences.ts";
 
@@ -42,6 +43,8 @@ export interface PollOrder {
   readonly query: Omit<ReportQuery, "id" | "isChanged">;
   /** The version that the members work on. Its timeouts bound the wait. */
   readonly definition?: Definition | undefined;
+  /** The steps that the plan has for that version. */
+  readonly planned?: readonly PlanStep[] | undefined;
   /** A round that replaces that of `query` for the members of earlier stages. */
   readonly earlierRound?: number | undefined;
   /** Whether the deployment cannot go on without its changed members, so that absent ones get time to return. */
@@ -79,7 +82,7 @@ export async function pollMembers<T extends { readonly type: string }>(
   const { schedule, round } = order.query;
   const isChanging = order.needsChanged && schedule !== undefined && round === undefined;
   const memberLines = isChanging && context.terminal
-    ? new MemberLines(session, schedule)
+    ? new MemberLines(session, schedule, order)
     : undefined;
   const say = (lines: readonly string[]) => {
     for (const text of lines) {

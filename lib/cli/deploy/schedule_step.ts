@@ -382,6 +382,7 @@ export class ScheduleStep {
       step: this.#index,
       nodes: able,
       definition: this.#definition,
+      planned: this.preview.steps,
       ends,
       pending,
       watched: name,
