@@ -6,6 +6,7 @@ import { decodeText, diffLines } from "../../base/text_difference.ts";
 import { INPUT } from "../../checks/probes/command_input.ts";
 import { COMMON_FIELDS } from "../../checks/fields/fields.ts";
 import { checkType } from "../../checks/registry.ts";
+import { findRepair } from "../../checks/repairs/traits.ts";
 import { namesSecret } from "../../checks/secrets/named.ts";
 import { isPackedTemplate, unpackTemplate } from "../../checks/templates/packed.ts";
 import type { Check } from "../../model/check.ts";
@@ -90,12 +91,12 @@ function isWritten(
   newVersion: Definition,
 ): boolean {
   if (before !== undefined && after !== undefined) return true;
-  if (check === undefined) {
-    const version = after === undefined ? oldVersion! : newVersion;
-    return !listDefaultFlags(schedule, version).has(name);
-  }
-  const hasDefault = name === "action_timeout" || name === "recheck";
-  return !hasDefault || (before ?? after) !== COMMON_FIELDS[name].default;
+  const version = after === undefined ? oldVersion! : newVersion;
+  if (check === undefined) return !listDefaultFlags(schedule, version).has(name);
+  if (name !== "action_timeout" && name !== "recheck") return true;
+  const owner = version.checks.find((each) => each.name === check)!;
+  const byDefault = findRepair(owner)?.defaults?.[name] ?? COMMON_FIELDS[name].default;
+  return (before ?? after) !== byDefault;
 }
 
 /** Identifies a folder or a package in place of its hidden content. */
