@@ -155,19 +155,15 @@ Deno.test("the judge wants a removal to end an alert, and to say so", () => {
   ]);
 });
 
-Deno.test("the judge lets a removal be told again only soon, and amid faults", () => {
+Deno.test("the judge accepts no second removal in place of a recovery, even amid faults", () => {
   const end = (atMs) => notice(atMs, "resolved", [], { isEnded: true });
-  const judged = (atMs, outages) =>
-    verdict({
-      outages,
-      failures: [FAILURE, { ...FAILURE, node: "b", untilMs: 60 }],
-      holds: [hold("a", ["removes"])],
-      notices: [notice(20, "firing", ["a"]), end(40), notice(50, "firing", ["b"]), end(atMs)],
-    }).join();
-  const cut = [{ node: "c", kind: "cut", fromMs: 0 }];
-  assertEquals(judged(70, cut), "1 duplicate");
-  assertMatch(judged(70, []), /^twice/);
-  assertMatch(judged(200, cut), /^untrue/);
+  const judged = verdict({
+    outages: [{ node: "c", kind: "cut", fromMs: 0 }],
+    failures: [FAILURE, { ...FAILURE, node: "b", untilMs: 60 }],
+    holds: [hold("a", ["removes"])],
+    notices: [notice(20, "firing", ["a"]), end(40), notice(50, "firing", ["b"]), end(70)],
+  });
+  assertMatch(judged.join(), /^untrue: .* as if the check had been removed$/);
 });
 
 Deno.test("the judge accepts no old green from a crash loop, or behind lost packets", () => {

@@ -144,16 +144,7 @@ function flawsOfEnd(claim: Claim): Flaw[] {
   if (flaws.length > 0 || notice.kind !== "check" || notice.isEnded === undefined) return flaws;
   const how = notice.isEnded ? "removed" : "passed";
   if (ended.some((each) => each.how.includes(how))) return [];
-  if (notice.isEnded && repeatsRemoval(claim)) return [repeated("duplicate", claim)];
   return [{ rule: "untrue", text: `as if the check had ${notice.isEnded ? "been " : ""}${how}` }];
-}
-
-/** Whether the receiver has just been told of a removal, which the log of another sender may bring back. */
-function repeatsRemoval({ notice, evidence: { notices, lagMs } }: Claim): boolean {
-  return notices.slice(0, notices.indexOf(notice)).some((each) =>
-    each.isEnded && each.receiver === notice.receiver &&
-    subjectText(each) === subjectText(notice) && each.atMs >= notice.atMs - lagMs
-  );
 }
 
 /** The ways in which the problem of an alert may have ended on a member by the time of a recovery. */

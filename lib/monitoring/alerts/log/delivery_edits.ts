@@ -71,6 +71,7 @@ export function recordAcceptance(due: DueMessage, acceptance: Acceptance): LogEd
       delivery: advance(present.delivery, "accept"),
       severity: lowered.includes(told) ? told.severity : told.record.severity,
       news: told.record.news,
+      serial,
       isTentative: undefined,
       isLate: told.state === "closed" || undefined,
     }))

@@ -22,7 +22,7 @@ import {
   type VersionAges,
 } from "./comparison.ts";
 import { isOwed } from "./deliveries.ts";
-import { isFiring, isQuiet } from "./logged_alerts.ts";
+import { findEndSerial, isFiring, isQuiet, wasEnded } from "./logged_alerts.ts";
 import type { MessageRecord } from "./notification_log.ts";
 
 /** An alert is flapping when it starts this many times, each within `FLAP_WINDOW_MS` of its previous end. */
@@ -209,7 +209,7 @@ function makeMessage(
     state,
     reason,
     delayMs: 0,
-    record: { ...record, severity },
+    record: { ...record, severity, endSerial: findEndSerial(compared.messageVersions) },
     reported,
     lowered,
     ended: [],
@@ -360,12 +360,14 @@ function needsReminder(
 }
 
 /** An alert is over when every incident that the receiver may know of is closed. */
-function findEnd(compared: ComparedAlert, context: MessageContext): DueMessage | undefined {
-  const { subject, message, groups } = compared;
+function findEnd(whole: ComparedAlert, context: MessageContext): DueMessage | undefined {
+  const { subject, message } = whole;
   const { endId, observation } = context;
   if (isEvent(subject)) return undefined;
   if (isQuiet(message)) return undefined;
-  if (groups.some(needsEnd)) return undefined;
+  if (whole.groups.some(needsEnd)) return undefined;
+  const compared = withoutEarlierEnds(whole);
+  const { groups } = compared;
   const resolutions = groups.flatMap((group) => {
     // While a flapping alert waits for its resolution, its check or its members may be removed.
     const final = message!.state === "flapping"
@@ -387,6 +389,18 @@ function findEnd(compared: ComparedAlert, context: MessageContext): DueMessage |
     lowered: [],
     ended: groups.filter(({ state }) => state === "closed"),
   };
+}
+
+/**
+ * An alert without the incidents whose end the receiver has already got. They stay if there is no other end to
+ * report, because the message then repeats theirs.
+ */
+function withoutEarlierEnds(compared: ComparedAlert): ComparedAlert {
+  const groups = compared.groups.filter(({ record }) =>
+    !wasEnded(record, compared.messageVersions)
+  );
+  const hasNewEnd = groups.some(({ state }) => state === "closed");
+  return hasNewEnd ? { ...compared, groups } : compared;
 }
 
 function hasEndedRecently({ state, readLastedMs }: IncidentGroup): boolean {

@@ -259,6 +259,31 @@ Deno.test("an end that is sent again after a merge still says that it is no reco
   assertEquals(one.round(removed).map((each) => [each.state, each.ended]), [["resolved", ended]]);
 });
 
+for (const isSettling of [false, true]) {
+  const when = isSettling ? "after" : "with";
+  Deno.test(`a forgotten member whose record returns, and ends ${when} another, spoils no recovery`, () => {
+    const seeing = (states, ofForgotten) => {
+      const observation = observe(states);
+      const { resolve } = observation.proofs;
+      observation.proofs.resolve = (subject, it) =>
+        it.node === "a" ? ofForgotten : resolve(subject, it);
+      return observation;
+    };
+    const [one, other] = [sender(1), sender(2)];
+    one.round(observe({ a: "fail" }));
+    const [{ subject, incidents: [{ value }] }] = one.log.alerts.values();
+    other.log = editLog(one.log, 2, [{ subject, put: [value] }]);
+    assert(one.round(seeing({}, "forgotten"))[0].ended);
+    assertEquals(brief(one.round(seeing({ b: "fail" }, "forgotten"))), "firing 1");
+    one.log = mergeLogs(one.log, other.log);
+    if (isSettling) assertEquals(one.round(seeing({}, undefined)), []);
+    one.round(seeing({}, "forgotten"), "lost");
+    const [{ state, ended, nodes }] = one.round(seeing({}, "forgotten"));
+    assertEquals([state, ended, nodes], ["resolved", undefined, ["b"]]);
+    assertEquals(one.round(seeing({}, "forgotten")), []);
+  });
+}
+
 Deno.test("an isolated sender does not report members that are back by its next round", () => {
   const isolated = observe({ a: "fail" });
   const alerts = [{

@@ -27,7 +27,7 @@ import {
 } from "./comparison.ts";
 import { advance, type DeliveryState, isOwed } from "./deliveries.ts";
 import { RECORD_LINES_BYTES, RECORD_REASON_BYTES } from "./log_codec.ts";
-import { isFiring, isQuiet } from "./logged_alerts.ts";
+import { isFiring, isQuiet, wasEnded } from "./logged_alerts.ts";
 import { type IncidentRecord, listIds, type LogEdit, narrowRecord } from "./notification_log.ts";
 import { Shares } from "./shares.ts";
 
@@ -188,7 +188,8 @@ function openIncidents(
         return { ...record, reason: cutReason(incident, before), delivery, isTentative };
       }
       const { severity, news } = isKnown ? before : { ...record, severity: message!.severity };
-      const told = { ...record, delivery, severity: findLeast(severity, record.severity), news };
+      const least = findLeast(severity, record.severity);
+      const told = { ...record, delivery, severity: least, news, serial: message!.serial };
       return findNews(told, incident, sendsEachIncident) ?? told;
     });
   const again = groups.filter(({ state }) => state === "closed")
@@ -377,11 +378,13 @@ function withdrawUnselected(
 
 /** Deletes the closed incidents that no message needs, and updates the open ones. */
 function tidyIncidents(
-  { subject, message, groups }: ComparedAlert,
+  { subject, message, messageVersions, groups }: ComparedAlert,
   { observation: { isIsolated }, sendsEachIncident }: ChangeContext,
 ): RecordEdits {
-  const isKnownOpen = ({ state, record }: IncidentGroup) =>
-    state !== "closed" && state !== "ending" && !isOwed(record.delivery);
+  const isKnownOpen = ({ state, record }: IncidentGroup) => {
+    if (state === "closed" || state === "ending" || isOwed(record.delivery)) return false;
+    return state === "shown" || !wasEnded(record, messageVersions);
+  };
   const keepsFiring = message?.state === "firing" && groups.some(isKnownOpen);
   const needsNoEnd = !sendsEachIncident && (isEvent(subject) || isQuiet(message) || keepsFiring);
   const isDoubtful = isIsolated && findRules(subject).isAbsence;

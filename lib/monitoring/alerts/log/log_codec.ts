@@ -41,6 +41,7 @@ export const PARTS_MAX: number = 3 * CHECKS_MAX;
 
 const HASH = count(2 ** 32);
 const TIME = count(8.64e15);
+const SERIAL = count(2 ** 48);
 const SEVERITY = oneOf(["warning", "critical"]);
 
 /** An incident's record, with the index of its members among the sets of the log. */
@@ -71,19 +72,21 @@ const INCIDENT = row<PackedRecord>({
   news: optional(HASH),
   more: optional(text({ max: RECORD_LINES_BYTES })),
   hasLines: trailing(boolean),
+  serial: trailing(SERIAL),
 });
 
 const MESSAGE = row<MessageRecord>({
   state: oneOf(["firing", "flapping", "resolved"]),
   isAccepted: boolean,
   severity: SEVERITY,
-  serial: count(2 ** 48),
+  serial: SERIAL,
   starts: count(),
   lastEnd: HASH,
   count: count(),
   startedAtMs: optional(TIME),
   resolution: optional(oneOf(RESOLUTIONS)),
   acceptedAtMs: trailing(TIME),
+  endSerial: trailing(SERIAL),
 });
 
 function versions<Value>(value: Codec<Value>): Codec<readonly RecordVersion<Value>[]> {

@@ -73,6 +73,20 @@ export function isQuiet(message: MessageRecord | undefined): boolean {
   return message === undefined || (message.isAccepted && message.state === "resolved");
 }
 
+/** The `serial` of the last end of an alert that the receiver has accepted; undefined if none is known. */
+export function findEndSerial(versions: AlertRecords["messages"]): number | undefined {
+  const serials = versions.map(({ value }) => isQuiet(value) ? value.serial : value.endSerial ?? 0);
+  return Math.max(0, ...serials) || undefined;
+}
+
+/**
+ * Whether the receiver has got an end of the alert since it got this incident. Such a record was deleted, and
+ * has come back with the concurrent version of another sender.
+ */
+export function wasEnded({ serial }: IncidentRecord, versions: AlertRecords["messages"]): boolean {
+  return serial !== undefined && serial <= (findEndSerial(versions) ?? 0);
+}
+
 function readAlert(records: AlertRecords): LoggedAlert {
   const known = READ.get(records);
   if (known !== undefined) return known;

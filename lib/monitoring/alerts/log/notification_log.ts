@@ -62,6 +62,8 @@ export interface IncidentRecord {
   /** As in `Incident`. */
   readonly news?: number | undefined;
   readonly hasLines?: boolean | undefined;
+  /** The `serial` of the message that has reported it, or that it has joined. A sender of 0.10.0 drops it. */
+  readonly serial?: number | undefined;
   /** For older senders, which do not read `members`: their number, and the parts of an `overflow`. */
   readonly count?: number | undefined;
   readonly parts?: readonly number[] | undefined;
@@ -90,6 +92,8 @@ export interface MessageRecord {
   readonly resolution?: Resolution | undefined;
   /** When the receiver last accepted a message, in Unix milliseconds. A sender of 0.8.0 drops it. */
   readonly acceptedAtMs?: number | undefined;
+  /** The `serial` of the last earlier end that the receiver has accepted. A sender of 0.10.0 drops it. */
+  readonly endSerial?: number | undefined;
 }
 
 /** One version of a record. */
@@ -251,6 +255,7 @@ function uniteRecords(records: readonly IncidentRecord[]): IncidentRecord {
     count: members.length,
     sinceMs: findStartMs(records),
     untilMs: latest(records.map(({ untilMs }) => untilMs)) || undefined,
+    serial: latest(records.map(({ serial }) => serial)) || undefined,
     stamp: { session: 0, sequence: 0, runAtMs },
   };
 }
