@@ -61,6 +61,7 @@ export class Trial implements Disposable {
       this.evidence.receivers.push({
         name,
         perMember: perMember !== undefined || kind === "alertmanager",
+        getsNoUpdates: kind === "alertmanager",
         ...(reminds && { repeatMs }),
       });
     }

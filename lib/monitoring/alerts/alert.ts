@@ -8,6 +8,8 @@ import type { AlertKind } from "./kinds.ts";
 
 /** The time for which a flapping alert must have no incident before it is resolved. */
 export const FLAP_WINDOW_MS: number = 10 * 60_000;
+/** The reason of an incident whose check flaps. */
+export const FLAPPING_REASON = "it is flapping";
 /**
  * Maximum number of incidents in an alert for which each incident gets its own record, with its own reason
  * and times.
@@ -53,6 +55,8 @@ export interface Incident {
   readonly rising?: Severity | undefined;
   /** Set if its check flaps at its severity. */
   readonly isFlapping?: true | undefined;
+  /** Set if it is critical, and its check flaps only if warnings count as failures. */
+  readonly hasFlappingWarning?: true | undefined;
   /** Set if this is only the member's last known state, which cannot open an incident. */
   readonly isStale?: true | undefined;
   /** Set if the cause is the same on all members, so that `per_member` does not split the alert. */
@@ -109,7 +113,7 @@ export interface ReasonGroup {
   readonly nodes: readonly string[];
 }
 
-/** One alert in a notification. `update`: it has further members, or has become critical. */
+/** One alert in a notification. `update`: it has further members, has become critical, or has begun to flap. */
 export interface AlertNews extends AlertSubject {
   readonly state: "firing" | "update" | "flapping" | "reminder" | "resolved";
   readonly severity: Severity;
@@ -128,11 +132,10 @@ export interface AlertNews extends AlertSubject {
   readonly nodes?: readonly string[];
   /** The number of further members that had the problem, and whose state is not known now. */
   readonly unknown?: number;
-  /**
-   * Set if the alert is `flapping` because it has repeatedly resolved and fired again, possibly on different
-   * members.
-   */
+  /** Set if the alert is `flapping` because it has repeatedly resolved and fired again on the same member. */
   readonly recurring?: true;
+  /** Set if the check flaps on one of the members, which keeps the alert open until the check is stable. */
+  readonly flapping?: true;
   /** The members by their reason, the most frequent first. Long lists are cut. */
   readonly reasons: readonly ReasonGroup[];
   /**

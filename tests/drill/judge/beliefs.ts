@@ -15,12 +15,19 @@ export function subjectText({ kind, about }: Subject): string {
   return `${kind} ${about}`.trim();
 }
 
+/** Whether a notice says that its alert or its check flaps. */
+export function saysFlapping({ state, namesFlapping }: Notice): boolean {
+  return state === "flapping" || namesFlapping === true;
+}
+
 /** One alert. */
 export interface Belief extends Subject {
   /** By each member that was named since its last recovery: the last notice that named it. */
   readonly named: Map<string, Notice>;
   /** When its last notice came. */
   lastMs: number;
+  /** Whether a notice since its start has said that it flaps, so that its recovery may wait. */
+  isFlapping?: boolean;
 }
 
 /** The alerts of one receiver. */
@@ -35,6 +42,8 @@ export class Beliefs {
     belief.lastMs = atMs;
     if (state !== "resolved") { for (const node of nodes) belief.named.set(node, notice); }
     else for (const [node] of this.endedBy(notice)) belief.named.delete(node);
+    belief.isFlapping = belief.named.size > 0 &&
+      (belief.isFlapping === true || saysFlapping(notice));
   }
 
   /** The members whose alert a recovery would end, each with the last notice that named it. */

@@ -213,14 +213,30 @@ function unreminded({ repeatMs }: ReceiverRule, told: Beliefs, moment: Moment): 
 function dueEnds(receiver: ReceiverRule, belief: Belief, moment: Moment): string[] {
   const { truth, members } = moment;
   if (belief.named.values().some(({ sender }) => isCatchingUp(sender, moment))) return [];
-  const hasFlapped = truth.hasFlapped(belief);
   const named = Array.from(belief.named.keys(), (node) => ({ ...belief, node }));
-  const over = named.filter((each) => isOver(each, moment));
+  const hasFlapped = belief.isFlapping || named.some((each) => flapsUntold(receiver, each, moment));
+  const flapMs = hasFlapped ? FLAP_WINDOW_MS + moment.evidence.lagMs : 0;
+  const over = named.filter((each) => isOver(each, flapMs, moment));
   if (over.length === 0 || (receiver.perMember && !hasFlapped)) return over.map(caseText);
   const unnamed = members.map((node) => ({ ...belief, node })).filter((each) =>
     hasFlapped || truth.failures(each).some((failure) => mayHaveJoined(failure, belief, moment))
   );
-  return [...named, ...unnamed].every((each) => isOver(each, moment)) ? over.map(caseText) : [];
+  return [...named, ...unnamed].every((each) => isOver(each, flapMs, moment))
+    ? over.map(caseText)
+    : [];
+}
+
+/** Whether a check may flap although no update has said so: the receiver gets none, or a hold keeps it back. */
+function flapsUntold(
+  { getsNoUpdates }: ReceiverRule,
+  item: Case,
+  { truth, atMs }: Moment,
+): boolean {
+  if (!truth.mayFlap(item, atMs)) return false;
+  const isHeld = (["alerts", "reminders", "results"] as const).some((effect) =>
+    truth.mayBeHeld(item, effect, atMs)
+  );
+  return getsNoUpdates === true || isHeld;
 }
 
 /** Whether a sender has been separated from the others since its recent start: it may end nothing yet. */
@@ -236,9 +252,9 @@ function isCatchingUp(sender: string | undefined, moment: Moment): boolean {
   );
 }
 
-function isOver(item: Case, { evidence, truth, atMs, members, views }: Moment): boolean {
+/** Whether a problem has been over for `flapMs`. */
+function isOver(item: Case, flapMs: number, { truth, atMs, members, views }: Moment): boolean {
   const { kind, about, node } = item;
-  const flapMs = truth.hasFlapped(item) ? FLAP_WINDOW_MS + evidence.lagMs : 0;
   // A halt lasts until `schedule resume`, also if the member that has caused it is forgotten.
   const isHalt = kind === "brake" && !about.includes("/");
   if (!members.includes(node)) return flapMs === 0 && !isHalt;
@@ -251,8 +267,6 @@ function isOver(item: Case, { evidence, truth, atMs, members, views }: Moment): 
     const causes = [...truth.causes(item), ...truth.separations(node)];
     return !truth.isUnknown(item, atMs) && !causes.some((it) => overlaps(it, atMs - flapMs, atMs));
   }
-  // A check that begins to flap keeps its open alert, and no message says so before the next reminder.
-  if (views.some((view) => shownIn(view, node)?.flapping?.includes(about))) return false;
   if (!truth.isUnknown(item, atMs)) {
     return !truth.failures(item).some((each) => overlaps(each, atMs - flapMs, atMs));
   }

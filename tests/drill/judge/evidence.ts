@@ -117,8 +117,6 @@ export interface StatusView {
     readonly state: "current" | "down" | "unknown";
     /** `SCHEDULE/CHECK` of each check that does not pass. */
     readonly failing: readonly string[];
-    /** Likewise of each check that is flapping, whatever its last outcome. */
-    readonly flapping?: readonly string[];
     /** The schedules that apply to it. */
     readonly schedules: readonly string[];
     readonly drain?: "changing" | "failed" | undefined;
@@ -137,6 +135,8 @@ export interface ReceiverRule {
   readonly criticalOnly?: boolean;
   /** It has one alert for each member, as Alertmanager does. */
   readonly perMember?: boolean;
+  /** It is not told that a check flaps, as Alertmanager is not. */
+  readonly getsNoUpdates?: boolean;
   /** The time between its reminders, if a trial is long enough for them. */
   readonly repeatMs?: number;
 }

@@ -65,22 +65,43 @@ Deno.test("the judge wants each member named, unless it fails just after a messa
   assertEquals(verdict(second({ fromMs: 31, joinsWithinMs: 10 })).length, 1);
 });
 
-Deno.test("the judge wants a recovery, unless the member is down or the alert flaps", () => {
+Deno.test("the judge wants a recovery, unless the member is down", () => {
   const told = { failures: [{ ...FAILURE, untilMs: 30 }], calms: [calm(50)] };
   const notices = [notice(20, "firing", ["a"])];
   assertEquals(verdict({ ...told, notices }), [
     "untold: ops was not told of the end of: check shop/up on a",
   ]);
-  assertEquals(verdict({ ...told, notices: [notice(20, "flapping", ["a"])] }), []);
-  assertEquals(verdict({ ...told, notices, calms: [calm(50, { flapping: ["shop/up"] })] }), []);
-  assertEquals(
-    verdict({ ...told, notices, calms: [calm(50, {}, { flapping: ["shop/up"] })] }).length,
-    1,
-  );
   const outages = [{ node: "a", kind: "down", fromMs: 25 }];
   assertEquals(verdict({ ...told, notices, outages }), [
     "untold: ops has no open alert of: member down on a",
   ]);
+});
+
+Deno.test("the judge lets a recovery wait only for flapping that is true and was told", () => {
+  const failing = (...nodes) =>
+    nodes.map((node, index) => ({
+      ...FAILURE,
+      node,
+      fromMs: 10 + 2 * index,
+      untilMs: 11 + 2 * index,
+    }));
+  const judged = (failures, notices, more) =>
+    verdict({ failures, notices, calms: [calm(50)], ...more }).join();
+  const start = notice(20, "firing", ["a"]);
+  const update = notice(25, "update", ["a"], { namesFlapping: true });
+  const label = notice(20, "flapping", ["a"]);
+  const thrice = failing("a", "a", "a");
+  assertEquals([judged(thrice, [start, update]), judged(thrice, [label])], ["", ""]);
+  assertMatch(judged(thrice, [start]), /^untold/);
+  assertMatch(
+    judged(thrice, [label, notice(22, "resolved"), notice(24, "firing", ["a"])]),
+    /^untold/,
+  );
+  assertMatch(judged(failing("a"), [start, update]), /^untrue: .* does not flap$/);
+  assertMatch(judged(failing("c", "b", "a"), [label]), /^untrue: .* had the problem before$/);
+  const receivers = [{ name: "ops", getsNoUpdates: true }];
+  assertEquals(judged(thrice, [start], { receivers }), "");
+  assertMatch(judged(failing("a"), [start], { receivers }), /^untold/);
 });
 
 Deno.test("the judge wants the recovery of an alert whose sender died as it sent it", () => {

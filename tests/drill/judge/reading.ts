@@ -39,7 +39,6 @@ export function viewOf(viewer: string, { nodes, schedules }: StatusRecord): Stat
       : "unknown" as const,
     failing: results.filter(({ status }) => status !== "pass" && status !== "repaired")
       .map(nameOf),
-    flapping: results.filter(({ flapping }) => flapping).map(nameOf),
   }));
   const checks = schedules.flatMap(({ name, checks, staged_checks: staged = [] }) =>
     [...checks, ...staged].map((check) => `${name}/${check.name}`)

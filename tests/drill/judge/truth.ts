@@ -2,7 +2,7 @@
  * Looks up what was true of one member.
  * @module
  */
-import { DOWN_KINDS, type Subject, subjectText } from "./beliefs.ts";
+import { DOWN_KINDS, saysFlapping, type Subject, subjectText } from "./beliefs.ts";
 import {
   type Effect,
   type Evidence,
@@ -19,6 +19,9 @@ const DEGRADED_MS = 30_000;
 /** A flapping alert is resolved after 10 minutes without the problem. */
 export const FLAP_WINDOW_MS = 10 * 60_000;
 
+/** A check flaps from six changes, so it has failed at least this many times. */
+const FLAPPING_FAILURES = 3;
+
 /** A subject on one member. */
 export interface Case extends Subject {
   readonly node: string;
@@ -29,16 +32,13 @@ export class Truth {
   readonly #evidence: Evidence;
   /** By `NODE SCHEDULE/CHECK`. */
   readonly #failures: Map<string, Failure[]>;
-  /** The subjects that a receiver was told to be flapping. Alertmanager is not told. */
+  /** The subjects that a receiver was told to be flapping. `untrue.ts` checks that they were. */
   readonly #flapping: Set<string>;
 
   constructor(evidence: Evidence) {
     this.#evidence = evidence;
     this.#failures = Map.groupBy(evidence.failures, ({ node, check }) => `${node} ${check}`);
-    const flapping = evidence.notices.filter((each) =>
-      each.state === "flapping" || each.namesFlapping
-    );
-    this.#flapping = new Set(flapping.map(subjectText));
+    this.#flapping = new Set(evidence.notices.filter(saysFlapping).map(subjectText));
   }
 
   /** The members that are not forgotten. */
@@ -96,13 +96,14 @@ export class Truth {
 
   /** The earliest time of which a notice may speak. */
   earliestMs(item: Case, atMs: number): number {
-    const lagMs = this.#evidence.lagMs + (this.hasFlapped(item) ? FLAP_WINDOW_MS : 0);
+    const hasFlapped = this.#flapping.has(subjectText(item));
+    const lagMs = this.#evidence.lagMs + (hasFlapped ? FLAP_WINDOW_MS : 0);
     return Math.min(this.lastKnownMs(item, atMs), atMs - lagMs);
   }
 
-  /** Whether an alert has been flapping, so that its recovery may wait. */
-  hasFlapped(subject: Subject): boolean {
-    return this.#flapping.has(subjectText(subject));
+  /** Whether a check has failed on a member so often that it can be flapping. */
+  mayFlap(item: Case, atMs: number): boolean {
+    return this.failures(item).filter(({ fromMs }) => fromMs <= atMs).length >= FLAPPING_FAILURES;
   }
 
   /** The failures of one check on one member. */

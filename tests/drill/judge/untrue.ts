@@ -61,10 +61,37 @@ function flawsOfAlert(claim: Claim): Flaw[] {
     const allowance = isApart(node, claim) ? "partition" : undefined;
     return [{ rule: "held", text: `although ${node} has failed only under a hold`, allowance }];
   });
+  flaws.push(...flawsOfFlapping(claim));
   if (state !== "firing" || kind === "repair" || nodes.length === 0 || nodes.some(isNew)) {
     return flaws;
   }
   return [...flaws, repeated("duplicate", claim)];
+}
+
+/** Flapping delays a recovery, so it needs a member whose problem has returned. */
+function flawsOfFlapping(claim: Claim): Flaw[] {
+  const { notice, truth } = claim;
+  const { nodes, state, kind, namesFlapping, atMs } = notice;
+  const items = nodes.map((node) => ({ ...notice, node }));
+  if (namesFlapping) {
+    if (items.some((each) => truth.mayFlap(each, atMs))) return [];
+    return [{ rule: "untrue", text: "although the check does not flap" }];
+  }
+  // These are about a whole schedule, whichever members they name.
+  const isOfSchedule = kind === "no_majority" || (kind === "brake" && !notice.about.includes("/"));
+  if (state !== "flapping" || isOfSchedule || items.length === 0) return [];
+  const hasReturned = (item: Case) =>
+    truth.causes(item).filter(({ fromMs }) => fromMs <= atMs).length > 1;
+  if (items.some(hasReturned)) return [];
+  // Each side of a partition may send one problem, and resolve the alert of the other side.
+  const wasApart = nodes.some((node) =>
+    truth.separations(node).some(({ fromMs }) => fromMs <= atMs)
+  );
+  return [{
+    rule: "untrue",
+    text: "although no member has had the problem before",
+    allowance: wasApart ? "partition" : undefined,
+  }];
 }
 
 /** The spans of which a notice at this time may speak. */

@@ -41,7 +41,8 @@ export function alertmanager(lab: Lab): Feature {
   return {
     prepare() {
       const url = () => `http://${lab.names.of("pager")}:${PORT}`;
-      addReceiver(lab, { name: "alertmanager", perMember: true }, () => ({ alertmanager: url() }));
+      const rule = { name: "alertmanager", perMember: true, getsNoUpdates: true };
+      addReceiver(lab, rule, () => ({ alertmanager: url() }));
       serveHttp(lab, PORT, (request, body, sender) => {
         if (request.method === "GET") return Response.json(Array.from(active.values(), gettable));
         for (const alert of JSON.parse(body)) post(alert, sender);

@@ -71,6 +71,8 @@ export function recordAcceptance(due: DueMessage, acceptance: Acceptance): LogEd
       delivery: advance(present.delivery, "accept"),
       severity: lowered.includes(told) ? told.severity : told.record.severity,
       news: told.record.news,
+      ...(present.isFlapping && !told.record.isFlapping &&
+        { isFlapping: undefined, reason: told.record.reason }),
       serial,
       isTentative: undefined,
       isLate: told.state === "closed" || undefined,

@@ -22,10 +22,14 @@ import {
   type VersionAges,
 } from "./comparison.ts";
 import { isOwed } from "./deliveries.ts";
+import { addRecentMembers, hasReturningMember } from "./flapping.ts";
 import { findEndSerial, isFiring, isQuiet, wasEnded } from "./logged_alerts.ts";
 import type { MessageRecord } from "./notification_log.ts";
 
-/** An alert is flapping when it starts this many times, each within `FLAP_WINDOW_MS` of its previous end. */
+/**
+ * An alert is flapping when it starts this many times, each within `FLAP_WINDOW_MS` of its previous end, and
+ * with a member that has had it before.
+ */
 const FLAP_STARTS = 3;
 /** Minimum time between notifications about one alert, as a multiple of `notify-wait`. */
 const UPDATE_WAITS = 6;
@@ -204,12 +208,14 @@ function makeMessage(
 ): DueMessage {
   const severity = findSeverity(compared, reported);
   const lowered = compared.groups.filter(isLowered);
+  const endSerial = findEndSerial(compared.messageVersions);
+  const recentMembers = addRecentMembers(compared, record.recentMembers, reported);
   return {
     compared,
     state,
     reason,
     delayMs: 0,
-    record: { ...record, severity, endSerial: findEndSerial(compared.messageVersions) },
+    record: { ...record, severity, endSerial, recentMembers },
     reported,
     lowered,
     ended: [],
@@ -235,22 +241,27 @@ function findBeginning(
       message!,
     );
   }
-  const starts = isRecurrence(compared, context) ? message!.starts + 1 : 1;
-  const reason = findStartReason(listOpen({ compared, reported }), starts);
+  const earlier = isRecurrence(compared, context) ? message : undefined;
+  const returns = earlier !== undefined && hasReturningMember(compared, reported);
+  // The failure of another member neither counts nor interrupts the count.
+  const starts = returns ? earlier.starts + 1 : Math.max(1, earlier?.starts ?? 1);
+  const keepsReturning = returns && starts >= FLAP_STARTS;
+  const reason = findStartReason(listOpen({ compared, reported }), keepsReturning);
   const state = reason === "started" ? "firing" : "flapping";
   const startedAtMs = findStartMs(reported.map(({ record }) => record));
   const lastEnd = message?.lastEnd ?? 0;
   return makeMessage(compared, { state, reason }, reported, {
     state,
     starts,
+    recentMembers: earlier?.recentMembers,
     startedAtMs,
     lastEnd,
   });
 }
 
-function findStartReason(open: readonly IncidentGroup[], starts: number): StartReason {
+function findStartReason(open: readonly IncidentGroup[], keepsReturning: boolean): StartReason {
   if (isFlapping(open)) return "check_flaps";
-  if (starts >= FLAP_STARTS) return "keeps_returning";
+  if (keepsReturning) return "keeps_returning";
   return "started";
 }
 
@@ -379,15 +390,17 @@ function findEnd(whole: ComparedAlert, context: MessageContext): DueMessage | un
   if (reason === "ended_while_flapping" && groups.some(hasEndedRecently)) return undefined;
   const lastEnd = message!.state === "resolved" ? message!.lastEnd : endId;
   const resolution = resolutions.length === 0 ? message!.resolution : chooseResolution(resolutions);
+  const ended = groups.filter(({ state }) => state === "closed");
+  const recentMembers = addRecentMembers(compared, message!.recentMembers, ended);
   return {
     compared,
     state: "resolved",
     reason,
     delayMs: END_DELAYS_MS[reason],
-    record: { ...message!, state: "resolved", lastEnd, resolution },
+    record: { ...message!, state: "resolved", lastEnd, resolution, recentMembers },
     reported: [],
     lowered: [],
-    ended: groups.filter(({ state }) => state === "closed"),
+    ended,
   };
 }
 

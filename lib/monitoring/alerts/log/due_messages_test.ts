@@ -339,6 +339,87 @@ Deno.test("a new alert is flapping only if all its members are", () => {
   }
 });
 
+/** As `observe`, but the check flaps on the members in `nodes`. */
+function flapping(states, nodes, marks = {}) {
+  const observation = observe(states);
+  for (const each of observation.alerts[0].incidents.filter(({ node }) => nodes.includes(node))) {
+    Object.assign(each, { isFlapping: true, reason: "it is flapping" }, marks);
+  }
+  return observation;
+}
+
+/** A log as a sender of 0.10.0 passes it on. */
+function relayed(log) {
+  const older = (versions) =>
+    versions.map(({ value: { isFlapping: _, recentMembers: __, ...value }, ...id }) => ({
+      ...id,
+      value,
+    }));
+  const alerts = new Map(
+    Array.from(log.alerts, ([key, { subject, messages, incidents }]) => [
+      key,
+      { subject, messages: older(messages), incidents: older(incidents) },
+    ]),
+  );
+  return { ...log, alerts };
+}
+
+for (const size of [2, 300]) {
+  Deno.test(`a check that begins to flap on some of ${size} members is one update`, () => {
+    const [one, next] = [sender(1), sender(2)];
+    one.round(observe(many(size)));
+    const [{ state, flapping: flaps }] = one.round(flapping(many(size), ["n1"]));
+    assertEquals([state, flaps], ["update", true]);
+    assertEquals(one.round(flapping(many(size), ["n0", "n1"])), []);
+    next.log = relayed(one.log);
+    assertEquals(next.round(flapping(many(size), ["n0", "n1"])), []);
+    // It fails steadily for a time, and then flaps again.
+    assertEquals(next.round(observe(many(size))), []);
+    assertEquals(brief(next.round(flapping(many(size), ["n1"]))), `update ${size}`);
+    assertEquals(brief(next.round(observe({}))), `resolved ${size}`);
+  });
+}
+
+Deno.test("flapping is no update if it is known, acknowledged or outdated, or for Alertmanager", () => {
+  const states = { a: "fail", b: "fail" };
+  const [steady, flaps] = [observe(states), flapping(states, ["a"])];
+  const asWarning = flapping(states, ["a"], { isFlapping: undefined, hasFlappingWarning: true });
+  const cases = [
+    [{}, [flaps, flaps]],
+    [{}, [flaps, asWarning, flaps]],
+    [{}, [flapping(states, ["a", "b"]), flapping(states, ["a", "b"])]],
+    [{}, [steady, flapping(states, ["a"], { isAcknowledged: true })]],
+    [{}, [steady, flapping(states, ["a"], { isStale: true })]],
+    [{ sendsEachIncident: true }, [steady, flaps]],
+  ];
+  for (const [index, [settings, steps]] of cases.entries()) {
+    const one = sender(1, 0, settings);
+    for (const observation of steps) one.round(observation);
+    assertEquals(one.reasons.length, 1, `case ${index}`);
+  }
+});
+
+Deno.test("an alert is flapping only if it keeps returning on members that have had it", () => {
+  const recent = { ...AGES, ageMs: () => 0, isInherited: () => false };
+  const lastStart = (nodes) => {
+    const one = sender(1, 0, { ages: recent });
+    const starts = [...nodes].map((node) => {
+      one.round(observe({}));
+      return one.round(observe({ [node]: "fail" }))[0].state;
+    });
+    return `${nodes} ${starts.at(-1)}`;
+  };
+  const expected = [
+    "abcde firing",
+    "aab firing",
+    "aaab firing",
+    "aaa flapping",
+    "aaba flapping",
+    "abab flapping",
+  ];
+  assertEquals(expected.map((each) => lastStart(each.split(" ")[0])), expected);
+});
+
 Deno.test("a message names the rule that has made it due", () => {
   const [warn, fail] = [{ a: "warn" }, { a: "fail" }];
   const recent = { ...AGES, ageMs: () => 0, isInherited: () => false };

@@ -26,6 +26,7 @@ import {
   type VersionAges,
 } from "./comparison.ts";
 import { advance, type DeliveryState, isOwed } from "./deliveries.ts";
+import { listSteadyAgain, markFlapping } from "./flapping.ts";
 import { RECORD_LINES_BYTES, RECORD_REASON_BYTES } from "./log_codec.ts";
 import { isFiring, isQuiet, wasEnded } from "./logged_alerts.ts";
 import { type IncidentRecord, listIds, type LogEdit, narrowRecord } from "./notification_log.ts";
@@ -182,14 +183,17 @@ function openIncidents(
         (isSet ? incidents : [incident]).every(({ isBlocked }) => isBlocked);
       const hasKnownCause = isJoining || isBlockedByRollback;
       const joins = hasKnownCause && !before?.isLate && record.news === undefined &&
-        !incident.isSilenced;
+        !incident.isSilenced && !record.isFlapping;
       const delivery: DeliveryState = isKnown ? before.delivery : joins ? "joined" : "waiting";
       if (isOwed(delivery)) {
         return { ...record, reason: cutReason(incident, before), delivery, isTentative };
       }
       const { severity, news } = isKnown ? before : { ...record, severity: message!.severity };
       const least = findLeast(severity, record.severity);
-      const told = { ...record, delivery, severity: least, news, serial: message!.serial };
+      // The receiver may not know yet that the check flaps.
+      const { reason, isFlapping } = isKnown && record.isFlapping ? before : record;
+      const known = { severity: least, news, reason, isFlapping, serial: message!.serial };
+      const told = { ...record, ...known, delivery };
       return findNews(told, incident, sendsEachIncident) ?? told;
     });
   const again = groups.filter(({ state }) => state === "closed")
@@ -231,7 +235,9 @@ function findNews(
   return {
     ...record,
     severity: findWorst([record, incident]),
-    reason: cutReason(incident, record),
+    // A record with the reason of a flapping check says that the receiver is told of it.
+    reason: incident.isFlapping && !isTold ? record.reason : cutReason(incident, record),
+    isFlapping: record.isFlapping ?? (isTold ? incident.isFlapping : undefined),
     hasLines: incident.hasLines,
     news,
     delivery: isTold ? advance(record.delivery, "grow") : record.delivery,
@@ -270,6 +276,7 @@ function makeRecords(
       severity,
       reason: cutReason(first),
       hasLines: first.hasLines,
+      isFlapping: first.isFlapping,
       sinceMs: findStartMs(some) ?? alert.seenAtMs,
     };
     if (!isSet) return [{ ...common, node, atMs, news, stamp: proofs.stamp(alert, node) }, first];
@@ -378,9 +385,10 @@ function withdrawUnselected(
 
 /** Deletes the closed incidents that no message needs, and updates the open ones. */
 function tidyIncidents(
-  { subject, message, messageVersions, groups }: ComparedAlert,
+  compared: ComparedAlert,
   { observation: { isIsolated }, sendsEachIncident }: ChangeContext,
 ): RecordEdits {
+  const { subject, message, messageVersions, groups } = compared;
   const isKnownOpen = ({ state, record }: IncidentGroup) => {
     if (state === "closed" || state === "ending" || isOwed(record.delivery)) return false;
     return state === "shown" || !wasEnded(record, messageVersions);
@@ -390,16 +398,29 @@ function tidyIncidents(
   const isDoubtful = isIsolated && findRules(subject).isAbsence;
   const put = [] as IncidentRecord[];
   const drop = [] as IncidentRecord[];
-  for (const { record, state, incidents: [first] } of groups) {
+  for (const group of groups) {
+    const { record, state, incidents: [first] } = group;
     if (state === "closed" && !isOwed(record.delivery) && needsNoEnd) drop.push(record);
     if (state === "closed" || first === undefined) continue;
-    const next = findNews(record, first, sendsEachIncident);
+    const next = findNews(record, first, sendsEachIncident) ??
+      (sendsEachIncident ? undefined : reviewFlapping(compared, group));
     if (next !== undefined) put.push(next);
     else if (isDoubtful && isOwed(record.delivery) && record.isTentative === undefined) {
       put.push({ ...record, isTentative: true });
     }
   }
   return { put, drop };
+}
+
+/** The next record of the incidents in a group that have begun or ceased to flap. */
+function reviewFlapping(
+  compared: ComparedAlert,
+  group: IncidentGroup,
+): IncidentRecord | undefined {
+  const steady = listSteadyAgain(compared, group);
+  if (steady.length === 0) return markFlapping(compared, group);
+  const record = narrowRecord(group.record, steady.map(({ id }) => id));
+  return { ...record, reason: cutReason(steady[0]!), isFlapping: undefined };
 }
 
 /** Ends the alerts about events, which need no resolution message, and evicts the oldest ended alerts. */

@@ -18,9 +18,10 @@ import {
   trailing,
 } from "../../../base/msgpack_codec.ts";
 import { truncateUtf8 } from "../../../base/utf8.ts";
-import { alertKey, type AlertSubject } from "../alert.ts";
+import { alertKey, type AlertSubject, FLAPPING_REASON } from "../alert.ts";
 import { ALERT_KINDS, isLateKind } from "../kinds.ts";
 import { type DeliveryState, isOwed } from "./deliveries.ts";
+import { RECENT_MEMBERS } from "./flapping.ts";
 import { MEMBER_SETS, packSets, unpackSets } from "./member_sets.ts";
 import {
   ENDS_MAX,
@@ -73,6 +74,7 @@ const INCIDENT = row<PackedRecord>({
   more: optional(text({ max: RECORD_LINES_BYTES })),
   hasLines: trailing(boolean),
   serial: trailing(SERIAL),
+  isFlapping: trailing(boolean),
 });
 
 const MESSAGE = row<MessageRecord>({
@@ -87,6 +89,7 @@ const MESSAGE = row<MessageRecord>({
   resolution: optional(oneOf(RESOLUTIONS)),
   acceptedAtMs: trailing(TIME),
   endSerial: trailing(SERIAL),
+  recentMembers: trailing(list(count(RECENT_MEMBERS.hashes), RECENT_MEMBERS.max)),
 });
 
 function versions<Value>(value: Codec<Value>): Codec<readonly RecordVersion<Value>[]> {
@@ -147,9 +150,10 @@ export const NOTIFICATION_LOG: Codec<NotificationLog> = mapped(
     read({ seen, alerts, sets: packed, ends, further = [] }): NotificationLog {
       const sets = packed ? unpackSets(packed) : [];
       const unpack = ({ set, more = "", ...head }: PackedRecord): IncidentRecord => {
-        // An older sender does not write `hasLines`, and drops it from the records of others.
+        // An older sender does not write `hasLines` and `isFlapping`, and drops them from the records of others.
         const rest = {
           ...isLinesReason(head.reason) && { hasLines: true },
+          ...head.reason === FLAPPING_REASON && { isFlapping: true },
           ...head,
           reason: head.reason + more,
         };

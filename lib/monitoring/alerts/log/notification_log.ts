@@ -64,6 +64,8 @@ export interface IncidentRecord {
   readonly hasLines?: boolean | undefined;
   /** The `serial` of the message that has reported it, or that it has joined. A sender of 0.10.0 drops it. */
   readonly serial?: number | undefined;
+  /** Set if the receiver knows that its check flaps, or will learn it when the incident is sent. */
+  readonly isFlapping?: boolean | undefined;
   /** For older senders, which do not read `members`: their number, and the parts of an `overflow`. */
   readonly count?: number | undefined;
   readonly parts?: readonly number[] | undefined;
@@ -77,8 +79,10 @@ export interface MessageRecord {
   readonly severity: Severity;
   /** The number of notifications that the receiver had accepted, with the last one about this alert. */
   readonly serial: number;
-  /** How many times in a row the alert has started soon after its previous end. */
+  /** How many times in a row the alert has started soon after its previous end, on a member that had it. */
   readonly starts: number;
+  /** Short hashes of the last members that had the alert in those starts. A sender of 0.10.0 drops them. */
+  readonly recentMembers?: readonly number[] | undefined;
   /** Identifies the last end of the alert that was attempted; 0 if there was none. */
   readonly lastEnd: number;
   /** The number of members that it named. */
@@ -235,8 +239,10 @@ function replaceIncidents(
   });
   // Merge the sets that have the same state, so that their number stays small.
   const stateOf = (
-    { members, delivery, resolution, severity, isTentative, isLate }: IncidentRecord,
-  ) => members && [isOwed(delivery) && delivery, resolution, severity, isTentative, isLate].join();
+    { members, delivery, resolution, severity, isTentative, isLate, isFlapping }: IncidentRecord,
+  ) =>
+    members &&
+    [isOwed(delivery) && delivery, resolution, severity, isTentative, isLate, isFlapping].join();
   const sets = Map.groupBy(changed, stateOf);
   const kept = untouched.filter(({ value }) =>
     !value.members || !sets.get(stateOf(value))?.push(value)

@@ -44,7 +44,13 @@ import {
 import { blockedText } from "../../../model/views/records/schedule_records.ts";
 import { isUp } from "../../../model/views/read_model.ts";
 import type { SilenceInfo } from "../../../model/views/silence_model.ts";
-import { type Alert, type AlertSubject, hashIncident, type Incident } from "../alert.ts";
+import {
+  type Alert,
+  type AlertSubject,
+  FLAPPING_REASON,
+  hashIncident,
+  type Incident,
+} from "../alert.ts";
 import { findRules, isEvent } from "../kinds.ts";
 import { KeptIncidents } from "./kept_incidents.ts";
 import type { Proofs } from "./proofs.ts";
@@ -391,7 +397,7 @@ function makeIncident(
     : last;
   const isFlapping = pages ? finding.isCriticalFlapping : finding.flapping;
   const cause = describeCause(info, check, found);
-  const reason = isFlapping ? "it is flapping" : redact(cause);
+  const reason = isFlapping ? FLAPPING_REASON : redact(cause);
   const logged = countsLines(check) && { ...outcome, reason: cause };
   const words = logged ? findNews(logged) : "";
   const isTurningCritical = last === "critical" && !pages;
@@ -407,6 +413,7 @@ function makeIncident(
     sinceMs: check.same || isFlapping ? undefined : state?.sinceMs,
     rising: isRising ? last : undefined,
     isFlapping: isFlapping || undefined,
+    hasFlappingWarning: (finding.flapping && !isFlapping) || undefined,
     isStale: isStale || undefined,
     isShared: state?.result.isUndone || undefined,
     isBlocked: isBlockedByOther(info, found) || undefined,

@@ -34,6 +34,7 @@ export const OPTIONAL_FIELDS: {
     ended: "",
     unknown: 0,
     recurring: false,
+    flapping: false,
     past: [],
     over: false,
     ended_at: "",

@@ -44,6 +44,7 @@ export function describeMessage(due: DueMessage, observation: Observation): Aler
     count: new Set(listed.map(({ node }) => node)).size || sumMembers(told),
     ...(unknown > 0 && { unknown }),
     ...(state === "flapping" && !isFlapping(open) && { recurring: true as const }),
+    ...(open.some(hasFlappingCheck) && { flapping: true as const }),
     reasons: subject.kind === "deploy" && listed.length > 0
       ? listDeployments(listed)
       : describeReasons(told, listed),
@@ -144,6 +145,10 @@ function describePast(
       ...closed.filter(({ record }) => record.reason === group.reason).map(lasted),
     ),
   }));
+}
+
+function hasFlappingCheck({ incidents }: IncidentGroup): boolean {
+  return incidents.some(({ isFlapping }) => isFlapping);
 }
 
 function sumMembers(groups: readonly IncidentGroup[]): number {

@@ -59,9 +59,9 @@ export function composeNotification(
   { cluster, receiver, sender, wallMs }: NotificationHeader,
 ): Notification {
   // Exclude these fields from the id, because another sender may have a different start time or web UI URL.
-  // `brief` is no part of the id in any release.
+  // `brief` and `flapping` are no part of the id in any release.
   const shared = alerts.map((
-    { started_at: _at, ended_at: _end, url: _url, description: _text, ...news },
+    { started_at: _at, ended_at: _end, url: _url, description: _text, flapping: _flaps, ...news },
   ) => ({ ...news, reasons: news.reasons.map(({ brief: _brief, ...group }) => group) }));
   const identity = JSON.stringify([cluster.id, cluster.name, receiver.name, serial, shared]);
   const maxBytes = receiver.textBytes ?? (receiver.kind === "webhook" ? CHAT_TEXT_BYTES : Infinity);

@@ -7,6 +7,7 @@
  * 4. Starts and ends alternate, and nothing is sent twice.
  * 5. No alert stays open.
  * 6. A lasting problem has reminders, unless it is acknowledged.
+ * 7. Flapping is reported, and only if a check flaps or a member's problem keeps returning.
  *
  * The promises predict no times. A sender has one _grace time_ to act on any change, whatever delays
  * it: its waits, a restart or a takeover. Exact times are asserted by written stories.
@@ -20,6 +21,8 @@ import { hasLines, type Verdict } from "./truth.ts";
 
 /** The manual says that a flapping alert is resolved so long after its problem. */
 const FLAPPING_END_MS = 600_000;
+/** The manual says that an alert which fires so many times is flapping. */
+const FLAPPING_STARTS = 3;
 /** The manual says that an older repair is not reported. */
 const REPAIR_NEWS_MS = 3_600_000;
 
@@ -90,6 +93,7 @@ function checkCourses(courses: readonly Course[], story: Story, trace: Trace): B
 const isDue = (verdict: Verdict) => verdict.is === "due";
 const isOver = (verdict: Verdict) => verdict.is === "over";
 const needsReminders = (it: Verdict) => it.is === "due" && !it.isAcknowledged;
+const isFlapping = (it: Verdict) => it.is === "due" && it.flaps === true;
 const dueLevel = (verdict: Verdict) => verdict.is === "due" ? verdict.level : 0;
 /** A member that has crashed, or has no new result yet, is still named with its last one. */
 const shownLevel = (it: Verdict) => it.is === "undecided" ? it.lastKnown ?? 0 : dueLevel(it);
@@ -222,7 +226,8 @@ function* alternatesStartsAndEnds({ messages }: AlertHistory): Iterable<Finding>
 
 /** Each start and update needs a change of its own: a further problem, or another severity or text. */
 function* sendsNothingTwice({ receiver, members, messages }: AlertHistory): Iterable<Finding> {
-  const describe = (it: Verdict) => it.is === "due" ? `${it.level} ${it.words}` : hasLines(it);
+  const describe = (it: Verdict) =>
+    it.is === "due" ? `${it.level} ${it.words} ${it.flaps}` : hasLines(it);
   let sent = 0;
   for (const [index, { atMs, state, level }] of messages.entries()) {
     // A start as flapping does not count: it has one more update, when the problem becomes constant.
@@ -234,6 +239,40 @@ function* sendsNothingTwice({ receiver, members, messages }: AlertHistory): Iter
       line.during(0, atMs).map(describe).filter((it, index, all) => it && it !== all[index - 1])
     );
     if (sent > changes.length) return yield { atMs, rule: "a problem is reported twice" };
+  }
+}
+
+/** A check that flaps keeps its alert open, so the receiver must know. Alertmanager shows the present reason. */
+function* explainsFlapping(history: AlertHistory): Iterable<Finding> {
+  const { receiver, members, graceMs, trace } = history;
+  if (receiver.isAlertmanager) return;
+  for (const [node, line] of members) {
+    for (const { fromMs, untilMs } of line.spans((it) => isFlapping(it) && needsReminders(it))) {
+      const atMs = fromMs + graceMs;
+      if (atMs >= Math.min(untilMs, trace.endMs)) continue;
+      if (listOpenAt(history, atMs).some((it) => it.flaps || it.state === "flapping")) continue;
+      yield { atMs, node, rule: "a check flaps, and no message says so" };
+    }
+  }
+}
+
+/** The label also delays the recovery, so it needs a cause that the model knows. */
+function* labelsOnlyFlapping(history: AlertHistory): Iterable<Finding> {
+  const { members, messages, graceMs } = history;
+  for (const [index, message] of messages.entries()) {
+    const { atMs, state, flaps, nodes, past } = message;
+    const lines = [...nodes, ...past].flatMap((node) => members.get(node) ?? []);
+    // A member that has crashed is named with its last result.
+    const hasFlapped = lines.some((line) => line.during(0, atMs).some(isFlapping));
+    if (flaps && !hasFlapped) yield { atMs, rule: "a steady check is reported as flapping" };
+    if (state !== "flapping" || flaps) continue;
+    const ends = messages.slice(0, index).filter((it) => it.state === "resolved");
+    const lastEndMs = ends.at(-1)?.atMs ?? -Infinity;
+    const isSoon = atMs - lastEndMs < FLAPPING_END_MS + graceMs;
+    const hasReturned = lines.some((line) => line.during(0, lastEndMs).some(isDue));
+    if (ends.length < FLAPPING_STARTS - 1 || !isSoon || !hasReturned) {
+      yield { atMs, rule: "an alert is labelled as flapping, although no problem keeps returning" };
+    }
   }
 }
 
@@ -332,6 +371,8 @@ const PROBLEM_PROMISES = [
   reportsNoFalseRecovery,
   alternatesStartsAndEnds,
   sendsNothingTwice,
+  explainsFlapping,
+  labelsOnlyFlapping,
   closesAlerts,
   remindsUnlessAcknowledged,
 ];

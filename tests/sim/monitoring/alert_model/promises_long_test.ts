@@ -54,6 +54,25 @@ Deno.test("the promises notice wrong messages about a check", async (t) => {
   });
 });
 
+Deno.test("the promises notice wrong messages about a check that flaps", async (t) => {
+  const story = {
+    ...twoMembers(2, [0, "n1", "fffpfpfpfp"]),
+    repeatMs: 14_400_000,
+    restMs: 280_000,
+  };
+  await assertNoticed(t, story, "check base/disk", (sent) => {
+    const [start] = sent;
+    return {
+      "a check flaps, and no message says so": [start],
+      "a steady check is reported as flapping": sent.with(0, { ...start, flaps: true }),
+      "an alert is labelled as flapping, although no problem keeps returning": sent.with(0, {
+        ...start,
+        state: "flapping",
+      }),
+    };
+  });
+});
+
 Deno.test("the promises notice wrong messages about a check that a match drops", async (t) => {
   const match = { type: "match", match: { schedule: "web" }, order: ["n0"], gapMs: 0 };
   const steps = [outcomes(0, "n1", "f"), { ...match, afterMs: 40_000 }];

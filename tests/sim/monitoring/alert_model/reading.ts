@@ -33,6 +33,7 @@ export function readMessages(
         level: toLevel(severity),
         nodes: news.over ? [] : read(news.reasons),
         past: read(news.past),
+        flaps: news.flapping,
         isEnded: ended !== undefined,
         startedMs: readTime(news.started_at),
         endedMs: readTime(news.ended_at),

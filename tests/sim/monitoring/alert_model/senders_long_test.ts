@@ -73,7 +73,7 @@ Deno.test("a sender that was frozen repeats nothing", async () => {
 Deno.test("a failure that a frozen sender has missed delays the end of a flapping alert", async () => {
   const story = twoSenders(
     1,
-    ...["n1", "n0", "n1"].map((node) => outcomes(120_000, node, "fp")),
+    ...["n0", "n1", "n0", "n1"].map((node) => outcomes(120_000, node, "fp")),
     { type: "freeze", node: "n2", forMs: 150_000, afterMs: 400_000 },
     outcomes(30_000, "n1", "fp"),
   );

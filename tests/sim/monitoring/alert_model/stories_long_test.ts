@@ -65,7 +65,7 @@ Deno.test("a member that keeps returning and then stays down is an update", asyn
 });
 
 Deno.test("an alert that waits out its flapping ends when its schedule is removed", async () => {
-  const story = twoMembers(1, ...["n1", "n0", "n1"].map((node) => [120_000, node, "fp"]));
+  const story = twoMembers(1, ...["n1", "n0", "n1", "n0"].map((node) => [120_000, node, "fp"]));
   const steps = [...story.steps, { type: "remove", schedule: "base", afterMs: 90_000 }];
   const trace = await assertPromises({ ...story, steps });
   assertEquals(pages(trace).slice(-2), ["flapping", "resolved"]);

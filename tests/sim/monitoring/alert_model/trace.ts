@@ -63,6 +63,8 @@ export interface Message {
   readonly nodes: readonly string[];
   /** The members that it names in the past tense. */
   readonly past: readonly string[];
+  /** Whether it says that the check flaps on one of them. */
+  readonly flaps?: boolean | undefined;
   /** Of `resolved`: whether it says that it is no recovery. */
   readonly isEnded: boolean;
   /** When it says that the alert began and ended, and how long the longest of `past` lasted. */

@@ -35,6 +35,8 @@ export type Verdict =
     isAcknowledged?: boolean;
     /** Whether it may join an open alert without an update, as with `-alert-after 1`. */
     joinsQuietly?: boolean;
+    /** Whether its check flaps at this level. */
+    flaps?: boolean;
     /** The words of the line that a `log` check has found. */
     words?: string | undefined;
   }
@@ -284,7 +286,15 @@ export class Truth {
       it.check === check && it.acknowledged.has(node)
     );
     const joinsQuietly = kind === "check" && alertAfter === 1;
-    return { is: "due", level, isAcknowledged, joinsQuietly, words: last.words };
+    const flapsAtLevel = kind === "check" && series[level as 1 | 2].flaps;
+    return {
+      is: "due",
+      level,
+      isAcknowledged,
+      joinsQuietly,
+      flaps: flapsAtLevel,
+      words: last.words,
+    };
   }
 
   #judgeMember(kind: string, node: string, { state, sinceMs, drain }: Member): Verdict {

@@ -222,10 +222,10 @@ Deno.test("a member that waits for its turn to repair raises no alert", async ()
 for (const why of ["the check was removed", "a member that had it was forgotten"]) {
   Deno.test(`an alert that keeps returning says so, and ends at once if ${why}`, async () => {
     using world = await watched(3);
-    for (const daemon of world.daemons.slice(0, 2)) {
-      daemon.break("disk");
+    for (let round = 0; round < 2; round++) {
+      world.daemons[2].break("disk");
       await world.after(40_000);
-      daemon.mend("disk");
+      world.daemons[2].mend("disk");
       await world.after(40_000);
     }
     world.daemons[2].break("disk");

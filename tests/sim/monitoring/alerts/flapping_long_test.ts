@@ -1,0 +1,70 @@
+/** What receivers get if a check begins to flap, or different members fail in turn. */
+import { assertEquals } from "@std/assert";
+import { parseReceivers } from "../../../../lib/monitoring/alerts/receiver_settings.ts";
+import { Alertmanager } from "../../simulator/alertmanager.ts";
+import { check, DaemonWorld, notifying } from "../../simulator/daemons.ts";
+import { WEBHOOK } from "../../simulator/web_server.ts";
+
+const MINUTE = 60_000;
+
+const RECEIVERS = parseReceivers(JSON.stringify([
+  { name: "chat", webhook: WEBHOOK },
+  { name: "pager", webhook: WEBHOOK, severity: "critical", per_member: 20 },
+  { name: "alertmanager", alertmanager: "http://alertmanager.test" },
+]));
+
+Deno.test("an open alert whose check begins to flap has one update, whoever sends", async () => {
+  using world = await DaemonWorld.of(3, { settings: { ...notifying(), receivers: RECEIVERS } });
+  const alertmanager = new Alertmanager(world);
+  const n3 = await world.add("n3", { receivers: [] });
+  await n3.addSchedule("base", "-every 10s -nodes n3", check("disk"));
+  const listSent = (name) =>
+    world.web.notifications.filter(({ receiver }) => receiver === name)
+      .filter(({ alerts }) => alerts.some(({ kind }) => kind === "check"));
+  n3.break("disk");
+  await world.pass(2 * MINUTE);
+  // One passing run is too short to resolve the alert.
+  let runs = 0;
+  n3.machine.onChecked = () => n3[++runs % 2 === 0 ? "break" : "mend"]("disk");
+  await world.pass(2 * MINUTE);
+  const update = listSent("chat").at(-1);
+  assertEquals(
+    update.text.replace(/ \(cluster \w+\)/, ""),
+    "[CRITICAL, UPDATE] base/disk fails on n3: it is flapping; " +
+      "the alert stays open until the check is stable, which can take 20 runs",
+  );
+
+  const sender = world.daemons.find(({ name }) => name === update.sender);
+  await sender.shutDown();
+  await world.pass(2 * MINUTE);
+  for (const daemon of world.daemons.slice(0, 3)) await daemon.start();
+  await world.pass(2 * MINUTE);
+  n3.machine.onChecked = () => {};
+  n3.mend("disk");
+  await world.pass(5 * MINUTE);
+
+  for (const [name, node] of [["chat", undefined], ["pager", "n3"]]) {
+    const alerts = listSent(name).flatMap(({ alerts }) => alerts);
+    const startedAt = alerts[0].started_at;
+    assertEquals(alerts.map((it) => [it.state, it.node, it.severity, it.started_at, it.flapping]), [
+      ["firing", node, "critical", startedAt, undefined],
+      ["update", node, "critical", startedAt, true],
+      ["resolved", node, "critical", startedAt, undefined],
+    ]);
+  }
+  const changes = alertmanager.changes.filter(({ alert }) => alert.labels.check === "disk");
+  assertEquals(changes.slice(-2).map(({ fires }) => fires), [true, false]);
+});
+
+Deno.test("three members that crash in turn are three alerts, and none flaps", async () => {
+  using world = await DaemonWorld.of(4, { settings: notifying() });
+  await world.pass(MINUTE);
+  for (const daemon of world.daemons.slice(1)) {
+    daemon.kill();
+    await world.pass(MINUTE);
+    await daemon.start();
+    await world.pass(MINUTE);
+  }
+  const states = world.web.notifications.flatMap(({ alerts }) => alerts).map(({ state }) => state);
+  assertEquals(states, Array(3).fill(["firing", "resolved"]).flat());
+});
