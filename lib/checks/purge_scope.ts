@@ -8,7 +8,7 @@ import { fillChecks, type NodeValues } from "./variables/node.ts";
 import type { NamedPath, PurgeScope } from "./probe_context.ts";
 import { findManagedPath, managesPartOf, restoresOriginal } from "./repairs/traits.ts";
 import { HostError } from "../base/errors.ts";
-import { UnsyncedError } from "../model/private_span.ts";
+import { UnsyncedError } from "../model/start_phase.ts";
 import type { PathHistory } from "./path_history.ts";
 
 /** A schedule, in the version that applies to this member. */

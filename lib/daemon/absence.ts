@@ -32,12 +32,12 @@ export function membersBefore(options: MembersBeforeOptions): MembersBefore {
   const wereUp = new Set(known?.lastAliveNames());
   return {
     wasKnown: (name) => metas.has(name),
-    awaitsMembers: () =>
-      wereUp.values().some((name) => {
+    countAwaited: () =>
+      [...wereUp].filter((name) => {
         const peer = peers.peer(name);
         if (peer === undefined || !holdsEntries(name)) return false;
         return peer.state !== "alive" || excludes(name);
-      }),
+      }).length,
     hasOutlived: (name) => metas.has(name) && !wereUp.has(name),
     isPresumedCurrent: (name) => {
       const meta = metas.get(name);

@@ -27,6 +27,8 @@ import type { OpenRecords } from "../base/platform/records.ts";
 import type { Runtime, StreamListener } from "../base/platform/runtime.ts";
 import type { Trust } from "../operations/security/trust.ts";
 import { membersBefore } from "./absence.ts";
+import { CatchUpPhase } from "./catch_up_phase.ts";
+import type { StartPhase } from "../model/start_phase.ts";
 import { AwaitedMembers } from "./awaited_members.ts";
 import type { ClientAccess } from "./client_access.ts";
 import { type ChosenState, readKeysAndLabel } from "./cluster.ts";
@@ -70,6 +72,7 @@ export interface Common extends Runtime {
   readonly lag: Lag;
   readonly records: OpenRecords;
   readonly replication: Replication;
+  readonly startPhase: StartPhase;
 }
 
 /** The node of a daemon, and what all parts share. It sends nothing before the node runs. */
@@ -177,7 +180,8 @@ export class Core {
       onOperatorEntry: () => events.publish({ type: "operator_entry" }),
       distrust: (entry) => trust.judgeEntry(entry).refusal?.reason,
     });
-    this.common = { ...common, replication };
+    const startPhase = new CatchUpPhase({ replication, members, before, timers });
+    this.common = { ...common, replication, startPhase };
     const forgotten = new ForgottenMembers({
       ...this.common,
       membership,

@@ -102,12 +102,12 @@ export function createRunner(core: Core, stores: Stores): Running {
     ownPaths: runtime.ownPaths,
     policy: trust.policy,
     self: common.members.asTarget,
-    findCatchUp: () => common.replication.catchingUp,
+    startPhase: common.startPhase,
     purge: {
       values: () => values(),
       archive: runtime.stateFile({ name, file: PURGED_DIRECTORY }),
       listSchedules() {
-        if (!common.replication.synced && !common.members.isAlone()) return undefined;
+        if (common.startPhase.pending) return undefined;
         const self = common.members.asTarget();
         return stores.catalog.all().map((
           { name, isUnreadable, definition: { checks, target } },
@@ -120,9 +120,9 @@ export function createRunner(core: Core, stores: Stores): Running {
       if (settings.trustedKeysFile !== undefined && !settings.allowsMemberLists) {
         return { refusal: UNSIGNED_MEMBERS };
       }
-      // A node that has stopped waiting for its peers also counts as synced, but knows none of them.
-      const hasCaughtUp = common.replication.synced && node.peers.peers().length > 0;
-      return hasCaughtUp || common.members.isAlone() ? common.members.listed() : undefined;
+      // A node that has stopped waiting for its peers still knows none of them.
+      const isIncomplete = common.startPhase.pending || node.unjoinedPeers().length > 0;
+      return isIncomplete ? undefined : common.members.listed();
     },
   });
   void runner.sweep();

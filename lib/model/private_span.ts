@@ -27,13 +27,6 @@ export class ReasonError extends HostError {
   }
 }
 
-/** The error of a check that needs the schedules or the members of the cluster, before this member has them. */
-export class UnsyncedError extends ReasonError {
-  constructor(text = "this member has not caught up with the schedules of its cluster yet") {
-    super(text, { codes: [{ type: "transient", text, unsynced: true }] });
-  }
-}
-
 /** The start and the end of the private span in a reason; undefined if it has none, or if that was cut off. */
 export function locatePrivateSpan(
   { reason = "", privateSpan }: Coded,

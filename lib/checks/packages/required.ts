@@ -4,7 +4,7 @@
  * @module
  */
 import { HostError, ignoreHostError } from "../../base/errors.ts";
-import { UnsyncedError } from "../../model/private_span.ts";
+import { UnsyncedError } from "../../model/start_phase.ts";
 import type { PackageRequirement, ProbeContext } from "../probe_context.ts";
 import { type InstalledPackage, installedPackages } from "../probes/package_managers.ts";
 import { hasWildcards, PACKAGE_NAMES } from "../probes/package_names.ts";

@@ -5,7 +5,7 @@
  */
 import { basename, dirname, join } from "@std/path";
 import { HostError, UsageError } from "../../base/errors.ts";
-import { UnsyncedError } from "../../model/private_span.ts";
+import { UnsyncedError } from "../../model/start_phase.ts";
 import { isWithin, needsLookup } from "../../base/paths.ts";
 import { quote } from "../../base/quote.ts";
 import { matchesPattern } from "../../model/node_patterns.ts";

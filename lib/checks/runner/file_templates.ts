@@ -22,7 +22,8 @@ import { type Part, writeTemplate } from "../variables/template.ts";
 import type { Check, FieldValue, Probed } from "../../model/check.ts";
 import { ReasonError } from "../../model/private_span.ts";
 import type { Host } from "../../base/platform/host.ts";
-import { pause } from "../../base/platform/on_abort.ts";
+import type { StartPhase } from "../../model/start_phase.ts";
+import { untilAborted, within } from "../../base/platform/on_abort.ts";
 import type { Timers } from "../../base/platform/runtime.ts";
 
 /** The first release that marks the schedules that it sends. */
@@ -38,6 +39,7 @@ export interface FileTemplatesOptions {
   readonly timers: Timers;
   /** Absent without a daemon. */
   readonly listMembers?: ListMembers | undefined;
+  readonly startPhase?: StartPhase | undefined;
 }
 
 /** What is needed to compare a file with the way an earlier release rendered its template. */
@@ -48,7 +50,6 @@ export interface StoredCheck {
   withSecrets(check: Check): Promise<Check>;
 }
 
-const CATCH_UP_POLL_MS = 1_000;
 const KEPT_FILES_MAX = 200;
 /** A longer file is not cached, and is rendered again for each run. */
 const KEPT_FILE_MAX_LENGTH = 64 * 1024;
@@ -58,8 +59,6 @@ export class FileTemplates {
   readonly #options: FileTemplatesOptions;
   /** Rendered files, by a digest of all their inputs. An unchanged schedule then needs no worker thread. */
   readonly #kept = new BoundedMap<string, readonly Part[]>({ max: KEPT_FILES_MAX });
-  /** A catch-up takes seconds, or else minutes. Further waits would only delay the other checks of a run. */
-  #hasWaitedInVain = false;
 
   constructor(options: FileTemplatesOptions) {
     this.#options = options;
@@ -180,21 +179,15 @@ export class FileTemplates {
 
   /** Lists the members for a template. A node that has just started first waits briefly to catch up. */
   async #members(timeoutMs: number, signal: AbortSignal): Promise<MemberListing> {
-    const { listMembers, timers } = this.#options;
+    const { listMembers, startPhase, timers } = this.#options;
     if (listMembers === undefined) return { refusal: "only a daemon knows the members" };
-    const waitMs = this.#hasWaitedInVain ? 0 : Math.min(timeoutMs, CHECK_TIMEOUT_MS);
-    for (let leftMs = waitMs;; leftMs -= CATCH_UP_POLL_MS) {
-      const members = listMembers();
-      if (members !== undefined) return members;
-      if (leftMs <= 0 || signal.aborted) {
-        this.#hasWaitedInVain ||= leftMs <= 0;
-        return {
-          refusal: "this member has not caught up with the others, so it cannot list the members",
-          isUnsynced: true,
-        };
-      }
-      await pause(CATCH_UP_POLL_MS, timers, signal);
+    if (startPhase?.pending) {
+      await within(untilAborted(startPhase.waitBriefly(), signal), timeoutMs, timers);
     }
+    return listMembers() ?? {
+      refusal: "this member has not caught up with the others, so it cannot list the members",
+      isUnsynced: true,
+    };
   }
 }
 

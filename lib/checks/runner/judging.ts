@@ -17,7 +17,7 @@ import {
   isRechecked,
 } from "../repairs/traits.ts";
 import { type CheckResult, isFailure, isSettled } from "../../model/check.ts";
-import { findCode } from "../../model/reason_patterns.ts";
+import { isUnsynced } from "../../model/start_phase.ts";
 import { pause, untilAborted } from "../../base/platform/on_abort.ts";
 import { hasSucceeded } from "./actions/ended_action.ts";
 import { goesDownWithin } from "./actions/reboots.ts";
@@ -89,7 +89,7 @@ export async function probeUntilRepaired(
     return outcome.status === "skipped" ? undefined : outcome;
   };
   const { clock, timers } = task.pipeline;
-  const catchUp = task.pipeline.findCatchUp?.();
+  const catchUp = task.pipeline.startPhase?.pending;
   let sinceMs = clock.nowMs();
   let found = await probeOnce(probe.slot, true);
   probe.slot.release();
@@ -98,7 +98,7 @@ export async function probeUntilRepaired(
     return await slot.take(cancelled) ? await probeOnce(slot) : undefined;
   };
   // The action may have restarted the daemon.
-  if (catchUp && found && findCode(found, "transient")?.unsynced) {
+  if (catchUp && found && isUnsynced(found)) {
     await untilAborted(catchUp, stopping);
     sinceMs = clock.nowMs();
     found = await probeAgain();

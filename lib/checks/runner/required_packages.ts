@@ -7,6 +7,7 @@ import type { PurgeAccess } from "../purge_scope.ts";
 import { findType } from "../registry.ts";
 import { fillPlainFields } from "../variables/node.ts";
 import type { Check } from "../../model/check.ts";
+import { UNSYNCED_SCHEDULES } from "../../model/start_phase.ts";
 import { matchesTarget, type TargetedMember } from "../../model/target.ts";
 
 /** Reads the schedules, and runs no check. So a check counts even if its `only_if` has a check that fails. */
@@ -16,8 +17,7 @@ export function findRequiredPackages(
 ): RequiredPackages {
   const schedules = listSchedules()?.filter(({ isTargeted }) => isTargeted);
   if (schedules === undefined) {
-    const doubt = "this member has not caught up with the schedules of its cluster yet";
-    return { found: [], doubt, isUnsynced: true };
+    return { found: [], doubt: UNSYNCED_SCHEDULES, isUnsynced: true };
   }
   const found: PackageRequirement[] = [];
   for (const { name: schedule, checks } of schedules) {

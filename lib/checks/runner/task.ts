@@ -2,6 +2,7 @@
  * The types `Task`, which is one check in the pipeline, and `RunnerParts`, which all tasks of a node share.
  * @module
  */
+import type { StartPhase } from "../../model/start_phase.ts";
 import type { BoundedMap } from "../../base/bounded_map.ts";
 import { HostError } from "../../base/errors.ts";
 import type { CheckType } from "../check_type.ts";
@@ -73,8 +74,7 @@ export interface RunnerOptions extends Omit<UnendedChangesOptions, "closing" | "
   /** Absent without a daemon. */
   readonly listMembers?: ListMembers;
   readonly purge?: PurgeAccess;
-  /** Present until this node has caught up with the cluster since its start, and resolves then. */
-  readonly findCatchUp?: () => Promise<void> | undefined;
+  readonly startPhase?: StartPhase;
   readonly originals?: Originals;
   /** Default: all check types and actions are allowed. */
   readonly policy?: ActionPolicy;

@@ -5,7 +5,8 @@
 import { CheckFileError, UsageError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
 import { matchesTarget, type Target, type TargetedMember } from "../../model/target.ts";
-import { ReasonError, UnsyncedError } from "../../model/private_span.ts";
+import { ReasonError } from "../../model/private_span.ts";
+import { UnsyncedError } from "../../model/start_phase.ts";
 import { MissingValue } from "../../base/go_templates/refuse.ts";
 import { compareTexts, type Value } from "../../base/go_templates/values.ts";
 import { type SplitName, valueAt, whyUnset } from "../variables/names.ts";

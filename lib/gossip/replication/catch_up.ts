@@ -18,8 +18,8 @@ const PARALLEL = 16;
 
 /** What a node knew of the members when it went down. */
 export interface Absence {
-  /** Whether a member that was up then is not back, and not forgotten. */
-  awaitsMembers(): boolean;
+  /** The number of members that were up then, and are neither back nor forgotten. */
+  countAwaited(): number;
   /** Whether a member was down before this node, and so knows nothing newer. */
   hasOutlived(name: string): boolean;
   /** Whether a member counts as current although its release cannot say so. */
@@ -46,6 +46,7 @@ export class CatchUp {
   readonly #cancelTimeout: () => void;
   readonly #ended = Promise.withResolvers<void>();
   #isCurrent = false;
+  #hasMajority = false;
   #isSweeping = false;
 
   constructor(options: CatchUpOptions) {
@@ -59,6 +60,11 @@ export class CatchUp {
     return this.#isCurrent;
   }
 
+  /** Whether this node has fetched from a member while more members were up than awaited. */
+  get hasMajority(): boolean {
+    return this.#hasMajority;
+  }
+
   /** Resolves when `isCurrent` becomes true. */
   get ended(): Promise<void> {
     return this.#ended.promise;
@@ -69,14 +75,20 @@ export class CatchUp {
     if (this.#isCurrent) return await this.#options.fetch(peer);
     // An exchange that makes this node ready may have begun before the peer had all.
     const wasReady = this.#currency() === "ready";
+    const isMostUp = this.#options.peers().length + 1 > this.#countAwaited();
     const theirs = await this.#fetchFrom(peer);
+    if (theirs !== undefined && isMostUp) this.#hasMajority = true;
     if (theirs === "ready" && wasReady && this.#currency() === "ready") void this.#sweep(peer);
     return theirs !== undefined;
   }
 
   #currency(): Currency {
     if (this.#isCurrent) return "current";
-    return this.#options.absence?.awaitsMembers() ? "waiting" : "ready";
+    return this.#countAwaited() > 0 ? "waiting" : "ready";
+  }
+
+  #countAwaited(): number {
+    return this.#options.absence?.countAwaited() ?? 0;
   }
 
   /** Asks first: what a member learns after the fetch proves nothing here. */

@@ -139,6 +139,11 @@ export class Replication {
     return this.synced ? undefined : this.#catchUp.ended;
   }
 
+  /** As in `CatchUp`. It is meaningful only until this node is `synced`. */
+  get hasMajority(): boolean {
+    return this.#catchUp.hasMajority;
+  }
+
   /** Whether an entry cannot have been replaced while this node was down: it is newer, or the node is `synced`. */
   isCurrent(entry: Entry): boolean {
     return this.synced || this.#fresh.get(entry.hash) === true;

@@ -18,6 +18,7 @@
 import { truncateUtf8 } from "../../base/utf8.ts";
 import type { Replication } from "../../gossip/replication/replication.ts";
 import type { PeerCalls } from "../../gossip/transport/peer_calls.ts";
+import type { StartPhase } from "../../model/start_phase.ts";
 import type { TargetedMember } from "../../model/target.ts";
 import type {
   ScheduleInfo,
@@ -67,8 +68,6 @@ export const ROUND_MS = 2_000;
 const SLOW_ROUNDS = { factor: 6, maxMs: 8_000 };
 /** Time between two calls of the heartbeat. */
 export const HEARTBEAT_MS = 60_000;
-/** How long a newly started node waits for a peer's logs before it sends alerts based on its own log. */
-const START_MS = 15_000;
 /** For how long a sender skips its rounds after a freeze. */
 const REST_MS = 10_000;
 /** Further freezes do not extend a rest, so that a sender that keeps freezing still sends. */
@@ -91,14 +90,14 @@ export interface NotifySettings extends ObserverSettings {
 /** What a notifier needs of its node. */
 export interface NotifierOptions extends Runtime, ObserverOptions {
   readonly members: UpMembers & {
-    readonly isAlone: () => boolean;
     readonly healthScore: () => number;
     /** This node and the other members, in any state. */
     readonly all: () => readonly TargetedMember[];
   };
   readonly schedules: Pick<ScheduleView, "list" | "applies">;
   readonly cluster: ClusterName;
-  readonly replication: Pick<Replication, "map" | "synced">;
+  readonly replication: Pick<Replication, "map">;
+  readonly startPhase: StartPhase;
   readonly calls: PeerCalls;
   readonly lag: Pick<Lag, "lastFreezeEndMs" | "suspendClock">;
   readonly host: Host;
@@ -125,7 +124,6 @@ export class Notifier {
   readonly #observer: Observer;
   readonly #stopping = new AbortController();
   readonly #timers: TimerSet;
-  readonly #startMs: number;
   #settings: NotifySettings = { notifyWaitMs: 0, alertLeftAfterMs: 0 };
   #channels = new Map<string, Dispatcher>();
   /** By receiver: as `differs` in its state. */
@@ -184,7 +182,6 @@ export class Notifier {
         this.#settings.receivers!.some((it) => it.name !== name && "url" in it && it.url === url),
       onChange: () => fleet.setReceivers(this.#withProblems()),
     };
-    this.#startMs = clock.nowMs();
     calls.serve(
       EXCHANGE_LOG,
       ({ receiver, log }) => this.#channels.get(receiver)?.exchangeLog(log) ?? EMPTY_LOG,
@@ -324,8 +321,9 @@ export class Notifier {
     const slowMs = Math.min(SLOW_ROUNDS.maxMs, SLOW_ROUNDS.factor * this.#workMs);
     this.#workMs = 0;
     this.#timers.after(Math.max(ROUND_MS, slowMs), async () => {
-      const { replication, clock } = this.#options;
-      if (replication.synced || clock.nowMs() - this.#startMs >= START_MS) await this.#round();
+      await this.#options.startPhase.waitBriefly();
+      if (this.#timers.closed) return;
+      await this.#round();
       this.#scheduleRound();
     });
   }
@@ -343,7 +341,7 @@ export class Notifier {
     if (this.#timers.closed) return;
     if (this.#mustRest()) return this.#channels.forEach((channel) => channel.catchUp());
     this.#reviewMatches(sends ? observed : undefined);
-    const isCurrent = this.#options.replication.synced || this.#options.members.isAlone();
+    const isCurrent = this.#options.startPhase.hasMajority;
     const startMs = this.#host.clock.nowMs();
     for (const own of this.#settings.receivers ?? []) {
       const channel = this.#channels.get(own.name)!;

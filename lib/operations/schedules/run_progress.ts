@@ -5,7 +5,7 @@
  */
 import { type Check, type CheckResult, isSettled, isSuccess, resultOf } from "../../model/check.ts";
 import { findChangeGroups, findWaiting } from "../../model/change_groups.ts";
-import { findCode } from "../../model/reason_patterns.ts";
+import { isUnsynced } from "../../model/start_phase.ts";
 import type { HeldRepair } from "../../model/views/schedule_model.ts";
 import type { Schedule } from "./catalog.ts";
 import { findDue } from "./jobs.ts";
@@ -213,7 +213,7 @@ export class RunProgress {
       this.markPending(acting);
       return "acting";
     }
-    const awaitsCatchUp = this.catchUp !== undefined && findCode(outcome, "transient")?.unsynced;
+    const awaitsCatchUp = this.catchUp !== undefined && isUnsynced(outcome);
     const state = fails && (this.isBooting || awaitsCatchUp) ? "pending" : "new";
     const action = fails ? this.#undecided.waiting.get(check)?.action : undefined;
     const before = fails && !isOwn ? this.#latest.get(check) : undefined;

@@ -17,6 +17,7 @@
  */
 import { type CheckResult, isFailure, isSuccess } from "../../model/check.ts";
 import { isUpgradeStep } from "../../checks/repairs/traits.ts";
+import type { StartPhase } from "../../model/start_phase.ts";
 import type { HeldRepair, ScheduleRan } from "../../model/views/schedule_model.ts";
 import type { Boot } from "./boot.ts";
 import type { Schedule } from "./catalog.ts";
@@ -35,8 +36,7 @@ export interface RunsHost extends RunHost, DrainHost, Pick<SecretWaitHost, "find
   /** Whether the schedule applies to this node, also while that is stopping. */
   readonly applies: (name: string) => boolean;
   readonly boot: Pick<Boot, "isBooting" | "finished" | "recordRun">;
-  /** Present until this node has caught up with the cluster since its start, and resolves then. */
-  readonly findCatchUp: () => Promise<void> | undefined;
+  readonly startPhase: Pick<StartPhase, "pending">;
   /** Kills running actions. */
   readonly signal: AbortSignal;
 }
@@ -213,7 +213,7 @@ export class Runs {
     const secrets = new RunSecrets(this.#host, schedule, probesOnly);
     this.#lastSecrets = secrets;
     const shared = { secrets: secrets.key, undecided: this.#undecided, previous: this.#last };
-    const start = { atMs, isBooting, catchUp: this.#host.findCatchUp(), probesOnly };
+    const start = { atMs, isBooting, catchUp: this.#host.startPhase.pending, probesOnly };
     const run = new RunProgress(schedule, { ...start, ...shared });
     this.#last = run;
     const publication = new Publication(run, timers, () => {

@@ -13,6 +13,8 @@
  * - An upgrade alone changes no host (`release_marks.ts`).
  * @module
  */
+import { CATCH_UP_MAX_MS } from "../../gossip/replication/catch_up.ts";
+import type { StartPhase } from "../../model/start_phase.ts";
 import type { Check } from "../../model/check.ts";
 import { isDetached } from "../../checks/repairs/traits.ts";
 import { mayUseSecret } from "../../checks/secrets/named.ts";
@@ -72,8 +74,6 @@ import type { SecretWaitHost } from "./secret_wait.ts";
 import { newBatchId } from "../../model/id.ts";
 import { memoize } from "../../base/memoize.ts";
 
-/** After its start, a node that reaches no peer blocks the repairs of its stored schedules for this long. */
-export const SYNC_WAIT_MS: number = 10 * 60_000;
 /** A run request is ignored if its time, by the operator's clock, differs from this node's clock by more. */
 const RUN_REQUEST_MS = 5 * 60_000;
 /** If a run is due on all members at once, their starts are spread over this time per member. */
@@ -91,8 +91,6 @@ export interface SchedulerMembership extends ArbiterMembers {
   asTarget(): TargetedMember;
   /** Whether a member is alive or suspect. */
   isUp(name: string): boolean;
-  /** Whether this node knows of no other member, and has no peer to look for. */
-  isAlone(): boolean;
   /** Whether the stored schedules may belong to a cluster that this node was moved out of. */
   mayBeMoved(): boolean;
 }
@@ -109,7 +107,8 @@ export interface SchedulesOptions
   readonly service: ServiceLock;
   readonly members: SchedulerMembership;
   readonly publish: (event: ScheduleEvent | PublishedEdit) => void;
-  readonly replication: Pick<Replication, "map" | "isCurrent" | "catchingUp" | "pull" | "confirm">;
+  readonly replication: Pick<Replication, "map" | "isCurrent" | "pull" | "confirm">;
+  readonly startPhase: Pick<StartPhase, "pending">;
   readonly calls: PeerCalls;
   readonly records: OpenRecords;
   /** Whether an operator has forgotten a member. */
@@ -139,7 +138,6 @@ export class Schedules implements ScheduleView {
   readonly #host: PlannerHost;
   readonly #planners = new Map<string, Planner>();
   readonly #kill = new AbortController();
-  readonly #startMs: number;
   readonly #ownRecords: Records;
   /** The hash of the last version of each schedule that a client of this node has added. */
   readonly #own: Map<string, string>;
@@ -155,7 +153,6 @@ export class Schedules implements ScheduleView {
   constructor(options: SchedulesOptions) {
     const { members, records, clock, replication, catalog, boot } = options;
     this.#options = options;
-    this.#startMs = clock.nowMs();
     this.#ownRecords = records("schedules.own");
     this.#own = new Map(this.#ownRecords.list().map(([name, hash]) => [name, hash.toHex()]));
     const timers = new TimerSet(options.timers);
@@ -223,7 +220,7 @@ export class Schedules implements ScheduleView {
       active: (name) =>
         this.#stopping.signal.aborted || !this.#applying.has(name) ? undefined : catalog.get(name),
       applies: (name) => this.#applying.has(name),
-      findCatchUp: () => replication.catchingUp,
+      startPhase: options.startPhase,
       spreadMs: (schedule) => SPREAD_PER_MEMBER_MS * this.#countRunners(schedule),
       refusalReason: ({ entry }) => this.#verdict(entry).refusal?.reason,
       createContext: (run) => this.#createContext(run),
@@ -627,7 +624,7 @@ export class Schedules implements ScheduleView {
 
   #externalBlock(schedule: Schedule, check: string): RepairBlock | undefined {
     const { name, entry, definition } = schedule;
-    const { clock, isRepairSilenced, members, replication, service } = this.#options;
+    const { isRepairSilenced, members, replication, service, startPhase } = this.#options;
     // A schedule with its own guard waits for the `ServiceLock` instead.
     const isDrained = isUnderWay(service.drain) && definition.guard === undefined;
     if (isRepairSilenced(name, check)) {
@@ -648,12 +645,11 @@ export class Schedules implements ScheduleView {
         "than its state, and has reached none of its peers";
       return { why: "not_synced", reason };
     }
-    const isCurrent = replication.isCurrent(stored ?? entry) || members.isAlone();
-    if (isCurrent || clock.nowMs() - this.#startMs >= SYNC_WAIT_MS) {
+    if (startPhase.pending === undefined || replication.isCurrent(stored ?? entry)) {
       return this.#deployments?.findBlock(schedule);
     }
     const reason = "the schedule may be outdated: since it started, this node has not reached a " +
-      `member that is up to date, and waits up to ${formatDuration(SYNC_WAIT_MS)}`;
+      `member that is up to date, and waits up to ${formatDuration(CATCH_UP_MAX_MS)}`;
     return { why: "not_synced", reason };
   }
 }

@@ -3,7 +3,7 @@ import { DaemonWorld, mostAtOnce } from "../../../tests/sim/simulator/daemons.ts
 import { checkNamed } from "../../../tests/support/samples/batches.ts";
 import { UsageError } from "../../base/errors.ts";
 import { DEFINITIONS, encodeDefinition, SCHEDULES_MAX } from "./definition.ts";
-import { SYNC_WAIT_MS } from "./schedules.ts";
+import { CATCH_UP_MAX_MS } from "../../gossip/replication/catch_up.ts";
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
@@ -111,7 +111,7 @@ Deno.test("a node that starts alone checks, and repairs only after a peer or a w
     node.break("motd");
     await node.start();
   }
-  await world.pass(SYNC_WAIT_MS - 2 * MINUTE);
+  await world.pass(CATCH_UP_MAX_MS - 2 * MINUTE);
   assertEquals([returning.held, isolated.held], ["not_synced", "not_synced"]);
   world.heal();
   world.partition([isolated]);

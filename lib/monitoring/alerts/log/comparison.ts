@@ -155,7 +155,7 @@ export function compareAlerts(
 }
 
 /**
- * Whether this node knows what the receiver was last told of an alert. Until it has caught up with the others,
+ * Whether this node knows what the receiver was last told of an alert. Until it has caught up with most members,
  * it knows that only of the alerts that it has sent since its start.
  */
 export function knowsLastMessage(

@@ -82,7 +82,7 @@ export interface MessageContext {
   readonly observation: Observation;
   readonly ages: VersionAges;
   /**
-   * Whether this node has caught up with the others since its start. Until then, it sends only current
+   * Whether this node has caught up with most members since its start. Until then, it sends only current
    * failures, and their ends. Other senders may already have sent and resolved the older incidents.
    */
   readonly isCurrent: boolean;

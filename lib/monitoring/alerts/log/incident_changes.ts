@@ -57,7 +57,7 @@ export interface IncidentChange extends LogEdit {
 export interface ChangeContext {
   readonly observation: Observation;
   readonly ages: VersionAges;
-  /** Whether this node has caught up with the others since its start. If not, it closes only what it has sent. */
+  /** Whether this node has caught up with most members since its start. If not, it closes only what it has sent. */
   readonly isCurrent: boolean;
   /** Whether the receiver gets the beginning and the end of each incident. */
   readonly sendsEachIncident: boolean;

@@ -33,7 +33,7 @@ export interface ChannelRound {
   readonly rank: number | undefined;
   /** How long a change must last before it is sent. */
   readonly waitMs: number;
-  /** Whether this node has caught up with the others since its start. If not, it ends no alert. */
+  /** As `hasMajority` of `StartPhase`. If not, this node ends only the alerts that it has sent since its start. */
   readonly isCurrent: boolean;
   /** Whether this node or another sender lacks CPU time. */
   readonly isSlow: boolean;

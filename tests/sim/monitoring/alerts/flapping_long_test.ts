@@ -1,7 +1,7 @@
 /** What receivers get if a check begins to flap, or different members fail in turn. */
 import { assertEquals } from "@std/assert";
 import { parseReceivers } from "../../../../lib/monitoring/alerts/receiver_settings.ts";
-import { Alertmanager } from "../../simulator/alertmanager.ts";
+import { ALERTMANAGER, Alertmanager } from "../../simulator/alertmanager.ts";
 import { check, DaemonWorld, notifying } from "../../simulator/daemons.ts";
 import { WEBHOOK } from "../../simulator/web_server.ts";
 
@@ -10,14 +10,14 @@ const MINUTE = 60_000;
 const RECEIVERS = parseReceivers(JSON.stringify([
   { name: "chat", webhook: WEBHOOK },
   { name: "pager", webhook: WEBHOOK, severity: "critical", per_member: 20 },
-  { name: "alertmanager", alertmanager: "http://alertmanager.test" },
+  { name: "alertmanager", alertmanager: ALERTMANAGER },
 ]));
 
 Deno.test("an open alert whose check begins to flap has one update, whoever sends", async () => {
   using world = await DaemonWorld.of(3, { settings: { ...notifying(), receivers: RECEIVERS } });
   const alertmanager = new Alertmanager(world);
   const n3 = await world.add("n3", { receivers: [] });
-  await n3.addSchedule("base", "-every 10s -nodes n3", check("disk"));
+  await n3.addSchedule("base", "-every 5s -nodes n3", check("disk"));
   const listSent = (name) =>
     world.web.notifications.filter(({ receiver }) => receiver === name)
       .filter(({ alerts }) => alerts.some(({ kind }) => kind === "check"));
@@ -53,7 +53,7 @@ Deno.test("an open alert whose check begins to flap has one update, whoever send
     ]);
   }
   const changes = alertmanager.changes.filter(({ alert }) => alert.labels.check === "disk");
-  assertEquals(changes.slice(-2).map(({ fires }) => fires), [true, false]);
+  assertEquals(changes.map(({ fires }) => fires), [true, false]);
 });
 
 Deno.test("three members that crash in turn are three alerts, and none flaps", async () => {

@@ -163,8 +163,31 @@ Deno.test("an alert that the other side of a long partition has resolved is sent
   assertEquals(await world.after(MINUTE), [RESOLVED]);
 });
 
+Deno.test("the end of a forgotten member is not sent again in place of a recovery", async () => {
+  using world = await watched(3);
+  const [n0, n1, n2] = world.daemons;
+  n2.break("disk");
+  await world.after(MINUTE);
+  n2.kill();
+  await world.after(MINUTE);
+  // Each of the two senders closes the incident in its own log, but only n1 can send its end.
+  world.partition([n0]);
+  world.web.reachable = (from) => from === "n1";
+  for (const daemon of [n0, n1]) await daemon.gcheck("forget n2", { clock: daemon.host.clock });
+  assertMatch(aboutDisk(await world.after(MINUTE)).join(), /^\[ENDED\]/);
+  n1.break("disk");
+  assertEquals(aboutDisk(await world.after(MINUTE)), [FAILS]);
+  world.web.reachable = () => false;
+  n1.mend("disk");
+  await world.pass(MINUTE);
+  world.heal();
+  await world.pass(MINUTE);
+  world.web.reachable = () => true;
+  assertEquals(aboutDisk(await world.after(3 * MINUTE)), [RESOLVED]);
+});
+
 Deno.test("a sender that has not caught up since its start ends no earlier alert", async () => {
-  using world = await watched(2);
+  using world = await watched(3);
   const [n0, n1] = world.daemons;
   n1.break("disk");
   assertEquals(await world.after(MINUTE), [FAILS]);

@@ -1,0 +1,60 @@
+/** Alerts from before an outage of the whole cluster, while one member is still away. */
+import { assertEquals } from "@std/assert";
+import { parseReceivers } from "../../../../lib/monitoring/alerts/receiver_settings.ts";
+import { check, DaemonWorld, notifying } from "../../simulator/daemons.ts";
+import { WEBHOOK } from "../../simulator/web_server.ts";
+
+const MINUTE = 60_000;
+const RECEIVERS = parseReceivers(JSON.stringify([
+  { name: "chat", webhook: WEBHOOK },
+  { name: "pager", webhook: WEBHOOK, per_member: 20 },
+]));
+
+/** What the receivers get about checks within some time. */
+async function listSent(world, ms) {
+  await world.pass(ms);
+  return world.web.notifications.splice(0).flatMap(({ receiver, alerts }) =>
+    alerts.filter(({ kind }) => kind === "check")
+      .map(({ state, check, node }) => [receiver, state, check, node].join(" ").trim())
+  ).sort();
+}
+
+for (const size of [2, 3]) {
+  Deno.test(`with one of ${size} members away after an outage, only its own alerts stay open`, async () => {
+    using world = await DaemonWorld.of(size, {
+      settings: { ...notifying(), receivers: RECEIVERS },
+    });
+    const [n0, away, ...others] = world.daemons;
+    await n0.addSchedule("base", "-every 10s", { ...check("cert"), ...check("disk") });
+    n0.break("cert");
+    n0.break("disk");
+    away.break("disk");
+    await listSent(world, 2 * MINUTE);
+    for (const daemon of world.daemons) daemon.cutPower();
+    n0.mend("cert");
+    n0.mend("disk");
+    away.mend("disk");
+    for (const daemon of [n0, ...others]) await daemon.start();
+    assertEquals(await listSent(world, MINUTE), [
+      "chat resolved cert",
+      "pager resolved cert n0",
+      "pager resolved disk n0",
+    ]);
+    assertEquals(await listSent(world, 11 * MINUTE), []);
+    await away.start();
+    assertEquals(await listSent(world, MINUTE), ["chat resolved disk", "pager resolved disk n1"]);
+  });
+}
+
+Deno.test("a member that is away after an outage still counts towards -alert-when", async () => {
+  using world = await DaemonWorld.of(3, { settings: { ...notifying(), receivers: RECEIVERS } });
+  const [n0, away, n2] = world.daemons;
+  await n0.addSchedule("base", "-every 10s -alert-when 2", check("disk"));
+  for (const daemon of [n0, away]) daemon.break("disk");
+  await listSent(world, 2 * MINUTE);
+  for (const daemon of world.daemons) daemon.cutPower();
+  for (const daemon of [n0, n2]) await daemon.start();
+  assertEquals(await listSent(world, 3 * MINUTE), []);
+  await away.start();
+  assertEquals(await listSent(world, 2 * MINUTE), []);
+});
