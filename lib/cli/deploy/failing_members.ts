@@ -53,7 +53,7 @@ export class FailingMembers {
   readonly #fixed = new Set<string>();
   #hasBegun = false;
 
-  /** Reads the status, which has the drains, and the failures of members of 0.9.0. */
+  /** Reads the status, which has the drains, and the failures of members without a baseline. */
   static async read(facts: StepFacts): Promise<FailingMembers> {
     const { context } = facts.session;
     if (facts.preview.targeted.length < 2) return new FailingMembers(facts, []);

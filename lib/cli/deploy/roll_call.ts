@@ -4,6 +4,7 @@
  */
 import type { CommandContext } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
+import { warn } from "../safety_checks.ts";
 import type { FileComparison } from "./file_comparison.ts";
 import { listNames } from "./plan_output.ts";
 import { previewSchedules } from "./preview.ts";
@@ -18,6 +19,8 @@ const ADMISSIONS_MAX = 10;
 export class RollCall {
   readonly #context: CommandContext;
   readonly #compared: FileComparison;
+  /** The members that have come after the last admission. */
+  readonly #refused = new Set<string>();
   #admissions = 0;
 
   constructor(context: CommandContext, compared: FileComparison) {
@@ -43,7 +46,8 @@ export class RollCall {
 
   async #admit({ session, steps }: RunningDeployment, attendance: Attendance): Promise<void> {
     const late = new Set(steps.flatMap((step) => step.members.unplanned));
-    if (late.size === 0 || this.#admissions >= ADMISSIONS_MAX) return;
+    if (late.size === 0) return;
+    if (this.#admissions >= ADMISSIONS_MAX) return this.#warnOfLimit(late);
     this.#admissions++;
     const { edits, facts } = this.#compared;
     const members = attendance.members.filter(({ name }) => late.has(name));
@@ -56,5 +60,16 @@ export class RollCall {
     const admitted = new Set(steps.flatMap((step) => step.members.due)).intersection(late);
     if (admitted.size === 0) return;
     session.announce(`  now available, and included: ${listNames([...admitted], this.#context)}`);
+  }
+
+  #warnOfLimit(late: ReadonlySet<string>): void {
+    const nodes = [...late.difference(this.#refused)];
+    if (nodes.length === 0) return;
+    for (const node of nodes) this.#refused.add(node);
+    warn(
+      this.#context,
+      `${listNames(nodes, this.#context)} will get the changes at the end, without a stage: ` +
+        `a deployment includes late members ${ADMISSIONS_MAX} times at most`,
+    );
   }
 }

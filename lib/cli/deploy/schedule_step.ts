@@ -45,7 +45,7 @@ import { isTargeted } from "../../model/views/member_selection.ts";
 import { isTooOld } from "../../base/features.ts";
 import { describeAbsence } from "../../operations/deployments/absences.ts";
 import { UNTARGETED } from "../../operations/deployments/judge/member_states.ts";
-import type { DeployFailure } from "../../operations/deployments/judge/situation.ts";
+import type { UnjudgedMember } from "../../operations/deployments/judge/situation.ts";
 import { chooseWatchMs, listJudged } from "./stage_watch.ts";
 import { listHitMembers } from "../../operations/deployments/failed_tries.ts";
 import {
@@ -279,9 +279,10 @@ export class ScheduleStep {
   }
 
   /** Leaves out those of its members that have the change, and cannot be judged. */
-  leaveOutUnjudged(unjudged: readonly DeployFailure[]): void {
-    for (const { node, reason } of unjudged) {
-      if (this.#reached.has(node) && !this.members.isDismissed(node)) this.#leaveOut(node, reason);
+  leaveOutUnjudged(unjudged: readonly UnjudgedMember[]): void {
+    for (const { node, reason, isUntargeted: mayReturn } of unjudged) {
+      if (!this.#reached.has(node) || this.members.isDismissed(node)) continue;
+      this.#leaveOut(node, reason, { mayReturn });
     }
   }
 
@@ -391,8 +392,8 @@ export class ScheduleStep {
     const { untried, members } = await judge.awaitRepairs(stage, awaited, this.#reached);
     for (const member of members.filter(({ node }) => untried.includes(node))) {
       const usual = member.excuse ? describeAbsence(member) : UNTARGETED;
-      const [{ reason = usual } = {}] = findProgress(member, name)!.failures;
-      this.#leaveOut(member.node, reason);
+      const { phase, failures: [{ reason = usual } = {}] } = findProgress(member, name)!;
+      this.#leaveOut(member.node, reason, { mayReturn: phase === "absent" });
       for (const all of [this.#reached, this.#staged]) all.delete(member.node);
     }
     // Otherwise these members would apply the version as soon as they can, and nobody would judge them.

@@ -28,7 +28,7 @@ export class StepMembers {
   #untargeted: ReadonlySet<string> = new Set();
   /** The members that were down or silenced at the last roll call. */
   readonly #absent = new Map<string, "down" | "silenced">();
-  /** The members that have been absent since their dry run. They need a new one. */
+  /** The members that have been away since their dry run. They need a new one. */
   readonly #outdated: Set<string>;
   /** The members that got their dry run during the deployment. */
   readonly #late = new Set<string>();
@@ -114,9 +114,10 @@ export class StepMembers {
     }
   }
 
-  /** Notes that a member has not answered. It may still return. */
+  /** Notes that a member has not answered, or has left the target. If it returns, it gets another turn. */
   noteLost(node: string): void {
     this.#outdated.add(node);
+    this.#served.delete(node);
   }
 
   /** Notes that members have had their turn. */

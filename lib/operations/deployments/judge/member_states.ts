@@ -5,9 +5,15 @@
 import { describeAbsence, describeLoss } from "../absences.ts";
 import { type Deployment, isJudged } from "../record.ts";
 import { findProgress } from "../report.ts";
-import type { DeployFailure, MemberWait, Participant, Situation } from "./situation.ts";
+import type {
+  DeployFailure,
+  MemberWait,
+  Participant,
+  Situation,
+  UnjudgedMember,
+} from "./situation.ts";
 
-/** Why a member that has left the target takes no further part. */
+/** Why a member that has left the target takes no part. */
 export const UNTARGETED = "the schedule no longer targets it";
 
 /** The state of one member. */
@@ -74,10 +80,10 @@ function readAbsence(member: Participant): ReportState {
 export function listUntargeted(
   members: readonly Participant[],
   { watched: schedule }: Situation,
-): DeployFailure[] {
+): UnjudgedMember[] {
   return members
     .filter((it) => it.part === "stage" && findProgress(it, schedule)?.phase === "absent")
-    .map(({ node }) => ({ node, schedule, reason: UNTARGETED }));
+    .map(({ node }) => ({ node, schedule, reason: UNTARGETED, isUntargeted: true }));
 }
 
 /** The schedules that no observer runs any more: the members to wait for, and those that have had their time. */

@@ -11,6 +11,12 @@ export interface DeployFailure extends Partial<NewFailure> {
   readonly reason: string;
 }
 
+/** A member that has the change, and cannot show whether it works. */
+export interface UnjudgedMember extends DeployFailure {
+  /** Whether it has left the target. Otherwise it has an excuse, and is no longer waited for. */
+  readonly isUntargeted?: boolean;
+}
+
 /** A member's answer, and its place in the deployment. */
 export interface Participant extends MemberAnswer {
   /** `stage`: it is being changed. `changed`: an earlier stage has changed it. */
@@ -110,8 +116,7 @@ export type DeployDecision =
     readonly type: "advance" | "commit";
     /** The members of the stage that could not try the version, and have changed nothing. */
     readonly untried: readonly string[];
-    /** The changed members that have an excuse, and are no longer waited for, or have left the target. */
-    readonly unjudged: readonly DeployFailure[];
+    readonly unjudged: readonly UnjudgedMember[];
     /** The failures for which the step must reach no further healthy member until a later step has been tried. */
     readonly deferred: readonly DeployFailure[];
     readonly warnings: readonly DeployFailure[];

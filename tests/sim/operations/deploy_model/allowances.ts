@@ -13,7 +13,8 @@ export const ALLOWANCES = {
   "locked out": "A new password is rolled back, because it breaks a member that cannot be changed.",
   "renamed column":
     "The return to the old files fails, because a migration has renamed a column that they need.",
-  "left out": "A command exits with 3, and a member had a fault or has joined meanwhile.",
+  "left out":
+    "A command exits with 3, and a member had a fault, or has entered the target just before the end.",
   "overtaken by apply":
     "A deploy fails, or its files do not stay, in a schedule that a colleague's apply has written meanwhile.",
   "mixed by apply":
@@ -23,7 +24,7 @@ export const ALLOWANCES = {
   "plan of a struck member":
     "A member that is new, or had a fault or a job, departs from the plan.",
   "down at the end":
-    "After exit code 0, a member is joining or being patched, or has lost its power after its last report.",
+    "After exit code 0, a member is outside the target, is just entering it, is being patched, or has lost its power after its last report.",
   "not recovered":
     "A member that was down, cut off or full during the rollback is reported as not recovered.",
 } as const;

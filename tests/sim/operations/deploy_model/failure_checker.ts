@@ -12,6 +12,7 @@ import {
   isRepeated,
   listApplied,
   listBroken,
+  listLatecomers,
   listStrikes,
   listStruck,
 } from "./queries.ts";
@@ -29,12 +30,10 @@ export function* checkGoodCommand(trace: Trace, command: Command): Generator<Vio
   if (code !== 2 && trace.round.outage?.stuck) return;
   // The end of the round shows whether there was really nothing to roll back.
   if (code === 2 && line.startsWith("rollback") && !isWanted) return;
-  const absent = listStruck(trace, command, [
-    ...MEMBER_FAULTS,
-    "new member",
-    "balancer lost",
-    "other role",
-  ]);
+  const absent = [
+    ...listStruck(trace, command, [...MEMBER_FAULTS, "balancer lost"]),
+    ...listLatecomers(trace, command),
+  ];
   const allowance = code === 3 ? absent.length > 0 && "left out" : excuseCommand(trace, command);
   const detail = `${line}: exit code ${code}`;
   yield {

@@ -8,6 +8,8 @@ import type { Command, ServiceState, Snapshot, Start, Strike, Trace } from "./tr
 
 /** The cluster may take this long to notice that a member is back. */
 const RETURN_MS = 30_000;
+/** The time that a deployment needs to notice a member that has arrived, and to give it a stage. */
+const ARRIVAL_MS = 45_000;
 const INTERRUPTED = 130;
 
 /** Whether a command was killed or interrupted. */
@@ -81,6 +83,18 @@ export function listStrikes(
 /** The members that had one of these disturbances during a command. */
 export function listStruck(trace: Trace, command: Command, kinds: readonly string[]): string[] {
   return listStrikes(trace, command, kinds).map(({ node }) => node);
+}
+
+/** Whether a disturbance has ended so long before the end of a command that its member must have a stage. */
+export function endsInTime({ endMs }: Strike, { end }: Command): boolean {
+  return endMs + ARRIVAL_MS < end!.atMs;
+}
+
+/** The members that have joined, or have entered the target again, in the last moments of a command. */
+export function listLatecomers(trace: Trace, command: Command): string[] {
+  return listStrikes(trace, command, ["new member", "other role"])
+    .filter((it) => it.endMs <= command.end!.atMs && !endsInTime(it, command))
+    .map(({ node }) => node);
 }
 
 /** Whether a member had any disturbance in the round. */

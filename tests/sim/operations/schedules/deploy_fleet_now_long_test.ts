@@ -59,6 +59,15 @@ Deno.test("a canary that leaves the target proves nothing, and another takes its
   assertMatch(await site.client.end(0), /no longer targets it\ncanary of app.*\n {2}watching/);
 });
 
+Deno.test("a canary that returns to the target gets another stage, and is not called down", async () => {
+  using site = await startTagged();
+  const { name } = site.canary;
+  await site.run(`tags set role=spare -nodes ${name}`);
+  await site.client.printed(/no longer targets it\ncanary of app.*\n {2}watching/);
+  await site.run(`tags set role=web -nodes ${name}`);
+  assertMatch(listStages(await site.client.end(0)), new RegExp(`, stage 2 of app: ${name}$`));
+});
+
 /** The port of the servers moves, then that of the balancer `db`, then a schedule that only watches them. */
 async function movePort({ isBlocked }) {
   const site = await startSite(2);

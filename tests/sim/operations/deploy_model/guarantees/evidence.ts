@@ -5,11 +5,13 @@
 import type { Violation } from "../checker.ts";
 import { hasEffect, includes } from "../fleet.ts";
 import {
+  endsInTime,
   isBad,
   isRepeated,
   listApplied,
   listFailing,
   listFinished,
+  listLatecomers,
   listStrikes,
   listStruck,
   listUpdates,
@@ -18,9 +20,8 @@ import { type Command, describeState, type Trace } from "../trace.ts";
 
 /** A member that goes down this shortly before the end of a command may have sent its last report. */
 const LAST_REPORT_MS = 15_000;
-/** The disturbances at whose end a member arrives, and the time that it then needs to be noticed. */
-const ARRIVALS = ["kill", "power cut", "new member"];
-const ARRIVAL_MS = 45_000;
+/** The disturbances at whose end a member arrives. */
+const ARRIVALS = ["kill", "power cut", "new member", "other role"];
 /** By the effect of a release: the check that must be named as a new warning. */
 const WARNINGS = { warns: "app/quiet", wobbles: "app/steady" };
 
@@ -37,10 +38,11 @@ export function* checkEvidence(trace: Trace): Generator<Violation> {
 
 /** A member that joins or returns well before the end gets each new version in a stage, and is not called down. */
 function* checkLateMembers(trace: Trace): Generator<Violation> {
-  const [{ record, end, hasCommitted }] = trace.commands;
+  const [command] = trace.commands;
+  const { record, hasCommitted } = command;
   if (!hasCommitted || record?.schedules === undefined || trace.commands.length > 1) return;
   const strikes = trace.facts.filter(({ type }) => type === "disturbance");
-  const isInTime = ({ kind, endMs }) => ARRIVALS.includes(kind) && endMs + ARRIVAL_MS < end.atMs;
+  const isInTime = (strike) => ARRIVALS.includes(strike.kind) && endsInTime(strike, command);
   for (const [node, own] of Map.groupBy(strikes, (it) => it.node)) {
     if (!own.every(isInTime)) continue;
     for (const { schedule, version, reached, left_out: leftOut } of record.schedules) {
@@ -71,9 +73,10 @@ function* checkSuccess(trace: Trace, command: Command): Generator<Violation> {
 
 /** Whether a member is out of service in a way that is no reason for exit code 3. */
 function isAway(trace: Trace, command: Command, node: string): boolean {
-  if (listStruck(trace, command, ["new member", "patch job", "other role"]).includes(node)) {
-    return true;
-  }
+  const isOutside = listStrikes(trace, command, ["other role"])
+    .some((it) => it.node === node && it.endMs > command.end!.atMs);
+  const isPatched = listStruck(trace, command, ["patch job"]).includes(node);
+  if (isOutside || isPatched || listLatecomers(trace, command).includes(node)) return true;
   const isTargeted = command.record!.plan.schedules.some(({ change, targeted }) =>
     change !== "unchanged" && targeted.includes(node)
   );
