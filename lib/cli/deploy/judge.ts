@@ -10,6 +10,7 @@ import type {
   MendedMembers,
   Participant,
   Situation,
+  UnjudgedMember,
 } from "../../operations/deployments/judge/situation.ts";
 import {
   type DeploymentReport,
@@ -18,6 +19,7 @@ import {
 } from "../../operations/deployments/report.ts";
 import type { Definition } from "../../operations/schedules/definition.ts";
 import { Interrupted } from "../commands/interrupted.ts";
+import { pollUntil } from "../poll.ts";
 import { assignPart, awaitEach, pollMembers, type PollOrder } from "./member_poll.ts";
 import { type DeploymentSession, EndedElsewhere, Overtaken } from "./session.ts";
 import { checkType } from "../../checks/registry.ts";
@@ -36,6 +38,8 @@ import { OpenFailureLog } from "./open_failure_log.ts";
 const RETURNS_MAX = 5;
 /** The pause between the inspections of that time. */
 export const RETRY_MS = 1_000;
+/** A search for locked-out members prolongs their outage, so it asks no more after this time. */
+const LOCK_OUT_WAIT_MS = 500;
 
 /** The deployment has failed, and must be rolled back from the step `from` on. */
 export class DeploymentFailed extends Error {
@@ -196,7 +200,7 @@ export class DeploymentJudge {
    * Waits until the changed members are present, and judges them again if the last inspection is outdated.
    * Resolves with those that an excuse keeps away. To be called before any further member gets a version.
    */
-  async awaitChanged(step: number): Promise<readonly DeployFailure[]> {
+  async awaitChanged(step: number): Promise<readonly UnjudgedMember[]> {
     if (this.changed.size === 0 || this.#session.deployment.state === "committed") return [];
     const parts = assignPart(this.changed.keys(), "changed");
     const passed = await this.#decide({ step, nodes: [], ends: "stage" }, { parts, query: {} });
@@ -302,7 +306,7 @@ export class DeploymentJudge {
     { withWarnings, answered }: { withWarnings?: boolean; answered?: AbortSignal },
   ): Promise<PassedStage | undefined> {
     const { deployment, context: { clock } } = this.#session;
-    // Until all have the new secret, the other schedules may fail. Running them would only prolong that.
+    // Until all have the new secret, the other schedules may fail. Confirming that would only prolong it.
     const { until = stage.step } = findSecretSpan(deployment, stage.step) ?? {};
     this.#isPartial = (stage.ends === "stage" || stage.ends === "step") &&
       until > stage.step && deployment.steps[stage.step]!.secrets.length > 0;
@@ -341,7 +345,10 @@ export class DeploymentJudge {
       if (passed === undefined) continue;
       const { open, unmended } = passed;
       if (JSON.stringify(open) !== JSON.stringify(this.#open)) await this.#session.write({ open });
-      this.openFailures.note({ members: passed.members, round, schedule });
+      // Between its stages, a partial inspection misses the members that still fail.
+      const isConclusive = !this.#isPartial || stage.ends === "step";
+      if (isConclusive) this.openFailures.note({ members: passed.members, round, schedule });
+      if (this.#isPartial) await this.#findLockOuts(until);
       this.unmended = unmended;
       const progress = passed.members.flatMap(({ report }) => report?.schedules ?? []);
       for (const check of progress.flatMap(({ mended = [] }) => mended)) this.mended.add(check);
@@ -349,6 +356,20 @@ export class DeploymentJudge {
       return { ...passed, absentMs: waitedMs + passed.absentMs };
     }
     return undefined;
+  }
+
+  /** Names the checks that a new secret has broken so far. One run is enough, since no decision depends on it. */
+  async #findLockOuts(until: number): Promise<void> {
+    const nodes = [...this.#observers.keys()];
+    if (nodes.length === 0) return;
+    const round = ++this.#round;
+    const { answers } = await pollUntil(this.#session.context, {
+      read: () => this.#session.ask(nodes, { isChanged: false, round, runsOnce: true }),
+      isDone: ({ answers }) => !answers.some(({ report }) => report?.unfinished?.round === round),
+      timeoutMs: LOCK_OUT_WAIT_MS,
+      intervalMs: LOCK_OUT_WAIT_MS / 10,
+    });
+    this.openFailures.noteLockOuts(answers, { round, until });
   }
 
   async #decide(

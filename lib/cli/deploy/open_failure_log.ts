@@ -5,17 +5,20 @@
 import { formatDuration } from "../../base/duration.ts";
 import { sortNames } from "../../model/views/name_list.ts";
 import type { OpenFailureRecord } from "../../model/views/records/plan_records.ts";
-import {
-  nameCheck,
-  type OpenFailure,
-  type ScheduleCheck,
-} from "../../operations/deployments/open_failure.ts";
+import { nameCheck, type ScheduleCheck } from "../../operations/deployments/open_failure.ts";
+import { findStepIndex } from "../../operations/deployments/record.ts";
 import type { MemberAnswer } from "../../operations/deployments/report.ts";
 import { listNames } from "./plan_output.ts";
 import type { DeploymentSession } from "./session.ts";
 
+/** A failing check, and the index of the step that should end its failure. */
+interface ExpectedFailure extends ScheduleCheck {
+  readonly nodes: Iterable<string>;
+  readonly until: number;
+}
+
 /** What is known of one check. */
-interface Outage extends ScheduleCheck {
+interface Outage extends ExpectedFailure {
   readonly nodes: Set<string>;
   /** The length of its failures that have ended. */
   endedMs: number;
@@ -57,20 +60,41 @@ export class OpenFailureLog {
   note({ members, round, schedule }: InspectionReports): void {
     const { open = [] } = this.#session.deployment;
     const inspected = members.filter(({ report }) => report?.round === round);
-    // A check that has failed in two spans has two entries, and the later one is in effect.
-    for (const [name, failure] of new Map(open.map((each) => [nameCheck(each), each]))) {
+    // The record lacks a lock-out that has ended before a full inspection. Its last entry of a check is in effect.
+    const known: ExpectedFailure[] = [...this.#outages.values(), ...open];
+    for (const [name, failure] of new Map(known.map((each) => [nameCheck(each), each]))) {
       if (schedule !== undefined && schedule !== failure.schedule) continue;
       const failing = inspected.filter((member) => fails(member, name)).map(({ node }) => node);
+      const seenOn = new Set(failure.nodes);
       if (failing.length > 0) this.#noteFailing(failure, failing);
-      else if (inspected.some(({ node }) => failure.nodes.includes(node))) this.#notePassing(name);
+      else if (inspected.some(({ node }) => seenOn.has(node))) this.#notePassing(name);
     }
   }
 
-  #noteFailing({ schedule, check, until }: OpenFailure, failing: readonly string[]): void {
+  /** Notes the failures of the members that still lack a new secret. The step `until` is the last one to get it. */
+  noteLockOuts(
+    members: readonly MemberAnswer[],
+    { round, until }: { readonly round: number; readonly until: number },
+  ): void {
+    const { deployment } = this.#session;
+    const found = members.flatMap(({ node, report }) => {
+      const isCurrent = (report?.round ?? report?.unfinished?.round) === round;
+      return isCurrent ? report!.regressions.map((failure) => ({ ...failure, node })) : [];
+    });
+    for (const same of Map.groupBy(found, nameCheck).values()) {
+      const { schedule, check } = same[0]!;
+      const own = findStepIndex(deployment, schedule);
+      const usesSecret = !!deployment.steps[own]?.secrets.length;
+      const nodes = same.map(({ node }) => node);
+      this.#noteFailing({ schedule, check, nodes, until: usesSecret ? own : until }, nodes);
+    }
+  }
+
+  #noteFailing({ schedule, check, until }: ExpectedFailure, failing: readonly string[]): void {
     const { context, deployment: { steps } } = this.#session;
     const name = nameCheck({ schedule, check });
     const outage = this.#outages.get(name) ??
-      { schedule, check, nodes: new Set(), endedMs: 0, sinceMs: undefined };
+      { schedule, check, until, nodes: new Set<string>(), endedMs: 0, sinceMs: undefined };
     this.#outages.set(name, outage);
     for (const node of failing) outage.nodes.add(node);
     if (outage.sinceMs !== undefined) return;

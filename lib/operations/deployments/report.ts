@@ -30,6 +30,11 @@ export interface ReportQuery {
   readonly round?: number | undefined;
   /** Whether that inspection only takes or refreshes the baseline, and stores it. */
   readonly prepares?: boolean | undefined;
+  /**
+   * Whether it only runs the schedules of the file that this member has not got yet, once. Such failures are
+   * unconfirmed, and decide nothing. A member of 0.10.0 ignores this.
+   */
+  readonly runsOnce?: boolean | undefined;
   /** Whether it also runs the checks with `severity: warning` of other schedules. An audit has hundreds. */
   readonly withWarnings?: boolean | undefined;
   /** Whether a voter of `schedule` also lists its lease holders. */
@@ -228,6 +233,7 @@ export const REPORT_QUERY: Codec<ReportQuery> = record<ReportQuery>({
   prepares: optional(boolean),
   withWarnings: optional(boolean),
   withLeases: optional(boolean),
+  runsOnce: optional(boolean),
 });
 
 /** An answer in a reply. */

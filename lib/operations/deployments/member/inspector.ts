@@ -121,9 +121,13 @@ export class Inspector {
   }
 
   /** The schedules that an inspection covers. */
-  listInspected({ isChanged, schedule: only }: ReportQuery): Schedule[] {
+  listInspected({ isChanged, schedule: only, runsOnce }: ReportQuery): Schedule[] {
     const known = this.#listSchedules(isChanged)
       .filter((schedule) => this.#baselines.has(schedule.name) || this.isStaged(schedule));
+    if (runsOnce) {
+      const inFile = known.filter(({ name }) => findStepIndex(this.#deployment, name) >= 0);
+      return inFile.filter((schedule) => !this.isStaged(schedule));
+    }
     return [...known, ...this.listWithOldSecret()].filter(({ name }) => name === (only ?? name));
   }
 
@@ -247,6 +251,14 @@ export class Inspector {
     const doubt = ({ isNew, isFlaky }: NewFailure) => 2 * Number(isNew) + Number(isFlaky);
     if (found.length > FAILURES_MAX) found.sort((a, b) => doubt(a) - doubt(b));
     return found.slice(0, FAILURES_MAX);
+  }
+
+  /** Finds the steady checks that fail in a single run, and that the baseline does not excuse. */
+  async runOnce(schedule: Schedule, query: ReportQuery): Promise<InspectionFindings> {
+    const { checks } = this.#selectChecks(schedule, query);
+    const { results } = await this.#host.schedules.probe(schedule, checks);
+    const found = this.judge(schedule, results, { hasRepaired: false });
+    return { failures: found.filter(({ isFlaky }) => !isFlaky), warnings: [] };
   }
 
   /** Finds the checks that fail or warn now and after a pause, and that the baseline does not excuse. */

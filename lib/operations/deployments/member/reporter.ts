@@ -141,6 +141,7 @@ export class Reporter {
   }
 
   async #inspect(schedule: Schedule, query: ReportQuery): Promise<InspectionFindings> {
+    if (query.runsOnce) return await this.#inspector.runOnce(schedule, query);
     const found = await this.#inspector.inspect(schedule, query);
     if (this.#isExcused) this.forgetStarts();
     else await this.#passed.get(schedule.name)?.watch.poll();

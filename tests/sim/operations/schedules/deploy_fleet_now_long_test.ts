@@ -103,6 +103,22 @@ Deno.test("the JSON of a deploy has its open failures", async () => {
   assertGreater(all[0].duration_ms, all[1].duration_ms);
 });
 
+Deno.test("a lock-out by a new secret is named before the schedule that ends it", async () => {
+  using site = await startSite(1, { isKeyed: true });
+  const { files, programs, read, world: { daemons: [db] } } = site;
+  const key = managed("/srv/key", "{{secrets.db}}");
+  programs.login = (member) => read(member, "key") === read(db, "key");
+  site.write({ db: { key }, app: { key, login: ask("login", { depends_on: "key" }) } });
+  files["fleet.json"].secrets = { db: { nodes: "n*", file: "password" } };
+  files.password = "first-password";
+  await site.run("deploy fleet.json");
+  files.password = "second-password";
+  assertMatch(
+    await site.run("deploy fleet.json"),
+    /app\/login fails on n1, and should recover with schedule app\n[^]*canary of app[^]*app\/login has recovered/,
+  );
+});
+
 Deno.test("a schedule without a repair delays no rollback for the failure of another", async () => {
   using site = await movePort({ isBlocked: true });
   assertNotMatch(await site.run("deploy fleet.json", 1), /schedule db deployed|canary of watch/);
