@@ -3,8 +3,9 @@
  *
  * The member drains itself before its first action. The drain ends when the repairs have succeeded and the
  * member has passed the `-healthy` schedule. The member then keeps its lease for the `-drain` period, so that
- * the next member is drained only after the load balancer uses this member again. After a failure, the member
- * stays drained and keeps the lease, until a later run passes or an operator ends the drain.
+ * the next member is drained only after the load balancer uses this member again. A fix skips that wait if no other
+ * member serves. After a failure, the member stays drained and keeps the lease, until a later run passes or an
+ * operator ends the drain.
  *
  * `lib/operations/drains` implements the steps. The stored drain names its schedule, so a later session can continue it.
  * @module
@@ -257,8 +258,23 @@ export class RepairDrain {
     }
     const { failure } = await change.end({ failure: found, isChanged: this.#changes > 0 });
     if (failure !== undefined) return;
+    void this.#releaseInOutage();
     await change.awaitReturn();
     this.#releaseLease();
+  }
+
+  /**
+   * Passes the lease on during a fix if no other member serves, since the wait then protects none. One that recovers
+   * meanwhile is the last server, because this member counts as changing until it has returned.
+   */
+  async #releaseInOutage(): Promise<void> {
+    const { active, health, service } = this.#host;
+    const schedule = active(this.#name);
+    const kept = this.#kept;
+    const guard = schedule?.definition.guard;
+    if (!guard || kept?.lease.slot === undefined || schedule.recovering.length === 0) return;
+    const objection = await service.objection(schedule.definition.target, health(guard.schedule));
+    if (objection !== undefined && this.#kept === kept) this.#releaseLease();
   }
 
   /**

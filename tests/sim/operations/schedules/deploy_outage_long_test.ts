@@ -35,6 +35,20 @@ Deno.test("broken members get a fix first and at once, and the last healthy one 
   assertMatch(listStages(await site.release("fix", 0)), /^n[13] n[13] watching n2 watching$/);
 });
 
+for (const other of ["fails", "serves"]) {
+  Deno.test(`the wait for the return of a fixed member, if the other one ${other}`, async () => {
+    using site = await startOutage(2, ["one"], { drain: "40s", "max-repairing": 1 });
+    await site.world.pass(40_000);
+    Object.assign(site.fails, { n1: ["one"], n2: other === "fails" ? ["one"] : [] });
+    const client = await site.beginRelease("fix");
+    await site.world.passUntil(() => site.running().includes("fix"), 30_000);
+    await site.world.pass(30_000);
+    assertEquals(site.running(), other === "fails" ? "fix fix" : "fix one");
+    assertEquals(site.webs[1].daemon.drains.of("n2"), undefined);
+    await client.end(0);
+  });
+}
+
 Deno.test("a member that has failed since its last run is not the last healthy server", async () => {
   using site = await startOutage(2, ["one"], { drain: "1s", every: "1h" });
   Object.assign(site.fails, { n1: ["one"], n2: ["one"] });
@@ -86,6 +100,17 @@ Deno.test("a fix that breaks a healthy member stays on the mended one, also when
   assertEquals(site.running(), "fix one one");
   await site.release("better", 0);
   assertEquals(site.running(), "better better better");
+});
+
+Deno.test("a stopped fix promises nothing to a member that is down", async () => {
+  using site = await startOutage(3, ["one"]);
+  Object.assign(site.fails, { n1: ["one"], n2: ["fix"] });
+  await site.webs[2].shutDown();
+  const text = await site.release("fix", 1);
+  assertMatch(text, /down or silenced: n3; they get the fix only when you repeat the command\n/);
+  await site.webs[2].start();
+  await site.world.pass(60_000);
+  assertEquals(site.running(), "fix one one");
 });
 
 Deno.test("the correction of a stopped fix has a canary, and the mended members keep their fix if it fails", async () => {
