@@ -126,7 +126,6 @@ export function endText(
   const tooOld = [...new Set(schedules.flatMap((each) => each.too_old ?? []))];
   const absent = leftOut.filter((node) => !tooOld.includes(node));
   const hasDeployed = select("deployed").length > 0;
-  const awaited = result === "failed" ? "only the schedules that stay deployed" : "the changes";
   const { label } = labelDeployment({ outcome: "aborted", ending, rollback });
   const notes = [
     ...ending && (rollback || ending !== "recovered") ? [`deployment ${deployment}: ${label}`] : [],
@@ -135,10 +134,8 @@ export function endText(
         ? `schedule ${schedule} does not repair: ${describeState(schedule, state)}`
         : []
     ),
-    ...absent.length > 0 && (result !== "failed" || hasDeployed)
-      ? [
-        `down or silenced: ${listNames(absent, options)}; they get ${awaited} when they are back`,
-      ]
+    ...absent.length > 0 && (result !== "failed" || hasDeployed || record.stopped)
+      ? [`down or silenced: ${listNames(absent, options)}; ${describeProspect(record)}`]
       : [],
     ...tooOld.length > 0 && hasDeployed ? [describeOldMembers(listNames(tooOld, options))] : [],
     ...plan.schedules.flatMap(({ schedule, steps }) =>
@@ -166,6 +163,17 @@ export function endText(
     : [`${command} incomplete.`, "yellow"] as const;
   return rollbacks.join("") + linesText(notes, options) +
     `${paint(summary, { style, color: options.color })}\n`;
+}
+
+/** What the members that were left out will get. */
+function describeProspect({ result, stopped, schedules }: DeployRecord): string {
+  if (stopped) return "they get the fix only when you repeat the command";
+  const results = new Set(schedules.map((each) => each.result));
+  const isCutShort = result === "failed" || results.has("rolled_back") || results.has("skipped");
+  if (!isCutShort) return "they get the changes when they are back";
+  return results.has("deployed")
+    ? "they get only the schedules that stay deployed when they are back"
+    : "they get the changes only when you repeat the command";
 }
 
 /** The id and the duration of the deployment, and the checks that have failed while it ran. */

@@ -143,6 +143,7 @@ async function planAndRun(
   return {
     result,
     ...stored && { deployment: shortenId(stored.id), ending: judgeRollback(stored) },
+    ...stored && isStopped(stored) && { stopped: true },
     duration_ms: stored && Math.max(0, Math.round(context.clock.wallMs() - stored.author.atMs)),
     plan,
     schedules,

@@ -92,6 +92,8 @@ export interface DeployRecord {
   readonly duration_ms?: Integer;
   /** How its rollback has ended. */
   readonly ending?: "recovered" | "not_recovered" | "changes_stay";
+  /** True if the deployment has failed and stays unfinished, so that the members that it has fixed keep the fix. */
+  readonly stopped?: true;
   readonly plan: PlanRecord;
   readonly schedules: readonly DeployedScheduleRecord[];
   /** Present if the file has the key `secrets`. */
