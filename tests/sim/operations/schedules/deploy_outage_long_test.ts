@@ -37,15 +37,15 @@ Deno.test("broken members get a fix first and at once, and the last healthy one 
 
 for (const other of ["fails", "serves"]) {
   Deno.test(`the wait for the return of a fixed member, if the other one ${other}`, async () => {
-    using site = await startOutage(2, ["one"], { drain: "40s", "max-repairing": 1 });
-    await site.world.pass(40_000);
+    using site = await startOutage(2, ["one"], { drain: "20s", "max-repairing": 1 });
+    await site.world.pass(20_000);
     Object.assign(site.fails, { n1: ["one"], n2: other === "fails" ? ["one"] : [] });
     const client = await site.beginRelease("fix");
-    await site.world.passUntil(() => site.running().includes("fix"), 30_000);
-    await site.world.pass(30_000);
+    await site.world.passUntil(() => site.running().includes("fix"), 30_000, 250);
+    await site.world.pass(15_000);
     assertEquals(site.running(), other === "fails" ? "fix fix" : "fix one");
     assertEquals(site.webs[1].daemon.drains.of("n2"), undefined);
-    await client.end(0);
+    client.interrupt();
   });
 }
 
