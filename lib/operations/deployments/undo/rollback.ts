@@ -105,16 +105,21 @@ export class UndoSteps {
     await this.#repeatRestartActions();
   }
 
+  /** Makes the restarts that the run of the old version has left out. Resolves with whether there were any. */
+  async restartBlocked(): Promise<boolean> {
+    const { retained } = this.#host.runner;
+    const owing = new Map(
+      this.#divideRestarts().owing.entries().filter(([, it]) => retained.owesRestart(it)),
+    );
+    await this.#restart([...owing.keys()], [...owing.values()]);
+    return owing.size > 0;
+  }
+
   /** Ends the rollback after the run of the old version, whose repairs are given. */
   async finish({ repairs }: RunMemory, warnings: readonly string[]): Promise<StageRollback> {
     const { retained } = this.#host.runner;
     const old = this.#old;
     const reverted = this.#reverted;
-    const owing = new Map(
-      this.#divideRestarts().owing.entries().filter(([, it]) => retained.owesRestart(it)),
-    );
-    await this.#restart([...owing.keys()], [...owing.values()]);
-    if (owing.size > 0) this.#host.schedules.runSoon(this.#log.schedule);
     const repaired = old.filter(({ name }) =>
       repairs.has(name) && isSuccess(repairs.get(name)!.outcome)
     );

@@ -264,24 +264,34 @@ export class StageUndo {
       // A rollback that fails at a restart has restored its files too.
       sharers = runSharers(host, steps.restoredPaths, name);
     }
-    const { count } = this.#runs.of(name);
-    openGate(undo);
-    host.schedules.runSoon(name);
-    const isRunning = () => {
-      const schedule = host.schedules.findActive(name);
-      return steps.runsOld && schedule !== undefined &&
-        (this.#runs.of(name).count === count ||
-          this.#runs.readPhase(schedule).phase !== "finished");
-    };
     const deadlineMs = host.clock.nowMs() + OLD_RUN_MS;
-    while (isRunning() && host.clock.nowMs() < deadlineMs) await sleep(host, POLL_MS);
+    const isOutdated = () => host.schedules.isStopping || this.#undos.get(name) !== undo;
+    openGate(undo);
+    await this.#runOld(name, steps, deadlineMs);
     // The later schedules of the same deployment wait for this rollback.
     const others = sharers.filter(({ schedule }) => this.findGate(schedule) === undefined);
     const warnings = await awaitSharers(host, this.#runs, others);
-    if (host.schedules.isStopping || this.#undos.get(name) !== undo) return;
+    if (isOutdated()) return;
+    // The results from before such a restart would say that the member has not recovered.
+    if (await steps.restartBlocked()) await this.#runOld(name, steps, deadlineMs);
+    if (isOutdated()) return;
     const rollback = await steps.finish(this.#runs.of(name), warnings);
     await this.#discard(log);
     undo.rollback = rollback;
+  }
+
+  /** Runs the old version, and waits for its results. */
+  async #runOld(name: string, { runsOld }: UndoSteps, deadlineMs: number): Promise<void> {
+    const { clock, schedules } = this.#host;
+    const { count } = this.#runs.of(name);
+    schedules.runSoon(name);
+    const isRunning = () => {
+      const schedule = schedules.findActive(name);
+      if (!runsOld || schedule === undefined) return false;
+      const hasRun = this.#runs.of(name).count > count;
+      return !hasRun || this.#runs.readPhase(schedule).phase !== "finished";
+    };
+    while (isRunning() && clock.nowMs() < deadlineMs) await sleep(this.#host, POLL_MS);
   }
 
   #isRepairing({ schedule, entries }: UndoLog): boolean {

@@ -130,6 +130,16 @@ export const STORED_STORIES: Record<string, Story> = {
       sequel: "rollback",
     }],
   },
+  "a member whose old version is blocked by a new member has recovered after its restart": {
+    seed: 731079,
+    size: 2,
+    hasThreshold: true,
+    rounds: [{ edits: ["rename"], flaw: "bad proxy", retries: 1 }, {
+      edits: ["job", "tuning"],
+      flaw: "misread password",
+      disturbances: [{ kind: "new member", at: "before" }],
+    }],
+  },
   "the canary of a new password is watched, although the others are locked out": {
     seed: 822033,
     size: 2,
