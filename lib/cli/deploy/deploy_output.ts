@@ -35,11 +35,15 @@ const WAITING_ROWS_MAX = 3;
 
 /** The line for a schedule that has not failed; undefined if it is unchanged. */
 export function describeResult(
-  { schedule, result, version, reached, state, too_old: tooOld }: DeployedScheduleRecord,
+  record: DeployedScheduleRecord,
   { draft }: SchedulePreview,
 ): string | undefined {
+  const { schedule, result, version, reached, state, too_old: tooOld } = record;
   if (result === "unchanged") return undefined;
   if (result === "removed") return `schedule ${schedule} removed`;
+  if (result === "skipped" && reached.length > 0) {
+    return `schedule ${schedule} is not deployed: its canary was left out, and no other member can test it`;
+  }
   if (result === "skipped") {
     const absent = tooOld
       ? `down, silenced or too old; upgrade ${describeNames(tooOld, { maxColumns: 200 })}`
@@ -48,8 +52,9 @@ export function describeResult(
     return `schedule ${schedule} was not sent, since no canary can test it: ${why}; -force stores it untested`;
   }
   if (version === undefined) return undefined;
-  return runsAtOnce(draft) && reached.length > 0
-    ? `schedule ${schedule} deployed to ${plural(reached.length, "member")}, version ${version}`
+  const running = reached.filter((node) => !record.left_target?.includes(node));
+  return runsAtOnce(draft) && running.length > 0
+    ? `schedule ${schedule} deployed to ${plural(running.length, "member")}, version ${version}`
     : `schedule ${schedule} stored, version ${version}`;
 }
 

@@ -127,7 +127,7 @@ export class ScheduleStep {
   get record(): DeployedScheduleRecord {
     const { preview: { state }, outcome: { result, ...rest } } = this;
     const version = (this.#current.entry?.counter ?? 0) + Number(this.state === "staged");
-    const leaving = result === "deployed" ? this.plan.leaving ?? [] : [];
+    const leaving = result === "deployed" ? this.#listLeavers() : [];
     return {
       schedule: this.plan.name,
       result,
@@ -135,7 +135,7 @@ export class ScheduleStep {
       reached: [...this.#reached],
       left_out: this.members.leftOut,
       ...this.#tooOld.size > 0 && { too_old: sortNames(this.#tooOld) },
-      ...leaving.length > 0 && { left_target: sortNames(leaving.map(({ name }) => name)) },
+      ...leaving.length > 0 && { left_target: sortNames(leaving) },
       ...state && { state },
       ...rest,
     };
@@ -320,6 +320,13 @@ export class ScheduleStep {
     printProgress(context, `rolling back schedule ${name}`);
     await this.#write(withoutStage(versions));
     return true;
+  }
+
+  /** The members that the new target drops, and those that have left it after they were changed. */
+  #listLeavers(): string[] {
+    const dropped = (this.plan.leaving ?? []).map(({ name }) => name);
+    const retagged = [...this.#reached].filter((node) => this.members.isUntargeted(node));
+    return [...new Set([...dropped, ...retagged])];
   }
 
   get #definition(): StagedVersion["definition"] {

@@ -81,6 +81,11 @@ export class StepMembers {
     return sortNames([...unable, ...this.#dismissed.difference(this.#untargeted)]);
   }
 
+  /** Whether a member of the cluster was outside the target at the last roll call. */
+  isUntargeted(node: string): boolean {
+    return this.#untargeted.has(node);
+  }
+
   /** Whether a member is left out whatever it does later. */
   isDismissed(node: string): boolean {
     return this.#dismissed.has(node);

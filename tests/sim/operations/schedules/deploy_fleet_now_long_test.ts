@@ -56,7 +56,18 @@ Deno.test("a member that gets the tag during a deploy comes last", async () => {
 Deno.test("a canary that leaves the target proves nothing, and another takes its place", async () => {
   using site = await startTagged();
   await site.run(`tags set role=spare -nodes ${site.canary.name}`);
-  assertMatch(await site.client.end(0), /no longer targets it\ncanary of app.*\n {2}watching/);
+  const text = await site.client.end(0);
+  assertMatch(text, /no longer targets it\ncanary of app.*\n {2}watching/);
+  assertMatch(text, /schedule app deployed to 1 member,/);
+  assertMatch(text, new RegExp(`schedule app no longer runs on ${site.canary.name}\n`));
+});
+
+Deno.test("a deploy whose members all leave the target calls none of them down", async () => {
+  using site = await startTagged();
+  await site.run("tags set role=spare -nodes n1,n2");
+  const text = await site.client.end(3);
+  assertMatch(text, /schedule app is not deployed: its canary was left out/);
+  assertNotMatch(text, /down or silenced|was not sent/);
 });
 
 Deno.test("a canary that returns to the target gets another stage, and is not called down", async () => {
