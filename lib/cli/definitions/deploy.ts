@@ -89,8 +89,8 @@ const ROLLING = {
     meaning: "Deploy in the following cases, in which gcheck would otherwise stop. A change " +
       "that fails is still rolled back.\n" +
       "- Your change adds a step that the plan marks as `cannot work`.\n" +
-      "- You have given a schedule a target that looks like a typo, such as `rloe=web`, or " +
-      "that no longer selects any member.\n" +
+      "- You have given a schedule a target that selects no member and looks like a typo, such as " +
+      "`rloe=web`, or that no longer selects any member.\n" +
       "- No member can test the change, for example because all are down. The schedule is " +
       "then stored untested.\n" +
       "- A rollback restores the check of a file that another schedule now manages.",

@@ -34,7 +34,7 @@ import type {
 import type { Order } from "../../model/order.ts";
 import { reviewTarget, type TargetReview } from "../../model/views/target_review.ts";
 import { isUp } from "../../model/views/read_model.ts";
-import { denial, withSender } from "./authorization.ts";
+import { denial, signedContent, withSender } from "./authorization.ts";
 import type { BatchLookup } from "./batch_catalog.ts";
 import { BatchIssuer, type BatchIssuerOptions } from "./batch_issuer.ts";
 import { BatchResults, type BatchResultsOptions, unknownBatch } from "./batch_results.ts";
@@ -408,9 +408,10 @@ export class RequestHandler implements ClientService {
   }
 
   #reviewTarget(order: Order): TargetReview | undefined {
-    if (order.type !== "unsigned") return undefined;
+    const { target } = order.type === "unsigned" ? order : signedContent(order) ?? {};
+    if (target === undefined) return undefined;
     const { members, peers } = this.#options;
-    return reviewTarget(order.target, memberPages(members, peers).flatMap((page) => page.members));
+    return reviewTarget(target, memberPages(members, peers).flatMap((page) => page.members));
   }
 
   #withWholeId(request: Request<"results">): Request<"results"> {

@@ -44,6 +44,8 @@ export interface TargetReview {
 /** One part of a target that matches no member. */
 interface Doubt {
   readonly message: string;
+  /** For a name or pattern of members: the known one that resembles it. */
+  readonly nearest?: string | undefined;
   /** As `mistake` in `TargetReview`. */
   readonly isMistake?: boolean;
   /** Whether it resembles a known word, and is probably a typo of that. */
@@ -87,6 +89,11 @@ export function reviewTarget(
 /** Says that no member has a name, with the nearest known name if there is one. */
 export function describeUnknownName(name: string, members: readonly MemberInfo[]): string {
   return reviewNames([name], members.map((member) => member.name))[0]!.message;
+}
+
+/** The name or pattern that was probably meant by one that matches no member. */
+export function findNearestName(name: string, members: readonly MemberInfo[]): string | undefined {
+  return reviewNames([name], members.map((member) => member.name))[0]?.nearest;
 }
 
 /** As `mistake` in `TargetReview`, for conditions that are not those of a flag. */
@@ -180,7 +187,7 @@ function reviewNames(nodes: readonly string[], names: readonly string[]): Doubt[
     }
     const { nearest, ...likeness } = compareWord(node, names);
     const unknown = `no member is named ${JSON.stringify(node)}`;
-    return { ...likeness, message: withNearest(unknown, nearest) };
+    return { ...likeness, nearest, message: withNearest(unknown, nearest) };
   });
 }
 
@@ -191,9 +198,10 @@ function reviewPattern(pattern: string, names: readonly string[]): Doubt | undef
   const rest = pattern.slice(start.length);
   const fitting = names.filter((name) => matchesPattern(rest, name.slice(start.length)));
   const starts = new Set(fitting.map((name) => name.slice(0, start.length)));
-  const { nearest, ...likeness } = compareWord(start, [...starts]);
+  const { nearest: nearestStart, ...likeness } = compareWord(start, [...starts]);
+  const nearest = nearestStart && nearestStart + rest;
   const unknown = `no member matches ${JSON.stringify(pattern)}`;
-  return { ...likeness, message: withNearest(unknown, nearest && nearest + rest) };
+  return { ...likeness, nearest, message: withNearest(unknown, nearest) };
 }
 
 /** Finds the known word that is nearest to an unknown one, and says how they differ. */
@@ -222,7 +230,8 @@ function areAbbreviations(one: string, other: string): boolean {
   return ones.length === 2 && others.length === 2 && ones.join() !== others.join();
 }
 
-function withNearest(message: string, nearest: string | undefined): string {
+/** Appends the nearest known word to a message, if there is one. */
+export function withNearest(message: string, nearest: string | undefined): string {
   if (nearest === undefined) return message;
   return `${message}: the nearest known one is ${JSON.stringify(nearest)}`;
 }

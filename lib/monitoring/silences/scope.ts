@@ -17,6 +17,7 @@ import {
   type Silenced,
   type SilenceScope,
 } from "../../model/views/silence_model.ts";
+import { findNearestName, findNearMiss, withNearest } from "../../model/views/target_review.ts";
 
 /**
  * Splits a check of the form `SCHEDULE/CHECK` into a schedule and a check. A check's name may contain a slash
@@ -43,9 +44,10 @@ export function findUnmatchedScope(
   const none = (kind: string, name: string) => `there is no ${kind} ${JSON.stringify(name)} now`;
   const named = (pattern: string) => members.filter(({ name }) => matchesPattern(pattern, name));
   const unknown = (nodes ?? []).filter((pattern) => named(pattern).length === 0)
-    .map((pattern) => none("member", pattern));
+    .map((pattern) => withNearest(none("member", pattern), findNearestName(pattern, members)));
   if (where && !members.some((member) => isTargeted(member, { where, nodes }))) {
-    unknown.push(`no member matches the target ${JSON.stringify(where)} now`);
+    const typo = findNearMiss(where, members);
+    unknown.push(typo ?? `no member matches the target ${JSON.stringify(where)} now`);
   }
   if (schedule !== undefined && schedulesIn({ schedule }, schedules).length === 0) {
     return [...unknown, none("schedule", schedule)];

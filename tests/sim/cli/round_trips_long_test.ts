@@ -273,3 +273,14 @@ Deno.test("the daemon refuses a mistyped target that a person has typed; a scrip
   );
   assertStringIncludes((await far([line, QUESTION])).stderr, `warning: flag -target: ${problem}\n`);
 });
+
+Deno.test("a silence for a mistyped member or tag names the nearest one", async () => {
+  using world = await DaemonWorld.of(1);
+  const [n0] = world.daemons;
+  await n0.gcheck("tags set role=web");
+  for (const [flag, nearest] of [["-nodes n9", "n0"], ["-target role=wbe", "web"]]) {
+    const { status, stderr } = await n0.gcheck(`silence add -for 1m -comment x ${flag}`);
+    assertEquals(status, 0);
+    assertStringIncludes(stderr, `the nearest known one is "${nearest}"`);
+  }
+});

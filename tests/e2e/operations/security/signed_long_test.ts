@@ -53,7 +53,18 @@ Deno.test("gcheck: what a trusted key signed runs everywhere, and nothing else i
   assertMatch(stranger.stderr, /its signer, SHA256:[\w+/]{43}, is not a key/);
   assertEquals(cluster.stamps(), []);
 
-  const signed = await cluster.check(file, [`-sign=${cluster.alice.keyFile}`]);
+  const sign = `-sign=${cluster.alice.keyFile}`;
+  await cluster.origin.gcheck([sign, "tags", "set", "role=web", "-nodes=n1"]);
+  const mistyped = await cluster.origin.gcheck([
+    sign,
+    `-file=${file}`,
+    "check",
+    "-target=role=wbe",
+  ]);
+  assertEquals(mistyped.code, 2);
+  assertStringIncludes(mistyped.stderr, 'the nearest known one is "web"');
+
+  const signed = await cluster.check(file, [sign]);
   assertEquals(signed.states["done"], cluster.names);
   assertEquals(cluster.stamps(), cluster.names);
   for (const node of cluster.nodes) {
