@@ -16,7 +16,7 @@ import { paint, type TextOptions } from "../../model/views/text/table.ts";
 import { lengthText } from "../../model/views/text/times.ts";
 import { proseText } from "../../model/views/text/wrap.ts";
 import { printable } from "../../base/printable.ts";
-import { checkType } from "../../checks/registry.ts";
+import { listAdvice } from "./advice.ts";
 import { describeState, linesText, listNames } from "./plan_output.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { isChange } from "./steps.ts";
@@ -158,7 +158,7 @@ export function endText(
     ...result === "deployed" ? [] : list("these schedules stay deployed", select("deployed")),
     ...list("not deployed", select("skipped")),
     ...summarizeRun(record, options),
-    ...result === "deployed" ? [] : [...adviseRepair(record, file), adviseNext(record, file)],
+    ...listAdvice(record, file),
   ];
   const command = rollback ? "Rollback" : "Deploy";
   const [summary, style] = result === "deployed"
@@ -198,52 +198,6 @@ function summarizeRun(record: DeployRecord, options: TextOptions): string[] {
     }`,
     ...[...lines, ...more].map((line) => `  ${line}`),
   ];
-}
-
-/** Names the new checks that have failed before and after the change, and could have had a repair. */
-function adviseRepair({ plan, schedules }: DeployRecord, file: FleetFile): string[] {
-  if (file.rollback !== undefined) return [];
-  const names = schedules.flatMap(({ schedule, failures }, index) => {
-    const { checks = [] } = file.wanted.find(({ draft }) => draft.name === schedule)?.draft ?? {};
-    const failed = new Set(failures.map(({ check }) => check));
-    const steps = plan.schedules[index]!.steps.filter((it) =>
-      it.kind === "failing" && it.introduced
-    );
-    const failedBefore = new Set(steps.map(({ check }) => check));
-    return checks
-      .filter(({ name }) => failed.has(name) && failedBefore.has(name))
-      .filter(({ type, action }) => action === undefined && checkType(type)?.repair !== undefined)
-      .map(({ name }) => name);
-  });
-  if (names.length === 0) return [];
-  const [subject, them] = names.length === 1 ? ["check", "it"] : ["checks", "them"];
-  return [
-    `nothing repairs the ${subject} ${listSome(names, SUBJECTS_MAX)}: ` +
-    `if deploy should make ${them} pass, add "repair: true"`,
-  ];
-}
-
-/** The next command after a rollback from which some members have not recovered. */
-export const ADVICE_IF_UNRECOVERED =
-  'next: see what still fails with "gcheck status", and deploy a fix';
-
-/** The next command after a deployment that has failed, or is incomplete. */
-function adviseNext({ result, ending, plan, schedules }: DeployRecord, file: FleetFile): string {
-  if (file.rollback !== undefined) {
-    return 'next: remove the cause and repeat the command; to go further back, give -to ID from "gcheck deployments"';
-  }
-  if (ending === "not_recovered") return ADVICE_IF_UNRECOVERED;
-  if (result === "incomplete") {
-    return 'next: see what is missing with "gcheck status", and then repeat the command';
-  }
-  const index = schedules.findIndex(({ failures }) => failures.length > 0);
-  const { schedule, change } = plan.schedules[index] ?? {};
-  const { checks = [] } = file.wanted.find(({ draft }) => draft.name === schedule)?.draft ?? {};
-  if (change === "added" && checks.every(({ action }) => action === undefined)) {
-    return "deploy keeps only checks that pass: to monitor ones that fail, use " +
-      `"gcheck schedule add ${schedule} -file FILE -every 5m"`;
-  }
-  return "next: correct the cause, and repeat the command";
 }
 
 function describeNotPassing(

@@ -19,7 +19,7 @@ import { MemoryChunkFiles, MemoryFolders } from "../../support/fakes/memory_fold
 
 const CHECKS_FOLDER = "/checks/";
 /** These paths are those of `folders`. */
-const SERVED = /^\/(?:srv|backups|etc\/systemd)/;
+const SERVED = /^\/(?:srv|backups|etc\/systemd|etc\/gossipcheck\/config\.d)/;
 const MOUNTS = "1 0 8:1 / / rw - ext4 /dev/sda1 rw\n";
 const FILE: FileStatus = { type: "file", mode: 0o644, userId: 0, groupId: 0, sizeBytes: 0 };
 

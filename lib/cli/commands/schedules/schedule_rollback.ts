@@ -28,7 +28,7 @@ import {
 import { carryOut, stagedMembers } from "./schedule_rollout.ts";
 import { diffDefinitions } from "../../../operations/schedules/difference.ts";
 import { warn } from "../../safety_checks.ts";
-import { ADVICE_IF_UNRECOVERED } from "../../deploy/deploy_output.ts";
+import { ADVICE_IF_UNRECOVERED } from "../../deploy/advice.ts";
 import { endUnfinished } from "../../deploy/other_deployments.ts";
 import { readOpenDeployments } from "../../deploy/session.ts";
 
