@@ -2,7 +2,7 @@
 import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
 import { shopRole } from "../../simulator/service.ts";
 import { managed, shop, withSecret } from "./deploy_lab.ts";
-import { app, startSite } from "./deploy_site.ts";
+import { app, ask, startSite } from "./deploy_site.ts";
 
 const TERMINAL = { terminal: true, columns: 80 };
 
@@ -107,4 +107,79 @@ Deno.test("a plan names the daemon's user if a directory is not writable", async
   site.write({ app: app("one") });
   const text = await site.run("plan fleet.json", 1);
   assertStringIncludes(text, "/srv is not writable for the daemon's user shop");
+});
+
+Deno.test("the summary says for how long a check has waited for a later schedule", async () => {
+  using site = await startSite(1);
+  site.programs.page = (lb) => site.read(lb, "pool") === site.read(site.webs[0]);
+  const roles = (port) => ({
+    app: { conf: managed("/srv/app", port) },
+    db: { pool: managed("/srv/pool", port), page: ask("page", { depends_on: "pool" }) },
+  });
+  await site.install(roles("old"));
+  const text = await (await site.deploy(roles("new"))).end(0);
+  assertMatch(text, /took \S+; meanwhile:\n {2}db\/page failed on n0 for [\d.]+s\nDeploy complete/);
+});
+
+for (const isLasting of [false, true]) {
+  Deno.test(`the summary has a failure outside the file that ${isLasting ? "lasts" : "ends"}`, async () => {
+    using site = await startSite(1);
+    let isOver = false;
+    site.programs.page = () => isOver || site.versions() === "one";
+    await site.install({ app: app("one"), db: { page: ask("page") } });
+    const client = await site.deploy({ app: app("two") }, "-stage-delay 1m");
+    await client.printed(/db\/page has begun to fail/);
+    await site.world.pass(25_000);
+    isOver = !isLasting;
+    const time = isLasting ? "at least 1m\\w*" : "[23]\\ds";
+    assertMatch(await client.end(0), RegExp(`db/page failed on n0 for ${time}\nDeploy complete`));
+  });
+}
+
+Deno.test("the diff of a new schedule has only the settings that differ from their defaults", async () => {
+  using site = await startSite(1);
+  const listSettings = async (keys) => {
+    site.write({ app: app("one") }, { app: keys });
+    const { deployment: id } = JSON.parse(await site.run("deploy fleet.json -o json"));
+    const { schedules: [{ diff }] } = JSON.parse(await site.run(`deployments ${id} -o json`));
+    return diff.join("\n").match(/(?<=^ settings:\n)(?:[-+].*\n?)*/m)[0].trimEnd().split("\n");
+  };
+  assertEquals(await listSettings({ drain: "1s", "max-repairs": 5 }), [
+    "+  every: 1h",
+    "+  nodes: n1",
+    "+  max-repairing: 1",
+    "+  max-repairs: 5",
+    "+  drain: 1s",
+  ]);
+  assertEquals(await listSettings({ drain: "1s" }), ["-  max-repairs: 5", "+  max-repairs: 3"]);
+});
+
+Deno.test("a deploy that changes the receivers of alerts names their test", async () => {
+  using site = await startSite(1);
+  const folder = "/etc/gossipcheck/config.d";
+  const { machine } = site.webs[0];
+  const parents = ["/etc", "/etc/gossipcheck", folder];
+  for (const path of parents) machine.folders.put(path, { type: "directory", mode: 0o755 });
+  const fileStatus = machine.fileStatus.bind(machine);
+  machine.fileStatus = async (path, call) =>
+    parents.includes(path) ? machine.folders.status(path) : await fileStatus(path, call);
+  const deploy = async (receivers, other) => {
+    const base = {
+      alerts: managed(`${folder}/alerts.yaml`, `notify: [{ name: a, webhook: "${receivers}" }]\n`),
+      other: managed(`${folder}/other.yaml`, `# Do not notify.\nlog-level: ${other}\n`),
+    };
+    return await (await site.deploy({ base })).end(0);
+  };
+  const advice = /in base\/alerts: run "gcheck notify test"\nDeploy complete/;
+  assertMatch(await deploy("http://pager/a", "info"), advice);
+  assertNotMatch(await deploy("http://pager/a", "debug"), /notify test/);
+  assertMatch(await deploy("http://pager/b", "debug"), advice);
+});
+
+Deno.test("a member whose service only reloads is not called restarted", async () => {
+  using lab = await shop(1);
+  const service = { restart_after: "file a", reload_after: "file b" };
+  lab.files["shop.json"] = shopRole({ a: "one", b: "two" }, service);
+  const { screen } = await type(lab, "deploy fleet.json -yes -stage-delay 0s");
+  assertMatch(screen, /n0: changed 1 check, reloaded \(/);
 });
