@@ -348,6 +348,7 @@ export class DeploymentJudge {
       // Between its stages, a partial inspection misses the members that still fail.
       const isConclusive = !this.#isPartial || stage.ends === "step";
       if (isConclusive) this.openFailures.note({ members: passed.members, round, schedule });
+      this.openFailures.noteTolerated([...passed.outside, ...passed.doubtful]);
       if (this.#isPartial) await this.#findLockOuts(until);
       this.unmended = unmended;
       const progress = passed.members.flatMap(({ report }) => report?.schedules ?? []);

@@ -1,10 +1,12 @@
 /**
- * Prints each open failure when it begins and when it ends, and measures how long it has lasted.
+ * Prints each open failure when it begins and when it ends, and measures how long it has lasted. It also measures
+ * the failures that the deployment only warns of.
  * @module
  */
-import { formatDuration } from "../../base/duration.ts";
 import { sortNames } from "../../model/views/name_list.ts";
 import type { OpenFailureRecord } from "../../model/views/records/plan_records.ts";
+import { lengthText } from "../../model/views/text/times.ts";
+import type { DeployFailure } from "../../operations/deployments/judge/situation.ts";
 import { nameCheck, type ScheduleCheck } from "../../operations/deployments/open_failure.ts";
 import { findStepIndex } from "../../operations/deployments/record.ts";
 import type { MemberAnswer } from "../../operations/deployments/report.ts";
@@ -14,7 +16,8 @@ import type { DeploymentSession } from "./session.ts";
 /** A failing check, and the index of the step that should end its failure. */
 interface ExpectedFailure extends ScheduleCheck {
   readonly nodes: Iterable<string>;
-  readonly until: number;
+  /** Absent if no step is expected to end it. */
+  readonly until?: number | undefined;
 }
 
 /** What is known of one check. */
@@ -24,6 +27,8 @@ interface Outage extends ExpectedFailure {
   endedMs: number;
   /** Present while it fails. */
   sinceMs: number | undefined;
+  /** Whether a line has named the step that should end its present failure. */
+  isAnnounced?: boolean;
 }
 
 /** One inspection. */
@@ -90,15 +95,25 @@ export class OpenFailureLog {
     }
   }
 
+  /** Notes the new failures that stop nothing: those outside the file, and those that may have another cause. */
+  noteTolerated(failures: readonly DeployFailure[]): void {
+    for (const { node, schedule, check } of failures) {
+      if (schedule === undefined || check === undefined) continue;
+      this.#noteFailing({ schedule, check, nodes: [node] }, [node]);
+    }
+  }
+
   #noteFailing({ schedule, check, until }: ExpectedFailure, failing: readonly string[]): void {
     const { context, deployment: { steps } } = this.#session;
     const name = nameCheck({ schedule, check });
-    const outage = this.#outages.get(name) ??
+    const outage: Outage = this.#outages.get(name) ??
       { schedule, check, until, nodes: new Set<string>(), endedMs: 0, sinceMs: undefined };
     this.#outages.set(name, outage);
     for (const node of failing) outage.nodes.add(node);
-    if (outage.sinceMs !== undefined) return;
-    outage.sinceMs = context.clock.nowMs();
+    outage.sinceMs ??= context.clock.nowMs();
+    // `DeployNotices` warns of a failure that waits for no step.
+    if (until === undefined || outage.isAnnounced) return;
+    outage.isAnnounced = true;
     const remedy = `should recover with schedule ${steps[until]!.schedule}`;
     this.#session.announce(`  ${name} fails on ${listNames(failing, context)}, and ${remedy}`);
   }
@@ -109,8 +124,8 @@ export class OpenFailureLog {
     const lastedMs = this.#session.context.clock.nowMs() - outage.sinceMs;
     outage.endedMs += lastedMs;
     outage.sinceMs = undefined;
-    const duration = formatDuration(Math.ceil(lastedMs / 1_000) * 1_000);
-    this.#session.announce(`  ${name} has recovered after ${duration}`);
+    outage.isAnnounced = false;
+    this.#session.announce(`  ${name} has recovered after ${lengthText(lastedMs)}`);
   }
 }
 

@@ -104,7 +104,7 @@ export class DeployTransaction {
     return this.#session?.deployment;
   }
 
-  /** The checks that have failed while they waited for a later step. */
+  /** The checks that have failed without stopping it. */
   get openFailures(): OpenFailureRecord[] {
     return this.#judge?.openFailures.records ?? [];
   }

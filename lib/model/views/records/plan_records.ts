@@ -98,11 +98,11 @@ export interface DeployRecord {
   readonly schedules: readonly DeployedScheduleRecord[];
   /** Present if the file has the key `secrets`. */
   readonly secrets?: readonly SecretChangeRecord[];
-  /** The checks that have failed while they waited for a later schedule. Absent if there are none. */
+  /** The checks that have begun to fail without stopping the deploy. Absent if there are none. */
   readonly failed_meanwhile?: readonly OpenFailureRecord[];
 }
 
-/** A check that a deploy has broken for a time. */
+/** A check that has failed during a deploy. */
 export interface OpenFailureRecord {
   readonly schedule: string;
   readonly check: string;

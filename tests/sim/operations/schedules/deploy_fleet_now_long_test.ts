@@ -101,7 +101,7 @@ Deno.test("each open failure is named when it begins and when it ends", async ()
   const text = await site.run("deploy fleet.json");
   assertMatch(text, /watch\/backends fails on n0, and should recover with schedule watch\n/);
   assertMatch(text, /db\/page fails on n0, and should recover with schedule db\n[^]*canary of db/);
-  assertMatch(text, /db\/page has recovered after \d+s\n[^]*watch\/backends has recovered/);
+  assertMatch(text, /db\/page has recovered after [\d.]+s\n[^]*watch\/backends has recovered/);
 });
 
 Deno.test("the JSON of a deploy has its open failures", async () => {
