@@ -26,8 +26,8 @@ const QUICK_MAX_STEPS = 20_000_000;
 
 /** Implements `Host.compute` and `Host.pace`. A worker starts when it is needed, and ends when idle. */
 export class Computer {
-  readonly #quick = makeQueue();
-  readonly #slow = makeQueue();
+  #quick = makeQueue();
+  #slow = makeQueue();
   /** Paced work that waits for the next slice, in order. */
   readonly #waiting = new Set<() => void>();
   /** Absent if no work was paced since the last turn of the event loop. */
@@ -50,7 +50,12 @@ export class Computer {
       return await this.inTurn(run);
     }
     const { name } = computation;
-    const first = steps > QUICK_MAX_STEPS && this.#slow.isIdle
+    const startsSlow = steps > QUICK_MAX_STEPS && this.#slow.isIdle;
+    // A free thread that is running changes its role, which saves the start of a second one.
+    if (startsSlow && this.#quick.isIdle && !this.#slow.hasThread) {
+      [this.#quick, this.#slow] = [this.#slow, this.#quick];
+    }
+    const first = startsSlow
       ? undefined
       : await this.#quick.run({ name, input, limitMs: QUICK_MAX_MS }, signal);
     const reply = first === undefined || first.type === "timed_out"

@@ -33,6 +33,11 @@ export class WorkerQueue<Request, Reply> {
     this.#endsWorker = endsWorker;
   }
 
+  /** Whether its thread is running, with or without a request. */
+  get hasThread(): boolean {
+    return this.#worker !== undefined;
+  }
+
   /** Whether a request would start at once. */
   get isIdle(): boolean {
     return this.#running === undefined;

@@ -50,13 +50,19 @@ const RULE: Kind<LineRule> = {
   read: (value) => readRule(typeof value === "string" ? { line: value } : value),
 };
 
+/** The lists that have been read. One run of a check reads its list several times, and each compiles its expressions. */
+const READ_LISTS = new WeakMap<object, readonly LineRule[]>();
+
 /** The field `lines`. */
 export const RULES: Kind<readonly LineRule[]> = {
   ...listOf(RULE),
   read(value) {
+    const known = Array.isArray(value) && READ_LISTS.get(value);
+    if (known) return known;
     const rules = listOf(RULE).read(value);
     requireLastingLines(rules);
     requireOwnMarkers(rules);
+    if (Array.isArray(value)) READ_LISTS.set(value, rules);
     return rules;
   },
 };
