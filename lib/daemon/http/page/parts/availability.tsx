@@ -99,16 +99,16 @@ export function Bar(
 /** Explains the bars, and says what they lack. */
 export function Legend({ of: { data, error, isShortened } }: { of: ShownAvailability }): VNode {
   const nowMs = useShell().connection.now();
+  const span = data && isShortened && spanText(nowMs - Date.parse(data.from));
+  const notes = [
+    error && `The availability could not be loaded: ${error.message}.`,
+    !!data?.unanswered.length && `The history of ${listText(data.unanswered)} is missing.`,
+    span && `The bars show only the last ${span}: no older results are recorded.`,
+  ];
+  // The notes are bare text, since a `span` of the legend does not wrap on a phone.
   return (
     <p class="counts legend">
-      {error && `The availability could not be loaded: ${error.message}.`}
-      {!!data?.unanswered.length && `The history of ${listText(data.unanswered)} is missing.`}
-      {data && isShortened && (
-        <span>
-          The bars show only the last{" "}
-          {spanText(nowMs - Date.parse(data.from))}: no older results are recorded.
-        </span>
-      )}
+      {notes.filter(Boolean).join(" ") || undefined}
       {data && STEP_TONES.map((tone) => (
         <span key={tone}>
           <span class={`swatch ${tone}`} />
