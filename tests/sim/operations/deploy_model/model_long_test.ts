@@ -1,6 +1,6 @@
 /** Written stories of the model of deployments, one for each way to go wrong, and some generated ones. */
 import { GUARANTEE_STORIES } from "./guarantee_stories.ts";
-import { STORED_STORIES } from "./stored_stories.ts";
+import { seeds } from "../../../support/seeds.ts";
 import { assertHolds } from "./main.ts";
 import { drawStory } from "./generator.ts";
 import type { Round } from "./story.ts";
@@ -88,14 +88,10 @@ for (const [name, round] of Object.entries(ROUNDS)) {
 }
 
 Deno.test("generated stories hold", async (t) => {
-  for (let seed = 1; seed <= 7; seed++) {
+  for (const seed of seeds(20)) {
     await t.step(`seed ${seed}`, () => assertHolds(drawStory(seed)));
   }
 });
-
-for (const [name, story] of Object.entries(STORED_STORIES)) {
-  Deno.test(name, () => assertHolds(story));
-}
 
 for (const [name, story] of Object.entries(GUARANTEE_STORIES)) {
   Deno.test(`guarantee ${name}`, () => assertHolds({ seed: 1, size: 2, ...story }));
