@@ -4,16 +4,19 @@
  */
 import { ACTIONS_EXPIRE_DEFAULT_MS } from "../../../../lib/base/limits.ts";
 import type { Reply, Request } from "../../../../lib/daemon/api/protocol.ts";
+import { formatKeyringFile } from "../../../../lib/gossip/wire/keyring.ts";
 import { encodeBody } from "../../../../lib/model/body.ts";
 import type { Check } from "../../../../lib/model/check.ts";
 import { parseCheckFile } from "../../../support/samples/check_file.ts";
-import { DaemonWorld, type WorldDaemon } from "../../simulator/daemons.ts";
+import { DaemonWorld, WorldDaemon } from "../../simulator/daemons.ts";
 import { isArchiving } from "../../simulator/machine.ts";
 import { hash, SeededRandom } from "../../simulator/time.ts";
 import { type Fault, type Job, SLOTS, type Story, STORY_END_MS, STREAM_END_MS } from "./story.ts";
 
 /** A large input takes 12 s over a slow link, which is more than the timeout of an ordinary message. */
 const SLOW = { bytesPerMs: 10, inputBytes: 90_000 };
+/** Without a cluster key, a member that misses a restart in the gossip loses contact until the next push/pull. */
+const KEYRING = formatKeyringFile([new Uint8Array(32).fill(1)]);
 const PATH = "/srv/file";
 const TIMEOUT_MS = 600_000;
 
@@ -43,8 +46,14 @@ export interface Sent extends Job {
 
 /** Resolves with the batches in the order of their issue. */
 export async function play(story: Story): Promise<Sent[]> {
-  using world = new DaemonWorld({ seed: story.seed, settings: { maxParallel: SLOTS } });
-  for (const name of story.members) await world.add(name);
+  const settings = { maxParallel: SLOTS, keyringFile: "keys" };
+  using world = new DaemonWorld({ seed: story.seed, settings });
+  for (const name of story.members) {
+    const daemon = new WorldDaemon(world, name);
+    daemon.files.set("keys", KEYRING);
+    world.daemons.push(daemon);
+    await daemon.start();
+  }
   world.network.quality = { ...world.network.quality, delayMs: story.delayMs, loss: story.loss };
   for (const daemon of story.hasWrongClocks ? world.daemons : []) {
     daemon.setClock(world.random.below(7_200_000) - 3_600_000);
