@@ -301,14 +301,16 @@ export class Membership {
   }
 
   /**
-   * Sends this node's alive message to a member that may have missed it in the gossip. Does nothing without
-   * a cluster key, since anybody could then cause these packets.
+   * Sends this node's alive message to a member that may have missed it in the gossip. Without a cluster key
+   * anybody can cause these packets, so the member must first prove that it is at its address.
    */
   introduceTo(name: string): void {
     const node = this.#node;
     const record = node.table.get(name);
-    if (record === undefined || record === node.self || node.leaving || !node.authenticates) return;
-    this.#answers.answer(name, record.member.address);
+    if (record === undefined || record === node.self || node.leaving) return;
+    const introduce = (): void => this.#answers.answer(name, record.member.address);
+    if (node.authenticates || record.verified) introduce();
+    else node.verify(record, introduce);
   }
 
   /** Whether nothing proves yet that a member is at its address: anybody could have told of it. */

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { aliveOf, Recorder } from "../../../tests/sim/simulator/recorder.ts";
+import { addressOf, aliveOf, Recorder } from "../../../tests/sim/simulator/recorder.ts";
 
 /** A node that another one has told of `peer-2`. */
 function withUnverified(): Recorder {
@@ -41,4 +41,14 @@ Deno.test("without an ack in 300 ms, one ping over TCP decides for all who wait"
     else me.machine.receiveReply(exchange, { type: "ack", sequence, payload: new Uint8Array() });
     assertEquals([calls, me.machine.isUnverified("peer-2")], [[over, over], over === undefined]);
   }
+});
+
+Deno.test("without a key, a node introduces itself to a member only after that has acknowledged a ping", () => {
+  const me = withUnverified();
+  me.machine.introduceTo("peer-2");
+  assertEquals(me.sent("alive"), []);
+  const { sequence } = me.sent("ping").at(-1)!.message;
+  me.hear(2, { type: "ack", sequence, payload: new Uint8Array() });
+  const introductions = me.sent("alive").map(({ to, message }) => [to, message.name]);
+  assertEquals(introductions, [[addressOf(2), "me"]]);
 });

@@ -118,26 +118,28 @@ Deno.test("a call to a member that is unknown or down is unanswered; one that re
   assert((await it.result(call)).ok);
 });
 
-Deno.test("a daemon that has crashed answers every member at once, also one that the gossip misses", async () => {
-  using world = await DaemonWorld.of(7);
-  for (const member of world.daemons) {
-    member.kill();
-    member.files.set("keys", formatKeyringFile([new Uint8Array(32)]));
-    member.settings = { keyringFile: "keys" };
-  }
-  for (const member of world.daemons) await member.start();
-  for (let crash = 0; crash < 42; crash++) {
-    const member = world.daemons[crash % 7];
-    await world.pass(3_000);
-    member.kill();
-    await member.start();
-    member.daemon.calls.serve(ECHO, (request) => request);
-    await world.pass(500);
-    const calls = world.daemons.map(({ daemon }) => daemon.calls.call(member.name, ECHO, ONE));
-    await world.pass(6_000);
-    assertEquals((await Promise.all(calls)).filter(({ ok }) => !ok), [], `crash ${crash}`);
-  }
-});
+for (const keyringFile of ["keys", undefined]) {
+  Deno.test(`a daemon that has crashed answers every member at once, also one that the gossip misses, ${keyringFile ? "with" : "without"} a key`, async () => {
+    using world = await DaemonWorld.of(7);
+    for (const member of world.daemons) {
+      member.kill();
+      member.files.set("keys", formatKeyringFile([new Uint8Array(32)]));
+      member.settings = { keyringFile };
+    }
+    for (const member of world.daemons) await member.start();
+    for (let crash = 0; crash < 42; crash++) {
+      const member = world.daemons[crash % 7];
+      await world.pass(3_000);
+      member.kill();
+      await member.start();
+      member.daemon.calls.serve(ECHO, (request) => request);
+      await world.pass(500);
+      const calls = world.daemons.map(({ daemon }) => daemon.calls.call(member.name, ECHO, ONE));
+      await world.pass(6_000);
+      assertEquals((await Promise.all(calls)).filter(({ ok }) => !ok), [], `crash ${crash}`);
+    }
+  });
+}
 
 Deno.test("a handler that fails, and a body that is invalid or too large, are counted and unanswered", async () => {
   using it = cluster();

@@ -15,7 +15,6 @@ import { type Fault, type Job, SLOTS, type Story, STORY_END_MS, STREAM_END_MS } 
 
 /** A large input takes 12 s over a slow link, which is more than the timeout of an ordinary message. */
 const SLOW = { bytesPerMs: 10, inputBytes: 90_000 };
-/** Without a cluster key, a member that misses a restart in the gossip loses contact until the next push/pull. */
 const KEYRING = formatKeyringFile([new Uint8Array(32).fill(1)]);
 const PATH = "/srv/file";
 const TIMEOUT_MS = 600_000;
@@ -46,7 +45,7 @@ export interface Sent extends Job {
 
 /** Resolves with the batches in the order of their issue. */
 export async function play(story: Story): Promise<Sent[]> {
-  const settings = { maxParallel: SLOTS, keyringFile: "keys" };
+  const settings = { maxParallel: SLOTS, ...story.hasClusterKey && { keyringFile: "keys" } };
   using world = new DaemonWorld({ seed: story.seed, settings });
   for (const name of story.members) {
     const daemon = new WorldDaemon(world, name);

@@ -52,6 +52,7 @@ export interface Story {
   readonly loss: number;
   /** Whether the wall clocks are wrong, by up to an hour. */
   readonly hasWrongClocks: boolean;
+  readonly hasClusterKey: boolean;
   /** Sent at their times, without waiting for anything. */
   readonly stream: readonly { readonly atMs: number; readonly job: Job }[];
   /** Each is sent as soon as the one before has ended. */
@@ -130,6 +131,7 @@ export function drawStory(seed: number): Story {
     delayMs: random.pick([1, 5, 40]),
     loss: random.pick([0, 0, 0.03]),
     hasWrongClocks: random.chance(0.3),
+    hasClusterKey: seed % 2 === 1,
     stream,
     script: Array.from({ length: 30 }, () => makeJob({ takesMs: between(200, 1_500) })),
     faults,
