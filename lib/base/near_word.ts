@@ -33,6 +33,12 @@ export function nearWord(word: string, known: readonly string[]): string | undef
   return nearest.distance <= Math.max(1, typed.length / 3) ? nearest.each : undefined;
 }
 
+/** Appends the nearest known word to a message, if there is one. */
+export function withNearest(message: string, nearest: string | undefined): string {
+  if (nearest === undefined) return message;
+  return `${message}: the nearest known one is ${JSON.stringify(nearest)}`;
+}
+
 /** The function of Deno's standard library would keep a table of 4 MB in every process. */
 function levenshteinDistance(from: string, to: string): number {
   const others = [...to];

@@ -116,7 +116,7 @@ export class Serving {
       followers: new Followers(calls, clock),
       inputs,
       links: (caller) => http?.link(caller),
-      unstored: (id) => runs.unstored(id),
+      progressInMemory: (id) => runs.progressInMemory(id),
       remote: { calls, timers, clock },
       keys: node.keys,
       signerOf: (batch) => trust.signerOf(batch),

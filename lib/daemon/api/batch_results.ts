@@ -47,7 +47,7 @@ export interface BatchResultsOptions {
   /** Reports of this node. */
   readonly store: Pick<BatchStore, "report" | "origin" | "collection" | "description">;
   /** The progress of this node while the store has no report. */
-  readonly unstored: (batchId: BatchId) => MemberProgress | undefined;
+  readonly progressInMemory: (batchId: BatchId) => MemberProgress | undefined;
   /** For the results of other origins, and the phases of members. */
   readonly remote:
     & Pick<OriginResultsOptions, "calls" | "timers">
@@ -276,8 +276,8 @@ export class BatchResults {
    */
   #ownProgress(batchId: BatchId): ReadonlyMap<string, MemberProgress> | undefined {
     const node = this.#options.members.self().name;
-    const unstored = this.#options.unstored(batchId);
-    if (unstored !== undefined) return new Map([[node, unstored]]);
+    const own = this.#options.progressInMemory(batchId);
+    if (own !== undefined) return new Map([[node, own]]);
     const report = this.#options.store.report(batchId);
     if (report !== undefined) {
       return new Map([[node, { state: "done", passed: hasPassed(report), report }]]);

@@ -186,7 +186,7 @@ export class BatchRuns {
   }
 
   /** The progress of a batch that runs here, or whose report the journal could not store yet. */
-  unstored(batchId: BatchId): MemberProgress | undefined {
+  progressInMemory(batchId: BatchId): MemberProgress | undefined {
     if (!this.#runs.has(batchId)) return this.#unstored.get(batchId);
     const waitsFor = this.#away.get(batchId)?.findWait();
     return { state: "running", ...waitsFor && { waitsFor } };

@@ -241,14 +241,14 @@ Deno.test("a report that the journal cannot store is provisional until it can, a
   await disk.time.pass(0);
   assertEquals(reports.at(-1), `${X} provisional true`);
   assertEquals(disk.logged, ["error store_failed: the disk is full"]);
-  assertEquals(batches.unstored(X)?.provisional, true);
+  assertEquals(batches.progressInMemory(X)?.provisional, true);
   await time.pass(10_000);
   assertEquals(reports.at(-1), `${X} provisional true`);
   disk.full = false;
   await time.pass(2_000);
   await disk.time.pass(0);
   assertEquals(reports.at(-1), `${X} done true`);
-  assertEquals(batches.unstored(X), undefined);
+  assertEquals(batches.progressInMemory(X), undefined);
 });
 
 Deno.test("a batch that a rule forbids does not run, and the reason is reported", async () => {

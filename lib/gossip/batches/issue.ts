@@ -10,7 +10,7 @@ import { sample } from "./sample.ts";
 import { resolveRollout, stageCount } from "../../model/stage_sizes.ts";
 import { formatDuration } from "../../base/duration.ts";
 import { UsageError } from "../../base/errors.ts";
-import { nearWord } from "../../base/near_word.ts";
+import { nearWord, withNearest } from "../../base/near_word.ts";
 import { BATCH_BODY_MAX_BYTES } from "../../base/limits.ts";
 import type { NodeState } from "../wire/messages.ts";
 import type { Collection, Peer, PeerView, RestoredCollection, Submission } from "./types.ts";
@@ -167,10 +167,8 @@ function mustNameMembers(peers: PeerView, target: Target): void {
     const shown = JSON.stringify(name);
     if (peer === undefined) {
       const nearest = nearWord(name, [peers.self, ...peers.peers()].map((each) => each.name));
-      const hint = nearest ? `: the nearest known one is ${JSON.stringify(nearest)}` : "";
-      throw new UsageError(`no member is named ${shown}${hint}; list-members shows all names`, {
-        kind: "unknown_member",
-      });
+      const problem = withNearest(`no member is named ${shown}`, nearest);
+      throw new UsageError(`${problem}; list-members shows all names`, { kind: "unknown_member" });
     }
     if (!takesBatches(peer)) {
       throw new UsageError(`member ${shown} does not run gossipcheck: leave it out of the target`);

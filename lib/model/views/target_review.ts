@@ -3,7 +3,7 @@
  * decides by itself what it refuses.
  * @module
  */
-import { nearWord } from "../../base/near_word.ts";
+import { nearWord, withNearest } from "../../base/near_word.ts";
 import { findFact } from "../facts.ts";
 import { isPattern, matchesPattern } from "../node_patterns.ts";
 import type { Target } from "../target.ts";
@@ -228,12 +228,6 @@ function areAbbreviations(one: string, other: string): boolean {
   const sortLetters = (word: string) => [...word.toLowerCase().replace(/\P{L}/gu, "")].sort();
   const [ones, others] = [sortLetters(one), sortLetters(other)];
   return ones.length === 2 && others.length === 2 && ones.join() !== others.join();
-}
-
-/** Appends the nearest known word to a message, if there is one. */
-export function withNearest(message: string, nearest: string | undefined): string {
-  if (nearest === undefined) return message;
-  return `${message}: the nearest known one is ${JSON.stringify(nearest)}`;
 }
 
 /** Names two conditions that no member can meet together, as in `role=db,role=web`. */

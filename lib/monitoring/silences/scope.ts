@@ -2,6 +2,7 @@
  * Compares the scope that an operator gives a silence with the members and schedules that exist.
  * @module
  */
+import { withNearest } from "../../base/near_word.ts";
 import { isSuccess, isTolerated, type Severity } from "../../model/check.ts";
 import { matchesPattern } from "../../model/node_patterns.ts";
 import type { FleetStatus, MemberStatus } from "../../model/views/fleet_model.ts";
@@ -17,7 +18,7 @@ import {
   type Silenced,
   type SilenceScope,
 } from "../../model/views/silence_model.ts";
-import { findNearestName, findNearMiss, withNearest } from "../../model/views/target_review.ts";
+import { findNearestName, findNearMiss } from "../../model/views/target_review.ts";
 
 /**
  * Splits a check of the form `SCHEDULE/CHECK` into a schedule and a check. A check's name may contain a slash

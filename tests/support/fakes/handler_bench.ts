@@ -124,7 +124,7 @@ export const BARE_NODE = {
   isQueueFull: () => false,
   keys: { refusal: () => "this daemon has no keys to change", latest: undefined },
   followers: { subscribe: () => undefined },
-  unstored: () => undefined,
+  progressInMemory: () => undefined,
   remote: { calls: { serve: () => {}, supports: () => false } },
   signerOf: () => undefined,
   unjoinedPeers: () => [],
