@@ -38,9 +38,10 @@ export interface DeploymentRecord {
    */
   readonly outcome: "running" | "abandoned" | "continued" | "deployed" | "aborted";
   /**
-   * Refines `outcome`. An aborted deployment is `rolling_back`, and then `recovered`, `not_recovered` or
-   * `changes_stay`; absent if nobody has verified that. `replaced`: another command has overwritten all its
-   * stages. `interrupted`: its client has gone, and has left no stage.
+   * Refines `outcome`. An aborted deployment is `rolling_back`, and then `recovered`, `not_recovered` (checks
+   * still fail) or `changes_stay` (they pass, but not all was rolled back); absent if nobody has verified that.
+   * `replaced`: another command has overwritten all its stages. `interrupted`: its client has gone, at a time
+   * when no schedule was in stages.
    */
   readonly ending?:
     | "rolling_back"
