@@ -177,6 +177,8 @@ export class Dispatcher {
     // A former sender may have records that the other side of a partition lacks.
     if (rank !== undefined || this.#log.log.seen.size > 0) this.#log.readPublished();
     if (!wasSender) this.catchUp();
+    // Hand them over now. Their ends would wait until this node publishes them, and be lost if it dies first.
+    if (wasSender && rank === undefined) void this.#log.exchange();
     if (rank !== undefined) this.#actedMs = this.#host.clock.nowMs();
     this.#round = observation && rank !== undefined ? { ...input, observation, rank } : undefined;
     if (this.#round) this.#recordIncidents(this.#round);

@@ -123,6 +123,26 @@ Deno.test("an alert that both sides of a partition have sent waits for the membe
   assertMatch((await world.after(2 * MINUTE)).join(), /RESOLVED\] base\/disk/);
 });
 
+Deno.test("a sender that loses its place after a partition hands over its alerts at once", async () => {
+  using world = await watched(4, { file: { ...check("disk"), ...check("cert") } });
+  const [name] = world.daemons[0].daemon.notifier.listSenders().get("ops");
+  const lone = world.daemons.find((daemon) => daemon.name === name);
+  const ofDisk = (lines) => lines.filter((line) => line.includes("base/disk"));
+  world.partition([lone]);
+  lone.break("disk");
+  assertMatch(ofDisk(await world.after(2 * MINUTE)).join(), /^\[CRITICAL\]/);
+  // The other side publishes its log last, so that copy wins.
+  world.daemons.find((daemon) => daemon !== lone).break("cert");
+  await world.pass(MINUTE);
+  lone.mend("disk");
+  world.heal();
+  await world.pass(20_000);
+  lone.kill();
+  assertEquals(ofDisk(await world.after(2 * MINUTE)), [
+    `[RESOLVED] base/disk no longer fails on ${name}`,
+  ]);
+});
+
 Deno.test("one side of a partition tells of no recovery of the other side", async () => {
   using world = await watched(7);
   const { collectors } = await world.daemons[0].status();
