@@ -144,6 +144,7 @@ class GroupChange {
     const late = limits?.review(subject);
     if (differing.length > 0) await this.#repair(differing, subject);
     else if (late !== undefined) this.#showLateFailure(late);
+    else this.#showSilencedBlock(subject);
     // If the files of a service are not known to be valid, only a change or its rollback may start it. So the
     // service's check only reports, and does not run its own repair.
     const isUnsafe = this.#hasFailedFirst ||
@@ -492,6 +493,22 @@ class GroupChange {
         action: refusedAction({ blockedBy: reason }),
         ...!isLate && !rollback && { isUndone: true },
       });
+    }
+  }
+
+  /**
+   * Keeps the cause of a blocked change on its files while a silence holds their repairs. With reasons of their
+   * own, they would each raise an alert.
+   */
+  #showSilencedBlock(subject: ChangeSubject): void {
+    const { leftOut } = subject;
+    if (leftOut.length === 0 || this.#listUnended().length > 0) return;
+    const { limits } = this.#members[0]!.run;
+    const block = limits?.findBlock({ ...subject, differing: leftOut, leftOut: [] });
+    if (block === undefined || block.isLate) return;
+    for (const name of leftOut) {
+      const found = this.#results.get(name)!;
+      if (hasFailed(found)) this.#results.set(name, withCause(found, block.cause));
     }
   }
 

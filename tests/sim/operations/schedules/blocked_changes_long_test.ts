@@ -287,3 +287,18 @@ Deno.test("a late member causes an update if it tries a failed change, but not i
     assertEquals(pages.length, updates, `${event}: ${pages.join("\n")}`);
   }
 });
+
+Deno.test("a blocked change of two files stays one alert after a silence", async () => {
+  using lab = await shop(2);
+  const { world, first } = lab;
+  const versions = { ...FIRST_VERSIONS, conf: "conf-1-sick", unit: "unit-1-fine" };
+  await first.addSchedule("shop", "-every 20s -max-repairing 1", makeRole({}, versions));
+  await world.pass(2 * MINUTE);
+  assertMatch(world.web.take().join("\n"), /shop\/conf .*was undone/);
+  await first.gcheck("silence add -nodes * -for 2m -comment work");
+  await world.pass(1.5 * MINUTE);
+  const { stdout } = await first.gcheck("status -v");
+  await world.pass(3 * MINUTE);
+  assertEquals(world.web.take(), []);
+  assertMatch(stdout, /shop\/conf .*was undone/);
+});
