@@ -25,6 +25,8 @@ const REJOIN_MS = 60_000;
 const RETRY_MS = 2_000;
 /** The polling interval while another roll-out or a schedule is changing a member. */
 const CHANGE_RETRY_MS = 10_000;
+/** The place of a member that is out of no service, in the order of a roll-out. */
+const SERVING_RANK = 2;
 
 export interface StageGuardOptions {
   /** Calls back with each stage that waits for a decision. */
@@ -79,64 +81,95 @@ async function decide(
   const relapsed = [...earlier].filter(([, { problem, failure }]) => problem ?? failure);
   if (relapsed.length > spareFailures) return { objection: relapseText(schedule, relapsed) };
   if (mayWait && earlier.values().some(({ isChanging }) => isChanging)) return undefined;
-  const members = targeted(stage, peers);
-  const names = healthSchedules(schedule);
-  if (names.length === 1) {
-    return await keepServing({ ...stage, members, earlier }, mayWait, options);
+  const services = await surveyServices(stage, earlier, options);
+  const verdict = keepServing(stage, services, mayWait);
+  const first = listFirst(stage, services);
+  // The objection applies if the stage has begun, so that its members cannot be exchanged any more.
+  return first === undefined ? verdict : { ...verdict, first };
+}
+
+/** A health schedule that no member of an earlier stage serves. */
+interface ServiceAtRisk {
+  readonly schedule: string;
+  /** The answers of its members, except those of earlier stages. */
+  readonly answers: ReadonlyMap<string, HealthAnswer>;
+}
+
+/** Asks the members of each service at risk. `earlier` has the answers of the members of earlier stages. */
+async function surveyServices(
+  stage: StageDue,
+  earlier: ReadonlyMap<string, HealthAnswer>,
+  options: StageGuardOptions,
+): Promise<ServiceAtRisk[]> {
+  const services: ServiceAtRisk[] = [];
+  for (const [schedule, members] of listServiceMembers(stage, options)) {
+    const isServed = members.some(({ name }) => earlier.has(name) && isServing(earlier.get(name)!));
+    if (members.length < 2 || isServed) continue;
+    const unasked = members.filter(({ name }) => !earlier.has(name));
+    services.push({ schedule, answers: await askAll(unasked, schedule, options) });
   }
-  // Each service must keep a member of its own.
-  for (const { name, target } of options.schedules.list()) {
-    if (!names.includes(name)) continue;
-    const own = members.filter((member) => matchesTarget(target, member));
-    const isOwn = Set.prototype.has.bind(new Set(own.map((member) => member.name)));
-    const nodes = stage.nodes.filter(isOwn);
-    if (nodes.length === 0) continue;
-    const part = {
-      schedule: name,
-      nodes,
-      waiting: stage.waiting.filter(isOwn),
-      members: own,
-      earlier: new Map([...earlier].filter(([member]) => isOwn(member))),
+  return services;
+}
+
+/** The targeted members by health schedule. If there are several, each must keep a member of its own. */
+function listServiceMembers(
+  stage: StageDue,
+  { peers, schedules }: StageGuardOptions,
+): Map<string, Peer[]> {
+  const members = targeted(stage, peers);
+  const names = healthSchedules(stage.schedule);
+  if (names.length === 1) return new Map([[stage.schedule, members]]);
+  const named = schedules.list().filter(({ name }) => names.includes(name));
+  return new Map(
+    named.map(({ name, target }) => [name, members.filter((each) => matchesTarget(target, each))]),
+  );
+}
+
+/** Whether a member is known not to serve. One that does not answer may still be serving. */
+function isOut(answer: HealthAnswer | undefined): boolean {
+  return answer !== undefined && (answer.isDrained === true || answer.problem !== undefined);
+}
+
+/**
+ * The members that must move forward; undefined if the order is right. Those that are out of all their services
+ * come first, and then those that are out of some. One order for all services keeps them from undoing each other's.
+ */
+function listFirst(
+  { nodes, waiting }: StageDue,
+  services: readonly ServiceAtRisk[],
+): string[] | undefined {
+  const rank = (name: string): number => {
+    const own = services.flatMap(({ answers }) => answers.get(name) ?? []);
+    if (!own.some(isOut)) return SERVING_RANK;
+    return own.every(isOut) ? 0 : 1;
+  };
+  const byRank = (one: string, other: string): number => rank(one) - rank(other);
+  const present = [...nodes.toSorted(byRank), ...waiting];
+  const wanted = present.toSorted(byRank);
+  if (wanted.every((name, index) => name === present[index])) return undefined;
+  return wanted.filter((name) => rank(name) < SERVING_RANK);
+}
+
+/** Decides whether each service keeps a member outside the stage. The result is as in `decide`. */
+function keepServing(
+  stage: StageDue,
+  services: readonly ServiceAtRisk[],
+  mayWait: boolean,
+): StageVerdict | undefined {
+  const inStage = new Set(stage.nodes);
+  for (const { schedule, answers } of services) {
+    const nodes = stage.nodes.filter((name) => answers.has(name));
+    const isHarmless = nodes.map((name) => answers.get(name)!)
+      .every((answer) => isOut(answer) || answer.failure === "down");
+    const others = [...answers].filter(([name]) => !inStage.has(name)).map(([, answer]) => answer);
+    if (isHarmless || others.some(isServing)) continue;
+    if (mayWait && others.some(({ isChanging }) => isChanging)) return undefined;
+    const names = shortList(nodes);
+    return {
+      objection: `no member of the target is healthy by schedule ${schedule} outside of ${names}`,
     };
-    const verdict = await keepServing(part, mayWait, options);
-    if (verdict === undefined || Object.keys(verdict).length > 0) return verdict;
   }
   return {};
-}
-
-/** The part of a stage that one schedule targets. */
-interface ServicePart extends Pick<StageDue, "schedule" | "nodes" | "waiting"> {
-  readonly members: readonly Peer[];
-  /** The answers of the members of earlier stages. */
-  readonly earlier: ReadonlyMap<string, HealthAnswer>;
-}
-
-/** Decides whether a member outside the stage is serving. The result is as in `decide`. */
-async function keepServing(
-  { schedule, nodes, waiting, members, earlier }: ServicePart,
-  mayWait: boolean,
-  options: StageGuardOptions,
-): Promise<StageVerdict | undefined> {
-  if (members.length < 2 || earlier.values().some(isServing)) return {};
-
-  const unasked = members.filter(({ name }) => !earlier.has(name));
-  const answers = await askAll(unasked, schedule, options);
-  // A member that does not answer may still be serving.
-  const isOut = (name: string) => {
-    const { isDrained = false, problem } = answers.get(name) ?? {};
-    return isDrained || problem !== undefined;
-  };
-  const isHarmless = nodes.every((name) => isOut(name) || answers.get(name)?.failure === "down");
-  if (isHarmless) return {};
-  if (waiting.some(isOut)) return { first: [...nodes, ...waiting].filter(isOut) };
-  const inStage = new Set(nodes);
-  const others = [...answers].filter(([name]) => !inStage.has(name)).map(([, answer]) => answer);
-  if (others.some(isServing)) return {};
-  if (mayWait && others.some(({ isChanging }) => isChanging)) return undefined;
-  const names = shortList(nodes);
-  return {
-    objection: `no member of the target is healthy by schedule ${schedule} outside of ${names}`,
-  };
 }
 
 function relapseText(schedule: string, relapsed: readonly [string, HealthAnswer][]): string {

@@ -100,6 +100,20 @@ Deno.test("members that are broken go first, also after a restart of the origin"
   }
 });
 
+Deno.test("members that are out of different services both go before a healthy one", async () => {
+  using world = await fleet(4);
+  const [n0, n1, n2] = world.daemons;
+  await n0.addSchedule("db", "-every 24h", check("postgres"));
+  n1.break("nginx");
+  n2.break("postgres");
+  const id = await send(n0, "-healthy web,db -nodes n1,n2,n3 -file c.json check", {
+    file: { ...repaired("patch"), ...repaired("nginx"), ...repaired("postgres") },
+  });
+  await world.pass(2 * MINUTE);
+  const { status, stdout } = await n0.gcheck(`results ${id}`);
+  assertEquals([status, [...new Set(changed(world))].indexOf("n3")], [0, 2], stdout);
+});
+
 Deno.test("roll-outs and schedules that run together leave a member in service", async () => {
   const rollOut = (flags, name) => (origin) =>
     send(origin, `${GUARD} ${flags} -file c.json check`, { file: repaired(name) });
