@@ -338,10 +338,10 @@ function isPaused(subject: AlertSubject, { status }: Observation): boolean {
 }
 
 /**
- * Whether the member still lists an event whose check is removed or no longer selected. Its record must stay
- * open: if the check came back, the event would be sent again.
+ * Whether a member may still list an event, although it is forgotten, or the check is removed or no longer
+ * selected. The record must stay open: if the member or the check came back, the event would be sent again.
  */
 function mayEventReturn(subject: AlertSubject, resolution: Resolution, age: RecordAge): boolean {
-  if (!isEvent(subject) || !isFinal(resolution) || resolution === "forgotten") return false;
+  if (!isEvent(subject) || !isFinal(resolution)) return false;
   return age.readLastedMs() < REPAIR_NEWS_MS;
 }

@@ -32,6 +32,20 @@ for (const flag of ["-alert-when", "-fail-when"]) {
   });
 }
 
+Deno.test("a repair is not told again when its forgotten member returns", async () => {
+  using world = await DaemonWorld.of(2, { settings: notifying() });
+  const [n0, n1] = world.daemons;
+  n1.break("app");
+  await n0.addSchedule("base", "-every 20s", repaired("app"));
+  assertEquals(await told(world, "repair", MINUTE), ["firing"]);
+  await n1.shutDown();
+  await n0.gcheck("forget n1");
+  await world.pass(MINUTE);
+  await n1.start();
+  assertEquals(await told(world, "repair"), []);
+  assertEquals((await n0.status()).members.length, 2);
+});
+
 Deno.test("one halt is one alert, also for a receiver with per_member", async () => {
   using world = await DaemonWorld.of(2, { settings: PAGER });
   for (const member of world.daemons) {
