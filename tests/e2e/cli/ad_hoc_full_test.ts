@@ -5,11 +5,7 @@ import { TestCluster } from "../../support/cluster.ts";
 import { TestBuild } from "../../support/test_build.ts";
 
 /** A node of a version from before dry runs. */
-const BEFORE = [{
-  file: "lib/model/body.ts",
-  find: "    dry_run: { ...WITH_CHECKS, showsFiles: optional(boolean), ...LONG_INTEGERS },\n",
-  replace: "",
-}];
+const BEFORE = [{ file: "lib/model/body.ts", find: " dry_run: {", replace: " other_kind: {" }];
 
 Deno.test("a dry run starts nothing on any node, whatever its version, and the failed can be asked again", async () => {
   await using cluster = new TestCluster();
