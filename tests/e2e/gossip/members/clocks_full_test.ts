@@ -40,25 +40,27 @@ Deno.test(
   `a node that was suspended runs nothing that has expired meanwhile${because}`,
   options,
   async () => {
-    await using cluster = new TestCluster({ flags: ["-log-level=debug"] });
+    await using cluster = new TestCluster();
+    // The hours pass for the origin too: a member that is in doubt asks it for the age of the batch.
     using clock = new FakeClock();
-    await cluster.add("n1");
+    await cluster.add("n1", { wrap: clock.wrap });
     const suspended = await cluster.add("n2", { wrap: clock.wrap });
     await cluster.together();
     const stamp = cluster.writeChecks("root.json", { root: { type: "file_exists", path: "/" } });
     suspended.signal("SIGSTOP");
     // The exit status depends on whether the suspended node is a suspect already.
-    await cluster.origin.gcheck([`-file=${stamp}`, "-no-wait", "check"]);
+    const { stdout } = await cluster.origin.gcheck([`-file=${stamp}`, "-no-wait", "check"]);
     // What n1 sent waits in the buffers of n2's machine.
     await cluster.origin.events.wait(({ event }) => event === "batch_done", { what: "batch_done" });
     clock.set(2 * 3_600_000);
     suspended.signal("SIGCONT");
-    const read = await suspended.events.wait(
-      ({ event, fields }) =>
-        event === "batch_accepted" || /expired when/.test(String(fields.message)),
-      { what: "the batch at n2" },
+    await cluster.together();
+    const { report } = await cluster.check(stamp);
+    const first = await suspended.events.wait(
+      ({ event }) => event === "batch_accepted",
+      { what: "a batch at n2" },
     );
-    assertEquals(read.event, "input_dropped");
+    assertEquals(first.fields.message, `accepted batch ${report.batch}`, `sent before: ${stdout}`);
   },
 );
 
