@@ -25,10 +25,13 @@ export function* checkSpread(trace: Trace): Generator<Violation> {
 
 /** A change that cannot be rolled back reaches no second member until the first one serves with it. */
 function* checkMigration(trace: Trace): Generator<Violation> {
-  const [first, second] = listUpdates(trace, "schema")
-    .filter(({ files, node }) => hasEffect(files, "renames") && !isDisturbed(trace, node))
-    .filter(({ node }) => trace.before.serving.includes(node));
-  if (second === undefined || second.servingBefore.includes(first!.node)) return;
+  const renames = listUpdates(trace, "schema").filter(({ files }) => hasEffect(files, "renames"));
+  const [, second] = renames
+    .filter(({ node }) => !isDisturbed(trace, node) && trace.before.serving.includes(node));
+  if (second === undefined) return;
+  // A disturbed member may fail to prove the change, but its proof counts.
+  const earlier = renames.slice(0, renames.indexOf(second));
+  if (earlier.some(({ node }) => second.servingBefore.includes(node))) return;
   yield { guarantee: 2, rule: "a rename spreads before its release", detail: describeFact(second) };
 }
 
