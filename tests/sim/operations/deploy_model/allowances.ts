@@ -15,6 +15,8 @@ export const ALLOWANCES = {
     "The return to the old files fails, because a migration has renamed a column that they need.",
   "left out":
     "A command exits with 3, and a member had a fault, or has entered the target just before the end.",
+  "left the target":
+    "A member that leaves the target in the middle of its change returns to the old version, since nobody judges the new one there.",
   "overtaken by apply":
     "A deploy fails, or its files do not stay, in a schedule that a colleague's apply has written meanwhile.",
   "mixed by apply":

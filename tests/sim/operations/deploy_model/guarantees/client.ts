@@ -60,7 +60,13 @@ function* checkReverts(trace: Trace): Generator<Violation> {
   for (
     const start of listReverts(trace).filter(({ atMs }) => atMs < (reason?.startMs ?? Infinity))
   ) {
-    yield { guarantee: 6, rule: "a good version is taken back", detail: describeFact(start) };
+    const hasLeft = facts.some(({ kind, node, isMidChange, atMs, endMs }) =>
+      kind === "other role" && isMidChange && node === start.node && atMs <= start.atMs &&
+      start.atMs <= endMs
+    );
+    const allowance = hasLeft ? "left the target" : undefined;
+    const detail = describeFact(start);
+    yield { guarantee: 6, rule: "a good version is taken back", detail, allowance };
   }
 }
 
