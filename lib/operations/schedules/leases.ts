@@ -408,7 +408,7 @@ export class Leases {
     // One arbiter may still count a lease as running although the others have leased its slot again.
     const slots = maxRepairing ? countSlots(maxRepairing, () => targeted(schedule)) : Infinity;
     const reached = failed.union(holders).add(self).size;
-    return reached >= maxFailures + slots ? slotsTakenBlock() : undefined;
+    return reached >= maxFailures + slots ? this.#explainTaken(schedule, votes) : undefined;
   }
 
   /** Resolves as soon as a majority has granted the lease, or no longer can. */
