@@ -42,6 +42,10 @@ export function* checkPlan(
     if (facts.some((it) => it.type === "disturbance" && it.node === node)) {
       return "plan of a struck member";
     }
+    // The fault of an earlier round may last until the plan, which then says that it lacks the member.
+    if (record.plan.schedules.some(({ unreached }) => unreached.includes(node!))) {
+      return "plan of a struck member";
+    }
     // After a fault in an earlier round, a member may still owe that round's migration.
     const isLate = facts.some((it) =>
       it.node === node && it.schedule === "schema" &&
