@@ -16,9 +16,12 @@ const HOME = "/srv";
 
 /**
  * Gives a process files of its own: nothing that it writes to the directories that documents name
- * reaches the real ones.
+ * reaches the real ones. Whiteouts hide the state and the configuration of a daemon of this machine.
  */
 const PRIVATE_FILES = `mount -t tmpfs none ${HOME}
+  for parent in etc/upper var/upper/lib; do
+    mkdir -p ${HOME}/.layers/$parent; mknod ${HOME}/.layers/$parent/gossipcheck c 0 0
+  done
   for folder in etc var usr/local; do
     layers=${HOME}/.layers/$folder; mkdir -p $layers/upper $layers/work
     mount -t overlay -o lowerdir=/$folder,upperdir=$layers/upper,workdir=$layers/work none /$folder
