@@ -178,7 +178,9 @@ export class Dispatcher {
     if (rank !== undefined || this.#log.log.seen.size > 0) this.#log.readPublished();
     if (!wasSender) this.catchUp();
     // Hand them over now. Their ends would wait until this node publishes them, and be lost if it dies first.
-    if (wasSender && rank === undefined) void this.#log.exchange();
+    // Not for Alertmanager: there they expire, and a brief sender has only adopted those of the other side.
+    const hasLostPlace = wasSender && rank === undefined;
+    if (hasLostPlace && !this.#sendsEachIncident) void this.#log.exchange();
     if (rank !== undefined) this.#actedMs = this.#host.clock.nowMs();
     this.#round = observation && rank !== undefined ? { ...input, observation, rank } : undefined;
     if (this.#round) this.#recordIncidents(this.#round);
