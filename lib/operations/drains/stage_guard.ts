@@ -126,8 +126,8 @@ function listServiceMembers(
 }
 
 /** Whether a member is known not to serve. One that does not answer may still be serving. */
-function isOut(answer: HealthAnswer | undefined): boolean {
-  return answer !== undefined && (answer.isDrained === true || answer.problem !== undefined);
+function isOut({ isDrained = false, problem }: HealthAnswer): boolean {
+  return isDrained || problem !== undefined;
 }
 
 /**
