@@ -103,6 +103,8 @@ export class DeploymentJudge {
   readonly inherited: Map<string, ChecksByMember> = new Map();
   /** By member that is to be changed: its report after its last `prepare`. */
   readonly baselines: Map<string, DeploymentReport> = new Map();
+  /** By member: its report with the first baseline. Observers have one too. */
+  readonly #starts = new Map<string, DeploymentReport | undefined>();
   /** The members that have missed the first baseline. Theirs may excuse what earlier stages have broken. */
   readonly #late = new Set<string>();
   /** As `StepMembers.behind`, for all steps. */
@@ -136,6 +138,12 @@ export class DeploymentJudge {
   /** Whether the baseline of a member is from before the first change. */
   hasFirstBaseline(node: string): boolean {
     return this.baselines.has(node) && !this.#late.has(node);
+  }
+
+  /** Whether a check already failed in the first baseline of its member, even if it has passed since. */
+  hasFailedAtStart({ node, schedule, check }: DeployFailure): boolean {
+    const { oldFailures = [] } = this.#starts.get(node) ?? {};
+    return oldFailures.some((old) => old.schedule === schedule && old.check === check);
   }
 
   /** The last step that a failure or a new secret of `step` waits for; `step` itself if there is none. */
@@ -281,6 +289,7 @@ export class DeploymentJudge {
   /** Records what the first baselines have shown. A member that is down has none, so nothing waits for it. */
   async #recordStart(members: readonly Participant[]): Promise<void> {
     const { deployment } = this.#session;
+    for (const { node, report } of members) this.#starts.set(node, report);
     const lost = new Set(members.filter((each) => each.lost).map(({ node }) => node));
     const hasOutage = hasPartialOutage(deployment, members);
     if (!hasOutage && lost.isDisjointFrom(this.#observers)) return;

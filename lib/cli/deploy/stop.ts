@@ -44,7 +44,9 @@ export async function stopTransaction(
   const reach = { step: mended.step, changed: withdrawn };
   const unrecovered = await findUnrecovered(running, recoveries, reach);
   const elsewhere = unrecovered.filter(({ node }) => !withdrawn.includes(node));
-  if (elsewhere.some((failure) => isReversibleHarm(failure, session.deployment))) return false;
+  // An abort restores the state at the start, so it cannot end a failure of that state.
+  const harms = elsewhere.filter((failure) => !running.judge.hasFailedAtStart(failure));
+  if (harms.some((failure) => isReversibleHarm(failure, session.deployment))) return false;
   await session.write({ cause, endedAtMs: Math.floor(context.clock.wallMs()) });
   const ends = withUnrecovered(recoveries, unrecovered);
   for (const step of steps.filter((each) => each === fix || ends.has(each.plan.name))) {

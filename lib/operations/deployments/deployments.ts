@@ -104,7 +104,6 @@ export class Deployments {
   notice(event: ScheduleRan | RepairEvent): void {
     if (event.type === "schedule_ran") {
       this.#runs.noteRun(event, () => this.#isDeploying());
-      for (const reporter of this.#reporters.values()) reporter.noteRun(event);
       return this.#order.noteRun(event.schedule);
     }
     this.#runs.noteRepair(event);

@@ -103,17 +103,6 @@ export class Inspector {
     await this.store();
   }
 
-  /** To be called with new results. A pass ends an old failure at the next `prepare`. */
-  notePasses(schedule: string, results: readonly CheckResult[]): void {
-    const { failing = [], warned = [] } = this.#baselines.get(schedule) ?? {};
-    const open = new Set([...failing, ...warned]);
-    const passes = this.#passes.get(schedule) ?? new Set();
-    for (const { check, outcome } of results) {
-      if (open.has(check) && isSuccess(outcome)) passes.add(check);
-    }
-    this.#passes.set(schedule, passes);
-  }
-
   /** Writes the baseline, and so finds out whether the state can be written. */
   async store(): Promise<void> {
     const value = encodeMessage(BASELINES, [...this.#baselines.values()]);
@@ -291,7 +280,7 @@ export class Inspector {
       // If someone else has replaced the version, the baseline does not apply.
       const isReplaced = this.#host.catalog.get(name)?.entry !== schedule.entry && !hasRepaired;
       if (isReplaced || this.#host.schedules.isStopping) return { failures: [], warnings: [] };
-      this.notePasses(name, probed.results);
+      this.#notePasses(name, probed.results);
       this.#noteMended(schedule, results);
       const warning = this.#findWarnings(schedule, probed.results);
       const warnings = warning.filter(({ check, isNew }) =>
@@ -338,6 +327,20 @@ export class Inspector {
     if (!this.#record.hasOutage || isOfOwnService || this.#isOpen(name, check)) return false;
     const { type } = definition.checks.find((each) => each.name === check)!;
     return checkType(type)?.seesOtherHosts === true;
+  }
+
+  /**
+   * A pass ends an old failure at the next `prepare`. Scheduled runs do not count: during a stage, a load balancer's
+   * check may pass only because the broken server is restarting.
+   */
+  #notePasses(schedule: string, results: readonly CheckResult[]): void {
+    const { failing = [], warned = [] } = this.#baselines.get(schedule) ?? {};
+    const open = new Set([...failing, ...warned]);
+    const passes = this.#passes.get(schedule) ?? new Set();
+    for (const { check, outcome } of results) {
+      if (open.has(check) && isSuccess(outcome)) passes.add(check);
+    }
+    this.#passes.set(schedule, passes);
   }
 
   #noteMended({ name, definition: { checks } }: Schedule, results: readonly CheckResult[]): void {
@@ -404,7 +407,7 @@ export class Inspector {
     const checks = selectJudged(schedule, { isWhole: known.isWhole, withWarnings: addsWarnings })
       .filter((check) => failing.has(check.name) || check.severity === "warning");
     const { results } = await this.#host.schedules.probe(schedule, checks);
-    this.notePasses(name, results);
+    this.#notePasses(name, results);
     const warning = listWarned(results);
     // An old failure that has become a warning no longer excuses a failure.
     const moved = withPasses(known, new Set([...this.#passes.get(name)!, ...warning]));

@@ -125,12 +125,6 @@ export class Reporter {
     }
   }
 
-  /** To be called after each scheduled run. */
-  noteRun({ schedule, results, pending, repeated }: ScheduleRan): void {
-    const fresh = results.filter(({ check }) => !pending?.has(check) && !repeated?.has(check));
-    this.#inspector.notePasses(schedule, fresh);
-  }
-
   /** To be called when planned work may restart the watched services. */
   forgetStarts(): void {
     for (const { watch } of this.#passed.values()) watch.noteRepair();
