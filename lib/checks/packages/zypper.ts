@@ -88,16 +88,24 @@ END
     else transaction --xmlout remove --dry-run --no-clean-deps --name $removals
     fi
     if [ $? != 0 ]; then
-      sed -E "s/&apos;|&quot;//g; s/&lt;/</g; s/&gt;/>/g; s,</.*,," "$work/step" >"$work/text"
-      # A current zypper has no summary, only a list of details.
-      {
-        sed -n -E 's/.*>Problem: ([0-9]+: )?//p' "$work/text" | grep -v '^Detailed information' ||
-          sed -n '/conflicting requests/d; s/^- //p' "$work/text"
-      } | uniq | sed '$!s/$/;/' >"$work/problem"
+      strip_xml
+      list_problems | uniq | sed '$!s/$/;/' >"$work/problem"
       refuse_with
       return
     fi
     read_plan
+  }
+  # The report of a failure quotes the last step.
+  strip_xml() {
+    sed -E 's/^<message type="error">/Error: /; s/<[^>]*>//g; s/&apos;|&quot;//g; s/&lt;/</g; s/&gt;/>/g' \\
+      "$work/step" >"$work/text"
+    mv "$work/text" "$work/step"
+  }
+  # A current zypper has no summary, only a list of details. It names a lock only in its solutions.
+  list_problems() {
+    sed -n -E 's/^(Error: )?Problem: ([0-9]+: )?//p' "$work/step" | grep -v '^Detailed information' ||
+      sed -n '/conflicting requests/d; s/^- //p; s/.*remove lock to allow [a-z]* of \\([^[]*\\).*/\\1 is locked/p' "$work/step" | grep . ||
+      sed -n 's/^- //p' "$work/step"
   }
   read_plan() {
     awk 'function value(key) { return match($0, " " key "=.[^ ]*") ? substr($0, RSTART + length(key) + 3, RLENGTH - length(key) - 4) : "-" }
