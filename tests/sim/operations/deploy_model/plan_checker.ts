@@ -42,10 +42,9 @@ export function* checkPlan(
     if (facts.some((it) => it.type === "disturbance" && it.node === node)) {
       return "plan of a struck member";
     }
-    // The fault of an earlier round may last until the plan, which then says that it lacks the member.
-    if (record.plan.schedules.some(({ unreached }) => unreached.includes(node!))) {
-      return "plan of a struck member";
-    }
+    // The fault of an earlier round may last until the plan, which then says that it lacks the member's steps.
+    const own = record.plan.schedules.find((it) => it.schedule === subject!.split("/")[0]);
+    if (own?.unreached.includes(node!) && !certain.has(detail)) return "plan of a struck member";
     // After a fault in an earlier round, a member may still owe that round's migration.
     const isLate = facts.some((it) =>
       it.node === node && it.schedule === "schema" &&
