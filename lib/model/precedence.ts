@@ -12,7 +12,7 @@ import { BATCH_ID, batchIds } from "./id_codec.ts";
 export const PREDECESSORS_MAX = 32;
 /** Maximum number of batches that a batch names as underway. Members ask the origins about further ones. */
 export const UNDERWAY_MAX = 64;
-/** Maximum number of members that a batch names as suspect. */
+/** Maximum number of members that a batch names as unreachable. */
 export const SUSPECTS_MAX = 16;
 /** The highest rank. */
 export const RANK_MAX: number = 2 ** 52;
@@ -41,7 +41,7 @@ export interface Precedence {
   readonly endedRank: number;
   /** Further batches, of any origin, that had not ended then. Absent from releases up to 0.10.0. */
   readonly underway?: readonly BatchId[];
-  /** The members that the origin suspected then. This batch may end without them before they notice. */
+  /** The members that were suspect or down for the origin. This batch may end without them before they notice. */
   readonly suspects?: readonly string[];
 }
 

@@ -29,7 +29,7 @@ export class Contact {
   /** For each other member that is alive or suspect: since when it surely knows that this node is up. */
   readonly #active = new Map<string, number>();
   readonly #suspects = new Set<string>();
-  /** The members that have failed or left. */
+  /** The members that have failed or left, the latest last. */
   readonly #down = new Set<string>();
   /** Since when each suspect or failed member has not been alive, the oldest first. */
   readonly #lost = new Map<string, number>();
@@ -66,9 +66,9 @@ export class Contact {
     else if (wasActive && !this.#lost.has(name)) this.#lost.set(name, nowMs);
   }
 
-  /** The members that this node suspects. */
-  listSuspects(): string[] {
-    return [...this.#suspects];
+  /** The members that this node's batches do not wait for: the suspects, and then the last to go down. */
+  listUnreachable(): string[] {
+    return [...this.#suspects, ...[...this.#down].reverse()];
   }
 
   /** Whether another member is up, and has known since `sinceMs` that this node is up too. */

@@ -60,10 +60,10 @@ export class Overlaps {
     const sinceMs = clock.nowMs() - delayMs;
     const origin = batch.origin.name;
     const isKnown = origin === self || contact.isKnownTo(origin, sinceMs);
-    const wasSuspected = batch.precedence?.suspects?.includes(self) === true;
+    const wasUnreachable = batch.precedence?.suspects?.includes(self) === true;
     return {
       batch,
-      awaitedSinceMs: isKnown && !wasSuspected ? sinceMs : -Infinity,
+      awaitedSinceMs: isKnown && !wasUnreachable ? sinceMs : -Infinity,
       hasArrivedLate: delayMs > LATE_MS,
     };
   }

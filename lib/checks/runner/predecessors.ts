@@ -34,7 +34,7 @@ export interface PredecessorsOptions {
   readonly own: Pick<OwnBatches, "endedRank" | "list">;
   /** The batches of which this node knows as a member that they are underway (`overlaps.ts`). */
   readonly listWitnessed: () => readonly Batch[];
-  readonly listSuspects: () => readonly string[];
+  readonly listUnreachable: () => readonly string[];
 }
 
 /** A batch that the next batch names as a predecessor. */
@@ -70,7 +70,7 @@ export class Predecessors {
 
   /** The precedence of a batch that is issued now. */
   next(): Precedence {
-    const { self, clock, own, listWitnessed, listSuspects } = this.#options;
+    const { self, clock, own, listWitnessed, listUnreachable } = this.#options;
     const rank = Math.min(RANK_MAX, Math.max(Math.floor(clock.wallMs()), this.#highestRank + 1));
     // A batch is added only once it is durable. One that is issued meanwhile must not get the same rank.
     this.#highestRank = rank;
@@ -87,7 +87,7 @@ export class Predecessors {
       after: this.listAfter(),
       endedRank,
       underway: underway.slice(0, UNDERWAY_MAX).map(({ id }) => id),
-      suspects: listSuspects().slice(0, SUSPECTS_MAX),
+      suspects: listUnreachable().slice(0, SUSPECTS_MAX),
     };
   }
 

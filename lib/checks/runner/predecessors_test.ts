@@ -22,7 +22,7 @@ function bench() {
     },
     own,
     listWitnessed: () => witnessed,
-    listSuspects: () => [],
+    listUnreachable: () => [],
   });
   const issue = (number: number) => {
     const batch = checkBatch({ id: testId(number), precedence: predecessors.next() });

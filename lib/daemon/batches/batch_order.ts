@@ -102,7 +102,7 @@ export function startBatchOrder(options: BatchOrderOptions): BatchOrder {
     batches,
     own,
     listWitnessed: () => queue.listWitnessed(),
-    listSuspects: () => contact.listSuspects(),
+    listUnreachable: () => contact.listUnreachable(),
   });
 
   const add = (batch: Batch, body: () => ReadBody): boolean => {
