@@ -101,10 +101,11 @@ function* checkWarnings(trace: Trace): Generator<Violation> {
   if (first!.end!.code !== 0 || !isAlone || updates.length < 2) return;
   // A new password has locked all members out, and the first one still lacks the new port of its proxy.
   const isSiteDown = updates[1]!.servingBefore.length === 0 && old.app.port !== wanted.app.port;
+  const second = isSiteDown ? listUpdates(trace, "proxy")[1] : updates[1];
   const warnings = first!.output.filter(({ isStderr }) => isStderr);
   for (const [effect, check] of Object.entries(WARNINGS)) {
     if (!hasEffect(wanted.app, effect) || hasEffect(old.app, effect)) continue;
-    const dueMs = effect === "warns" && !isSiteDown ? updates[1]!.atMs : Infinity;
+    const dueMs = effect === "warns" ? second?.atMs ?? Infinity : Infinity;
     if (warnings.some(({ text, atMs }) => text.includes(check) && atMs <= dueMs)) continue;
     yield { guarantee: 1, rule: "a new warning is not named", detail: check };
   }
