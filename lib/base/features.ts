@@ -20,7 +20,7 @@ export interface Requirement {
 }
 
 /** The oldest release whose members, daemons and clients work with this one: the previous release. */
-export const OLDEST_PEER = "0.10.0";
+export const OLDEST_PEER = "0.11.0";
 
 /** What is wrong with the members below `OLDEST_PEER`, and the remedy. */
 export const TOO_OLD = `too old, upgrade to ${OLDEST_PEER} or later`;
@@ -36,12 +36,7 @@ export function isTooOld(
 }
 
 /** The first release that has each feature. */
-export const FEATURES = {
-  /** A member answers the call `batch.newest`. */
-  newestBatches: "0.11.0",
-  /** A member's answer about its health never quotes the output of a service. */
-  markedQuotes: "0.11.0",
-} as const satisfies Record<string, Release>;
+export const FEATURES = {} as const satisfies Record<string, Release>;
 
 /** The name of a feature that not every release has. */
 export type Feature = keyof typeof FEATURES;

@@ -24,6 +24,7 @@ export const RELEASES: readonly Release[] = [
   { version: "0.8.0", commit: "3edf813711a1d78966a3eaf8fc890cc779315c02" },
   { version: "0.9.0", commit: "013b91454f00f55e6121b4c7cc95eaa7c109df4a" },
   { version: "0.10.0", commit: "988f92d03e3d0634e6e951baa831d7074bac0e50" },
+  { version: "0.11.0", commit: "54c4f9210882f41165c2e3c2c5e1bef72ce91ff2" },
 ];
 
 /** Those of the releases that must work in one cluster with this version: the last one. */

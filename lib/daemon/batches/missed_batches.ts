@@ -7,7 +7,6 @@
  * @module
  */
 import type { Request } from "../api/protocol.ts";
-import { supports } from "../../base/features.ts";
 import { boolean } from "../../base/msgpack_codec.ts";
 import { pause, within } from "../../base/platform/on_abort.ts";
 import type { Clock, Random, Timers } from "../../base/platform/runtime.ts";
@@ -82,8 +81,7 @@ export class MissedBatches {
   async #fetch(): Promise<void> {
     const { clock, peers, random, timers } = this.#options;
     await this.#awaitRejoin();
-    const members = [...peers.peers()]
-      .filter((peer) => peer.state === "alive" && supports(peer, "newestBatches"));
+    const members = [...peers.peers()].filter((peer) => peer.state === "alive");
     if (members.length === 0) return;
     const startMs = clock.nowMs();
     const ended = new AbortController();

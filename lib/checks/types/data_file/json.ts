@@ -5,7 +5,6 @@
  */
 import { Buffer } from "node:buffer";
 import { bytesText } from "../../../base/byte_size.ts";
-import { isObject } from "../../../base/data_formats/json_values.ts";
 import { HostError } from "../../../base/errors.ts";
 import { JSON_FILE_MAX_BYTES } from "../../../base/limits.ts";
 import { decodeUtf8 } from "../../../base/utf8.ts";
@@ -34,7 +33,7 @@ import { defaultLine, managedAt } from "../../repairs/wanted.ts";
 import { describeAttributes } from "../../repairs/whole_file.ts";
 import { DATA_FIELDS, defineDataFile, listWanted, PARSE_STEPS } from "./definition.ts";
 import { EDIT_JSON, type EditedJson } from "./json_edit.ts";
-import { findUnwritable, listSettings, ROOT_PATH } from "./json_settings.ts";
+import { findUnwritable, listSettings } from "./json_settings.ts";
 
 const READER = defineDataFile({
   name: "json",
@@ -68,10 +67,6 @@ interface SeenJson extends EditableFile {
 export const JSON_FILE: CheckType = defineCheckType({
   ...READER,
   fields: FIELDS,
-  listAddedUses({ repair, values = {} }) {
-    const setsRoot = repair === true && isObject(values) && ROOT_PATH in values;
-    return setsRoot ? [{ what: `a repair of ${ROOT_PATH}`, since: "0.11.0" }] : [];
-  },
   inputs: ({ repair }) => repair === true ? ["files", "accounts"] : ["files"],
   findWarnings: (fields) => warnOfReadableSecret(fields, fields.values),
   async probe(fields, context, given) {

@@ -117,10 +117,6 @@ export const PACKAGE: CheckType = defineCheckType({
         "The default `action_timeout` is 1h.",
     }),
   },
-  listAddedUses: ({ hold, absent }) =>
-    hold === true && absent === true
-      ? [{ what: "the hold of an absent package", since: ALL_HOLDS_SINCE }]
-      : [],
   readsFiles: () => false,
   needsProcesses: true,
   addition: {
