@@ -12,7 +12,7 @@ import type { Outcome } from "../model/check.ts";
 import type { TagChange } from "../model/tag_change.ts";
 import type { Silences } from "../monitoring/silences/silences.ts";
 import { coversMember } from "../model/views/silence_model.ts";
-import { type BatchOrder, startBatchOrder } from "./batches/batch_order.ts";
+import { type BatchOrder, startBatchOrder } from "./order/batch_order.ts";
 import { BatchRuns } from "./batches/batch_runs.ts";
 import type { Catalog } from "../operations/schedules/catalog.ts";
 import type { Core } from "./core.ts";

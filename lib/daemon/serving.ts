@@ -98,7 +98,7 @@ export class Serving {
       connectsBack: (member) => connectsBack(calls, member),
       findObstacle: async (request, signal) => {
         const obstacle = await findUnreachable(core, request, signal);
-        if (obstacle === undefined) await order.missed.fetchBefore(request);
+        if (obstacle === undefined) await order.newest.fetchBefore(request);
         return obstacle;
       },
       peers,

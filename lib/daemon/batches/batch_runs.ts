@@ -29,7 +29,7 @@ import type { DetachedActions } from "../../base/platform/host.ts";
 import type { BatchStore, JournalRecord } from "../journal/batch_store.ts";
 import type { ResumableRun } from "../journal/interrupted.ts";
 import { ANNOUNCE_TIMEOUT_MS, STATE_GRACE_MS } from "../../base/limits.ts";
-import type { BatchQueue, QueueEntry, Turn } from "../../checks/runner/batch_queue.ts";
+import type { BatchQueue, QueueEntry, Turn } from "../order/batch_queue.ts";
 import { Gate, type WaitLimit } from "../../checks/runner/gate.ts";
 import { detachedId } from "../../checks/runner/actions/detached.ts";
 import { isPlainReboot, rebootOptions } from "../../checks/runner/actions/reboots.ts";

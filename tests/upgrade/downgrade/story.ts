@@ -11,7 +11,7 @@ import { ApiClient } from "../../../lib/daemon/api/api_client.ts";
 import { EntryWriter } from "../../../lib/daemon/api/entry_changes.ts";
 import { encodeMessage } from "../../../lib/base/msgpack_codec.ts";
 import { markFor } from "../../../lib/cli/commands/schedules/mark_renewal.ts";
-import { CUTOFF } from "../../../lib/daemon/batches/batch_order.ts";
+import { CUTOFF } from "../../../lib/daemon/order/batch_order.ts";
 import { newBatchId } from "../../../lib/model/id.ts";
 import {
   digestChecks,

@@ -21,16 +21,16 @@ import {
   row,
 } from "../../base/msgpack_codec.ts";
 import type { OpenRecords } from "../../base/platform/records.ts";
-import { BatchQueue } from "../../checks/runner/batch_queue.ts";
-import { Contact } from "../../checks/runner/contact.ts";
-import type { Cutoff } from "../../checks/runner/missing_batches.ts";
-import { type AskOrigin, hasExactEnd, Overlaps } from "../../checks/runner/overlaps.ts";
-import { OwnBatches } from "../../checks/runner/own_batches.ts";
-import { Predecessors } from "../../checks/runner/predecessors.ts";
+import { BatchQueue } from "./batch_queue.ts";
+import { Contact } from "./contact.ts";
+import type { Cutoff } from "./missing_batches.ts";
+import { type AskOrigin, hasExactEnd, Overlaps } from "./overlaps.ts";
+import { OwnBatches } from "./own_batches.ts";
+import { Predecessors } from "./predecessors.ts";
 import type { Lag } from "../../base/platform/lag.ts";
 import type { Clock, Random, Timers } from "../../base/platform/runtime.ts";
 import type { DaemonEvents } from "../events.ts";
-import { MissedBatches } from "./missed_batches.ts";
+import { NewestBatches } from "./newest_batches.ts";
 
 /** Asks the origin of the `earlier` batches which of them were underway when `later` was sent. */
 const WERE_UNDERWAY: Method<
@@ -71,7 +71,7 @@ export interface BatchOrderOptions {
 export interface BatchOrder {
   readonly predecessors: Predecessors;
   readonly queue: BatchQueue;
-  readonly missed: MissedBatches;
+  readonly newest: NewestBatches;
 }
 
 /** Starts the ordering. It must subscribe to `events` before the runs do. */
@@ -119,8 +119,8 @@ export function startBatchOrder(options: BatchOrderOptions): BatchOrder {
   });
   const { random } = options;
   const parts = { batches, peers, calls, contact, predecessors, timers, random };
-  const missed = new MissedBatches({ ...parts, clock: node.lag.suspendClock });
-  return { predecessors, queue, missed };
+  const newest = new NewestBatches({ ...parts, clock: node.lag.suspendClock });
+  return { predecessors, queue, newest };
 }
 
 function watchContact({ node, events }: BatchOrderOptions): Contact {

@@ -17,7 +17,7 @@ import { REPORT_NOTES_MAX } from "../../base/limits.ts";
 import { onAbort } from "../../base/platform/on_abort.ts";
 import { MissingBatches, type MissingBatchesOptions } from "./missing_batches.ts";
 import type { LocalBatch, Overlaps } from "./overlaps.ts";
-import type { BatchWait } from "./waits.ts";
+import type { BatchWait } from "../../checks/runner/waits.ts";
 
 /** The delay before an origin that has not answered is asked again. */
 const ASK_AGAIN_MS = 1_000;

@@ -11,8 +11,8 @@ import { boolean } from "../../base/msgpack_codec.ts";
 import { pause, within } from "../../base/platform/on_abort.ts";
 import type { Clock, Random, Timers } from "../../base/platform/runtime.ts";
 import { changesHost } from "../../checks/effects.ts";
-import type { Contact } from "../../checks/runner/contact.ts";
-import type { Predecessors } from "../../checks/runner/predecessors.ts";
+import type { Contact } from "./contact.ts";
+import type { Predecessors } from "./predecessors.ts";
 import type { Dissemination } from "../../gossip/batches/dissemination.ts";
 import { sample } from "../../gossip/batches/sample.ts";
 import type { Peer, PeerView } from "../../gossip/batches/types.ts";
@@ -39,7 +39,7 @@ const NEWEST: Method<boolean, readonly BatchId[]> = {
   response: batchIds(PREDECESSORS_MAX),
 };
 
-export interface MissedBatchesOptions {
+export interface NewestBatchesOptions {
   readonly batches: Pick<Dissemination, "fetch" | "hasSeen">;
   readonly peers: PeerView;
   readonly calls: PeerCalls;
@@ -52,14 +52,14 @@ export interface MissedBatchesOptions {
 }
 
 /** Both sides of the question. */
-export class MissedBatches {
-  readonly #options: MissedBatchesOptions;
+export class NewestBatches {
+  readonly #options: NewestBatchesOptions;
   readonly #startMs: number;
   /** When the last attempt that got an answer began. */
   #askedMs = -Infinity;
   #attempt: Promise<void> | undefined;
 
-  constructor(options: MissedBatchesOptions) {
+  constructor(options: NewestBatchesOptions) {
     this.#options = options;
     this.#startMs = options.clock.nowMs();
     options.calls.serve(NEWEST, () => options.predecessors.listAfter().map(({ id }) => id));

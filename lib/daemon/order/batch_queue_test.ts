@@ -6,7 +6,7 @@ import type { Precedence } from "../../model/precedence.ts";
 import { BatchQueue, type QueueEntry } from "./batch_queue.ts";
 import { Contact } from "./contact.ts";
 import { Overlaps } from "./overlaps.ts";
-import { describeWait } from "./waits.ts";
+import { describeWait } from "../../checks/runner/waits.ts";
 
 const ADDRESS = { host: "192.0.2.1", port: 3505 };
 /** A batch of this age was sent before the member started. */
