@@ -4,14 +4,15 @@
  *
  * It normally ends within a second. After an outage of the whole cluster it lasts until all members are back,
  * or for 10 minutes (`gossip/replication/catch_up.ts`), because the last member to go down may have a newer
- * schedule. Notifications need only a majority: an outdated log causes at worst what a partition does.
+ * schedule. Notifications need only a majority: an outdated log causes at worst what a partition does. A
+ * node that has met no member has no majority, even if it was the last one up: the others may have returned
+ * and sent alerts since.
  * @module
  */
 import { within } from "../base/platform/on_abort.ts";
 import type { Timers } from "../base/platform/runtime.ts";
 import type { Replication } from "../gossip/replication/replication.ts";
 import type { StartPhase } from "../model/start_phase.ts";
-import type { MembersBefore } from "./absence.ts";
 import type { MemberView } from "./member_view.ts";
 
 /** The deadline of `waitBriefly`, from its first call. */
@@ -19,8 +20,7 @@ const BRIEF_WAIT_MS = 15_000;
 
 export interface CatchUpPhaseOptions {
   readonly replication: Pick<Replication, "catchingUp" | "hasMajority">;
-  readonly members: Pick<MemberView, "isAlone" | "alive">;
-  readonly before: Pick<MembersBefore, "countAwaited">;
+  readonly members: Pick<MemberView, "isAlone">;
   readonly timers: Timers;
 }
 
@@ -40,10 +40,7 @@ export class CatchUpPhase implements StartPhase {
   }
 
   get hasMajority(): boolean {
-    const { replication, members, before } = this.#options;
-    if (this.pending === undefined || replication.hasMajority) return true;
-    // A node that was the last one up, or one of the last two, has nobody to fetch from.
-    return before.countAwaited() <= 1 && members.alive().length === 0;
+    return this.pending === undefined || this.#options.replication.hasMajority;
   }
 
   async waitBriefly(): Promise<void> {

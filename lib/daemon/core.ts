@@ -180,7 +180,7 @@ export class Core {
       onOperatorEntry: () => events.publish({ type: "operator_entry" }),
       distrust: (entry) => trust.judgeEntry(entry).refusal?.reason,
     });
-    const startPhase = new CatchUpPhase({ replication, members, before, timers });
+    const startPhase = new CatchUpPhase({ replication, members, timers });
     this.common = { ...common, replication, startPhase };
     const forgotten = new ForgottenMembers({
       ...this.common,

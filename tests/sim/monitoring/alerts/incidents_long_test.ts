@@ -187,7 +187,7 @@ Deno.test("the end of a forgotten member is not sent again in place of a recover
 });
 
 Deno.test("a sender that has not caught up since its start ends no earlier alert", async () => {
-  using world = await watched(3);
+  using world = await watched(2);
   const [n0, n1] = world.daemons;
   n1.break("disk");
   assertEquals(await world.after(MINUTE), [FAILS]);

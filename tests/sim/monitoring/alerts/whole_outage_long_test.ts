@@ -35,6 +35,8 @@ for (const size of [2, 3]) {
     n0.mend("disk");
     away.mend("disk");
     for (const daemon of [n0, ...others]) await daemon.start();
+    // One of two is no majority.
+    if (size === 2) assertEquals(await listSent(world, 10 * MINUTE), []);
     assertEquals(await listSent(world, MINUTE), [
       "chat resolved cert",
       "pager resolved cert n0",
@@ -58,3 +60,29 @@ Deno.test("a member that is away after an outage still counts towards -alert-whe
   await away.start();
   assertEquals(await listSent(world, 2 * MINUTE), []);
 });
+
+for (const wasLastUp of [false, true]) {
+  const which = wasLastUp ? "the last one up" : "the first one down";
+  Deno.test(`one of two that restarts cut off resolves no alert of the other, as ${which}`, async () => {
+    using world = await DaemonWorld.of(2, { settings: notifying() });
+    const [n0, n1] = world.daemons;
+    await n0.addSchedule("base", "-every 10s", check("disk"));
+    n1.break("disk");
+    assertEquals(await listSent(world, MINUTE), ["ops firing disk"]);
+    if (wasLastUp) {
+      n0.kill();
+      await world.pass(MINUTE);
+    }
+    n1.kill();
+    n1.mend("disk");
+    n0.break("disk");
+    if (wasLastUp) await n0.start();
+    assertEquals(await listSent(world, 2 * MINUTE), ["ops update disk"]);
+    world.partition([n1]);
+    await n1.start();
+    assertEquals(await listSent(world, 3 * MINUTE), []);
+    world.heal();
+    n0.mend("disk");
+    assertEquals(await listSent(world, 2 * MINUTE), ["ops resolved disk"]);
+  });
+}
