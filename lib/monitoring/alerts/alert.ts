@@ -147,7 +147,7 @@ export interface AlertNews extends AlertSubject {
   readonly over?: true;
   /** For `resolved`: when the problem was over, in ISO 8601. */
   readonly ended_at?: string;
-  /** For `resolved`: set if the previous message had more members, whose problem ended earlier. */
+  /** For `resolved`: set if earlier messages had further members, whose problem ended earlier. */
   readonly ended_earlier?: true;
 }
 

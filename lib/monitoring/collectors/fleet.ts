@@ -132,6 +132,10 @@ export class Fleet implements FleetView {
   readonly #startMs: number;
   /** When this session has seen members fail or leave, by the monotonic clock. */
   readonly #down = new Map<string, number>();
+  /** The members in `#down` that this session has only read from its disk. */
+  readonly #unheard = new Set<string>();
+  /** When this session has last seen members return that it had seen go down, in Unix milliseconds. */
+  readonly #returns = new Map<string, number>();
   /** The recent answers, by their queries. */
   readonly #availabilities = new Map<string, Promise<Availability>>();
   #receivers: readonly ReceiverState[] = [];
@@ -253,7 +257,7 @@ export class Fleet implements FleetView {
     }
     const peer = this.#options.peers.peer(name);
     if (peer === undefined) {
-      this.#down.delete(name);
+      for (const each of [this.#down, this.#unheard, this.#returns]) each.delete(name);
       return;
     }
     if (name === this.#name || !peer.runsGossipcheck) return;
@@ -261,9 +265,11 @@ export class Fleet implements FleetView {
     if (isUp(peer) === wasUp) return;
     if (wasUp) {
       this.#down.set(name, this.#options.clock.nowMs());
+      if (peer.unheard) this.#unheard.add(name);
       this.#unseen?.push(this.#memberEvent(name, peer.state === "left" ? "left" : "failed"));
     } else {
       this.#down.delete(name);
+      if (!this.#unheard.delete(name)) this.#returns.set(name, this.#options.clock.wallMs());
       this.#unseen?.push(this.#memberEvent(name, "returned"));
     }
   }
@@ -341,6 +347,11 @@ export class Fleet implements FleetView {
   /** Whether a member has not been alive since the start of this node. */
   isUnheard(name: string): boolean {
     return this.#options.peers.peer(name)?.unheard === true;
+  }
+
+  /** When a member has last returned after this session saw it go down, in Unix milliseconds. */
+  findReturnMs(name: string): number | undefined {
+    return this.#returns.get(name);
   }
 
   /** The session that the membership knows of another member. */

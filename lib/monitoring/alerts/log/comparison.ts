@@ -8,7 +8,7 @@ import { REPAIR_NEWS_MS } from "../../../model/views/fleet_model.ts";
 import type { Alert, AlertSubject, Incident } from "../alert.ts";
 import { isEvent } from "../kinds.ts";
 import type { Observation } from "../observe/observation.ts";
-import { isFinal, type Resolution } from "../observe/proofs.ts";
+import { isFinal, mayBeCutOff, type Resolution } from "../observe/proofs.ts";
 import type { LoggedAlert } from "./logged_alerts.ts";
 import {
   COUNTED,
@@ -40,7 +40,8 @@ export interface IncidentGroup {
   readonly record: IncidentRecord;
   /**
    * - `shown`: the status has them, and they are not suppressed.
-   * - `held`: they are suppressed, have not lasted long enough, or are events that are no longer selected.
+   * - `held`: they are suppressed, have not lasted long enough, are events that are no longer selected, or
+   *   may be ended only by another sender.
    * - `ending`: they have ended, but their record is still open.
    * - `unknown`: the status neither has them nor proves that they have ended.
    * - `closed`: their record is closed.
@@ -325,10 +326,26 @@ function findAbsentState(
     const isSuppressed = isHeld || isPaused(subject, observation);
     return { state: isSuppressed ? "held" : "unknown", endsWhenSettled };
   }
+  if (resolution === "passed" && belongsToOtherSide(record, node, observation)) {
+    return { state: "held" };
+  }
   if (!mayEventReturn(subject, resolution, age)) return { state: "ending", resolution, isHeld };
 
   const maySend = !isHeld && proofs.selects(subject, node);
   return { state: maySend ? "unknown" : "held" };
+}
+
+/**
+ * Whether a member may still have failed for the sender that has reported that. It is no recovery that the
+ * member answers on this side of a partition, unless it had stopped answering here too.
+ */
+function belongsToOtherSide(
+  { sender, sinceMs }: IncidentRecord,
+  node: string | undefined,
+  { proofs }: Observation,
+): boolean {
+  if (sender === undefined || proofs.hasSeenReturn(node, sinceMs)) return false;
+  return mayBeCutOff(proofs.findState(proofs.findName(sender)));
 }
 
 /** Whether a pause suppresses an alert, also for a member that has lost its results in a reboot. */

@@ -4,6 +4,7 @@
  * again.
  * @module
  */
+import { hashIncident } from "../alert.ts";
 import type { IncidentGroup } from "./comparison.ts";
 import { advance, isOwed } from "./deliveries.ts";
 import type { DueMessage } from "./due_messages.ts";
@@ -58,12 +59,15 @@ export interface Acceptance extends AlertVersions {
   readonly count: number;
   /** In Unix milliseconds. */
   readonly acceptedAtMs: number;
+  /** The name of this node. */
+  readonly sender: string;
 }
 
 /** Records that the receiver has accepted a message. */
 export function recordAcceptance(due: DueMessage, acceptance: Acceptance): LogEdit {
   const { compared: { subject }, record, reported, lowered, ended } = due;
   const { serial, count, acceptedAtMs, before, now } = acceptance;
+  const sender = subject.kind === "member_failed" && { sender: hashIncident(acceptance.sender) };
   // Record what was sent, so that anything that has become worse in the meantime is sent again.
   const put = [...new Set([...reported, ...lowered])].flatMap((told) =>
     findPresent(told, now).map((present) => ({
@@ -74,13 +78,16 @@ export function recordAcceptance(due: DueMessage, acceptance: Acceptance): LogEd
       ...(present.isFlapping && !told.record.isFlapping &&
         { isFlapping: undefined, reason: told.record.reason }),
       serial,
+      ...sender,
       isTentative: undefined,
       isLate: told.state === "closed" || undefined,
     }))
   );
   const drop = ended.flatMap((each) => findPresent(each, now))
     .filter(({ resolution, delivery }) => resolution !== undefined && !isOwed(delivery));
-  const value = { ...record, serial, count, acceptedAtMs, isAccepted: true };
+  const isUsual = record.state === "resolved" || (record.totalCount ?? 0) <= count;
+  const total = isUsual && { totalCount: undefined };
+  const value = { ...record, ...total, serial, count, acceptedAtMs, isAccepted: true };
   return { subject, put, drop, message: { value, replaces: before?.messageVersions ?? [] } };
 }
 

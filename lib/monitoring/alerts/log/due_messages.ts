@@ -16,6 +16,7 @@ import { isAboutLines, type Observation } from "../observe/observation.ts";
 import { isFinal, type Resolution } from "../observe/proofs.ts";
 import {
   type ComparedAlert,
+  countMembers,
   type IncidentGroup,
   knowsLastMessage,
   listNames,
@@ -23,7 +24,7 @@ import {
 } from "./comparison.ts";
 import { isOwed } from "./deliveries.ts";
 import { addRecentMembers, hasReturningMember } from "./flapping.ts";
-import { findEndSerial, isFiring, isQuiet, wasEnded } from "./logged_alerts.ts";
+import { countReported, findEndSerial, isFiring, isQuiet, wasEnded } from "./logged_alerts.ts";
 import type { MessageRecord } from "./notification_log.ts";
 
 /**
@@ -210,16 +211,36 @@ function makeMessage(
   const lowered = compared.groups.filter(isLowered);
   const endSerial = findEndSerial(compared.messageVersions);
   const recentMembers = addRecentMembers(compared, record.recentMembers, reported);
+  const totalCount = countWithEarlier(compared, reported);
   return {
     compared,
     state,
     reason,
     delayMs: 0,
-    record: { ...record, severity, endSerial, recentMembers },
+    record: { ...record, severity, endSerial, recentMembers, totalCount },
     reported,
     lowered,
     ended: [],
   };
+}
+
+/** The `totalCount` of a message that reports some incidents. Only a shared alert has one. */
+function countWithEarlier(
+  { subject, message }: ComparedAlert,
+  reported: readonly IncidentGroup[],
+): number | undefined {
+  if (subject.node !== undefined || findRules(subject).listsNews) return undefined;
+  const hasBegun = message !== undefined && message.state !== "resolved";
+  const isNew = ({ record }: IncidentGroup) => {
+    if (!hasBegun) return true;
+    // The attempt of a start is recorded with its members, but that of an update is not.
+    if (!message.isAccepted) return record.delivery === "waiting";
+    return record.serial === undefined && isOwed(record.delivery);
+  };
+  // A message in the past tense has the end of its members.
+  const added = reported.filter((each) => each.state !== "closed" && isNew(each));
+  const before = hasBegun ? countReported(message) : 0;
+  return added.reduce((sum, { record }) => sum + countMembers(record), before);
 }
 
 /** The message for an alert that the receiver may not know to be firing. */
@@ -392,12 +413,13 @@ function findEnd(whole: ComparedAlert, context: MessageContext): DueMessage | un
   const resolution = resolutions.length === 0 ? message!.resolution : chooseResolution(resolutions);
   const ended = groups.filter(({ state }) => state === "closed");
   const recentMembers = addRecentMembers(compared, message!.recentMembers, ended);
+  const totalCount = countReported(message!);
   return {
     compared,
     state: "resolved",
     reason,
     delayMs: END_DELAYS_MS[reason],
-    record: { ...message!, state: "resolved", lastEnd, resolution, recentMembers },
+    record: { ...message!, state: "resolved", lastEnd, resolution, recentMembers, totalCount },
     reported: [],
     lowered: [],
     ended,

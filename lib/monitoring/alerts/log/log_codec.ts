@@ -75,6 +75,7 @@ const INCIDENT = row<PackedRecord>({
   hasLines: trailing(boolean),
   serial: trailing(SERIAL),
   isFlapping: trailing(boolean),
+  sender: trailing(count(2 ** 48)),
 });
 
 const MESSAGE = row<MessageRecord>({
@@ -90,6 +91,7 @@ const MESSAGE = row<MessageRecord>({
   acceptedAtMs: trailing(TIME),
   endSerial: trailing(SERIAL),
   recentMembers: trailing(list(count(RECENT_MEMBERS.hashes), RECENT_MEMBERS.max)),
+  totalCount: trailing(count()),
 });
 
 function versions<Value>(value: Codec<Value>): Codec<readonly RecordVersion<Value>[]> {

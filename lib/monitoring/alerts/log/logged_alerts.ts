@@ -31,6 +31,9 @@ export interface LoggedAlert {
   readonly indexes: ReadonlyMap<number, number>;
 }
 
+/** More than the members of any cluster. Each partition can double the bound of an alert that lasts. */
+const REPORTED_MAX = 2 ** 20;
+
 /** A log is read in each round, and the records of most alerts stay the same objects. */
 const READ = new WeakMap<AlertRecords, LoggedAlert>();
 
@@ -71,6 +74,12 @@ export function isFiring(message: MessageRecord | undefined): message is Message
 /** Whether the receiver has certainly got the end of an alert, or has never been sent the alert. */
 export function isQuiet(message: MessageRecord | undefined): boolean {
   return message === undefined || (message.isAccepted && message.state === "resolved");
+}
+
+/** An upper bound of the members that the receiver was told to have an alert, since that began. */
+export function countReported({ count, totalCount, isAccepted }: MessageRecord): number {
+  // Until it is accepted, a message has the `count` of the one before.
+  return isAccepted ? Math.max(count, totalCount ?? 0) : totalCount ?? count;
 }
 
 /** The `serial` of the last end of an alert that the receiver has accepted; undefined if none is known. */
@@ -135,5 +144,12 @@ function combine(versions: AlertRecords["messages"]): MessageRecord | undefined 
     open === undefined || (state !== "resolved" && lastEnd === open.lastEnd);
   const isAccepted = values.every((each) => each.isAccepted && agrees(each));
   const { resolution } = values.find(({ state }) => state === "resolved") ?? values[0]!;
-  return { ...open ?? values[0]!, serial: values[0]!.serial, isAccepted, resolution };
+  const totalCount = sumReported(values);
+  return { ...open ?? values[0]!, serial: values[0]!.serial, isAccepted, resolution, totalCount };
+}
+
+/** The members that concurrent messages may have reported. The sides of a partition report different ones. */
+function sumReported(messages: readonly MessageRecord[]): number {
+  const open = messages.filter((each) => !isQuiet(each));
+  return Math.min(REPORTED_MAX, open.reduce((sum, each) => sum + countReported(each), 0));
 }

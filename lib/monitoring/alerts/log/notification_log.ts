@@ -66,6 +66,8 @@ export interface IncidentRecord {
   readonly serial?: number | undefined;
   /** Set if the receiver knows that its check flaps, or will learn it when the incident is sent. */
   readonly isFlapping?: boolean | undefined;
+  /** For `member_failed`: the `hashIncident` of the sender that has reported it. A sender of 0.11.0 drops it. */
+  readonly sender?: number | undefined;
   /** For older senders, which do not read `members`: their number, and the parts of an `overflow`. */
   readonly count?: number | undefined;
   readonly parts?: readonly number[] | undefined;
@@ -87,6 +89,11 @@ export interface MessageRecord {
   readonly lastEnd: number;
   /** The number of members that it named. */
   readonly count: number;
+  /**
+   * An upper bound of the members that all messages have named since the alert began. Default: `count`. A
+   * sender of 0.11.0 drops it.
+   */
+  readonly totalCount?: number | undefined;
   /** When the alert began, in Unix milliseconds, for people. */
   readonly startedAtMs?: number | undefined;
   /**
@@ -238,16 +245,19 @@ function replaceIncidents(
     return rest.length === ids.length;
   });
   // Merge the sets that have the same state, so that their number stays small.
-  const stateOf = (
-    { members, delivery, resolution, severity, isTentative, isLate, isFlapping }: IncidentRecord,
-  ) =>
-    members &&
-    [isOwed(delivery) && delivery, resolution, severity, isTentative, isLate, isFlapping].join();
-  const sets = Map.groupBy(changed, stateOf);
+  const sets = Map.groupBy(changed, describeSetState);
   const kept = untouched.filter(({ value }) =>
-    !value.members || !sets.get(stateOf(value))?.push(value)
+    !value.members || !sets.get(describeSetState(value))?.push(value)
   );
   return { kept, written: [...sets].flatMap(([state, all]) => state ? uniteRecords(all) : all) };
+}
+
+/** The state that all incidents of a set share; undefined for the record of a single incident. */
+function describeSetState(record: IncidentRecord): string | undefined {
+  const { members, delivery, resolution, severity, isTentative, isLate, isFlapping, sender } =
+    record;
+  const owed = isOwed(delivery) && delivery;
+  return members && [owed, resolution, severity, isTentative, isLate, isFlapping, sender].join();
 }
 
 function uniteRecords(records: readonly IncidentRecord[]): IncidentRecord {

@@ -81,16 +81,20 @@ export class Isolation {
    * reachable because the network is back, the members will answer too.
    */
   async confirm(receiver: Receiver): Promise<"isolated" | "returning" | DeliveryFailure> {
-    const { client, calls, clock } = this.#options;
+    const { client, clock } = this.#options;
     const failure = await client.reach(receiver);
     if (failure !== undefined) return failure;
-    const answers = await Promise.all(
-      this.#lost.map((name) => calls.call(name, CURRENCY, true, PROBES.timeoutMs)),
-    );
-    if (!this.#hasAnswer && answers.some(({ ok }) => ok)) {
+    const answers = await Promise.all(this.#lost.map((name) => this.reaches(name)));
+    if (!this.#hasAnswer && answers.includes(true)) {
       this.#hasAnswer = true;
       this.#returningUntilMs = clock.nowMs() + HEALING_MS.answered;
     }
     return this.isReturning ? "returning" : "isolated";
+  }
+
+  /** Whether a member answers now. The membership takes seconds to notice a change. Never rejects. */
+  async reaches(name: string): Promise<boolean> {
+    const { ok } = await this.#options.calls.call(name, CURRENCY, true, PROBES.timeoutMs);
+    return ok;
   }
 }

@@ -52,6 +52,8 @@ export interface ObservedFleet extends Pick<FleetView, "status" | "detailed"> {
   downForMs(name: string): number;
   /** Whether a member has not been alive since the start of this node. */
   isUnheard(name: string): boolean;
+  /** When a member has last returned after this session saw it go down, in Unix milliseconds. */
+  findReturnMs(name: string): number | undefined;
   /** The session that the membership knows of a member. */
   findSession(name: string): string | undefined;
   /** The time without a run after which a member is overdue with a schedule. */
@@ -168,6 +170,7 @@ export class Observer {
         isForgotten: (node) => this.#isForgotten(node),
         former: () => [...this.#listed.keys(), ...this.#options.forgotten()],
         findSession: (node) => fleet.findSession(node),
+        findReturnMs: (node) => fleet.findReturnMs(node),
         latest: () => made.members,
       }),
       status,

@@ -67,6 +67,8 @@ export interface ProofsOptions {
   readonly isForgotten: (node: string | undefined) => boolean;
   /** As in `ObservedFleet`. */
   readonly findSession: (node: string) => string | undefined;
+  /** As in `ObservedFleet`. */
+  readonly findReturnMs: (node: string) => number | undefined;
   /** The names of former members. */
   readonly former: () => Iterable<string>;
   /** The members of the status in their order, with stamps and times that may be newer. */
@@ -110,6 +112,16 @@ export class Proofs {
         .map((name) => [hashIncident(name), name]),
     );
     return this.#names.get(id);
+  }
+
+  /** The state of a member; undefined if this node does not list it. */
+  findState(node: string | undefined): MemberStatus["state"] | undefined {
+    return this.#status.members[this.#indexOf(node)]?.state;
+  }
+
+  /** Whether this node has itself seen a member go down, and return since a time in Unix milliseconds. */
+  hasSeenReturn(node: string | undefined, sinceMs = 0): boolean {
+    return (this.#options.findReturnMs(node ?? "") ?? -1) >= sinceMs;
   }
 
   /** One stamp for the incidents of several members. */
@@ -300,6 +312,11 @@ export class Proofs {
     }
     return this.#findings.get(run);
   }
+}
+
+/** Whether a member in this state may be running on the other side of a partition. */
+export function mayBeCutOff(state: MemberStatus["state"] | undefined): boolean {
+  return state === "suspect" || state === "failed";
 }
 
 /** Whether an alert cannot return after a resolution, since its check or its member is gone. */

@@ -31,6 +31,7 @@ import {
 } from "../text/label_sets.ts";
 import type { IsStillDue } from "../receivers/deliver.ts";
 import type { ChannelHost } from "./channel.ts";
+import { findForeignAlerts, signAnnotations } from "./foreign_alerts.ts";
 import type { ReceiverHealth } from "./receiver_health.ts";
 import type { FailedTransmission } from "./transmitter.ts";
 
@@ -70,7 +71,7 @@ export class AlertPoster {
   #waning = new Set<string>();
   /** The ids of the sets whose new labels have not been posted. */
   readonly #relabelled = new Set<string>();
-  /** By id: when a set has left the log. A sender that does not know that may post it again. */
+  /** By id: when a set has left the log, or was left to another sender. That sender may post it again. */
   readonly #dropped = new Map<string, number>();
   #repostAtMs = 0;
   /** When to next query Alertmanager for its firing alerts. */
@@ -193,10 +194,11 @@ export class AlertPoster {
    *
    * The first call adopts all alerts, because older senders kept no log for Alertmanager. The oldest senders
    * set no cluster label, so their alerts are recognized by the ledger. Later calls adopt only alerts that
-   * recently left the log.
+   * recently left the log, or that an earlier call has left to the other side of a partition.
    */
   async adopt(
     receiver: AlertmanagerReceiver,
+    observation: Observation,
     hasLedger: boolean,
   ): Promise<((log: ReadonlyMap<string, LoggedAlert>) => LogEdit[]) | undefined> {
     const { clock, cluster, stored } = this.#host;
@@ -209,7 +211,13 @@ export class AlertPoster {
     if (dropped?.size === 0) this.#askAtMs = clock.nowMs() + REPOST_MS;
     if (clock.nowMs() < this.#askAtMs) return undefined;
     this.#askAtMs = clock.nowMs() + REPOST_MS;
-    const own = await this.#ask(receiver, cluster.id);
+    const listed = await this.#ask(receiver, cluster.id);
+    const foreign = await findForeignAlerts(listed ?? [], observation, this.#host);
+    for (const set of foreign) {
+      const id = findSetId(alertKey(readSubject(set.labels)!), set);
+      if (dropped?.has(id) !== false) this.#dropped.set(id, clock.nowMs());
+    }
+    const own = listed?.filter((set) => !foreign.has(set));
     const unnamed = own && hasLedger && !dropped ? await this.#ask(receiver, "") : [];
     if (own && unnamed) this.#hasTakenOver = true;
     // What an older sender could not post.
@@ -291,9 +299,10 @@ export class AlertPoster {
     ends: readonly Ended[],
     { level, isStillDue }: { level: "info" | "debug"; isStillDue?: IsStillDue | undefined },
   ): Promise<FailedTransmission | undefined> {
-    const { client } = this.#host;
+    const { client, self } = this.#host;
     const toJson = (each: { readonly set: LabelSet } | Ended) => {
-      const { labels, annotations, generatorURL } = each.set;
+      const { labels, generatorURL } = each.set;
+      const annotations = signAnnotations(each.set, self);
       const endsAt = "atMs" in each ? this.#writeEnd(each) : undefined;
       return { labels, annotations, generatorURL, endsAt };
     };

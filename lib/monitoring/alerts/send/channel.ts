@@ -22,7 +22,7 @@ export interface ChannelHost extends LogHost, Pick<HealthHost, "onChange"> {
   /** Whether another receiver of this node has the same URL, and so may post the same alerts. */
   readonly sharesServer: (receiver: Receiver & Endpoint) => boolean;
   readonly client: ReceiverClient;
-  readonly isolation: Pick<Isolation, "confirm">;
+  readonly isolation: Pick<Isolation, "confirm" | "reaches">;
 }
 
 /** The input of one round. */

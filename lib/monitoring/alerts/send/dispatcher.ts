@@ -178,7 +178,7 @@ export class Dispatcher {
     if (rank !== undefined || this.#log.log.seen.size > 0) this.#log.readPublished();
     if (!wasSender) this.catchUp();
     // Hand them over now. Their ends would wait until this node publishes them, and be lost if it dies first.
-    // Not for Alertmanager: there they expire, and a brief sender has only adopted those of the other side.
+    // Not for Alertmanager: there they expire, and a brief sender has adopted the other side's alerts of checks.
     const hasLostPlace = wasSender && rank === undefined;
     if (hasLostPlace && !this.#sendsEachIncident) void this.#log.exchange();
     if (rank !== undefined) this.#actedMs = this.#host.clock.nowMs();
@@ -372,6 +372,7 @@ export class Dispatcher {
           recordAcceptance(due, {
             serial,
             acceptedAtMs,
+            sender: this.#host.self,
             count: counts[index] ?? 0,
             ...versions[index]!,
           })
@@ -449,7 +450,8 @@ export class Dispatcher {
   async #takeOver(): Promise<void> {
     const receiver = this.#receiver;
     if (receiver.kind !== "alertmanager" || this.#rank === undefined || !this.#round) return;
-    const adopt = await this.#poster.adopt(receiver, this.#ledger.serial > 0);
+    const { observation } = this.#round;
+    const adopt = await this.#poster.adopt(receiver, observation, this.#ledger.serial > 0);
     if (adopt === undefined) return;
     this.#log.edit(adopt(readLog(this.#log.log)));
     this.#tracked = undefined;

@@ -71,7 +71,7 @@ function describeEnd({ compared, record, ended }: DueMessage, observation: Obser
     reasons: [],
     ...(count > 0 && nodes.length === count && { nodes: sortNames(nodes) }),
     ...(endMs > 0 && { ended_at: toText(endMs) }),
-    ...(count < message!.count && !findRules(subject).affectsAll &&
+    ...(count < record.totalCount! && !findRules(subject).affectsAll &&
       { ended_earlier: true as const }),
   };
 }

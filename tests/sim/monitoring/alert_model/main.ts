@@ -8,8 +8,9 @@
  *     --whole     does not shrink
  *     --text      prints the shrunk story of a seed for `tests/data/alert_stories/`
  *
- * A _story_ is one randomly generated scenario. It has three to five daemons, of which one to three send
- * alerts (the _senders_). The network and the disks have no faults. By default, a story lasts five
+ * A _story_ is one randomly generated scenario. It has two to five daemons, of which some send
+ * alerts (the _senders_). The disks have no faults. Every fifth story has partitions, and beside them
+ * only failures, crashes and boots. By default, a story lasts five
  * minutes, the checks run every 20 or 30 s, and `notify-wait` is 4 s. Every fourth story continues until
  * no check is flapping any more, and every 250th story lasts two days. Simulating an hour with three
  * senders takes about 6 s of CPU time. Stories are generated from these ingredients:

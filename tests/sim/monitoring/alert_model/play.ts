@@ -65,6 +65,8 @@ class Player implements Disposable {
   readonly #slowMs = new Map<string, number>();
   /** By member: the `match` that it has got while it was down, and reads at its boot. */
   readonly #unread = new Map<string, Match>();
+  /** The members that a partition cuts off from the others. */
+  #cutOff: readonly WorldDaemon[] = [];
 
   constructor(story: Story) {
     this.#story = story;
@@ -153,6 +155,7 @@ class Player implements Disposable {
       case "shut down":
       case "crash":
         return member && this.#isAwake(member) && member !== this.#first &&
+          this.#cutOff.length === 0 &&
           await this.#stop(member, action.type === "crash");
       case "boot":
         return member && !member.host.running && await this.#boot(member);
@@ -161,9 +164,23 @@ class Player implements Disposable {
       case "join":
         return !this.#world.daemons.some(({ name }) => name === action.node) &&
           await this.#join(action.node);
+      case "partition":
+        // The first member must know who is down, because it cannot tell afterwards.
+        await this.#world.passUntil(() => this.#unnoticed.size === 0, 120_000, 500);
+        this.#cut(action.nodes.flatMap((node) => this.#members.get(node) ?? []));
+        return this.#note({ type: "partition", nodes: action.nodes });
+      case "heal":
+        this.#cut([]);
+        return this.#note({ type: "heal" });
       case "match":
         return this.#rollOut(action.match, action.order, action.gapMs);
     }
+  }
+
+  #cut(members: readonly WorldDaemon[]): void {
+    this.#cutOff = members;
+    this.#world.heal();
+    this.#world.partition(members);
   }
 
   /** Runs a command. If it is not refused, the fact holds from its start. */

@@ -5,22 +5,22 @@
  * 2. No healthy or silenced member is named, and no warning is reported as critical.
  * 3. No recovery is false.
  * 4. Starts and ends alternate, and nothing is sent twice.
- * 5. No alert stays open.
+ * 5. No alert stays open, and its end accounts for each member that was reported as down.
  * 6. A lasting problem has reminders, unless it is acknowledged.
  * 7. Flapping is reported, and only if a check flaps or a member's problem keeps returning.
  *
  * The promises predict no times. A sender has one _grace time_ to act on any change, whatever delays
  * it: its waits, a restart or a takeover. Exact times are asserted by written stories.
+ * `partitions.ts` has the promises during a partition.
  * @module
  */
+import { FLAPPING_END_MS, isDivided, listHealedTimes, PARTITION_PROMISES } from "./partitions.ts";
 import { TOGETHER_MS } from "./reading.ts";
 import type { Story } from "./story.ts";
 import { type Course, followCourses, type Timeline } from "./timeline.ts";
-import { type Message, names, type Trace } from "./trace.ts";
+import { listOpen, type Message, names, type Trace } from "./trace.ts";
 import { hasLines, type Verdict } from "./truth.ts";
 
-/** The manual says that a flapping alert is resolved so long after its problem. */
-const FLAPPING_END_MS = 600_000;
 /** The manual says that an alert which fires so many times is flapping. */
 const FLAPPING_STARTS = 3;
 /** The manual says that an older repair is not reported. */
@@ -36,10 +36,11 @@ export interface BrokenPromise {
   readonly node?: string | undefined;
 }
 
-type Finding = Pick<BrokenPromise, "atMs" | "rule" | "node">;
+/** A broken promise, without its alert. */
+export type Finding = Pick<BrokenPromise, "atMs" | "rule" | "node">;
 
 /** The messages of one receiver about one subject, and the verdicts on the members that they cover. */
-interface AlertHistory extends Course {
+export interface AlertHistory extends Course {
   readonly messages: readonly Message[];
   readonly story: Story;
   readonly trace: Trace;
@@ -81,7 +82,12 @@ function checkCourses(courses: readonly Course[], story: Story, trace: Trace): B
       );
       for (const message of messages) unexplained.delete(message);
       const history = { receiver, subject, members, messages, story, trace, graceMs };
-      for (const finding of promises.flatMap((promise) => [...promise(history)])) {
+      const findings = [
+        ...promises.flatMap((promise) => [...promise(history)])
+          .filter(({ atMs }) => !isDivided(trace, atMs)),
+        ...PARTITION_PROMISES.flatMap((promise) => [...promise(history)]),
+      ];
+      for (const finding of findings) {
         broken.push({ receiver: receiver.name, subject, node, ...finding });
       }
     }
@@ -97,11 +103,6 @@ const isFlapping = (it: Verdict) => it.is === "due" && it.flaps === true;
 const dueLevel = (verdict: Verdict) => verdict.is === "due" ? verdict.level : 0;
 /** A member that has crashed, or has no new result yet, is still named with its last one. */
 const shownLevel = (it: Verdict) => it.is === "undecided" ? it.lastKnown ?? 0 : dueLevel(it);
-
-/** The messages of the alert that is open after some messages. */
-function listOpen(messages: readonly Message[]): Message[] {
-  return messages.slice(messages.findLastIndex(({ state }) => state === "resolved") + 1);
-}
 
 function listOpenAt({ messages }: AlertHistory, atMs: number): Message[] {
   return listOpen(messages.filter((it) => it.atMs <= atMs));
@@ -295,6 +296,25 @@ function* closesAlerts(history: AlertHistory): Iterable<Finding> {
   }
 }
 
+/** The end of a shared alert names or counts each member that was down, or says that there were others. */
+function* endsEachMember(history: AlertHistory): Iterable<Finding> {
+  const { receiver, subject, messages, story, trace } = history;
+  if (receiver.perMember || !subject.startsWith("member_") || story.crowd > 1) return;
+  for (const atMs of [...messages.map(({ atMs }) => atMs), ...listHealedTimes(trace)]) {
+    const sent = messages.filter((it) => it.atMs <= atMs);
+    if (sent.at(-1)?.state !== "resolved") continue;
+    const down = new Set<string>();
+    for (const { nodes, past, end } of sent) {
+      for (const node of [...past, ...end?.nodes ?? []]) down.delete(node);
+      for (const node of nodes) down.add(node);
+      if (end && (end.hasOthers || (end.nodes.length === 0 && end.count >= down.size))) {
+        down.clear();
+      }
+    }
+    for (const node of down) yield { atMs, node, rule: "a member is never reported back" };
+  }
+}
+
 function* remindsUnlessAcknowledged(history: AlertHistory): Iterable<Finding> {
   const { receiver, members, messages, graceMs, story, trace } = history;
   if (receiver.isAlertmanager) return;
@@ -374,6 +394,7 @@ const PROBLEM_PROMISES = [
   explainsFlapping,
   labelsOnlyFlapping,
   closesAlerts,
+  endsEachMember,
   remindsUnlessAcknowledged,
 ];
 const REPAIR_PROMISES = [reportsRepairs, reportsOnlyRepairs];

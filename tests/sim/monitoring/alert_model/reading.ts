@@ -35,6 +35,9 @@ export function readMessages(
         past: read(news.past),
         flaps: news.flapping,
         isEnded: ended !== undefined,
+        end: state === "resolved"
+          ? { nodes: news.nodes ?? [], count: news.count, hasOthers: news.ended_earlier === true }
+          : undefined,
         startedMs: readTime(news.started_at),
         endedMs: readTime(news.ended_at),
         lastedMs: news.past && Math.max(...news.past.map((each) => each.duration_ms)),

@@ -4,6 +4,7 @@
  * @module
  */
 import { SeededRandom } from "../../simulator/time.ts";
+import { HEALING_MS } from "./partitions.ts";
 
 /** The settings and the checks of a schedule. A number of members is a count or a percentage. */
 export interface Version {
@@ -61,6 +62,9 @@ export type Action =
   | { readonly type: "define"; readonly schedule: string; readonly version: Version }
   | { readonly type: "pause" | "resume" | "remove"; readonly schedule: string }
   | { readonly type: "shut down" | "crash" | "boot" | "forget" | "join"; readonly node: string }
+  /** These members are cut off from the others until `heal`. All reach the receivers. */
+  | { readonly type: "partition"; readonly nodes: readonly string[] }
+  | { readonly type: "heal" }
   /** A `match` for all receivers, which the senders reload in this order, `gapMs` apart. */
   | { readonly type: "match"; readonly match: Match; order: readonly string[]; gapMs: number };
 
@@ -123,18 +127,24 @@ const HOLD_KINDS: readonly HoldKind[] = [
 
 /** Options of `drawStory`. */
 export interface StoryOptions {
-  /** The members that the senders see. Default: three or four, which all have a daemon. */
+  /** The members that the senders see. Default: two to five, which all have a daemon. */
   readonly size?: number | undefined;
   /** Stretches the story over so many hours, with the default times. Default: a few minutes. */
   readonly hours?: number | undefined;
 }
 
-/** The story of a seed. Each 250th lasts for two days. */
+/** The story of a seed. Of five, one has partitions and one has two members. Each 250th lasts for two days. */
 export function drawStory(seed: number, options: StoryOptions = {}): Story {
   const { size, hours = seed % 250 === 0 ? 48 : undefined } = options;
   const random = new SeededRandom(`story ${seed}`);
-  const all = random.pick([["n0", "n1", "n2"], ["n0", "n1", "n2"], ["n0", "n1", "n2", "n3"]]);
-  const senders = random.pick([["n0"], ["n0", "n2"], ["n0", "n1", "n2"]]);
+  const isPlain = size === undefined && hours === undefined;
+  if (isPlain && seed % 5 === 2 && seed > 5) return drawPartitions(seed, random);
+  const isPair = isPlain && seed % 5 === 3 && seed > 5;
+  const all = isPair
+    ? ["n0", "n1"]
+    : random.pick([["n0", "n1", "n2"], ["n0", "n1", "n2"], ["n0", "n1", "n2", "n3"]]);
+  const senders = random.pick([["n0"], ["n0", "n2"], ["n0", "n1", "n2"]])
+    .map((node) => isPair && node === "n2" ? "n1" : node).slice(0, all.length);
   const everyMs = hours === undefined ? 20_000 : 300_000;
   const author = new Author(random, all, senders, everyMs);
   const schedules = { base: author.version("base"), web: author.version("web") };
@@ -171,6 +181,51 @@ export function drawStory(seed: number, options: StoryOptions = {}): Story {
       : steps,
     // Each fourth story lasts until its flapping has ended, which takes 20 runs and 10 minutes.
     restMs: seed % 4 === 0 ? 25 * everyMs + 630_000 : 5 * everyMs,
+  };
+}
+
+/** A story with one or two partitions. A member may crash before each, and boot on its side. */
+function drawPartitions(seed: number, random: SeededRandom): Story {
+  const members = ["n0", "n1", "n2", "n3", "n4"].slice(0, random.pick([2, 2, 3, 4, 5]));
+  const steps: Step[] = [];
+  const change = (afterMs: number, runs: (node: string) => string) =>
+    members.forEach((node, index) =>
+      steps.push({
+        type: "outcomes",
+        node,
+        check: "base/disk",
+        runs: runs(node),
+        afterMs: index === 0 ? afterMs : 1,
+      })
+    );
+  const draw = () => random.pick(["f", "p", "p"]);
+  for (let round = random.pick([1, 1, 2]); round > 0; round--) {
+    const others = members.slice(1);
+    const nodes = others.slice(random.below(others.length));
+    const crashed = random.chance(0.5) ? random.pick(others) : undefined;
+    change(1, (node) => node === crashed ? "f" : draw());
+    if (crashed) {
+      steps.push({ type: "crash", node: crashed, afterMs: 60_000 });
+      change(1, (node) => node === crashed ? "p" : random.pick(["f", "f", "p"]));
+    }
+    steps.push({ type: "partition", nodes, afterMs: random.pick([10_000, 90_000, 90_000]) });
+    if (crashed) steps.push({ type: "boot", node: crashed, afterMs: 1 + random.below(40_000) });
+    if (random.chance(0.3)) change(random.below(60_000), draw);
+    steps.push({ type: "heal", afterMs: 20_000 + random.below(150_000) });
+    change(HEALING_MS + 1, () => "p");
+  }
+  return {
+    seed,
+    members,
+    senders: random.chance(0.75) ? members : ["n0", members.at(-1)!],
+    crowd: 1,
+    isMeasured: false,
+    waitMs: 4_000,
+    repeatMs: random.pick([120_000, 4 * 3_600_000]),
+    leftAfterMs: 40_000,
+    schedules: { base: { checks: ["disk"], everyMs: 20_000, alertAfter: 1 } },
+    steps,
+    restMs: 120_000,
   };
 }
 

@@ -43,6 +43,8 @@ export type Fact =
   | { type: "started"; node: string }
   /** `stopped`: its daemon has ended or is frozen. `failed`, `left`: the others list it so. */
   | { type: "stopped" | "failed" | "left" | "forgotten"; node: string }
+  | { type: "partition"; nodes: readonly string[] }
+  | { type: "heal" }
   | { type: "reloaded"; node: string; match: Match };
 
 /** A fact with its time. */
@@ -67,6 +69,8 @@ export interface Message {
   readonly flaps?: boolean | undefined;
   /** Of `resolved`: whether it says that it is no recovery. */
   readonly isEnded: boolean;
+  /** Of `resolved`: the members that it names or only counts, and whether it accounts for all others. */
+  readonly end?: { nodes: readonly string[]; count: number; hasOthers: boolean } | undefined;
   /** When it says that the alert began and ended, and how long the longest of `past` lasted. */
   readonly startedMs?: number | undefined;
   readonly endedMs?: number | undefined;
@@ -76,6 +80,11 @@ export interface Message {
 /** Whether a message names a member, in any tense. */
 export function names({ nodes, past }: Message, node: string): boolean {
   return nodes.includes(node) || past.includes(node);
+}
+
+/** The messages of the alert that is open after some messages. */
+export function listOpen(messages: readonly Message[]): Message[] {
+  return messages.slice(messages.findLastIndex(({ state }) => state === "resolved") + 1);
 }
 
 /** How a receiver is configured. */
