@@ -1,9 +1,9 @@
 /**
  * Keeps reboots and the other changes of a host apart, like a readers-writer lock.
  *
- * Changes share the lock. A reboot waits until no change is running and the package manager's lock is free. A
- * waiting reboot blocks nothing, so an operator can still send a command that ends what the reboot waits for.
- * Once the reboot has started, further changes wait for the shutdown.
+ * Changes share the lock. A reboot waits until no change is running and the package manager's lock is free. At
+ * first it blocks nothing, and later only batches that have not begun (`reboot_priority.ts`). Once the reboot has
+ * started, all further changes wait for the shutdown. Waiting changes go on in the order of their arrival.
  * @module
  */
 import { formatDuration } from "../../base/duration.ts";
@@ -15,6 +15,7 @@ import type { Host } from "../../base/platform/host.ts";
 import { abortReason, onAbort } from "../../base/platform/on_abort.ts";
 import type { Clock, Timers } from "../../base/platform/runtime.ts";
 import { rebootOptions, shutdownInhibitor } from "./actions/reboots.ts";
+import { RebootPriority } from "./reboot_priority.ts";
 
 /** A change that has waited this long is refused, because nobody would expect it to start any more. */
 export const HOST_WAIT_MAX_MS: number = 60 * 60_000;
@@ -34,10 +35,20 @@ export interface HostChange {
   readonly name: string;
   /** Absent for a batch. */
   readonly schedule?: string | undefined;
+  /** The same object for all changes of a run. Only a batch has a rank. */
+  readonly run: { readonly rank?: number };
   /** Aborts its waits. */
   readonly stopping: AbortSignal;
   /** Called with what it waits for whenever that changes, and with `undefined` after the wait. */
-  onWait(what: string | undefined): void;
+  onWait(obstacle: HostObstacle | undefined): void;
+}
+
+/** What a change waits for. */
+export interface HostObstacle {
+  /** In words that continue "waiting for". */
+  readonly what: string;
+  /** Whether the wait does not count towards the expiry of a batch. */
+  readonly isExempt?: boolean;
 }
 
 /** Prepares a change. Resolves with the reason if it must not start. */
@@ -65,7 +76,13 @@ export class HostChanges {
   readonly #options: HostChangesOptions;
   readonly #changes = new Set<HostChange>();
   readonly #reboots = new Set<HostChange>();
-  /** Called after each release. */
+  /** The reboots that have waited for other changes, and have not started. */
+  readonly #priorities = new Map<HostChange, RebootPriority>();
+  /** The commands that have timed out, and whose processes are being killed. */
+  readonly #killed = new Set<HostChange>();
+  /** The runs that have taken the lock. */
+  readonly #begun = new WeakSet<HostChange["run"]>();
+  /** Called after each release, in the order in which their waits have begun. */
   readonly #waiters = new Set<() => void>();
   readonly #upkeepListeners: (() => void)[] = [];
 
@@ -89,9 +106,9 @@ export class HostChanges {
     let hasWaited = false;
     const watched = {
       ...change,
-      onWait(what: string | undefined) {
+      onWait(obstacle: HostObstacle | undefined) {
         hasWaited = true;
-        change.onWait(what);
+        change.onWait(obstacle);
       },
     };
     const release = () => this.#release(watched);
@@ -113,6 +130,15 @@ export class HostChanges {
     return () => this.#release(change);
   }
 
+  /** Lets batches and reboots wait until the processes of a command are gone. */
+  blockUntilKilled(change: HostChange, killed: Promise<void>): void {
+    this.#killed.add(change);
+    void killed.then(() => {
+      this.#killed.delete(change);
+      this.#wakeAll();
+    });
+  }
+
   /** Takes the lock before `beforeAction`, so that a reboot also waits for the drain of this change. */
   async #takeShared<Why>(change: HostChange, beforeAction?: BeforeAction<Why>) {
     return await this.#wait(change, () => this.#add(this.#changes, change)) ??
@@ -132,6 +158,8 @@ export class HostChanges {
 
   #add(holders: Set<HostChange>, change: HostChange): void {
     holders.add(change);
+    this.#begun.add(change.run);
+    this.#endPriority(change);
     this.#announce(change);
   }
 
@@ -140,8 +168,13 @@ export class HostChanges {
   }
 
   #release(change: HostChange): void {
+    this.#endPriority(change);
     if (!this.#changes.delete(change) && !this.#reboots.delete(change)) return;
     this.#announce(change);
+    this.#wakeAll();
+  }
+
+  #wakeAll(): void {
     for (const wake of this.#waiters) wake();
   }
 
@@ -154,35 +187,87 @@ export class HostChanges {
     const { stopping, onWait } = change;
     const untilMs = clock.nowMs() + HOST_WAIT_MAX_MS;
     let awaited: string | undefined;
+    let woken = Promise.withResolvers<void>();
+    const wake = () => woken.resolve();
+    this.#waiters.add(wake);
     try {
       for (;;) {
-        const obstacle = this.#ownObstacle(change) ?? await this.#foreignObstacle(change.check) ??
+        const obstacle = this.#ownObstacle(change) ?? await this.#foreignObstacle(change) ??
           this.#ownObstacle(change);
         if (obstacle === undefined) return void onFree?.();
-        if (obstacle !== awaited) onWait(obstacle);
-        awaited = obstacle;
+        const { what } = obstacle;
+        woken = Promise.withResolvers();
+        if (what !== awaited) onWait(obstacle);
+        awaited = what;
         if (clock.nowMs() >= untilMs) {
-          return `not started: it has waited ${formatDuration(HOST_WAIT_MAX_MS)} for ${obstacle}`;
+          return `not started: it has waited ${formatDuration(HOST_WAIT_MAX_MS)} for ${what}`;
         }
-        if (!stopping.aborted) await this.#awaitNextPoll(stopping);
+        if (rebootOptions(change.check) !== undefined) await this.#claimPriority(change);
+        if (!stopping.aborted) await this.#awaitNextPoll(woken, stopping);
         if (stopping.aborted) {
-          return `not started: ${abortReason(stopping)}; it was waiting for ${obstacle}`;
+          return `not started: ${abortReason(stopping)}; it was waiting for ${what}`;
         }
       }
     } finally {
+      this.#waiters.delete(wake);
       if (awaited !== undefined) onWait(undefined);
     }
   }
 
-  #ownObstacle({ check }: HostChange): string | undefined {
-    const reboot = rebootOptions(check);
+  #ownObstacle(change: HostChange): HostObstacle | undefined {
+    const reboot = rebootOptions(change.check);
     if (reboot?.force) return undefined;
-    const [other] = reboot === undefined ? this.#reboots : this.#changes;
-    return other && `the ${reboot === undefined ? "reboot" : "change"} ${other.name}`;
+    if (reboot !== undefined) {
+      const [other] = [...this.#changes, ...this.#killed];
+      return other && { what: `the change ${other.name}` };
+    }
+    const [started] = this.#reboots;
+    if (started !== undefined) return { what: `the reboot ${started.name}` };
+    // The repair of a schedule may end an outage, and a batch that has begun must be able to finish.
+    if (change.schedule !== undefined || this.#begun.has(change.run)) return undefined;
+    const [killed] = this.#killed;
+    if (killed !== undefined) return { what: `the end of ${killed.name}, which has timed out` };
+    const waiting = this.#findPriorReboot(change);
+    return waiting && { what: `the reboot ${waiting.name}, which is next`, isExempt: true };
+  }
+
+  /** Finds a waiting reboot that has priority over the change of a batch. */
+  #findPriorReboot({ run: { rank = Infinity } }: HostChange): HostChange | undefined {
+    for (const [reboot, { isInForce }] of this.#priorities) {
+      if (isInForce && (reboot.run.rank ?? -Infinity) < rank) return reboot;
+    }
+    return undefined;
+  }
+
+  /** Gives a waiting reboot its priority once that is due, unless another program blocks it too. */
+  async #claimPriority(reboot: HostChange): Promise<void> {
+    if (this.#changes.size === 0) return;
+    const priority = this.#priorities.get(reboot) ??
+      new RebootPriority({
+        ...this.#options,
+        running: this.#changes,
+        onLifted: () => this.#wakeAll(),
+      });
+    this.#priorities.set(reboot, priority);
+    if (!priority.noteWait()) return;
+    if (await this.#foreignObstacle(reboot) === undefined) priority.enforce();
+  }
+
+  #endPriority(change: HostChange): void {
+    this.#priorities.get(change)?.end();
+    this.#priorities.delete(change);
+  }
+
+  /** As `#findForeignLock`. A reboot that finds such a lock loses its priority meanwhile. */
+  async #foreignObstacle(change: HostChange): Promise<HostObstacle | undefined> {
+    const what = await this.#findForeignLock(change.check);
+    if (what === undefined) return undefined;
+    this.#priorities.get(change)?.lift();
+    return { what };
   }
 
   /** Looks for a lock or inhibitor of another program. If the lock cannot be read, it counts as taken. */
-  async #foreignObstacle(check: Check): Promise<string | undefined> {
+  async #findForeignLock(check: Check): Promise<string | undefined> {
     const { host } = this.#options;
     const reboot = rebootOptions(check);
     if (reboot === undefined ? !findRepair(check)?.usesPackageManager : reboot.force) {
@@ -198,13 +283,13 @@ export class HostChanges {
     }
   }
 
-  async #awaitNextPoll(stopping: AbortSignal): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
+  async #awaitNextPoll(
+    { promise, resolve }: PromiseWithResolvers<void>,
+    stopping: AbortSignal,
+  ): Promise<void> {
     const cancel = this.#options.timers.after(POLL_MS, resolve);
     const forget = onAbort(stopping, resolve);
-    this.#waiters.add(resolve);
     await promise;
-    this.#waiters.delete(resolve);
     forget();
     cancel();
   }

@@ -2,6 +2,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { runnerBench } from "../../../tests/support/fakes/runner_bench.ts";
 import { settle } from "../../../tests/support/fakes/virtual_time.ts";
 import { HOST_WAIT_MAX_MS } from "./host_changes.ts";
+import { PRIORITY_AFTER_MS, PRIORITY_MAX_MS } from "./reboot_priority.ts";
 
 const change = (name) => ({
   name,
@@ -30,7 +31,7 @@ function bench() {
   return { ...made, waits, send, pass };
 }
 
-Deno.test("a reboot waits for all changes, and holds up none meanwhile", async () => {
+Deno.test("a reboot waits for all changes, and holds up none at first", async () => {
   const { send, started, end, waits } = bench();
   await send(change("first"), { schedule: "weekly" });
   const held = [];
@@ -110,4 +111,70 @@ Deno.test("a wait ends with a refusal that says what it was for", async () => {
   assertMatch(cancelled.action.end.reason, /^not started: .* cancelled; it was waiting for .*dpkg/);
   assertMatch(late.action.end.reason, /^not started: it has waited 1h for .*dpkg/);
   assertEquals(started(), []);
+});
+
+/** A batch that runs, and a reboot that has waited for it until it has priority. */
+async function benchWithPriority() {
+  const made = bench();
+  const cancel = new AbortController();
+  await made.send(change("long"), { rank: 1 });
+  await made.send(reboot(), { rank: 10, signal: cancel.signal });
+  await made.pass(PRIORITY_AFTER_MS + 2_000);
+  return { ...made, cancel };
+}
+
+Deno.test("later batches stop overtaking a reboot that has waited", async () => {
+  const { send, started, end, waits } = await benchWithPriority();
+  const exempt = [];
+  const gate = {
+    enter: (_, { isExempt }) => void exempt.push(isExempt),
+    takeSlot: (slot, signal) => slot.take(signal),
+    pass() {},
+  };
+  await send(change("later"), { rank: 11, gate });
+  assertEquals([waits.at(-1), exempt], ['the reboot "reboot" of batch b1, which is next', [true]]);
+  await end(0);
+  assertEquals(started(), ["long", "reboot"]);
+});
+
+Deno.test("the priority of a reboot delays no earlier batch, and no schedule", async () => {
+  const { send, started } = await benchWithPriority();
+  await send(change("earlier"), { rank: 2 });
+  await send(change("repair"), { schedule: "web" });
+  assertEquals(started(), ["long", "earlier", "repair"]);
+});
+
+Deno.test("batches that have waited for a cancelled reboot start in their order", async () => {
+  const { send, started, pass, cancel } = await benchWithPriority();
+  for (const [index, name] of ["a", "b", "c"].entries()) {
+    await send(change(name), { rank: 11 + index });
+    await pass(900);
+  }
+  cancel.abort("the batch was cancelled");
+  await settle();
+  assertEquals(started(), ["long", "a", "b", "c"]);
+});
+
+Deno.test("the priority runs out, and returns only when the change that outlasted it has ended", async () => {
+  const { send, started, pass, end } = await benchWithPriority();
+  await send(change("a"), { rank: 11 });
+  await pass(PRIORITY_MAX_MS - 5_000);
+  assertEquals(started(), ["long"]);
+  await pass(5_000 + 2 * PRIORITY_AFTER_MS);
+  await send(change("b"), { rank: 12 });
+  assertEquals(started(), ["long", "a", "b"]);
+  await end(0);
+  await pass(PRIORITY_AFTER_MS + 2_000);
+  await send(change("c"), { rank: 13 });
+  await end(1);
+  await end(2);
+  assertEquals(started(), ["long", "a", "b", "reboot"]);
+});
+
+Deno.test("no batch waits for a reboot that awaits another program's lock", async () => {
+  const { host, send, started, pass } = await benchWithPriority();
+  await send(change("kill"), { rank: 11 });
+  host.inspections.set("package-lock", "dpkg (pid 9)\n");
+  await pass(2_000);
+  assertEquals(started(), ["long", "kill"]);
 });

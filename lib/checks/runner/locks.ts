@@ -24,6 +24,7 @@ import {
   type HostChange,
   HostChanges,
   type HostChangesOptions,
+  type HostObstacle,
   type HostTurn,
   isUpkeep,
 } from "./host_changes.ts";
@@ -242,6 +243,11 @@ export class TaskLocks implements Disposable {
     this.#serialEntry?.leave();
   }
 
+  /** Keeps other batches from beginning a change until the processes of the check's command are `killed`. */
+  blockBatchesUntil(killed: Promise<void>): void {
+    this.#locks.host.blockUntilKilled(this.#change(undefined), killed);
+  }
+
   /** Releases the lock of the host. */
   releaseHost(): void {
     this.#turn?.release();
@@ -306,10 +312,10 @@ export class TaskLocks implements Disposable {
   }
 
   /** A patch, a reboot and an action with `serial` are meant to wait for other changes, and do not expire. */
-  #enterWait(find: FindWait): Disposable | undefined {
+  #enterWait(find: FindWait, { isExempt = false } = {}): Disposable | undefined {
     const { gate } = this.#run;
     return gate?.enter(find, {
-      isExempt: find().kind === "serial" || isUpkeep({ check: this.#check }),
+      isExempt: isExempt || find().kind === "serial" || isUpkeep({ check: this.#check }),
     });
   }
 
@@ -323,11 +329,11 @@ export class TaskLocks implements Disposable {
     const run = this.#run;
     const check = this.#check;
     let wait: Disposable | undefined;
-    const onWait = (what: string | undefined) => {
+    const onWait = (obstacle: HostObstacle | undefined) => {
       wait?.[Symbol.dispose]();
-      wait = what === undefined
-        ? undefined
-        : this.#enterWait(() => ({ kind: "host", obstacle: what }));
+      wait = obstacle &&
+        this.#enterWait(() => ({ kind: "host", obstacle: obstacle.what }), obstacle);
+      const what = obstacle?.what;
       const reason = `waiting for ${what}`;
       const outcome = withShortReason({ status: "skipped", reason });
       const result = found === undefined
@@ -339,6 +345,7 @@ export class TaskLocks implements Disposable {
       check,
       name: `${JSON.stringify(check.name)} of ${nameRun(run)}`,
       schedule: run.schedule,
+      run,
       stopping: this.#stopping,
       onWait,
     };
