@@ -26,3 +26,11 @@ export function changesHost(body: ReadBody): boolean {
 export function isChangingCommand(check: Check): boolean {
   return !check.isOutputUnasked && !!findType(check)?.changesHost?.(check.fields);
 }
+
+/**
+ * Whether a check is a command that a batch records before its start, as that of `gcheck run`. The command of a
+ * check with an action is only its test, and a detached command has the record of a detached action.
+ */
+export function isRecordedCommand(check: Check): boolean {
+  return isChangingCommand(check) && check.action === undefined && !check.detach;
+}

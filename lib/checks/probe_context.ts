@@ -130,6 +130,8 @@ export interface ProbeContext {
   isStarting?(): void;
   /** Adds variables to the environment of the action that may follow. */
   passToAction?(variables: Readonly<Record<string, string>>): void;
+  /** For a command of `gcheck run`: its id in the journal, and a function that gets the end of its shell. */
+  readonly recorded?: { readonly id: string; onShell(ended: Promise<unknown>): void } | undefined;
   /** Registers a function that returns the output so far. It is used if the probe times out or is stopped. */
   keepOutput?(read: () => CommandOutput): void;
   /** Redacts the output of a command. The reason of the outcome is redacted by `Prober`. */

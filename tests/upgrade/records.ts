@@ -166,7 +166,9 @@ async function recordState<Notes>(state: State<Notes>, version: string, path: st
   const notes = await state.produce(release, { fleet, inbox, version, isRecorded: true });
   await Promise.all(fleet.names.map((name) => fleet.node(name).kill()));
   // The reserved space has random bytes, which nothing reads and which do not compress.
-  const reserves = fleet.names.map((name) => fleet.statePath(name, "state.db-reserve"));
+  const reserves = fleet.names.flatMap((name) =>
+    ["state.db-reserve", "audit.reserve"].map((file) => fleet.statePath(name, file))
+  );
   for (const reserve of reserves.filter(exists)) {
     Deno.writeFileSync(reserve, new Uint8Array(Deno.statSync(reserve).size));
   }

@@ -207,6 +207,11 @@ export interface AppendFile {
    * in bytes.
    */
   append(line: string): number;
+  /**
+   * Calls `write`, which appends to this file, and frees reserved disk space until it succeeds. Absent if no
+   * space is reserved.
+   */
+  useReserve?(write: () => void): void;
   /** Renames the file and the older ones, deletes the oldest, and starts a new file. */
   rotate(): void;
   /** Closes the file and opens the one that is at its path now. */

@@ -7,7 +7,7 @@ import type { CheckType } from "../check_type.ts";
 import { validateExpressions } from "../matching/comparison.ts";
 import { errorOutcome, refusedAction, withShortReason } from "../outcomes.ts";
 import type { Probe } from "../probe.ts";
-import { isChangingCommand, runsCommand } from "../effects.ts";
+import { isChangingCommand, isRecordedCommand, runsCommand } from "../effects.ts";
 import { findType } from "../registry.ts";
 import { findRepair, followingAction, isUpgradeStep, renewsLists } from "../repairs/traits.ts";
 import {
@@ -19,6 +19,7 @@ import {
 } from "../../model/check.ts";
 import { abortReason } from "../../base/platform/on_abort.ts";
 import { endAction, runDetachedCommand } from "./actions/acting.ts";
+import { runRecordedCommand } from "./actions/recorded_command.ts";
 import { actionRefusal, checkProblem } from "./authorize.ts";
 import { changeAlone } from "./change/single.ts";
 import { findUnfinished, withUnfinished } from "./change/unfinished.ts";
@@ -175,7 +176,9 @@ async function runProbe(task: Task, probe: Probe, mode: Run["mode"]): Promise<Pr
     if (!await probe.slot.take(stopping)) return ended(stopped(task));
   }
   task.hasRunCommand = false;
-  const found = await prober.probe(probe);
+  const found = turn && isRecordedCommand(check)
+    ? await runRecordedCommand(task, probe)
+    : await prober.probe(probe);
   if (found.outcome.status !== "skipped" || !task.hasRunCommand) return { hasProbed: true, found };
   const reason = `interrupted after its command had started: ${found.outcome.reason}`;
   return { found: { ...found, outcome: { status: "error", reason } } };

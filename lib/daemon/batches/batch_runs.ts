@@ -33,6 +33,7 @@ import type { BatchQueue, QueueEntry, Turn } from "../order/batch_queue.ts";
 import { Gate, type WaitLimit } from "../../checks/runner/gate.ts";
 import { detachedId } from "../../checks/runner/actions/detached.ts";
 import { isPlainReboot, rebootOptions } from "../../checks/runner/actions/reboots.ts";
+import type { BatchJournal } from "../../checks/runner/actions/recorded_command.ts";
 import type { Runner } from "../../checks/runner/runner.ts";
 import type { Run, RunContext } from "../../checks/runner/types.ts";
 import type { Clock, Timers } from "../../base/platform/runtime.ts";
@@ -486,11 +487,21 @@ export class BatchRuns {
       if (why === undefined) return;
       throw new StoreError(describeUnrecorded(why));
     };
+    const commandStarting = async (check: Check) => {
+      const why = await this.#record({ type: "command_starting", batch, check: check.name });
+      return why && describeUnrecorded(why);
+    };
     const keep = (result: CheckResult) =>
       store.keep({ type: "check_ended", batchId: batch.id, result });
     const actionEnded = (check: Check, result: CheckResult) => {
       this.#rechecked.set(batch.id, check);
       store.keep({ type: "action_ended", batchId: batch.id, result });
+    };
+    const journal: BatchJournal = {
+      actionStarting,
+      commandStarting,
+      keep,
+      ...(this.#options.detached && { actionEnded }),
     };
     return {
       ...trust.contextOf(batch, isOwn(batch.id)),
@@ -499,7 +510,7 @@ export class BatchRuns {
       sentAtMs: batch.issuedAtMs,
       rank: rankOf(batch),
       sentAtLocalMs: clock.nowMs() - (ageMs?.(batch.id) ?? Infinity),
-      journal: { actionStarting, keep, ...(this.#options.detached && { actionEnded }) },
+      journal,
       onWait: (check, what) => this.#awayReports(batch.id).waits(check, what),
       signal,
     };

@@ -18,6 +18,7 @@ import { TimerSet } from "../../base/platform/timer_set.ts";
  * A record of a batch's run on this node:
  * - `action_starting`: an action is about to start. Once this record is durable, so is the fact that the
  *   batch was accepted and is running.
+ * - `command_starting`: the same for a command of `gcheck run`. It is written even if the disk is full.
  * - `action_ended`: the action has ended, and its check must run again.
  * - `check_ended`: a check and its action have ended. If the action was only waiting for a slot, a later
  *   `action_starting` cancels this record.
@@ -28,7 +29,7 @@ import { TimerSet } from "../../base/platform/timer_set.ts";
 export type RunJournalEntry =
   | { readonly type: "waiting" | "begun"; readonly batchId: BatchId }
   | {
-    readonly type: "action_starting";
+    readonly type: "action_starting" | "command_starting";
     readonly batch: Batch;
     readonly check: string;
     /** The preliminary result of the check, if a later session may have to determine the final one. */

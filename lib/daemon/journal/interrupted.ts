@@ -5,7 +5,8 @@
 import { readBody } from "../../model/body.ts";
 import type { Batch } from "../../model/batch.ts";
 import { type Check, type CheckResult, type Outcome, resultOf } from "../../model/check.ts";
-import { runsCommand } from "../../checks/effects.ts";
+import { isRecordedCommand, runsCommand } from "../../checks/effects.ts";
+import { withShortReason } from "../../checks/outcomes.ts";
 import { followsUpgrade, isDetached } from "../../checks/repairs/traits.ts";
 import type { Report } from "../../model/report.ts";
 import { tagsReport } from "../../model/tag_change.ts";
@@ -38,7 +39,7 @@ export interface DetachedStarted {
 export interface InterruptedRun {
   /** Encoded body of the batch. */
   readonly body: Uint8Array;
-  /** Names of the checks whose actions had started. */
+  /** Names of the checks whose actions had started, and of the commands of `gcheck run` that had. */
   readonly started: ReadonlySet<string>;
   /** Results of the checks that had ended. */
   readonly ended: readonly CheckResult[];
@@ -82,11 +83,11 @@ const UNDECIDED: Outcome = {
   reason: "the node went down before this check was decided; it is not run again",
 };
 
-/** The start of a command is not recorded, so it is unknown whether the command has run. */
-const COMMAND_UNDECIDED: Outcome = {
+/** A command may have run without a record: that of a check that only observes, or any before release 0.12.0. */
+const COMMAND_UNDECIDED = {
   status: "error",
   reason: "interrupted: the node went down, and the command may have run; it is not run again",
-};
+} as const satisfies Outcome;
 
 /**
  * Builds a report with one result for each check: the recorded one if the check had ended,
@@ -124,6 +125,11 @@ function interruptedResult(check: Check, run: InterruptedRun): CheckResult {
     return resultOf(check, { outcome, durationMs: 0 });
   }
   const survivors = run.survivors.get(check.name);
+  if (isRecordedCommand(check)) {
+    const remains = survivors === undefined ? "" : `; still running: ${survivors}`;
+    const outcome = { ...COMMAND_UNDECIDED, reason: COMMAND_UNDECIDED.reason + remains };
+    return resultOf(check, { outcome: withShortReason(outcome), durationMs: 0 });
+  }
   const end = { type: "interrupted", ...(survivors !== undefined && { survivors }) } as const;
   return resultOf(check, {
     outcome: { status: "fail", reason: "the node went down while the action of this check ran" },

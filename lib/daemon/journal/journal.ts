@@ -4,10 +4,11 @@
  * collected as an origin.
  *
  * Invariants:
- * - A batch runs at most once. An action starts only after the record of its start is durable, and an
- *   interrupted action is reported, never repeated.
+ * - A batch runs at most once. An action, or a command of `gcheck run`, starts only after the record of its
+ *   start is durable. If it is interrupted, it is killed and reported, and never repeated.
  * - `done` is called asynchronously and in order, and reports success only for a durable record.
  * - Records of how started work has ended are essential: on a full disk, they are written to reserved space.
+ *   So is the start of a command, which may free the disk.
  * - Retention is measured in the node's running time, so a jump of the wall clock deletes no results. The age
  *   of a restored batch does depend on the wall clock, so such a jump can expire it (`restore.ts`).
  * - The state of every earlier release can be opened. A change of layout needs a step in
@@ -99,7 +100,7 @@ export class Journal implements BatchStore {
   readonly #endActions: EndActions;
   readonly #boot: Uint8Array | undefined;
   #waiting: Waiting[] = [];
-  /** Batches of which an action has started here, and whose runs have not ended. */
+  /** Batches of which an action or a command has started here, and whose runs have not ended. */
   readonly #started = new Set<BatchId>();
   /** Records that were handed to the store, and may not be in its tables yet. */
   readonly #writing = new Set<readonly Waiting[]>();
@@ -238,8 +239,9 @@ export class Journal implements BatchStore {
     return errors;
   }
 
-  /** Whether a record says how started work has ended. Such a record is written even if the disk is full. */
+  /** Whether a record is written even if the disk is full. */
   #isEssential({ record }: Waiting): boolean {
+    if (record.type === "command_starting" || record.type === "begun") return true;
     if (record.type === "cancelled" || record.type === "rollout") return true;
     if (record.type === "progress") return record.progress.state === "done";
     if (record.type === "check_ended" || record.type === "action_ended") {
@@ -261,7 +263,9 @@ export class Journal implements BatchStore {
   }
 
   #noteStart(record: JournalRecord): void {
-    if (record.type === "action_starting") this.#started.add(record.batch.id);
+    if (record.type === "action_starting" || record.type === "command_starting") {
+      this.#started.add(record.batch.id);
+    }
     if (record.type === "finished") this.#started.delete(record.batch.id);
   }
 
@@ -299,6 +303,7 @@ export class Journal implements BatchStore {
           record.batchId,
         );
       case "action_starting":
+      case "command_starting":
         return this.#actionStarting(record);
       case "action_ended":
         return this.#store.run(
@@ -341,10 +346,12 @@ export class Journal implements BatchStore {
   }
 
   /**
-   * Records the start of an action. If the acceptance of the batch could not be written earlier, it is
-   * written now. If that fails, the action does not start.
+   * Records the start of an action or a command. If the acceptance of the batch could not be written earlier,
+   * it is written now. If that fails, nothing starts.
    */
-  #actionStarting(record: RunJournalEntry & { type: "action_starting" }): void {
+  #actionStarting(
+    record: RunJournalEntry & { type: "action_starting" | "command_starting" },
+  ): void {
     const { batch, check, detached } = record;
     // Check first, because inserting the run encodes the whole batch, which may have thousands of actions.
     if (this.#store.query("SELECT 1 FROM run WHERE id = ?", batch.id).length === 0) {

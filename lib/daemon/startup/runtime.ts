@@ -150,7 +150,8 @@ export function createRuntime(
     writerCommand: ownCommand(WRITE_FILES),
     endActions: endActionsSync,
     readSmallFiles: readSmallFilesBy(ownCommand(READ_FILES)),
-    openAppendFile: (path) => new RotatingFile({ path, keep: AUDIT_FILES_KEPT }),
+    openAppendFile: (path, reservePath) =>
+      new RotatingFile({ path, reservePath, keep: AUDIT_FILES_KEPT }),
     openStore: (options) => root === undefined ? undefined : openNodeStore({ root, ...options }),
     ...(root === undefined
       ? {}

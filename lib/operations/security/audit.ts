@@ -188,9 +188,18 @@ export class AuditLog {
     this.#maxBytes = options.maxBytes;
   }
 
-  /** Appends one record. Raises `HostError`: what cannot be recorded must not run. */
-  record(record: AuditRecord): void {
-    this.#append(this.#format(record));
+  /**
+   * Appends one record. If that fails and the record `isEssential`, it is written to the space that is reserved
+   * for a full disk. Raises `HostError`: what cannot be recorded must not run.
+   */
+  record(record: AuditRecord, isEssential?: () => boolean): void {
+    const append = () => this.#append(this.#format(record));
+    try {
+      append();
+    } catch (error) {
+      if (this.#file.useReserve === undefined || !isEssential?.()) throw error;
+      this.#file.useReserve(append);
+    }
   }
 
   /** Whether records can be written. After a failure, it finds out by writing `log_resumed`. */

@@ -3,13 +3,14 @@
  * @module
  */
 import type { Batch } from "../../model/batch.ts";
-import type { BodySummary } from "../../model/body.ts";
+import { type BodySummary, readBody } from "../../model/body.ts";
 import type { BatchId } from "../../model/id.ts";
 import { ReasonError } from "../../model/private_span.ts";
 import { BoundedMap } from "../../base/bounded_map.ts";
 import { HostError } from "../../base/errors.ts";
 import type { BatchRefused } from "../../gossip/batches/types.ts";
 import { AUDIT_REFUSALS_PER_MINUTE } from "../../base/limits.ts";
+import { isRecordedCommand } from "../../checks/effects.ts";
 import type { RunAudit, RunAuditEntry } from "../../checks/runner/types.ts";
 import type { Clock, Log, Timers } from "../../base/platform/runtime.ts";
 import type {
@@ -86,7 +87,7 @@ export class AuditTrail {
   starting(batch: Batch): void {
     const unrecorded = this.#unrecorded.get(batch.id);
     if (unrecorded === undefined) return;
-    this.#recordAccepted(batch, unrecorded);
+    this.#recordAccepted(batch, unrecorded, () => mayFreeDisk(batch));
     this.#unrecorded.delete(batch.id);
   }
 
@@ -126,7 +127,7 @@ export class AuditTrail {
 
   /** The audit log of a batch's run: each record names the batch, its origin and its signer. */
   ofRun(batch: Batch): RunAudit {
-    return this.#runAudit(() => this.#of(batch));
+    return this.#runAudit(() => this.#of(batch), () => mayFreeDisk(batch));
   }
 
   /** The audit log of one run of a schedule. */
@@ -179,11 +180,12 @@ export class AuditTrail {
     this.#try({ event: "change_requested", ...request });
   }
 
-  #runAudit(subject: () => AuditedBatch): RunAudit {
+  #runAudit(subject: () => AuditedBatch, isEssential?: () => boolean): RunAudit {
     const recordOf = ({ event, ...entry }: RunAuditEntry) =>
       ({ event, ...subject(), ...entry }) as AuditRecord;
     return {
-      before: (entry) => this.#require(recordOf(entry)),
+      before: (entry) =>
+        this.#require(recordOf(entry), entry.event === "command_started" ? isEssential : undefined),
       after: (entry) => this.#try(recordOf(entry)),
     };
   }
@@ -203,7 +205,11 @@ export class AuditTrail {
     this.#options.file?.close();
   }
 
-  #recordAccepted(batch: Batch, { runsHere, summary }: AcceptedBatch): void {
+  #recordAccepted(
+    batch: Batch,
+    { runsHere, summary }: AcceptedBatch,
+    isEssential?: () => boolean,
+  ): void {
     this.#require({
       event: "batch_accepted",
       ...this.#of(batch),
@@ -211,7 +217,7 @@ export class AuditTrail {
       ...(summary.type === "checks" ? { checks: summary.names } : {}),
       ...(summary.type === "checks" && summary.dryRun ? { dry_run: true } : {}),
       ...(summary.type === "keys" && summary.step !== undefined ? { keys: summary.step } : {}),
-    });
+    }, isEssential);
   }
 
   #closeWindow(): void {
@@ -224,9 +230,9 @@ export class AuditTrail {
   }
 
   /** Records what is about to happen, and must not happen unrecorded. Raises `ReasonError`. */
-  #require(record: AuditRecord): void {
+  #require(record: AuditRecord, isEssential?: () => boolean): void {
     try {
-      this.#options.file?.record(record);
+      this.#options.file?.record(record, isEssential);
     } catch (error) {
       if (!(error instanceof HostError)) throw error;
       // This becomes the reason of a check, where the bare error would read like a finding of that check.
@@ -260,4 +266,10 @@ export class AuditTrail {
       ...(batch.sender?.token === undefined ? {} : { token: batch.sender.token }),
     };
   }
+}
+
+/** Whether a batch has a command of `gcheck run`. That is how an operator frees a full disk. */
+function mayFreeDisk(batch: Batch): boolean {
+  const body = readBody(batch.body);
+  return body.type === "checks" && body.checks.some(isRecordedCommand);
 }

@@ -102,8 +102,11 @@ export interface TrustRuntime {
   readonly removeUnfinishedSecretFile: (path: string) => void;
   /** The path of a file in the state directory of the node `name`; undefined if nothing is kept. */
   readonly stateFile: (options: { name: string; file: string }) => string | undefined;
-  /** Opens a file that is only ever appended to, and rotated. Raises `HostError`. */
-  readonly openAppendFile: (path: string) => AppendFile;
+  /**
+   * Opens a file that is only ever appended to, and rotated. The file `reservePath` reserves disk space for it.
+   * Raises `HostError`.
+   */
+  readonly openAppendFile: (path: string, reservePath?: string) => AppendFile;
 }
 
 export interface TrustOptions {
@@ -418,10 +421,10 @@ export class Trust {
   }
 
   #openAudit(): AuditLog | undefined {
-    const { runtime } = this.#options;
+    const { name, runtime } = this.#options;
     const path = this.auditPath;
     return path === undefined ? undefined : new AuditLog({
-      file: runtime.openAppendFile(path),
+      file: runtime.openAppendFile(path, runtime.stateFile({ name, file: "audit.reserve" })),
       clock: runtime.clock,
       maxBytes: AUDIT_FILE_MAX_BYTES,
     });

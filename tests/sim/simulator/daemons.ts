@@ -206,6 +206,9 @@ export class WorldDaemon {
   readonly audit: Record<string, unknown>[] = [];
   /** Whether the audit log takes no further line. On a full disk, its last block still has some room. */
   isAuditFull = false;
+  /** Whether the space that is reserved for the audit log has room. */
+  hasAuditReserve = true;
+  #usesAuditReserve = false;
   /** The runs of its schedules, over all restarts. */
   readonly runs: ScheduleRan[] = [];
   /** Its settings at each start, beside those of the world. */
@@ -606,8 +609,15 @@ export class WorldDaemon {
             this.privateLog += line;
             return this.privateLog.length;
           }
-          if (this.isAuditFull) throw new HostError("audit log: no space left on device");
+          if (this.isAuditFull && !this.#usesAuditReserve) {
+            throw new HostError("audit log: no space left on device");
+          }
           return this.audit.push(JSON.parse(line));
+        },
+        useReserve: (write) => {
+          this.#usesAuditReserve = this.hasAuditReserve;
+          write();
+          this.#usesAuditReserve = false;
         },
         rotate() {},
         reopen() {},

@@ -6,6 +6,10 @@ import type { AppendFile } from "../../platform/runtime.ts";
 import { errorText, HostError } from "../../errors.ts";
 import { statusAt } from "./exists.ts";
 import { fileFault } from "./own_files.ts";
+import { SpaceReserve } from "./space_reserve.ts";
+
+/** Space for the lines of the commands that free a full disk. */
+const RESERVE_BYTES = 1024 * 1024;
 
 /**
  * An append-only file (`O_APPEND`, mode 0600). `rotate` keeps the `keep` newest older files, as PATH.1 to
@@ -16,17 +20,38 @@ export class RotatingFile implements AppendFile {
   readonly #path: string;
   readonly #keep: number;
   readonly #encoder = new TextEncoder();
+  readonly #reserve: SpaceReserve | undefined;
+  #isUsingReserve = false;
   #file: Deno.FsFile;
   /** Identifies `#file`. */
   #opened: Pick<Deno.FileInfo, "dev" | "ino"> | undefined;
   #mustReopen = false;
   #hasAppended = false;
 
-  /** Opens the file, and creates it if it does not exist. Raises `HostError`. */
-  constructor(options: { path: string; keep: number }) {
+  /**
+   * Opens the file, and creates it if it does not exist. The file `reservePath` reserves space for `useReserve`.
+   * Raises `HostError`.
+   */
+  constructor(options: { path: string; keep: number; reservePath?: string | undefined }) {
     this.#path = options.path;
     this.#keep = options.keep;
     this.#file = this.#open();
+    const { reservePath: path } = options;
+    this.#reserve = path === undefined
+      ? undefined
+      : new SpaceReserve({ path, bytes: RESERVE_BYTES });
+    this.#reserve?.take();
+  }
+
+  /** As in `AppendFile`. Each ordinary line that is written afterwards refills the reserve. */
+  useReserve(write: () => void): void {
+    if (this.#reserve === undefined) return write();
+    this.#isUsingReserve = true;
+    try {
+      this.#reserve.spendOn(write);
+    } finally {
+      this.#isUsingReserve = false;
+    }
   }
 
   /**
@@ -54,6 +79,7 @@ export class RotatingFile implements AppendFile {
         throw error;
       }
       this.#hasAppended = true;
+      if (!this.#isUsingReserve) this.#reserve?.take();
       return before.size + written;
     });
   }

@@ -6,21 +6,22 @@ import { errorText } from "../../errors.ts";
 
 /** Size of one write. */
 const BLOCK_BYTES = 64 * 1024;
+/** The first step in which space is freed: one block of most file systems. */
+const STEP_MIN_BYTES = 4 * 1024;
 
 /**
- * A file of `bytes` bytes beside a database. After the reserve is released, ordinary writes must wait until
- * it is taken again. Otherwise they would use up the released space.
+ * A file of `bytes` bytes beside a database or a log. After space is released, ordinary writes must wait until
+ * it is taken again. Otherwise they would use it up.
  */
 export class SpaceReserve {
   readonly #path: string;
   readonly #bytes: number;
   #isWhole = false;
 
-  /** Frees what an earlier session has reserved, for the writes of the start; reserves nothing yet. */
+  /** Reserves nothing yet. What an earlier session has reserved stays. */
   constructor(options: { readonly path: string; readonly bytes: number }) {
     this.#path = options.path;
     this.#bytes = options.bytes;
-    this.release();
   }
 
   /** Reserves the space, unless it is reserved already. Returns why that fails. */
@@ -40,13 +41,40 @@ export class SpaceReserve {
     }
   }
 
-  /** Frees the space. */
+  /**
+   * Calls `write`, and frees more of the space each time that it throws. Throws its last error if no space is
+   * left. Little more is freed than it needs, since the program that has filled the disk would take the rest.
+   */
+  spendOn<T>(write: () => T): T {
+    for (let bytes = STEP_MIN_BYTES;; bytes *= 2) {
+      try {
+        return write();
+      } catch (error) {
+        if (!this.#shrink(bytes)) throw error;
+      }
+    }
+  }
+
+  /** Frees all of the space. */
   release(): void {
     this.#isWhole = false;
     try {
       Deno.removeSync(this.#path);
     } catch {
       // There is nothing to free, or the directory is gone. In that case the next write reports the error.
+    }
+  }
+
+  /** Returns whether any space was freed. */
+  #shrink(bytes: number): boolean {
+    this.#isWhole = false;
+    try {
+      using file = Deno.openSync(this.#path, { write: true });
+      const { size } = file.statSync();
+      file.truncateSync(Math.max(0, size - bytes));
+      return size > 0;
+    } catch {
+      return false;
     }
   }
 }

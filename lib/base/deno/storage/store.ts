@@ -40,7 +40,7 @@ const WRITES_AFTER_FAILURE_MAX = 1_000;
  */
 const CACHE_KIB = 256;
 
-/** Space for essential writes on a full disk: the ends of some hundred actions. */
+/** Space for essential writes on a full disk: the records of the commands that free it, and the ends of actions. */
 const RESERVE_BYTES = 4 * 1024 * 1024;
 
 /** SQLite's errors can be distinguished only by their text. */
@@ -133,6 +133,8 @@ export class SqliteStore implements Store {
       mustBeKnown(Number(database.prepare("PRAGMA user_version").get()?.user_version), options);
       if (isFile) {
         this.#reserve = new SpaceReserve({ path: `${options.path}-reserve`, bytes: RESERVE_BYTES });
+        // The writes of the start may need the space.
+        this.#reserve.release();
       }
       database.exec("PRAGMA journal_mode=WAL");
       database.exec("PRAGMA synchronous=FULL");
@@ -262,19 +264,13 @@ export class SqliteStore implements Store {
   }
 
   #attemptEssential(write: () => void): StoreError | undefined {
-    if (this.#attempt(write) === undefined) return undefined;
-    this.#reserve?.release();
-    return this.#attempt(write);
+    const reserve = this.#reserve;
+    if (reserve === undefined) return this.#attempt(write);
+    return catchStoreError(() => reserve.spendOn(() => this.transaction(write)));
   }
 
   #attempt(body: () => void): StoreError | undefined {
-    try {
-      this.transaction(body);
-      return undefined;
-    } catch (error) {
-      if (!(error instanceof StoreError)) throw error;
-      return error;
-    }
+    return catchStoreError(() => this.transaction(body));
   }
 
   /** Flushes the log until no commit waits for it. With `empties`, it then empties the log. */
@@ -367,6 +363,16 @@ export class SqliteStore implements Store {
     } catch (cause) {
       throw storeError(this.#path, { cause });
     }
+  }
+}
+
+function catchStoreError(operation: () => void): StoreError | undefined {
+  try {
+    operation();
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error;
+    return error;
   }
 }
 

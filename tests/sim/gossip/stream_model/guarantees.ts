@@ -16,6 +16,7 @@ type Rule = (timeline: Timeline, member: string) => Iterable<string>;
 
 const RULES: readonly Rule[] = [
   checkOrder,
+  checkRemains,
   checkWaits,
   checkCatchingUp,
   checkDeadlines,
@@ -57,6 +58,19 @@ function* checkOrder(timeline: Timeline, member: string): Iterable<string> {
         yield `1: ${names} ${earlier.name}`;
       }
     }
+  }
+}
+
+/** A restarted daemon starts nothing beside a command that has outlived its crash. */
+function* checkRemains(timeline: Timeline, member: string): Iterable<string> {
+  for (const earlier of timeline.changes) {
+    const first = runOn(earlier, member);
+    if (first === undefined || earlier.kind === "path") continue;
+    const later = timeline.changes.find((batch) => {
+      const startMs = runOn(batch, member)?.startMs ?? 0;
+      return first.endMs < startMs && startMs < first.exitMs;
+    });
+    if (later) yield `1: ${member} started ${later.name} beside the remains of ${earlier.name}`;
   }
 }
 
@@ -141,12 +155,25 @@ function mayStayUnrun(timeline: Timeline, batch: Sent, member: string): boolean 
     const hasNoOrder = !timeline.isOrdered(batch, other) && !timeline.isOrdered(other, batch);
     return other.kind === "path" && hasNoOrder && runOn(other, member) !== undefined;
   });
-  if (isOverwritten) return true;
+  if (isOverwritten || isLostToFullDisk(timeline, batch, member)) return true;
   if (batch.expiresMs === undefined && !needsLock(batch)) return false;
   const lastMs = Math.min(STORY_END_MS, batch.sentMs + (batch.expiresMs ?? Infinity));
   if (batch.expiresMs === undefined && !batch.arrivals.has(member)) return false;
   const allowedMs = findAllowedMs(timeline, batch, { member, startMs: lastMs });
   return allowedMs + timeline.startMs > lastMs;
+}
+
+/** A full disk refuses actions, and cannot record that a command waits when its daemon goes down. */
+function isLostToFullDisk(timeline: Timeline, batch: Sent, member: string): boolean {
+  const arrivalMs = batch.firstArrivals.get(member) ?? Infinity;
+  return timeline.listFaults(member, 0, Infinity).some(({ startMs, fullFromMs }) => {
+    if (fullFromMs === undefined || arrivalMs > startMs) return false;
+    if (needsLock(batch)) {
+      return findAllowedMs(timeline, batch, { member, startMs }) + timeline.startMs > fullFromMs;
+    }
+    return arrivalMs >= fullFromMs &&
+      findAllowedMs(timeline, batch, { member, startMs }) >= startMs;
+  });
 }
 
 function* checkDeadlines(timeline: Timeline, member: string): Iterable<string> {

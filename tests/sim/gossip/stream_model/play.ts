@@ -22,8 +22,10 @@ const TIMEOUT_MS = 600_000;
 /** One run of a command on a host. Times count from the start of the story. */
 export interface HostRun {
   readonly startMs: number;
-  /** `Infinity` while it runs. */
+  /** When it ended, or its daemon did; `Infinity` until then. */
   endMs: number;
+  /** When its process ended, which a crash of the daemon does not bring about. */
+  exitMs: number;
 }
 
 /** What became of a job that its origin has issued. */
@@ -34,6 +36,8 @@ export interface Sent extends Job {
   readonly sentMs: number;
   /** By member: when it logged the arrival. */
   readonly arrivals: Map<string, number>;
+  /** The same, but not for a second arrival after a restart on a full disk. */
+  readonly firstArrivals: Map<string, number>;
   readonly runs: Map<string, HostRun[]>;
   /** The members whose report says that all has passed. */
   readonly passed: Set<string>;
@@ -84,7 +88,13 @@ class Player {
       this.#watchDaemon(daemon);
     }
     for (const { atMs, job } of this.#story.stream) this.#after(atMs, () => this.#send(job));
-    for (const fault of this.#story.faults) this.#after(fault.startMs, () => this.#inject(fault));
+    for (const fault of this.#story.faults) {
+      const { member, startMs, fullFromMs } = fault;
+      if (fullFromMs !== undefined) {
+        world.operator.after(fullFromMs, () => this.#fillDisk(member, true));
+      }
+      this.#after(startMs, () => this.#inject(fault));
+    }
     this.#after(0, () => this.#runScript());
     await world.pass(STORY_END_MS);
     return [...this.#sent.values()];
@@ -159,6 +169,7 @@ class Player {
           for (const run of runs.get(member) ?? []) run.endMs = Math.min(run.endMs, this.#nowMs);
         }
         await ended;
+        this.#fillDisk(member, false);
         await daemon.start();
         return this.#watchDaemon(daemon);
       default:
@@ -166,27 +177,44 @@ class Player {
     }
   }
 
+  #fillDisk(member: string, isFull: boolean): void {
+    const daemon = this.#daemon(member);
+    daemon.disk.isFull = isFull;
+    daemon.isAuditFull = isFull;
+  }
+
   /** Records the arrivals of batches, and the results that the daemon shows as an origin. */
   #watchDaemon({ name, daemon: { events } }: WorldDaemon): void {
     events.on("batch_accepted", ({ batch: { id }, body }) => {
       const job = body.type === "checks" ? this.#jobs.get(body.checks[0]!.name) : undefined;
-      const empty = { arrivals: new Map(), runs: new Map(), passed: new Set<string>() };
+      const empty = {
+        arrivals: new Map(),
+        firstArrivals: new Map(),
+        runs: new Map(),
+        passed: new Set<string>(),
+      };
       const sent = this.#sent.get(id) ?? { ...job!, ...empty, id, sentMs: this.#nowMs };
       this.#sent.set(id, sent);
       sent.arrivals.set(name, this.#nowMs);
+      if (!sent.firstArrivals.has(name)) sent.firstArrivals.set(name, this.#nowMs);
     });
     events.on("progress", ({ batchId, node, progress }) => {
       if (progress.state === "done" && progress.passed) this.#sent.get(batchId)!.passed.add(node);
     });
   }
 
-  /** Lets the command `work MS` take about that long. It goes on while its daemon is frozen. */
+  /** Lets the command `work MS` take about that long. It goes on while its daemon is frozen or gone. */
   #watchCommands({ name, machine, host }: WorldDaemon): void {
     const runShell = machine.runShell.bind(machine);
+    const ends = new Map<string, () => void>();
+    machine.endRepairs = (ids = []) => {
+      for (const id of ids) ends.get(id)?.();
+    };
     machine.runShell = (command, options) => {
       if (isArchiving(command)) return runShell(command, options);
       const sent = this.#sent.get(options.environment.GOSSIPCHECK_BATCH!)!;
       const end = this.#recordRun(sent, name);
+      ends.set(options.id, end);
       const ended = runShell(command, options);
       const [shell, process] = [machine.shells.pop()!, host.process!];
       const slowness = 1 + (hash(`${sent.name} ${name}`)[0] >>> 0) % 3 / 4;
@@ -222,10 +250,11 @@ class Player {
 
   /** Records that a batch starts on a member now. Returns the function that records the end. */
   #recordRun({ runs }: Sent, member: string): () => void {
-    const run = { startMs: this.#nowMs, endMs: Infinity };
+    const run = { startMs: this.#nowMs, endMs: Infinity, exitMs: Infinity };
     runs.set(member, [...runs.get(member) ?? [], run]);
     return () => {
       run.endMs = Math.min(run.endMs, this.#nowMs);
+      run.exitMs = Math.min(run.exitMs, this.#nowMs);
     };
   }
 }

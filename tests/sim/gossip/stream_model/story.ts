@@ -42,6 +42,8 @@ export interface Fault {
   readonly member: string;
   readonly startMs: number;
   readonly endMs: number;
+  /** For `crash` and `stop`: from when the member's disk is full. It has room again at the restart. */
+  readonly fullFromMs?: number;
 }
 
 export interface Story {
@@ -99,7 +101,8 @@ export function drawStory(seed: number): Story {
     const member = random.pick(members);
     const endMs = startMs +
       (kind === "slow" ? 20_000 : between(1_000, random.pick([4_000, 14_000])));
-    faults.push({ kind, member, startMs, endMs });
+    const isFull = (kind === "crash" || kind === "stop") && random.chance(0.5);
+    faults.push({ kind, member, startMs, endMs, ...isFull && { fullFromMs: startMs - 2_000 } });
     const origin = random.pick(members.filter((other) => other !== member));
     if (kind === "slow") send(startMs + 100, { kind: "large", origin, targets: members });
     // A batch is cancelled while a copy is on its way, or after its expiry while the member runs it.
@@ -114,6 +117,9 @@ export function drawStory(seed: number): Story {
       send(atMs, { kind: kindWithLock, origin, targets: members, takesMs: 800 });
     }
     send(endMs + 200, { origin, targets: members, expiresMs: between(3_000, 6_000) });
+    // A command ends on a full disk, or outlives its daemon.
+    if (isFull) send(startMs - 1_900, { origin, targets: members, takesMs: 100 });
+    if (kind === "crash") send(startMs - 1_500, { origin, targets: [member], takesMs: 20_000 });
     // A long command loses its origin, or a member falls behind with it.
     if (random.chance(0.5)) {
       send(startMs - 1_000, { origin: random.pick([member, origin]), takesMs: 12_000 });

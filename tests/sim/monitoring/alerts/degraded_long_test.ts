@@ -114,6 +114,7 @@ Deno.test("status and alert say that a command which cannot be audited did not r
   assertMatch((await n0.gcheck("status")).stdout, cause);
   assertMatch(world.web.take().join(), cause);
   await n0.gcheck("silence add -for 1h -nodes n1");
+  n1.hasAuditReserve = false;
   const { stdout, stderr } = await n0.gcheck("run -nodes n1 true");
   assertMatch(stdout + stderr, /audit log/);
   assertNotMatch(stdout + stderr, /acted although/);
