@@ -159,7 +159,7 @@ testAdvice("the advice on a refused edit of a file with braces works", "file_lin
   ["a 1; b 1;\n", { lines: { line: "a 2;", replaces: "^a" } }, /set "format" to plain/, {
     format: "plain",
   }],
-  ["/a\n/b\n{\n}\n", { lines: { absent: "^/b" } }, /set "format" to plain/, { format: "plain" }],
+  ["/a\n/b\n{\n}\n", { lines: { absent: "^/a" } }, /set "format" to plain/, { format: "plain" }],
   [
     `${"a {\n".repeat(101)}${"}\n".repeat(101)}`,
     { lines: gzip() },

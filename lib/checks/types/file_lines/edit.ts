@@ -10,6 +10,7 @@ import { GuessingEditor } from "./guessing/editor.ts";
 import { HEADER } from "./ini.ts";
 import { type EditedText, EditObstacle, type Line, type MatchedText } from "./lines.ts";
 import { describeStrayLine, findStrayLine } from "./lost_headers.ts";
+import { describeOptionInBlock, isOpensshPath } from "./openssh.ts";
 import { describeWrittenReference, type GroupReference } from "./references.ts";
 import { type LineRule, listWritten } from "./rules.ts";
 
@@ -41,8 +42,9 @@ export function edit(
     refuseIf(describeCarriageReturns(draft.original));
     refuseIf(describeWrittenReference(edited.changes, options.references ?? []));
     refuseIf(describeUnreadable(draft, edited));
-    const doubt = judgeSections(draft, rules, options);
-    return { ...edited, doubt: doubt ?? edited.doubt };
+    const isOpenssh = isOpensshPath(options.path ?? "");
+    const doubt = (isOpenssh ? describeOptionInBlock(draft, rules) : undefined) ?? edited.doubt;
+    return { ...edited, doubt, ...judgeSections(draft, rules, options) };
   } catch (error) {
     if (!(error instanceof EditObstacle)) throw error;
     return { bytes: seen.bytes, changes: [], obstacle: error.message };
@@ -102,19 +104,24 @@ function describeUnreadable(draft: LineDraft, { bytes }: EditedText): string | u
   return loneMarker && `after the edit, ${loneMarker}`;
 }
 
-/** Refuses to remove only the header of a section. Returns a warning if the check asks for single lines. */
+/**
+ * Refuses to remove only the header of a section. It only warns if the check asks for single lines, or if
+ * the syntax is a guess.
+ */
 function judgeSections(
   { original, lines, changes }: LineDraft,
   rules: readonly LineRule[],
-  { format }: EditOptions,
-): string | undefined {
-  if (format === "braces") return undefined;
+  { format, path = "" }: EditOptions,
+): Pick<EditedText, "doubt" | "allowedSince"> {
+  if (format === "braces") return {};
   const wanted = new Set(rules.flatMap(listWritten).map((text) => text.trimStart()));
-  const stray = findStrayLine({ before: original, after: lines, changes, wanted });
-  if (stray === undefined) return undefined;
+  const stray = findStrayLine({ path, before: original, after: lines, changes, wanted });
+  if (stray === undefined) return {};
+  const doubt = describeStrayLine(stray);
   // For OpenSSH, `plain` is the usual format, and so does not show that the author means a single line.
-  if (format === "plain" && stray.syntax !== "openssh") return describeStrayLine(stray);
-  throw new EditObstacle(describeStrayLine(stray));
+  if (format === "plain" && stray.syntax !== "openssh") return { doubt };
+  if (stray.isGuess) return { doubt, allowedSince: "0.12.0" };
+  throw new EditObstacle(doubt);
 }
 
 function refuseIf(obstacle: string | undefined): void {

@@ -40,6 +40,11 @@ export function listEnclosed<T extends TextLine>(lines: readonly T[], at: number
   return [];
 }
 
+/** Whether a text opens more brackets of some kind than it closes. */
+export function hasOpenBracket(text: string): boolean {
+  return Object.keys(CLOSERS).some((bracket) => countOpen(text, bracket) > 0);
+}
+
 function countOpen(text: string, bracket: string): number {
   return count(text, bracket) - count(text, CLOSERS[bracket]!);
 }

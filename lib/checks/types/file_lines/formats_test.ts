@@ -133,7 +133,8 @@ table("with the format braces, an edit takes a whole directive or block", "brace
   [VRRP, { line: "instance c", replaces: "^instance b" }, VRRP.replace("e b", "e c")],
   [LOGS, set("rotate 2", { section: "/log/b" }), LOGS.replace("1", "2")],
   [LOGS, { absent: "postrotate" }, LOGS.replace(/ +post.*script\n/s, "")],
-  [LOGS, { absent: "^/log/b" }, /"format" to plain/],
+  [LOGS, { absent: "^/log/b" }, LOGS.replace("/log/b\n", "")],
+  [LOGS, { absent: "^/log/.*a$" }, /"format" to plain/],
   [
     "o {\n/*\nk 1;\n*/\n  b { x; };\n};\n",
     set("k 2;", { section: "o" }),

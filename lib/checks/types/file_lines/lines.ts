@@ -3,6 +3,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
+import type { Release } from "../../../base/features.ts";
 import { decodeUtf8 } from "../../../base/utf8.ts";
 
 /** The byte order mark of UTF-8, as a Latin-1 string. */
@@ -49,10 +50,10 @@ export interface EditedText {
   readonly obstacle?: string | undefined;
   /** Whether an expression matches a line that stays, as a part of another value or section. */
   readonly hasSparedLines?: boolean;
-  /** Without `format`: why the edit may do more than its author meant. */
+  /** Why the edit may do more than its author meant. */
   readonly doubt?: string | undefined;
-  /** Whether release 0.9.0 refused this edit. */
-  readonly wasRefused?: boolean;
+  /** Set if earlier releases refused this edit: the first one that makes it. */
+  readonly allowedSince?: Release | undefined;
 }
 
 /** Splits the raw bytes of a file, given as a Latin-1 string, into lines. */

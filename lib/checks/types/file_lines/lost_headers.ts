@@ -4,12 +4,15 @@
  */
 import { BLANK_OR_COMMENT, HEADER, measureIndent } from "./ini.ts";
 import { type Line, type LineChange, nameLine } from "./lines.ts";
+import { isOpensshPath, OPENSSH_GLOBAL_HEADER, OPENSSH_HEADER } from "./openssh.ts";
 
 /** A syntax in which a section ends only at the next header. */
 interface Dialect {
   readonly header: RegExp;
-  /** A file has this syntax only if one of its lines matches. */
-  readonly proof: RegExp;
+  /** A file has this syntax only if one of its lines matches. Absent if the path has shown the syntax. */
+  readonly proof?: RegExp;
+  /** Set if files of other programs have the same words. */
+  readonly isGuess?: boolean;
   /** Whether the lines above the first header are a section too. */
   readonly hasTopSection?: boolean;
   /** Whether the content of a section is certain only if it is indented. */
@@ -17,6 +20,8 @@ interface Dialect {
 }
 
 const INI: Dialect = { header: HEADER, proof: /^\s*[\w.-][^=:]*[=:]/ };
+/** Matches a macro in brackets, such as `[? %q |a|b]` in a template of amavis. */
+const MACRO = /^\s*\[+ *[?:~]/;
 const HAPROXY: Dialect = {
   header:
     /^(?:global|defaults|(?:defaults|frontend|backend|listen|peers|resolvers|userlist|cache|mailers|program|ring|http-errors)\s+[\w.:-]+(?:\s+from\s+\S+)?)\s*(?:#.*)?$/,
@@ -27,15 +32,16 @@ const IFUPDOWN: Dialect = {
   proof: /^iface\s+\S+\s+inet6?\s/,
   needsIndent: true,
 };
-const OPENSSH: Dialect = {
-  header:
-    /^\s*(?:match\s+(?:all|user|group|host|address|local\w+|originalhost|exec|rdomain)\b|host\s+[^\s=])/i,
+const OPENSSH: Dialect = { header: OPENSSH_HEADER, hasTopSection: true };
+const OPENSSH_BY_WORDS: Dialect = {
+  ...OPENSSH,
   proof: /^\s*(?:match\s+\w|hostname\s|identityfile\s|proxy(?:jump|command)\s)|^Host\s+\*/i,
-  hasTopSection: true,
+  isGuess: true,
 };
 
 /** The lines of a file before and after all items. */
 export interface SectionEdit {
+  readonly path: string;
   readonly before: readonly Line[];
   readonly after: readonly Line[];
   readonly changes: readonly LineChange[];
@@ -48,26 +54,33 @@ export interface StrayLine {
   readonly line: Line;
   readonly header: Line;
   readonly syntax: "ini" | "openssh" | "other";
+  /** Whether the removed line may be no header at all. */
+  readonly isGuess: boolean;
 }
 
-/** Finds the first line that would join another section. */
+/** Finds a line that would join another section. It is a guess only if no other one is certain. */
 export function findStrayLine(edit: SectionEdit): StrayLine | undefined {
   const removed = edit.changes.flatMap(({ old, line = "", block }) =>
     old !== undefined && block === undefined && BLANK_OR_COMMENT.test(line) ? old : []
   );
-  for (const dialect of [INI, OPENSSH, HAPROXY, IFUPDOWN]) {
-    const lost = new Set(removed.filter(({ text }) => dialect.header.test(text)));
-    if (lost.size === 0 || !edit.before.some(({ text }) => dialect.proof.test(text))) continue;
-    const stray = findInDialect(edit, dialect, lost);
-    if (stray === undefined) continue;
-    if (dialect === INI) return { ...stray, syntax: "ini" };
-    return { ...stray, syntax: dialect === OPENSSH ? "openssh" : "other" };
-  }
-  return undefined;
+  const openssh = isOpensshPath(edit.path) ? OPENSSH : OPENSSH_BY_WORDS;
+  const strays = [INI, openssh, HAPROXY, IFUPDOWN].flatMap((dialect): StrayLine[] => {
+    const { header, proof, isGuess = false } = dialect;
+    const lost = new Set(removed.filter(({ text }) => header.test(text)));
+    if (lost.size === 0 || (proof && !edit.before.some(({ text }) => proof.test(text)))) return [];
+    const syntax = dialect === INI ? "ini" : dialect === openssh ? "openssh" : "other";
+    return listInDialect(edit, dialect, lost)
+      .map((stray) => ({ ...stray, syntax, isGuess: isGuess || MACRO.test(stray.header.text) }));
+  });
+  return strays.find(({ isGuess }) => !isGuess) ?? strays[0];
 }
 
 /** Describes a stray line, with the ways to avoid it. */
-export function describeStrayLine({ line, header, syntax }: StrayLine): string {
+export function describeStrayLine({ line, header, syntax, isGuess }: StrayLine): string {
+  if (isGuess) {
+    return `if ${nameLine(header)} begins a section, ${nameLine(line)} joins the section above; ` +
+      'then remove its lines too with "absent"';
+  }
   const isIndented = measureIndent(line.text) > measureIndent(header.text);
   let removal = 'remove its lines too with "absent"';
   if (syntax === "ini") removal = 'set "format" to ini to remove the whole section';
@@ -76,26 +89,26 @@ export function describeStrayLine({ line, header, syntax }: StrayLine): string {
     `above; ${removal}, or list its lines as items to keep them`;
 }
 
-function findInDialect(
+function listInDialect(
   { before, after, wanted }: SectionEdit,
   dialect: Dialect,
   lost: ReadonlySet<Line>,
-): Omit<StrayLine, "syntax"> | undefined {
+): Pick<StrayLine, "line" | "header">[] {
+  const strays = [];
   const oldHeaders = mapToHeaders(before, dialect);
   for (const [line, above] of mapToHeaders(after, dialect)) {
     const header = oldHeaders.get(line);
     if (header === undefined || !lost.has(header) || wanted.has(line.text.trimStart())) continue;
     if (dialect.needsIndent && measureIndent(line.text) === 0) continue;
     if (above === undefined ? joinsTop(header, dialect) : joinsOther(header, above)) {
-      return { line, header };
+      strays.push({ line, header });
     }
   }
-  return undefined;
+  return strays;
 }
 
-/** `Host *` and `Match all` mean the same as the top of the file. */
 function joinsTop({ text }: Line, { hasTopSection = false }: Dialect): boolean {
-  return hasTopSection && !/^\s*(?:host\s+\*|match\s+all)\s*$/i.test(text);
+  return hasTopSection && !OPENSSH_GLOBAL_HEADER.test(text);
 }
 
 /** A header that an item has written is meant, and a repeated header begins the same section. */

@@ -35,8 +35,6 @@ table("a header is not removed without its lines", [
   [FLAT, { absent: "^backend b" }, STRAY, "indented"],
   [HAPROXY, { line: "#backend b", replaces: "^backend b" }, STRAY],
   ["[a]\nk = 1\n[b]\nk = 2\n", { absent: "^.b" }, STRAY],
-  [SSHD, { absent: "^Match" }, STRAY],
-  [SSHD, { absent: "^Match" }, STRAY, "plain"],
   ["iface a inet dhcp\niface b inet static\n  mtu 9000\n", { absent: "^iface b" }, STRAY],
   [HAPROXY, { absent: "b$|b1" }, "backend a\n  server a1\n\n"],
   [HAPROXY, { line: "backend c", replaces: "^backend b" }, HAPROXY.replace("d b", "d c")],
@@ -59,6 +57,96 @@ table("a header is not removed without its lines", [
 Deno.test("with the format plain, removing only a header warns", async () => {
   const fields = { format: "plain", lines: { absent: "^backend b" } };
   assertMatch((await editFile("file_lines", fields, HAPROXY)).outcome.codes[0].text, STRAY);
+});
+
+const LOGS = "/a.log\n/b.log\n{\n\tweekly\n}\n";
+const LIST = 'a = [\n  "b",\n  "c"\n];\nd = 1;\n';
+const NO_MATCH = { absent: "^Match" };
+const inFile = (path: string, lines, format?) => ({ path, lines, ...format && { format } });
+
+testEdits("OpenSSH's headers are known by the path of the file", "file_lines", [
+  [SSHD, inFile("/etc/ssh/sshd_config", NO_MATCH), STRAY],
+  [SSHD, inFile("/usr/local/etc/sshd_config", NO_MATCH, "plain"), STRAY],
+  [SSHD, inFile("/etc/ssh/sshd_config.d/a.conf", NO_MATCH, "plain"), STRAY],
+  ["Host a\nUser a\nHost b\nUser b\n", inFile("/root/.ssh/config", { absent: "t b" }), STRAY],
+  ["Host *\nUser a\n", inFile("/etc/ssh/ssh_config", { absent: "^Host" }), "User a\n"],
+  // A guess hides no certain refusal.
+  [`${SSHD}${HAPROXY}`, inFile("/a", { absent: "^Match|^backend b" }), STRAY],
+]);
+
+Deno.test("an edit that 0.11.0 wrongly refused is made once its schedule is sent again", async () => {
+  const collectd = 'Hostname "a"\n<Plugin ping>\n\tHost "b"\n\tHost "old"\n</Plugin>\n';
+  // The path, the text, the removed line, whether that warns, and the format.
+  const rows = [
+    ["/etc/collectd.conf", collectd, '\tHost "old"', true],
+    ["/etc/collectd.conf", collectd, '\tHost "old"', true, "plain"],
+    ["/a", SSHD, "Match User backup", true],
+    ["/a", "To: a\n[:wrap|a]\n[? %q |a|b]\ntext\n", "[? %q |a|b]", true],
+    ["/a", "files {\n\tusers = ${dir}/users\n}\n", "\tusers = ${dir}/users", false],
+    ["/a", "a {\nb = [1];\n}\n", "b = [1];", false],
+    ["/a", "p {\ncolor: red;\n          margin: 0;\n}\n", "color: red;", true],
+    ["/a", "[S]\nRun=a \\\n# why\n  b\n", "# why", true],
+    ["/a.sql", '-- a = "\\\n--  b"\nSELECT 1;\n', '--  b"', false],
+    ["/a", LOGS, "/b.log", false, "braces"],
+    ["/a", LIST, '  "b",', false, "braces"],
+    ["/a", '.include(a; b; c) "d"\n', '.include(a; b; c) "d"', false, "braces"],
+  ];
+  for (const [path, text, line, warns, format] of rows) {
+    const fields = inFile(path, { absent: `^\\Q${line}\\E$` }, format);
+    const { outcome, after } = await editFile("file_lines", fields, text, { release: "0.12.0" });
+    assertEquals(after, text.replace(`${line}\n`, ""));
+    assertEquals(outcome.codes?.[0].type, warns ? "broad_match" : undefined, text);
+    for (const release of ["0.10.0", "0.11.0"]) {
+      const old = await editFile("file_lines", fields, text, { release });
+      assertEquals([old.outcome.status, old.after], ["fail", text]);
+      assertMatch(old.outcome.reason, /only release 0.12.0 can make this edit/);
+    }
+  }
+});
+
+table("a list loses neither its end nor, by its first path, its block", [
+  [LOGS, { absent: "a.log" }, /line 2 belongs to line 1/, "braces"],
+  [LOGS, { absent: "^\\{" }, /closes no block/, "braces"],
+  [LIST, { absent: "^]" }, /would move/, "braces"],
+  [LIST, { absent: "^a" }, "d = 1;\n", "braces"],
+]);
+
+Deno.test("a check that passes only without a false refusal starts no dependent check", async () => {
+  const fields = inFile("/a", '  "b",', "braces");
+  const { outcome } = await editFile("file_lines", fields, LIST, { release: "0.11.0" });
+  assertEquals([outcome.status, outcome.codes[0].type], ["pass", "awaits_resend"]);
+});
+
+table("a closing bracket stays a part of the value that has opened it", [
+  ["a = f({\n}\n", { absent: "^a" }, /half of a value in line 2/],
+  ["a = ${b} \\\n}\n", { absent: "^a" }, /half of a value in line 2/],
+  ["a = ${b}\n    }\n", { absent: "^a" }, /half of a value in line 2/],
+  ['a = "{}\n}"\n', { absent: "^a" }, /half of a value in line 2/],
+]);
+
+Deno.test("a new option of OpenSSH warns if it lands in a block that its item does not mean", async () => {
+  const path = "/etc/ssh/sshd_config";
+  const line = "UseDNS no";
+  const rows = [
+    [SSHD, line, true],
+    [SSHD, { line, before: "^Nothing" }, true],
+    [SSHD, { block: line, marker: "# {mark}" }, true],
+    [`${SSHD}#UseDNS yes\n`, { line, replaces: "^#?UseDNS" }, true],
+    [SSHD.toLowerCase(), line, true],
+    [SSHD, { line, before: "^Match " }, false],
+    [SSHD, { line, before: "^Password" }, false],
+    [SSHD, `  ${line}`, false],
+    [SSHD, ["Match User other", line], false],
+    [SSHD, { line: "PasswordAuthentication no", replaces: "^Password" }, false],
+    [`${SSHD}Match all\n`, line, false],
+  ];
+  for (const [text, lines, warns] of rows) {
+    const { outcome } = await editFile("file_lines", inFile(path, lines, "plain"), text);
+    const warning = outcome.codes?.[0].text ?? "";
+    assertMatch(warning, warns ? /only to the block that begins in line 2/ : /^$/, text);
+  }
+  const other = await editFile("file_lines", inFile("/a", line, "plain"), SSHD);
+  assertEquals(other.outcome.codes, undefined);
 });
 
 table("an edit leaves a file that its check can read", [

@@ -38,6 +38,7 @@ import { FORMAT_NAMES } from "./formats/registry.ts";
 import type { EditedText } from "./lines.ts";
 import { findGroupReference, type GroupReference } from "./references.ts";
 import { type LineRule, RULES, warnOfRules } from "./rules.ts";
+import type { Release } from "../../../base/features.ts";
 import { NAMED_MAX } from "../../../base/limits.ts";
 
 const AWAITS_RESEND = "the repair waits until the schedule is sent again";
@@ -45,8 +46,8 @@ const AWAITS_RESEND = "the repair waits until the schedule is sent again";
 /** A file as `file_lines` sees it. */
 export interface SeenLines extends EditableFile {
   readonly edited: ComparedEdit;
-  /** Whether the schedule was sent before release 0.10.0, and so has the refusals of 0.9.0. */
-  readonly hasOldRefusals?: boolean;
+  /** If the schedule is older than a release that ended the refusal of this edit: that release. */
+  readonly awaitedRelease?: Release | undefined;
 }
 
 /** The definition of `file_lines`. */
@@ -117,11 +118,11 @@ export const FILE_LINES: CheckType = defineRepairedType({
       isSentBefore11: context.isSentBefore?.("0.11.0") ?? false,
     };
     const edited = await context.host.compute(EDIT_LINES, check, estimateSteps(check), context);
-    return { ...seen, edited, hasOldRefusals: context.isSentBefore?.("0.10.0") };
+    return { ...seen, edited, awaitedRelease: findAwaitedRelease(edited, context) };
   },
   judge({ secret, ...wanted }, seen) {
     const { path } = wanted;
-    const { file, edited } = seen;
+    const { file, edited, awaitedRelease } = seen;
     if (file?.type !== "file") return { status: "fail", reason: describeNonFile(path, seen) };
     const { changes, obstacle, doubt, before11 } = edited;
     const all = obstacle === undefined ? describeChanges(changes, secret) : [obstacle];
@@ -134,14 +135,16 @@ export const FILE_LINES: CheckType = defineRepairedType({
 
     // An upgrade alone must start no repair, so mark a verdict that older releases did not give
     // (`lib/checks/corrections.ts`).
-    const firstRelease = findAwaitedRelease(seen);
-    if (firstRelease !== undefined && wanted.repair) {
+    const passesNow = outcome.status === "pass";
+    if (awaitedRelease !== undefined && passesNow) {
+      return { ...outcome, correctedIn: awaitedRelease };
+    }
+    if (awaitedRelease !== undefined && wanted.repair) {
       // It still fails, so that what depends on it does not start either.
       const reason =
-        `only release ${firstRelease} can make this edit, so ${AWAITS_RESEND}: ${plainOutcome.reason}`;
+        `only release ${awaitedRelease} can make this edit, so ${AWAITS_RESEND}: ${plainOutcome.reason}`;
       return { status: "fail", reason, codes: [{ type: "awaits_resend", text: AWAITS_RESEND }] };
     }
-    const passesNow = outcome.status === "pass";
     const hasAttributes = !attributes.some(Boolean);
     if (before11 !== undefined && passesNow !== (before11 === "passed" && hasAttributes)) {
       return { ...outcome, correctedIn: "0.11.0" };
@@ -155,10 +158,13 @@ export const FILE_LINES: CheckType = defineRepairedType({
     if (obstacle !== undefined) {
       throw new RepairRefusal(`${obstacle}; correct ${wanted.path} by hand, or the check`);
     }
-    if (findAwaitedRelease(seen) !== undefined) throw new RepairRefusal(AWAITS_RESEND);
     const content = Buffer.from(bytes, "latin1");
+    const operations = planEdit(wanted, seen, { content, count: changes.length, unit: "line" });
+    if (seen.awaitedRelease !== undefined && operations.length > 0) {
+      throw new RepairRefusal(AWAITS_RESEND);
+    }
     return {
-      operations: planEdit(wanted, seen, { content, count: changes.length, unit: "line" }),
+      operations,
       ...!wanted.secret && changes.length > 0 && { difference: showChanges(changes) },
     };
   },
@@ -184,10 +190,12 @@ function listReferences(rules: readonly LineRule[], { redactor }: ProbeContext):
   });
 }
 
-/** If the release that sent the schedule refused this edit: the first release that makes it. */
-function findAwaitedRelease({ edited, hasOldRefusals }: SeenLines): string | undefined {
-  if (edited.wasRefused && hasOldRefusals) return "0.10.0";
-  return edited.before11 === "refused" && edited.changes.length > 0 ? "0.11.0" : undefined;
+function findAwaitedRelease(
+  { allowedSince, before11, changes }: ComparedEdit,
+  context: ProbeContext,
+): Release | undefined {
+  if (allowedSince !== undefined && context.isSentBefore?.(allowedSince)) return allowedSince;
+  return before11 === "refused" && changes.length > 0 ? "0.11.0" : undefined;
 }
 
 /** Whether releases before 0.8.0 accepted the lines of this file. They differ in two cases. */

@@ -26,6 +26,10 @@ interface Shape {
 
 /** The number of blocks that may be inside each other. */
 const DEPTH_MAX = 100;
+/** Matches a line that names a file. logrotate lists the files of a block one below the other. */
+const PATH = /^\s*"?\//;
+/** Matches the line that ends a list. */
+const LIST_END = /^\s*[\])]\s*;/;
 
 /** Reads a file whose blocks are in braces. */
 export function readBraces(lines: readonly Line[]): Outline {
@@ -152,8 +156,7 @@ function* groupRows(
 
 /** Finds the first of the rows above an opening brace that belongs to the head of its block. */
 function findHeadStart(above: readonly Row[], row: Row, lines: readonly Line[]): number {
-  // logrotate lists the files of a block one below the other.
-  const isPath = ({ positions }: Row) => /^\s*"?\//.test(lines[positions[0]!]!.text);
+  const isPath = ({ positions }: Row) => PATH.test(lines[positions[0]!]!.text);
   const firstPath = above.findLastIndex((each) => !isPath(each)) + 1;
   if (firstPath < above.length) return firstPath;
   return row.code.startsWith("{") ? Math.max(0, above.length - 1) : above.length;
@@ -169,14 +172,21 @@ function addStatement(
   for (const at of rest) outline.extend(statement, at);
   const code = rows.map((row) => row.code).join(" ");
   const { closes, opens, semicolons } = measureShape(code);
+  // rspamd separates the arguments of a macro with semicolons.
+  const ends = measureShape(code.replace(/^\.\w+\([^(){}]*\)/, "")).semicolons;
   const [first, ...others] = rows.filter((row, at) => at === 0 || !row.code.startsWith("{"))
     .map(({ positions }) => outline.lines[positions[0]!]!);
   if (opens > 0) {
     statement.names = [first!, ...others].map(({ text }) => text.replace(/\{[^{]*$/, ""));
   }
   statement.isInline = opens === 0 && code.includes("{");
-  statement.sharesLine = closes > 0 || semicolons > (opens > 0 ? 0 : 1);
-  const unindented = others.find(({ text }) => measureIndent(text) <= measureIndent(first!.text));
+  const endsMax = opens > 0 ? 0 : 1;
+  statement.sharesLine = closes > 0 || ends > endsMax;
+  const level = others.filter(({ text }) => measureIndent(text) <= measureIndent(first!.text));
+  const unindented = level.find(({ text }) => !LIST_END.test(text));
+  statement.listsPaths = opens > 0 && [first!, ...others].every(({ text }) => PATH.test(text));
+  statement.wasRefused = level.length > 0;
+  statement.sharedLine = semicolons > endsMax && !statement.sharesLine;
   statement.obstacle = unindented &&
     `${nameLine(unindented)} belongs to ${nameLine(first!)}, but is not indented further; ` +
       'to edit single lines, set "format" to plain';

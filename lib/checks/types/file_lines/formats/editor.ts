@@ -47,6 +47,7 @@ export class FormatEditor {
   #changesStructure = false;
   /** The last item that has changed something in the present pass. */
   #unsettled: Item | undefined;
+  #allowedSince: EditedText["allowedSince"];
 
   constructor(
     draft: LineDraft,
@@ -96,7 +97,7 @@ export class FormatEditor {
 
   /** Raises `EditObstacle` if each further repair would change the file again. */
   finish(): Partial<EditedText> {
-    if (this.#unsettled === undefined) return {};
+    if (this.#unsettled === undefined) return { allowedSince: this.#allowedSince };
     throw new EditObstacle(
       `item ${this.#unsettled.number} contradicts another item, or its own "section"`,
     );
@@ -177,7 +178,7 @@ export class FormatEditor {
         return isEntry(head) || line.text === item.line;
       }
       const value = outline.findContinued(line);
-      requireEditable(outline.roles.get(line)?.statement);
+      this.#requireEditable(line);
       if (value === undefined || value === head) return true;
       return measureIndent(item.line!) > measureIndent(value.lines[0]!.text);
     });
@@ -286,11 +287,18 @@ export class FormatEditor {
     this.#requireUnchangedValue(line);
     this.#changesStructure ||= this.#isPart(line);
     const role = this.#outline.roles.get(line);
-    requireEditable(role?.statement);
+    this.#requireEditable(line);
     this.#requireOwnLine(line, undefined);
     this.#drop(line, broadItem);
     if (role?.kind !== "start" || this.#format === "plain") return;
     for (const each of this.#outline.listWhole(role.statement)) this.#drop(each);
+  }
+
+  #requireEditable(line: Line): void {
+    const { kind, statement } = this.#outline.roles.get(line) ?? {};
+    if (statement?.wasRefused) this.#allowedSince = "0.12.0";
+    if (statement?.listsPaths && kind === "continuation") return;
+    if (statement?.obstacle !== undefined) throw new EditObstacle(statement.obstacle);
   }
 
   #drop(old: Line, broadItem?: number): void {
@@ -326,6 +334,7 @@ export class FormatEditor {
       readName(old) !== readName(wanted);
     const losesOthers = old?.sharesLine && !wanted?.sharesLine;
     if (losesBlock || losesOthers) throw crowdedLine(line);
+    if (old?.sharedLine && !wanted?.sharedLine) this.#allowedSince = "0.12.0";
   }
 
   #add(item: Item, scopes: readonly ItemScope[]): void {
@@ -427,10 +436,6 @@ function beginsValue(text: string): boolean {
 /** Headers of one name cannot be told apart, and `each` is valid only with `replaces`. */
 function adviseOnRivals(canBeNarrower: boolean): string {
   return `${canBeNarrower ? "make it narrower, or " : ""}set "each: true" and "replaces"`;
-}
-
-function requireEditable(statement: Statement | undefined): void {
-  if (statement?.obstacle !== undefined) throw new EditObstacle(statement.obstacle);
 }
 
 function crowdedLine(line: Line): EditObstacle {

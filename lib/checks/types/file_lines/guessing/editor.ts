@@ -87,11 +87,15 @@ export class GuessingEditor {
     if (changed.size === 0) return { hasSparedLines, doubt: this.#doubt };
     const wanted = new Set(this.#rules.flatMap(listWritten));
     const edit = { before: this.#draft.original, after: this.#draft.lines, changed, wanted };
-    const halves = listHalfValues(edit);
-    const left = halves.find(({ isWhole }) => !isWhole)?.line ?? findPostfixRest(edit, this.#path);
+    const halves = listHalfValues(edit, this.#path);
+    const left = halves.find(({ allowedSince }) => allowedSince === undefined)?.line ??
+      findPostfixRest(edit, this.#path);
     if (left !== undefined) refuse(`the edit would leave half of a value in ${nameLine(left)}`);
-    const doubt = this.#doubt ?? describeOrphans(edit);
-    return { hasSparedLines, doubt, wasRefused: halves.length > 0 };
+    const doubtful = halves.find(({ isDoubtful }) => isDoubtful)?.line;
+    const doubt = this.#doubt ?? describeOrphans(edit) ??
+      (doubtful && `the edit may change the value in ${nameLine(doubtful)}; ${SET_FORMAT}`);
+    const newest = halves.find(({ allowedSince }) => allowedSince === "0.12.0") ?? halves[0];
+    return { hasSparedLines, doubt, allowedSince: newest?.allowedSince };
   }
 
   #applyBlock(rule: LineRule): void {

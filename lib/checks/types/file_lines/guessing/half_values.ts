@@ -3,7 +3,13 @@
  * only clear cases count.
  * @module
  */
-import { ASSIGNMENT, findOpener, listEnclosed, POSTFIX_SERVICE } from "../enclosed.ts";
+import {
+  ASSIGNMENT,
+  findOpener,
+  hasOpenBracket,
+  listEnclosed,
+  POSTFIX_SERVICE,
+} from "../enclosed.ts";
 import { BLANK_OR_COMMENT, findIniKey, HEADER, measureIndent, readIniLayout } from "../ini.ts";
 import type { TextLine } from "../lines.ts";
 
@@ -15,6 +21,8 @@ export const ANNOTATED_PARENT: RegExp = /^[^:]+:(?: +[&!]\S+)*(?: +[|>][\d+-]*)?
 const YAML_PARENT = /:(?: +[|>][+-]?)? *$/;
 /** Matches the last line of a directive in the syntax of nginx or BIND. */
 const DIRECTIVE_END = /;\s*(?:#[^;]*)?$/;
+/** Matches a whole declaration in the syntax of CSS. */
+const DECLARATION = /^\s*[\w-]+: .*;\s*$/;
 
 /** The lines of a file before and after all items. */
 export interface LineEdit<T> {
@@ -29,14 +37,20 @@ export interface LineEdit<T> {
 /** A line that stays although the start or the end of its value seems to be gone. */
 export interface HalfValue<T> {
   readonly line: T;
-  /** Whether the context shows that the value is whole after all. Release 0.9.0 refused these edits too. */
-  readonly isWhole?: boolean;
+  /** Set if the context shows no clear harm: the first release that makes such an edit. */
+  readonly allowedSince?: "0.10.0" | "0.12.0" | undefined;
+  /** Whether some syntaxes are harmed all the same. */
+  readonly isDoubtful?: boolean;
 }
 
 /** Lists the values of which an edit seems to change only a part. */
-export function listHalfValues<T extends TextLine>(edit: LineEdit<T>): HalfValue<T>[] {
-  const start = findLeftStart(edit);
-  return [...listLeftRests(edit), ...start ? [{ line: start }] : [], ...listHalfDirectives(edit)];
+export function listHalfValues<T extends TextLine>(
+  edit: LineEdit<T>,
+  path: string,
+): HalfValue<T>[] {
+  const halves = [...listLeftRests(edit), ...listLeftStarts(edit), ...listHalfDirectives(edit)];
+  const isSqlComment = ({ text }: T) => path.endsWith(".sql") && /^\s*--/.test(text);
+  return halves.map((half) => isSqlComment(half.line) ? { ...half, allowedSince: "0.12.0" } : half);
 }
 
 /** Finds an indented line that stays of a parameter or a service of Postfix. */
@@ -91,7 +105,7 @@ function* listHalfDirectives<T extends TextLine>(
       const left = rest.find((line) => !changed.has(line) && !wanted.has(line.text));
       if (left !== undefined) yield { line: left };
     } else if (!rest.some((line) => DIRECTIVE_END.test(readNew(line) ?? ""))) {
-      yield { line: first, isWhole: isSectionHead(before, at) };
+      yield { line: first, allowedSince: isSectionHead(before, at) ? "0.10.0" : undefined };
     }
   }
 }
@@ -141,23 +155,43 @@ function* listLeftRests<T extends TextLine>(edit: LineEdit<T>): Generator<HalfVa
     if (!changed.has(first) || isOpen(changed.get(first) ?? "", first.text)) continue;
     const rest = listRest(first, at);
     const left = rest.find((line) => isLeftOver(line, edit));
-    const isWhole = YAML_PARENT.test(first.text) && ANNOTATED_PARENT.test(changed.get(first) ?? "");
-    if (left !== undefined) yield { line: left, isWhole };
-    if (!isWhole) at += rest.length;
+    if (YAML_PARENT.test(first.text) && ANNOTATED_PARENT.test(changed.get(first) ?? "")) {
+      if (left !== undefined) yield { line: left, allowedSince: "0.10.0" };
+    } else if (left !== undefined && standsAlone(left, [first, ...rest])) {
+      yield { line: left, allowedSince: "0.12.0" };
+    } else {
+      if (left !== undefined) yield { line: left };
+      at += rest.length;
+    }
   }
 }
 
-/** Finds a line whose backslash would join it with a line that was no part of its value. */
-function findLeftStart<T extends TextLine>({ before, after }: LineEdit<T>): T | undefined {
+/** Whether a line that seems to continue a value ends the block around it, or is a declaration of its own. */
+function standsAlone(line: TextLine, value: readonly TextLine[]): boolean {
+  const first = value[0]!.text;
+  if (DECLARATION.test(first) && DECLARATION.test(line.text)) return true;
+  if (!/^\s*[\]}]/.test(line.text) || measureIndent(line.text) > measureIndent(first)) return false;
+  const above = value.slice(0, value.indexOf(line));
+  if (isContinued(above.at(-1)) || findOpener(first) !== undefined) return false;
+  return !hasOpenBracket(above.map(({ text }) => text).join("\n"));
+}
+
+/** Lists the lines whose backslash would join them with a line that was no part of their value. */
+function listLeftStarts<T extends TextLine>({ before, after }: LineEdit<T>): HalfValue<T>[] {
   const starts = new Set(before.filter((_, at) => !isContinued(before[at - 1])));
   const continued = new Set(before.filter((_, at) => continuesAfterBackslash(before, at + 1)));
   const old = new Set(before);
-  return after.find((line, at) => {
+  // A comment after a backslash ends a value of the shell, but not one of systemd.
+  const aboveComment = new Set(before.filter((_, at) => /^\s*#/.test(before[at + 1]?.text ?? "")));
+  const left = after.filter((line, at) => {
     const next = after[at + 1];
     const isNewStart = !old.has(line) && isContinued(line) && line.text.endsWith(" \\");
     return (continued.has(line) || isNewStart) && next && starts.has(next) &&
       next.text.trim() !== "";
   });
+  return left.map((line) =>
+    aboveComment.has(line) ? { line, allowedSince: "0.12.0", isDoubtful: true } : { line }
+  );
 }
 
 /** Whether a new line is only the start of a value, so that the rest of the old value is meant to stay. */
