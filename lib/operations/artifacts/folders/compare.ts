@@ -20,6 +20,7 @@ import type {
   Ownership,
   SurveyDirectory,
 } from "../../../base/platform/folders.ts";
+import { isSharedFolder } from "../../../checks/repairs/system_folders.ts";
 import { type ExtraPath, STAGED_PREFIX } from "../../../checks/writer/operations.ts";
 import { type FingerprintOptions, Fingerprints } from "../../../model/fingerprints.ts";
 import { Seals, SMALL_READS_MAX } from "../../../model/seals.ts";
@@ -63,6 +64,8 @@ export interface FolderDifferences {
   readonly obstacles: string[];
   /** The absolute paths of the folders whose names were read, and may not all be UTF-8. */
   readonly listed: string[];
+  /** Whether a system directory below the top has another owner or mode than the list, which it keeps. */
+  readonly sparesSystemFolder: boolean;
 }
 
 export interface CompareOptions extends FingerprintOptions {
@@ -108,6 +111,7 @@ class FolderComparison {
     /** The folders of the list that exist, each with its names that no entry of the list has matched yet. */
     const present = new Map<string, { readonly device: number; readonly names: Set<string> }>();
     const excluded = new Set<string>();
+    let sparesSystemFolder = false;
     let position = -1;
     const skipSealed = (offset: number) => {
       const run = seals?.runsByOffset.get(offset);
@@ -147,6 +151,10 @@ class FolderComparison {
       }
       const what = old === undefined ? "" : this.#describe(entry, old);
       if (old !== undefined && what === "") continue;
+      if (this.#keepsAttributes(entry, old)) {
+        sparesSystemFolder = true;
+        continue;
+      }
       entries.push({ entry, position, old, what });
       seals?.withhold(folder);
     }
@@ -165,7 +173,12 @@ class FolderComparison {
     if (seals === undefined) this.#fingerprints.save();
     else this.#fingerprints.saveWithEarlier(list);
     seals?.save();
-    return { entries, inTheWay, extra, obstacles, listed: this.#listed };
+    return { entries, inTheWay, extra, obstacles, listed: this.#listed, sparesSystemFolder };
+  }
+
+  #keepsAttributes({ type, path }: ListEntry, old: EntryStatus | undefined): boolean {
+    if (path === "" || type !== "directory" || old?.type !== "directory") return false;
+    return isSharedFolder(joinEntryPath(this.#wanted.path, path));
   }
 
   /**

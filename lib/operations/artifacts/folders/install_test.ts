@@ -260,6 +260,23 @@ Deno.test("excluded paths and mount points stay, with the folders around them", 
   assertEquals(compare().obstacles.length, 1);
 });
 
+Deno.test("existing system directories keep their owner and mode at any depth", () => {
+  const disk = new MemoryFolders();
+  for (const folder of ["bin", "share", "share/man", "share/man/man1", "share/wiki"]) {
+    disk.put(`/source/${folder}`, { type: "directory", mode: 0o700 });
+    disk.put(`/usr/local/${folder}`, { type: "directory", mode: 0o755 });
+    disk.put(`/opt/wiki/${folder}`, { type: "directory", mode: 0o755 });
+  }
+  disk.put("/source/bin/wiki", "x");
+  disk.put("/source/sbin", { type: "directory", mode: 0o700 });
+  const find = (path: string) =>
+    prepare(disk, { path, deletes: false, keepsTop: true, owner: { userId: 7 } }).find();
+  const { lines, sparesSystemFolder } = find("/usr/local");
+  assertEquals(lines.map(({ path }) => path), ["bin/wiki", "sbin/", "share/wiki/"]);
+  assertEquals(sparesSystemFolder, true);
+  assertEquals(find("/opt/wiki").counts.change, 5);
+});
+
 Deno.test("a new page changes few chunks of a large site", () => {
   const disk = new MemoryFolders();
   for (let page = 0; page < 1_000; page++) disk.put(`/source/${page}`, `${page}`.repeat(300));

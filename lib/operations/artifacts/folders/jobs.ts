@@ -83,6 +83,7 @@ function summarize(found: FolderDifferences): FolderFindings {
     files: entries.filter(({ entry }) => entry.type !== "directory").length,
     lines,
     obstacle,
+    ...found.sparesSystemFolder && { sparesSystemFolder: true },
   };
 }
 
