@@ -42,6 +42,7 @@ import { NO_VARIABLES, type Scope, type Variables } from "../../variables/names.
 import { type LoneName, type SharedVariables, warnOfLoneNames } from "../variables/near_misses.ts";
 import type { WrittenCheck } from "./extend.ts";
 import { fieldValueOf, listLongIntegers, withVariableIntegers } from "./field_value.ts";
+import { warnOfIgnoredFiles } from "./ignored_files.ts";
 import { type FileUse, IncludeReader } from "./include_reader.ts";
 import { type FileAccess, filesAt } from "./paths.ts";
 import { passwordWarnings } from "../../../model/passwords.ts";
@@ -306,6 +307,7 @@ class Loader {
         }
       }
     }
+    if (this.#problems.length === 0) warnOfIgnoredFiles(checks).forEach((each) => this.#warn(each));
     if (this.#problems.length === 0) checks = await this.#spreadFiles(given, checks);
     if (this.#problems.length === 0) this.#warnOfUnusedNames();
     this.#mustUseVariables();
