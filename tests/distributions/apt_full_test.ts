@@ -1,5 +1,6 @@
 /** The flags of `gcheck patch` with the apt of Debian 12 and 13, and with its new solver. */
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { testApt } from "../support/hosts/apt_trials.ts";
 import { assertRows, containerTest } from "../support/hosts/container_checks.ts";
 import { debianRoot } from "../support/hosts/debian_root.ts";
 import { debian13Root, unstableRoot } from "../support/hosts/distribution_roots.ts";
@@ -72,6 +73,9 @@ for (const [name, root] of Object.entries(ROOTS)) {
     assertMatch(await patch("", 1), /pending is 1 \(db-tool\)/);
   }, { root });
 }
+
+testApt("the apt of Debian 13", { root: debian13Root });
+testApt("the new solver", { root: unstableRoot });
 
 containerTest("-autoremove needs a line of its own in a policy", async (container) => {
   await container.sh(`${MAKE_DEBS}

@@ -2,6 +2,13 @@
  * The shell functions that change packages with apt.
  * @module
  */
+import { APT_SIBLINGS } from "./apt_siblings.ts";
+
+/** Follows the name of a repository in a second line of `find_unavailable`, if its release information has changed. */
+export const CHANGED_RELEASE = " (changed)";
+
+/** What to do about such a repository. */
+export const ACCEPT_RELEASE = "to accept the change, run apt-get update --allow-releaseinfo-change";
 
 /**
  * Sets `$scope` to apt options that hide the excluded packages and the unavailable repositories. Unlike
@@ -56,6 +63,7 @@ export const KEEP_NEEDED = `
 export const APT_CHANGES: string = `
   ${APT_SCOPE}
   ${KEEP_NEEDED}
+  ${APT_SIBLINGS}
   apt_get() {
     step apt-get $scope -q -y -o Dpkg::Use-Pty=0 -o APT::Cmd::Pattern-Only=true \\
       -o APT::Get::AutomaticRemove=false -o Dpkg::Options::=--force-confdef \\
@@ -67,9 +75,12 @@ export const APT_CHANGES: string = `
   find_unavailable() {
     # apt also prints Err for the translations that a local repository lacks.
     sed -n '/ Translation-/d; s/^Err:[0-9]* //p' "$work/step" >"$work/errors"
+    # It prints none if the codename or the origin has changed.
+    sed -n "s/^E: Repository '\\(.*\\)' changed its .*/\\1${CHANGED_RELEASE}/p" "$work/step" >>"$work/errors"
     apt-get indextargets --no-release-info --format '$(SITE) $(RELEASE)' | while read -r name; do
       while read -r error; do
-        case $error in "$name" | "$name"[\\ /]*) echo "$name" ;; esac
+        case $error in "$name" | "$name"[\\ /]*) echo "$name" ;; *) continue ;; esac
+        case $error in *'${CHANGED_RELEASE}') echo "$name${CHANGED_RELEASE}" ;; esac
       done <"$work/errors"
     done
   }
@@ -101,8 +112,14 @@ export const APT_CHANGES: string = `
     [ -z "$downgrades" ] || set -- "$@" --allow-downgrades
     apt_get -o APT::Get::Purge=false \${recommends:+-o APT::Install-Recommends=$recommends} install \${package_file:-$installs} "$@"
   }
+  simulate() {
+    # A sibling that is installed in another version makes apt remove a package.
+    change -s && ! grep -q '^Remv' "$work/step" && return
+    pin_siblings || return $status
+    change -s
+  }
   resolve() {
-    if ! change -s; then
+    if ! simulate; then
       # A real run finishes an interrupted installation first.
       awk '/--fix-broken/ { exit }
         /^[^ ]/ { shows = /unmet dep|held packages will|DOWNGRADED|essential packages will|^This should NOT/ }
@@ -115,7 +132,8 @@ export const APT_CHANGES: string = `
     # That option of apt holds for all packages.
     [ -z "$downgrades" ] || sed -n -E 's/^Inst ([^ ]+) \\[([^ ]+)\\] \\(([^ )]+).*/\\1 \\2 \\3/p' "$work/step" |
       while read -r name old new; do
-        dpkg --compare-versions "$new" ge "$old" || echo "downgrade $name - $new"
+        dpkg --compare-versions "$new" ge "$old" || grep -qsxF "\${name%:*}" "$work/lowered" ||
+          echo "downgrade $name - $new"
       done >>"$work/plan"
   }
   dependents() {

@@ -70,6 +70,7 @@ export interface PackageManager {
    *
    * - `refresh`: renews all lists.
    * - `find_unavailable`: after a failed `refresh`, renews what it can and prints the other repositories.
+   *   A further line may give the cause (`CHANGED_RELEASE`).
    * - `finish`: finishes an interrupted installation, as far as it can.
    * - `upgrade`, and `upgrade_security NAME…` with the answer of `security`. They remove no package of `$keep`.
    * - `resolve`: writes to `$work/plan` what `transact` would do, as `install|downgrade|remove NAME

@@ -7,6 +7,7 @@ import { quote } from "../../base/quote.ts";
 import type { ProbeContext } from "../check_type.ts";
 import { type Kind, NAME } from "../fields/kinds.ts";
 import { nonBlankLines, runScript } from "../probes/programs.ts";
+import { CHANGED_RELEASE } from "./apt_changes.ts";
 import type { Repository } from "./manager.ts";
 import { PACKAGE_PATTERN_SYNTAX, suggestWildcards } from "./pattern.ts";
 import { UNAVAILABLE_FILE } from "./script.ts";
@@ -32,12 +33,17 @@ export const PACKAGE_PATTERN: Kind<string> = {
   },
 };
 
-/** The repositories that did not answer the last refresh of a check with `repair`. */
+/**
+ * The repositories that the last refresh of a check with `repair` has skipped. `changed` has those of them
+ * that answered, but with another codename or origin.
+ */
 export async function findUnavailable(
   repositories: readonly Repository[],
   context: ProbeContext,
-): Promise<string[]> {
+): Promise<Record<"unavailable" | "changed", string[]>> {
   const { stdout } = await runScript(`cat ${UNAVAILABLE_FILE} 2>/dev/null`, [], context);
-  const names = nonBlankLines(stdout);
-  return repositories.map(({ name }) => name).filter((name) => names.includes(name));
+  const lines = nonBlankLines(stdout);
+  const unavailable = repositories.map(({ name }) => name).filter((name) => lines.includes(name));
+  const changed = unavailable.filter((name) => lines.includes(name + CHANGED_RELEASE));
+  return { unavailable, changed };
 }

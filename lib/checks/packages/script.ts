@@ -3,6 +3,7 @@
  * @module
  */
 import { LOCK_HOLDER } from "../probes/package_lock.ts";
+import { ACCEPT_RELEASE } from "./apt_changes.ts";
 import { SCOPE } from "./manager.ts";
 import { FIND_UPDATE_MANAGER, MANAGERS } from "./registry.ts";
 import { REFUSED_STATUS, RESOLVER } from "./resolver.ts";
@@ -36,6 +37,7 @@ const CHANGING = MANAGERS.filter(({ changes }) => changes !== undefined);
  *   and `--manual=NAME` marks an installed package as wanted. No package that matches
  *   `--without=PATTERN[=VERSION]` comes with them. With `--file=PATH`, the one package comes from that
  *   file, which is deleted afterwards. `--downgrade=NAME` allows an older version of that package.
+ *   With `--siblings=NAME`, apt also takes the packages that must have its version.
  * - `remove NAME…` removes only these, and `purge NAME…` also their configuration.
  *
  * `--unhold=NAME` ends the hold of a package before the transaction. `--hold=NAME` does so too, and puts the package
@@ -45,7 +47,7 @@ const CHANGING = MANAGERS.filter(({ changes }) => changes !== undefined);
  * downgrade another package. With `--dry-run`, the script only prints what would change.
  *
  * `--exclude=PATTERN` leaves packages as they are. `--skip-unavailable` goes on without the repositories
- * that do not answer `refresh`.
+ * that do not answer `refresh`, or whose release information has changed.
  *
  * It waits for the package manager's lock, finishes an interrupted installation, asks no question, and
  * keeps edited files. It prints the packages that have changed. After a failure it also prints the end
@@ -58,7 +60,7 @@ export LC_ALL=C PATH="$PATH:/usr/sbin:/usr/bin:/sbin:/bin" ZYPP_LOCK_TIMEOUT=-1
 export DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none UCF_FORCE_CONFFOLD=1
 umask 022
 operation=$1 exclude= keep= holds= unholds= lifted= unavailable= skips= removes=
-installs= removals= purges= marks= recommends= dry= forbidden= omitted= package_file= downgrades=
+installs= removals= purges= marks= recommends= dry= forbidden= omitted= package_file= downgrades= pinned=
 shift
 while :; do
   case \${1-} in
@@ -79,6 +81,7 @@ for each; do
   *:--unhold=*) unholds="$unholds \${each#*=}" ;;
   *:--without=*) forbidden="$forbidden \${each#*=}" ;;
   *:--downgrade=*) downgrades="$downgrades \${each#*=}" ;;
+  *:--siblings=*) pinned="$pinned \${each#*=}" ;;
   *:--file=*) package_file=\${each#*=} ;;
   *:--dry-run) dry=1 ;;
   *:--and) verb= ;;
@@ -122,6 +125,7 @@ fail() {
   advice=
   ! grep -qiE '${NETWORK_ERRORS.join("|")}' "$work/lines" ||
     advice="; if this host needs a proxy, set $proxy_setting"
+  ! grep -m 1 '^E:' "$work/lines" | grep -q '^E: Repository .* changed its ' || advice="; ${ACCEPT_RELEASE}"
   # An error that ends with a colon has its cause in the next line.
   awk -v advice="$advice" '/^(dpkg: (error|dependency)|E:|[Ee]rror|Problem)/ { last = $0; if (/:$/ && getline) last = last $0; exit }
     { last = $0 }

@@ -81,6 +81,8 @@ export interface SeenPackages {
   readonly hasNewLists: boolean;
   /** False if the hold of a package that stays must be left alone with `absent`. */
   readonly seesAllHolds?: boolean;
+  /** Whether a `version` takes along the packages that must have it too. Only apt needs to be asked for that. */
+  readonly bringsSiblings?: boolean;
   readonly packages: readonly SeenPackage[];
   /** The packages that an installation must not pull in, as `PATTERN[=VERSION]`. */
   readonly unwanted?: readonly string[];
@@ -196,7 +198,10 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
     }));
     const unwanted = open.length === 0 ? [] : await listUnwanted(catalog, manager, context);
     const { hasNewLists } = context;
-    return { tool: tool.name, hasNewLists, packages: all, unwanted, file, seesAllHolds };
+    // apt has refused such a repair of an earlier release, and an upgrade alone must install nothing.
+    const bringsSiblings = tool.name === "apt" && !context.isSentBefore?.("0.12.0");
+    const rules = { unwanted, seesAllHolds, bringsSiblings };
+    return { tool: tool.name, hasNewLists, packages: all, file, ...rules };
   },
   plan(fields, seen) {
     const { tool, packages, hasNewLists, unwanted = [] } = seen;
@@ -217,9 +222,7 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
     const notInLists = unknown.length > 0 && { notInLists: { refusal } };
     const rules = [
       ...unwanted.map((each) => `--without=${each}`),
-      ...packages.flatMap(({ choice }) =>
-        choice?.isDowngrade ? `--downgrade=${choice.chosen!.name}` : []
-      ),
+      ...packages.flatMap((each) => listVersionRules(each, fields, seen)),
     ];
     const plan = planOf(["install", ...options], steps, rules);
     if (seen.file === undefined) return { ...plan, needsNewLists, ...notInLists };
@@ -229,6 +232,23 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
     return { operations: planPackageFile(fields, seen.file, call), needsNewLists };
   },
 };
+
+/** The options that say which other versions the installation of a package may take. */
+function listVersionRules(
+  { choice }: SeenPackage,
+  { version, allow_downgrade }: FieldValues,
+  { bringsSiblings }: SeenPackages,
+): string[] {
+  if (choice?.chosen === undefined) return [];
+  const { name } = choice.chosen;
+  const hasSiblings = bringsSiblings && version !== undefined;
+  // A sibling may need a downgrade although the package itself is new.
+  const mayDowngrade = choice.isDowngrade || (hasSiblings && allow_downgrade === true);
+  return [
+    ...mayDowngrade ? [`--downgrade=${name}`] : [],
+    ...hasSiblings ? [`--siblings=${name}`] : [],
+  ];
+}
 
 /**
  * Adds the installed package's epoch to a version that has none. The resolver still refuses a real downgrade.

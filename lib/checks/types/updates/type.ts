@@ -15,6 +15,7 @@ import { BOOLEAN, listOf, quantity } from "../../fields/kinds.ts";
 import { type Attribute, judge, measured } from "../../matching/observed.ts";
 import { LIST_MAX_AGE_MS } from "../../packages/lists.ts";
 import type { PackageManager } from "../../packages/manager.ts";
+import { ACCEPT_RELEASE } from "../../packages/apt_changes.ts";
 import { findNotes } from "../../packages/notes.ts";
 import { packageManager } from "../../packages/registry.ts";
 import { warnOfInstalledVersions, warnOfPendingVersions } from "../../packages/required.ts";
@@ -111,7 +112,16 @@ export const UPDATES: CheckType = defineCheckType({
     const manager = await packageManager(context);
     const { name } = manager;
     const all = await manager.repositories(context);
-    const unavailable = skip_unavailable && repair ? await findUnavailable(all, context) : [];
+    const { unavailable = [], changed = [] } = skip_unavailable && repair
+      ? await findUnavailable(all, context)
+      : {};
+    const advice = changed.length === 0
+      ? ""
+      : `; the release information of ${firstOf(changed)} has changed; ${ACCEPT_RELEASE}`;
+    // Earlier releases stopped at such a repository, and an upgrade alone must install nothing.
+    if (changed.length > 0 && context.isSentBefore?.("0.12.0")) {
+      throw new HostError(`the repair waits until the schedule is sent again${advice}`);
+    }
     const answering = all.filter((each) => !unavailable.includes(each.name));
     const listed = answering.filter(({ ageMs }) => ageMs !== undefined);
     const scope = { repositories: listed, unavailable, exclude };
@@ -125,7 +135,7 @@ export const UPDATES: CheckType = defineCheckType({
     if (listed.length === 0) {
       throw new HostError(
         unavailable.length > 0
-          ? `no repository answers: ${firstOf(unavailable)}`
+          ? `no repository answers: ${firstOf(unavailable)}${advice}`
           : `${name} has no package index; refresh it`,
       );
     }
@@ -184,7 +194,8 @@ export const UPDATES: CheckType = defineCheckType({
     if (repair) notes.push(...await findNotes(manager, context));
     const skipped = [...unavailable, ...missing, ...outdated.map((each) => each.name)];
     if (skipped.length === 0 || outcome.status !== "pass") return withLines(outcome, notes);
-    const reason = `updates (${name}): skipped the unavailable repository ${firstOf(skipped)}`;
+    const reason = `updates (${name}): skipped the unavailable repository ${firstOf(skipped)}` +
+      advice;
     return withLines({ ...outcome, status: "warning", reason, noAction: true }, notes);
   },
 });

@@ -1,4 +1,7 @@
 /** The check type `updates`, by what its script prints. */
+import { assertEquals, assertRejects } from "@std/assert";
+import { HostError } from "../../../base/errors.ts";
+import { checkType } from "../../registry.ts";
 import { assertOutcomes, assertRefused } from "../../../../tests/support/samples/check_cases.ts";
 import { table } from "../../../../tests/support/plan_tables.ts";
 import { FakeHost } from "../../../../tests/support/fakes/fake_host.ts";
@@ -101,3 +104,27 @@ table("updates", {}, { kept: [] }, [
   [{ security: 0 }, {}, ["patch security"]],
   [{ pending: 0, exclude: "a*", autoremove: true }, {}, ["patch all --exclude=a* --autoremove"]],
 ]);
+
+Deno.test("updates: a changed codename is skipped only once the schedule is sent again", async () => {
+  const host = withApt([0, 0], []);
+  const { inspect } = host;
+  host.inspect = (script) =>
+    script.includes("unavailable-repositories")
+      ? Promise.resolve({ code: 0, output: "http://x main\nhttp://x main (changed)\n" })
+      : script.includes("dist-upgrade")
+      ? Promise.resolve({ code: 0, output: "Inst bash [1] (2)\n" })
+      : inspect(script);
+  const fields = { pending: 0, skip_unavailable: true, repair: true };
+  const probe = (isOld: boolean) =>
+    checkType("updates")!.probe(fields, {
+      host,
+      signal: new AbortController().signal,
+      isSentBefore: () => isOld,
+    });
+  assertEquals((await probe(false)).status, "fail");
+  await assertRejects(
+    () => probe(true),
+    HostError,
+    "sent again; the release information of http://x main",
+  );
+});
