@@ -47,6 +47,10 @@ export async function runGcheck(args: readonly string[]): Promise<never> {
       printOut(await complete(args.slice(1)));
       Deno.exit(EXIT_STATUS.ok);
     }
+    if (args[0] === "__ssh-relay") {
+      const { runRelay } = await import("./lib/cli/ssh/run_relay.ts");
+      Deno.exit(await runRelay(args.slice(1)));
+    }
     if (args.length === 0) {
       printMessage(introHelp());
       Deno.exit(EXIT_STATUS.usage);

@@ -29,9 +29,9 @@ quote() {
 }
 
 # connect FLAG HOST SCRIPT: runs it with sh, whatever the login shell is. All commands for a host share
-# one connection, so ssh asks for a password once.
+# one connection, so ssh asks for a password once. The agent is not forwarded: it may have the signing key.
 connect() {
-  ssh "$1" -o ControlMaster=auto -o ControlPath="$work/%C" -o ControlPersist=60 -- "$2" \
+  ssh "$1" -a -o ControlMaster=auto -o ControlPath="$work/%C" -o ControlPersist=60 -- "$2" \
     "sh -c $(quote "$3")"
 }
 

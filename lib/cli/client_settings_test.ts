@@ -404,6 +404,12 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     advertise: { hostname: "h", port: 1 },
     label: "d",
   }],
+  [["secret", "rollback", "db", "-trusted-keys=team"], {
+    command: "secret",
+    argument: "rollback",
+    secondArgument: "db",
+    trustedKeysFile: "team",
+  }],
   [["token", "create", "ci", "-role=check", "-cluster=prod", "-ca-file=ca", "-server=tls://::1"], {
     command: "token",
     argument: "create",
@@ -463,7 +469,7 @@ const REFUSED: readonly [string[], string][] = [
   [["list-members", "-output", "xml"], 'bad value "xml": expected text, json, jsonl'],
   [["list-members", "-timeout", "0"], "flag -timeout: 0 is out of range"],
   [["list-members", "-timeout", "soon"], 'flag -timeout: bad duration "soon"'],
-  [["list-members", "-server", "https://a"], "unknown scheme: expected tls://HOST"],
+  [["list-members", "-server", "https://a"], "unknown scheme: expected ssh://HOST, tls://HOST"],
   [["list-members", "-cluster", "../a"], "flag -cluster: bad name"],
   [
     ["token", "create", "ci"],

@@ -18,6 +18,11 @@ import { parseNodePatterns } from "../model/node_patterns.ts";
 import type { RolloutOptions } from "../model/progress.ts";
 import { STAGE_SIZES_MAX } from "../model/stage_sizes.ts";
 import { parseSince, type Since } from "../model/views/since.ts";
+import {
+  formatSshDestination,
+  parseSshDestination,
+  type SshDestination,
+} from "./ssh/destination.ts";
 
 /** Any string. */
 export function anyText(placeholder: string): ValueKind<string> {
@@ -58,16 +63,40 @@ export const SINCE: ValueKind<Since> = { placeholder: "AGE|TIME", parse: parseSi
 export interface ServerAddress extends HostPort {
   /** Present for the daemon's port with TLS. */
   readonly tls?: true;
+  /** Present if the daemon is reached through `ssh`. The port is then that of the daemon on its member. */
+  readonly ssh?: SshDestination;
 }
 
-/** `web-1`, `web-1:5924` or `tls://web-1`. */
+/** The address as `-server` takes it. */
+export function formatServer(server: ServerAddress): string {
+  if (server.ssh) return formatSshDestination(server.ssh);
+  return `${server.tls ? "tls://" : ""}${formatAddress(server)}`;
+}
+
+/** Whether any daemon of the settings is reached through `ssh`. */
+export function usesSsh(
+  { server, servers = [server] }: {
+    readonly server: ServerAddress;
+    readonly servers?: readonly ServerAddress[];
+  },
+): boolean {
+  return servers.some(({ ssh }) => ssh !== undefined);
+}
+
+/** `web-1`, `web-1:5924`, `tls://web-1` or `ssh://admin@web-1`. */
 export const SERVER_ADDRESS: ValueKind<ServerAddress> = {
-  placeholder: "[tls://]HOST[:PORT]",
+  placeholder: "ADDRESS",
   parse: (text, earlier) => {
     const [, scheme, rest = text] = /^(\w+):\/\/(.*)$/s.exec(text) ?? [];
     const shown = JSON.stringify(text);
+    if (scheme === "ssh") {
+      const ssh = parseSshDestination(rest);
+      return { hostname: ssh.hostname, port: DEFAULT_CLIENT_PORT, ssh };
+    }
     if (scheme !== undefined && scheme !== "tls") {
-      throw new UsageError(`${shown} has an unknown scheme: expected tls://HOST, or HOST`);
+      throw new UsageError(
+        `${shown} has an unknown scheme: expected ssh://HOST, tls://HOST, or HOST`,
+      );
     }
     // The resolver would read a bare port number as an IPv4 address.
     const isPort = /^\d+$/.test(rest);

@@ -3,11 +3,11 @@
  * was given, so they work as printed.
  * @module
  */
-import { formatAddress } from "../base/address.ts";
 import { printable } from "../base/printable.ts";
 import { quoteWord } from "../base/quote.ts";
 import { CLIENT_FLAGS, type CommonSettings } from "./client_flags.ts";
 import { findCommand, takesFlag } from "./definitions/groups.ts";
+import { formatServer } from "./flag_values.ts";
 
 /**
  * Matches the start of a quoted `gcheck` command, except one that the message says to run on another
@@ -18,7 +18,7 @@ const QUOTED_COMMAND = /"gcheck ([a-z][a-z-]*)(?=[^"]*"(?! there| on a))/g;
 /** A command line with the flags that reach the daemon: `gcheck -cluster=eu results ID`. */
 export function hintedCommand(settings: CommonSettings, words: readonly string[]): string {
   const { cluster, namesServer, server, credentialFlags = [] } = settings;
-  const address = `${server.tls ? "tls://" : ""}${formatAddress(server)}`;
+  const address = formatServer(server);
   // The file of a cluster has its servers, its token and its certificate.
   const needsServer = cluster === undefined ? address !== CLIENT_FLAGS.server.default : namesServer;
   const flags = [

@@ -145,7 +145,10 @@ export class HttpService {
 
   /** A link that logs a caller in. */
   link(caller: Caller): LoginLink | undefined {
-    return this.#server?.link(caller);
+    const link = this.#server?.link(caller);
+    const { tls, address: { host, port } } = this;
+    const loopback = host.includes(":") ? "::1" : "127.0.0.1";
+    return link && { ...link, listens: { host: isUnspecified(host) ? loopback : host, port, tls } };
   }
 
   /** Reads the certificate again. If it is invalid, the earlier certificate stays in use. */

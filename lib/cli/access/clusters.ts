@@ -33,6 +33,7 @@ const KEYS = {
   "ca-file": CLIENT_FLAGS["ca-file"],
   "token-file": CLIENT_FLAGS["token-file"],
   sign: { ...CLIENT_FLAGS.sign, value: FILE },
+  "trusted-keys": CLIENT_FLAGS["trusted-keys"],
 } as const;
 
 /** Where clusters are read from. */

@@ -9,7 +9,14 @@ import type { RequestSource } from "../../daemon/api/client.ts";
 import type { Reply } from "../../daemon/api/protocol.ts";
 import type { UsageError } from "../../base/errors.ts";
 import type { DownloadFolder, NewFiles } from "../../base/platform/downloads.ts";
-import type { Clock, Random, Timers } from "../../base/platform/runtime.ts";
+import type {
+  Address,
+  ByteStream,
+  Clock,
+  Random,
+  StreamListener,
+  Timers,
+} from "../../base/platform/runtime.ts";
 import type { BatchReport } from "../../model/views/batch_report.ts";
 import type { ArrivedResults } from "../../model/views/report_format.ts";
 import type { TextOptions } from "../../model/views/text/table.ts";
@@ -30,6 +37,14 @@ export interface Requester {
     request: RequestSource,
     options: { signal: AbortSignal; onQueued?: OnQueued },
   ): AsyncIterable<Reply>;
+}
+
+/** Connects a port of this host with one of the member that `ssh` has logged in to. */
+export interface PortForwarding {
+  /** Listens on this host. Raises `AddressError`. */
+  readonly listen: (address: Address) => StreamListener;
+  /** Connects to an address as the member sees it. Rejects with `UnreachableError`. */
+  readonly connect: (address: Address) => Promise<ByteStream>;
 }
 
 /** The file that `add` adds to. */
@@ -67,7 +82,7 @@ export interface Output {
 /** The parts of the context that differ between clusters. `settings.cluster` is the cluster's name. */
 export type ClusterAccess<Settings extends CommonSettings = ClientSettings> = Pick<
   CommandContext<Settings>,
-  "settings" | "client" | "agent" | "findServer"
+  "settings" | "client" | "agent" | "findServer" | "findForwarding"
 >;
 
 /** Takes the output of a command on one of several clusters, to be joined with that of the others. */
@@ -122,6 +137,8 @@ export interface CommandContext<Settings extends CommonSettings = CommonSettings
   readonly client: Requester;
   /** The daemon that `client` asks now, if the file of the cluster lists several. */
   readonly findServer?: (() => ServerAddress) | undefined;
+  /** The forwarding to the member of that daemon, if it is reached through `ssh`. */
+  readonly findForwarding?: (() => PortForwarding | undefined) | undefined;
   /** Present if `-cluster` selects several; `client` is then not to be used. */
   readonly clusters?: readonly ClusterAccess<Settings>[];
   /** Present while the command runs on one of several clusters. */
@@ -154,6 +171,8 @@ export interface CommandContext<Settings extends CommonSettings = CommonSettings
   readonly confirm?: (question: string, withdrawn?: AbortSignal) => Promise<boolean>;
   /** Reads a file with a secret, or stdin for `-`. Raises `UsageError`. */
   readonly readSecret: (path: string) => Promise<string>;
+  /** The stored entries that were verified, or that the user is asked about (`stored_entries.ts`). */
+  readonly reviewedEntries?: Map<string, Promise<void>>;
   /** The connection to ssh-agent, or why there is none; absent without `-sign`. */
   readonly agent?: AgentConnection | UsageError;
   /**

@@ -8,6 +8,7 @@ import type { Reply } from "../../daemon/api/protocol.ts";
 import { formatAddress } from "../../base/address.ts";
 import { formatDuration } from "../../base/duration.ts";
 import { ERROR_KINDS, UnreachableError, UsageError } from "../../base/errors.ts";
+import { formatServer } from "../flag_values.ts";
 import type { CommandContext } from "./context.ts";
 import { Interrupted } from "./interrupted.ts";
 
@@ -72,7 +73,8 @@ export function apiOf(context: CommandContext): ApiClient {
 
 /** The address of the daemon that is asked. */
 export function describeServer({ findServer, settings }: CommandContext): string {
-  return formatAddress(findServer?.() ?? settings.server);
+  const server = findServer?.() ?? settings.server;
+  return server.ssh ? formatServer(server) : formatAddress(server);
 }
 
 /** The error if the daemon did not reply within `-timeout`. */

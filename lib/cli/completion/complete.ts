@@ -53,7 +53,8 @@ async function findNames(kind: DynamicNames, connection: readonly string[]): Pro
   try {
     if (kind === "clusters") return clusterNames(CONFIG_MACHINE).map((word) => ({ word }));
     const settings = parseClientArguments([...flags, `-timeout=${PATIENCE}`, "list-members"]);
-    return "help" in settings ? [] : await fetchNames(await contextOf(settings), kind);
+    if ("help" in settings) return [];
+    return await fetchNames(await contextOf(settings, { mayAsk: false }), kind);
   } catch (error) {
     if (error instanceof GossipcheckError || error instanceof Interrupted) return [];
     throw error;

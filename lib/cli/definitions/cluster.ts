@@ -4,6 +4,7 @@
  */
 import { formatDuration } from "../../base/duration.ts";
 import { ACTIONS_EXPIRE_DEFAULT_MS } from "../../base/limits.ts";
+import { UsageError } from "../../base/errors.ts";
 import {
   LABEL,
   LISTEN_ADDRESS,
@@ -12,7 +13,7 @@ import {
   TAGS,
 } from "../../base/flags/value_kinds.ts";
 import { COLUMNS } from "../inventory_columns.ts";
-import { defineCommand } from "./command.ts";
+import { defineCommand, type TypedLine } from "./command.ts";
 import { BATCH_EXIT_CODES, CHANGE_EXIT_CODES, INVALID_USAGE, NO_DAEMON } from "./exit_codes.ts";
 import { ASKING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
@@ -64,6 +65,15 @@ const NODE = {
   },
 } as const;
 const LOCAL_DAEMON = shared("server", "token-file", "timeout");
+
+/** Raises `UsageError` for `-server ssh://`: these commands read and change the files of this host. */
+function refuseSsh({ name, settings }: TypedLine<typeof LOCAL_DAEMON>): void {
+  if (settings.server.ssh === undefined) return;
+  throw new UsageError(
+    `${name} works on this host, and takes no -server ssh://: run ` +
+      `"ssh ${settings.server.hostname} sudo gcheck ${name}"`,
+  );
+}
 
 /** The commands of this group, in the order in which help lists them. */
 export const CLUSTER_COMMANDS = {
@@ -209,6 +219,7 @@ export const CLUSTER_COMMANDS = {
       ...LOCAL_DAEMON,
     },
     permissions: { processes: true, files: true },
+    validate: refuseSsh,
   }),
   "join-token": defineCommand({
     brief: "print a join token",
@@ -228,6 +239,7 @@ export const CLUSTER_COMMANDS = {
     ],
     flags: LOCAL_DAEMON,
     permissions: { processes: true, files: true },
+    validate: refuseSsh,
   }),
   join: defineCommand({
     brief: "join a cluster",
@@ -255,6 +267,7 @@ export const CLUSTER_COMMANDS = {
       },
     },
     permissions: { processes: true, files: true },
+    validate: refuseSsh,
   }),
   leave: defineCommand({
     brief: "leave the cluster",
@@ -272,5 +285,6 @@ export const CLUSTER_COMMANDS = {
     examples: ["leave"],
     flags: { ...shared("sign"), ...LOCAL_DAEMON },
     permissions: { processes: true, files: true },
+    validate: refuseSsh,
   }),
 };

@@ -161,6 +161,8 @@ const WAITING = {
   },
 } as const;
 const CHANGING = shared("comment", "sign");
+/** For a change that takes over parts of the stored schedule. */
+const REPLACING = shared("comment", "sign", "trusted-keys");
 const RUNNING = {
   retry: {
     field: "endsBackOff",
@@ -236,7 +238,7 @@ export const SCHEDULE_COMMANDS = {
     steps: {
       add: {
         ...OF_SCHEDULE,
-        flags: { ...READING, ...SCHEDULE_FLAGS, ...DRY_RUN, ...WAITING, ...CHANGING },
+        flags: { ...READING, ...SCHEDULE_FLAGS, ...DRY_RUN, ...WAITING, ...REPLACING },
       },
       list: { instead: "schedule show NAME", onClusters: "question" },
       show: OF_SCHEDULE,
@@ -244,7 +246,7 @@ export const SCHEDULE_COMMANDS = {
       resume: CHANGES_SCHEDULE,
       run: { ...OF_SCHEDULE, flags: { ...RUNNING, ...CHANGING } },
       remove: CHANGES_SCHEDULE,
-      rollback: { ...OF_SCHEDULE, flags: { ...STAGES, ...DRY_RUN, ...CHANGING } },
+      rollback: { ...OF_SCHEDULE, flags: { ...STAGES, ...DRY_RUN, ...REPLACING } },
       export: { needs: "a DIRECTORY for fleet.yaml and the check files" },
     },
     permissions: { files: true },
@@ -312,7 +314,7 @@ export const SCHEDULE_COMMANDS = {
         brief: "with -dry-run: exit with 1 if anything differs",
         meaning: "With -dry-run: exit with code 1 if a schedule would change.",
       },
-      ...CHANGING,
+      ...REPLACING,
       ...shared("v"),
       ...ASKING,
     },

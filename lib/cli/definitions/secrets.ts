@@ -17,7 +17,7 @@ const SECRET_CHANGE = {
     ...SHARED_FLAGS.comment,
     meaning: "A note on why you are making the change, for the audit logs.",
   },
-  ...shared("sign"),
+  ...shared("sign", "trusted-keys"),
 } as const;
 
 /** The `secret` command. Help lists it with the commands that change servers. */

@@ -142,12 +142,13 @@ export const SHARED_FLAGS = {
   },
   server: {
     field: "server",
-    brief: "address of the daemon",
+    brief: "the daemon: HOST, ssh://HOST or tls://HOST",
     value: SERVER_ADDRESS,
     default: `127.0.0.1:${DEFAULT_CLIENT_PORT}`,
-    meaning: `Address of the daemon to connect to. The default port is ${DEFAULT_CLIENT_PORT}, ` +
-      `or ${DEFAULT_CLIENT_TLS_PORT} with \`tls://\`. The daemon's flags -cli-bind and ` +
-      "-cli-tls-bind set the ports on which it listens. If the environment variable " +
+    meaning: "Address of the daemon to connect to: `HOST[:PORT]`, `tls://HOST[:PORT]`, or " +
+      "`ssh://[USER@]HOST[:PORT]` to log in to a member with ssh. The default port is " +
+      `${DEFAULT_CLIENT_PORT} (the daemon's -cli-bind), or ${DEFAULT_CLIENT_TLS_PORT} with ` +
+      "`tls://` (its -cli-tls-bind). If the environment variable " +
       "GOSSIPCHECK_SERVER is set, it replaces the default address.",
     ignoredElsewhere: true,
   },
@@ -158,7 +159,8 @@ export const SHARED_FLAGS = {
     unset: "the value of the environment variable GOSSIPCHECK_CLUSTER, which is ignored if you " +
       "give -server",
     meaning: "Connect to a named cluster, like a context in kubectl. gcheck then reads -server, " +
-      "-ca-file, -token-file and -sign from `~/.config/gossipcheck/clusters/NAME.yaml`. Flags on " +
+      "-ca-file, -token-file, -sign and -trusted-keys from " +
+      "`~/.config/gossipcheck/clusters/NAME.yaml`. Flags on " +
       "the command line override that file. Some commands can work on several clusters at once, " +
       "which you select with a list, a pattern such as `'eu-*'`, or the word `all`. These " +
       "commands are status, history, list-members, facts, schedule list, run, check, copy, " +
@@ -308,6 +310,17 @@ export const SHARED_FLAGS = {
       "they trust. Create a key with `gcheck keygen -sign` or `ssh-keygen`. If KEYFILE is a " +
       "`.pub` file, or is protected by a passphrase, gcheck asks ssh-agent to sign. A private " +
       "key file must be readable only by its owner, or else be on a read-only mount.",
+  },
+  "trusted-keys": {
+    field: "trustedKeysFile",
+    brief: "public keys of the other operators",
+    value: FILE,
+    unset: "only the key of -sign",
+    meaning: "File with the public keys of the other operators, as for gossipcheckd. With this " +
+      "flag or `-server ssh://`, gcheck signs parts of a stored schedule or secret only if one " +
+      "of these keys, or the key of -sign, has signed it. Otherwise it shows the content and " +
+      "asks, or fails if there is no terminal.",
+    ignoredElsewhere: true,
   },
   out: {
     field: "outFile",

@@ -126,7 +126,9 @@ export const WATCH_COMMANDS = {
     summary: "print a login link for the web UI",
     details: "The daemon serves the web UI only if it was started with -http. The link works " +
       "once, and expires after 5 minutes. The browser session gets the same permissions as the " +
-      "token that gcheck used.",
+      "token that gcheck used.\n\n" +
+      "With `-server ssh://HOST`, the command forwards the web UI to a port on loopback, and " +
+      "runs until you interrupt it.",
     exitCodes: {
       0: "The link was printed.",
       2: "The command line is invalid, or the daemon was started without -http.",

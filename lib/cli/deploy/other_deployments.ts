@@ -17,6 +17,7 @@ import type { Recovery } from "../../operations/deployments/recovery.ts";
 import { RECOVERY_MS } from "../../operations/deployments/next.ts";
 import { DeploymentJudge } from "./judge.ts";
 import { REPEAT_MS } from "./member_poll.ts";
+import { verifyRecord } from "./verified_record.ts";
 import {
   findUnrecovered,
   recordRecovery,
@@ -76,12 +77,13 @@ export async function awaitOtherClients(
  */
 export async function endUnfinished(
   context: CommandContext,
-  deployment: Deployment,
+  shown: Deployment,
   { withdrawn, signer }: {
     readonly withdrawn: readonly string[];
     readonly signer: Signer | undefined;
   },
 ): Promise<EndedDeployment> {
+  const deployment = await verifyRecord(context, shown);
   await using session = new DeploymentSession(context, signer, deployment);
   session.announce(
     `ending the unfinished deployment ${shortenId(deployment.id)}${

@@ -7,6 +7,7 @@ import type { Deployment } from "../../operations/deployments/record.ts";
 import type { ContextWith } from "../commands/context.ts";
 import type { FileComparison } from "./file_comparison.ts";
 import { writeDeployment } from "./session.ts";
+import { verifyRecord } from "./verified_record.ts";
 
 /** Records that the repeated rollbacks have reached their goals, so that the next one goes further back. */
 export async function completeRollbacks(
@@ -16,7 +17,8 @@ export async function completeRollbacks(
   const isRepeated = (name: string) => wanted.some(({ draft }) => draft.name === name);
   for (const deployment of repeats) {
     if (!deployment.steps.every((step) => !step.isChanged || isRepeated(step.schedule))) continue;
-    await writeDeployment(context, { ...deployment, commitEnd: keepLasting(deployment) }, signer);
+    const verified = await verifyRecord(context, deployment);
+    await writeDeployment(context, { ...verified, commitEnd: keepLasting(deployment) }, signer);
   }
 }
 

@@ -23,6 +23,7 @@ import { deriveContext } from "../commands/derived_context.ts";
 import { writerOf } from "../commands/entries.ts";
 import { printProgress, showProgress, type WaitingLine } from "./deploy_output.ts";
 import { AbsenceTimer } from "../../operations/deployments/absences.ts";
+import { verifyRecord } from "./verified_record.ts";
 
 const RENEW_MS = DEPLOYMENT_LEASE_MS / 5;
 /** The pause before a daemon is asked again. */
@@ -180,8 +181,8 @@ export class DeploymentSession implements AsyncDisposable {
       () => apiOf(this.context).replies({ type: "deployment_reports", nodes, query }),
     );
     const reply = replies.find((reply) => reply.type === "deployment")!;
-    const { view } = reply;
-    this.#deployment = view.deployment;
+    this.#deployment = await verifyRecord(this.context, reply.view.deployment, this.#deployment);
+    const view = { ...reply.view, deployment: this.#deployment };
     const answers = replies.flatMap((it) => it.type === "deployment_report" ? [it.answer] : []);
     return { view, answers };
   }

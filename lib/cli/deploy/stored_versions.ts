@@ -14,6 +14,7 @@ import {
 import { findStep } from "../../operations/deployments/lineage.ts";
 import { listArtifacts } from "../../model/artifact.ts";
 import type { Definition } from "../../operations/schedules/definition.ts";
+import { verifyStored } from "../access/stored_entries.ts";
 import { pollUntil } from "../poll.ts";
 import { warn } from "../safety_checks.ts";
 import type { CommandContext } from "../commands/context.ts";
@@ -74,13 +75,22 @@ export async function readVersion(
   const { present } = stored.versions;
   if (present && !stored.current.hidden && findKey(stored, present) === key) return present;
   const isStored = listStoredKeys(all, () => stored.current.entry?.removals ?? 0).has(key);
-  const definition = await pollUntil(context, {
-    read: async () => decodeStoredVersion((await apiOf(context).entry(VERSIONS, key)).entry),
-    isDone: (definition) => definition !== undefined,
+  const { entry } = await pollUntil(context, {
+    read: () => apiOf(context).entry(VERSIONS, key),
+    isDone: ({ entry }) => decodeStoredVersion(entry) !== undefined,
     timeoutMs: isStored ? READ_TIMEOUT_MS : 0,
     intervalMs: READ_PAUSE_MS,
   });
-  return definition && findKey(stored, definition) === key ? definition : undefined;
+  const definition = decodeStoredVersion(entry);
+  if (definition === undefined || findKey(stored, definition) !== key) return undefined;
+  const subject = `version of schedule ${stored.name}`;
+  await verifyStored(context, entry, {
+    collection: VERSIONS,
+    key,
+    subject,
+    decode: () => definition,
+  });
+  return definition;
 }
 
 /** Resolves with the result of `readVersion`. Raises `UsageError` if it, or one of its artifacts, is gone. */

@@ -33,6 +33,7 @@ import { findResult, hasFilesToPurge, makeFinalPlan, withFinalPlan } from "./fin
 import { DeploymentFailed, DeploymentJudge, DeploymentUnverified } from "./judge.ts";
 import { makeDeployment } from "./new_record.ts";
 import { findRunning } from "./other_deployments.ts";
+import { verifyRecord } from "./verified_record.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { type RunningDeployment, ScheduleStep } from "./schedule_step.ts";
@@ -204,7 +205,8 @@ export class DeployTransaction {
           !hasStage || this.#steps.some(({ plan }) => plan.name === schedule)
         );
       if (!isTaken) continue;
-      await writeDeployment(context, { ...deployment, state: "continued" }, signer);
+      const verified = await verifyRecord(context, deployment);
+      await writeDeployment(context, { ...verified, state: "continued" }, signer);
     }
   }
 

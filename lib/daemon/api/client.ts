@@ -17,13 +17,14 @@ export type { DaemonIdentity } from "./dialer.ts";
  */
 export const REUSE_MS = CLIENT_FRAME_TIMEOUT_MS / 2;
 
-export interface ClientOptions extends DialerOptions {
+/** The options of a dialer, and a clock. */
+export type ClientOptions = DialerOptions & {
   /**
    * With a clock, the connection stays open between requests, until `close`. Without one, it is closed
    * when no request is open.
    */
   readonly clock?: Pick<Clock, "wallMs">;
-}
+};
 
 /** A request, or a function that makes one once the daemon is known. */
 export type RequestSource = Request | ((daemon: DaemonIdentity) => Request | Promise<Request>);

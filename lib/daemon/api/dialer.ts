@@ -38,15 +38,32 @@ const DIAL_ATTEMPTS = 3;
 /** The only release whose daemon does not state its version. */
 const UNSTATED_RELEASE = "0.1.0";
 
-export interface DialerOptions {
+/** A daemon that is reached over the network. */
+export interface DirectRoute {
   /** Where connections are made. */
   readonly network: Pick<Network, "connect" | "resolve">;
+  /** The daemon's client address; a name is resolved, and all its addresses are tried. */
+  readonly server: Address | HostPort;
+}
+
+/** A daemon that is reached through another program, such as `ssh`. */
+export interface RelayedRoute {
+  readonly route: {
+    /** The daemon's address in messages. */
+    readonly name: string;
+    /** Opens a connection, within its own timeout. Rejects with `UnreachableError`. */
+    connect(): Promise<ByteStream>;
+  };
+}
+
+/** How a daemon is reached, and how the client authenticates. */
+export type DialerOptions = HandshakeOptions & (DirectRoute | RelayedRoute);
+
+interface HandshakeOptions {
   /** For the deadline of connecting and handshake. */
   readonly timers: Timers;
   /** For the nonces. */
   readonly random: Random;
-  /** The daemon's client address; a name is resolved, and all its addresses are tried. */
-  readonly server: Address | HostPort;
   /** How long connecting and the greeting may take, in milliseconds. */
   readonly timeoutMs: number;
   /** Replaces `timeoutMs` for the greeting. */
@@ -94,7 +111,7 @@ export class Dialer {
 
   constructor(options: DialerOptions) {
     this.#options = options;
-    this.#where = formatAddress(options.server);
+    this.#where = "route" in options ? options.route.name : formatAddress(options.server);
     this.#named = options.token instanceof Uint8Array ? undefined : options.token;
   }
 
@@ -114,7 +131,7 @@ export class Dialer {
   }
 
   async #dialOnce(signal: AbortSignal): Promise<DialedConnection> {
-    const stream = await this.#connect(signal);
+    const stream = await this.connect(signal);
     signal.addEventListener("abort", () => stream.close());
     if (signal.aborted) stream.close();
     let timedOut = false;
@@ -133,7 +150,7 @@ export class Dialer {
       throw error instanceof WireError ? this.#notGossipcheckd(error) : this.lost(error);
     };
     const { node, release, secrets } = await this.#greet(stream).catch(fail).catch((error) => {
-      throw isLost(error) ? this.#notGreeted(error) : error;
+      throw isLost(error) && "server" in this.#options ? this.#notGreeted(error) : error;
     });
     // Requests do not wait for the welcome, and a slow daemon still carries them out. So it gets the time of a reply.
     isGreeted = true;
@@ -153,10 +170,12 @@ export class Dialer {
     };
   }
 
-  async #connect(signal: AbortSignal): Promise<ByteStream> {
+  /** Opens a connection without a handshake. Rejects with `UnreachableError`. */
+  async connect(signal: AbortSignal): Promise<ByteStream> {
+    if ("route" in this.#options) return await this.#options.route.connect();
     const { network, server, timeoutMs } = this.#options;
     let cause: unknown;
-    for (const address of await this.#resolve(signal)) {
+    for (const address of await this.#resolve(this.#options, signal)) {
       try {
         return await network.connect({ host: address, port: server.port }, { timeoutMs, signal });
       } catch (error) {
@@ -175,8 +194,11 @@ export class Dialer {
   }
 
   /** Resolves the daemon's host name, with a timeout. */
-  async #resolve(signal: AbortSignal): Promise<readonly string[]> {
-    const { network, server, timers, timeoutMs } = this.#options;
+  async #resolve(
+    { network, server }: DirectRoute,
+    signal: AbortSignal,
+  ): Promise<readonly string[]> {
+    const { timers, timeoutMs } = this.#options;
     // An empty host means all interfaces to a daemon; to a client it is this host.
     const host = ("host" in server ? server.host : server.hostname) || "127.0.0.1";
     const stop = Promise.withResolvers<never>();
@@ -403,8 +425,11 @@ export class Dialer {
 
   /** The error for a connection that has ended too early. */
   lost(cause?: unknown): UnreachableError {
+    const why = "route" in this.#options
+      ? "it stopped or is full, or the network failed"
+      : "it stopped or is full";
     return new UnreachableError(
-      `the gossipcheckd at ${this.#where} closed the connection: it stopped or is full; try again`,
+      `the gossipcheckd at ${this.#where} closed the connection: ${why}; try again`,
       { reason: "lost", cause },
     );
   }

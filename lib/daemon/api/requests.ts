@@ -20,6 +20,7 @@ import {
   type Decoded,
   list,
   optional,
+  record,
   text,
 } from "../../base/msgpack_codec.ts";
 import { ENTRY, ENTRY_NAME } from "../../gossip/replication/entry.ts";
@@ -663,6 +664,8 @@ export const REPLIES = {
     url: text({ max: 4_096 }),
     /** In Unix milliseconds. */
     expiresAtMs: count(8.64e15),
+    /** Where a program on the member reaches the web UI, which `url` may not say. Absent before 0.12.0. */
+    listens: optional(record({ host: text({ max: 255 }), port: count(65_535), tls: boolean })),
   },
   /** The cluster and the client, as the daemon knows them. */
   identity: {

@@ -89,11 +89,12 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   "deployment_report reply": { admin: { answer: "all" } },
   "secret_compared reply": { admin: { isSame: "all" } },
   "tokens reply": { admin: { tokens: "all" } },
-  "login_link reply": { open: "url expiresAtMs" },
+  "login_link reply": { open: "url expiresAtMs", parts: { listens: "HttpListener" } },
   "identity reply": { open: "sessions token role joinFailure" },
   "done reply": { open: "origin", parts: { ended: "BatchEnd" } },
   "error reply": { open: "code message kind" },
 
+  HttpListener: { open: "host port tls" },
   BatchState: BATCH,
   BatchInfo: {
     ...BATCH,

@@ -14,6 +14,7 @@ import { STEER } from "../../../lib/daemon/api/steering.ts";
 import { RESULTS_COUNTS, RESULTS_PAGE } from "../../../lib/daemon/api/origin_results.ts";
 import type { Handshake, Reply, Request } from "../../../lib/daemon/api/protocol.ts";
 import { FETCH_INPUT } from "../../../lib/daemon/api/stored_inputs.ts";
+import { RELAY_ANSWER, RELAY_REQUEST } from "../../../lib/cli/ssh/relay_protocol.ts";
 import { WireError } from "../../../lib/base/errors.ts";
 import { type Codec, decodeMessage, encodeMessage } from "../../../lib/base/msgpack_codec.ts";
 import type { ByteStream } from "../../../lib/base/platform/runtime.ts";
@@ -105,6 +106,8 @@ export const CLIENT_DECODERS: readonly Subject[] = [
   callPart("requests to steer", STEER.request, { batchId, step: "pause", nonce: 7 }),
   callPart("answers of steering", STEER.response, { refusal: "no" }),
   callPart("counts of batches", RESULTS_COUNTS.response, [{ batchId }]),
+  callPart("requests to the SSH relay", RELAY_REQUEST, { address: { host: "::1", port: 3507 } }),
+  callPart("answers of the SSH relay", RELAY_ANSWER, { problem: "no", reason: "no_daemon" }),
   subject({
     ...messages("handshakes of gcheck", {
       samples: HANDSHAKES,

@@ -264,7 +264,12 @@ export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type:
     },
   }],
   hidden_differences: [{ type: "hidden_differences", fields: [{ check: "a", name: "password" }] }],
-  login_link: [{ type: "login_link", url: "http://[::1]:3507/#login=code", expiresAtMs: 1 }],
+  login_link: [{
+    type: "login_link",
+    url: "http://[::1]:3507/#login=code",
+    expiresAtMs: 1,
+    listens: { host: "::1", port: 3507, tls: false },
+  }],
   identity: [{ type: "identity", sessions: ["0123456789abcdef"], token: "ci", role: "view" }],
   notify_tested: [{ type: "notify_tested", tests: [{ name: "ops", kind: "email", error: "why" }] }],
   entry_confirmed: [{ type: "entry_confirmed" }, {

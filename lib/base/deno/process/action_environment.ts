@@ -10,8 +10,11 @@ import { readEnvironment, readVariable } from "../startup/own_process.ts";
 const PASSED = ["PATH", "HOME", "LANG"];
 /** `PATH` if the daemon has none: what Debian gives to root. */
 const DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-/** Variables of the dynamic linker. Deno refuses to start a program with them. */
-const OF_LINKER = /^(LD|DYLD)_/;
+
+/** Whether a variable is one of the dynamic linker. Deno refuses to start a program with such a variable. */
+export function isOfLinker(name: string): boolean {
+  return /^(LD|DYLD)_/.test(name);
+}
 
 /** The environment of actions, and the variables that it omits although an administrator may expect them. */
 export interface ActionEnvironment {
@@ -35,7 +38,7 @@ export function readActionEnvironment(names: readonly string[]): ActionEnvironme
   const own = readEnvironment();
   return {
     variables: { ...passedVariables(own, names), GOSSIPCHECK_VERSION: VERSION },
-    ofLinker: Object.keys(own).filter((name) => OF_LINKER.test(name)).sort(),
+    ofLinker: Object.keys(own).filter(isOfLinker).sort(),
   };
 }
 

@@ -20,6 +20,7 @@ import {
   readIfPossible,
   readStored,
   type Stored,
+  verifySchedule,
   withSignature,
 } from "./schedule_plan.ts";
 import { stagedMembers } from "./schedule_rollout.ts";
@@ -77,6 +78,8 @@ export async function compareFleet(
     if (!names.includes(name)) unlisted.push(await readIfPossible(context, name, cluster));
   }
   const removals = unlisted.filter(isPruned).map((stored) => planRemoval(context, stored));
+  // A deployment stores the versions that it removes.
+  for (const { plan } of isDeployed ? removals : []) await verifySchedule(context, plan);
   const staying = unlisted.filter((each) => !isPruned(each));
   const remaining = [
     ...plans.map(({ name, next }) => ({ name, ...next.present! })),

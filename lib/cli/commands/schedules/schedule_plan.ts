@@ -44,6 +44,7 @@ import type { ScheduleSettings } from "../../../model/schedule_settings.ts";
 import { isCommittedVersion, type ScheduleInfo } from "../../../model/views/schedule_model.ts";
 import { readBatchSignature } from "../../../operations/security/batch_signature.ts";
 import { verifySignature } from "../../../operations/security/signing.ts";
+import { verifiesStored, verifyStored } from "../../access/stored_entries.ts";
 import type { ScheduleChange } from "../../schedule_output.ts";
 import type { Signer } from "../../signed_submission.ts";
 import { isTooOld } from "../../../base/features.ts";
@@ -161,15 +162,29 @@ export async function readSchedules(
   };
 }
 
-/** Reads the entry of a schedule, unless `known` has it. */
+/** Reads the entry of a schedule, unless `known` has it, and verifies it for a command that signs. */
 export async function readStored(
   context: CommandContext,
   name: string,
   known?: Pick<ClusterFacts, "entries">,
 ): Promise<Stored> {
   const current = known?.entries.get(name) ?? await apiOf(context).entry(DEFINITIONS, name);
+  await verifySchedule(context, { name, current });
   const value = current.entry?.value;
   return { name, current, versions: value ? decodeVersions(value) : {} };
+}
+
+/** Resolves if the command may sign the versions in the entry of a schedule. Rejects as `verifyStored` does. */
+export function verifySchedule(
+  context: CommandContext,
+  { name: key, current }: Omit<Stored, "versions">,
+): Promise<void> {
+  const decode = (value: Uint8Array) => {
+    const versions = decodeVersions(value);
+    return { ...versions, previous: versions.previous && decodeDefinition(versions.previous) };
+  };
+  const asked = { collection: DEFINITIONS, key, subject: `schedule ${key}`, decode };
+  return verifyStored(context, current.entry, asked);
 }
 
 /** Like `readStored`, for a schedule that a command only looks at. An unreadable one must not stop the command. */
@@ -429,7 +444,7 @@ export function warnOfDropped(
  */
 export function warnOfForeignVersion({ context, name, current }: Plan, signer?: Signer): void {
   const { entry } = current;
-  if (signer === undefined || entry?.value === undefined) return;
+  if (signer === undefined || entry?.value === undefined || verifiesStored(context)) return;
   const isOwn = !needsSignature(entry, signer) &&
     verifySignature(entry.content, readBatchSignature(entry.signature)!);
   if (isOwn) return;

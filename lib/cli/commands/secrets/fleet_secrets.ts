@@ -18,7 +18,6 @@ import type { Signer } from "../../signed_submission.ts";
 import { reviewTarget } from "../../../model/views/target_review.ts";
 import { warn } from "../../safety_checks.ts";
 import type { CommandContext, ContextWith } from "../context.ts";
-import { apiOf } from "../daemon_replies.ts";
 import type { Plan } from "../schedules/schedule_plan.ts";
 import { sendAhead } from "../send_ahead.ts";
 import {
@@ -37,7 +36,7 @@ import {
   type SecretPlan,
   selectMembers,
 } from "./secret_plan.ts";
-import { askSecrets } from "./secret_requests.ts";
+import { askSecrets, readSecretEntry } from "./secret_requests.ts";
 import { withPlannedSecrets } from "./secret_versions.ts";
 import type { Companions, WantedSecret } from "./value_sender.ts";
 import type { NamedVersion } from "../../../model/secret_versions.ts";
@@ -239,7 +238,7 @@ export async function planFleetSecrets(
   const counters = new Map<string, Promise<number>>();
   const plan = async (each: FleetSecret) => {
     const present = existing.find(({ name }) => name === each.name);
-    const current = await apiOf(context).entry(SECRETS, each.name);
+    const current = await readSecretEntry(context, each.name);
     const facts = { members, present, current, counters };
     return await withSource(each.place, () => {
       checkTarget(context, each, facts);

@@ -31,7 +31,7 @@ import {
   type SecretPlan,
   selectMembers,
 } from "./secret_plan.ts";
-import { askSecrets } from "./secret_requests.ts";
+import { askSecrets, readSecretEntry } from "./secret_requests.ts";
 
 /** Runs the subcommand. Returns the exit code. */
 export async function secret(context: ContextOf<"secret">): Promise<number> {
@@ -72,7 +72,7 @@ async function planSet(given: ContextOf<"secret">, name: string): Promise<Secret
   const api = apiOf(context);
   const [known] = await askSecrets(context, name);
   const members = await api.members();
-  const current = await api.entry(SECRETS, name);
+  const current = await readSecretEntry(context, name);
   requireKnownNames(target, members);
   const { mistake, typo, warnings } = reviewTarget(target, members);
   if (mistake || selectMembers(members, target).length === 0) {
@@ -89,7 +89,7 @@ async function planRollback(given: CommandContext, name: string): Promise<Secret
   const [[present], members, current] = await Promise.all([
     askSecrets(given, name),
     apiOf(given).members(),
-    apiOf(given).entry(SECRETS, name),
+    readSecretEntry(given, name),
   ]);
   if (present?.target === undefined) throw noSecret(name);
   return planSecretRollback(given, { members, current, present }, signer);

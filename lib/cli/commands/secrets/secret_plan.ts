@@ -2,7 +2,7 @@
  * Plans and sends the change of one secret, for `secret set`, `secret remove`, `apply` and `deploy`.
  *
  * Invariants:
- * - A value is sent to the daemon only over TLS or loopback.
+ * - A value is sent to the daemon only over SSH, TLS or loopback.
  * - The replicated entry contains only a salted commitment to the value. Comparisons use commitments too.
  * - A value is never taken from an argument, and never appears in output or in an error.
  * - If the target has members but none of them can receive a new value, nothing is sent.
@@ -118,7 +118,7 @@ export async function planSecret(
       `the connection to ${
         describeServer(context)
       } is not encrypted, so no secret is sent over it: ` +
-        "use -server tls://HOST, a tunnel to a port on loopback, or gcheck on a member",
+        "use -server ssh://HOST or tls://HOST, a tunnel to a port on loopback, or gcheck on a member",
     );
   }
   const targeted = selectMembers(members, wanted.target);
@@ -236,8 +236,8 @@ function unsent(change: SecretChange): SecretPlan {
 
 /** Whether nobody on the network can read what goes to the daemon. */
 function isPrivate({ settings: { server, servers = [server] } }: CommandContext): boolean {
-  return servers.every(({ tls, hostname }) =>
-    tls || isLoopback(hostname) || hostname === "localhost"
+  return servers.every(({ ssh, tls, hostname }) =>
+    ssh || tls || isLoopback(hostname) || hostname === "localhost"
   );
 }
 

@@ -4,13 +4,19 @@
  * command time out.
  * @module
  */
-import type { Request } from "../../../daemon/api/protocol.ts";
+import type { ReplyOf, Request } from "../../../daemon/api/protocol.ts";
 import { hasLargeTemplate, listSecretNames } from "../../../checks/secrets/named.ts";
 import type { Entry } from "../../../gossip/replication/entry.ts";
 import type { NamedVersion } from "../../../model/secret_versions.ts";
 import type { Definition } from "../../../operations/schedules/definition.ts";
-import { type SaltedValue, SECRETS, valueVersion } from "../../../operations/secrets/entry.ts";
+import {
+  readSecretDefinition,
+  type SaltedValue,
+  SECRETS,
+  valueVersion,
+} from "../../../operations/secrets/entry.ts";
 import type { SecretInfo } from "../../../model/views/secret_model.ts";
+import { verifyStored } from "../../access/stored_entries.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf, repliesTo } from "../daemon_replies.ts";
 
@@ -69,4 +75,16 @@ async function ask(
   const waitMs = Math.floor(context.settings.timeoutMs * share);
   const replies = await repliesTo(context, { ...request, waitMs });
   return replies.flatMap((reply) => reply.type === "secret" ? reply.secret : []);
+}
+
+/** Reads the entry of a secret, of which the command will sign parts. Rejects as `verifyStored` does. */
+export async function readSecretEntry(
+  context: CommandContext,
+  key: string,
+): Promise<ReplyOf<"entry">> {
+  const current = await apiOf(context).entry(SECRETS, key);
+  const decode = () => readSecretDefinition(current.entry) ?? {};
+  const asked = { collection: SECRETS, key, subject: `secret ${key}`, decode };
+  await verifyStored(context, current.entry, asked);
+  return current;
 }

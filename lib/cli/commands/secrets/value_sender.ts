@@ -23,7 +23,7 @@ import type { Signer } from "../../signed_submission.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { authorOf, writerOf } from "../entries.ts";
-import { askSecrets, putSecret } from "./secret_requests.ts";
+import { askSecrets, putSecret, readSecretEntry } from "./secret_requests.ts";
 import type { NamedVersion } from "../../../model/secret_versions.ts";
 
 /** A secret as it should be. */
@@ -141,7 +141,7 @@ export async function endStagedSecret(
   { name: key, version }: NamedVersion,
   { isPromoted, signer }: { readonly isPromoted: boolean; readonly signer: Signer | undefined },
 ): Promise<boolean> {
-  const current = await apiOf(context).entry(SECRETS, key);
+  const current = await readSecretEntry(context, key);
   const stored = readSecretDefinition(current.entry);
   if (stored?.staged === undefined || current.entry!.counter !== version) return false;
   const { target, fleetFile, staged: commitment, commitment: previous } = stored;

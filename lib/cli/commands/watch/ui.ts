@@ -2,25 +2,55 @@
  * The command `ui`: prints a login link for the web UI.
  * @module
  */
-import { isLoopback, splitHostPort } from "../../../base/address.ts";
-import { EXIT_STATUS } from "../../../base/errors.ts";
+import { formatAddress, isLoopback, splitHostPort } from "../../../base/address.ts";
+import { EXIT_STATUS, UnreachableError } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
+import type { ReplyOf } from "../../../daemon/api/protocol.ts";
 import { printOutput } from "../../output.ts";
 import type { ContextOf } from "../context.ts";
-import { apiOf } from "../daemon_replies.ts";
+import { apiOf, describeServer } from "../daemon_replies.ts";
 
-/** Prints the link. Returns the exit code. */
+/** Prints the link. With `ssh://`, forwards the web UI until Control-C. Returns the exit code. */
 export async function ui(context: ContextOf<"ui">): Promise<number> {
   const link = await apiOf(context).ask({ type: "login_link" });
-  const { url, expiresAtMs } = link;
+  const forwarding = context.findForwarding?.();
+  if (forwarding === undefined) {
+    printLink(context, link, tunnelHint(link.url));
+    return EXIT_STATUS.ok;
+  }
+  const { forwardConnections, listenOnLoopback } = await import("./forwarded_ui.ts");
+  const { listens } = link;
+  if (listens === undefined) {
+    throw new UnreachableError(
+      `the gossipcheckd at ${describeServer(context)} is older than its gcheck`,
+      { reason: "version", advice: 'run "systemctl restart gossipcheck" there' },
+    );
+  }
+  const { tls, host, port } = listens;
+  const listener = listenOnLoopback(forwarding, port);
+  // Only the login code is the member's: it must not choose the site that the user opens.
+  const code = /#login=([\w-]*)$/.exec(link.url)?.[1];
+  const url = `${tls ? "https" : "http"}://${formatAddress(listener.local)}/#login=${code}`;
+  // Control-C must end the forwarding in order from the moment at which the link is shown.
+  const forwarded = forwardConnections(context, { ...forwarding, listener }, { host, port });
+  const warning = tls ? "; the browser will warn that the certificate is for another name" : "";
+  printLink(context, { ...link, url }, `${warning}; Control-C ends the forwarding`);
+  await forwarded;
+  return EXIT_STATUS.ok;
+}
+
+function printLink(
+  context: ContextOf<"ui">,
+  { url, expiresAtMs }: ReplyOf<"login_link">,
+  hint: string,
+): void {
   printOutput(context, {
     text: () => `${printable(url)}\n`,
     document: { url, expires_at: new Date(expiresAtMs).toISOString() },
   });
   if (context.terminal && context.settings.output === "text") {
-    context.printError(`the link logs in once, within 5 minutes${tunnelHint(url)}\n`);
+    context.printError(`the link logs in once, within 5 minutes${hint}\n`);
   }
-  return EXIT_STATUS.ok;
 }
 
 /** A hint on how to reach a web UI on a loopback address from another machine. */

@@ -1,0 +1,121 @@
+/**
+ * Keeps `gcheck` from signing what a stolen member has planted. A new version of a schedule, a secret or a
+ * deployment takes over parts of the stored one, and a rollback consists of nothing else. So the laptop verifies
+ * the signature of the stored entry first. If it cannot, it shows the whole entry, and asks.
+ *
+ * This applies with `-sign` and either `-server ssh://` or `-trusted-keys`. `-yes` and `-force` do not skip it: a
+ * member could provoke their use by a false plan.
+ * @module
+ */
+import { Buffer, isUtf8 } from "node:buffer";
+import { createHash } from "node:crypto";
+import { equals } from "@std/bytes";
+import { UsageError } from "../../base/errors.ts";
+import { inFlag } from "../../base/flag_errors.ts";
+import { jsonText, printable } from "../../base/printable.ts";
+import { decodeText } from "../../base/text_encoding.ts";
+import type { Entry } from "../../gossip/replication/entry.ts";
+import { fingerprint, parseAllowedSigners } from "../../operations/security/allowed_signers.ts";
+import { readBatchSignature } from "../../operations/security/batch_signature.ts";
+import { verifySignature } from "../../operations/security/signing.ts";
+import type { ContextWith } from "../commands/context.ts";
+import { Interrupted } from "../commands/interrupted.ts";
+import { usesSsh } from "../flag_values.ts";
+import { signerOf } from "../signed_submission.ts";
+
+/** Maximum size of the file of `-trusted-keys`. */
+export const TRUSTED_KEYS_MAX_BYTES: number = 1024 * 1024;
+
+type Context = ContextWith<"dryRun">;
+
+/** The entry that a command has asked the daemon for. */
+export interface AskedEntry {
+  readonly collection: string;
+  readonly key: string;
+  /** Such as `schedule web`. */
+  readonly subject: string;
+  /** Decodes its value completely, for the user. */
+  readonly decode: (value: Uint8Array) => unknown;
+}
+
+/** Whether this command verifies the stored entries that it reads. */
+export function verifiesStored({ settings }: Context): boolean {
+  const { signKeyFile, trustedKeysFile, dryRun, command, argument } = settings;
+  if (signKeyFile === undefined || !(usesSsh(settings) || trustedKeysFile)) return false;
+  // A dry run signs the checks of local files, except that of a rollback. An export signs nothing.
+  return command === "rollback" || !(dryRun || (command === "schedule" && argument === "export"));
+}
+
+/** Resolves if the command may sign parts of a stored entry. Rejects with `UsageError` and `Interrupted`. */
+export async function verifyStored(
+  context: Context,
+  entry: Entry | undefined,
+  asked: AskedEntry,
+): Promise<void> {
+  if (entry?.value === undefined || !verifiesStored(context)) return;
+  if (entry.collection !== asked.collection || entry.key !== asked.key) {
+    throw new UsageError(
+      `the daemon has sent another entry in place of ${asked.subject}: connect to another member`,
+    );
+  }
+  const { reviewedEntries: reviewed = new Map<string, Promise<void>>() } = context;
+  // The hash of an entry is too short to resist a search for a collision.
+  const id = createHash("sha256").update(entry.content).digest("hex");
+  // One question at a time, and none after a refusal.
+  const review = reviewed.get(id) ??
+    Promise.all(reviewed.values()).then(() => reviewEntry(context, entry, asked));
+  reviewed.set(id, review);
+  await review;
+}
+
+async function reviewEntry(context: Context, entry: Entry, asked: AskedEntry): Promise<void> {
+  const doubt = findDoubt(entry, await readTrustedKeys(context));
+  if (doubt === undefined) return;
+  const problem = `the stored ${asked.subject} ${doubt}, and this command would sign parts of it`;
+  if (!context.interactive) {
+    const naming = readBatchSignature(entry.signature)
+      ? "name the key with -trusted-keys, or "
+      : "";
+    throw new UsageError(`${problem}: ${naming}repeat the command on a terminal to review it`);
+  }
+  const content = jsonText(toPlain(asked.decode(entry.value!)), { indent: 2 });
+  context.printError(`${content}\ngcheck: ${printable(problem)}; its content is above\n`);
+  if (await context.confirm!(`Trust this ${printable(asked.subject)}?`)) return;
+  if (context.interrupted.aborted) throw new Interrupted("interrupted");
+  throw new UsageError(
+    `the stored ${asked.subject} was not signed: connect to another member, or remove it`,
+  );
+}
+
+/** Why an entry is not known to come from an operator; undefined if it is. */
+function findDoubt(entry: Entry, trusted: readonly Uint8Array[]): string | undefined {
+  const signed = readBatchSignature(entry.signature);
+  if (signed === undefined) return "is not signed";
+  if (!verifySignature(entry.content, signed)) return "has an invalid signature";
+  if (trusted.some((key) => equals(key, signed.publicKey))) return undefined;
+  return `is signed by the unknown key ${fingerprint(signed.publicKey)}`;
+}
+
+/** The public keys of `-sign` and `-trusted-keys`. */
+async function readTrustedKeys(context: Context): Promise<Uint8Array[]> {
+  const { key } = (await signerOf(context))!;
+  const { trustedKeysFile: path } = context.settings;
+  if (path === undefined) return [key.publicKey];
+  const others = await inFlag("-trusted-keys", async () => {
+    const { bytes } = await context.readInput(path, TRUSTED_KEYS_MAX_BYTES);
+    return parseAllowedSigners(decodeText(bytes).text, { source: path });
+  });
+  return [key.publicKey, ...others.map(({ publicKey }) => publicKey)];
+}
+
+/** A decoded value that JSON shows completely. Bytes become text, or else hexadecimal. */
+function toPlain(value: unknown): unknown {
+  if (value instanceof Uint8Array) {
+    return isUtf8(value) ? Buffer.from(value).toString() : value.toHex();
+  }
+  if (value instanceof Map) return toPlain(Object.fromEntries(value));
+  if (Array.isArray(value)) return value.map(toPlain);
+  if (typeof value === "bigint") return String(value);
+  if (typeof value !== "object" || value === null) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, toPlain(each)]));
+}

@@ -1,0 +1,154 @@
+/** `-server ssh://` with a real sshd on loopback. tests/distributions/quick_start_full_test.ts has a real sudo. */
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { freePort } from "../../support/free_port.ts";
+import { eventually, isRunning, mustRun, runCommand, TestProcess } from "../../support/process.ts";
+import { SignedCluster } from "../../support/signed_cluster.ts";
+import { missingForSshd, SshServer } from "../../support/ssh_server.ts";
+import { CONTROL_C, TerminalSession } from "../../support/terminal.ts";
+
+const missing = missingForSshd();
+
+Deno.test(`gcheck reaches a cluster by SSH${missing ? ` (needs ${missing})` : ""}`, {
+  ignore: missing !== undefined,
+}, async (test) => {
+  await using cluster = new SignedCluster();
+  await using ssh = await SshServer.start(cluster.directory);
+  const page = `-http=127.0.0.1:${freePort()}`;
+  const flags = [...cluster.keyed, `-trusted-keys=${cluster.path("id.pub")}`, page];
+  const node = await cluster.add("web-1", { flags: [...flags, "-http-url=https://proxy.test/a/"] });
+  const daemon = node.clientAddress;
+  ssh.addHost("web-1", {
+    daemon,
+    gcheck: `echo Welcome; printf '\\377 no line break'; env >${
+      cluster.path("env")
+    }; exec $REAL "$@"`,
+    options: ["ForwardAgent yes", "RequestTTY force", "RemoteCommand false"],
+  });
+  const [SERVER, SIGN] = ["-server=ssh://web-1", `-sign=${cluster.path("id")}`];
+  const assertEnds = async (args, status, text, { input, ...variables } = {}) => {
+    const { code, stdout, stderr } = await runCommand(ssh.gcheck(args, variables), { input });
+    assertStringIncludes(stdout + stderr, text);
+    assertEquals(code, status, stderr);
+    if (status > 1) assertMatch(stderr, /^gcheck: .*\n$/);
+  };
+  const assertNoSshLeft = () =>
+    eventually(() => assertEquals(ssh.listClients().filter(isRunning), []));
+
+  await test.step("a signed command runs in spite of a greeting, and the agent stays here", async () => {
+    const socket = cluster.path("agent");
+    await using agent = new TestProcess({ program: "ssh-agent", args: ["-D", "-a", socket] });
+    await agent.stdout.wait(() => true, { what: "the agent" });
+    const environment = { SSH_AUTH_SOCK: socket, GOSSIPCHECK_SERVER: "ssh://web-1" };
+    await mustRun({ program: "ssh-add", args: [cluster.path("id")], environment });
+    await assertEnds([`${SIGN}.pub`, "run", "echo $((6 * 7))"], 0, "42", environment);
+    assertEquals(Deno.readTextFileSync(cluster.path("env")).match(/SSH_AUTH_SOCK|SSH_TTY/), null);
+    assertEquals(ssh.listClients().length, 1);
+    await assertNoSshLeft();
+  });
+
+  await test.step("a secret and a large file travel", async () => {
+    await assertEnds([SERVER, SIGN, "secret", "set", "db", "-nodes=web-1"], 0, "db", {
+      input: "hunter2",
+    });
+    const bytes = new Uint8Array(5_000_000);
+    for (let at = 0; at < bytes.length; at += 50_000) {
+      crypto.getRandomValues(bytes.subarray(at, at + 50_000));
+    }
+    Deno.writeFileSync(cluster.path("large"), bytes);
+    await assertEnds(
+      [SERVER, SIGN, "copy", cluster.path("large"), cluster.path("copy")],
+      0,
+      "PASS",
+    );
+    await mustRun({ program: "cmp", args: [cluster.path("large"), cluster.path("copy")] });
+  });
+
+  await test.step("a named cluster fails over, and its token limits the login", async () => {
+    const out = `-out=${cluster.path("view.token")}`;
+    await assertEnds([SERVER, SIGN, "token", "create", "eye", "-role=view", out], 0, "created");
+    ssh.write(
+      "gossipcheck/clusters/prod.yaml",
+      `server: ["ssh://web-1:${freePort()}", "ssh://root@web-1"]\ntoken-file: ../../view.token\n`,
+    );
+    const variables = { XDG_CONFIG_HOME: cluster.directory };
+    await assertEnds(["-cluster=prod", "token", "list"], 4, '"eye" has the role view', variables);
+  });
+
+  await test.step("a deploy survives the loss of its connection", async () => {
+    const path = cluster.path("hello");
+    const role = cluster.writeChecks("role.json", {
+      hello: { type: "file_equals", path, content: "hello\n", mode: "0644", repair: true },
+    });
+    const args = [SERVER, SIGN, "deploy", role, "-nodes=web-1", "-yes", "-stage-delay=3s"];
+    await using deploy = new TestProcess(ssh.gcheck(args));
+    await eventually(() =>
+      assertMatch([...deploy.stdout.all, ...deploy.stderr.all].join(), /watching/)
+    );
+    const before = ssh.listClients();
+    Deno.kill(before.at(-1), "SIGKILL");
+    assertEquals((await deploy.status).code, 0, deploy.stderr.all.join("\n"));
+    assertEquals(ssh.listClients().length, before.length + 1);
+    assertEquals(Deno.readTextFileSync(path), "hello\n");
+  });
+
+  await test.step("ui forwards the web UI until Control-C, also after a lost connection", async () => {
+    await using ui = new TerminalSession(ssh.gcheck([SERVER, "ui"]), { columns: 200 });
+    await ui.waitFor(/Control-C/);
+    const [, url, code] = /(http:\/\/127\.0\.0\.1:\d+\/)#login=(\S+)/.exec(ui.screen);
+    const curl = (path, ...flags) => {
+      const jar = cluster.path("cookies");
+      return mustRun({
+        program: "curl",
+        args: ["-fsS", "-b", jar, "-c", jar, ...flags, url + path],
+      });
+    };
+    await curl("api/v1/session", "--json", JSON.stringify({ code }));
+    Deno.kill(ssh.listClients().at(-1), "SIGKILL");
+    assertStringIncludes(await eventually(() => curl("api/v1/members")), "web-1");
+    await ui.type(CONTROL_C);
+    assertEquals((await ui.ended()).code, 0);
+    await assertNoSshLeft();
+  });
+
+  await test.step("a question of ssh reaches the terminal", async () => {
+    ssh.addHost("new", { daemon, options: [`UserKnownHostsFile ${cluster.path("learned")}`] });
+    await using session = new TerminalSession(ssh.gcheck(["-server=ssh://new", "list-members"]));
+    await session.waitFor(/continue connecting/);
+    await session.type("yes\n");
+    assertMatch((await session.ended()).screen, /1 alive/);
+  });
+
+  await test.step("a killed gcheck leaves no ssh and no proxy, even during the login", async () => {
+    const file = cluster.path("proxy.pid");
+    ssh.addHost("hangs", { options: [`ProxyCommand sh -c 'echo $$ >${file}; exec sleep 600'`] });
+    await using gcheck = new TestProcess(ssh.gcheck(["-server=ssh://hangs", "status"]));
+    const proxy = await eventually(() => Number(/\d+/.exec(Deno.readTextFileSync(file))[0]));
+    await gcheck.stop("SIGKILL");
+    await assertNoSshLeft();
+    await eventually(() => assert(!isRunning(proxy)));
+    await assertEnds(["-server=ssh://hangs", "-timeout=300ms", "status"], 4, "has not logged in");
+  });
+
+  await test.step("each failure gets one line", async () => {
+    ssh.write("stranger", `* ${Deno.readTextFileSync(cluster.path("id.pub"))}`);
+    ssh.write("guarded/sudo", "#!/bin/sh\necho 'sudo: a password is required' >&2; exit 1\n");
+    const strict = [`UserKnownHostsFile ${cluster.path("stranger")}`, "StrictHostKeyChecking yes"];
+    const old = '[ "$1" = version ] || exit 2; echo gcheck 0.11.0';
+    for (
+      const [name, host, text] of [
+        ["refusing", { options: ["User no-such-user"] }, "Permission denied"],
+        ["changed", { options: strict }, "Host key verification failed"],
+        ["down", { options: [`Port ${freePort()}`] }, "Connection refused"],
+        ["guarded", { gcheck: "exit 77" }, "does not run gcheck without a password"],
+        ["bare", { gcheck: false }, "bare has no gcheck"],
+        ["old", { gcheck: old }, "old has gcheck 0.11.0, and ssh:// needs 0.12.0"],
+        ["idle", { daemon: `127.0.0.1:${freePort()}` }, "on idle, no gossipcheckd answers"],
+      ]
+    ) {
+      ssh.addHost(name, host);
+      await assertEnds([`-server=ssh://${name}`, "status"], 4, text);
+    }
+    await assertEnds([SERVER, "status"], 4, "there is no ssh", { PATH: cluster.path("nowhere") });
+    await assertEnds([SERVER, "join-token"], 2, "ssh web-1 sudo gcheck join-token");
+  });
+});
