@@ -17,6 +17,8 @@ export type Lane = "computing" | "real" | "exclusive";
 /** A command that passes or fails. */
 export interface TestJob {
   readonly name: string;
+  /** Present if `name` changes with the fresh seeds. */
+  readonly stableName?: string;
   readonly command: readonly string[];
   readonly lane: Lane;
   readonly environment?: Readonly<Record<string, string>>;

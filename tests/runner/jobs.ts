@@ -47,7 +47,7 @@ export const BUILDS: Readonly<Record<Build, readonly TestJob[]>> = {
 /** A job that runs the drill, whose daemons need the whole machine. */
 export function makeDrillJob(seed: number, minutes: number): TestJob {
   const job = makeTaskJob(`drill --seed ${seed} --minutes ${minutes}`, "exclusive");
-  return { ...job, needs: "executable" };
+  return { ...job, stableName: "drill", needs: "executable" };
 }
 
 /** Jobs that play `count` seeds of the task `sim:MODEL`. */
@@ -56,7 +56,8 @@ export function makeSeedJobs(model: string, firstSeed: number, count: number): T
   const end = firstSeed + count;
   for (let first = firstSeed; first < end; first += SEEDS_PER_JOB) {
     const last = Math.min(first + SEEDS_PER_JOB, end) - 1;
-    jobs.push(makeTaskJob(`sim:${model} ${first} ${last}`, "computing"));
+    const job = makeTaskJob(`sim:${model} ${first} ${last}`, "computing");
+    jobs.push({ ...job, stableName: `seeds ${jobs.length + 1}` });
   }
   return jobs;
 }

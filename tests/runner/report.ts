@@ -1,9 +1,11 @@
 /**
- * What a test run prints: a line for each job, the failures, and one total.
+ * What a test run prints: a line for each job, the most costly jobs, the failures, what is due, and one total.
  * @module
  */
 import type { TestCounts, TestJobResult } from "./job.ts";
+import type { JobGroup } from "./passes.ts";
 
+const COSTLY_JOBS = 10;
 const MAX_FAILURE_LINES = 60;
 const MAX_LINE_LENGTH = 400;
 
@@ -19,6 +21,21 @@ export function describeProgress(result: TestJobResult, done: number, total: num
 
 function formatSeconds(seconds: number): string {
   return `${seconds.toFixed(1)} s`.padStart(8);
+}
+
+/** The jobs that have used the most CPU time, which is what bounds a run. */
+export function describeCostly(results: readonly TestJobResult[]): string {
+  const costly = results.toSorted((one, other) => other.cpuSeconds - one.cpuSeconds);
+  const lines = costly.slice(0, COSTLY_JOBS)
+    .map(({ name, cpuSeconds }) => `${formatSeconds(cpuSeconds)} CPU  ${name}`);
+  return ["the most costly jobs:", ...lines].join("\n");
+}
+
+/** The number of jobs that are due in each part. */
+export function describeDue(groups: readonly JobGroup[]): string {
+  const parts = [...Map.groupBy(groups, ({ name }) => name)]
+    .map(([name, its]) => `${name} (${its.flatMap(({ jobs }) => jobs).length})`);
+  return parts.length === 0 ? "no job is due" : `jobs that are still due: ${parts.join(", ")}`;
 }
 
 /** The error of each failed test of a job, or else the job's output. */

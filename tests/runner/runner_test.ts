@@ -1,11 +1,13 @@
 /** Every test runs somewhere, and the runner hides no failure. */
 import { assert, assertEquals, assertGreater, assertStringIncludes } from "@std/assert";
+import { PROJECT } from "../support/programs.ts";
 import { inTemporaryFolder } from "../support/temporary_folder.ts";
 import { findTestFiles } from "./files.ts";
 import { runJob } from "./job.ts";
 import { runInLanes } from "./lanes.ts";
 import { listPartJobs, listTierJobs, PARTS } from "./parts.ts";
-import { describeFailure, describeProgress } from "./report.ts";
+import { listDue, nameInRecord } from "./passes.ts";
+import { describeCostly, describeFailure, describeProgress } from "./report.ts";
 
 Deno.test("each test file is in exactly one part of .ci/run all", () => {
   const jobs = Object.keys(PARTS).flatMap((name) => listPartJobs(name, 1));
@@ -38,6 +40,50 @@ Deno.test("after a failed build, no job that could need it runs", async () => {
     return Promise.resolve(name !== "build");
   });
   assertEquals(ran.sort(), ["build", "computing"]);
+});
+
+Deno.test("each job of .ci/run all has its own name in the record, whatever the seed", () => {
+  const listNames = (seed) =>
+    Object.keys(PARTS).flatMap((part) =>
+      listPartJobs(part, seed).map((it) => nameInRecord(part, it))
+    );
+  const names = listNames(1);
+  assertEquals(listNames(5_000), names);
+  assertEquals(new Set(names).size, names.length);
+});
+
+Deno.test("the jobs that have waited longest run first, and none that has passed at this commit", () => {
+  const part = (name, ...jobs) => ({ name, jobs: jobs.map((name) => ({ name })) });
+  const parts = [part("x", "recent", "done", "old"), part("y", "dirty", "new")];
+  const passes = {
+    "x: recent": { commit: "b", atMs: 3 },
+    "x: done": { commit: "c", atMs: 4 },
+    "x: old": { commit: "a", atMs: 1 },
+    "y: dirty": { atMs: 5 },
+  };
+  const due = [part("y", "new"), part("x", "old", "recent"), part("y", "dirty")];
+  assertEquals(listDue(parts, passes, "c"), due);
+  assertEquals(listDue(parts, passes, undefined), due.with(1, part("x", "old", "recent", "done")));
+});
+
+Deno.test("a full run that has no time left says what is due, and does not fail", () =>
+  inTemporaryFolder(async (folder) => {
+    const { code, stdout } = await new Deno.Command(Deno.execPath(), {
+      args: ["run", "-A", "tests/runner/main.ts", "all", "changes", "--minutes=0.000001"],
+      env: { CI_PASSES: `${folder}/passes.json`, CI_LOGS: folder },
+      cwd: PROJECT,
+    }).output();
+    const lines = new TextDecoder().decode(stdout).trim().split("\n").slice(-2);
+    assertEquals(lines, ["jobs that are still due: changes (4)", "0 passed, 0 failed, 0 skipped"]);
+    assertEquals(code, 0);
+  }));
+
+Deno.test("a run ends with its ten most costly jobs", () => {
+  const results = Array.from(
+    { length: 12 },
+    (_, index) => ({ name: `j${index}`, cpuSeconds: index }),
+  );
+  assertEquals(describeCostly(results).match(/j\d+/g).join(), "j11,j10,j9,j8,j7,j6,j5,j4,j3,j2");
 });
 
 const PASSING = 'Deno.test("fine", () => {});';
