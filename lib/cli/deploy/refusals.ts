@@ -4,8 +4,9 @@
  */
 import type { Target } from "../../model/target.ts";
 import { plural } from "../../model/views/text/counts.ts";
+import { isTargeted } from "../../model/views/member_selection.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
-import { reviewTarget } from "../../model/views/target_review.ts";
+import { findMistypedName, reviewTarget } from "../../model/views/target_review.ts";
 import { targetText } from "../../model/views/text/batch_status.ts";
 import type { SchedulePreview } from "./preview.ts";
 
@@ -17,7 +18,8 @@ export function findRefusal(
   for (const { plan: { name, versions: { present } }, draft, targetedBefore } of previews) {
     if (draft === undefined) continue;
     const { target } = draft;
-    const { typo, isEmpty } = reviewTarget(target, members, selectChanged(target, present?.target));
+    const changed = selectChanged(target, present?.target);
+    const { typo, isEmpty } = reviewTarget(target, members, changed);
     if (typo !== undefined) {
       return `the target ${
         JSON.stringify(targetText(target))
@@ -26,6 +28,18 @@ export function findRefusal(
     if (targetedBefore.size > 0 && isEmpty) {
       const count = plural(targetedBefore.size, "member");
       return `the new target would take schedule ${name} from ${count} to none`;
+    }
+    // These members lose the schedule only because `-nodes` lacks their names.
+    const dropped = members.filter((member) =>
+      targetedBefore.has(member.name) && !isTargeted(member, target) &&
+      isTargeted(member, { where: target.where })
+    );
+    const mistyped = findMistypedName(changed.nodes ?? [], members, dropped.map((it) => it.name));
+    if (mistyped !== undefined) {
+      const { typed, nearest } = mistyped;
+      return `the name ${
+        JSON.stringify(typed)
+      } seems to be mistyped, and ${nearest} would lose schedule ${name}`;
     }
   }
   const isDoomed = previews.some(({ steps }) =>

@@ -17,6 +17,8 @@ import type { MemberInfo } from "./read_model.ts";
 
 /** Characters that suggest a wildcard, alternatives, a second condition or a comment. */
 const NO_SINGLE_VALUE = /[*?|;=~<>#]/;
+/** A letter that counts, since it stands alone after a digit or a separator, as in `1a` and `eu-west-b`. */
+const SERIES_LETTER = /(?<=[\d_.-])[a-z](?![a-z])/gi;
 /** A review has at most this many warnings about single names and values. */
 const WARNINGS_MAX = 5;
 
@@ -33,7 +35,7 @@ export interface TargetReview {
    */
   readonly mistake: string | undefined;
   /**
-   * The first mistake or, if the target is empty, the first near miss, such as `role=wbe`. A word that may be
+   * The first mistake or, if the target is empty, the first near miss or empty value, as in `role=wbe`. A word that may be
    * meant for members that have not joined yet does not count.
    */
   readonly typo: string | undefined;
@@ -50,8 +52,10 @@ interface Doubt {
   readonly isMistake?: boolean;
   /** Whether it resembles a known word, and is probably a typo of that. */
   readonly isNearMiss?: boolean;
-  /** Whether it differs from a known word only in digits, as `eu-3` from `eu-1`. */
+  /** Whether it continues the series of a known word, as `eu-3` does for `eu-1`. */
   readonly isNumbered?: boolean;
+  /** Whether it is an empty value, as that of an unset variable. */
+  readonly isBlank?: boolean;
   /** Whether it misreads a fact, so that `!=` selects every member. */
   readonly misreadsFact?: boolean;
 }
@@ -70,8 +74,8 @@ export function reviewTarget(
     ...reviewNames(nodes, members.map(({ name }) => name)).map(withFlag("-nodes")),
   ];
   const isEmpty = !members.some((member) => isTargeted(member, target));
-  const isTypo = ({ isMistake, isNearMiss, isNumbered }: Doubt) =>
-    !isNumbered && (isMistake || (isEmpty && isNearMiss));
+  const isTypo = ({ isMistake, isNearMiss, isNumbered, isBlank }: Doubt) =>
+    !isNumbered && (isMistake || (isEmpty && (isNearMiss || isBlank)));
   // The limit must not hide a typo behind a range of names that have not joined yet.
   const rank = ({ isMistake, isNearMiss }: Doubt) => isMistake ? 0 : isNearMiss ? 1 : 2;
   const messages = [
@@ -94,6 +98,21 @@ export function describeUnknownName(name: string, members: readonly MemberInfo[]
 /** The name or pattern that was probably meant by one that matches no member. */
 export function findNearestName(name: string, members: readonly MemberInfo[]): string | undefined {
   return reviewNames([name], members.map((member) => member.name))[0]?.nearest;
+}
+
+/** The first name or pattern that matches none of the `members`, and is a near miss of one of those in `meant`. */
+export function findMistypedName(
+  nodes: readonly string[],
+  members: readonly MemberInfo[],
+  meant: readonly string[],
+): { readonly typed: string; readonly nearest: string } | undefined {
+  if (meant.length === 0) return undefined;
+  const names = members.map(({ name }) => name);
+  for (const { typed, isNearMiss } of reviewNames(nodes, names)) {
+    const [doubt] = isNearMiss ? reviewNames([typed], meant) : [];
+    if (doubt?.isNearMiss) return { typed, nearest: doubt.nearest! };
+  }
+  return undefined;
 }
 
 /** As `mistake` in `TargetReview`, for conditions that are not those of a flag. */
@@ -159,6 +178,9 @@ function reviewValue(
   const { nearest, ...likeness } = compareWord(value, [...values]);
   const unknown = `no member has the value ${JSON.stringify(value)} of ${JSON.stringify(name)}`;
   const excludes = operator === (isNegated ? "=" : "!=");
+  if (!excludes && value === "") {
+    return { message: `${unknown}: write a value after ${operator}`, isBlank: true };
+  }
   if (!excludes) return { ...likeness, message: withNearest(unknown, nearest) };
   const excludesNone = `${unknown}, so none is excluded`;
   if (value === "") {
@@ -169,18 +191,21 @@ function reviewValue(
     return { message: `${excludesNone}: ${remedy}`, isMistake: true };
   }
   // A failed exclusion reaches too many members, so any resemblance counts, also that of `db` and `lb`.
-  const unnumbered = [...values].filter((each) => !differsInDigits(each, value));
+  const unnumbered = [...values].filter((each) => !continuesSeries(value, each));
   const meant = nearWord(value, unnumbered);
   const message = withNearest(excludesNone, meant ?? nearest);
   return { ...likeness, message, isMistake: meant !== undefined };
 }
 
-function reviewNames(nodes: readonly string[], names: readonly string[]): Doubt[] {
+function reviewNames(
+  nodes: readonly string[],
+  names: readonly string[],
+): (Doubt & { readonly typed: string })[] {
   const exact = new Set(names);
   const stems = new Set(names.map(withoutDigits));
-  return nodes.flatMap((node, index): Doubt | Doubt[] => {
-    if (isPattern(node)) return reviewPattern(node, names) ?? [];
-    if (exact.has(node)) return [];
+  const review = (node: string, index: number): Doubt | undefined => {
+    if (isPattern(node)) return reviewPattern(node, names);
+    if (exact.has(node)) return undefined;
     // A range may have thousands of names, and comparing each with all members would take seconds.
     if (index >= WARNINGS_MAX && stems.has(withoutDigits(node))) {
       return { message: `no member is named ${JSON.stringify(node)}`, isNumbered: true };
@@ -188,6 +213,10 @@ function reviewNames(nodes: readonly string[], names: readonly string[]): Doubt[
     const { nearest, ...likeness } = compareWord(node, names);
     const unknown = `no member is named ${JSON.stringify(node)}`;
     return { ...likeness, nearest, message: withNearest(unknown, nearest) };
+  };
+  return nodes.flatMap((typed, index) => {
+    const doubt = review(typed, index);
+    return doubt === undefined ? [] : { ...doubt, typed };
   });
 }
 
@@ -209,14 +238,20 @@ function compareWord(
   word: string,
   known: readonly string[],
 ): Pick<Doubt, "isNearMiss" | "isNumbered"> & { readonly nearest: string | undefined } {
-  const numbered = known.filter((each) => differsInDigits(each, word));
+  const numbered = known.filter((each) => continuesSeries(word, each));
   if (numbered.length > 0) return { nearest: nearWord(word, numbered), isNumbered: true };
   const nearest = nearWord(word, known);
   return { nearest, isNearMiss: nearest !== undefined && !areAbbreviations(word, nearest) };
 }
 
-function differsInDigits(one: string, other: string): boolean {
-  return withoutDigits(one) === withoutDigits(other);
+/** Whether a word differs from a known one only in its counters, or adds the first letters, as `n0b` does to `n0`. */
+function continuesSeries(word: string, known: string): boolean {
+  if (word.toLowerCase() === known.toLowerCase()) return false;
+  const findStem = (text: string) =>
+    withoutDigits(text.replace(SERIES_LETTER, (letter) => letter < "a" ? "A" : "a"));
+  const forms = [word, word.replace(/(?<=\d)[ab]$/, "")];
+  return withoutDigits(word) === withoutDigits(known) ||
+    forms.map(findStem).includes(findStem(known));
 }
 
 function withoutDigits(text: string): string {

@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { expandRanges } from "../node_patterns.ts";
-import { findMistake, reviewTarget } from "./target_review.ts";
+import { findMistake, findMistypedName, reviewTarget } from "./target_review.ts";
 
 const MEMBERS = [
   { tags: { role: "web", zone: "eu-1" }, facts: { os: "debian" } },
@@ -79,6 +79,42 @@ Deno.test("an empty target has a typo if it is a near miss, and not if its membe
   const names = { "wbe-1": true, "wbe*": true, "web-12": false, "db-1": false, "mail*": false };
   for (const [name, expected] of Object.entries(names)) {
     assertEquals(hasTypo({ nodes: [name] }), expected, name);
+  }
+});
+
+Deno.test("the next name of a series only warns, and other slips in it are typos", () => {
+  const members = ["us-east-1a", "eu-west-a", "n0"].map((name) => ({ name, tags: { zone: name } }));
+  const next = ["us-east-1b", "us-east-2c", "eu-west-b", "n0b", "n1"];
+  const typos = ["us-east-1A", "us-east-1", "us-eats-1b", "eu-west-ab", "eu-west-1", "n0x", "m0"];
+  for (const word of [...next, ...typos]) {
+    for (
+      const target of [{ where: `zone=${word}` }, { where: `zone!=${word}` }, { nodes: [word] }]
+    ) {
+      const { typo, warnings } = reviewTarget(target, members);
+      assertEquals([!!typo, warnings.length], [typos.includes(word), 1], JSON.stringify(target));
+    }
+  }
+});
+
+Deno.test("an empty value is a typo if the target selects nobody", () => {
+  for (const where of ["role=", "role=web,zone=", "not role!="]) {
+    assertStringIncludes(reviewTarget({ where }, FLEET).typo, "write a value after");
+  }
+  for (const where of ["canary=", "role=web or role="]) {
+    assertEquals(
+      reviewTarget({ where }, [{ name: "a", tags: { role: "web", canary: "" } }]).typo,
+      undefined,
+      where,
+    );
+  }
+});
+
+Deno.test("a name is mistyped only if it resembles a member that is meant", () => {
+  const find = (name, meant) => findMistypedName(["lb-1", name], FLEET, meant)?.nearest;
+  assertEquals([find("wbe-1", ["web-1"]), find("wbe-*", ["web-1"])], ["web-1", "web-*"]);
+  assertEquals(find("wbe-1", ["lb-1"]), undefined);
+  for (const name of ["web-2", "web-1b", "mail-1", "web-1"]) {
+    assertEquals(find(name, ["web-1"]), undefined, name);
   }
 });
 

@@ -172,6 +172,21 @@ Deno.test("a near miss that selects nobody is refused, but members that may stil
   assertEquals(lab.texts("/srv/motd"), ["y", undefined]);
 });
 
+Deno.test("an empty value, and a typo that takes a schedule from a member, need -force", async () => {
+  using lab = await startHosts(2);
+  const { files, run } = lab;
+  await run("tags set role=web");
+  files["app.json"] = { motd: managed("/srv/motd", "x") };
+  assertStringIncludes(await run("deploy app.json -target role=", 1), "write a value after =");
+  await run("deploy app.json -nodes n0,n1");
+  files["app.json"] = { motd: managed("/srv/motd", "y") };
+  assertStringIncludes(await run("deploy app.json -nodes n0,m1", 1), "n1 would lose schedule app");
+  assertEquals(lab.texts("/srv/motd"), ["x", "x"]);
+  await run("deploy app.json -nodes n0,m1 -force");
+  await run("deploy app.json -nodes n0,n1");
+  assertStringIncludes(await run("deploy app.json -nodes n0,n2"), 'no member is named "n2"');
+});
+
 Deno.test("other commands warn once of a part of the target that matches no member", async () => {
   using lab = await startHosts(1);
   await lab.run("tags set role=web");
