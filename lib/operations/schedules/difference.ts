@@ -30,7 +30,7 @@ export function settingValues(settings: ScheduleSettings): NamedValues {
 
 /** All values of a check except its name, under the field names that a check file uses. */
 export function checkValues(
-  { name: _, isFollowed: _f, ignoresSkips: _i, type, fields, ...common }: Check,
+  { name: _, isFollowed: _f, ignoresSkips: _i, type, fields, longIntegers = {}, ...common }: Check,
 ): NamedValues {
   const named = Object.entries(common).map(([key, value]) => {
     const name = key.replace(/Ms$/, "").replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
@@ -38,10 +38,13 @@ export function checkValues(
   });
   const { action_timeout, recheck, ...others } = Object.fromEntries(named);
   const ofAction = common.action === undefined ? {} : { action_timeout, recheck };
+  // Releases before 0.11.0 stored every long integer as a string, without a type.
+  const numbers = Object.entries(longIntegers).filter(([, each]) => each === "number");
+  const long_integers = numbers.length === 0 ? undefined : Object.fromEntries(numbers);
   return new Map([
     ...formatValues({ type }),
     ...formatValues(fields),
-    ...formatValues({ ...others, ...ofAction }),
+    ...formatValues({ ...others, long_integers, ...ofAction }),
   ]);
 }
 

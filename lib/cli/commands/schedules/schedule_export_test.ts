@@ -1,5 +1,6 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { loadChecks } from "../../../checks/language/files/load.ts";
+import { NO_COMMAND } from "../../../checks/repairs/repair.ts";
 import { encodeContent, entryOf } from "../../../gossip/replication/entry.ts";
 import { DEFINITIONS, encodeDefinition } from "../../../operations/schedules/definition.ts";
 import { parseClientArguments } from "../../client_settings.ts";
@@ -16,7 +17,13 @@ const SETTINGS = {
 const STORED = {
   first: { type: "file_exists", fields: { path: "/" } },
   old: { type: "file_contains", fields: { path: "/etc/hosts", regex: "a\\nb" } },
-  web: { type: "file_exists", fields: { path: "/srv" } },
+  // As release 0.10.0 stored a long integer: without its type.
+  web: {
+    type: "json",
+    fields: { path: "/a.json", values: { id: "1234567890123456789" }, repair: true },
+    action: NO_COMMAND,
+    recheckMs: 10_000,
+  },
 };
 
 function repliesTo({ type, key }) {
