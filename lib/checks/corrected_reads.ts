@@ -5,9 +5,10 @@
  * @module
  */
 import { resolve } from "@std/path";
-import { HostError } from "../base/errors.ts";
+import { ignoreHostError } from "../base/errors.ts";
 import { literalPath, needsLookup, splitAtLastParent, trimDirectorySuffix } from "../base/paths.ts";
 import type { Check } from "../model/check.ts";
+import { markNewError } from "./new_errors.ts";
 import type { ProbeContext, ProbeOutcome } from "./probe_context.ts";
 
 /** The release that corrected the reads. */
@@ -28,18 +29,29 @@ export async function probeWithCorrection(
   fields: Check["fields"],
   context: ProbeContext,
 ): Promise<ProbeOutcome> {
-  let hasNewRead = false;
-  const outcome = await probe(fields, {
-    ...context,
-    allowsNewRead: () => {
-      hasNewRead = true;
-      return true;
-    },
-  });
   const paths = pathFields.flatMap((name) => {
     const path = fields[name];
     return typeof path === "string" && needsLookup(path) ? [{ name, path }] : [];
   });
+  const probeEarlier = () => {
+    const simplified = paths.map(({ name, path }) => [name, simplify(path, context)]);
+    return ignoreHostError(probe(
+      { ...fields, ...Object.fromEntries(simplified) },
+      { ...context, seen: undefined, keepSeen: () => {}, allowsNewRead: () => false },
+    ));
+  };
+  let hasNewRead = false;
+  const allowsNewRead = () => {
+    hasNewRead = true;
+    return true;
+  };
+  const findPassingRelease = async () => {
+    const mayDiffer = isRepeatable && (paths.length > 0 || hasNewRead);
+    return mayDiffer && (await probeEarlier())?.status === "pass" ? READS_CORRECTED_IN : undefined;
+  };
+  const outcome = await probe(fields, { ...context, allowsNewRead })
+    .catch((error) => markNewError(error, findPassingRelease));
+  if (outcome.status === "error") return outcome;
   if (paths.length === 0 && !hasNewRead) return outcome;
   const corrected = { ...outcome, correctedIn: READS_CORRECTED_IN } as const;
   // A repair must not turn to another file, even if the check has failed before.
@@ -49,11 +61,7 @@ export async function probeWithCorrection(
     }
   }
   if (!isRepeatable) return hasNewRead ? corrected : outcome;
-  const simplified = paths.map(({ name, path }) => [name, simplify(path, context)]);
-  const earlier = await probe(
-    { ...fields, ...Object.fromEntries(simplified) },
-    { ...context, seen: undefined, keepSeen: () => {}, allowsNewRead: () => false },
-  ).catch(ignoreHostError);
+  const earlier = await probeEarlier();
   return earlier?.status === outcome.status ? outcome : corrected;
 }
 
@@ -64,16 +72,11 @@ function simplify(path: string, { isConfined }: ProbeContext): string {
 
 async function namesOtherFile(path: string, context: ProbeContext): Promise<boolean> {
   const identify = async (each: string) =>
-    (await context.host.fileStatus(each, context).catch(ignoreHostError))?.identity;
+    (await ignoreHostError(context.host.fileStatus(each, context)))?.identity;
   // The directory also counts, since the rest of the path may be missing or a pattern.
   const parts = splitAtLastParent(path);
   for (const each of parts ? [path, `${parts.before}/..`] : [path]) {
     if (await identify(each) !== await identify(simplify(each, context))) return true;
   }
   return false;
-}
-
-function ignoreHostError(error: unknown): undefined {
-  if (error instanceof HostError) return undefined;
-  throw error;
 }

@@ -8,6 +8,9 @@
  * A new release may also pass a check that the previous release failed. The checks that use it in `only_if`
  * or `depends_on` then stay skipped until the schedule is sent again.
  *
+ * A new release may also give `error` for a check that the previous release passed. That is a warning too, if the
+ * check has a repair or an action. Only then may an error have `correctedIn`: see `new_errors.ts`.
+ *
  * To correct a type, set `correctedIn` on the outcome, but only if the earlier release had a different
  * verdict. To correct a fact, add a row to `FACT_CORRECTIONS` in `probes/facts.ts`. If only the repair was refused
  * before, the check must keep failing: ask `isSentBefore` in the probe, and refuse in the plan.
@@ -20,6 +23,7 @@ import type { FactCorrection } from "../model/facts.ts";
 import { matchesTarget, type Target, type TargetedMember } from "../model/target.ts";
 import { deriveReason } from "../model/private_span.ts";
 import { listNamedFacts } from "./named_facts.ts";
+import { withClause } from "./outcomes.ts";
 
 /** Marks a check with the release that sent its schedule, and with any corrected fact that changes it on this member. */
 export function withSentRelease(
@@ -57,7 +61,7 @@ function isChangedBy(
 }
 
 /**
- * Downgrades a failure to a warning without an action, if it is caused only by a correction that is newer
+ * Downgrades a failure or an error to a warning without an action, if it is caused only by a correction that is newer
  * than the schedule. A corrected pass is marked with `awaits_resend`.
  */
 export function deferCorrection(
@@ -78,11 +82,28 @@ export function deferCorrection(
     const reason = `only release ${correctedIn} passes this, so ${text}`;
     return { status: "pass", reason, codes: [{ type: "awaits_resend", text }] };
   }
+  if (isCorrected && outcome.status === "error") {
+    const text = `it passed before release ${correctedIn}`;
+    const marked = withClause(outcome, { type: "awaits_resend", text });
+    return action === undefined
+      ? marked
+      : postpone(`only release ${correctedIn} doubts this`, outcome);
+  }
   if (action === undefined || !isFailure(outcome)) return outcome;
   const cause = isCorrected
     ? `only release ${correctedIn} finds this`
     : correctedFact && `release ${correctedFact.since} corrected the fact ${correctedFact.fact}`;
-  if (cause === undefined) return outcome;
+  return cause === undefined ? outcome : postpone(cause, outcome);
+}
+
+/** The outcome of a check whose `only_if` is an error. It warns if that condition passed in the schedule's release. */
+export function deferUndecided({ action }: Check, undecided: Outcome): Outcome {
+  const isNew = undecided.codes?.some(({ type }) => type === "awaits_resend");
+  if (action === undefined || !isNew) return undecided;
+  return postpone("only a newer release doubts its condition", undecided);
+}
+
+function postpone(cause: string, outcome: Outcome): Outcome {
   // The advice comes first, since a long reason is cut at its end.
   const text = "the repair waits until the schedule is sent again";
   const reason = `${cause}, so ${text}: ${outcome.reason}`;

@@ -1,6 +1,9 @@
 import { assertEquals } from "@std/assert";
 import { VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
+import { FakeHost, processEntry } from "../../tests/support/fakes/fake_host.ts";
 import { Prober } from "./probe.ts";
+import { checkType } from "./registry.ts";
+import { unmetCondition } from "./runner/preconditions.ts";
 
 Deno.test("a failure that is newer than its schedule is a warning without an action", async () => {
   const time = new VirtualTime();
@@ -25,4 +28,37 @@ Deno.test("a failure that is newer than its schedule is a warning without an act
   assertEquals(await find({ ...old, sentWith: { release: "0.7.0" } }, "0.7.0"), failure);
   assertEquals(await find({ ...old, action: undefined }, "0.7.0"), failure);
   assertEquals(await find({ action: "mend" }, "0.7.0"), failure, "a batch is sent now");
+});
+
+/** Runs a check with its condition, on a host with a process in doubt. */
+async function runStored({ type, fields, ...common }) {
+  const host = new FakeHost();
+  host.running.push(processEntry({ pid: 7, executable: "/bin/perl", command: "worker:" }));
+  const time = new VirtualTime();
+  const prober = new Prober({ host, clock: time, timers: time });
+  const probe = {
+    check: { name: "a", type, fields, action: "fix", sentWith: { release: "0.10.0" }, ...common },
+    type: checkType(type),
+    stopping: new AbortController().signal,
+    options: { node: "n", batchId: "b" },
+  };
+  const { status, noAction } = await unmetCondition(probe, prober) ?? await prober.outcome(probe);
+  return noAction ? `${status} without an action` : status;
+}
+
+Deno.test("an error that is newer than its schedule is a warning, if the check has passed", async () => {
+  const doubted = { type: "process_running", fields: { path: "/opt/worker", absent: true } };
+  const conditional = {
+    ...doubted,
+    fields: { comm: "a" },
+    onlyIf: { type: "check", check: doubted },
+  };
+  for (const check of [doubted, conditional]) {
+    assertEquals(await runStored(check), "warning without an action");
+    assertEquals(await runStored({ ...check, action: undefined }), "error");
+    assertEquals(await runStored({ ...check, sentWith: { release: "0.11.0" } }), "error");
+    assertEquals(await runStored({ ...check, sentWith: undefined }), "error");
+  }
+  // This one has failed before.
+  assertEquals(await runStored({ ...doubted, fields: { path: "/opt/worker" } }), "error");
 });

@@ -118,6 +118,8 @@ export interface ProcessList {
   readonly ownPid: number;
   /** Whether the kernel hides processes of other users: procfs is mounted with `hidepid`. */
   readonly hidesOthers: boolean;
+  /** Set if all processes were read because the search for `words` does not work on this host. */
+  readonly hasScanFailed?: boolean;
 }
 
 /** One of the two outputs of a command. */

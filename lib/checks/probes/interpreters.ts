@@ -11,6 +11,8 @@ interface Interpreter {
   readonly executable: RegExp;
   /** Options whose value is the next argument. */
   readonly withValue?: readonly string[];
+  /** Set if `withValue` lacks some short options. It may always lack long ones. */
+  readonly isPartial?: boolean;
   /** Options that take the place of a script, such as `-c`. */
   readonly instead?: readonly string[];
   /** Options whose value is the script. */
@@ -43,7 +45,12 @@ const INTERPRETERS: readonly Interpreter[] = [
     instead: ["-e", "--eval", "-p", "--print"],
     extension: ".js",
   },
-  { executable: /^(deno|bun)$/, withValue: ["-c", "--config"], commands: ["run", "serve"] },
+  {
+    executable: /^(deno|bun)$/,
+    withValue: ["-c", "--config"],
+    commands: ["run", "serve"],
+    isPartial: true,
+  },
   {
     executable: /^php[\d.]*(-cgi)?$/,
     withValue: ["-c", "-d", "-z"],
@@ -51,7 +58,11 @@ const INTERPRETERS: readonly Interpreter[] = [
     script: ["-f", "-F"],
   },
   { executable: /^lua(jit)?[\d.]*$/, withValue: ["-l"], instead: ["-e"] },
-  { executable: /^(tclsh|wish|guile|Rscript|escript|gjs)[\d.]*$/, instead: ["-c", "-e"] },
+  {
+    executable: /^(tclsh|wish|guile|Rscript|escript|gjs)[\d.]*$/,
+    instead: ["-c", "-e"],
+    isPartial: true,
+  },
   { executable: /^(dotnet|mono|mono-sgen)$/, commands: ["exec"] },
   {
     executable: /^java$/,
@@ -111,27 +122,58 @@ export function isInterpreter(name: string): boolean {
   return findInterpreter(name) !== undefined;
 }
 
+/** Ignores the version and the vendor in a name, as in `node-22` and `platform-python3.6m`. */
 function findInterpreter(name: string): Interpreter | undefined {
+  const plain = name.replace(/-?\d[\d.]{0,15}[a-z]?$/, "").replace(/^\w+-/, "");
+  return findByName(name) ?? findByName(plain);
+}
+
+function findByName(name: string): Interpreter | undefined {
   return INTERPRETERS.find(({ executable }) => executable.test(name));
 }
 
-/** The script of an interpreter as its arguments name it; `undefined` if it is no interpreter or runs none. */
-export function findWrittenScript(process: ProcessEntry): string | undefined {
-  const interpreter = findInterpreter(programName(process));
-  const script = interpreter && scriptArgument(interpreter, fromProgram(process).slice(1));
-  return script?.startsWith("file:///") ? script.slice("file://".length) : script;
+/** What the arguments of an interpreter say about its script. The paths are as they are written. */
+export interface Invocation {
+  /** Absent if the arguments name none, as with `-c` or a title. */
+  readonly script: string | undefined;
+  /** The file that a name without an extension stands for, as in `node server` and `python3 -m shop.worker`. */
+  readonly completed: string | undefined;
+  /** The scripts that it runs if `script` is the value of an option, as in `node --env-file .env app.js`. */
+  readonly alternatives: readonly string[];
+  /** Whether the syntax leaves no doubt about what it runs. */
+  readonly isCertain: boolean;
+  /** All arguments after the program's name. */
+  readonly words: readonly string[];
 }
 
-/** The file that arguments without an extension stand for, as in `node server` and `python3 -m shop.worker`. */
-export function findCompletedScript(process: ProcessEntry): string | undefined {
-  const interpreter = findInterpreter(programName(process));
+/**
+ * Reads the arguments of an interpreter, which is known by its executable or by the name that it was called by.
+ * Returns `undefined` for any other process. `isBefore12` reads as release 0.11.0 did (see `corrections.ts`).
+ */
+export function readInvocation(process: ProcessEntry, isBefore12 = false): Invocation | undefined {
+  const [called = "", ...all] = fromProgram(process);
+  const program = programName(process);
+  // A name with a blank is a title.
+  const alias = called.includes(" ") ? "" : fileName(called);
+  const interpreter = isBefore12
+    ? findByName(program)
+    : findInterpreter(program) ?? findInterpreter(alias);
   if (interpreter === undefined) return undefined;
-  const { extension, module, instead = [] } = interpreter;
-  const written = findWrittenScript(process);
-  if (written !== undefined) return extension && `${written}${extension}`;
+  const words = all.map((word) => word.replace(/^file:\/\/(?=\/)/, ""));
+  // A word such as `@options` names a file with more arguments.
+  const given = isBefore12 ? words : words.filter((word) => !word.startsWith("@"));
+  const { operands: [script, ...alternatives], isCertain } = readOperands(interpreter, given);
+  const completed = script === undefined
+    ? findModuleFile(interpreter, given)
+    : interpreter.extension && `${script}${interpreter.extension}`;
+  return { script, completed, alternatives, isCertain, words };
+}
+
+function findModuleFile(interpreter: Interpreter, words: readonly string[]): string | undefined {
+  const { module, instead = [] } = interpreter;
   if (module === undefined) return undefined;
   const others = instead.filter((option) => option !== module.option);
-  const name = scriptArgument({ ...interpreter, instead: others }, fromProgram(process).slice(1));
+  const [name] = readOperands({ ...interpreter, instead: others }, words).operands;
   return name && `${name.replaceAll(".", "/")}${module.extension}`;
 }
 
@@ -139,8 +181,8 @@ export function findCompletedScript(process: ProcessEntry): string | undefined {
  * The path of the script that the process runs as an interpreter, provided that it has not changed its
  * working directory; `undefined` if it is no interpreter or runs no script.
  */
-export function scriptOf(process: ProcessEntry): string | undefined {
-  const script = findWrittenScript(process);
+export function scriptOf(process: ProcessEntry, isBefore12 = false): string | undefined {
+  const script = readInvocation(process, isBefore12)?.script;
   return script === undefined ? undefined : inWorkingDirectory(script, process);
 }
 
@@ -150,20 +192,36 @@ export function inWorkingDirectory(path: string, { workingDirectory }: ProcessEn
   return `${workingDirectory}/${path.replace(/^(\.\/+)+/, "")}`;
 }
 
-function scriptArgument(
-  { withValue = [], instead = [], script = [], commands = [] }: Interpreter,
+/** The words that may be the script. The list goes on after a word that may be the value of an unknown option. */
+function readOperands(
+  { executable, withValue = [], instead = [], script = [], commands = [], isPartial }: Interpreter,
   words: readonly string[],
-): string | undefined {
-  for (let index = 0; index < words.length; index++) {
-    const word = words[index] ?? "";
+): { readonly operands: readonly string[]; readonly isCertain: boolean } {
+  const operands: string[] = [];
+  let mayBeValue = false;
+  for (let index = 0; index < words.length && words[index] !== "-"; index++) {
+    const word = words[index]!;
+    const followsUnknown = mayBeValue;
+    mayBeValue = false;
     if (index === 0 && commands.includes(word)) continue;
-    if (script.includes(word) || word === "--") return words[index + 1];
+    if (script.includes(word) || word === "--") {
+      return { operands: [...operands, ...words.slice(index + 1, index + 2)], isCertain: true };
+    }
     if (withValue.some((option) => hasValueJoined(word, option))) continue;
-    if (instead.some((option) => names(word, option))) return undefined;
+    // A shell starts the programs of its command as processes. Other inline code may load a script.
+    if (instead.some((option) => names(word, option))) {
+      return { operands, isCertain: executable === SHELLS };
+    }
     if (withValue.some((option) => names(word, option))) index++;
-    else if (!/^[-+]./.test(word)) return word === "-" ? undefined : word;
+    else if (/^[-+]./.test(word)) mayBeValue = (isPartial ? /^-[^=]+$/ : /^--[^=]+$/).test(word);
+    else {
+      operands.push(word);
+      // A first word is the script, unless the interpreter also takes a subcommand or a class there.
+      const isCertain = index === 0 && commands.length + script.length === 0;
+      if (!followsUnknown) return { operands, isCertain };
+    }
   }
-  return undefined;
+  return { operands, isCertain: false };
 }
 
 /** Whether a word is the option, or ends with its letter after others, as in `sh -ec`. */

@@ -46,9 +46,12 @@ export class ProcessRoles {
 
   /**
    * Takes a whole list: the parents of a process decide its role too. With `seesActions`, what a running
-   * action has started is `other`.
+   * action has started is `other`. With `isBefore12`, a pipeline is what release 0.11.0 took for one.
    */
-  constructor({ processes, ownPid }: ProcessList, { seesActions = false } = {}) {
+  constructor(
+    { processes, ownPid }: ProcessList,
+    { seesActions = false, isBefore12 = false } = {},
+  ) {
     this.#byPid = new Map(processes.map((process) => [process.pid, process]));
     for (const process of processes) {
       const program = ownProgram(process);
@@ -58,7 +61,9 @@ export class ProcessRoles {
       if (!process.isOwnShell) this.#markCallers(process, { program });
     }
     if (!seesActions) this.#markChildrenOfShells(processes);
-    this.#markReaders(processes);
+    // Each direction is followed by itself: a process that only writes to the same log is no neighbour.
+    if (isBefore12) this.#markPipeline(processes, (a, b) => feeds(a, b) || readsOutput(a, b));
+    else for (const isNext of [feeds, readsOutput]) this.#markPipeline(processes, isNext);
   }
 
   /** The role of a process of the list. */
@@ -113,24 +118,28 @@ export class ProcessRoles {
   }
 
   /** Marks the programs in a pipeline with `gcheck`, such as `gcheck check | grep nginx`. */
-  #markReaders(processes: readonly ProcessEntry[]): void {
-    const pipeline = processes.filter((process) => ownProgram(process) !== undefined);
-    const reached = new Set(pipeline);
-    const find = (pipe: string | undefined, end: (process: ProcessEntry) => boolean) => {
-      if (pipe === undefined) return;
+  #markPipeline(
+    processes: readonly ProcessEntry[],
+    isNext: (process: ProcessEntry, known: ProcessEntry) => boolean,
+  ): void {
+    const pipeline = new Set(processes.filter((process) => ownProgram(process) !== undefined));
+    // The loop also visits what it adds.
+    for (const known of pipeline) {
       for (const process of processes) {
-        if (!reached.has(process) && end(process) && process.parentPid > 1) {
-          reached.add(process);
-          pipeline.push(process);
-          this.#roles.set(process.pid, "own");
-        }
+        if (process.parentPid <= 1 || !isNext(process, known)) continue;
+        pipeline.add(process);
+        this.#roles.set(process.pid, "own");
       }
-    };
-    for (const { pipes: [input, output, errors] } of pipeline) {
-      for (const pipe of [output, errors]) find(pipe, ({ pipes }) => pipes[0] === pipe);
-      find(input, ({ pipes }) => pipes[1] === input);
     }
   }
+}
+
+function feeds({ pipes: [, output] }: ProcessEntry, { pipes: [input] }: ProcessEntry): boolean {
+  return output !== undefined && output === input;
+}
+
+function readsOutput({ pipes: [input] }: ProcessEntry, { pipes }: ProcessEntry): boolean {
+  return input !== undefined && pipes.includes(input, 1);
 }
 
 /** Whether an argument of the process calls a program of gossipcheck, as that of `sudo` does. */

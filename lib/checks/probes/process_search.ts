@@ -9,7 +9,7 @@ import type { ProbeContext } from "../probe_context.ts";
 import { fileName, isMultiCall, programName, scriptOf } from "./interpreters.ts";
 import { findOpenScript, WantedProgram, withoutDeletionMark } from "./process_identity.ts";
 import { cutName, hasName } from "./process_names.ts";
-import { ownProgram, type ProcessRole } from "./process_roles.ts";
+import { ownProgram, type ProcessRole, type ProcessRoles } from "./process_roles.ts";
 import type { ProcessSnapshot, SoughtTexts } from "./process_view.ts";
 
 /** Process ids that a message lists. */
@@ -23,11 +23,12 @@ export interface WantedProcess extends SoughtTexts {
   readonly userId: number | undefined;
   readonly scope: "all" | "host";
   /**
-   * Searches as the releases before this one did (see `corrections.ts`). Before 0.11.0, a name was cut at a
-   * letter, a process ended with its main thread, and none was identified. Before 0.9.0, the trailing
+   * Searches as the releases before this one did (see `corrections.ts`). Before 0.12.0, fewer interpreters were
+   * known, only their scripts counted, and any process with the name was in doubt. Before 0.11.0, a name was also
+   * cut at a letter, a process ended with its main thread, and none was identified. Before 0.9.0, the trailing
    * blanks of a name also counted.
    */
-  readonly before?: "0.9.0" | "0.11.0";
+  readonly before?: "0.9.0" | "0.11.0" | "0.12.0";
 }
 
 /** The result of a search. */
@@ -35,6 +36,8 @@ export interface ProcessFindings {
   readonly found: readonly ProcessEntry[];
   /** The processes that show the program's name, but whose program cannot be told. */
   readonly unidentified: readonly ProcessEntry[];
+  /** The interpreters that have the program among their arguments, and may run it. */
+  readonly ambiguous?: readonly ProcessEntry[];
   /** Names the processes that do not match because a link in the path has moved. */
   readonly otherRelease?: string | undefined;
 }
@@ -50,14 +53,20 @@ export interface Doubt {
 export class ProcessSearch {
   readonly #wanted: WantedProcess;
   readonly #snapshot: ProcessSnapshot;
+  readonly #roles: ProcessRoles;
+  readonly #isBefore11: boolean;
+  readonly #isBefore12: boolean;
   /** The processes that match all fields except `path`. */
   readonly #candidates: readonly ProcessEntry[];
 
   constructor(wanted: WantedProcess, snapshot: ProcessSnapshot) {
     this.#wanted = wanted;
     this.#snapshot = snapshot;
+    this.#isBefore12 = wanted.before !== undefined;
+    this.#isBefore11 = this.#isBefore12 && wanted.before !== "0.12.0";
+    this.#roles = (this.#isBefore12 && snapshot.earlierRoles) || snapshot.roles;
     this.#candidates = snapshot.list.processes.filter((process) =>
-      this.#isMeant(process) && this.#hasText(visibleText(process, this.#role(process)))
+      this.#isMeant(process) && this.#hasText(this.#visibleText(process))
     );
   }
 
@@ -70,13 +79,13 @@ export class ProcessSearch {
 
   /** All matching processes, including those that match after links are resolved. Rejects with `HostError`. */
   async findAll(context: ProbeContext): Promise<ProcessFindings> {
-    const { path, before } = this.#wanted;
+    const { path } = this.#wanted;
     if (path === undefined) return { found: this.#candidates, unidentified: [] };
     const linked = await this.#findByRealPath(path, context);
     const found = this.#candidates.filter((process) =>
       (this.#hasPath(process) || linked.has(process)) && !this.#runsOtherScript(process)
     );
-    if (before !== undefined) return { found, unidentified: [] };
+    if (this.#isBefore11) return { found, unidentified: [] };
     return await this.#identifyRest(found, path, context);
   }
 
@@ -84,7 +93,7 @@ export class ProcessSearch {
   nameOtherPrograms(found: readonly ProcessEntry[]): string | undefined {
     const { path = "" } = this.#wanted;
     const programs = found.map((process) => {
-      const paths = pathsOf(process, this.#role(process));
+      const paths = this.#listPaths(process);
       return withoutDeletionMark(paths.find((each) => each.includes(path)) ?? paths.at(-1) ?? path);
     });
     if (programs.length === 0 || programs.some((each) => isWithin(each, path))) return undefined;
@@ -93,7 +102,7 @@ export class ProcessSearch {
 
   /** What was found, for a message: `no process has "nginx" in its command line`. */
   describe({ found }: ProcessFindings): string {
-    const { list, roles } = this.#snapshot;
+    const { list } = this.#snapshot;
     const wanted = this.#description();
     const where = this.#wanted.scope === "host" ? " of the host itself" : "";
     if (found.length === 1) return `pid ${pidsOf(found)}${where} has ${wanted}`;
@@ -102,7 +111,7 @@ export class ProcessSearch {
       return `${found.length} processes${where} have ${shared}: pid ${pidsOf(found)}`;
     }
     const passedOver = list.processes.filter((process) =>
-      roles.isPassedOver(process) && this.#matchesByArguments(process)
+      this.#roles.isPassedOver(process) && this.#matchesByArguments(process)
     );
     if (passedOver.length === 0) return `no process${where} has ${wanted}`;
     const pids = pidsOf(passedOver);
@@ -111,7 +120,7 @@ export class ProcessSearch {
   }
 
   /** Why more processes may match; `undefined` if none can. */
-  findDoubt({ found, unidentified }: ProcessFindings): Doubt | undefined {
+  findDoubt({ found, unidentified, ambiguous = [] }: ProcessFindings): Doubt | undefined {
     const { list } = this.#snapshot;
     const wanted = this.#description();
     const callers = list.processes.filter((process) =>
@@ -145,6 +154,12 @@ export class ProcessSearch {
           'or use "check" or "comm" instead of "path"',
       },
       {
+        processes: ambiguous.filter((process) => !hidden.includes(process)).length,
+        reason: `pid ${pidsOf(ambiguous)} may run ${JSON.stringify(this.#wanted.path)}: its ` +
+          'arguments have that file, but not clearly as the script; use "check" instead of ' +
+          '"path", or start it with options of the form --name=value',
+      },
+      {
         processes: list.hidesOthers ? Infinity : 0,
         reason: "/proc hides processes of other users (mounted with hidepid), and no visible " +
           `process has ${wanted}; run gossipcheckd as root or in the group of the mount option gid`,
@@ -168,7 +183,7 @@ export class ProcessSearch {
     if (real === undefined) return new Set();
     const names = [fileName(path), fileName(real)];
     const visibleScript = (process: ProcessEntry) =>
-      (this.#role(process) === "own" ? undefined : scriptOf(process)) ?? "";
+      (this.#role(process) === "own" ? undefined : scriptOf(process, this.#isBefore12)) ?? "";
     const same = new Set<string>();
     for (const script of new Set(this.#candidates.map(visibleScript))) {
       if (!script.startsWith("/") || !names.includes(fileName(script))) continue;
@@ -188,26 +203,38 @@ export class ProcessSearch {
     context: ProbeContext,
   ): Promise<ProcessFindings> {
     const { real } = this.#snapshot;
-    const wanted = new WantedProgram(path, real, context);
+    const isMatch = (program: string) => this.#isMatch(program, path);
+    const wanted = new WantedProgram(
+      { path, real, isMatch, isBefore12: this.#isBefore12 },
+      context,
+    );
     const found = new Set(byPath);
     const unidentified: ProcessEntry[] = [];
+    const ambiguous: ProcessEntry[] = [];
     const superseded: { process: ProcessEntry; program: string }[] = [];
     for (const process of this.#candidates) {
       if (found.has(process) || this.#role(process) === "own") continue;
       const identity = await wanted.identify(process);
-      const program = identity === undefined ? process.executable : identity.program;
-      if (program === undefined) {
-        if (identity !== undefined) unidentified.push(process);
-      } else if (identity && (this.#isMatch(program, path) || await wanted.isAt(program))) {
+      if (identity?.program !== undefined && await wanted.matches(identity.program)) {
         found.add(process);
-      } else if (wanted.isOtherRelease(process, program)) {
-        superseded.push({ process, program });
+      } else if (identity !== undefined && identity.program === undefined) {
+        unidentified.push(process);
+      } else if (await wanted.mayBeRunBy(process)) {
+        ambiguous.push(process);
+      } else {
+        const program = wanted.findOtherRelease(process, identity);
+        if (program !== undefined) superseded.push({ process, program });
       }
     }
     const programs = [...new Set(superseded.map(({ program }) => withoutDeletionMark(program)))];
     const otherRelease = `pid ${pidsOf(superseded.map(({ process }) => process))} still runs ` +
       `${programs.slice(0, NAMED_MAX).join(", ")}, but ${path} now leads to ${real}`;
-    return { found: [...found], unidentified, ...superseded.length > 0 && { otherRelease } };
+    return {
+      found: [...found],
+      unidentified,
+      ambiguous,
+      ...superseded.length > 0 && { otherRelease },
+    };
   }
 
   #description(whose: "its" | "their" = "its"): string {
@@ -224,13 +251,13 @@ export class ProcessSearch {
   }
 
   #role(process: ProcessEntry): ProcessRole {
-    return this.#snapshot.roles.of(process);
+    return this.#roles.of(process);
   }
 
   /** Whether the process matches `scope`, `comm` and `user`. */
   #isMeant(process: ProcessEntry): boolean {
-    const { scope, comm, userId, before } = this.#wanted;
-    if (before !== undefined && process.hasEndedMainThread) return false;
+    const { scope, comm, userId } = this.#wanted;
+    if (this.#isBefore11 && process.hasEndedMainThread) return false;
     return (scope === "all" || process.inContainer === false) &&
       (comm === undefined || this.#hasName(process, comm)) &&
       (userId === undefined || process.userId === userId);
@@ -239,21 +266,22 @@ export class ProcessSearch {
   #hasName(process: ProcessEntry, comm: string): boolean {
     const { before } = this.#wanted;
     const { name } = process;
-    const isSame = before ? [comm, cutName(comm)].includes(name) : hasName(process, comm);
+    const isSame = this.#isBefore11 ? [comm, cutName(comm)].includes(name) : hasName(process, comm);
     // Only the whole `comm` is trimmed. If it is cut after a blank, it must not match a shorter name.
     return isSame || (before !== "0.9.0" && name.trimEnd() === comm.trimEnd());
   }
 
   #hasPath(process: ProcessEntry, role = this.#role(process)): boolean {
     const { path } = this.#wanted;
-    return path === undefined || pathsOf(process, role).some((each) => this.#isMatch(each, path));
+    return path === undefined ||
+      this.#listPaths(process, role).some((each) => this.#isMatch(each, path));
   }
 
   /** Whether a shell has changed into a directory where the wanted script has the same name as its own. */
   #runsOtherScript(process: ProcessEntry): boolean {
-    const { path, before } = this.#wanted;
+    const { path } = this.#wanted;
     const open = findOpenScript(process);
-    if (!path?.startsWith("/") || before !== undefined || open === undefined) return false;
+    if (!path?.startsWith("/") || this.#isBefore11 || open === undefined) return false;
     const { real = path } = this.#snapshot;
     const joined = scriptOf(process);
     // The script itself may be a link, which has moved since the start.
@@ -279,22 +307,23 @@ export class ProcessSearch {
   /** Whether the process runs the executable or script at `real`, or one inside the directory `real`. */
   #isProgram(process: ProcessEntry, { path, real }: { path: string; real: string }): boolean {
     const called = ownProgram(process) ?? programName(process);
-    return pathsOf(process, this.#role(process)).some((each) =>
+    return this.#listPaths(process).some((each) =>
       this.#isMatch(each, real) && (!isMultiCall(each) || fileName(path) === called)
     );
   }
-}
 
-/** The paths that `path` is compared with. */
-function pathsOf(process: ProcessEntry, role: ProcessRole): string[] {
-  const script = role === "own" ? ownProgram(process) : scriptOf(process);
-  const thread = process.isKernelThread ? process.name : undefined;
-  return [process.executable, script, thread].filter((path) => path !== undefined);
-}
+  /** The paths that `path` is compared with. */
+  #listPaths(process: ProcessEntry, role = this.#role(process)): string[] {
+    const script = role === "own" ? ownProgram(process) : scriptOf(process, this.#isBefore12);
+    const thread = process.isKernelThread ? process.name : undefined;
+    return [process.executable, script, thread].filter((path) => path !== undefined);
+  }
 
-/** The text that `check` is compared with. */
-function visibleText(process: ProcessEntry, role: ProcessRole): string {
-  return role === "other" ? commandLineOf(process) : pathsOf(process, "own").join(" ");
+  /** The text that `check` is compared with. */
+  #visibleText(process: ProcessEntry): string {
+    const isOther = this.#role(process) === "other";
+    return isOther ? commandLineOf(process) : this.#listPaths(process, "own").join(" ");
+  }
 }
 
 /** As `ps` shows it. */
@@ -302,6 +331,7 @@ function commandLineOf({ name, arguments: words }: ProcessEntry): string {
   return words.length === 0 ? `[${name}]` : words.join(" ");
 }
 
-function pidsOf(processes: readonly ProcessEntry[]): string {
+/** The first ids of some processes, for a message. */
+export function pidsOf(processes: readonly ProcessEntry[]): string {
   return processes.slice(0, LISTED_PIDS).map(({ pid }) => pid).join(", ");
 }

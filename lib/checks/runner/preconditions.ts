@@ -12,7 +12,7 @@ import {
 import { dependencyReason, listAwaited } from "../../model/dependencies.ts";
 import { matchesTarget, type TargetedMember } from "../../model/target.ts";
 import { quote } from "../../base/quote.ts";
-import { deferDependent } from "../corrections.ts";
+import { deferDependent, deferUndecided } from "../corrections.ts";
 import type { Probe, Prober } from "../probe.ts";
 import { joinProjections, type Projection } from "../repairs/projection.ts";
 import { checkType } from "../registry.ts";
@@ -163,7 +163,8 @@ export async function unmetCondition(
   if (status === "skipped") return outcome;
   if (status !== "error" && onlyIf.passesOtherwise) return { status: "pass" };
   if (status === "error") {
-    return { status, ...reasonWithCodes(outcome), reason: `cannot decide only_if: ${reason}` };
+    const undecided = { ...reasonWithCodes(outcome), reason: `cannot decide only_if: ${reason}` };
+    return deferUndecided(probe.check, { status, ...undecided });
   }
   return {
     status: "skipped",

@@ -2,7 +2,7 @@
  * Check type `process_running`: searches for a process by its executable, its command line or both.
  * @module
  */
-import { HostError } from "../../base/errors.ts";
+import { HostError, ignoreHostError } from "../../base/errors.ts";
 import {
   type CheckType,
   defineCheckType,
@@ -12,7 +12,9 @@ import {
   type ProbeOutcome,
   withDefault,
 } from "../check_type.ts";
+import { markNewError } from "../new_errors.ts";
 import { withBroadMatch } from "../outcomes.ts";
+import { describeBroadMatch } from "../probes/process_broad_match.ts";
 import { BOOLEAN, choice, NAME, PART, PATH_PART, quantity, TEXT } from "../fields/kinds.ts";
 import {
   type ProcessFindings,
@@ -100,10 +102,20 @@ export const PROCESS_RUNNING: CheckType = defineCheckType({
       ? [["fail", NONE]]
       : [["fail", count?.expected ? count : SOME], ["warning", count?.warn]];
     const run = { view, thresholds, context };
-    const { outcome, found } = await judge(wanted, run);
-    const broadMatch = await describeOtherPrograms(wanted, found, run).catch(ignoreHostError);
-    const correctedIn = await findCorrection(wanted, outcome, run);
-    return { ...withBroadMatch(outcome, broadMatch), ...correctedIn && { correctedIn } };
+    try {
+      const { outcome, found } = await judge(wanted, run);
+      const hasPassed = outcome.status === "pass";
+      const broadMatch = await ignoreHostError(
+        describeBroadMatch(wanted, { found, hasPassed }, run),
+      );
+      const correctedIn = await findRelease(wanted, run, (status) => status !== outcome.status);
+      return { ...withBroadMatch(outcome, broadMatch), ...correctedIn && { correctedIn } };
+    } catch (error) {
+      return await markNewError(
+        error,
+        () => findRelease(wanted, run, (status) => status === "pass"),
+      );
+    }
   },
 });
 
@@ -145,40 +157,20 @@ async function judge(
   return { outcome: { status: "pass", ...otherRelease && { reason: otherRelease } }, found };
 }
 
-/** Names the programs that have matched, if `path` is an existing program and is none of them. */
-async function describeOtherPrograms(
+/** The latest release since the schedule was sent, before which the check had a status that `isSought`. */
+async function findRelease(
   wanted: WantedProcess,
-  found: ProcessFindings["found"],
-  { view, context }: SearchRun,
-): Promise<string | undefined> {
-  const { path, exact } = wanted;
-  if (exact || !path?.startsWith("/") || path.endsWith("/")) return undefined;
-  const names = new ProcessSearch(wanted, view.listed).nameOtherPrograms(found);
-  if (names === undefined) return undefined;
-  const whole = new ProcessSearch({ ...wanted, exact: true }, await view.resolve());
-  if ((await whole.findAll(context)).found.length > 0) return undefined;
-  if ((await context.host.fileStatus(path, context))?.type !== "file") return undefined;
-  return `only other programs match ${path}: ${names}; add "exact: true" to compare the whole path`;
-}
-
-/** The latest release before which the check had another status. */
-async function findCorrection(
-  wanted: WantedProcess,
-  { status }: ProbeOutcome,
   run: SearchRun,
+  isSought: (status: ProbeOutcome["status"]) => boolean,
 ): Promise<WantedProcess["before"]> {
-  const releases = ["0.11.0", ...wanted.comm === undefined ? [] : ["0.9.0"] as const] as const;
-  for (const before of releases) {
-    const earlier = await judge({ ...wanted, before }, run).catch(ignoreHostError);
-    if (earlier?.outcome.status !== status) return before;
+  for (const before of ["0.12.0", "0.11.0", "0.9.0"] as const) {
+    if (!run.context.isSentBefore?.(before)) return undefined;
+    // Only release 0.11.0 depended on the scan.
+    const isUnread = before === "0.12.0" && run.view.listed.list.hasScanFailed;
+    const earlier = isUnread ? undefined : await ignoreHostError(judge({ ...wanted, before }, run));
+    if (isSought(earlier?.outcome.status ?? "error")) return before;
   }
   return undefined;
-}
-
-/** For a search that must not change the outcome. */
-function ignoreHostError(error: unknown): undefined {
-  if (error instanceof HostError) return undefined;
-  throw error;
 }
 
 const SOME = parseQuantity(">=1", ["number"]);

@@ -5,8 +5,10 @@ import type { Outcome } from "../../model/check.ts";
 import type { FieldValues } from "../check_type.ts";
 import { PROCESS_RUNNING } from "./process_running.ts";
 
-function probe(host: FakeHost, fields: FieldValues): Promise<Outcome> {
-  return PROCESS_RUNNING.probe(fields, { host, signal: new AbortController().signal });
+/** With `isStored`, the check is in a schedule that an early release has sent. */
+function probe(host: FakeHost, fields: FieldValues, isStored = false): Promise<Outcome> {
+  const { signal } = new AbortController();
+  return PROCESS_RUNNING.probe(fields, { host, signal, isSentBefore: () => isStored });
 }
 
 async function statuses(
@@ -113,17 +115,20 @@ Deno.test("process_running finds a script, under other names of it too", async (
     processEntry({ pid: 3, executable: "/usr/bin/vim", command: "vim /usr/bin/other" }),
     processEntry({ pid: 4, ...python, command: "python3 -m http.server" }),
   );
-  host.files.set("/usr/bin/fail2ban-server", "#!").set("/usr/bin/other", "#!");
+  host.files.set("/usr/bin/fail2ban-server", "#!").set("/usr/bin/other", "#!").set(
+    "/srv/app.py",
+    "",
+  );
   host.links.set("/bin/fail2ban-server", "/usr/bin/fail2ban-server");
   await statuses(host, [
     [{ path: "/bin/fail2ban-server" }, "pass"],
     [{ path: "/usr/bin/fail2ban-server" }, "pass"],
     [{ path: "/srv/app.py" }, "pass"],
-    [{ path: "/usr/bin/other" }, "fail"],
     [{ path: "/usr/bin/fail2ban-server", check: "-xb" }, "fail"],
   ]);
   // Files that cannot be meant are not looked at: they may be on a file system that hangs.
   assertEquals(host.asked.filter((path) => path.startsWith("/srv")), []);
+  await statuses(host, [[{ path: "/usr/bin/other" }, "fail"]]);
 });
 
 Deno.test("process_running of scope host leaves out containers, and says if it cannot", async () => {
@@ -275,21 +280,19 @@ Deno.test("comm ignores trailing blanks, and marks a changed verdict as a correc
   const host = new FakeHost();
   const comm = "shop-faxserver";
   host.running.push(processEntry({ pid: 7, name: `${comm} ` }));
-  assertEquals(await probe(host, { comm }), { status: "pass", correctedIn: "0.9.0" });
-  assertEquals((await probe(host, { comm, absent: true })).correctedIn, "0.9.0");
-  assertEquals(await probe(host, { comm: `${comm} --config` }), { status: "pass" });
+  assertEquals(await probe(host, { comm }, true), { status: "pass", correctedIn: "0.9.0" });
+  assertEquals((await probe(host, { comm, absent: true }, true)).correctedIn, "0.9.0");
+  assertEquals(await probe(host, { comm: `${comm} --config` }, true), { status: "pass" });
   host.running.push(processEntry({ pid: 8, name: comm }));
-  assertEquals(await probe(host, { comm }), { status: "pass" });
+  assertEquals(await probe(host, { comm }, true), { status: "pass" });
 });
 
 /** The status of a check, with the release that has corrected it; the message if it is an error. */
 async function verdict(host: FakeHost, fields: FieldValues): Promise<string> {
-  try {
-    const { status, correctedIn } = await probe(host, fields);
-    return correctedIn === undefined ? status : `${status} since ${correctedIn}`;
-  } catch (error) {
-    return error.message.replace(/^cannot tell: (.*?pid \d+).*/, "$1");
-  }
+  const { status, reason, correctedIn } = await probe(host, fields, true)
+    .catch(({ message }) => ({ status: "error", reason: message }));
+  if (status === "error") return reason.replace(/^cannot tell: (.*?pid \d+).*/, "$1");
+  return correctedIn === undefined ? status : `${status} since ${correctedIn}`;
 }
 
 const WORKER = "/opt/app/worker";
@@ -368,6 +371,63 @@ Deno.test("a script is found if its interpreter has added the extension", async 
     host.running.push(processEntry({ pid: 7, workingDirectory, ...process }));
     assertEquals(await verdict(host, { path, exact: true }), expected, process.command);
   }
+});
+
+const JAVA = { executable: "/usr/lib/jvm/bin/java", name: "java" };
+const JAR = "/opt/app/shop.jar";
+
+/** A process in /opt/app, the wanted file, and what the check gives. */
+const ARGUMENTS = [
+  [{ ...JAVA, command: `java @options -jar ${JAR}` }, JAR, "pass since 0.12.0"],
+  [{ ...JAVA, command: "java --enable-native-access all -jar shop.jar" }, JAR, "pid 7"],
+  [{ ...JAVA, command: "java -cp lib.jar:shop.jar Main" }, JAR, "pid 7"],
+  [{ ...JAVA, command: `java -javaagent:${JAR} -jar other.jar` }, JAR, "fail"],
+  [{ ...JAVA, command: "java -Dhome=/opt/app Main" }, "/opt/app", "fail"],
+  [{ executable: "/usr/bin/php8.2", command: `php -S :80 ${WORKER}` }, WORKER, "pid 7"],
+  [{ executable: "/usr/bin/tclsh8.6", command: "tclsh -encoding utf-8 worker" }, WORKER, "pid 7"],
+  [{ executable: "/usr/bin/bun", command: "bun -r job.py worker" }, WORKER, "pid 7"],
+  [{ executable: "/usr/bin/node-22", command: "node-22 worker" }, WORKER, "pass since 0.12.0"],
+  [{ executable: "/usr/bin/node-exporter", command: "node-exporter worker" }, WORKER, "fail"],
+  [{ ...PYTHON, arguments: ["gunicorn: native [shop]"] }, "/opt/app/native", "fail since 0.12.0"],
+  [{ ...PYTHON, command: "python3 -m http.job" }, "/opt/app/job.py", "fail since 0.12.0"],
+];
+
+Deno.test("an interpreter's arguments leave a doubt only if it may run the wanted file", async () => {
+  for (const [process, path, expected] of ARGUMENTS) {
+    const host = new FakeHost();
+    host.files.set(JAR, "PK").set(WORKER, "#!").set("/opt/app/job.py", "")
+      .set("/opt/app/native", "\x7fELF").set("/opt/app", { kind: "directory" });
+    host.running.push(processEntry({ pid: 7, workingDirectory: "/opt/app", ...process }));
+    assertEquals(await verdict(host, { path, exact: true }), expected, JSON.stringify(process));
+  }
+});
+
+Deno.test("a new doubt is a correction only if the check has passed", async () => {
+  const host = new FakeHost();
+  host.files.set(WORKER, "#!");
+  host.running.push(processEntry({ pid: 7, ...NODE, command: `node --env-file .env ${WORKER}` }));
+  const absent = { path: WORKER, absent: true };
+  const { status, correctedIn } = await probe(host, absent, true);
+  assertEquals([status, correctedIn], ["error", "0.12.0"]);
+  await assertRejects(() => probe(host, absent), HostError, "pid 7 may run");
+  await assertRejects(() => probe(host, { path: WORKER }, true), HostError, "pid 7 may run");
+  host.running[0] = processEntry({ pid: 7, ...PYTHON, arguments: ["worker: idle"] });
+  assertEquals((await probe(host, absent, true)).correctedIn, "0.11.0");
+});
+
+Deno.test("a server beside gcheck's log, and a host without the scan, are corrections", async () => {
+  const host = new FakeHost();
+  const log = { parentPid: 5, pipes: [undefined, "pipe:[1]"] };
+  host.running.push(
+    processEntry({ pid: 6, ...log, command: "gossipcheckd" }),
+    processEntry({ pid: 7, ...log, command: "shop --serve" }),
+    processEntry({ pid: 8, parentPid: 5, command: "logger", pipes: ["pipe:[1]"] }),
+  );
+  assertEquals(await verdict(host, { check: "--serve", absent: true }), "fail since 0.12.0");
+  assertEquals(await verdict(host, { check: "blog" }), "fail");
+  const list = await host.processes();
+  host.processes = () => Promise.resolve({ ...list, hasScanFailed: true });
+  assertEquals(await verdict(host, { check: "blog" }), "fail since 0.12.0");
 });
 
 Deno.test("a script other than a shell's is taken for the file in its present directory", async () => {

@@ -12,7 +12,7 @@ import { mustRun } from "../../support/process.ts";
 import { inTemporaryFolder } from "../../support/temporary_folder.ts";
 
 const TREE = String.raw`
-  cd "$0" && mkdir -p d/e && ln -s d/e link && ln -s loop loop
+  cd "$0" && mkdir -p d/e && ln -s d/e link && ln -s loop loop && ln -s cycle d/cycle
   echo inner | tee d/both d/inner d/unwanted "$(printf '\377')"
   echo outer | tee both outer unwanted edited revoked
   ln -s "$(printf '\377')" odd
@@ -114,6 +114,8 @@ Deno.test("a verdict is marked as corrected only if an earlier release had anoth
       ["file_exists", "binary", { content: ["cafe"] }, "pass 0.10.0"],
       ["file_contains", "binary", { regex: "caf", absent: true }, "fail 0.10.0"],
       ["file_contains", "binary", { regex: "tea" }, "fail"],
+      // It passed while the path led to nothing, and not into a loop.
+      ["file_exists", "link/../cycle/a", { absent: true }, "error 0.10.0"],
       ["file_contains", "odd", { check: "tea" }, "fail 0.10.0"],
     ] as const;
     for (const [type, path, fields, expected] of cases) {

@@ -3,10 +3,11 @@
  * lines with `grep`, and to read one file and three links of each process, than to read everything.
  * @module
  */
+import { HostError, ProcessError, TransientError } from "../../errors.ts";
 import { PROCESS_LIST_MAX_BYTES } from "../../limits.ts";
 import { END_FRAME, runFramed } from "./batched_helper.ts";
 import { parseLinks } from "./process_links.ts";
-import { noProcfs, parseStatSummaries, RUN_READER, type StatSummary } from "./procfs.ts";
+import { parseStatSummaries, RUN_READER, type StatSummary } from "./procfs.ts";
 
 /** Each program and shell of gossipcheck, and each command that calls one, contains one of these. */
 const OWN_WORDS = ["gossipcheck", "gcheck"];
@@ -56,15 +57,23 @@ export class ProcessSelection {
     this.#readers = readers;
   }
 
-  /** Searches all processes for the `words` of `ProcessCall`. Rejects with `HostError`. */
-  static async scan(sought: readonly string[], groupMax = GROUP_MAX): Promise<ProcessSelection> {
+  /**
+   * Searches all processes for the `words` of `ProcessCall`. Resolves with `undefined` if that does not work on
+   * this host, as without `grep` or with one that stops at a NUL byte. Rejects with `HostError`.
+   */
+  static async scan(
+    sought: readonly string[],
+    groupMax = GROUP_MAX,
+  ): Promise<ProcessSelection | undefined> {
     const words = [...OWN_WORDS, ...sought];
-    const { pid: helperPid, frames } = await runFramed(SCAN_SCRIPT, {
+    const scanned = await runFramed(SCAN_SCRIPT, {
       args: [String(groupMax)],
       variables: { GOSSIPCHECK_WORDS: words.join("\n") },
       programs: ["grep", "ls"],
       outputLimitBytes: PROCESS_LIST_MAX_BYTES,
-    });
+    }).catch(ignoreLastingError);
+    if (scanned === undefined) return undefined;
+    const { pid: helperPid, frames } = scanned;
     const joinFrames = (position: number) =>
       frames.filter((_, index) => index % 3 === position).map(({ text }) => text).join("");
     const summaries = parseStatSummaries(joinFrames(0));
@@ -72,7 +81,7 @@ export class ProcessSelection {
     const { links, ambiguous } = parseLinks(joinFrames(2));
     // The helper has an own word in its command line, so a search that has missed it has failed.
     const isListed = summaries.some(({ pid }) => pid === helperPid);
-    if (!isListed || !byCommandLine.includes(helperPid)) throw noProcfs();
+    if (!isListed || !byCommandLine.includes(helperPid)) return undefined;
 
     const hasWord = (text = "") => words.some((word) => text.includes(word));
     const mayHaveWord = ({ pid, name, hasEndedMainThread }: StatSummary) => {
@@ -105,4 +114,11 @@ export class ProcessSelection {
   findReaders(pipe: string): readonly number[] {
     return this.#readers.get(pipe) ?? [];
   }
+}
+
+/** An overloaded host would fare worse with a read of all processes. */
+function ignoreLastingError(error: unknown): undefined {
+  const isPassing = error instanceof TransientError || error instanceof ProcessError;
+  if (error instanceof HostError && !isPassing) return undefined;
+  throw error;
 }

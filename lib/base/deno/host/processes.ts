@@ -94,12 +94,14 @@ interface Details {
 export async function listProcesses(words?: readonly string[]): Promise<ProcessList> {
   const distinct = words && [...new Set(words)];
   const isSelective = distinct !== undefined && distinct.length <= WORDS_MAX;
-  const { found, mounts } = isSelective ? await readSelected(distinct) : await readLiving();
+  const selection = isSelective ? await ProcessSelection.scan(distinct) : undefined;
+  const { found, mounts } = selection ? await readSelected(selection) : await readLiving();
   const statusOf = (wanted: number) => found.find(({ pid }) => pid === wanted)?.status;
   return {
     processes: found.filter(isAlive).map(entryOf).sort((a, b) => comparePids(a.pid, b.pid)),
     ownPid: Deno.pid,
     hidesOthers: hidesOthers({ mounts, ownStatus: statusOf(Deno.pid), initStatus: statusOf(1) }),
+    ...isSelective && selection === undefined && { hasScanFailed: true },
   };
 }
 
@@ -109,8 +111,7 @@ function comparePids(a: number, b: number): number {
 }
 
 /** Reads the processes that contain a word, and those that are related to them. */
-async function readSelected(words: readonly string[]): Promise<Details> {
-  const selection = await ProcessSelection.scan(words);
+async function readSelected(selection: ProcessSelection): Promise<Details> {
   const asked = new Set<number>();
   let all: Details = { found: [], mounts: "" };
   // `hidesOthers` needs the first two.

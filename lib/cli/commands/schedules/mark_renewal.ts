@@ -82,7 +82,9 @@ export async function warnOfWaitingRepairs(
   const { members } = await apiOf(context).status();
   const waiting = members.filter((each) => wanted.members.includes(each.name)).flatMap((member) =>
     member.runs.filter(({ schedule }) => schedule === name).flatMap(({ checks }) => checks)
-      .filter(({ result }) => findCode(result.outcome, "awaits_resend"))
+      .filter(({ result: { outcome } }) =>
+        outcome.status !== "error" && findCode(outcome, "awaits_resend")
+      )
       .map(({ result }) => ({ check: result.check, member: member.name }))
   );
   for (const [check, same] of Map.groupBy(waiting, ({ check }) => check)) {
