@@ -55,6 +55,10 @@ testState("what %s stored of contents, templates, jobs and logs opens whole", {
     const after = await readStored(fleet);
     assertStillStated({ version, subject: "stored schedules", before, after });
   });
+  await test.step("they can be exported exactly", async () => {
+    const { code, stderr } = await fleet.gcheck("a", ["schedule", "export", at("exported")]);
+    assertEquals(code, 0, stderr);
+  });
   await test.step("a folder, a large file and a template are restored without their sources", () =>
     eventually(() => assertKept(fleet, site)));
   await test.step("a log keeps its place and its counted line", () =>

@@ -30,7 +30,7 @@ export function settingValues(settings: ScheduleSettings): NamedValues {
 
 /** All values of a check except its name, under the field names that a check file uses. */
 export function checkValues(
-  { name: _, isFollowed: _f, ignoresSkips: _i, type, fields, longIntegers = {}, ...common }: Check,
+  { name: _, isFollowed: _f, ignoresSkips: _i, type, fields, ...common }: Check,
 ): NamedValues {
   const named = Object.entries(common).map(([key, value]) => {
     const name = key.replace(/Ms$/, "").replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
@@ -38,13 +38,10 @@ export function checkValues(
   });
   const { action_timeout, recheck, ...others } = Object.fromEntries(named);
   const ofAction = common.action === undefined ? {} : { action_timeout, recheck };
-  // Releases before 0.11.0 stored every long integer as a string, without a type.
-  const numbers = Object.entries(longIntegers).filter(([, each]) => each === "number");
-  const long_integers = numbers.length === 0 ? undefined : Object.fromEntries(numbers);
   return new Map([
     ...formatValues({ type }),
     ...formatValues(fields),
-    ...formatValues({ ...others, long_integers, ...ofAction }),
+    ...formatValues({ ...others, ...ofAction }),
   ]);
 }
 
@@ -88,7 +85,7 @@ function diffChecks(before: readonly Check[], after: readonly Check[]): Definiti
 }
 
 function diffCheck(check: string, versions: readonly (Check | undefined)[]): DefinitionChange[] {
-  const [old, next] = versions.map((each) => each && checkValues(each));
+  const [old, next] = versions.map((each) => each && checkValues(withoutStringTypes(each)));
   const changed = compare(old, next);
   if (changed.length === 0) return [];
   const [oldShown, nextShown] = versions.map((each) => each && checkValues(hiddenCheck(each)));
@@ -96,6 +93,12 @@ function diffCheck(check: string, versions: readonly (Check | undefined)[]): Def
     check,
     ...toChange(name, oldShown?.get(name), nextShown?.get(name)),
   }));
+}
+
+/** Releases before 0.11.0 stored a long integer as a string without a type, so only the type `number` is a change. */
+function withoutStringTypes({ longIntegers = {}, ...check }: Check): Check {
+  const numbers = Object.entries(longIntegers).filter(([, type]) => type === "number");
+  return numbers.length === 0 ? check : { ...check, longIntegers: Object.fromEntries(numbers) };
 }
 
 /** Lists the fields of the stored checks (`held`) that only `admin` may see, and that differ in `wanted`. */
