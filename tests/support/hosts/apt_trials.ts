@@ -15,7 +15,9 @@ const FAMILY = `${MANAGERS["apt-get"]}
   for v in 1 2 3; do
     make store $v "Requires: tools (= $v-1), other"; make sentinel $v "Requires: tools (= $v-1)"
     make tools $v "Requires: lib (>= $v-1), lib (<< $v-1.1~)"; make lib $v; make other $v
-  done; finish`;
+  done
+  # With an empty database, the host would count as one of rpm.
+  make base 1; install_now base; finish`;
 
 /** Defines the test for one release of apt. */
 export function testApt(name: string, options: ContainerOptions = {}): void {
