@@ -40,16 +40,16 @@ export const APT_SIBLINGS: string = `
   }
   list_siblings() (
     seen=" \${1%%[:=]*} "
-    neighbours=$(if [ -n "$package_file" ]; then dpkg-deb -f "$package_file"; else apt-cache show "$1"; fi | list_neighbours "$1")
-    set -- $neighbours
+    packages=$(if [ -n "$package_file" ]; then dpkg-deb -f "$package_file"; else apt-cache show "$1"; fi | list_neighbours "$1")
+    set -- $packages
     while [ $# != 0 ]; do
       next=$1; shift
       case $seen in *" \${next%=*} "*) continue ;; esac
       is_offered "\${next%=*}" "\${next#*=}" || continue
       seen="$seen\${next%=*} "
       echo "\${next%=*} \${next#*=}"
-      neighbours=$(apt-cache show "$next" | list_neighbours "$next")
-      set -- "$@" $neighbours
+      packages=$(apt-cache show "$next" | list_neighbours "$next")
+      set -- "$@" $packages
     done
   )
   pin_siblings() {
