@@ -135,6 +135,7 @@ export class Core {
         state,
         facts: facts.facts,
         http: resources.http?.endpoint(),
+        requiresSignatures: settings.trustedKeysFile !== undefined,
         admit: (batch) => this.#admit(batch),
         onMemberChange: (name, removed) => {
           if (removed && !isActive(removed.state)) this.expired.add(removed);

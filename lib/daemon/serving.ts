@@ -165,6 +165,7 @@ export class Serving {
         queues: () => node.countQueued(),
         drops: () => node.drops.counts(),
         watchCommits: (watcher) => state.watchCommits?.(watcher),
+        requiresSignatures: () => this.#core.resources.settings.trustedKeysFile !== undefined,
         hasJoined: () => node.unjoinedPeers().length === 0,
         ...health,
       },

@@ -151,6 +151,7 @@ export const MEMBER_INFO = record<MemberInfo>({
   version: optional(text({ max: META_MAX_BYTES })),
   runsGossipcheck: boolean,
   ephemeral: optional(boolean),
+  requiresSignatures: optional(boolean),
   unsupported: optional(text({ max: REFUSAL_REASON_MAX_BYTES })),
   degraded: optional(oneOf(["udp", "tcp"])),
   indirect: optional(boolean),

@@ -104,6 +104,7 @@ function listMembers(members: Members, peers: MembershipPeers): MemberInfo[] {
       version,
       runsGossipcheck,
       ephemeral: ephemeral || undefined,
+      requiresSignatures: meta.requiresSignatures,
       unsupported,
       self: member.name === self,
       degraded: degraded === "indirect" ? undefined : degraded,

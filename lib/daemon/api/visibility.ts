@@ -144,7 +144,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
 
   MemberInfo: {
     open: "name state tags facts version runsGossipcheck ephemeral unsupported degraded self " +
-      "indirect unreachable",
+      "indirect unreachable requiresSignatures",
     parts: { address: "Address", conflict: "Address" },
   },
   MemberStatus: {

@@ -37,6 +37,7 @@ export type MemberMeta =
     | "unsupported"
     | "http"
     | "ephemeral"
+    | "requiresSignatures"
     | "cluster"
   >
   & Pick<Presence, "unreachable">;
@@ -137,7 +138,7 @@ function memberMeta(bytes: Uint8Array): MemberMeta {
   const published = { ...(version !== undefined && { version }), ...(http && { http }) };
   if (unsupported !== undefined) return { runsGossipcheck: false, tags, unsupported, ...published };
   if (presence === undefined) return { runsGossipcheck, tags };
-  const { session, facts, cluster, ephemeral, unreachable } = presence;
+  const { session, facts, cluster, ephemeral, unreachable, requiresSignatures } = presence;
   return {
     runsGossipcheck,
     tags,
@@ -148,6 +149,7 @@ function memberMeta(bytes: Uint8Array): MemberMeta {
     ...(ephemeral && { ephemeral }),
     ...(unreachable && { unreachable }),
     ...(cluster && { cluster }),
+    ...(requiresSignatures !== undefined && { requiresSignatures }),
   };
 }
 

@@ -85,6 +85,8 @@ export interface NodeOptions {
   readonly facts?: Facts;
   /** Where this node serves HTTP, to be published. */
   readonly http?: HttpEndpoint | undefined;
+  /** Whether this node has trusted keys, to be published. Default: nothing is published. */
+  readonly requiresSignatures?: boolean;
   /** Keeps the state of this node in its cluster. Default: nothing is published or excluded. */
   readonly cluster?: {
     /** The claim to publish. */
@@ -155,6 +157,7 @@ export class Node {
       protocol: NODE_PROTOCOL,
       facts,
       version: VERSION,
+      requiresSignatures: options.requiresSignatures,
       ...(http && { http }),
       ...(cluster && { cluster: cluster.publishedClaim }),
       ...(settings.ephemeral && { ephemeral: true }),

@@ -20,11 +20,11 @@ const MARK = "1";
 /**
  * Its value, in words: the mark, the session, three protocol versions, the values of the facts in the
  * order of `FACT_NAMES` with commas in between (an empty word without facts), the release, the
- * HTTP endpoint, the cluster, `e` if the node is ephemeral, and `u` if it is unreachable. Further
- * words, and further facts, are left to later releases.
+ * HTTP endpoint, the cluster, `e` if the node is ephemeral, `u` if it is unreachable, and `s` if it requires
+ * signatures or `n` if not. Further words, and further facts, are left to later releases.
  */
 const VALUE =
-  /^1 ([0-9a-f]{16}) (\d{1,6}) (\d{1,6}) (\d{1,6})(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: |$)/;
+  /^1 ([0-9a-f]{16}) (\d{1,6}) (\d{1,6}) (\d{1,6})(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: |$)/;
 /** How many of `FACT_NAMES` every release publishes. The later ones are the first to be left out. */
 const FIRST_FACTS = 9;
 /** A release in the syntax of semantic versioning; another word in its place is ignored. */
@@ -50,6 +50,8 @@ export interface Presence {
   readonly ephemeral?: true;
   /** Whether it has found that no member reaches it. Absent if the tags leave no room for that. */
   readonly unreachable?: boolean;
+  /** Whether it has trusted keys. Absent before 0.12.0, and if anything else would lose its room. */
+  readonly requiresSignatures?: boolean | undefined;
 }
 
 /** Decoded metadata of a member. */
@@ -120,14 +122,18 @@ function valuesOf(presence: Presence): string[] {
       values.slice(counts[at + 1] ?? 0, count).some(Boolean) || count === FIRST_FACTS
     )
     .map((count) => values.slice(0, count).join(","));
+  const { requiresSignatures } = presence;
+  const signing = requiresSignatures === undefined ? [""] : [requiresSignatures ? "s" : "n", ""];
+  const mark = ephemeral ? "e" : "";
   return [lists, [""]].flatMap((choices) =>
     [http ? formatEndpoint(http) : "", ""].flatMap((endpoint) =>
       [cluster, ""].flatMap((claim) =>
         [version, ""].flatMap((release) =>
           (presence.unreachable ? ["u", ""] : [""]).flatMap((reach) =>
-            choices.map((facts) =>
-              [required, facts, release, endpoint, claim, ephemeral ? "e" : "", reach].join(" ")
-                .trimEnd()
+            choices.flatMap((facts) =>
+              signing.map((word) =>
+                [required, facts, release, endpoint, claim, mark, reach, word].join(" ").trimEnd()
+              )
             )
           )
         )
@@ -139,7 +145,8 @@ function valuesOf(presence: Presence): string[] {
 function presenceOf(value: string): Presence | undefined {
   const [, session, min, max, current, ...words] = VALUE.exec(value) ?? [];
   if (session === undefined) return undefined;
-  const [facts = "", version = "", endpoint = "", cluster = "", mark = "", reach = ""] = words;
+  const [facts = "", version = "", endpoint = "", cluster = "", mark = "", reach = "", signing] =
+    words;
   const http = parseEndpoint(endpoint);
   return {
     session,
@@ -150,6 +157,7 @@ function presenceOf(value: string): Presence | undefined {
     ...(CLUSTER.test(cluster) && { cluster }),
     ...(mark === "e" && { ephemeral: true }),
     ...(reach === "u" && { unreachable: true }),
+    ...((signing === "s" || signing === "n") && { requiresSignatures: signing === "s" }),
   };
 }
 

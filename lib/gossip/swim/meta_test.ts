@@ -175,3 +175,25 @@ Deno.test("tags that fit beside the facts of 0.5.0 displace only the later facts
   const meta = encodeMeta(tags(length), presence({ os: "debian", os_family: "debian" }));
   assertEquals(decodeMeta(meta).presence, earlier);
 });
+
+Deno.test("the claim about signatures displaces nothing, whatever the size of the tags", () => {
+  const plain = {
+    session: "0123456789abcdef",
+    protocol: { min: 3, max: 4, current: 3 },
+    version: "0.12.0",
+    facts: new Map([["os", "debian"], ["os_family", "debian"]]),
+    unreachable: true,
+  };
+  const claims = new Set();
+  for (let bytes = 380; bytes < 465; bytes++) {
+    const tags = new Map([["pad", "x".repeat(bytes)]]);
+    for (const requiresSignatures of [true, false]) {
+      const meta = encodeMeta(tags, { ...plain, requiresSignatures });
+      const { requiresSignatures: claim, ...others } = decodeMeta(meta).presence;
+      assertEquals(others, decodeMeta(encodeMeta(tags, plain)).presence);
+      assertEquals(claim ?? requiresSignatures, requiresSignatures);
+      claims.add(claim);
+    }
+  }
+  assertEquals(claims, new Set([true, false, undefined]));
+});

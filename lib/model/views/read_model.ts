@@ -37,6 +37,8 @@ export interface MemberInfo {
   readonly version?: string;
   /** Whether it runs with `-ephemeral`. */
   readonly ephemeral?: boolean;
+  /** Whether it claims to have trusted keys; absent if it does not say. Nobody verifies the claim. */
+  readonly requiresSignatures?: boolean | undefined;
   /** Whether it accepts batches; other members of a memberlist cluster do not. */
   readonly runsGossipcheck: boolean;
   /** Why it cannot exchange batches with this daemon although it runs gossipcheck. */

@@ -186,6 +186,7 @@ export const FAMILIES = {
     ["reason"],
     "1 if the daemon cannot write its state (state_unwritable) or keeps stalling (stalled), else 0.",
   ),
+  signatures_required: gauge([], "1 if this member requires signatures (-trusted-keys), else 0."),
   ready: gauge([], "1 if the daemon has joined its cluster and is not shutting down, else 0."),
   start_time_seconds: gauge([], "When the daemon started, in Unix time."),
   build_info: gauge(

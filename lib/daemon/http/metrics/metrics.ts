@@ -123,6 +123,7 @@ export class Metrics {
     for (const reason of Object.keys(DEGRADATIONS)) {
       add("daemon_degraded", { reason }, degraded.includes(reason));
     }
+    add("signatures_required", {}, source.requiresSignatures());
     add("ready", {}, isReady(source));
   }
 }

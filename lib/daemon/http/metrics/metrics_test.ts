@@ -55,6 +55,7 @@ function nodeWith(severities = { motd: "critical" }) {
       node.commit = watcher;
     },
     hasJoined: () => true,
+    requiresSignatures: () => false,
     isStopping: () => node.stopping,
   };
   const schedules = new OwnSchedules(source);

@@ -42,6 +42,8 @@ export interface MetricSource {
   readonly drops: () => ReadonlyMap<DropReason, number>;
   /** Adds a function that is called after each commit of the journal. */
   readonly watchCommits: (watcher: (commit: Commit) => void) => void;
+  /** Whether this node has trusted keys. */
+  readonly requiresSignatures: () => boolean;
   /** False while the node has peers to join and has never reached one. */
   readonly hasJoined: () => boolean;
   /** True as soon as the shutdown has begun. */

@@ -21,12 +21,14 @@ export function membersText(members: readonly MemberInfo[], options: TextOptions
   const whole = { whole: options.terminal !== true || options.verbose === true };
   const saysYesToAll = !whole.whole && members.every((each) => gossipcheckCell(each) === "yes");
   const label = (state: string) => options.terminal ? labelMemberState(state) : state;
+  const showsSignatures = members.some(({ requiresSignatures }) => requiresSignatures);
   const rows = members.map((member): Cell[] => [
     { text: printableCell(member.name, whole) },
     { text: printableCell(formatAddress(member.address)) },
     stateCell(member, label(member.state)),
     { text: saysYesToAll ? "" : gossipcheckCell(member) },
     versionCell(member),
+    ...showsSignatures ? [signaturesCell(member)] : [],
     { text: printableCell(tagsText(member.tags), whole) },
     {
       text: [member.self && "this daemon", member.ephemeral && "ephemeral"].filter(Boolean).join(
@@ -53,6 +55,7 @@ export function membersText(members: readonly MemberInfo[], options: TextOptions
     { head: "STATE", weight: 2 },
     { head: "GOSSIPCHECK", optional: foreign + unsupported === 0 },
     { head: "VERSION", fixed: true },
+    ...showsSignatures ? [{ head: "SIGNATURES", fixed: true }] : [],
     { head: "TAGS", weight: 2 },
     { head: "", fixed: true },
   ];
@@ -96,6 +99,12 @@ function versionCell(member: MemberInfo): Cell {
   if (hasUnknownVersion(member)) return { text: "unknown", style: "dim" };
   const text = printableCell(member.version ?? "");
   return isTooOld(member) ? { text, style: "yellow" } : { text };
+}
+
+function signaturesCell({ runsGossipcheck, requiresSignatures }: MemberInfo): Cell {
+  if (!runsGossipcheck) return { text: "" };
+  if (requiresSignatures === undefined) return { text: "unknown", style: "dim" };
+  return requiresSignatures ? { text: "required" } : { text: "optional", style: "yellow" };
 }
 
 function stateCell(
