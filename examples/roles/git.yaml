@@ -15,6 +15,8 @@
 #   submodules  Whether the submodules are checked out too. Default: false.
 #   follow_tag  If true, each run asks the repository whether the tag has moved, and all members
 #               follow it at once. By default, tags are fetched when "url" or "revision" changes.
+#
+# To restart a service after each checkout, give its check restart_after: "checkout PATH".
 defaults:
   submodules: false
   follow_tag: false
@@ -85,6 +87,14 @@ git is installed: { type: package, name: git, repair: true }
     elif [ "$(git rev-parse HEAD)" != "$wanted" ]; then
       # A rollback must also work while the repository is down.
       fetch || :
+    fi
+    if ! git rev-parse -q --verify "$revision^{commit}" >/dev/null; then
+      if tip=$(git rev-parse -q --verify "refs/fetched/${revision#origin/}"); then
+        echo "revision \"$revision\" is a branch; expected a commit or a tag, such as its newest commit $tip" >&2
+      else
+        echo "revision \"$revision\" is not in the repository; expected a commit or a tag: push it first" >&2
+      fi
+      exit 1
     fi
     save_head='head=$(git rev-parse -q --verify HEAD) || exit 0
       [ -n "$(git for-each-ref --count=1 --contains "$head")" ] || git branch "gossipcheck/$head"'

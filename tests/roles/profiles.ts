@@ -77,8 +77,10 @@ export function askFromOutside(host: Container, command: string): Promise<string
   );
 }
 
-/** Shell commands that install Podman. Inside a container, it has no overlay, keyring or cgroups of its own. */
-export const INSTALL_PODMAN = `mkdir -p /etc/containers; cd /etc/containers
+/** Lets Podman run inside a container. */
+export const CONFIGURE_PODMAN = `mkdir -p /etc/containers; cd /etc/containers
   printf '[storage]\\ndriver="vfs"\\nrunroot="/run/containers"\\ngraphroot="/var/lib/containers/storage"\\n' >storage.conf
-  printf '[containers]\\nkeyring=false\\ndefault_sysctls=[]\\ndefault_ulimits=[]\\n' >containers.conf
-  ${install("podman crun")}`;
+  printf '[containers]\\nkeyring=false\\ndefault_sysctls=[]\\ndefault_ulimits=[]\\n' >containers.conf`;
+
+/** Shell commands that install Podman. Inside a container, it has no overlay, keyring or cgroups of its own. */
+export const INSTALL_PODMAN = `${CONFIGURE_PODMAN}\n${install("podman crun")}`;
