@@ -36,7 +36,10 @@ export function isTooOld(
 }
 
 /** The first release that has each feature. */
-export const FEATURES = {} as const satisfies Record<string, Release>;
+export const FEATURES = {
+  /** A member's report of a deployment counts any action as a restart. */
+  reportsAllActions: "0.12.0",
+} as const satisfies Record<string, Release>;
 
 /** The name of a feature that not every release has. */
 export type Feature = keyof typeof FEATURES;

@@ -37,3 +37,29 @@ testLastRelease(
     fleet.assertAllRead();
   },
 );
+
+testLastRelease("an action is watched beside members and clients of %s", async (release) => {
+  await using fleet = await Fleet.create(release);
+  for (const name of NAMES) await fleet.add(name, release);
+  await fleet.converged();
+  const { deploy, run, upgrade } = operate(fleet);
+  let count = 0;
+  // With -stage-delay, only the watch of the last stage depends on what has run.
+  const assertWatches = async (client, through: string) => {
+    const path = fleet.path(`installed-${++count}-{{node.name}}`);
+    const installed = { type: "file_exists", path, action: `touch ${path}` };
+    const text = await run(
+      [...deploy("good", { installed }), "-stage-delay=1s"],
+      0,
+      client,
+      through,
+    );
+    assertEquals(text.match(/watching \w for 1s/g)?.length, 2, text);
+  };
+  await assertWatches(CURRENT, "a");
+  await upgrade("a");
+  await assertWatches(CURRENT, "b");
+  await upgrade("b");
+  await assertWatches(release, "a");
+  fleet.assertAllRead();
+});

@@ -85,6 +85,11 @@ export function followingAction({ action }: Check): string | undefined {
   return action === NO_COMMAND ? undefined : action;
 }
 
+/** Whether a check has an `action`. Whatever its text, such a command may start or restart anything. */
+export function hasOwnAction(check: Check): boolean {
+  return !!followingAction(check);
+}
+
 /** Wraps the check's action so that it runs as `action_user`, if that is set. */
 export function withActionUser(check: Check): Check {
   const action = followingAction(check);

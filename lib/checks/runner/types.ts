@@ -172,12 +172,16 @@ export interface ChangeSuccess {
   readonly name: string;
   /** The units that the change has restarted, and that were stable before. */
   readonly stable: readonly string[];
+  /** The checks whose repairs and actions have run. A check that only lacked its restart is not among them. */
+  readonly repaired: readonly string[];
   /** Whether this was the retry of a blocked change. */
   readonly isRetry: boolean;
 }
 
 /** The hooks by which a schedule limits and blocks the changes of services. The promises never reject. */
 export interface ChangeLimits {
+  /** Identifies the version of the schedule that this run belongs to. */
+  version(): string;
   /** To be called for each check of the run before it starts, with a hash of its filled-in form. */
   noteFingerprint(check: string, hash: () => string): void;
   /**
@@ -205,6 +209,8 @@ export interface ChangeLimits {
    */
   refresh(change: ChangeSubject): Promise<void>;
   findBlock(change: ChangeSubject): ChangeBlock | undefined;
+  /** Whether the present version gets an attempt of its own, although the same change has failed under `version`. */
+  mayTryAgain(change: ChangeSubject, version: string | undefined): boolean;
   /** To be called with the checks whose repairs wait for the end of a block or of a rollback. */
   noteBlocked(checks: readonly string[]): void;
   /**

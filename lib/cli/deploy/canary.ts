@@ -5,18 +5,18 @@
 import { rendezvous } from "../../base/rendezvous.ts";
 import { findWaiting } from "../../model/change_groups.ts";
 import type { SchedulePreview } from "./preview.ts";
-import { isChange } from "./steps.ts";
+import { isChange, runsAction } from "./steps.ts";
 
 /** The names of some checks, by member. */
 export type ChecksByMember = ReadonlyMap<string, ReadonlySet<string>>;
 
 /**
  * The targeted members in the order of their stages. The canary is a member that would change, if possible a
- * healthy one that would restart a service. Of equal members, it is the one with the fewest `excusedChecks`,
- * because those hide what the change breaks. The members of an interrupted roll-out come before it.
+ * healthy one that would restart a service or run an action. Of equal members, it is the one with the fewest
+ * `excusedChecks`, because those hide what the change breaks. The members of an interrupted roll-out come first.
  */
 export function orderMembers(
-  { plan, targeted, steps }: SchedulePreview,
+  { plan, draft, targeted, steps }: SchedulePreview,
   oldFailures: ChecksByMember,
   excusedChecks: ReadonlyMap<string, number>,
 ): string[] {
@@ -29,7 +29,7 @@ export function orderMembers(
       own.length === 0,
       own.every(({ kind }) => kind === "drift"),
       !!oldFailures.get(node)?.size,
-      own.every(({ restarts }) => restarts.length === 0),
+      own.every((step) => step.restarts.length === 0 && !runsAction(step, draft?.checks ?? [])),
     ].reduce((sum, isWorse) => 2 * sum + Number(isWorse), 0);
   };
   const ranks = new Map(targeted.map((node) => [node, rank(node)]));

@@ -26,7 +26,8 @@ import { hasNewDefinition } from "./planned_versions.ts";
 import { requireSharers, selectPart } from "./part_of_file.ts";
 import type { Author } from "../../model/sender.ts";
 import { findStep } from "../../operations/deployments/lineage.ts";
-import { digestVersion, isDeployed } from "../../operations/deployments/record.ts";
+import { isDeployed } from "../../operations/deployments/record.ts";
+import { digestVersion } from "../../operations/schedules/version_digest.ts";
 import type { Plan } from "../commands/schedules/schedule_plan.ts";
 import { listMistakes } from "../commands/schedules/origins.ts";
 

@@ -9,9 +9,9 @@ import { mayUseSecret } from "../../checks/secrets/named.ts";
 import {
   type Deployment,
   type DeploymentStep,
-  digestVersion,
   type Observers,
 } from "../../operations/deployments/record.ts";
+import { digestVersion } from "../../operations/schedules/version_digest.ts";
 import type { DeploymentView } from "../../operations/deployments/report.ts";
 import { newBatchId } from "../../model/id.ts";
 import { runsAtOnce } from "../../operations/schedules/timing.ts";

@@ -24,6 +24,7 @@ import type { FileComparison } from "./file_comparison.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { isChange, type PlanStep } from "./steps.ts";
+import { describeWatch, planWatch } from "./watch_times.ts";
 import { timeText } from "../../model/views/text/times.ts";
 import { foldLines, splitDifference } from "./script_lines.ts";
 import { mayUseSecret } from "../../checks/secrets/named.ts";
@@ -79,6 +80,7 @@ function scheduleRecord(
 ): PlannedScheduleRecord {
   const { plan, targeted, unreached, silenced, state } = preview;
   const tooOld = listTooOld(preview, members);
+  const watch = planWatch(preview);
   return {
     schedule: plan.name,
     change: plan.change.change as PlannedScheduleRecord["change"],
@@ -90,6 +92,7 @@ function scheduleRecord(
     silenced,
     ...tooOld.length > 0 && { too_old: tooOld },
     ...state && { state },
+    ...watch && { watch },
   };
 }
 
@@ -273,6 +276,7 @@ function scheduleText(
       : [],
     ...silenced.length > 0 ? [`silenced: ${names(silenced)}`] : [],
     ...state ? [describeState(schedule, state)] : [],
+    ...record.watch ? [describeWatch(record.watch)] : [],
     ...preview.isHalted && !state && change === "replaced" && runsAtOnce(draft)
       ? ["its repairs are halted, and resume if this version passes"]
       : [],

@@ -5,24 +5,12 @@
 import { formatDuration } from "../../base/duration.ts";
 import { INSPECTION_INTERVAL_MS } from "../../operations/deployments/member/rounds.ts";
 import { pause } from "../../base/platform/on_abort.ts";
-import { CANARY_WATCH_MS, LAST_WATCH_MS } from "../definitions/deploy.ts";
+import { CANARY_WATCH_MS } from "../definitions/deploy.ts";
 import type { DeploymentJudge, JudgedStage, PassedStage } from "./judge.ts";
 import { listNames } from "./plan_output.ts";
 import type { DeploymentSession } from "./session.ts";
 import { REPEAT_MS } from "./member_poll.ts";
 import { printable } from "../../base/printable.ts";
-
-/** How long a stage is watched. `delayMs` is `-stage-delay`, if that is given. */
-export function chooseWatchMs(
-  { isFirst, isLast, hasRestarted }: Readonly<
-    Record<"isFirst" | "isLast" | "hasRestarted", boolean>
-  >,
-  delayMs: number | undefined,
-): number {
-  if (isFirst) return delayMs ?? (hasRestarted ? CANARY_WATCH_MS : 0);
-  if (!isLast) return delayMs ?? 0;
-  return hasRestarted ? Math.min(LAST_WATCH_MS, delayMs ?? Infinity) : 0;
-}
 
 /** The members of a stage that an inspection has judged. */
 export function listJudged({ nodes }: JudgedStage, { unjudged }: PassedStage): string[] {

@@ -5,7 +5,7 @@
 import { noteDroppedBytes } from "../../base/lists.ts";
 import { checkForViewers, hiddenCheck } from "../../checks/fields/private_fields.ts";
 import { findServiceTraits, listRestarted } from "../../checks/repairs/restarts.ts";
-import { actionText, findRepair } from "../../checks/repairs/traits.ts";
+import { actionText, findRepair, hasOwnAction } from "../../checks/repairs/traits.ts";
 import { findWaiting } from "../../model/change_groups.ts";
 import { type Check, type CheckResult, isSettled } from "../../model/check.ts";
 import { withoutMemberValues } from "../../model/member_values.ts";
@@ -29,6 +29,12 @@ export interface PlanStep extends Omit<PlanStepRecord, "nodes"> {
   readonly isAccepted?: true;
   /** Set if its file may already have the value of a secret that the member is going to get. */
   readonly mayNotRestart?: true;
+}
+
+/** Whether a step runs an action, or may run one. */
+export function runsAction({ check, kind }: PlanStep, checks: readonly Check[]): boolean {
+  return (isChange({ kind }) || kind === "unknown") &&
+    checks.some((each) => each.name === check && hasOwnAction(each));
 }
 
 /** A dry run of one schedule on one member. */

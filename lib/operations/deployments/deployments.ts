@@ -82,6 +82,7 @@ export class Deployments {
       ignores: (name, check) => isIgnored(this.#findChanger(name) ?? {}, name, check),
       rollsBack: (name) => this.#findChanger(name)?.isRollback ?? false,
       findWarnings: () => findWarnings(host),
+      noteChange: (schedule, repaired) => this.#runs.noteChange(schedule, repaired),
       findGate: (name) => this.#undo.findGate(name),
       retain: async (schedule, repair) => {
         const id = await this.#undo.retain(schedule, repair);
@@ -106,7 +107,7 @@ export class Deployments {
       this.#runs.noteRun(event, () => this.#isDeploying());
       return this.#order.noteRun(event.schedule);
     }
-    this.#runs.noteRepair(event);
+    this.#runs.noteRepair(event, () => this.#isDeploying());
     for (const reporter of this.#reporters.values()) reporter.noteRepair(event);
   }
 

@@ -5,7 +5,6 @@
  * (`lib/operations/schedules/versions.ts`). A schedule stays staged until the whole deployment has ended.
  * @module
  */
-import { createHash } from "node:crypto";
 import { CHECK_NAME_MAX_BYTES, PATH_MAX_BYTES } from "../../base/limits.ts";
 import {
   boolean,
@@ -23,8 +22,6 @@ import { AMOUNT, type Amount } from "../../model/amount.ts";
 import { MEMBER, SCHEDULE_NAME, TOKEN } from "../../model/schedule_codec.ts";
 import { NAMED_VERSIONS, type NamedVersion } from "../../model/secret_versions.ts";
 import { AUTHOR, type Author } from "../../model/sender.ts";
-import type { Definition } from "../schedules/definition.ts";
-import { digestChecks } from "../schedules/release_marks.ts";
 import { ENTRY_NAME } from "../../gossip/replication/entry.ts";
 import type { DeploymentStageRecord } from "../../model/views/records/deployment_records.ts";
 import { COMMIT_END, type CommitEnd } from "./commit_end.ts";
@@ -191,18 +188,6 @@ export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
   hasOutage: optional(boolean),
   hasPlainCause: optional(boolean),
 });
-
-const DIGESTS = new WeakMap<Definition, string>();
-
-/** Identifies what a version does to a host: its checks, and the versions of its secrets. */
-export function digestVersion(definition: Definition): string {
-  const digest = DIGESTS.get(definition) ??
-    createHash("sha256").update(digestChecks(definition.ownChecks ?? definition.checks))
-      .update((definition.secrets ?? []).map(({ name, version }) => `${name} ${version}`).join())
-      .digest("hex").slice(0, 24);
-  DIGESTS.set(definition, digest);
-  return digest;
-}
 
 /** The index of a schedule's step; -1 for a schedule outside the file. */
 export function findStepIndex({ steps }: Pick<Deployment, "steps">, schedule: string): number {

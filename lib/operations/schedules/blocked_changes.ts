@@ -21,6 +21,10 @@
  * | rolled back after a restart | a batch that makes the change, or a retry that passes (`BlockRetry`) |
  * | the daemon went down in the rollback | the same; it counts as inconclusive, so that member retries |
  * | the service has crashed later | five stable minutes (`late_failures.ts`) |
+ *
+ * The cause of a failure may lie outside the change, as in the list of libraries that one of its actions installs.
+ * Another version of the schedule then has the very same change. That version gets one attempt if the change has no
+ * new content of its own, or if it is the rollback of the version that has failed (`mayTryAgain`).
  * @module
  */
 import { createHash } from "node:crypto";
@@ -56,6 +60,7 @@ import type { Clock, Timers } from "../../base/platform/runtime.ts";
 import type { Schedule } from "./catalog.ts";
 import { watchUnits } from "./late_failures.ts";
 import { hashCheck } from "./repair_log.ts";
+import { digestVersion } from "./version_digest.ts";
 import type { ServingMemory } from "./serving_memory.ts";
 import { readStoredReason } from "../../model/private_span.ts";
 import { markQuotes, type QuoteMark } from "../../model/reason_patterns.ts";
@@ -90,6 +95,8 @@ export interface FailedChange extends QuoteMark {
   readonly isProvisional?: boolean | undefined;
   /** In place of `check`, if it may need the new files. Only a pass with the old files then causes a retry. */
   readonly newCheck?: string | undefined;
+  /** The `digestVersion` of the version under which it has failed. Absent before 0.12.0. */
+  readonly version?: string | undefined;
 }
 
 /** A change that was verified on this member, and whose services are still watched for crashes. */
@@ -118,6 +125,14 @@ interface OwnRecord {
   readonly watched?: WatchedChange | undefined;
 }
 
+/** The versions of a schedule that this member has run in this session, as `digestVersion` names them. */
+interface RunVersions {
+  /** It stands for the version that a record of 0.11.0 lacks, so that an upgrade ends no block. */
+  readonly first: string;
+  readonly previous?: string | undefined;
+  readonly present: string;
+}
+
 const CHECK_NAME = text({ max: CHECK_NAME_MAX_BYTES });
 
 /** The encoding of a `FailedChange`. */
@@ -133,6 +148,7 @@ export const FAILED_CHANGE: Codec<FailedChange> = row<FailedChange>({
   isProvisional: optional(boolean),
   newCheck: optional(CHECK_NAME),
   marksQuotes: trailing(boolean),
+  version: trailing(TOKEN),
 });
 const OWN_RECORD = row<OwnRecord>({
   failed: optional(FAILED_CHANGE),
@@ -180,6 +196,7 @@ export class BlockedChanges {
   readonly #hostFaults = new Set<string>();
   /** By key: the function that stops watching the services of a change. */
   readonly #watches = new Map<string, () => void>();
+  readonly #versions = new Map<string, RunVersions>();
 
   /** Raises `StoreError` and `WireError`. */
   constructor(options: BlockedChangesOptions) {
@@ -204,6 +221,7 @@ export class BlockedChanges {
 
   review(schedule: Schedule, change: ChangeSubject): string | undefined {
     const key = makeKey(schedule, change);
+    this.#noteVersion(schedule);
     const { failed, good, watched, published, leftOut = [] } = this.#own.get(key) ?? {};
     const entry = this.#map.get(key);
     const isApplied = change.differing.length + change.leftOut.length === 0;
@@ -228,6 +246,20 @@ export class BlockedChanges {
     return this.#own.get(key)?.watched?.entry.cause || undefined;
   }
 
+  /** `isRollback` says that a `gcheck rollback` brings the present version. */
+  mayTryAgain(
+    schedule: Schedule,
+    change: ChangeSubject,
+    failedVersion: string | undefined,
+    { isRollback = false } = {},
+  ): boolean {
+    const { first, previous } = this.#versions.get(schedule.name) ?? {};
+    const failed = failedVersion ?? first;
+    if (failed === undefined || failed === digestVersion(schedule.definition)) return false;
+    const isWithdrawn = failed === previous && (isRollback || !!schedule.versions.isRollback);
+    return isWithdrawn || !this.#isNew(schedule, change);
+  }
+
   findBlock(
     schedule: Schedule,
     change: ChangeSubject,
@@ -236,16 +268,19 @@ export class BlockedChanges {
     const { clock, self, serving } = this.#options;
     const key = makeKey(schedule, change);
     const nowMs = clock.wallMs();
-    const blocks = (it: FailedChange | undefined) =>
-      it?.retry && (it.retry.version !== schedule.entry.hash || nowMs >= it.retry.atMs)
-        ? undefined
-        : it;
+    const hasEnded = ({ retry, version }: FailedChange) =>
+      (retry && (retry.version !== schedule.entry.hash || nowMs >= retry.atMs)) ||
+      this.mayTryAgain(schedule, change, version, { isRollback });
+    const blocks = (it: FailedChange | undefined) => it && !hasEnded(it) ? it : undefined;
     const own = blocks(this.#own.get(key)?.failed);
     // Ignore the failures of other members on a fresh host, which has no working service to lose, and for the
     // repair of drift or a rollback, which bring no new content.
     const obeys = !isRollback && serving.hasPassed(schedule.name, change.service) &&
       this.#isNew(schedule, change);
-    const shared = obeys ? blocks(this.#findEntry(schedule, change)) : undefined;
+    const published = obeys ? this.#findEntry(schedule, change) : undefined;
+    // An entry of 0.11.0 may be about any version.
+    const version = published?.version ?? digestVersion(schedule.definition);
+    const shared = blocks(published && { ...published, version });
     const failed = own ?? shared;
     if (failed === undefined) return undefined;
     const entry = this.#map.get(key);
@@ -291,7 +326,8 @@ export class BlockedChanges {
     if (units.length > 0 && this.#isNew(schedule, change)) {
       this.#endWatch(key);
       const atMs = Math.floor(this.#options.clock.wallMs());
-      const entry = { ...this.#identify(schedule, change), cause: "", isLate: true };
+      const version = digestVersion(schedule.definition);
+      const entry = { ...this.#identify(schedule, change), cause: "", isLate: true, version };
       const watched = { digest: change.digest(), name, units, atMs, entry };
       void this.#update(key, { watched });
       this.#watch(key, watched);
@@ -309,7 +345,10 @@ export class BlockedChanges {
     // Keep the entry of an earlier attempt: it has a verdict, and must survive if this host is at fault.
     const earlier = this.#readEntry(schedule, change);
     if (!this.#isNew(schedule, change)) return;
-    if (earlier) return await this.#renew(schedule, key, { ...earlier, ...toStoredCause(cause) });
+    const version = digestVersion(schedule.definition);
+    if (earlier) {
+      return await this.#renew(schedule, key, { ...earlier, ...toStoredCause(cause), version });
+    }
     if (this.#own.get(key)?.failed) return;
     const failed = {
       ...toStoredCause(cause),
@@ -317,6 +356,7 @@ export class BlockedChanges {
       notBeforeMs: Math.floor(this.#options.clock.wallMs()) + INCONCLUSIVE_PAUSE_MS,
       inconclusiveTries: 1,
       isProvisional: true,
+      version,
     };
     // Without its own record, this member would never retry.
     const own = { ...failed, digest: change.digest() };
@@ -356,7 +396,8 @@ export class BlockedChanges {
         inconclusiveTries: isInconclusive ? tries + 1 : undefined,
       };
     }
-    const failed = { ...details, ...toStoredCause(cause) };
+    const version = digestVersion(schedule.definition);
+    const failed = { ...details, ...toStoredCause(cause), version };
     const isNew = this.#isNew(schedule, change);
     const own = { ...failed, digest: change.digest() };
     await Promise.all([
@@ -379,6 +420,7 @@ export class BlockedChanges {
 
   /** To be called when a schedule was removed. */
   forget(schedule: string): void {
+    this.#versions.delete(schedule);
     for (const key of [...this.#own.keys()].filter((key) => scheduleOf(key) === schedule)) {
       this.#endWatch(key);
       this.#own.delete(key);
@@ -439,6 +481,13 @@ export class BlockedChanges {
       digest: hash([schedule.entry.removals, ...checks.map(hashCheck)].join()),
       secrets: hash(versions.sort().join()),
     };
+  }
+
+  #noteVersion({ name, definition }: Schedule): void {
+    const present = digestVersion(definition);
+    const known = this.#versions.get(name);
+    if (known?.present === present) return;
+    this.#versions.set(name, { first: known?.first ?? present, previous: known?.present, present });
   }
 
   async #askArbiters(schedule: Schedule, ask: (name: string) => Promise<unknown>): Promise<void> {

@@ -26,6 +26,7 @@ import type { Clock } from "../../base/platform/runtime.ts";
 import type { HeldRepair } from "../../model/views/schedule_model.ts";
 import { findDeployment, type Schedule } from "./catalog.ts";
 import { checkValues } from "./difference.ts";
+import { digestVersion } from "./version_digest.ts";
 import { MEMBER, SCHEDULE_NAME, TOKEN } from "../../model/schedule_codec.ts";
 
 /** Longest back-off. */
@@ -78,6 +79,8 @@ interface History {
   readonly wasInterrupted?: boolean | undefined;
   /** What has asked for the last repair, as `findRequest` names it. */
   readonly request?: string | undefined;
+  /** The `digestVersion` of the version that made the last repair. Absent before 0.12.0. */
+  readonly digest?: string | undefined;
 }
 
 const HISTORY = row<History>({
@@ -104,6 +107,7 @@ const HISTORY = row<History>({
   filled: optional(TOKEN),
   wasInterrupted: optional(boolean),
   request: optional(TOKEN),
+  digest: optional(TOKEN),
 });
 
 const checkHashes = new WeakMap<Check, string>();
@@ -247,6 +251,7 @@ export class RepairLog {
         startsMs: [...history.startsMs, nowMs],
         forWarning: [isWarning, ...history.forWarning ?? []],
       },
+      digest: digestVersion(schedule.definition),
       tries: countTries(history, isWarning) + 1,
       triedWarning: isWarning && (history.tries === 0 || history.triedWarning),
       endMs: nowMs,
@@ -309,9 +314,11 @@ export class RepairLog {
 
   /**
    * Returns the history that counts now. A new epoch or a changed check resets both limits. A new version of
-   * the schedule resets only the back-off.
+   * the schedule resets only the back-off. If another version made the last repair, a rollback also leaves room
+   * for one repair within `-max-repairs`, unless a deployment has asked for that repair already.
    */
-  #current({ name, epoch, entry, definition }: Schedule, check: string): History {
+  #current(schedule: Schedule, check: string): History {
+    const { name, epoch, entry, definition, versions } = schedule;
     const present = definition.checks.find((each) => each.name === check);
     const content = present && hashCheck(present);
     const none = {
@@ -329,6 +336,11 @@ export class RepairLog {
     }
     const sinceMs = this.#clock.nowMs() - definition.brakes.repairWindowMs;
     const startsMs = history.startsMs.filter((startMs) => startMs > sinceMs);
+    const isRolledBack = versions.isRollback && history.digest !== undefined &&
+      history.digest !== digestVersion(definition);
+    if (isRolledBack && findRequest(schedule) === undefined) {
+      startsMs.splice(0, startsMs.length - (definition.brakes.maxRepairs - 1));
+    }
     return {
       ...none,
       startsMs,
@@ -336,6 +348,7 @@ export class RepairLog {
       triedWarning: history.triedWarning,
       filled: history.filled,
       request: history.request,
+      digest: history.digest,
       wasInterrupted: history.wasInterrupted,
       tries: history.version === entry.hash ? history.tries : 0,
       endMs: history.endMs,

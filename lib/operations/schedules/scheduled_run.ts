@@ -43,6 +43,7 @@ import type { Wait } from "./run_progress.ts";
 import type { ServingMemory } from "./serving_memory.ts";
 import type { LeaseUser } from "./shared_lease.ts";
 import { guardMs, repairMs } from "./timing.ts";
+import { digestVersion } from "./version_digest.ts";
 import type { RunSecrets, SecretWaitHost } from "./secret_wait.ts";
 
 /** A run, as the audit log and the node's policy see it. */
@@ -67,6 +68,8 @@ export interface DeploymentHooks {
   ignores(schedule: string, check: string): boolean;
   /** Whether the deployment that changes a schedule is a `gcheck rollback`. */
   rollsBack(schedule: string): boolean;
+  /** To be called with the checks that a verified change of a service has repaired. */
+  noteChange(schedule: Schedule, repaired: readonly string[]): void;
   /** Present while a schedule must not run. Resolves when it may. */
   findGate(name: string): Promise<void> | undefined;
   /** As in `Run`, for the stage of a deployment. */
@@ -244,7 +247,9 @@ export class ScheduledRun {
     const schedule = this.#schedule;
     const { externalBlock, repairs, serving, blocked } = this.#host;
     const hasRepairs = schedule.definition.checks.some(({ action }) => action !== undefined);
+    const readRequest = () => ({ isRollback: this.#host.deployments()?.rollsBack(schedule.name) });
     return {
+      version: () => digestVersion(schedule.definition),
       noteFingerprint: (check, hash) => {
         if (!hasRepairs) return;
         const fingerprint = hash();
@@ -260,10 +265,9 @@ export class ScheduledRun {
       },
       review: (change) => blocked.review(schedule, change),
       refresh: (change) => blocked.refresh(schedule, change),
-      findBlock: (change) => {
-        const isRollback = this.#host.deployments()?.rollsBack(schedule.name);
-        return blocked.findBlock(schedule, change, { isRollback });
-      },
+      findBlock: (change) => blocked.findBlock(schedule, change, readRequest()),
+      mayTryAgain: (change, version) =>
+        blocked.mayTryAgain(schedule, change, version, readRequest()),
       noteBlocked: (checks) => checks.forEach((it) => this.#waits.set(it, { held: "back_off" })),
       attempting: (change, retried) => {
         for (const check of change.differing) {
@@ -279,7 +283,10 @@ export class ScheduledRun {
       isNew: (check) => serving.isNew(schedule, check),
       isIgnored: (check) => this.#host.deployments()?.ignores(schedule.name, check) ?? false,
       hasFailedRepair: (check) => repairs.hasFailed(schedule, check),
-      succeeded: (change, success) => blocked.succeeded(schedule, change, success),
+      succeeded: (change, success) => {
+        this.#host.deployments()?.noteChange(schedule, success.repaired);
+        return blocked.succeeded(schedule, change, success);
+      },
       failing: (change, failure) => blocked.failing(schedule, change, failure),
       failed: (change, failure) => blocked.failed(schedule, change, failure),
     };

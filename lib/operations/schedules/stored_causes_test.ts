@@ -33,7 +33,7 @@ Deno.test("the cause of a blocked change keeps its origin", async () => {
     });
   const schedule = {
     name: "a",
-    definition: { brakes: { repairWindowMs: 1 } },
+    definition: { checks: [], brakes: { repairWindowMs: 1 } },
     entry: { hash: "a" },
   };
   const change = { service: "shop", differing: [], leftOut: [], digest: () => "a" };

@@ -23,5 +23,6 @@ export function definitionWith({ brakes: limits = {}, ...changes } = {}): Defini
 export function scheduleWith({ hash = "v1", epoch = "0.0", ...changes } = {}): Schedule {
   const definition = definitionWith(changes);
   const timetable = makeTimetable(definition.timing);
-  return { name: "base", entry: { hash, removals: 0, counter: 1 }, epoch, definition, timetable };
+  const entry = { hash, removals: 0, counter: 1 };
+  return { name: "base", entry, epoch, versions: { present: definition }, definition, timetable };
 }

@@ -365,14 +365,15 @@ class GroupChange {
 
   async #informLimits(
     subject: ChangeSubject,
-    { failure, affected }: ChangeResult,
+    { failure, affected, repaired }: ChangeResult,
     retried: ChangeBlock | undefined,
   ): Promise<void> {
     const { limits } = this.#members[0]!.run;
     if (failure === undefined) {
       const stable = affected.filter(wasStable).map(({ unit }) => unit);
       const name = nameChange(subject.differing);
-      return await limits?.succeeded(subject, { name, stable, isRetry: retried !== undefined });
+      const isRetry = retried !== undefined;
+      return await limits?.succeeded(subject, { name, stable, repaired, isRetry });
     }
     // The block lasts longer than the problems of the rollback, so its cause does not mention them.
     const state = failure.state === "broken" ? "rolled_back" : failure.state;
@@ -385,8 +386,8 @@ class GroupChange {
    * - a rollback of other files of these services, because a restart would load those files;
    * - the rollback of this very change in a schedule.
    *
-   * A batch, or a schedule with different content, does not wait for a rollback of the same files. It
-   * supersedes that rollback.
+   * A batch, a schedule with different content, or a version that gets its own attempt does not wait for a
+   * rollback of the same files. It supersedes that rollback.
    */
   #waitForRollback(
     differing: readonly Task[],
@@ -396,9 +397,12 @@ class GroupChange {
     const { pipeline: { changes }, run: { limits } } = differing[0]!;
     const own = this.#listUnended();
     const rollback = changes.listUnended().find((change) => {
-      const { state, digest = subject.digest() } = change.record;
+      const { state, digest = subject.digest(), version } = change.record;
       if (state === "open" || change.isStuck) return false;
-      if (own.includes(change)) return limits !== undefined && digest === subject.digest();
+      if (own.includes(change)) {
+        return limits !== undefined && digest === subject.digest() &&
+          !limits.mayTryAgain(subject, version);
+      }
       const units = listUnits(change.record);
       return state === "restoring" && services.some(({ unit }) => units.includes(unit));
     });

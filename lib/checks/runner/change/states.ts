@@ -84,6 +84,8 @@ export interface ChangeRecord {
   readonly stopsServices?: boolean | undefined;
   /** For `cause`, as in `QuoteMark`. */
   readonly marksQuotes?: boolean | undefined;
+  /** As in `ChangeLimits`. Absent for a batch, and before 0.12.0. */
+  readonly version?: string | undefined;
 }
 
 /** What moves a change to its next state. */
@@ -131,6 +133,7 @@ export const CHANGE_RECORD: Codec<ChangeRecord> = row<ChangeRecord>({
   filesId: optional(ID),
   stopsServices: optional(boolean),
   marksQuotes: trailing(boolean),
+  version: trailing(ID),
 });
 
 /** Returns the record after an event. Returns the same object if the event changes nothing. */

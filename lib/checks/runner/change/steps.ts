@@ -103,6 +103,8 @@ export interface ChangeResult {
    * name.
    */
   readonly changed: ReadonlyMap<string, Changed>;
+  /** As in `ChangeSuccess`. */
+  readonly repaired: readonly string[];
   /** The completed steps in order, such as `wrote /etc/a` and `reloaded nginx`. */
   readonly done: readonly string[];
   /** The services that subscribe to a repaired check. */
@@ -122,6 +124,7 @@ export class ChangeSteps {
   readonly #id = crypto.randomUUID();
   readonly #untilMs: number;
   readonly #changed = new Map<string, Changed>();
+  readonly #repaired: string[] = [];
   /** The changed checks for which no service restarts, as after the hold of a package. */
   readonly #sparing = new Set<string>();
   /** The unit files of the repairs so far. */
@@ -152,6 +155,7 @@ export class ChangeSteps {
       services: services.map((it) => recordService(it, chooseVerb(it, it.verbs.keys())!)),
       restarts: [],
       changesUnits: false,
+      version: this.#first.run.limits?.version(),
     }, review);
     let failure: ChangeFailure | undefined;
     try {
@@ -166,7 +170,8 @@ export class ChangeSteps {
       failure = await this.#fail(error);
     }
     const affected = this.#listAffected();
-    return { changed: this.#changed, done: this.#done, affected, ...failure && { failure } };
+    const result = { changed: this.#changed, repaired: this.#repaired, done: this.#done, affected };
+    return { ...result, ...failure && { failure } };
   }
 
   /**
@@ -421,6 +426,7 @@ export class ChangeSteps {
     this.#requireRunning();
     if (result === undefined) {
       this.#changed.set(task.check.name, { found, output: "" });
+      this.#repaired.push(task.check.name);
       await task.pipeline.replaced?.keep(task, plan, this.#id);
       auditStart(task, plan);
       const { written, restored } = listReloadedFiles(plan ?? { operations: [] });

@@ -15,6 +15,7 @@ import { signerOf } from "../../signed_submission.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
 import { readCurrentVersions } from "../secrets/secret_requests.ts";
 import { unknownSchedule } from "../../../monitoring/collectors/selection.ts";
+import { resumeAfterRollback } from "./rollback_halt.ts";
 import { AUTO } from "./schedule_arbiters.ts";
 import {
   type ClusterFacts,
@@ -75,7 +76,10 @@ export async function rollBack(context: ContextOf<"schedule">, name: string): Pr
       `the previous version has failed, so all members keep the current version of ${name}`,
     );
   }
-  return printChange(context, change);
+  const status = printChange(context, change);
+  const isStored = !change.failures && change.change !== "unchanged" && !context.settings.dryRun;
+  if (isStored) await resumeAfterRollback(plan, change, signer);
+  return status;
 }
 
 /**

@@ -11,7 +11,7 @@ import { pause } from "../../../base/platform/on_abort.ts";
 import { diffDefinitions } from "../../../operations/schedules/difference.ts";
 import type { DefinitionVersions, StagedVersion } from "../../../operations/schedules/versions.ts";
 import { listAwaited } from "../../../model/views/fleet/awaited_runs.ts";
-import type { MemberStatus } from "../../../model/views/fleet_model.ts";
+import type { FleetStatus, MemberStatus } from "../../../model/views/fleet_model.ts";
 import { isTargeted } from "../../../model/views/member_selection.ts";
 import { describeNames } from "../../../model/views/name_list.ts";
 import { findingsOf } from "../../../model/views/outcomes.ts";
@@ -37,6 +37,7 @@ import { judgeStage, pollMs, stopsRollout } from "./stage_verdict.ts";
 import type { MemberReceipt } from "../../../daemon/api/message_parts.ts";
 import { writeVersions } from "./schedule_entry.ts";
 import { type MemberStage, runStages } from "./stage_loop.ts";
+import { resumeAfterRollback } from "./rollback_halt.ts";
 import { requireRoom } from "./schedule_size.ts";
 
 /** The width of a list of members in a line. */
@@ -145,7 +146,9 @@ async function rollOut(
   const { context, name, versions: { stage: earlier } } = plan;
   const definition = plan.next.present!;
   const rollout = context.settings.rollout!;
-  const failedBefore = await failuresBefore(plan);
+  const before = await apiOf(context).status();
+  const wasHalted = before.schedules.some((each) => each.name === name && each.haltedBy);
+  const failedBefore = listFailing(before, name);
   const changed = new Set(plan.change.differences?.map(({ check }) => check));
   const isKnownFailure = (node: string, check: string) =>
     !changed.has(check) && failedBefore.get(node)?.has(check) === true;
@@ -204,13 +207,13 @@ async function rollOut(
   const last = { ...plan, ...failures.length > 0 ? planToEndStage(context, stored) : stored };
   const version = stored.current.entry!.counter + 1;
   const { change, receipts } = await writePlan(last, signer);
+  if (failures.length > 0 && !wasHalted) await resumeAfterRollback(plan, { receipts }, signer);
   const result = { ...plan.change, change, version, receipts, isDifferenceShown: true } as const;
   return failures.length > 0 ? { ...result, failures } : result;
 }
 
 /** The checks that do not pass with the present version, by member. */
-async function failuresBefore({ context, name }: Plan): Promise<Map<string, Set<string>>> {
-  const { members, schedules } = await apiOf(context).status();
+function listFailing({ members, schedules }: FleetStatus, name: string): Map<string, Set<string>> {
   const info = schedules.find((each) => each.name === name);
   return new Map(members.map((member) => {
     const run = member.runs.find((each) =>

@@ -47,6 +47,17 @@ export interface PlannedScheduleRecord {
   readonly too_old?: readonly string[];
   /** Present if the schedule cannot repair on any member, because it is in this state. */
   readonly state?: "paused" | "halted" | "blocked";
+  /** Present if `deploy` would watch its stages because of a restart, a reload or an action. */
+  readonly watch?: PlannedWatchRecord;
+}
+
+/** How long `deploy` would watch the stages of a schedule. */
+export interface PlannedWatchRecord {
+  readonly first_stage_ms: number;
+  /** Absent if there is only one stage. */
+  readonly last_stage_ms?: number;
+  /** False if the watch depends on an action that may not be needed. */
+  readonly certain: boolean;
 }
 
 /** What one check would do. Members on which it would do the same share one step. */

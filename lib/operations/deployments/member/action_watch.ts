@@ -1,9 +1,11 @@
 /**
- * Watches the services that the action of a file has restarted. Its text need not name them, so they are found by
- * comparing all services before and after it. systemd restarts a crashed service too fast for a check to see that.
+ * Watches the services that actions have restarted. Their text need not name them, so they are found by
+ * comparing all services before and after. systemd restarts a crashed service too fast for a check to see that.
  * @module
  */
 import { ignoreHostError } from "../../../base/errors.ts";
+import { findRepair } from "../../../checks/repairs/traits.ts";
+import type { Check, CheckResult } from "../../../model/check.ts";
 import type { ServiceStarts } from "../../../checks/probes/service_starts.ts";
 import type { Runner } from "../../../checks/runner/runner.ts";
 
@@ -11,6 +13,8 @@ import type { Runner } from "../../../checks/runner/runner.ts";
 export class ActionWatch {
   readonly #runner: Pick<Runner, "listServiceStarts">;
   #restarted: Promise<string[]> | undefined;
+  /** The checks whose only repair is their action, and that have run it. */
+  readonly #acted = new Set<string>();
 
   /** The check that has the first action. */
   readonly check: string;
@@ -21,6 +25,19 @@ export class ActionWatch {
     this.#runner = runner;
     this.check = check;
     this.before = this.#read();
+  }
+
+  /** To be called before each action whose effect must last. */
+  noteAction(check: Check): void {
+    if (findRepair(check) === undefined) this.#acted.add(check.name);
+  }
+
+  /**
+   * Whether a result shows that the effect of an action has not lasted, as when the program that it has started
+   * is gone. The drift of a managed file shows nothing of that kind.
+   */
+  isRelapse({ check, outcome }: CheckResult): boolean {
+    return this.#acted.has(check) && outcome.status !== "warning";
   }
 
   /** To be called when the actions have ended. */

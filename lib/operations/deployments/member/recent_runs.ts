@@ -3,12 +3,13 @@
  * with the version that it runs.
  * @module
  */
-import { type CheckResult, isAtMostWarning } from "../../../model/check.ts";
+import { type Check, type CheckResult, isAtMostWarning, isSuccess } from "../../../model/check.ts";
+import { findRepair } from "../../../checks/repairs/traits.ts";
 import { withoutHeldPrefix } from "../../../model/reason_patterns.ts";
 import type { Schedule } from "../../schedules/catalog.ts";
 import { isWaiting } from "../../schedules/run_progress.ts";
 import type { HeldRepair, RepairEvent, ScheduleRan } from "../../../model/views/schedule_model.ts";
-import { digestVersion } from "../record.ts";
+import { digestVersion } from "../../schedules/version_digest.ts";
 import type { DeploymentHost } from "./host.ts";
 
 /** A check that has failed within this time counts as flaky. */
@@ -22,15 +23,29 @@ export class RunMemory {
   last: ScheduleRan | undefined;
   /** Whether a run has been due since the daemon's start. */
   isStarted = false;
-  /** The `digestVersion` of the version that `repairs` belong to. */
+  /** The `digestVersion` of the version that `repairs` and `changed` belong to. */
   digest: string | undefined;
   /** By check: the result of its last repair, or what it has found if that repair is running. */
   readonly repairs: Map<string, CheckResult> = new Map();
+  /** The checks that the verified changes of services have repaired. Of each change, `repairs` has only one. */
+  readonly changed: Set<string> = new Set();
   readonly repairing: Set<string> = new Set();
   /** By check: when it last failed outside a deployment. */
   readonly failedAtMs: Map<string, number> = new Map();
   /** The checks that failed in the last run for which the member was in service, and needed no repair. */
   servedWith: ReadonlySet<string> = new Set();
+
+  forgetRepairs(): void {
+    this.repairs.clear();
+    this.changed.clear();
+  }
+
+  /** Whether the repair of a check has run under this version, and has worked. */
+  hasRepaired({ name, isFollowed }: Check): boolean {
+    if (this.changed.has(name)) return true;
+    const result = isFollowed ? undefined : this.repairs.get(name);
+    return result !== undefined && isSuccess(result.outcome);
+  }
 }
 
 /** The state of the run of a schedule's current version. */
@@ -61,7 +76,7 @@ export class RecentRuns {
     const schedule = this.#host.schedules.findActive(name);
     if (this.#host.catalog.get(name) !== undefined) this.#memories.set(name, memory);
     const digest = schedule && digestVersion(schedule.definition);
-    if (memory.digest !== digest) memory.repairs.clear();
+    if (memory.digest !== digest) memory.forgetRepairs();
     memory.digest = digest;
     return memory;
   }
@@ -97,18 +112,37 @@ export class RecentRuns {
     return !results.some(({ check }) => repairable.has(check));
   }
 
-  /** Records the start or the end of a repair. */
-  noteRepair({ type, schedule, check, result }: RepairEvent): void {
-    const { repairs, repairing } = this.of(schedule);
+  /**
+   * Records the start or the end of a repair. A check that needs its action again and again, such as a clean-up,
+   * is flaky. A release needs it only once.
+   */
+  noteRepair({ type, schedule, check, result }: RepairEvent, isDeploying: () => boolean): void {
+    const { repairs, repairing, failedAtMs } = this.of(schedule);
+    const isRepeated = type === "repair_started" && repairs.has(check);
+    if (isRepeated && this.#hasOnlyAction(schedule, check) && !isDeploying()) {
+      failedAtMs.set(check, this.#host.clock.nowMs());
+    }
     // A repair that began under an earlier version says nothing about this one.
     if (type === "repair_started" || repairs.has(check)) repairs.set(check, result);
     if (type === "repair_started") repairing.add(check);
     else repairing.delete(check);
   }
 
+  #hasOnlyAction(schedule: string, check: string): boolean {
+    const { checks = [] } = this.#host.catalog.get(schedule)?.definition ?? {};
+    return checks.some((each) => each.name === check && findRepair(each) === undefined);
+  }
+
+  /** Records the repairs of a service's change that was verified. */
+  noteChange({ name, definition }: Schedule, repaired: readonly string[]): void {
+    const { digest, changed } = this.of(name);
+    if (digest !== digestVersion(definition)) return;
+    for (const check of repaired) changed.add(check);
+  }
+
   /** Forgets the repairs so far, because a new deployment has not asked for them. */
   forgetRepairs(name: string): void {
-    this.of(name).repairs.clear();
+    this.of(name).forgetRepairs();
   }
 
   /** How far a schedule is. After a restart of the daemon, this starts the run that answers that. */

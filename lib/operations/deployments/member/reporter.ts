@@ -3,11 +3,7 @@
  * @module
  */
 import { formatDuration } from "../../../base/duration.ts";
-import {
-  hasRestartAction,
-  listRestarted,
-  wantsRunningService,
-} from "../../../checks/repairs/restarts.ts";
+import { listRestarted, wantsRunningService } from "../../../checks/repairs/restarts.ts";
 import type { Check } from "../../../model/check.ts";
 import type { StagedChanges } from "../undo/staged_changes.ts";
 import type { Schedule } from "../../schedules/catalog.ts";
@@ -17,7 +13,8 @@ import {
   type ScheduleRan,
 } from "../../../model/views/schedule_model.ts";
 import { describeStageFailure } from "../../../model/views/stage_failure.ts";
-import { type Deployment, digestVersion, isIgnored } from "../record.ts";
+import { type Deployment, isIgnored } from "../record.ts";
+import { digestVersion } from "../../schedules/version_digest.ts";
 import {
   type DeploymentReport,
   type NewFailure,
@@ -36,7 +33,7 @@ import { findExcuse } from "./excuses.ts";
 import { findLostPorts } from "./listeners.ts";
 import { InspectionRounds } from "./rounds.ts";
 import { explainRepair } from "../cause.ts";
-import { followingAction, managesPath } from "../../../checks/repairs/traits.ts";
+import { hasOwnAction } from "../../../checks/repairs/traits.ts";
 
 /** A report names this many old failures. */
 const OLD_FAILURES_MAX = 100;
@@ -110,9 +107,11 @@ export class Reporter {
 
   /** Resolves when a repair of a staged schedule may start. */
   async beforeRepair({ name }: Schedule, check: Check): Promise<void> {
-    if (!mayLoadChange(check)) return;
+    if (!hasOwnAction(check)) return;
     const watch = this.#actions.get(name) ?? new ActionWatch(this.#host.runner, check.name);
     this.#actions.set(name, watch);
+    // An action that is needed regularly, such as a clean-up, says nothing about the release.
+    if (!this.#runs.of(name).failedAtMs.has(check.name)) watch.noteAction(check);
     await watch.before;
   }
 
@@ -186,7 +185,7 @@ export class Reporter {
       runs,
       repairs: repaired.size,
       isRepairing: repairing.size > 0,
-      hasRestarted: services.length > 0 || changed.some(mayLoadChange),
+      hasRestarted: services.length > 0 || changed.some(hasOwnAction),
       drain: this.#readDrain(name),
       mended: isHarmed ? [] : this.#inspector.listMended(name),
       isIrreversible: changed.some((it) =>
@@ -305,11 +304,6 @@ export class Reporter {
       formatDuration(guard.timeoutMs)
     } (-healthy-timeout) ${why}`;
   }
-}
-
-/** The action of a file may start anything, as `docker compose up` does. */
-function mayLoadChange(check: Check): boolean {
-  return managesPath(check) ? !!followingAction(check) : hasRestartAction(check);
 }
 
 /** Whether a failing check of a drained member counts at once. Otherwise it has `-healthy-timeout` to pass. */

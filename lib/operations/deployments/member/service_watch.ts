@@ -55,7 +55,8 @@ export class ServiceWatch {
   /** To be called for each repair on this member; with `found` if it belongs to the watched schedule. */
   noteRepair(found?: CheckResult): void {
     this.#starts = undefined;
-    if (found === undefined || !this.#watched.has(found.check)) return;
+    if (found === undefined) return;
+    if (!this.#watched.has(found.check) && !this.#actions?.isRelapse(found)) return;
     const reason = `it failed after the change, and needed a repair: ${embedReason(found.outcome)}`;
     this.relapses.set(found.check, reason);
   }

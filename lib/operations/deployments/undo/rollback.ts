@@ -7,7 +7,7 @@
  * allowed. The methods are safe to repeat, and reject with `HostError`.
  * @module
  */
-import { type Check, isSuccess } from "../../../model/check.ts";
+import type { Check } from "../../../model/check.ts";
 import { hasSucceeded } from "../../../checks/runner/actions/ended_action.ts";
 import type { RecordedService } from "../../../checks/runner/change/states.ts";
 import { runsAtOnce } from "../../schedules/timing.ts";
@@ -116,13 +116,11 @@ export class UndoSteps {
   }
 
   /** Ends the rollback after the run of the old version, whose repairs are given. */
-  async finish({ repairs }: RunMemory, warnings: readonly string[]): Promise<StageRollback> {
+  async finish(memory: RunMemory, warnings: readonly string[]): Promise<StageRollback> {
     const { retained } = this.#host.runner;
     const old = this.#old;
     const reverted = this.#reverted;
-    const repaired = old.filter(({ name }) =>
-      repairs.has(name) && isSuccess(repairs.get(name)!.outcome)
-    );
+    const repaired = old.filter((check) => memory.hasRepaired(check));
     const lasting: CheckRemark[] = [];
     for (const entry of this.#log.entries) {
       const { id, check, path, changed } = entry;

@@ -243,6 +243,9 @@ function makeService(name: string, files: Files, story: Story): object {
     ) => [check, { ...fields, action: "launch" }]);
     return { ...Object.fromEntries(launching), answers: ask(name) };
   }
+  if (name === "app" && story.installer) {
+    return { ...Object.fromEntries(checks), ...makeInstaller(checks.map(([it]) => it), story) };
+  }
   const purge = {
     type: "file_exists",
     path: `/srv/${name}`,
@@ -254,6 +257,21 @@ function makeService(name: string, files: Files, story: Story): object {
     ...Object.keys(files).some(isSite) && { "file purge": { ...purge, ...repair } },
     runs: { type: "service", name, restart_after: "file *", recheck: "2s", ...repair },
     answers: { ...ask(name), depends_on: "runs" },
+  };
+}
+
+/** Only the `files` differ between two releases. No command has a word that says what it does. */
+function makeInstaller(files: readonly string[], { installer }: Story): object {
+  const timeout = { action_timeout: "15s" };
+  const installed = { ...ask("installed"), action: "ship", depends_on: files, ...timeout };
+  if (installer === "script") {
+    return { installed, answers: { ...ask("app"), depends_on: "installed" } };
+  }
+  const subscription = { restart_after: "installed", recheck: "2s", repair: true, ...timeout };
+  return {
+    installed,
+    runs: { type: "service", name: "app", ...subscription },
+    answers: { ...ask("app"), depends_on: "runs" },
   };
 }
 

@@ -1,6 +1,7 @@
 /**
  * Draws the story of a seed. Those of even seeds have a command in or just after an outage. In those that
- * end in 9, a member returns, joins or changes its tags during a deploy.
+ * end in 9, a member returns, joins or changes its tags during a deploy. In those that end in 7, only an action
+ * installs a release.
  * @module
  */
 import { SeededRandom } from "../../simulator/time.ts";
@@ -66,6 +67,8 @@ export function drawStory(seed: number): Story {
     ]
     : seed % 10 === 9
     ? [drawArrival, drawArrival, drawOtherRole]
+    : seed % 10 === 7
+    ? [drawInstaller]
     : random.chance(0.7)
     ? [drawMixed]
     : [drawCommit, drawOutsideView, drawLastingDamage];
@@ -160,6 +163,23 @@ function drawArrival(random: SeededRandom): Plot {
     };
   const flaw = random.pick([undefined, undefined, "bad proxy", "late crash"]);
   return { size: 3, rounds: [{ edits, flaw, watches: true, disturbances: [disturbance] }] };
+}
+
+/** An action installs a release. It is good, is bad at once or later, or is rolled back in an outage. */
+function drawInstaller(random: SeededRandom, size: number): Plot {
+  const installer = random.pick(["script", "subscribed"] as const);
+  const flaw = random.pick([undefined, "no start", "no answer", "late crash", "late crash"]);
+  if (flaw === undefined && random.chance(0.5)) return { installer, ...drawRollback(random, size) };
+  const disturbances = drawDisturbances(random, [CLIENT_ENDS, MEMBER_FAULTS], 0.2);
+  const first: Round = {
+    edits: random.pick([["release"], ["release", "migration"]]),
+    flaw,
+    watches: flaw === "late crash" || random.chance(0.2),
+    retries: Number(flaw !== undefined && disturbances.length === 0 && random.chance(0.4)),
+    disturbances,
+    staysAway: random.chance(0.4),
+  };
+  return { installer, rounds: random.chance(0.3) ? [first, { edits: ["release"] }] : [first] };
 }
 
 /** The canary or another member leaves the target for a while. */

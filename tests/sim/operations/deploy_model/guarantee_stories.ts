@@ -32,6 +32,10 @@ export const GUARANTEE_STORIES: Record<string, Omit<Story, "seed" | "size">> = {
     restartsItself: true,
     rounds: [{ edits: [], flaw: "late proxy", watches: true }],
   },
+  "2: a release that a script has started is watched": {
+    installer: "script",
+    rounds: [{ edits: [], flaw: "late crash", watches: true }],
+  },
   "2: a new password hides what a rename breaks, also in a retry": {
     rounds: [{ edits: ["rename", "password"], flaw: "no answer", retries: 1 }],
   },
@@ -40,6 +44,10 @@ export const GUARANTEE_STORIES: Record<string, Omit<Story, "seed" | "size">> = {
   },
   "3: a release that its migration needs outlasts a bad proxy": {
     rounds: [{ edits: ["rename"], flaw: "bad proxy" }],
+  },
+  "3: a rollback repeats the action that has installed a bad release": {
+    installer: "subscribed",
+    rounds: [{ edits: [], flaw: "no start", retries: 1 }, RELEASE],
   },
   "3: a rollback cannot fix one member": {
     rounds: [RELEASE, { ...ROLLBACK, outage: { ...ALL_SICK, stuck: "n1" }, retries: 1 }],

@@ -55,6 +55,8 @@ export class FleetHost {
   #outage: (Outage & { readonly release: string }) | undefined;
   /** Separate from that of the world, so that the nth run of a check has the same luck in any product. */
   readonly #luck: SeededRandom;
+  /** The release that an action has installed. */
+  #installed: Files = { ...FIRST_SOURCE.app, ...UNMANAGED };
   #changedAtMs = -Infinity;
   #steadyRuns = 0;
   #flakedAtMs = -Infinity;
@@ -87,7 +89,8 @@ export class FleetHost {
     linux.programs.serve = (call) => this.#serve(call);
     linux.programs.migrate = (call) => this.#migrate(call);
     linux.programs.ask = ({ args: [name] }) => this.#ask(name!);
-    linux.programs.launch = () => this.#launch();
+    linux.programs.launch = () => this.#launch("proxy");
+    linux.programs.ship = () => this.#install();
     linux.programs.load = () =>
       this.#recordStart("keys", this.#read("keys", { withHidden: false }));
     linux.programs.save = ({ args: [script] }) => this.#recordStart("backup", { script });
@@ -172,7 +175,27 @@ export class FleetHost {
     );
   }
 
+  /** The files with which a service would start now. */
+  #readForStart(name: string): Files {
+    const isInstalled = name === "app" && this.#estate.story.installer !== undefined;
+    return isInstalled ? this.#installed : this.#read(name, { withHidden: false });
+  }
+
+  /** A script compares the release that runs, as `docker compose ps` would. */
+  get #hasWantedRelease(): boolean {
+    const isScript = this.#estate.story.installer === "script";
+    const found = isScript ? this.#loaded.get("app") : this.#installed;
+    return listFiles(found) === listFiles(this.#read("app", { withHidden: false }));
+  }
+
+  async #install(): Promise<number> {
+    this.#installed = this.#read("app", { withHidden: false });
+    this.#changedAtMs = this.#estate.world.nowMs;
+    return this.#estate.story.installer === "script" ? await this.#launch("app") : 0;
+  }
+
   #ask(name: string): number {
+    if (name === "installed") return Number(!this.#hasWantedRelease);
     if (this.#passes(name)) return 0;
     this.#estate.record({ type: "failure", node: this.member.name, check: name });
     return 1;
@@ -196,9 +219,9 @@ export class FleetHost {
     );
   }
 
-  async #launch(): Promise<number> {
+  async #launch(name: string): Promise<number> {
     const { systemd } = this.linux;
-    const unit = systemd.unit("proxy.service");
+    const unit = systemd.unit(`${name}.service`);
     systemd.resetFailed(unit);
     return Number(!await systemd.restart(unit));
   }
@@ -269,7 +292,7 @@ export class FleetHost {
 
   async #prepare({ args: [schedule], signal }: ProgramCall): Promise<number> {
     const [estate, node] = [this.#estate, this.member.name];
-    const files = this.#read(schedule!, { withHidden: false });
+    const files = this.#readForStart(schedule!);
     if (!estate.pioneers.has(files.conf!)) estate.pioneers.set(files.conf!, node);
     this.#recordStart(schedule!, files);
     if (schedule === "db") estate.hasHiccup = false;
@@ -282,7 +305,7 @@ export class FleetHost {
     const { signal } = ending;
     stopped.addEventListener("abort", () => ending.abort());
     if (name === "app") this.#crash = ending;
-    const files = this.#read(name!, { withHidden: false });
+    const files = this.#readForStart(name!);
     this.#loaded.set(name!, files);
     if (hasEffect(files, "fatal") && !await this.linux.sleep(CRASH_AFTER_MS, signal)) {
       this.#estate.onFatal(this);

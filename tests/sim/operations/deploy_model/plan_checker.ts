@@ -68,7 +68,7 @@ export function* checkPlan(
 
 /** What the repair of a check changes: a file, and the service or action that has the name of the schedule. */
 function listSubjects(schedule: string, check: string): string[] {
-  if (check === "migrated") return [schedule];
+  if (check === "migrated" || check === "installed") return [schedule];
   const [, file] = /^file (.+)/.exec(check) ?? [];
   return file ? [schedule, `${schedule}/${file}`] : [];
 }

@@ -134,6 +134,11 @@ export interface Story {
   readonly balancer?: "each" | "random" | undefined;
   /** Whether the files of `proxy` have an action that loads them, in place of a `service` check. */
   readonly hasPlainAction?: boolean;
+  /**
+   * If present, the files of `app` only name a release, which an action installs. Either that `script` also
+   * starts it, or the service is `subscribed` to the check of the action.
+   */
+  readonly installer?: "script" | "subscribed";
   /** Whether `app` and `proxy` have `-fail-when 2`. */
   readonly hasThreshold?: boolean;
   /** Whether the units have `Restart=on-failure`. */

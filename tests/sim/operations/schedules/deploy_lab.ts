@@ -51,7 +51,10 @@ export function makeFileContext(
 }
 
 /** Starts the members. `files` are as in `makeFileContext`. */
-export async function startLab(size: number, { isKeyed = false, settings = {} } = {}) {
+export async function startLab(
+  size: number,
+  { isKeyed = false, hasService = true, settings = {} } = {},
+) {
   const world = new DaemonWorld({
     settings: { ...settings, ...isKeyed && { keyringFile: "keys" } },
   });
@@ -62,7 +65,9 @@ export async function startLab(size: number, { isKeyed = false, settings = {} } 
     await daemon.start();
   }
   await world.pass(5_000);
-  const services = world.daemons.map((member) => new WorldService(member, world, OLD));
+  const services = hasService
+    ? world.daemons.map((member) => new WorldService(member, world, OLD))
+    : [];
   const files: Record<string, object | string> = {};
   const folders = new MemoryFolders();
   const gcheck = (line: string, { context = {}, ...options } = {}) =>

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { chooseWatchMs } from "./stage_watch.ts";
+import { chooseWatchMs } from "./watch_times.ts";
 
 Deno.test("a canary has its full watch, and a last stage that has restarted at most 30 seconds", () => {
   // The seconds without -stage-delay, and with 0s, 10s and 5m.

@@ -1,0 +1,69 @@
+/**
+ * Which stages are watched, and for how long. Any action counts as a restart, whatever its text.
+ * @module
+ */
+import { formatDuration } from "../../base/duration.ts";
+import { supports } from "../../base/features.ts";
+import { hasOwnAction } from "../../checks/repairs/traits.ts";
+import type { Check } from "../../model/check.ts";
+import { resolveRollout, stageCount } from "../../model/stage_sizes.ts";
+import type { MemberInfo } from "../../model/views/read_model.ts";
+import type { PlannedWatchRecord } from "../../model/views/records/plan_records.ts";
+import type { ScheduleProgress } from "../../operations/deployments/report.ts";
+import { runsAtOnce } from "../../operations/schedules/timing.ts";
+import { CANARY_WATCH_MS, DEPLOY_STAGES, LAST_WATCH_MS } from "../definitions/deploy.ts";
+import { hasNewDefinition } from "./planned_versions.ts";
+import type { SchedulePreview } from "./preview.ts";
+import { StepMembers } from "./step_members.ts";
+import { isChange, runsAction } from "./steps.ts";
+
+/** How long a stage is watched. `delayMs` is `-stage-delay`, if that is given. */
+export function chooseWatchMs(
+  { isFirst, isLast, hasRestarted }: Readonly<
+    Record<"isFirst" | "isLast" | "hasRestarted", boolean>
+  >,
+  delayMs: number | undefined,
+): number {
+  if (isFirst) return delayMs ?? (hasRestarted ? CANARY_WATCH_MS : 0);
+  if (!isLast) return delayMs ?? 0;
+  return hasRestarted ? Math.min(LAST_WATCH_MS, delayMs ?? Infinity) : 0;
+}
+
+/** Whether a member has restarted a service or run an action, or may have and cannot say. */
+export function mayHaveRestarted(
+  member: Pick<MemberInfo, "version">,
+  progress: ScheduleProgress | undefined,
+  checks: readonly Check[],
+): boolean {
+  const { hasRestarted = false, repairs = 0 } = progress ?? {};
+  if (supports(member, "reportsAllActions")) return hasRestarted;
+  return hasRestarted || (repairs > 0 && checks.some(hasOwnAction));
+}
+
+/** The watch that the restarts and actions of a plan would bring; undefined if there is none. */
+export function planWatch(preview: SchedulePreview): PlannedWatchRecord | undefined {
+  const { plan, draft, steps } = preview;
+  const { rollout = DEPLOY_STAGES, watchMs } = plan.context.settings;
+  if (!runsAtOnce(draft) || watchMs === 0) return undefined;
+  const causes = steps.filter((step) =>
+    step.restarts.length > 0 || runsAction(step, draft!.checks)
+  );
+  const { count } = new StepMembers({ preview, isNew: hasNewDefinition(plan) });
+  if (causes.length === 0 || count === 0) return undefined;
+  const choose = (isFirst: boolean) =>
+    Math.ceil(chooseWatchMs({ isFirst, isLast: !isFirst, hasRestarted: true }, watchMs));
+  const hasLast = stageCount(resolveRollout(rollout, count), count) > 1;
+  return {
+    first_stage_ms: choose(true),
+    ...hasLast && { last_stage_ms: choose(false) },
+    certain: watchMs !== undefined || causes.some(isChange),
+  };
+}
+
+/** A planned watch for people. */
+export function describeWatch(watch: PlannedWatchRecord): string {
+  const { first_stage_ms: firstMs, last_stage_ms: lastMs, certain } = watch;
+  const condition = certain ? "" : "if an action runs, ";
+  const last = lastMs === undefined ? "" : `, and the last for ${formatDuration(lastMs)}`;
+  return `${condition}the first stage is watched for ${formatDuration(firstMs)}${last}`;
+}
