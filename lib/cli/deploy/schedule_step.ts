@@ -351,7 +351,9 @@ export class ScheduleStep {
     const hit = listHitMembers(running.history, running.session.deployment, index);
     const failing = await FailingMembers.read({ ...running, index, preview, hit, keepers });
     this.#failing = failing;
-    this.#watch = new StepWatch(running, plan, failing);
+    const hasLaterFix = (node: string) =>
+      running.steps.slice(index + 1).some((step) => step.#failing?.hasOldFailureFixed(node));
+    this.#watch = new StepWatch(running, plan, failing, hasLaterFix);
     const hasBroken = due.some((node) => failing.isBroken(node));
     // A repair of the old version may still fail on a silenced member, and halt the new one there.
     const mayHalt = preview.silenced.length > 0 && brakes.maxFailures !== undefined;

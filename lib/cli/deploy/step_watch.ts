@@ -28,6 +28,7 @@ export class StepWatch {
   readonly #running: Running;
   readonly #plan: Plan;
   readonly #failing: FailingMembers;
+  readonly #hasLaterFix: (node: string) => boolean;
   /** A watch that was put off. Its time runs on beside the later stages and steps. */
   #open: { readonly nodes: readonly string[]; readonly endMs: number } | undefined;
   /** The length of a watch that moves to the next stage. */
@@ -35,7 +36,14 @@ export class StepWatch {
   /** Whether a stage has been watched to the end. */
   #hasWatched = false;
 
-  constructor(running: Running, plan: Plan, failing: FailingMembers) {
+  /** `hasLaterFix` says whether a later step has proven to fix a member, which must get this step first. */
+  constructor(
+    running: Running,
+    plan: Plan,
+    failing: FailingMembers,
+    hasLaterFix: (node: string) => boolean,
+  ) {
+    this.#hasLaterFix = hasLaterFix;
     this.#running = running;
     this.#plan = plan;
     this.#failing = failing;
@@ -99,7 +107,8 @@ export class StepWatch {
     const { since = step } = findSecretSpan(this.#running.session.deployment, step) ?? {};
     const awaitsCanary = since < step && !this.#hasWatched;
     return pending.filter((node) =>
-      awaitsCanary ? this.#failing.hasOldFailureFixed(node) : this.#failing.hasProvenFix(node)
+      this.#hasLaterFix(node) ||
+      (awaitsCanary ? this.#failing.hasOldFailureFixed(node) : this.#failing.hasProvenFix(node))
     );
   }
 

@@ -60,6 +60,8 @@ function* checkReverts(trace: Trace): Generator<Violation> {
   for (
     const start of listReverts(trace).filter(({ atMs }) => atMs < (reason?.startMs ?? Infinity))
   ) {
+    // A member that was left out of an earlier round catches up on that round's migration.
+    if (start.schedule === "schema" && !includes(start.files, old.schema)) continue;
     const hasLeft = facts.some(({ kind, node, isMidChange, atMs, endMs }) =>
       kind === "other role" && isMidChange && node === start.node && atMs <= start.atMs &&
       start.atMs <= endMs
