@@ -13,7 +13,7 @@ import type { ValueKind } from "../../base/flags/flag_table.ts";
 
 /** The interval of a role that becomes a new schedule. */
 export const ROLE_EVERY_MS = 300_000;
-/** How long `deploy` watches a canary that has restarted or reloaded a service. */
+/** How long `deploy` watches a canary that has restarted or reloaded a service, or has run an action. */
 export const CANARY_WATCH_MS = 60_000;
 /** The longest time for which it watches the last stage after such a change. */
 export const LAST_WATCH_MS = 30_000;
@@ -126,10 +126,10 @@ const ROLLING = {
       "starts. The first stage is monitored even if it is the only stage. The last stage is " +
       `monitored for at most ${
         formatDuration(LAST_WATCH_MS)
-      }, if it has restarted or reloaded a service.`,
+      }, if it has run an action, or restarted or reloaded a service.`,
     unset: "the value in the fleet file. If the file sets no delay, the first stage is " +
-      `monitored for ${formatDuration(CANARY_WATCH_MS)} if it has restarted or reloaded a ` +
-      "service. The stages between the first and the last are then not monitored",
+      `monitored for ${formatDuration(CANARY_WATCH_MS)} if it has done one of these. ` +
+      "The stages between the first and the last are then not monitored",
   },
   "confirm-canary": {
     field: "confirmsCanary",
