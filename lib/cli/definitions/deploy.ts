@@ -90,7 +90,8 @@ const ROLLING = {
       "that fails is still rolled back.\n" +
       "- Your change adds a step that the plan marks as `cannot work`.\n" +
       "- You have given a schedule a target that selects no member and looks like a typo, such as " +
-      "`rloe=web`, or that no longer selects any member.\n" +
+      "`rloe=web` or `role=`, or that no longer selects any member.\n" +
+      "- A name in `-nodes` looks like a typo of a member that would lose the schedule.\n" +
       "- No member can test the change, for example because all are down. The schedule is " +
       "then stored untested.\n" +
       "- A rollback restores the check of a file that another schedule now manages.",
