@@ -45,6 +45,8 @@ export class SshServer implements AsyncDisposable {
       "sshd_config",
       `ListenAddress 127.0.0.1:${this.port}\nHostKey ${folder}/host\nPidFile none\n` +
         `AuthorizedKeysFile ${folder}/id.pub\nStrictModes no\nAcceptEnv *\nAllowTcpForwarding no\n` +
+        // Root's own start-up files may be slow.
+        `SetEnv HOME=${folder}\n` +
         "PasswordAuthentication no\nKbdInteractiveAuthentication no\n" +
         'ForceCommand HOME=$HOST_FOLDER PATH=$HOST_FOLDER:/usr/bin:/bin sh -c "$SSH_ORIGINAL_COMMAND"\n',
     );

@@ -11,7 +11,7 @@ import { formatDuration } from "../../base/duration.ts";
 import { GossipcheckError, UnreachableError } from "../../base/errors.ts";
 import { CLIENT_HANDSHAKE_TIMEOUT_MS } from "../../base/limits.ts";
 import { untilAborted } from "../../base/platform/on_abort.ts";
-import type { Address, ByteStream } from "../../base/platform/runtime.ts";
+import type { Address, ByteStream, Timers } from "../../base/platform/runtime.ts";
 import type { SshProcess } from "../../base/platform/ssh_process.ts";
 import { Client, type ClientOptions, type RequestSource } from "../../daemon/api/client.ts";
 import type { OnQueued } from "../../daemon/api/client_connection.ts";
@@ -101,7 +101,7 @@ export class SshClient {
     const login = this.#logIn();
     const tunnel = await login.tunnel;
     const channel = tunnel.open();
-    const cancel = timers.after(ANSWER_TIMEOUT_MS, () => tunnel.close());
+    const cancel = closeIfSilent(tunnel, timers);
     const answer = await sendRelayMessage(channel, RELAY_REQUEST, { address })
       .then(() => receiveRelayMessage(channel, RELAY_ANSWER))
       .catch((cause) => {
@@ -151,4 +151,18 @@ export class SshClient {
     if (this.#login === login) this.#login = undefined;
     login.ssh.stream.close();
   }
+}
+
+/** Closes a tunnel that falls silent. On a slow link, an answer may wait behind other data. Returns the cancellation. */
+function closeIfSilent(tunnel: Tunnel, timers: Timers): () => void {
+  let cancel = () => {};
+  const watch = () => {
+    const before = tunnel.receivedFrames;
+    cancel = timers.after(ANSWER_TIMEOUT_MS, () => {
+      if (tunnel.receivedFrames === before) tunnel.close();
+      else watch();
+    });
+  };
+  watch();
+  return () => cancel();
 }

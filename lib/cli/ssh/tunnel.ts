@@ -26,6 +26,7 @@ export class Tunnel {
   readonly #accept: ((channel: ByteStream) => void) | undefined;
   readonly #channels = new Map<number, TunnelChannel>();
   #nextId = 0;
+  #receivedFrames = 0;
   #writing = Promise.resolve();
   #isClosed = false;
   /** Resolves when the tunnel has ended, for any reason. */
@@ -40,9 +41,9 @@ export class Tunnel {
     }).finally(() => this.close());
   }
 
-  /** Whether it has ended. */
-  get isClosed(): boolean {
-    return this.#isClosed;
+  /** How many frames have arrived. */
+  get receivedFrames(): number {
+    return this.#receivedFrames;
   }
 
   /** Opens a channel, without a round trip. */
@@ -80,6 +81,7 @@ export class Tunnel {
     while (true) {
       const frame = await readFrame(this.#stream, { maxBytes: HEAD_BYTES + CHUNK_BYTES });
       if (frame === undefined) return;
+      this.#receivedFrames++;
       this.#dispatch(frame[0], decodeCount(frame.subarray(1)), frame.subarray(HEAD_BYTES));
     }
   }

@@ -66,9 +66,9 @@ Deno.test("a member that breaks the rules ends the tunnel", async () => {
   for (const frames of [...mistakes, [frame(2, 0, CHUNK_BYTES + 1)], flood]) {
     const [near, far] = makePipes();
     const laptop = new Tunnel(near);
-    laptop.open();
+    const channel = laptop.open();
     for (const each of frames) far.write(each).catch(() => {});
     await laptop.ended;
-    assertEquals(laptop.isClosed, true);
+    await assertRejects(() => channel.write(Uint8Array.of(1)), StreamError);
   }
 });

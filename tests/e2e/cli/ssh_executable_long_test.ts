@@ -118,6 +118,20 @@ Deno.test(`gcheck reaches a cluster by SSH${missing ? ` (needs ${missing})` : ""
     assertMatch((await session.ended()).screen, /1 alive/);
   });
 
+  await test.step("a shared connection is opened only if it persists", async () => {
+    const socket = cluster.path("master");
+    const options = ["ControlMaster auto", `ControlPath ${socket}`];
+    const control = (order) =>
+      runCommand({ program: cluster.path("laptop/ssh"), args: ["-O", order, "shared"] });
+    ssh.addHost("shared", { daemon, options: [...options, "ControlPersist 60"] });
+    ssh.addHost("brief", { daemon, options });
+    await using ui = new TestProcess(ssh.gcheck(["-server=ssh://brief", "ui"]));
+    await ui.stdout.wait(() => true, { what: "the link" });
+    assertEquals((await control("check")).code, 255);
+    await assertEnds(["-server=ssh://shared", "list-members"], 0, "1 alive");
+    assertEquals((await control("exit")).code, 0);
+  });
+
   await test.step("a killed gcheck leaves no ssh and no proxy, even during the login", async () => {
     const file = cluster.path("proxy.pid");
     ssh.addHost("hangs", { options: [`ProxyCommand sh -c 'echo $$ >${file}; exec sleep 600'`] });
