@@ -6,8 +6,8 @@
 #   scripts/install-ssh.sh SERVER                         only installs
 #
 # SERVER and MEMBER are destinations of ssh, such as web-1 or admin@192.0.2.1. The account is root, or
-# may use sudo or sudo-rs. The flags are those of "gcheck init" and "gcheck join". Run "deno task build"
-# first.
+# may use sudo or sudo-rs. The flags are those of "gcheck init" and "gcheck join", but -trusted-keys names
+# a file of this machine, such as ~/.ssh/id_ed25519.pub. Run "deno task build" first.
 #
 # The join token and a password for sudo travel on stdin, so no process list and no file shows them.
 set -eu
@@ -129,6 +129,28 @@ IS_OUTDATED=$(printf '%s ' \
   '*) ! cmp -s "/proc/$pid/exe" "$installed" ;;' \
   'esac')
 
+# A line of trusted keys: empty, a comment, or an Ed25519 key with or without a name before it.
+KEY_LINE='^[[:space:]]*(#|$|([^[:space:]]+[[:space:]]+)?ssh-ed25519[[:space:]]+'\
+'AAAAC3NzaC1lZDI1NTE5AAAAI[A-P][A-Za-z0-9+/]{42}([[:space:]]|$))'
+
+# read_keys FILE: sets $keys. No other file, such as a private key, ever leaves this machine.
+read_keys() {
+  make_key='"ssh-keygen -t ed25519" makes a key; nothing was installed'
+  [ -z "$keys" ] || fail 'flag -trusted-keys is given twice: put all keys into one file'
+  keys=$(tr '\r' '\n' 2>/dev/null <"$1") || fail "-trusted-keys $1 cannot be read: $make_key"
+  case $keys in
+    *'PRIVATE KEY-----'*) fail "-trusted-keys $1 is a private key: give its .pub file; nothing was installed" ;;
+  esac
+  if printf '%s\n' "$keys" | LC_ALL=C grep -Eqv "$KEY_LINE" ||
+    ! printf '%s\n' "$keys" | LC_ALL=C grep -q '^[^#]*ssh-ed25519'; then
+    fail "-trusted-keys $1 must have only public Ed25519 keys, one on each line: $make_key"
+  fi
+}
+
+# Saves the keys that follow the join token on stdin, and leaves the token for the next command.
+# shellcheck disable=SC2016
+SAVE_KEYS='read -r token; keys=$(mktemp); trap "rm -f $keys" EXIT; cat >"$keys"; echo "$token" |'
+
 server=${1:-} step=${2:-} member=''
 case $server in
   -h | -help | --help) exec sed -n '2,/^set /s/^# \{0,1\}//p' "$0" ;;
@@ -144,8 +166,19 @@ case $step in
     ;;
   *) usage ;;
 esac
-flags=''
-for flag in "$@"; do flags="$flags $(quote "$flag")"; done
+flags='' keys=''
+while [ $# -gt 0 ]; do
+  case $1 in
+    -trusted-keys | --trusted-keys)
+      [ $# -gt 1 ] || usage
+      shift
+      read_keys "$1"
+      ;;
+    -trusted-keys=* | --trusted-keys=*) read_keys "${1#*=}" ;;
+    *) flags="$flags $(quote "$1")" ;;
+  esac
+  shift
+done
 
 builds=$(dirname "$0")/../dist/servers
 [ -d "$builds" ] || fail 'nothing is built: run "deno task build" first'
@@ -180,4 +213,9 @@ if as_root "$IS_OUTDATED" </dev/null; then
   echo "the daemon on $server keeps its earlier build until \"systemctl restart gossipcheck\"" >&2
 fi
 
-[ -z "$step" ] || printf '%s\n' "$token" | as_root "gcheck $step$flags"
+[ -n "$step" ] || exit 0
+if [ -z "$keys" ]; then
+  printf '%s\n' "$token" | as_root "gcheck $step$flags"
+else
+  printf '%s\n' "$token" "$keys" | as_root "$SAVE_KEYS gcheck $step -trusted-keys \"\$keys\"$flags"
+fi

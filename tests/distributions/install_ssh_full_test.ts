@@ -22,7 +22,8 @@ END
 cat >gcheck <<'END'
 #!/bin/sh
 [ "$1" != join-token ] || exec echo token
-printf '%s|' "$(id -u)" "$(cat)" "$@"; echo refused >&2; exit 3
+cmp "$3" /root/.ssh/id_ed25519.pub
+printf '%s|' "$(id -u)" "$(cat)" "$1" "$2" "$4"; echo refused >&2; exit 3
 END
 tar -czf "/clone/dist/servers/$(uname -m)-unknown-linux-gnu.tar.gz" install.sh build
 
@@ -54,7 +55,8 @@ containerTest("install-ssh.sh copes with the shells and sudos of servers", async
         admin ALL=(ALL) ${
       needsPassword ? "" : "NOPASSWD:"
     } ALL' | install -m 440 /dev/stdin /etc/sudoers`);
-  const command = `/clone/scripts/install-ssh.sh admin@localhost join admin@localhost "$FLAG"`;
+  const command = `/clone/scripts/install-ssh.sh admin@localhost join admin@localhost "$FLAG" ` +
+    "-trusted-keys /root/.ssh/id_ed25519.pub";
 
   /** Runs the script at a terminal, and types a password at each prompt. */
   const install = async (passwords: readonly string[]) => {
@@ -87,7 +89,7 @@ containerTest("install-ssh.sh copes with the shells and sudos of servers", async
     await configure(server);
     assertEquals(
       await install(server.needsPassword ? [PASSWORD, PASSWORD] : []),
-      [3, `installed\n0|token|join|${FLAG}|`, "refused"],
+      [3, `installed\n0|token|join|-trusted-keys|${FLAG}|`, "refused"],
       JSON.stringify(server),
     );
   }

@@ -63,6 +63,14 @@ const NODE = {
     meaning: "Mark this host as autoscaled. When it stops, the cluster forgets it without an " +
       "alert. The -ephemeral flag of gossipcheckd has the details.",
   },
+  "trusted-keys": {
+    ...SHARED_FLAGS["trusted-keys"],
+    brief: "require signatures by these public keys",
+    unset: "none, so this member needs no signatures",
+    meaning: "A file of public Ed25519 keys, such as `id_ed25519.pub`. The member accepts only " +
+      "what one of them has signed (-sign). The keys are copied to " +
+      "`/etc/gossipcheck/trusted-keys`.",
+  },
 } as const;
 const LOCAL_DAEMON = shared("server", "token-file", "timeout");
 

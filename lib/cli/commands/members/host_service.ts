@@ -19,6 +19,8 @@ export const PARTS_FOLDER = `${DEFAULT_CONFIG_FOLDER}/config.d`;
 export const KEYS_FOLDER = `${DEFAULT_CONFIG_FOLDER}/keys`;
 /** The keys that `init` and `join` write. */
 export const KEYRING_FILE = `${KEYS_FOLDER}/keyring.json`;
+/** The public keys that `init` and `join` write. They are not in `KEYS_FOLDER`, which the daemon may own. */
+export const TRUSTED_KEYS_FILE = `${DEFAULT_CONFIG_FOLDER}/trusted-keys`;
 
 /**
  * The configuration that the service reads. The environment of `gcheck` is ignored: the service has its

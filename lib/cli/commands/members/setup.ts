@@ -50,8 +50,15 @@ import {
   PARTS_FOLDER,
   requireRoot,
   requireSystemd,
+  TRUSTED_KEYS_FILE,
 } from "./host_service.ts";
 import { Interrupted } from "../interrupted.ts";
+import {
+  planTrustedKeys,
+  readGivenKeys,
+  requireTrusted,
+  warnIfUnprotected,
+} from "./trusted_keys.ts";
 
 const UNIT_FILE = `/etc/systemd/system/${UNIT}`;
 /** Where systemd looks for the program of the unit. */
@@ -128,7 +135,7 @@ export async function join(context: ContextOf<"join">): Promise<number> {
 export async function joinToken(context: ContextOf<"join-token">): Promise<number> {
   const configured = await configuration();
   // Use only a configured id. An id that the members have negotiated may still change.
-  const { label, clusterId: id, trustedKeysFile } = configured.settings;
+  const { label, clusterId: id } = configured.settings;
   const keys = keysOf(configured);
   if (keys === undefined) {
     throw new UsageError(
@@ -141,12 +148,6 @@ export async function joinToken(context: ContextOf<"join-token">): Promise<numbe
     .map(({ address }) => address);
   if (addresses.every(({ host }) => isLoopback(host))) {
     warn(context, "the members have only loopback addresses, which no other host can reach");
-  }
-  if (trustedKeysFile !== undefined) {
-    warn(
-      context,
-      "the token does not include trusted-keys: set that on the new host before it joins",
-    );
   }
   const peers = addresses.map(formatAddress);
   // Pass on only the name that `init` or `join` wrote. If the operator distributes the name in another file,
@@ -225,6 +226,7 @@ async function keepRunning(
         `${present.source} and restart the service`,
     );
   }
+  requireTrusted(await readGivenKeys(context), present.configuration);
   await provideUnit(context);
   exemptFromNeedrestart(context);
   const isEnabled = await unitProperty("UnitFileState") === "enabled";
@@ -235,6 +237,10 @@ async function keepRunning(
   if (!isUnchanged) await systemctl("enable");
   const change = isUnchanged ? "nothing was changed" : "its service now runs, and is enabled";
   context.print(`this host is in the cluster already: ${change}\n`);
+  if (settings.trustedKeysFile === undefined) {
+    // A repeated command succeeds even if the daemon does not answer.
+    warnIfUnprotected(context, await apiOf(context).members().catch(() => []));
+  }
   return EXIT_STATUS.ok;
 }
 
@@ -290,6 +296,7 @@ function exemptFromNeedrestart(context: CommandContext): void {
 
 /** Writes key and configuration and starts the service; removes both if the node does not come up. */
 async function setUp(context: ContextOf<"init" | "join">, cluster: JoinToken): Promise<number> {
+  const trusted = planTrustedKeys(await readGivenKeys(context), await configuration());
   const remedy = await findExecmemRemedy();
   if (remedy) {
     warn(
@@ -305,9 +312,13 @@ async function setUp(context: ContextOf<"init" | "join">, cluster: JoinToken): P
   SETUP_MACHINE.makeFolder(KEYS_FOLDER, 0o700);
   context.createSecret(KEYRING_FILE, formatKeyringFile(cluster.keys));
   undo.defer(() => SETUP_MACHINE.remove(KEYRING_FILE));
-  SETUP_MACHINE.createFile(CLUSTER_FILE, clusterFile(context, cluster));
+  if (trusted.text !== undefined) {
+    SETUP_MACHINE.createFile(TRUSTED_KEYS_FILE, trusted.text);
+    undo.defer(() => SETUP_MACHINE.remove(TRUSTED_KEYS_FILE));
+  }
+  SETUP_MACHINE.createFile(CLUSTER_FILE, clusterFile(context, cluster, trusted.setting));
   undo.defer(() => SETUP_MACHINE.remove(CLUSTER_FILE));
-  await configuration();
+  const requiresSignatures = (await configuration()).settings.trustedKeysFile !== undefined;
   undo.defer(async () => void await systemctl("stop"));
   const isFirst = cluster.peers.length === 0;
   const members = await start(context, { step: "restart", isFirst });
@@ -317,14 +328,24 @@ async function setUp(context: ContextOf<"init" | "join">, cluster: JoinToken): P
   const name = printable(members.find(({ self }) => self)?.name ?? "");
   context.print(
     isFirst
-      ? `${name} has started ${
-        cluster.name ? `the cluster ${printable(cluster.name)}` : "a new cluster"
-      }. On each other host, run:\n` +
-        `  ssh ${name} sudo gcheck join-token | sudo gcheck join\n` +
-        "Root on any member can run commands on all others. To require signatures, see -trusted-keys.\n"
+      ? describeStart(name, { cluster: cluster.name, requiresSignatures })
       : `${name} has joined the cluster: ${members.length} members are alive\n`,
   );
+  if (!requiresSignatures) warnIfUnprotected(context, members);
   return EXIT_STATUS.ok;
+}
+
+/** What `init` prints on the member `name`. */
+function describeStart(
+  name: string,
+  { cluster, requiresSignatures }: { cluster: string | undefined; requiresSignatures: boolean },
+): string {
+  const what = cluster ? `the cluster ${printable(cluster)}` : "a new cluster";
+  const join = `  ssh ${name} sudo gcheck join-token | sudo gcheck join`;
+  const rest = requiresSignatures
+    ? " -trusted-keys FILE\nThis member requires signatures: give gcheck -sign KEYFILE."
+    : "\nRoot on any member can run commands on all others. To require signatures, see -trusted-keys.";
+  return `${name} has started ${what}. On each other host, run:\n${join}${rest}\n`;
 }
 
 /** Starts the service, and returns the alive members. Raises `HostError`. */
@@ -402,6 +423,7 @@ async function requireReached(
 function clusterFile(
   { settings }: ContextOf<"init" | "join">,
   { peers, label, id, name }: JoinToken,
+  trustedKeysFile: string | undefined,
 ): string {
   const { nodeName, nodeTags, advertise, nodeHttp, nodeAgentCheck, ephemeral } = settings;
   return Object.entries({
@@ -410,6 +432,7 @@ function clusterFile(
     label: label || undefined,
     "cluster-id": id,
     "cluster-name": name,
+    "trusted-keys": trustedKeysFile,
     name: nodeName,
     advertise: advertise && formatAddress(advertise),
     http: nodeHttp && formatAddress(nodeHttp),
