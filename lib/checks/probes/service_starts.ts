@@ -5,15 +5,18 @@
 import type { ProbeContext } from "../check_type.ts";
 import { programError, runScript } from "./programs.ts";
 
-/** By unit: systemd's id of its last start, and the number of automatic restarts since the last manual one. */
+/**
+ * By unit: systemd's id of its last start, the number of automatic restarts since the last manual one, and its
+ * `ActiveState`.
+ */
 export type ServiceStarts = ReadonlyMap<
   string,
-  { readonly invocation: string; readonly restarts: number }
+  { readonly invocation: string; readonly restarts: number; readonly state: string }
 >;
 
 const SCRIPT = `
   [ -d /run/systemd/system ] || exit 0
-  systemctl show -p Id,InvocationID,NRestarts -- "$@"
+  systemctl show -p Id,InvocationID,NRestarts,ActiveState -- "$@"
 `;
 
 /** Reads the services that have started. A unit may be a pattern. Empty without systemd. Rejects with `HostError`. */
@@ -26,8 +29,10 @@ export async function listServiceStarts(
   return new Map(
     output.stdout.split("\n\n").flatMap((block) => {
       const lines = block.split("\n").map((line) => line.split("="));
-      const { Id, InvocationID: invocation, NRestarts } = Object.fromEntries(lines);
-      return invocation ? [[Id, { invocation, restarts: Number(NRestarts) || 0 }]] : [];
+      const { Id, InvocationID: invocation, NRestarts, ActiveState: state } = Object.fromEntries(
+        lines,
+      );
+      return invocation ? [[Id, { invocation, restarts: Number(NRestarts) || 0, state }]] : [];
     }),
   );
 }

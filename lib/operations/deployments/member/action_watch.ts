@@ -45,12 +45,16 @@ export class ActionWatch {
     this.#restarted ??= this.#listRestarted();
   }
 
-  /** A service that systemd has had to restart since. */
-  async findCrashed(): Promise<string | undefined> {
-    const units = await this.#restarted ?? [];
+  /** A service that systemd has had to restart since, or that ran before and has failed. The `spared` units may exit. */
+  async findCrashed(spared: readonly string[]): Promise<string | undefined> {
+    const units = (await this.#restarted ?? []).filter((unit) => !spared.includes(unit));
     if (units.length === 0) return undefined;
     const now = await this.#read(units);
-    return units.find((unit) => now.get(unit)?.restarts);
+    const before = await this.before;
+    // A job that a timer has started meanwhile may fail for reasons of its own.
+    const hasFailed = (unit: string) =>
+      before.get(unit)!.state === "active" && now.get(unit)?.state === "failed";
+    return units.find((unit) => now.get(unit)?.restarts || hasFailed(unit));
   }
 
   async #listRestarted(): Promise<string[]> {

@@ -4,6 +4,7 @@
  * @module
  */
 import { ignoreHostError } from "../../../base/errors.ts";
+import { unitName } from "../../../checks/probes/service_managers.ts";
 import { findServiceTraits } from "../../../checks/repairs/restarts.ts";
 import { findWaiting } from "../../../model/change_groups.ts";
 import type { Check, CheckResult } from "../../../model/check.ts";
@@ -67,10 +68,13 @@ export class ServiceWatch {
   }
 
   async #pollActions(): Promise<void> {
-    const unit = await this.#actions?.findCrashed();
+    if (this.#actions === undefined) return;
+    const services = this.#host.fillPlain(this.#schedule.definition.checks).map(findServiceTraits);
+    const spared = services.flatMap((it) => it?.allowsRestarts ? unitName(it.name) : []);
+    const unit = await this.#actions.findCrashed(spared);
     if (unit === undefined) return;
     const reason = `its action has restarted ${unit}, which has crashed since`;
-    this.relapses.set(this.#actions!.check, `${reason}; see "journalctl -u ${unit}"`);
+    this.relapses.set(this.#actions.check, `${reason}; see "journalctl -u ${unit}"`);
   }
 
   async #pollServices(): Promise<void> {

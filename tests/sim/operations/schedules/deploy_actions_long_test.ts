@@ -76,6 +76,26 @@ for (const every of ["1h", "1s"]) {
   });
 }
 
+Deno.test("a service that an action has restarted is watched without a health check", async () => {
+  const role = (release) => ({
+    list: managed("/srv/list", release),
+    libraries: { ...LIBRARIES, action: "fetch && systemctl restart shop" },
+  });
+  using shop = await startShop(2, role);
+  const text = await shop.send("deploy", 1, "late");
+  assertMatch(text, /its action has restarted shop.service, which has crashed since/);
+  assertEquals([shop.fetched(), shop.running()], ["late one", "one one"]);
+});
+
+Deno.test("after an action, a service with allow_restarts may exit", async () => {
+  using shop = await startShop(1);
+  const { linux } = shop.hosts[0];
+  linux.write(`${UNIT_FOLDER}/shop.service`, "[Service]\nExecStart=serve\nRestart=on-failure\n");
+  await linux.run("systemctl daemon-reload");
+  const runs = { ...subscribed("").runs, allow_restarts: true };
+  assertMatch(await shop.send("deploy", 0, "late", { runs }), /watching n0 for 1m/);
+});
+
 Deno.test("the plan names the watch, and only an action that has run is watched", async () => {
   using shop = await startShop(3, scripted);
   const readWatch = async (...version) =>
