@@ -84,6 +84,7 @@ export function startWatching(
     isRollingOut: () => node.dissemination.isRollingOut(),
     testAuditLog: () => trust.testAuditLog(),
     accepted: () => silences.own("accept"),
+    acks: () => silences.own("reminders"),
     schedules,
   });
   state.watchCommits?.(({ errors }) => errors > 0 && fleet.writeFailed());

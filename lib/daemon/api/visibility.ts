@@ -165,12 +165,12 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   RunState: {
     open: "schedule atMs durationMs omitted outcomes provisional isRestored awaitsTurn criticals",
     parts: { version: "Version", counts: "RunCounts", checks: "CheckState" },
-    admin: { compared: "all", jobSinceS: "all" },
+    admin: { compared: "all", jobSinceS: "all", firstPasses: "all" },
   },
   RunCounts: { open: "pass repaired warning fail error skipped" },
   CheckState: {
     open: "sinceMs runs recent flapping held repairs failedRepairs lastRepairAtMs",
-    parts: { result: "Result", critical: "Series" },
+    parts: { result: "Result", critical: "Series", lastFailure: "Outcome" },
     admin: { news: "all", parts: "all" },
   },
   Series: { open: "runs recent flapping" },

@@ -44,6 +44,8 @@ export interface CheckState {
   readonly news?: number;
   /** The parts that have failed recently. Summaries omit them. */
   readonly parts?: readonly FailedPart[];
+  /** The latest failure of a check that flaps or is skipped, unless `result` is that failure. */
+  readonly lastFailure?: Outcome | undefined;
 }
 
 /** One of the `parts` of the results of a check, at one severity. */
@@ -117,6 +119,8 @@ export interface RunState {
    * that job's run, in Unix seconds.
    */
   readonly jobSinceS?: number;
+  /** The `comparedKey` of each acknowledged check that has passed only once; see `fleet/first_passes.ts`. */
+  readonly firstPasses?: readonly number[] | undefined;
 }
 
 /** A repair that runs or has ended. */

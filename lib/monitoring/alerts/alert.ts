@@ -8,8 +8,6 @@ import type { AlertKind } from "./kinds.ts";
 
 /** The time for which a flapping alert must have no incident before it is resolved. */
 export const FLAP_WINDOW_MS: number = 10 * 60_000;
-/** The reason of an incident whose check flaps. */
-export const FLAPPING_REASON = "it is flapping";
 /**
  * Maximum number of incidents in an alert for which each incident gets its own record, with its own reason
  * and times.

@@ -3,7 +3,7 @@
  * @module
  */
 import type { CheckResult } from "../../model/check.ts";
-import { CHECK_RESULT } from "../../model/check_codec.ts";
+import { CHECK_RESULT, OUTCOME } from "../../model/check_codec.ts";
 import { SILENCE_EDIT_KINDS, type SilenceEdit } from "../../model/silence_edit.ts";
 import { AUTHOR } from "../../model/sender.ts";
 import type { AvailabilityRow, Bar, Period } from "../../model/views/availability.ts";
@@ -72,6 +72,7 @@ export const CHECK_STATE: Codec<CheckState> = row<CheckState>({
   parts: optional(
     list(row<FailedPart>({ id: count(), runs: count(), goodRuns: optional(count()) }), PARTS_MAX),
   ),
+  lastFailure: trailing(OUTCOME),
 });
 
 /** The last run of one schedule. */
@@ -109,6 +110,7 @@ export const RUN_STATE: Codec<RunState> = row<RunState>({
   )),
   criticals: optional(bytes({ max: CHECKS_MAX })),
   jobSinceS: optional(count()),
+  firstPasses: trailing(list(count(), CHECKS_MAX)),
 });
 
 /** One repair. */

@@ -45,6 +45,7 @@ import type { PublishedEdit } from "../../model/views/author.ts";
 import type { Availability, AvailabilityQuery } from "../../model/views/availability.ts";
 import { BARS, gatherAvailability, ownBars } from "./availability.ts";
 import { withAccepted } from "../../model/views/fleet/accepted.ts";
+import { withFirstPasses } from "../../model/views/fleet/first_passes.ts";
 import { SUMMARY } from "./codec.ts";
 import { Collector } from "./collector.ts";
 import { OwnJobs, OwnRollouts } from "./compared_values.ts";
@@ -95,6 +96,8 @@ export interface FleetOptions extends Runtime {
   readonly unjoinedPeers: () => readonly string[];
   /** The silences that accept findings now. */
   readonly accepted: () => readonly SilenceInfo[];
+  /** The acknowledgements that are in effect. Default: none. */
+  readonly acks?: () => readonly SilenceInfo[];
   /**
    * The ids of the silences and drains during which this node's results may have been found. Default: none.
    */
@@ -289,7 +292,11 @@ export class Fleet implements FleetView {
   own(): OwnState {
     const state = this.#own.state();
     const counting = dropWithdrawn(this.#jobs.mark(state), [...this.#schedules.values()]);
-    const runs = withAccepted(counting, this.#name, this.#options.accepted());
+    const runs = withFirstPasses(withAccepted(counting, this.#name, this.#options.accepted()), {
+      node: this.#name,
+      acks: this.#options.acks?.() ?? [],
+      wallMs: this.#options.clock.wallMs(),
+    });
     // A member without failures has no alerts to suppress. It omits `heldBy`, so that a silence of all
     // members causes few new summaries.
     const hasFindings = state.overdue.length > 0 ||
@@ -308,7 +315,7 @@ export class Fleet implements FleetView {
     };
   }
 
-  /** To be called when `accepted`, `heldBy` or `isRollingOut` may answer differently. */
+  /** To be called when `accepted`, `acks`, `heldBy` or `isRollingOut` may answer differently. */
   holdsChanged(): void {
     if (!this.#timers.closed) this.#publishChanges();
   }

@@ -31,6 +31,7 @@ import { cutResult, REPAIRS, RUN_STATE } from "./codec.ts";
 import { nextCompared } from "./compared_values.ts";
 import type { CrashLoops } from "./crash_loops.ts";
 import { nextParts } from "./failed_parts.ts";
+import { withLastFailure } from "../../model/views/fleet/last_failure.ts";
 import type { Past, Spans } from "./own_availability.ts";
 import { RepairNotes } from "./repair_notes.ts";
 import { isWithdrawn } from "./withdrawn.ts";
@@ -368,7 +369,8 @@ export class OwnChecks {
     const parts = nextParts(past, { result, atMs, runs: counted.runs, alertAfter });
     const held = run.holds.get(check);
     const repairs = run.repairs.get(check) ?? [];
-    const state = { ...nextState(before, result, { atMs, held, repairs }), ...counted, ...parts };
+    const next = { ...nextState(before, result, { atMs, held, repairs }), ...counted, ...parts };
+    const state = withLastFailure(next, past);
     const type = eventType(before, state);
     if (type !== undefined) {
       const checkedAtMs = resumedAtMs?.get(check) ?? atMs;
@@ -549,12 +551,13 @@ function probedState(
   };
   const series = forget(before);
   if (wasWell && series.recent === before.recent) return before;
-  return {
+  const next = {
     ...nextState(before, result, { atMs, held: undefined, repairs: [] }),
     ...series,
     runs: wasWell ? before.runs : 1,
     ...before.critical && { critical: { ...forget(before.critical), runs: 0 } },
   };
+  return withLastFailure(next, before);
 }
 
 function countOutcomes(checks: readonly CheckState[]): RunState["counts"] {

@@ -61,7 +61,7 @@ export function scopeOfAck(scope: ListedScope, found: readonly Silenced[]): List
 
 /**
  * Removes from an acknowledgement the problems that a status of the whole fleet shows to be resolved or more
- * severe. A problem stays while the state of its member is unknown.
+ * severe. A problem stays while the state of its member is unknown, and after a single pass.
  */
 export function narrowAck(ack: ListedScope, status: FleetStatus): OpenProblems {
   const { problems: found, unknown } = problemsIn(ack, status);
@@ -69,7 +69,10 @@ export function narrowAck(ack: ListedScope, status: FleetStatus): OpenProblems {
   const nodes = ack.nodes?.filter((name) => isPattern(name) || names.has(name));
   const problems = ack.problems?.flatMap((problem) => {
     const having = new Set(
-      [...found.filter((each) => each.check === problem.check), ...unknown]
+      [
+        ...found.filter(({ check }) => check === problem.check),
+        ...unknown.filter(({ check = problem.check }) => check === problem.check),
+      ]
         .filter((each) => each.schedule === problem.schedule).map(({ node }) => node),
     );
     const left = problem.nodes?.filter((name) => having.has(name));

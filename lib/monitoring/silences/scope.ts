@@ -6,6 +6,7 @@ import { withNearest } from "../../base/near_word.ts";
 import { isSuccess, isTolerated, type Severity } from "../../model/check.ts";
 import { matchesPattern } from "../../model/node_patterns.ts";
 import type { FleetStatus, MemberStatus } from "../../model/views/fleet_model.ts";
+import { awaitsSecondPass } from "../../model/views/fleet/first_passes.ts";
 import { awaitsFirstRun } from "../../model/views/fleet/fleet_verdict.ts";
 import { isTargeted } from "../../model/views/member_selection.ts";
 import { type Finding, findingsOf, isGrave } from "../../model/views/outcomes.ts";
@@ -63,7 +64,7 @@ export function findUnmatchedScope(
   return [`none of these members runs ${found.map(({ name }) => name).join(" or ")} now`];
 }
 
-/** The problems within a scope, and the runs whose problems are `unknown`. */
+/** The problems within a scope, and the runs and checks whose problems are `unknown`. */
 export function problemsIn(
   scope: ListedScope,
   { members, schedules }: FleetStatus,
@@ -73,8 +74,12 @@ export function problemsIn(
     scope.problems?.some(({ schedule }) => schedule === name) ?? true
   );
   // While a member has not had its first run, the status tolerates failures. That must not count as resolved.
+  // The same holds after a pass that may be luck.
+  const isUnsettled = (member: MemberStatus, schedule: string) =>
+    awaitsFirstRun(member, schedule) ||
+    member.runs.some((run) => run.schedule === schedule && run.firstPasses && !member.stale);
   const awaiting = new Set(
-    infos.filter(({ name }) => members.some((member) => awaitsFirstRun(member, name))),
+    infos.filter(({ name }) => members.some((member) => isUnsettled(member, name))),
   );
   const problemsOf = (member: MemberStatus, info: ScheduleInfo): Silenced[] => {
     const { name: node, runs, overdue, stale, standing } = member;
@@ -87,6 +92,10 @@ export function problemsIn(
     const run = runs.find((each) => each.schedule === schedule);
     const found = run && findingsOf(run, info);
     if (stale || !found?.isComplete) unknown.push({ node, schedule });
+    for (const { name: check } of run?.firstPasses ? allChecks(info) : []) {
+      const subject = { node, schedule, check };
+      if (awaitsSecondPass(run, check) && covers(scope, subject)) unknown.push(subject);
+    }
     const failing = found?.findings.filter(({ flapping, outcome }) =>
       flapping || !isSuccess(outcome) || (isTolerated(outcome) && awaiting.has(info))
     );

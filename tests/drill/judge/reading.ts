@@ -9,7 +9,9 @@ import type { Notice, StatusView } from "./evidence.ts";
 
 /** The alerts of a notification that a webhook or a command has got. */
 export function noticesOf({ receiver, sender, alerts }: Notification, atMs: number): Notice[] {
-  return alerts.map(({ kind, schedule, check, node, state, ended, reasons, past = [] }) => ({
+  return alerts.map((
+    { kind, schedule, check, node, state, ended, flapping, reasons, past = [] },
+  ) => ({
     atMs,
     receiver,
     sender,
@@ -17,7 +19,7 @@ export function noticesOf({ receiver, sender, alerts }: Notification, atMs: numb
     about: [schedule, check].filter(Boolean).join("/"),
     state,
     isEnded: ended !== undefined,
-    namesFlapping: reasons.some(({ reason }) => reason === "it is flapping"),
+    namesFlapping: flapping === true,
     nodes: state === "resolved"
       ? node ? [node] : []
       : [...new Set([...reasons, ...past].flatMap(({ nodes }) => nodes.flatMap(expandRanges)))],

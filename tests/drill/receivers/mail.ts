@@ -90,6 +90,6 @@ function noticesIn(line: string, sender: string | undefined): Notice[] {
   // The reason of a blocked repair lists the arbiters, but the alert is not about them.
   const nodes = isOver ? [] : namesIn(line.replaceAll(/no majority of the arbiters \([^)]*/g, ""));
   const isEnded = label === "ENDED";
-  const marks = { isEnded, namesFlapping: rest.includes("it is flapping") };
+  const marks = { isEnded, namesFlapping: rest.includes("is flapping") };
   return [{ atMs: Date.now(), receiver: "mail", sender, kind, about, state, nodes, ...marks }];
 }

@@ -20,6 +20,7 @@ export function fingerprintOf(
     run.isRestored,
     run.compared?.map(({ key, value, vote, settling }) => [key, value, vote, settling > 0]),
     run.jobSinceS,
+    run.firstPasses,
     counts,
     outcomes?.toBase64(),
     run.criticals?.toBase64(),

@@ -17,6 +17,7 @@ import { type Amount, resolveAmount } from "../../amount.ts";
 import { isFailure, isSuccess, type Severity } from "../../check.ts";
 import { findDifferences, withDifferences } from "./differences.ts";
 import type { FleetStatus, MemberStatus, RunState } from "../fleet_model.ts";
+import { awaitsSecondPass } from "./first_passes.ts";
 import { withRepairs } from "./fleet_report.ts";
 import { type Finding, findingsOf, isGrave } from "../outcomes.ts";
 import { isUp } from "../read_model.ts";
@@ -58,8 +59,8 @@ export interface Threshold {
   readonly staysOpen: boolean;
   /**
    * Whether too few members are affected, even counting the last results of members that were shut down, and
-   * the members that wait for their first run. So the shutdown or the reboot of one failing member does not
-   * end the incident of another.
+   * the members that wait for their first run or their second pass. So the shutdown, the reboot or the lucky
+   * pass of one failing member does not end the incident of another.
    */
   readonly isBelow: boolean;
   /**
@@ -154,33 +155,37 @@ function judgeSchedule(
   const found = findFailures(info, members);
   const left = targeted.filter(({ state }) => state === "left");
   const foundOnLeft = findFailures(info, left);
+  const passedOnce = members.flatMap(({ stale, runs }) =>
+    stale ? [] : runs.find((run) => run.schedule === schedule && run.firstPasses) ?? []
+  );
   const verdicts = new Map<string, CheckVerdict>();
   for (const { name: check } of allChecks(info)) {
     const [ofCheck = [], tally] = [found.get(check), tallies?.get(check)];
     if (ofCheck.length + (tally?.failing.warning ?? 0) === 0) continue;
     const fails = (count: number, further = 0) =>
       tally === undefined || reaches(count, failWhen, tally.total + further);
+    const recovering = passedOnce.filter((run) => awaitsSecondPass(run, check)).length;
     const judge = (severity: Severity): Threshold => {
       const counts = ({ finding }: MemberFinding) => severity === "warning" || isGrave(finding);
       // Without `-alert-when`, one affected member is enough, so there is no need to count.
       const count = alertWhen ? ofCheck.filter(counts).length : Number(ofCheck.some(counts));
-      const holdsWith = (gone: readonly MemberFinding[], presumedFailing = 0) => {
+      const holdsWith = (gone: readonly MemberFinding[], presumedFailing = 0, lucky = 0) => {
         const added = gone.length + presumedFailing;
         const untallied = added - gone.filter(({ member }) => isInMaintenance(member)).length;
         if (hasUnknown) return true;
         const reachesAlertWhen = reaches(
-          count + added,
+          count + added + lucky,
           alertWhen,
           members.length + added - awaited,
         );
         return reachesAlertWhen &&
-          fails((tally?.failing[severity] ?? 0) + untallied, untallied - awaited);
+          fails((tally?.failing[severity] ?? 0) + untallied + lucky, untallied - awaited);
       };
       const staysOpen = holdsWith([]);
       const gone = foundOnLeft.get(check)!.filter(counts);
       return {
         staysOpen,
-        isBelow: !staysOpen && !holdsWith(gone, awaited),
+        isBelow: !staysOpen && !holdsWith(gone, awaited, recovering),
         mayBegin: (due) =>
           reaches(due, alertWhen, members.length) && fails(tally?.lasting[severity] ?? 0),
       };

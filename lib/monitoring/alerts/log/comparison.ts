@@ -41,7 +41,7 @@ export interface IncidentGroup {
   /**
    * - `shown`: the status has them, and they are not suppressed.
    * - `held`: they are suppressed, have not lasted long enough, are events that are no longer selected, or
-   *   may be ended only by another sender.
+   *   wait for a second pass or for another sender to end them.
    * - `ending`: they have ended, but their record is still open.
    * - `unknown`: the status neither has them nor proves that they have ended.
    * - `closed`: their record is closed.
@@ -326,8 +326,9 @@ function findAbsentState(
     const isSuppressed = isHeld || isPaused(subject, observation);
     return { state: isSuppressed ? "held" : "unknown", endsWhenSettled };
   }
-  if (resolution === "passed" && belongsToOtherSide(record, node, observation)) {
-    return { state: "held" };
+  if (resolution === "passed" && !isEvent(subject)) {
+    if (proofs.awaitsSecondPass(subject, node)) return { state: "held" };
+    if (belongsToOtherSide(record, node, observation)) return { state: "held" };
   }
   if (!mayEventReturn(subject, resolution, age)) return { state: "ending", resolution, isHeld };
 

@@ -75,8 +75,7 @@ export function recordAcceptance(due: DueMessage, acceptance: Acceptance): LogEd
       delivery: advance(present.delivery, "accept"),
       severity: lowered.includes(told) ? told.severity : told.record.severity,
       news: told.record.news,
-      ...(present.isFlapping && !told.record.isFlapping &&
-        { isFlapping: undefined, reason: told.record.reason }),
+      ...(!told.record.isFlapping && { isFlapping: undefined }),
       serial,
       ...sender,
       isTentative: undefined,

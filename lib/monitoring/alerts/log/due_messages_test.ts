@@ -42,6 +42,7 @@ function observe(states, checks = ["disk"]) {
       stamp() {},
       resolve: (_, { node }) => states[node] === undefined ? "passed" : undefined,
       stampAll() {},
+      awaitsSecondPass: () => false,
       findName: (id) => NAMES.get(id),
     },
     isHeld: () => false,
@@ -343,7 +344,7 @@ Deno.test("a new alert is flapping only if all its members are", () => {
 function flapping(states, nodes, marks = {}) {
   const observation = observe(states);
   for (const each of observation.alerts[0].incidents.filter(({ node }) => nodes.includes(node))) {
-    Object.assign(each, { isFlapping: true, reason: "it is flapping" }, marks);
+    Object.assign(each, { isFlapping: true }, marks);
   }
   return observation;
 }
@@ -371,7 +372,7 @@ for (const size of [2, 300]) {
     const [{ state, flapping: flaps }] = one.round(flapping(many(size), ["n1"]));
     assertEquals([state, flaps], ["update", true]);
     assertEquals(one.round(flapping(many(size), ["n0", "n1"])), []);
-    next.log = relayed(one.log);
+    next.log = one.log;
     assertEquals(next.round(flapping(many(size), ["n0", "n1"])), []);
     // It fails steadily for a time, and then flaps again.
     assertEquals(next.round(observe(many(size))), []);

@@ -4,7 +4,7 @@
  * @module
  */
 import { memoize } from "../../../base/memoize.ts";
-import { type Alert, FLAPPING_REASON, type Incident } from "../alert.ts";
+import type { Alert, Incident } from "../alert.ts";
 import { findRules, isEvent } from "../kinds.ts";
 import type { ComparedAlert, IncidentGroup } from "./comparison.ts";
 import { advance, isOwed } from "./deliveries.ts";
@@ -45,7 +45,7 @@ export function markFlapping(
   const ids = incidents.map(({ id }) => id).filter((id) => flapping.has(id));
   if (ids.length === 0) return undefined;
   const delivery = advance(record.delivery, "grow");
-  return { ...narrowRecord(record, ids), delivery, reason: FLAPPING_REASON, isFlapping: true };
+  return { ...narrowRecord(record, ids), delivery, isFlapping: true };
 }
 
 /** The incidents of a group that were marked as flapping, and have failed steadily since. */

@@ -191,8 +191,8 @@ function openIncidents(
       const { severity, news } = isKnown ? before : { ...record, severity: message!.severity };
       const least = findLeast(severity, record.severity);
       // The receiver may not know yet that the check flaps.
-      const { reason, isFlapping } = isKnown && record.isFlapping ? before : record;
-      const known = { severity: least, news, reason, isFlapping, serial: message!.serial };
+      const { isFlapping } = isKnown && record.isFlapping ? before : record;
+      const known = { severity: least, news, isFlapping, serial: message!.serial };
       const told = { ...record, ...known, delivery };
       return findNews(told, incident, sendsEachIncident) ?? told;
     });
@@ -229,14 +229,12 @@ function findNews(
   const hasRisen = incident.severity === "critical" && record.severity === "warning";
   const news = record.node === "" ? undefined : incident.news ?? record.news;
   if (!hasRisen && news === record.news) return undefined;
-  // Do not send a new wording if it would be invisible: a flapping check's reason omits it, and it is not a
-  // label in Alertmanager.
+  // A new wording is no news while a check flaps, and it is not a label in Alertmanager.
   const isTold = hasRisen || (!incident.isFlapping && !sendsEachIncident);
   return {
     ...record,
     severity: findWorst([record, incident]),
-    // A record with the reason of a flapping check says that the receiver is told of it.
-    reason: incident.isFlapping && !isTold ? record.reason : cutReason(incident, record),
+    reason: cutReason(incident, record),
     isFlapping: record.isFlapping ?? (isTold ? incident.isFlapping : undefined),
     hasLines: incident.hasLines,
     news,
@@ -418,7 +416,11 @@ function reviewFlapping(
   group: IncidentGroup,
 ): IncidentRecord | undefined {
   const steady = listSteadyAgain(compared, group);
-  if (steady.length === 0) return markFlapping(compared, group);
+  if (steady.length === 0) {
+    const marked = markFlapping(compared, group);
+    const first = marked && group.incidents.find(({ isFlapping }) => isFlapping);
+    return first && { ...marked, reason: cutReason(first) };
+  }
   const record = narrowRecord(group.record, steady.map(({ id }) => id));
   return { ...record, reason: cutReason(steady[0]!), isFlapping: undefined };
 }

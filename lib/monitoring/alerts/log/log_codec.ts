@@ -18,7 +18,7 @@ import {
   trailing,
 } from "../../../base/msgpack_codec.ts";
 import { truncateUtf8 } from "../../../base/utf8.ts";
-import { alertKey, type AlertSubject, FLAPPING_REASON } from "../alert.ts";
+import { alertKey, type AlertSubject } from "../alert.ts";
 import { ALERT_KINDS, isLateKind } from "../kinds.ts";
 import { type DeliveryState, isOwed } from "./deliveries.ts";
 import { RECENT_MEMBERS } from "./flapping.ts";
@@ -39,6 +39,9 @@ export const RECORD_REASON_BYTES = 120;
 export const RECORD_LINES_BYTES = 480;
 /** Maximum hashes in the record of an `overflow` alert: each check has up to three alerts. */
 export const PARTS_MAX: number = 3 * CHECKS_MAX;
+
+/** The reason with which senders up to 0.11.0 have stored an incident whose check flaps. */
+const FLAPPING_REASON = "it is flapping";
 
 const HASH = count(2 ** 32);
 const TIME = count(8.64e15);

@@ -29,6 +29,7 @@ import type {
   MemberFinding,
 } from "../../../model/views/fleet/fleet_verdict.ts";
 import { describeOverdue } from "../../../model/views/fleet/awaited_runs.ts";
+import { findEarlierFailure } from "../../../model/views/fleet/last_failure.ts";
 import { isGrave } from "../../../model/views/outcomes.ts";
 import {
   allChecks,
@@ -44,13 +45,7 @@ import {
 import { blockedText } from "../../../model/views/records/schedule_records.ts";
 import { isUp } from "../../../model/views/read_model.ts";
 import type { SilenceInfo } from "../../../model/views/silence_model.ts";
-import {
-  type Alert,
-  type AlertSubject,
-  FLAPPING_REASON,
-  hashIncident,
-  type Incident,
-} from "../alert.ts";
+import { type Alert, type AlertSubject, hashIncident, type Incident } from "../alert.ts";
 import { findRules, isEvent } from "../kinds.ts";
 import { KeptIncidents } from "./kept_incidents.ts";
 import type { Proofs } from "./proofs.ts";
@@ -397,7 +392,7 @@ function makeIncident(
     : last;
   const isFlapping = pages ? finding.isCriticalFlapping : finding.flapping;
   const cause = describeCause(info, check, found);
-  const reason = isFlapping ? FLAPPING_REASON : redact(cause);
+  const reason = redact(cause);
   const logged = countsLines(check) && { ...outcome, reason: cause };
   const words = logged ? findNews(logged) : "";
   const isTurningCritical = last === "critical" && !pages;
@@ -406,7 +401,7 @@ function makeIncident(
     id,
     node,
     reason,
-    errorLine: isFlapping ? undefined : findErrorLine(info, found),
+    errorLine: findErrorLine(info, found),
     severity,
     // The start is unknown for these: a `same` check may fail because other members changed, and a flapping
     // check may have passed.
@@ -447,7 +442,7 @@ function findErrorLine(info: ScheduleInfo, found: MemberFinding): string | undef
 }
 
 /**
- * The reason of a check, with the error of its last repair if that failed. The error is included because a
+ * The reason of a check's latest failure, with the error of its last repair if that failed. The error is included because a
  * job has no repair alerts, and a receiver for critical alerts does not get them.
  */
 function describeCause(
@@ -456,13 +451,17 @@ function describeCause(
   found: MemberFinding,
 ): string {
   const { outcome, state } = found.finding;
+  const earlier = findEarlierFailure(state);
+  if (earlier) return hidePrivateSpan(earlier).reason ?? earlier.status;
+  // A member of 0.11.0 reports no earlier failure, and a summary may lack the details.
+  if (isSuccess(outcome)) return 'its last run has passed; "gcheck history" shows earlier ones';
   const reason = hidePrivateSpan(outcome).reason ?? outcome.status;
   if (state === undefined) return reason;
   // Look up the last repair, because the runs after it are blocked by the back-off and have no action output.
   const repair = findLastRepair(info, found);
   if (findErrorLine(info, found)) return `${reason}; ${OUTPUT_HINT}`;
   if (info.job && state.result.action) return describeFailure(state.result);
-  const error = repair && !isSuccess(outcome) && describeActionError(repair);
+  const error = repair && describeActionError(repair);
   if (!error) return reason;
   const failure = `its repair failed (${error})`;
   // Keep the log lines first, because senders look there for a new wording.

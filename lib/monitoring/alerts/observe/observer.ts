@@ -171,6 +171,7 @@ export class Observer {
         former: () => [...this.#listed.keys(), ...this.#options.forgotten()],
         findSession: (node) => fleet.findSession(node),
         findReturnMs: (node) => fleet.findReturnMs(node),
+        wallMs: () => clock.wallMs(),
         latest: () => made.members,
       }),
       status,

@@ -8,6 +8,7 @@ import { weightOf } from "../../../base/rendezvous.ts";
 import { isSuccess, type Severity } from "../../../model/check.ts";
 import type { FleetStatus, MemberStatus, RunState } from "../../../model/views/fleet_model.ts";
 import type { FleetVerdict } from "../../../model/views/fleet/fleet_verdict.ts";
+import { awaitsSecondPass, FIRST_PASS_MS } from "../../../model/views/fleet/first_passes.ts";
 import { type Finding, findingsOf, isGrave } from "../../../model/views/outcomes.ts";
 import { isUp } from "../../../model/views/read_model.ts";
 import { checkOf, type ScheduleInfo, scheduleOn } from "../../../model/views/schedule_model.ts";
@@ -69,6 +70,8 @@ export interface ProofsOptions {
   readonly findSession: (node: string) => string | undefined;
   /** As in `ObservedFleet`. */
   readonly findReturnMs: (node: string) => number | undefined;
+  /** The present time, in Unix milliseconds. */
+  readonly wallMs: () => number;
   /** The names of former members. */
   readonly former: () => Iterable<string>;
   /** The members of the status in their order, with stamps and times that may be newer. */
@@ -122,6 +125,15 @@ export class Proofs {
   /** Whether this node has itself seen a member go down, and return since a time in Unix milliseconds. */
   hasSeenReturn(node: string | undefined, sinceMs = 0): boolean {
     return (this.#options.findReturnMs(node ?? "") ?? -1) >= sinceMs;
+  }
+
+  /** Whether the check of an acknowledged incident has passed only once, which does not end the incident. */
+  awaitsSecondPass({ schedule, check }: AlertSubject, node: string | undefined): boolean {
+    const member = this.#status.members[this.#indexOf(node)];
+    const run = member?.runs.find((each) => each.schedule === schedule);
+    if (check === undefined || !awaitsSecondPass(run, check)) return false;
+    // A member that is down cannot report that the time is over.
+    return !member!.stale || this.#options.wallMs() - run!.atMs < FIRST_PASS_MS;
   }
 
   /** One stamp for the incidents of several members. */

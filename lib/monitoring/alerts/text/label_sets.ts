@@ -191,8 +191,10 @@ class FiringSetBuilder {
 function listIncidents(group: IncidentGroup, { proofs }: Observation): readonly Incident[] {
   const { node, reason, severity, atMs, sinceMs, hasLines: hasStoredLines } = group.record;
   if (group.state === "shown") {
-    // If the status has no start, the record's is the same for all senders and after a restart.
-    const lacksStart = (each: Incident) => each.isSinceSeen || each.sinceMs === undefined;
+    // If the status has no start, the record's is the same for all senders and after a restart. An
+    // acknowledged incident may be older than its present failure.
+    const lacksStart = (each: Incident) =>
+      each.isSinceSeen || each.isAcknowledged || each.sinceMs === undefined;
     return group.incidents.map((each) => sinceMs && lacksStart(each) ? { ...each, sinceMs } : each);
   }
   return listIds(group.record).map((id) => (

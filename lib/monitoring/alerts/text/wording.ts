@@ -208,7 +208,9 @@ export function describeMembers(news: AlertNews, { afterHeadline = false } = {})
   if (afterHeadline && state === "flapping") {
     parts.push(`its recovery is sent after ${FLAP_WINDOW_MS / 60_000} minutes without a failure`);
   } else if (afterHeadline && news.flapping) {
-    parts.push("the alert stays open until the check is stable, which can take 20 runs");
+    parts.push(
+      "it is flapping, so the alert stays open until it is stable, which can take 20 runs",
+    );
   }
   return printable(parts.filter(Boolean).join("; "));
 }

@@ -4,7 +4,7 @@
  */
 import type { Story } from "./story.ts";
 import type { Receiver, TimedFact, Trace } from "./trace.ts";
-import { RECHECK_MS, Truth, type Verdict } from "./truth.ts";
+import { FIRST_PASS_MS, RECHECK_MS, Truth, type Verdict } from "./truth.ts";
 
 /** A period of time. */
 export interface Span {
@@ -67,8 +67,11 @@ export function followCourses(story: Story, trace: Trace, agreedMs: number): Cou
       return { receiver, subject, members };
     })
   );
-  // Verdicts also change when a member has been shut down, or a hold has been over, for long enough.
+  // Verdicts also change when a member has been shut down, a hold has been over, or a first pass has lasted for
+  // long enough.
+  const hasAck = facts.some((it) => it.type === "silence" && it.silence.kind === "ack");
   const ticks = facts.flatMap(({ type, atMs }) => {
+    if (type === "run" && hasAck && atMs + FIRST_PASS_MS < trace.endMs) return atMs + FIRST_PASS_MS;
     if (type === "left") return atMs + story.leftAfterMs;
     return type === "silence ended" || type === "drain" ? atMs + RECHECK_MS + 1 : [];
   });

@@ -26,6 +26,9 @@ const LINES_MIN_MS = 5_000;
 /** After a hold, alerts wait at most this long for new results. */
 export const RECHECK_MS = 120_000;
 
+/** An acknowledged check that has passed once is over after this time, which its member tests every 15 s. */
+export const FIRST_PASS_MS = 600_000;
+
 /** What a receiver should know of one subject on one member. */
 export type Verdict =
   /** The member has the problem. */
@@ -95,6 +98,8 @@ interface CheckState {
   /** The start of the first run of its present failure. */
   readonly sinceMs: number;
   readonly series: Record<1 | 2, Series>;
+  /** The start of its last run, if that is a pass after another outcome. */
+  readonly firstPassMs?: number | undefined;
   /** Whether its repair has run since it reached a repair limit, or may run after its back-off. */
   isRepaired: boolean;
   /** Set from the end of a repair until its result is published, which waits for a run that is under way. */
@@ -157,10 +162,25 @@ export class Truth {
         if (state === undefined || member!.state !== "alive") continue;
         const last = this.#isAccepted(node, check!) ? 0 : state.last.level;
         const shown = Math.min(last, this.#findWorstShown(check!));
-        const isOver = shown === 0 && !state.series[1].flaps;
+        const isLucky = this.#awaitsSecondPass(node, check!) ||
+          (last > 0 && this.#hasFirstPass(scheduleOf(check!)));
+        const isOver = shown === 0 && !state.series[1].flaps && !isLucky;
         if (isOver || shown > level) acknowledged.delete(node);
       }
     }
+  }
+
+  /** Whether an acknowledged check has passed only once on a member. */
+  #awaitsSecondPass(node: string, check: string): boolean {
+    const { firstPassMs = -Infinity } = this.#members.get(node)?.checks.get(check) ?? {};
+    return this.nowMs - firstPassMs < FIRST_PASS_MS &&
+      this.#holds.values().some((it) => it.check === check && it.acknowledged.has(node));
+  }
+
+  #hasFirstPass(schedule: string): boolean {
+    return this.#members.entries().some(([node, { checks }]) =>
+      checks.keys().some((it) => scheduleOf(it) === schedule && this.#awaitsSecondPass(node, it))
+    );
   }
 
   /** Below `-fail-when`, the status shows a failure as a warning, or tolerates it. */
@@ -259,6 +279,7 @@ export class Truth {
       return isUp ? { is: "over", how: "accepted" } : UNDECIDED;
     }
     const flaps = ([1, 2] as const).some((it) => it >= receiver.level && series[it].flaps);
+    if (this.#awaitsSecondPass(node, check) && (kind === "brake" || !flaps)) return UNDECIDED;
     if (kind === "brake" && (last.level === 0 || state.isRepaired)) return PASSED;
     const isHeldLog = receiver.level === 1 && isLog(this.#story, subject) &&
       this.#isHeld(node, check);
@@ -271,7 +292,7 @@ export class Truth {
     const hasUnknown = isPaused && this.#members.values()
       .some((it) => it.state === "alive" && !it.current.has(scheduleOf(check)));
     if (!counts[receiver.level as 1 | 2].staysOpen) {
-      // The shutdown of a member that fails ends no incident of another one.
+      // The shutdown or the lucky pass of a member that fails ends no incident of another one.
       const { staysOpen } = this.#count(check, receiver.level as 1 | 2, true);
       return hasUnknown || staysOpen ? UNDECIDED : ENDED;
     }
@@ -351,7 +372,8 @@ export class Truth {
       const state = member.checks.get(check);
       const isAccepted = this.#isAccepted(node, check) && Boolean(state?.last.level);
       const isBad = !isAccepted && state?.last.level;
-      const fails = isBad && (isBad >= level || state!.series[level].flaps);
+      const isLucky = withLeft && member.state === "alive" && this.#awaitsSecondPass(node, check);
+      const fails = isLucky || (isBad && (isBad >= level || state!.series[level].flaps));
       const lasts = !isAccepted && state && findLevel(state, alertAfter) >= level;
       const isCounted = member.state !== "left" || (withLeft && (fails || lasts));
       add("targeted", isCounted);
@@ -419,6 +441,7 @@ export class Truth {
       member.checks.set(check, {
         last,
         sinceMs,
+        firstPassMs: last.level === 0 && before?.last.level ? run.startMs : undefined,
         series,
         content,
         isRepaired: last.held === "back_off" || (isRepaired && last.held !== "max_repairs"),

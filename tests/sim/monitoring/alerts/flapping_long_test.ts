@@ -1,5 +1,6 @@
 /** What receivers get if a check begins to flap, or different members fail in turn. */
 import { assertEquals } from "@std/assert";
+import { HostError } from "../../../../lib/base/errors.ts";
 import { parseReceivers } from "../../../../lib/monitoring/alerts/receiver_settings.ts";
 import { ALERTMANAGER, Alertmanager } from "../../simulator/alertmanager.ts";
 import { check, DaemonWorld, notifying } from "../../simulator/daemons.ts";
@@ -30,8 +31,8 @@ Deno.test("an open alert whose check begins to flap has one update, whoever send
   const update = listSent("chat").at(-1);
   assertEquals(
     update.text.replace(/ \(cluster \w+\)/, ""),
-    "[CRITICAL, UPDATE] base/disk fails on n3: it is flapping; " +
-      "the alert stays open until the check is stable, which can take 20 runs",
+    "[CRITICAL, UPDATE] base/disk fails on n3: /checks/disk does not exist; " +
+      "it is flapping, so the alert stays open until it is stable, which can take 20 runs",
   );
 
   const sender = world.daemons.find(({ name }) => name === update.sender);
@@ -67,4 +68,31 @@ Deno.test("three members that crash in turn are three alerts, and none flaps", a
   }
   const states = world.web.notifications.flatMap(({ alerts }) => alerts).map(({ state }) => state);
   assertEquals(states, Array(3).fill(["firing", "resolved"]).flat());
+});
+
+Deno.test("each message about a check that flaps has its latest failure, whoever sends", async () => {
+  using world = await DaemonWorld.of(2);
+  const [n0, n1] = world.daemons;
+  const sizes = { size: "<100", warn: { size: "<50" } };
+  await n0.addSchedule("base", "-every 1m -nodes n1", check("disk", sizes));
+  // 0 passes, 60 is a warning, and each failure has another size.
+  let sizeBytes = 0;
+  n1.machine.survey.status = () => Promise.reject(new HostError("timed out"));
+  n1.machine.fileStatus = () =>
+    Promise.resolve({ type: "file", mode: 0o644, userId: 0, groupId: 0, sizeBytes });
+  const run = async (size) => {
+    sizeBytes = size;
+    const { length } = n1.runs;
+    await world.passUntil(() => n1.runs.length > length, 2 * MINUTE);
+  };
+  for (const size of [0, 101, 0, 102, 0, 103, 0, 104, 0, 60]) await run(size);
+  // This sender has seen none of the failures.
+  await n0.reload(notifying({ repeat: "1m" }));
+  for (const size of [0, 0]) await run(size);
+  await run(105);
+  for (const size of [60, 0]) await run(size);
+  const alerts = world.web.notifications.flatMap(({ alerts }) => alerts);
+  assertEquals([alerts[0].state, alerts.every(({ flapping }) => flapping)], ["flapping", true]);
+  const causes = alerts.map(({ reasons }) => /size is (\d+)/.exec(reasons[0].reason)?.[1]);
+  assertEquals([...new Set(causes)], ["104", "105"]);
 });

@@ -1,0 +1,88 @@
+/** An acknowledged alert outlasts a single pass. */
+import { assertEquals } from "@std/assert";
+import { parseReceivers } from "../../../../lib/monitoring/alerts/receiver_settings.ts";
+import { ALERTMANAGER, Alertmanager } from "../../simulator/alertmanager.ts";
+import { check, DaemonWorld } from "../../simulator/daemons.ts";
+import { WEBHOOK } from "../../simulator/web_server.ts";
+
+const MINUTE = 60_000;
+const RECEIVERS = parseReceivers(JSON.stringify([
+  { name: "ops", webhook: WEBHOOK, per_member: 20, repeat: "2m" },
+  { name: "am", alertmanager: ALERTMANAGER },
+]));
+
+/** `base/disk` fails on `n1`, and its alert is sent. Only `n0` sends. */
+async function failing(flags, { ack = "base/disk", failsOnBoth = false } = {}) {
+  const world = await DaemonWorld.of(2);
+  const alertmanager = new Alertmanager(world);
+  const [n0, n1] = world.daemons;
+  await n0.reload({ receivers: RECEIVERS });
+  n1.break("disk");
+  if (failsOnBoth) n0.break("disk");
+  await n0.addSchedule("base", flags, check("disk"));
+  await world.passUntil(() => world.web.notifications.length > 0, 3 * MINUTE);
+  await world.pass(failsOnBoth ? MINUTE : 0);
+  if (ack) await n0.gcheck(`ack ${ack}`);
+  await world.pass(5_000);
+  world.web.take();
+  const posted = alertmanager.changes.length;
+  return Object.assign(world, {
+    /** Lets `n1` pass or fail in its next runs, a letter each. */
+    async run(outcomes) {
+      for (const outcome of outcomes) {
+        n1[outcome === "p" ? "mend" : "break"]("disk");
+        const { length } = n1.runs;
+        if (flags.includes("1h")) await n0.gcheck("schedule run base");
+        await world.passUntil(() => n1.runs.length > length, 2 * MINUTE);
+      }
+      await world.pass(25_000);
+    },
+    /** What the receivers have got about the check since the acknowledgement. */
+    listSent: () => [
+      ...world.web.notifications.flatMap(({ alerts }) => alerts)
+        .filter(({ kind }) => kind === "check").map(({ state }) => state),
+      ...alertmanager.changes.slice(posted).filter(({ alert }) => alert.labels.check)
+        .map(({ fires }) => fires ? "am fires" : "am ends"),
+    ],
+    countAcks: async () =>
+      JSON.parse((await n0.gcheck("-json silence list")).stdout).silences.length,
+  });
+}
+
+const ENDED = ["resolved", "am ends"];
+
+for (const ack of ["base/disk", "-nodes n1"]) {
+  Deno.test(`"ack ${ack}" outlasts single passes, and ends with two in a row`, async () => {
+    using world = await failing("-every 1m", { ack });
+    await world.run("pfffpfp");
+    assertEquals([world.listSent(), await world.countAcks()], [[], 1]);
+    await world.run("p");
+    assertEquals([world.listSent(), await world.countAcks()], [ENDED, 0]);
+  });
+}
+
+Deno.test("without an acknowledgement, one pass resolves an alert", async () => {
+  using world = await failing("-every 1m", { ack: "" });
+  await world.run("p");
+  assertEquals(world.listSent(), ENDED);
+});
+
+for (const isDown of [false, true]) {
+  Deno.test(`one pass is enough after 10 minutes${isDown ? ", also on a member that is down" : ""}`, async () => {
+    using world = await failing("-every 1h");
+    await world.run("p");
+    if (isDown) world.daemons[1].kill();
+    await world.pass(9 * MINUTE);
+    assertEquals(world.listSent(), []);
+    await world.pass(1.5 * MINUTE);
+    assertEquals(world.listSent(), ENDED);
+  });
+}
+
+for (const flag of ["-alert-when", "-fail-when"]) {
+  Deno.test(`with ${flag}, a lucky pass does not end the incident of another member`, async () => {
+    using world = await failing(`-every 1m ${flag} 2`, { failsOnBoth: true });
+    await world.run("pfffff");
+    assertEquals(world.listSent(), []);
+  });
+}
