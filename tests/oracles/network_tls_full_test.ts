@@ -138,7 +138,7 @@ const STATES: readonly State[] = [
   { name: "RSA-1024", server: "small", outcome: "fail: 1024 bits" },
   { name: "SHA-1", server: "sha1", outcome: "fail: SHA-1" },
   { name: "an intermediate", server: "chained", outcome: "pass" },
-  { name: "a missing intermediate", server: "incomplete", outcome: UNTRUSTED },
+  { name: "a missing intermediate", server: "incomplete", outcome: `${UNTRUSTED}: its chain lacks the certificate of "` },
   { name: "a chain out of order", server: "disordered", outcome: "pass" },
   { name: "an expired cross-certificate", server: "crossed", outcome: "pass" },
   { name: "expired", server: "expired", outcome: "fail: its certificate expired" },

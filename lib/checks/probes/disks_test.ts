@@ -92,3 +92,16 @@ Deno.test("a read-only view does not fail a disk that can be written elsewhere",
   assertEquals(await judgeFull(table("rw"), { writable: true, except: "/data" }), ["pass"]);
   assertEquals(await judgeFull(table("ro"), { writable: true }), ["fail", "/v"]);
 });
+
+Deno.test("a disk that the daemon cannot enter at all is an error with its remedy", async () => {
+  const host = {
+    kernelText: () => Promise.resolve("1 0 8:2 / /k rw - ext4 /dev/sdb rw"),
+    fileSystem: () => Promise.reject(new DeniedError("/k")),
+  };
+  assertEquals(await DISK.probe({ all: true, free: ">1%" }, { host }), {
+    status: "error",
+    parts: ["/k"],
+    reason: "/k cannot be read: permission denied: " +
+      'list its mount point in "except", or run the daemon as root',
+  });
+});

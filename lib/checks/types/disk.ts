@@ -186,6 +186,10 @@ async function judgeMounts(
     if (error instanceof DeniedError && others.length > 0) {
       return await judgeMounts({ mountPoints: others, isWritable }, fields, context);
     }
+    if (error instanceof DeniedError) {
+      const remedy = 'list its mount point in "except", or run the daemon as root';
+      return { status: "error", reason: `${error.message}: ${remedy}` };
+    }
     if (error instanceof HostError) return { status: "error", reason: error.message };
     throw error;
   }

@@ -17,6 +17,7 @@ import { isIp } from "../../base/address.ts";
 import { UsageError } from "../../base/errors.ts";
 import { withSource } from "../../base/flag_errors.ts";
 import { printable } from "../../base/printable.ts";
+import { describeDoubtfulPort } from "../../monitoring/alerts/receiver_settings.ts";
 import { describeDoubtfulMatch } from "../../monitoring/alerts/select/match.ts";
 import { type DaemonSettings, readDaemonFlags, resolveDaemonSettings } from "./daemon_settings.ts";
 import type { Flag } from "../../base/flags/flag_table.ts";
@@ -186,6 +187,7 @@ function doubtsOf(settings: DaemonSettings): string[] {
   }
   const { receivers = [], checkConfig } = settings;
   doubts.push(...receivers.flatMap(({ name, match }) => describeDoubtfulMatch(name, match)));
+  doubts.push(...receivers.flatMap(describeDoubtfulPort));
   // Only a running daemon can tell which checks and members no receiver matches, so this warning is general.
   if (checkConfig && receivers.length > 0 && receivers.every(({ match }) => match)) {
     doubts.push(

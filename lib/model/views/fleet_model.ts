@@ -95,7 +95,7 @@ export interface RunState {
   readonly durationMs: number;
   /** Its checks by outcome. */
   readonly counts: Readonly<Record<Outcome["status"], number>>;
-  /** All checks; in a summary only those that flap or whose outcome is not `pass`. */
+  /** All checks; in a summary only those that flap, do not have `pass`, or that another host has answered. */
   readonly checks: readonly CheckState[];
   /** The number of such checks that did not fit into the summary. */
   readonly omitted?: number;

@@ -93,3 +93,6 @@ export function describeMissingReceiver(schedules: readonly ScheduleInfo[]): str
     ? ['no receiver is set, so failures alert nobody: see "gcheck help alerts"']
     : [];
 }
+
+/** The longest test of a receiver: above the maximum `timeout`, and above all parts of a mail's dialogue. */
+export const RECEIVER_TEST_MAX_MS = 150_000;

@@ -134,6 +134,8 @@ export interface AlertNews extends AlertSubject {
   readonly recurring?: true;
   /** Set if the check flaps on one of the members, which keeps the alert open until the check is stable. */
   readonly flapping?: true;
+  /** Set if members have failed, and the sender reaches at most half of the cluster, as in a partition. */
+  readonly minority?: true;
   /** The members by their reason, the most frequent first. Long lists are cut. */
   readonly reasons: readonly ReasonGroup[];
   /**
@@ -172,6 +174,12 @@ export interface Notification {
   readonly omitted?: number;
   /** Set by `gcheck notify test`. */
   readonly test?: true;
+}
+
+/** A notification for a mail receiver. */
+export interface MailNotification extends Notification {
+  /** The ids of the first notifications about its alerts, the most urgent alert first. */
+  readonly threads?: readonly string[];
 }
 
 /** Identifies an alert. */

@@ -27,6 +27,7 @@ import type {
 } from "../../model/views/schedule_model.ts";
 import {
   describeUnmatched,
+  RECEIVER_TEST_MAX_MS,
   type ReceiverKind,
   receiverProblems,
   type ReceiverState,
@@ -54,7 +55,7 @@ import {
   type ObserverOptions,
   type ObserverSettings,
 } from "./observe/observer.ts";
-import type { Receiver } from "./receiver_settings.ts";
+import { describeDoubtfulPort, type Receiver } from "./receiver_settings.ts";
 import { ERROR_MAX_BYTES } from "./receivers/attempt.ts";
 import { receiverClient } from "./receivers/deliver.ts";
 import { openMap } from "../../gossip/replication/open_map.ts";
@@ -230,10 +231,11 @@ export class Notifier {
     return findUnmatched(info, matches, (name) => this.#listMembers(name));
   }
 
-  /** Warnings about this node's matches that select nothing, and about checks that no receiver matches. */
+  /** Warnings about this node's mail ports and idle matches, and about checks that no receiver matches. */
   listWarnings(): string[] {
     const schedules = this.#options.schedules.list();
     return [
+      ...this.#settings.receivers?.flatMap(describeDoubtfulPort) ?? [],
       ...[...this.#findIdle(schedules)].flatMap(([name, idle]) => receiverProblems({ name, idle })),
       ...schedules.flatMap((info) => describeUnmatched({ ...info, ...this.findUnmatched(info) })),
     ];
@@ -260,7 +262,7 @@ export class Notifier {
     ];
     return Promise.all(
       trials.filter(({ name }) => name === (only ?? name)).map(async ({ name, kind, run }) => {
-        const error = await run();
+        const error = await this.#limitTest(run());
         return { name, kind, ...(error !== undefined && { error }) };
       }),
     );
@@ -272,6 +274,14 @@ export class Notifier {
     this.#stopping.abort();
     this.#observer.close();
     for (const channel of this.#channels.values()) channel.close();
+  }
+
+  /** Resolves with the error of a test, in time for the client to report the other receivers. */
+  #limitTest(test: Promise<string | undefined>): Promise<string | undefined> {
+    const { promise: late, resolve } = Promise.withResolvers<string>();
+    const error = `no result within ${RECEIVER_TEST_MAX_MS / 1_000} s`;
+    const cancel = this.#timers.after(RECEIVER_TEST_MAX_MS, () => resolve(error));
+    return Promise.race([test, late]).finally(cancel);
   }
 
   #withProblems(): ReceiverState[] {

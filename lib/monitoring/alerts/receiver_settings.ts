@@ -155,6 +155,20 @@ export function parseUrl(text: string, schemes: readonly string[] = ["https", "h
   throw new UsageError(`expected a URL that begins with ${schemes.join(":// or ")}://`);
 }
 
+/** A warning if the URL of a mail server has the usual port of the other scheme. */
+export function describeDoubtfulPort(receiver: Receiver): string[] {
+  if (receiver.kind !== "email") return [];
+  const { protocol, port } = new URL(receiver.smtp);
+  const has = `the receiver ${receiver.name} has ${protocol}// with port ${port}`;
+  if (protocol === "smtp:" && port === "465") {
+    return [`${has}, where servers expect TLS from the start: write smtps://`];
+  }
+  if (protocol === "smtps:" && (port === "25" || port === "587")) {
+    return [`${has}, where servers expect STARTTLS: write smtp://`];
+  }
+  return [];
+}
+
 function parseReceiver(item: Item): Receiver {
   const [kind, other] = RECEIVER_KINDS.filter((each) => each in item);
   if (kind === undefined || other !== undefined) {

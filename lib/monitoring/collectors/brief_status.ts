@@ -9,6 +9,7 @@ import { isAccepted, isDue, isSuccess } from "../../model/check.ts";
 import type { FleetStatus, MemberStatus, RunState } from "../../model/views/fleet_model.ts";
 import { receiverProblems } from "../../model/views/receiver_model.ts";
 import { statusOfName } from "./selection.ts";
+import { passesOnOtherHost } from "./summary.ts";
 
 /**
  * Reduces a status without changing its text, for all schedules or for `SCHEDULE[/CHECK]`. Among passing
@@ -55,6 +56,7 @@ function isPassing(member: MemberStatus): boolean {
 }
 
 function hasNoFinding({ counts, checks, omitted }: RunState): boolean {
+  if (checks.some(passesOnOtherHost)) return false;
   return !omitted && counts.fail + counts.error + counts.warning + counts.repaired === 0 &&
     checks.every(({ flapping, result: { outcome, action, output } }) =>
       !flapping && !action && !output && isSuccess(outcome) && !isAccepted(outcome) &&

@@ -3,6 +3,7 @@
  * @module
  */
 import { isSuccess } from "../../model/check.ts";
+import { carriedCodes } from "../../model/outcome_code.ts";
 import type { CheckState, OwnState, RunState } from "../../model/views/fleet_model.ts";
 import { encodeCriticals, encodeOutcomes, isFinding } from "../../model/views/outcomes.ts";
 import { countsLines, type ScheduleInfo } from "../../model/views/schedule_model.ts";
@@ -15,6 +16,8 @@ export const DETAILS_MAX_BYTES: number = 20 * 1024;
 const FLEET_DETAILS_BYTES = 512 * 1024;
 /** With `isSlow`, a run that does not fit has warnings only among this many of its first details. */
 const SLOW_DETAILS = 3;
+/** The further room for passing checks that another host has answered, as a share of that for details. */
+const OTHER_HOSTS_SHARE = 0.25;
 const LIST_MAX_BYTES = 6 * 1024;
 const NOTES_MAX_BYTES = 96 * 1024;
 
@@ -46,13 +49,18 @@ export function summaryOf(
     })
     .sort((a, b) => a.turn - b.turn).map(({ check }) => check);
   const kept = new Set(fitting(inTurns, CHECK_STATE, maxBytes));
+  const redirected = state.runs.map(({ checks }) =>
+    checks.filter(passesOnOtherHost).map(summarizeCheck)
+  );
+  const noted = new Set(fitting(redirected.flat(), CHECK_STATE, maxBytes * OTHER_HOSTS_SHARE));
   const summarize = (run: RunState, index: number): RunState => {
     // A reader compares a running repair with the last result of its check.
     const isRepairing = ({ result: { check } }: CheckState) =>
       repairing.some(({ schedule, result }) => schedule === run.schedule && result.check === check);
     const checks = listed[index]!.filter((check) => kept.has(check) || isRepairing(check));
     const omitted = listed[index]!.length - checks.length;
-    if (omitted === 0) return { ...run, checks };
+    const notes = redirected[index]!.filter((check) => noted.has(check));
+    if (omitted === 0) return { ...run, checks: [...checks, ...notes] };
     const alertAfter = schedules.get(run.schedule)?.alertAfter ?? 1;
     const outcomes = encodeOutcomes(run.checks, alertAfter);
     const criticals = encodeCriticals(run.checks, alertAfter);
@@ -72,6 +80,12 @@ export function summaryOf(
       { repairNotes: fitting(notes.reverse(), REPAIR_NOTE, NOTES_MAX_BYTES) }),
     receivers: fitting(state.receivers, RECEIVER, LIST_MAX_BYTES),
   };
+}
+
+/** Whether a check passes, but with the response of another host, such as a login page. */
+export function passesOnOtherHost(state: CheckState): boolean {
+  const codes = isFinding(state) ? undefined : carriedCodes(state.result.outcome);
+  return codes?.some(({ type }) => type === "other_host") ?? false;
 }
 
 /** The state of a check without its measured values, its parts and the output of its command. */

@@ -3,6 +3,7 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import { TextLineStream } from "@std/streams/text-line-stream";
 import { createHmac } from "node:crypto";
 import { TestCluster } from "../../support/cluster.ts";
+import { eventually } from "../../support/process.ts";
 
 /** Accepts one mail, and returns all lines of the client. */
 async function receiveMail(listener: Deno.Listener): Promise<string> {
@@ -96,4 +97,60 @@ Deno.test("a daemon tests its receivers, and keeps silences", async (t) => {
     const { stdout } = await (await cluster.restart(0)).gcheck(["silence", "list", "-output=json"]);
     assertEquals(JSON.parse(stdout).silences[0].nodes, ["n0"]);
   });
+});
+
+Deno.test("the mails about one alert form a thread, also across a restart", async () => {
+  using smtp = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  await using cluster = new TestCluster();
+  const url = `smtp://127.0.0.1:${smtp.addr.port}`;
+  const notify = [{ name: "mail", email: "ops@example.com", from: "a@example.com", smtp: url }];
+  const config = cluster.writeChecks("config.json", { "notify-wait": "1s", notify });
+  Deno.chmodSync(config, 0o600);
+  const node = await cluster.add("n00", { flags: [`-config=${config}`] });
+  const path = cluster.path("motd");
+  const file = cluster.writeChecks("base.json", { motd: { type: "file_exists", path } });
+  await node.gcheck(["schedule", "add", "base", "-every=1s", "-alert-after=1", `-file=${file}`]);
+  const readHeaders = async (label: string) => {
+    const mail = await receiveMail(smtp);
+    assertStringIncludes(mail, `Subject: [${label}]`);
+    const read = (name: string) => new RegExp(`^${name}:\\s+(<.*>)$`, "m").exec(mail)?.[1];
+    return { id: read("Message-ID"), parents: [read("In-Reply-To"), read("References")] };
+  };
+
+  const start = await readHeaders("CRITICAL");
+  assertMatch(start.id!, /@gossipcheck>$/);
+  await node.events.wait(({ event }) => event === "notification_sent", { what: "the delivery" });
+  await node.leave();
+  Deno.writeTextFileSync(path, "");
+  await cluster.restart(0);
+  const end = await readHeaders("RESOLVED");
+  Deno.removeSync(path);
+  const next = await readHeaders("CRITICAL");
+  const none = [undefined, undefined];
+  assertEquals([start.parents, end.parents, next.parents], [none, [start.id, start.id], none]);
+});
+
+Deno.test("the status names another host that has answered for a check that passes", async () => {
+  const serve = (hostname: string, respond: () => Response) =>
+    Deno.serve({ hostname, port: 0, onListen() {} }, respond);
+  await using login = serve("127.0.0.77", () => new Response());
+  await using site = serve(
+    "127.0.0.1",
+    () => Response.redirect(`http://127.0.0.77:${login.addr.port}/`),
+  );
+  await using cluster = new TestCluster();
+  const node = await cluster.add("n00");
+  const url = `http://127.0.0.1:${site.addr.port}/`;
+  const file = cluster.writeChecks("shop.json", { site: { type: "http", url } });
+  await node.gcheck(["schedule", "add", "shop", "-every=1s", `-file=${file}`]);
+  await eventually(async () => {
+    const { code, stderr } = await node.gcheck(["status"]);
+    assertEquals(code, 0);
+    assertMatch(stderr, /"shop\/site" on n00: the response came from another host, 127.0.0.77\n/);
+  });
+  const { stdout, stderr } = await node.gcheck(["status", "-json"]);
+  assertEquals([JSON.parse(stdout).nodes[0].results[0].status, stderr], ["pass", ""]);
+  assertStringIncludes(stdout, '"other_host"');
+  const quiet = await node.gcheck(["status", "-quiet"]);
+  assertEquals(quiet.stdout + quiet.stderr, "");
 });

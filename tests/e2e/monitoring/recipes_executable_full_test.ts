@@ -47,10 +47,10 @@ const SERVICES: Record<string, (body: string, json: Json, request: Request) => s
     assert(chat_id && isText(text, 4_096) && parse_mode === undefined);
     return text;
   },
-  "ntfy.sh": (body, _, { headers }) => {
-    assert(bytes(body) <= 4_096);
-    assertMatch(headers.get("priority")!, /^([1-5]|min|low|default|high|max|urgent)$/);
-    return body;
+  "ntfy.sh": (_, { topic, message, priority }) => {
+    assert(topic === "TOPIC" && bytes(message) <= 4_096);
+    assertEquals(priority, /^\[CRITICAL/m.test(message) ? 4 : 3);
+    return message;
   },
   "events.pagerduty.com": (body, { routing_key, event_action, dedup_key, payload, links = [] }) => {
     assert(bytes(body) <= 512_000 && routing_key.length === 32 && isText(dedup_key, 255));

@@ -57,7 +57,22 @@ export async function findPath(
     return undefined;
   };
   const path = await extend([leaf]);
-  return path ? { path } : { problem: problems[0] ?? "no trusted CA issued its certificate" };
+  return path ? { path } : { problem: problems[0] ?? describeUntrusted([leaf, ...sent], trusted) };
+}
+
+/** Names the issuer at which a chain ends. A browser fetches a missing intermediate, so it may work there. */
+function describeUntrusted(chain: Chain, trusted: readonly Certificate[]): string {
+  const problem = "no trusted CA issued its certificate";
+  const last = sentPath(chain).at(-1)!;
+  const { id, commonName } = last.issuer;
+  const isSelfSigned = id === last.subject.id;
+  if (isSelfSigned && last === chain[0]) return problem;
+  // The signature is wrong then, and no certificate is missing.
+  if (trusted.some(({ subject }) => subject.id === id)) return problem;
+  const issuer = commonName === undefined ? "its issuer" : quote(commonName);
+  if (isSelfSigned) return `${problem}: its chain ends at the root ${issuer}`;
+  return `${problem}: its chain lacks the certificate of ${issuer}; ` +
+    "let the server send that intermediate, or trust that CA";
 }
 
 /** The first of the certificates that a server sent, followed by its issuers among the others. */

@@ -279,7 +279,8 @@ Deno.test("http verifies the certificate of the server", () =>
         "reason" in outcome ? outcome.reason.replace(/^.*?: /, "") : ""
       );
     };
-    const untrusted = "no trusted CA issued its certificate";
+    const untrusted = "no trusted CA issued its certificate: its chain lacks the certificate of " +
+      '"gossipcheck test CA"; let the server send that intermediate, or trust that CA';
     assertEquals(await outcomes(["web.test"]), ["", untrusted, ""]);
     const [other] = await outcomes(["other.test"]);
     assertStringIncludes(other ?? "", 'is not valid for name "web.test"');
@@ -312,7 +313,8 @@ Deno.test({
       });
       assertEquals(await probeHere({ ...here, ...client }), {
         status: "fail",
-        reason: `${subject}: no trusted CA issued its certificate`,
+        reason: `${subject}: no trusted CA issued its certificate: ` +
+          'its chain ends at the root "gossipcheck test CA"',
       });
       const nowhere = join(folder, "none");
       await assertRejects(

@@ -15,6 +15,7 @@ import {
 import { chooseNoteStyle, fleetReport } from "../../../model/views/fleet/fleet_report.ts";
 import { reportFormat } from "../../../model/views/formats/registry.ts";
 import { foldNames } from "../../../model/views/name_list.ts";
+import type { NodeResults } from "../../../model/views/node_results.ts";
 import { timelineOf } from "../../../model/views/timeline.ts";
 import { isForScreen } from "../../../model/views/text/blocks.ts";
 import { fitHeight } from "../../../model/views/text/fit_height.ts";
@@ -34,6 +35,7 @@ import type { ScheduleInfo } from "../../../model/views/schedule_model.ts";
 import { targetText } from "../../../model/views/text/batch_status.ts";
 import { reviewTarget } from "../../../model/views/target_review.ts";
 import { warn } from "../../safety_checks.ts";
+import { warnOfBroadMatches } from "../batches/broad_matches.ts";
 import type { CommandContext, ContextOf, ContextWith } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { deriveContext } from "../derived_context.ts";
@@ -64,6 +66,8 @@ export interface StatusScreen {
   readonly exitStatus: number;
   /** The schedule that the argument names, if the status has none of its members. */
   readonly idle?: ScheduleInfo | undefined;
+  /** The results of its members, if the output is text. */
+  readonly results?: readonly NodeResults[] | undefined;
 }
 
 /** Shows the status, once or until Control-C. Returns the exit code. */
@@ -90,7 +94,9 @@ export async function showStatus(
 ): Promise<number> {
   const screen = first ?? await fetch();
   if (context.settings.watch) return await watch(context, screen, fetch);
-  if (!context.settings.quiet || screen.exitStatus !== EXIT_STATUS.ok) context.print(screen.text);
+  if (context.settings.quiet && screen.exitStatus === EXIT_STATUS.ok) return screen.exitStatus;
+  context.print(screen.text);
+  warnOfBroadMatches(context, screen.results ?? []);
   return screen.exitStatus;
 }
 
@@ -250,12 +256,13 @@ function renderScreen(context: ContextOf<"status">, status: FleetStatus): Status
   const content = watch
     ? reportFormat("text").write(report, { ...options, columns: undefined })
     : "";
+  const results = output === "text" ? report.fleet?.shown : undefined;
   if (output === "text" && isForScreen(options)) {
     const screen = { ...options, ...screenOptions(context) };
-    return { text: statusOnScreen(status, screen), content, exitStatus };
+    return { text: statusOnScreen(status, screen), content, exitStatus, results };
   }
   if (output !== "json" && output !== "jsonl") {
-    return { text: format.write(report, options), content, exitStatus };
+    return { text: format.write(report, options), content, exitStatus, results };
   }
   const document = statusRecord(status);
   const records = { text: () => "", document, lines: statusLines(document) };

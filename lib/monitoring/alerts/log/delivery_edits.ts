@@ -61,6 +61,8 @@ export interface Acceptance extends AlertVersions {
   readonly acceptedAtMs: number;
   /** The name of this node. */
   readonly sender: string;
+  /** The id of the notification, if it was a mail. */
+  readonly mailId?: string | undefined;
 }
 
 /** Records that the receiver has accepted a message. */
@@ -86,7 +88,8 @@ export function recordAcceptance(due: DueMessage, acceptance: Acceptance): LogEd
     .filter(({ resolution, delivery }) => resolution !== undefined && !isOwed(delivery));
   const isUsual = record.state === "resolved" || (record.totalCount ?? 0) <= count;
   const total = isUsual && { totalCount: undefined };
-  const value = { ...record, ...total, serial, count, acceptedAtMs, isAccepted: true };
+  const thread = record.state === "resolved" ? undefined : record.thread ?? acceptance.mailId;
+  const value = { ...record, ...total, thread, serial, count, acceptedAtMs, isAccepted: true };
   return { subject, put, drop, message: { value, replaces: before?.messageVersions ?? [] } };
 }
 

@@ -95,6 +95,7 @@ const MESSAGE = row<MessageRecord>({
   endSerial: trailing(SERIAL),
   recentMembers: trailing(list(count(RECENT_MEMBERS.hashes), RECENT_MEMBERS.max)),
   totalCount: trailing(count()),
+  thread: trailing(text({ min: 1, max: 64 })),
 });
 
 function versions<Value>(value: Codec<Value>): Codec<readonly RecordVersion<Value>[]> {

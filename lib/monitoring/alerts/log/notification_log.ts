@@ -94,6 +94,8 @@ export interface MessageRecord {
    * sender of 0.11.0 drops it.
    */
   readonly totalCount?: number | undefined;
+  /** For mail: the id of the first notification about the open alert. A sender of 0.11.0 drops it. */
+  readonly thread?: string | undefined;
   /** When the alert began, in Unix milliseconds, for people. */
   readonly startedAtMs?: number | undefined;
   /**

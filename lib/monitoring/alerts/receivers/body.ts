@@ -35,6 +35,7 @@ export const OPTIONAL_FIELDS: {
     unknown: 0,
     recurring: false,
     flapping: false,
+    minority: false,
     past: [],
     over: false,
     ended_at: "",

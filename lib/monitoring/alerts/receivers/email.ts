@@ -12,7 +12,7 @@ import { verifyPeer } from "../../../checks/probes/tls/tls_trust.ts";
 import type { Timers } from "../../../base/platform/runtime.ts";
 import type { ServiceOptions, ServiceStream } from "../../../base/platform/services.ts";
 import { createTransport } from "../../../base/npm/nodemailer.ts";
-import type { Notification } from "../alert.ts";
+import type { MailNotification } from "../alert.ts";
 import { makeSubjectLine } from "../text/notification.ts";
 import { type Destination, DOMAIN_NAME } from "../receiver_settings.ts";
 import { type Attempt, DeliveryError, findServer } from "./attempt.ts";
@@ -38,17 +38,20 @@ interface Mail {
 /** Sends a notification by SMTP. Rejects with `DeliveryError`, `HostError` or `ServiceError`. */
 export async function sendMail(
   mailbox: Mailbox,
-  notification: Notification,
+  notification: MailNotification,
   attempt: Attempt & { readonly timers: Timers },
 ): Promise<void> {
-  const { id, sender, at, text } = notification;
+  const { id, sender, at, text, threads = [] } = notification;
+  const parents = threads.map(toMessageId);
   const composer = createTransport({ streamTransport: true, buffer: true, newline: "windows" });
   const mail = await composer.sendMail({
     from: mailbox.fromName ? { name: mailbox.fromName, address: mailbox.from } : mailbox.from,
     to: [...mailbox.to],
     subject: makeSubjectLine(notification),
     date: new Date(at),
-    messageId: `<${id}@gossipcheck>`,
+    messageId: toMessageId(id),
+    // Mail programs read References as one line of ancestors, so further threads would be merged.
+    ...parents.length > 0 && { inReplyTo: parents.join(" "), references: parents[0]! },
     headers: { "Auto-Submitted": "auto-generated" },
     text: `${text}\n\nSent by gossipcheck on ${sender}.\n`,
   }) as unknown as Mail;
@@ -66,6 +69,10 @@ export async function sendMail(
   if (refused.size === 0) return;
   const deferred = [...refused].filter(([, reply]) => !isRefusal(reply)).map(([to]) => to);
   throw new DeliveryError(refusalText(session.subject, refused), { type: "partial", deferred });
+}
+
+function toMessageId(id: string): string {
+  return `<${id}@gossipcheck>`;
 }
 
 /**

@@ -5,7 +5,7 @@
  * @module
  */
 import { readRecord } from "../../../base/platform/records.ts";
-import type { Notification } from "../alert.ts";
+import type { MailNotification } from "../alert.ts";
 import type { ChannelHost } from "./channel.ts";
 import type { ReceiverHealth } from "./receiver_health.ts";
 import type { Receiver } from "../receiver_settings.ts";
@@ -15,7 +15,7 @@ const KEPT_MS = 3_600_000;
 const MAILS_MAX = 100;
 
 interface Deferred {
-  readonly notification: Notification;
+  readonly notification: MailNotification;
   readonly untilMs: number;
   to: readonly string[];
 }
@@ -54,7 +54,7 @@ export class DeferredMail {
    * Keeps a mail for an hour. If the queue is full, the mail is dropped, since the caller has already
    * reported the refusal.
    */
-  add(notification: Notification, to: readonly string[]): void {
+  add(notification: MailNotification, to: readonly string[]): void {
     if (to.length === 0 || this.size >= MAILS_MAX) return;
     const nowMs = this.#host.clock.nowMs();
     if (this.size === 0) this.#dueAtMs = nowMs + RETRY_MS;

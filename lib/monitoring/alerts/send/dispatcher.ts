@@ -35,7 +35,7 @@ import type { Observation } from "../observe/observation.ts";
 import type { Receiver } from "../receiver_settings.ts";
 import type { IsStillDue } from "../receivers/deliver.ts";
 import { describeMessage } from "../text/news.ts";
-import { composeNotification } from "../text/notification.ts";
+import { composeNotification, withThreads } from "../text/notification.ts";
 import { AlertPoster, type LogView } from "./alert_poster.ts";
 import type { ChannelHost, ChannelRound } from "./channel.ts";
 import { ReceiverHealth } from "./receiver_health.ts";
@@ -71,6 +71,16 @@ interface Assigned {
   readonly inputs: readonly unknown[];
   readonly alerts: ReadonlyMap<string, Alert>;
   readonly logged: ReadonlyMap<string, LoggedAlert>;
+}
+
+/** The result of an attempt to send some messages. */
+interface Transmission {
+  readonly failed: FailedTransmission | undefined;
+  /** For each message: the number of members that it has named. */
+  readonly counts: readonly number[];
+  readonly fields: LogFields;
+  /** The id of the notification, if it is a mail. */
+  readonly mailId?: string | undefined;
 }
 
 /** Sends notifications to one receiver. */
@@ -361,7 +371,7 @@ export class Dispatcher {
     if (attempts.length > 0) await this.#log.exchange();
 
     const serial = Math.max(this.#serial, this.#ledger.serial) + 1;
-    const { failed, counts, fields } = await this.#transmit(messages, view, serial);
+    const { failed, counts, fields, mailId } = await this.#transmit(messages, view, serial);
     const keys = messages.map(({ compared }) => compared.key);
     const now = readLog(this.#log.log);
     const versions = keys.map((key) => ({ before: before.get(key), now: now.get(key) }));
@@ -373,6 +383,7 @@ export class Dispatcher {
             serial,
             acceptedAtMs,
             sender: this.#host.self,
+            mailId,
             count: counts[index] ?? 0,
             ...versions[index]!,
           })
@@ -400,7 +411,7 @@ export class Dispatcher {
     messages: readonly DueMessage[],
     view: LogView,
     serial: number,
-  ): Promise<{ failed: FailedTransmission | undefined; counts: number[]; fields: LogFields }> {
+  ): Promise<Transmission> {
     const { self: sender, cluster, clock, turns, timers } = this.#host;
     const receiver = this.#receiver;
     const renew = () => {
@@ -417,8 +428,13 @@ export class Dispatcher {
       const alerts = messages.map((due) => describeMessage(due, view.observation));
       const envelope = { cluster, receiver, sender, wallMs: clock.wallMs() };
       const notification = composeNotification(alerts, serial - 1, envelope);
-      const failed = await this.#transmitter.send(receiver, notification, isStillDue);
-      return { failed, counts: alerts.map(({ count }) => count), fields: { id: notification.id } };
+      const { id } = notification;
+      const isMail = receiver.kind === "email";
+      const threads = messages.map(({ record }) => record.thread);
+      const whole = isMail ? withThreads(notification, threads) : notification;
+      const failed = await this.#transmitter.send(receiver, whole, isStillDue);
+      const counts = alerts.map(({ count }) => count);
+      return { failed, counts, fields: { id }, mailId: isMail ? id : undefined };
     } finally {
       cancel();
     }

@@ -84,3 +84,12 @@ Deno.test("a brief summary fits the log, and counts the names that it omits", ()
     assertMatch(brief, /aaaaaaa.*not rolled back: app\/.* and \d+ more$/);
   }
 });
+
+Deno.test("the headline of several deployments names each file that has failed", () => {
+  const success = { id: "ccccccc", source: "shop.yaml", outcome: "deployed", schedules: [] };
+  const full = notify([aborted("aaaaaaa"), success, { ...aborted("bbbbbbb"), source: "db.yaml" }]);
+  assertStringIncludes(
+    makeSubjectLine(full),
+    "[DEPLOY] Deploy of site.yaml failed; Deploy of db.yaml failed (2 of 3 deployments failed), ",
+  );
+});

@@ -45,6 +45,8 @@ export function describeMessage(due: DueMessage, observation: Observation): Aler
     ...(unknown > 0 && { unknown }),
     ...(state === "flapping" && !isFlapping(open) && { recurring: true as const }),
     ...(open.some(hasFlappingCheck) && { flapping: true as const }),
+    ...(subject.kind === "member_failed" && open.length > 0 && isInMinority(observation) &&
+      { minority: true as const }),
     reasons: subject.kind === "deploy" && listed.length > 0
       ? listDeployments(listed)
       : describeReasons(told, listed),
@@ -145,6 +147,12 @@ function describePast(
       ...closed.filter(({ record }) => record.reason === group.reason).map(lasted),
     ),
   }));
+}
+
+/** Whether the sender cannot reach half of the members that should run. */
+function isInMinority({ status: { members } }: Observation): boolean {
+  const running = members.filter(({ state }) => state !== "left");
+  return 2 * running.filter(({ state }) => state === "alive").length <= running.length;
 }
 
 function hasFlappingCheck({ incidents }: IncidentGroup): boolean {

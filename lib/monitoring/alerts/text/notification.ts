@@ -4,9 +4,10 @@
  * @module
  */
 import { andMore } from "../../../base/lists.ts";
+import { printable } from "../../../base/printable.ts";
 import { createHash } from "node:crypto";
 import { truncateUtf8, utf8Length } from "../../../base/utf8.ts";
-import type { AlertNews, Notification } from "../alert.ts";
+import type { AlertNews, MailNotification, Notification } from "../alert.ts";
 import { type Receiver, TEXT_MIN_BYTES } from "../receiver_settings.ts";
 import {
   describeAlerts,
@@ -37,6 +38,8 @@ const DETAIL_BYTES = [Infinity, 800, 400, 200, 100, 50];
 const DEPLOY_DETAIL_BYTES = 200;
 /** The most deployments in a shortened notification. */
 const SHORT_DEPLOYS_MAX = 10;
+/** The most earlier mails that a mail replies to. */
+const THREADS_MAX = 10;
 
 /** The cluster, as notifications name it. */
 export interface ClusterName {
@@ -59,8 +62,8 @@ export function composeNotification(
   { cluster, receiver, sender, wallMs }: NotificationHeader,
 ): Notification {
   // Exclude these fields from the id, because another sender may have a different start time or web UI URL.
-  // `brief` and `flapping` are no part of the id in any release.
-  const shared = alerts.map((
+  // `brief`, `flapping` and `minority` are no part of the id in any release.
+  const shared = alerts.map(({ minority: _minority, ...news }) => news).map((
     { started_at: _at, ended_at: _end, url: _url, description: _text, flapping: _flaps, ...news },
   ) => ({ ...news, reasons: news.reasons.map(({ brief: _brief, ...group }) => group) }));
   const identity = JSON.stringify([cluster.id, cluster.name, receiver.name, serial, shared]);
@@ -73,9 +76,19 @@ export function composeNotification(
     receiver: receiver.name,
     sender,
     at,
-    text: renderText(alerts, { cluster: cluster.name, at }, maxBytes),
+    text: renderText(alerts, { cluster: cluster.name, at, sender }, maxBytes),
     alerts,
   };
+}
+
+/** A notification as a reply. `threads` has the id of the first mail about each of its alerts, if there was one. */
+export function withThreads(
+  notification: Notification,
+  threads: readonly (string | undefined)[],
+): MailNotification {
+  const byAlert = new Map(notification.alerts.map((news, index) => [news, threads[index]]));
+  const ids = byProminence(notification.alerts).flatMap((news) => byAlert.get(news) ?? []);
+  return { ...notification, threads: [...new Set(ids)].slice(0, THREADS_MAX) };
 }
 
 /** The notification of `gcheck notify test`. */
@@ -136,7 +149,7 @@ export function makeSubjectLine(
   { alerts, omitted = 0, cluster, at, text, test }: Notification,
 ): string {
   if (test) return text.split("\n")[0]!;
-  const first = byUrgency(alerts)[0]!;
+  const first = byProminence(alerts)[0]!;
   const isNews = ({ state }: AlertNews) => state !== "reminder";
   const alike = alerts.filter((news) => isInHeadline(news) && isNews(news) === isNews(first));
   const isSummed = alike.length > 1 && alike.includes(first);
@@ -168,19 +181,22 @@ export function escapeForChat(text: string): string {
  */
 function renderText(
   alerts: readonly AlertNews[],
-  { cluster, at }: Pick<Notification, "cluster" | "at">,
+  { cluster, at, sender }: Pick<Notification, "cluster" | "at" | "sender">,
   maxBytes: number,
 ): string {
   const folded = foldAudits(alerts);
   const chosen = byUrgency([...folded.keys()]).slice(0, LINES_MAX);
   const render = (count: number, detailBytes: number, advised: readonly AlertNews[]) => {
     const lines = chosen.slice(0, count)
-      .sort((a, b) => rankUrgency(a) - rankUrgency(b) || alerts.indexOf(a) - alerts.indexOf(b))
+      .sort((a, b) =>
+        rankProminence(a) - rankProminence(b) || alerts.indexOf(a) - alerts.indexOf(b)
+      )
       .flatMap((news) => [
         [
           makeHeadline(news) + describeReturn(news, Date.parse(at)) + describeEarlierEnds(news),
           renderDetails(news, detailBytes),
         ].filter(Boolean).join(": "),
+        ...news.minority ? [describeMinority(sender)] : [],
         ...advised.includes(news) ? listAdvice(news, (text) => cut(text, detailBytes)) : [],
         ...describeFolded(folded.get(news)!),
       ]);
@@ -201,6 +217,12 @@ function renderText(
   }
   while (!fits(text)) text = cut(text, Math.floor(0.9 * utf8Length(text)));
   return text;
+}
+
+/** Each side of a partition reports the other side as failed, so the reader must know who is speaking. */
+function describeMinority(sender: string): string {
+  const view = `as seen from ${printable(sender)}, which reaches at most half of the members`;
+  return `  ${view}; the network may be split`;
 }
 
 /** The members and reasons of an alert. Deployments that do not fit get their brief summaries. */
@@ -247,7 +269,17 @@ function byUrgency(alerts: readonly AlertNews[]): AlertNews[] {
     .map(({ news }) => news);
 }
 
-/** Lower is more urgent. */
+/** Sorts the alerts in the order in which a person should read them. */
+function byProminence(alerts: readonly AlertNews[]): AlertNews[] {
+  return byUrgency(alerts).sort((a, b) => rankProminence(a) - rankProminence(b));
+}
+
+/** As `rankUrgency`, but no recovery or warning comes before a critical alert that is still open. */
+function rankProminence(news: AlertNews): number {
+  return news.state === "reminder" && news.severity === "critical" ? 0.5 : rankUrgency(news);
+}
+
+/** Lower is more urgent. If a text is too long, it drops reminders first, because they are no news. */
 function rankUrgency({ state, severity }: AlertNews): number {
   if (state === "resolved") return 2;
   return (state === "reminder" ? 3 : 0) + Number(severity === "warning");

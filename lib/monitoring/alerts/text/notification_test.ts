@@ -1,6 +1,12 @@
 import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { utf8Length } from "../../../base/utf8.ts";
-import { composeNotification, escapeForChat, listForms, makeSubjectLine } from "./notification.ts";
+import {
+  composeNotification,
+  escapeForChat,
+  listForms,
+  makeSubjectLine,
+  withThreads,
+} from "./notification.ts";
 
 const ENVELOPE = {
   cluster: { id: "0123456789abcdef", name: "prod" },
@@ -163,4 +169,25 @@ Deno.test("a text mentions nobody, and keeps addresses and units", () => {
       .replaceAll("\u200b", "|"),
     "@|channel x@|everyone (@|ann) &lt;!here&gt; ops@example.com getty@tty1",
   );
+});
+
+Deno.test("no recovery or warning heads a notification with a critical reminder", () => {
+  const reminder = failure("db", "lag", { state: "reminder" });
+  for (const fields of [{ state: "resolved", reasons: [] }, { severity: "warning" }]) {
+    const notification = composeNotification([failure("a", "b", fields), reminder], 1, ENVELOPE);
+    assertMatch(makeSubjectLine(notification), /^\[CRITICAL, REMINDER] db\/lag .*, and 1 more/);
+    assertMatch(notification.text, /^\[CRITICAL, REMINDER]/);
+  }
+});
+
+Deno.test("a mail replies to the first mail of each of its alerts, the most urgent first", () => {
+  const alerts = [
+    failure("a", "ended", { state: "resolved", reasons: [] }),
+    failure("a", "new"),
+    failure("a", "old", { state: "reminder" }),
+    failure("a", "older", { state: "reminder" }),
+  ];
+  const notification = composeNotification(alerts, 1, ENVELOPE);
+  const mail = withThreads(notification, ["1", undefined, "2", "2"]);
+  for (const form of listForms(mail)) assertEquals(form.threads, ["2", "1"]);
 });

@@ -28,6 +28,8 @@ import type { Resolution } from "../observe/proofs.ts";
 const REASONS_MAX = 5;
 const REASON_BYTES = 300;
 const NAMES_MAX = 20;
+/** The failed deployments that the first words of a message name. */
+const HEADLINES_MAX = 3;
 
 /** Why an alert is over, as the field `ended` says it. A recovery has no such field. */
 export const END_TEXTS: Readonly<Record<Resolution, string | undefined>> = {
@@ -104,10 +106,19 @@ function describeEvent(news: AlertNews): string {
   const { text: members } = nameMembers([news]);
   if (news.over) return describePast(news, members, news.past!, name);
   if (isFlapping(news)) return `${name} is flapping on ${members}`;
-  const failure = news.reasons.find(({ headline }) => headline)?.headline;
-  if (failure !== undefined) return `${failure}, with the canary ${members}`;
+  const failures = describeFailedDeploys(news);
+  if (failures !== undefined) return `${failures}, with the canary ${members}`;
   if (problem !== undefined) return `${name} ${problem} ${members}`;
   return describeAlerts([{ ...news, severity: "critical" }]);
+}
+
+/** The headlines of the deployments in an alert that have failed; undefined if none has. */
+function describeFailedDeploys({ reasons }: AlertNews): string | undefined {
+  const all = reasons.flatMap(({ headline }) => headline ?? []);
+  if (all.length === 0) return undefined;
+  const named = [...new Set(all)].slice(0, HEADLINES_MAX).join("; ");
+  if (reasons.length === 1) return named;
+  return `${named} (${all.length} of ${reasons.length} deployments failed)`;
 }
 
 /**

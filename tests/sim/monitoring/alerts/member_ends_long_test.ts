@@ -85,3 +85,15 @@ Deno.test("a new sender takes over the alerts of checks in Alertmanager during a
     new Set(["gossipcheck_check n1"]),
   );
 });
+
+Deno.test("only a sender that reaches at most half of the members says who misses the others", async () => {
+  using world = await DaemonWorld.of(3, { settings: notifying() });
+  await world.pass(MINUTE);
+  world.partition([world.daemons[2]]);
+  await world.pass(3 * MINUTE);
+  const last = (isCutOff) =>
+    world.web.notifications.findLast(({ sender }) => (sender === "n2") === isCutOff);
+  assertMatch(last(true).text, /n0, n1 have failed .*\n  as seen from n2, .* may be split$/);
+  assertMatch(last(false).text, /n2 has failed \(cluster \w+\)$/);
+  assertEquals([true, false].map((it) => last(it).alerts[0].minority), [true, undefined]);
+});
