@@ -349,22 +349,6 @@ function flapping(states, nodes, marks = {}) {
   return observation;
 }
 
-/** A log as a sender of 0.10.0 passes it on. */
-function relayed(log) {
-  const older = (versions) =>
-    versions.map(({ value: { isFlapping: _, recentMembers: __, ...value }, ...id }) => ({
-      ...id,
-      value,
-    }));
-  const alerts = new Map(
-    Array.from(log.alerts, ([key, { subject, messages, incidents }]) => [
-      key,
-      { subject, messages: older(messages), incidents: older(incidents) },
-    ]),
-  );
-  return { ...log, alerts };
-}
-
 for (const size of [2, 300]) {
   Deno.test(`a check that begins to flap on some of ${size} members is one update`, () => {
     const [one, next] = [sender(1), sender(2)];
