@@ -55,7 +55,7 @@ export type CodeData =
   | { readonly type: "unaudited" }
   /** The repair waits until its schedule is sent again; see `lib/checks/corrections.ts`. */
   | { readonly type: "awaits_resend" }
-  /** A name or an expression of the check also matches another program or setting. `gcheck` warns of it. */
+  /** A doubt that does not change the status, as of a name that also matches another program. `gcheck` warns of it. */
   | { readonly type: "broad_match" }
   /** The check passed while its action ran, and the action was then killed for its timeout. */
   | { readonly type: "foreground" }

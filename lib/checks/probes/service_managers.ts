@@ -53,6 +53,11 @@ export const RUNNING_STATES: readonly string[] = ["active", "reloading", "refres
 /** The states of a service that has failed. */
 export const FAILED_STATES: readonly string[] = ["failed", "crashed"];
 
+/** Whether a `LoadState` means that systemd has read the files of a unit, and cannot use them. */
+export function isRejected(loadState: string | undefined): boolean {
+  return loadState === "bad-setting" || loadState === "error";
+}
+
 const NO_MANAGER_MESSAGE =
   "this host has no service manager; expected systemd, OpenRC or init scripts";
 

@@ -33,6 +33,11 @@ export interface LinkDifference {
   readonly outdated: readonly string[];
 }
 
+/** The first missing link that a boot needs. A unit starts without the link of an alias. */
+export function findMissingBootLink(links: LinkDifference | undefined): string | undefined {
+  return links?.missing.find((link) => link.includes("/"));
+}
+
 /** Compares the links of a unit; undefined if none is missing. Rejects with `HostError`. */
 export async function compareLinks(
   unit: string,

@@ -17,6 +17,13 @@ has_next_date() {
     grep 'Next elapse:' | grep -qv never
 }`;
 
+/** Succeeds if the timer `$1` repeats, and its job `$2` has ended but is active, as with `RemainAfterExit=yes`. */
+const ACTIVE_JOB_SCRIPT = `${HAS_NEXT_DATE}
+  [ "$(systemctl show -p SubState -- "$2")" = SubState=exited ] || exit
+  case $(systemctl show -p TimersMonotonic -- "$1") in *OnUnit*) exit 0 ;; esac
+  has_next_date "$1"
+`;
+
 const SOCKET_SCRIPT =
   'systemctl show -p Listen,Accept,SocketProtocol,PrivateNetwork,NetworkNamespacePath -- "$1"';
 
@@ -36,23 +43,30 @@ const CLOSED_SCRIPT = `
   done
 `;
 
-/** An active unit that needs a restart to trigger its service again. */
+/** An active unit that no longer triggers its service. */
 export interface DeadTrigger {
   /** Such as `nothing listens on [::]:22`. */
   readonly problem: string;
   /** As `findSocketHolder` finds it. */
   readonly holder?: string | undefined;
+  /** For a timer: its job, which has ended but stays active. No restart of the timer helps then. */
+  readonly activeJob?: string;
 }
 
 /** Examines a unit; undefined unless it is such a socket or timer. Rejects with `HostError`. */
 export async function findDeadTrigger(
-  { Id: name = "", ActiveState = "", SubState }: UnitProperties,
+  { Id: name = "", ActiveState = "", SubState, Unit: job }: UnitProperties,
   context: ProbeContext,
 ): Promise<DeadTrigger | undefined> {
   if (!RUNNING_STATES.includes(ActiveState)) return undefined;
   if (name.endsWith(".timer") && SubState === "elapsed") {
     const { code } = await runScript(`${HAS_NEXT_DATE}\nhas_next_date "$1"`, [name], context);
     return code === 0 ? { problem: "elapsed, although its calendar has a next date" } : undefined;
+  }
+  if (name.endsWith(".timer") && SubState === "running" && job !== undefined) {
+    const { code } = await runScript(ACTIVE_JOB_SCRIPT, [name, job], context);
+    const problem = `it does not fire again while ${job} stays active after its end`;
+    return code === 0 ? { problem, activeJob: job } : undefined;
   }
   const address = name.endsWith(".socket") ? await findClosedAddress(name, context) : undefined;
   if (address === undefined) return undefined;
@@ -74,17 +88,28 @@ export async function findSocketHolder(
   return servesOneConnection ? undefined : service;
 }
 
-async function findClosedAddress(
+/**
+ * Identifies the listener of an address such as `[::]:22 (Stream)` in the kernel's tables: `tcp:22`, `udp:53` or
+ * `unix:PATH`. Undefined for other kinds of addresses.
+ */
+export function findListenerKey(listen: string): string | undefined {
+  const [, address = "", type] = /^(.+) \((Stream|Datagram)\)$/.exec(listen) ?? [];
+  const port = /^[\d[][^/]*:(\d+)$/.exec(address)?.[1];
+  if (port !== undefined) return `${type === "Stream" ? "tcp" : "udp"}:${port}`;
+  return address.startsWith("/") ? `unix:${address}` : undefined;
+}
+
+/** An address of a socket on which nothing listens, as far as the daemon can see. Rejects with `HostError`. */
+export async function findClosedAddress(
   socket: string,
   context: ProbeContext,
 ): Promise<string | undefined> {
   const settings = await showSocket(socket, context);
   if (OUT_OF_SIGHT.test(settings)) return undefined;
   const addresses = new Map<string, string>();
-  for (const [, address = "", type] of settings.matchAll(/^Listen=(.+) \((Stream|Datagram)\)$/gm)) {
-    const port = /^[\d[][^/]*:(\d+)$/.exec(address)?.[1];
-    if (port !== undefined) addresses.set(`${type === "Stream" ? "tcp" : "udp"}:${port}`, address);
-    else if (address.startsWith("/")) addresses.set(`unix:${address}`, address);
+  for (const listen of settings.match(/(?<=^Listen=).+/gm) ?? []) {
+    const key = findListenerKey(listen);
+    if (key !== undefined) addresses.set(key, listen.replace(/ \(\w+\)$/, ""));
   }
   if (addresses.size === 0) return undefined;
   const output = await runScript(CLOSED_SCRIPT, [...addresses.keys()], context);

@@ -53,6 +53,7 @@ export interface PlanCallOptions {
   /** As in `WriterOrder`. */
   readonly change?: string;
   readonly retainAs?: string | undefined;
+  readonly reviewAs?: string | undefined;
 }
 
 /** How an order has ended. */
@@ -69,7 +70,7 @@ type ShellStep = Extract<OrderStep, { readonly kind: "print" | "shell" }>;
  */
 export function planCall(plan: RepairPlan, options: PlanCallOptions): RepairCall {
   const { operations } = plan;
-  const { after, hasRun = false, sentAtMs, change, retainAs } = options;
+  const { after, hasRun = false, sentAtMs, change, retainAs, reviewAs } = options;
   const steps = operations.flatMap((operation): OrderStep[] => [
     ...hasRun ? [] : [toStep(operation)],
     ...operation.done === undefined ? [] : [{ kind: "print", line: operation.done } as const],
@@ -92,7 +93,9 @@ export function planCall(plan: RepairPlan, options: PlanCallOptions): RepairCall
     steps.push({ kind: "print", line });
   }
   return steps.some(needsWriter)
-    ? { order: { steps, sentAtMs, change, ...retainAs && { retainAs } } }
+    ? {
+      order: { steps, sentAtMs, change, ...retainAs && { retainAs }, ...reviewAs && { reviewAs } },
+    }
     : { shell: (steps as ShellStep[]).map(toShellLine).join("\n") };
 }
 

@@ -1,16 +1,19 @@
 /**
- * Finds the active sockets that a plan gives other addresses, and decides what the reload may do about them.
+ * Finds the active sockets that a plan gives other addresses or permissions, and decides what the reload may do
+ * about them.
  *
  * The reload closes the old addresses. A service receives its sockets only when it starts, and systemd refuses to
  * start a socket while its service runs, so that service must restart. Only the role and a rollback may cause
- * that. Any other repair is refused before it writes.
+ * that. Any action of the role may, so `reviews/sockets.ts` judges the socket afterwards. Without an action, the
+ * repair is refused before it writes.
  * @module
  */
 import { dirname, join } from "@std/path";
 import { findChangeGroups } from "../../model/change_groups.ts";
 import type { Check } from "../../model/check.ts";
 import type { ProbeContext } from "../check_type.ts";
-import { runScript } from "../probes/programs.ts";
+import { isChangingCommand } from "../effects.ts";
+import { type LoadedUnit, showLoadedUnits } from "../probes/loaded_units.ts";
 import { serviceStatus } from "../probes/service_managers.ts";
 import { readUnitList } from "../probes/unit_links.ts";
 import { listDependents } from "../probes/unit_relations.ts";
@@ -25,10 +28,7 @@ import { listTriggers, listUnitPaths } from "./unit_reload.ts";
 const FOLDERS = ["/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib"]
   .map((root) => `${root}/systemd/system`);
 
-const ACTIVE_SCRIPT = `
-  [ -d /run/systemd/system ] || exit 0
-  systemctl show --state=active -p Id,FragmentPath,Listen '*.socket'
-`;
+const DEFAULT_MODE = "0666";
 
 /** The repair of a check, and what else may restart a service in its run. */
 export interface SocketRepair {
@@ -37,14 +37,6 @@ export interface SocketRepair {
   /** All checks of the same file. */
   readonly checks: readonly Check[];
   readonly isRollback: boolean;
-}
-
-/** An active socket as systemd has loaded it. */
-interface LoadedSocket {
-  readonly name: string;
-  readonly file: string;
-  /** As `readAddresses` returns them. */
-  readonly addresses: string;
 }
 
 /**
@@ -57,20 +49,26 @@ export async function planMovedSockets(
 ): Promise<MovedSocket[]> {
   const { check, operations, checks, isRollback } = repair;
   if (!loadsUnits(check)) return [];
-  const hasOwnRestart = followingAction(check) !== undefined || checks.some(hasRestartAction);
+  // An upgrade alone must not start a repair that the earlier release refused.
+  const mayAct = context.isSentBefore?.("0.12.0") ? hasRestartAction : hasAction;
+  const mayRestart = followingAction(check) !== undefined || checks.some(mayAct);
   const restarted: MovedSocket[] = [];
   for (const socket of await findMovedSockets(operations, context)) {
     const service = await findSocketHolder(socket, context);
     if (await isSubscribed({ socket, service }, repair, context)) continue;
     if (service === undefined || isRollback) restarted.push({ socket, service });
-    else if (!hasOwnRestart) {
+    else if (!mayRestart) {
       throw new RepairRefusal(
-        `${socket} cannot get other addresses while ${service} runs; to restart both, add a service ` +
+        `${socket} cannot get other addresses or permissions while ${service} runs; to restart both, add a service ` +
           `check with "name: ${socket}" and "repair: true", and name this check in its "restart_after"`,
       );
     }
   }
   return restarted;
+}
+
+function hasAction(check: Check): boolean {
+  return !check.skip && (followingAction(check) !== undefined || isChangingCommand(check));
 }
 
 /** Whether a service check that subscribes to the repair restarts the socket. */
@@ -102,32 +100,30 @@ async function findMovedSockets(
   if (!hasFolder && !namesSocket(listUnitPaths(operations))) return [];
   for (const operation of operations) await planned.add(operation);
   if (!namesSocket(planned.paths)) return [];
-  const named = new Set(listTriggers(planned.paths));
+  const patterns = listTriggers(planned.paths).filter((each) => each.endsWith(".socket"));
   const moved: string[] = [];
-  for (const socket of await listActiveSockets(context)) {
-    if (!listFileNames(socket.name).some((name) => named.has(name))) continue;
-    const before = await readAddresses(socket, new PlannedFiles(context));
-    const after = await readAddresses(socket, planned);
+  for (const socket of await showLoadedUnits(patterns, context)) {
+    if (socket.activeState !== "active" || socket.file === "") continue;
+    const before = await readSettings(socket, new PlannedFiles(context));
+    const after = await readSettings(socket, planned);
     // A socket without an address is being removed. The old file may have an edit that systemd has not loaded.
-    if (!["", before, socket.addresses].includes(after)) moved.push(socket.name);
+    if (!["", before, describeLoaded(socket)].includes(after)) moved.push(socket.name);
   }
   return moved;
 }
 
-async function listActiveSockets(context: ProbeContext): Promise<LoadedSocket[]> {
-  const { stdout } = await runScript(ACTIVE_SCRIPT, [], context);
-  return stdout.split("\n\n").flatMap((text) => {
-    const name = /^Id=(.+)/m.exec(text)?.[1];
-    const file = /^FragmentPath=(.+)/m.exec(text)?.[1];
-    const settings = text.matchAll(/^Listen=(.+) \((\w+)\)$/gm)
-      .map(([, value, type]) => ({ key: `Listen${type}`, value: value! }));
-    return name && file ? [{ name, file, addresses: joinAddresses([...settings]) }] : [];
+/** What systemd has loaded for a socket, as `joinSettings` returns it. */
+function describeLoaded({ addresses, access }: LoadedUnit): string {
+  const settings = addresses.map((each) => {
+    const [, value = "", type] = /^(.+) \((\w+)\)$/.exec(each) ?? [];
+    return { key: `Listen${type}`, value };
   });
+  return joinSettings(settings, (key) => access[key]);
 }
 
-/** The addresses in the file and the drop-ins of a socket, as one text. */
-async function readAddresses({ name, file }: LoadedSocket, files: PlannedFiles): Promise<string> {
-  const names = listFileNames(name);
+/** What the file and the drop-ins of a socket say, as `joinSettings` returns it. */
+async function readSettings({ name, file }: LoadedUnit, files: PlannedFiles): Promise<string> {
+  const names = [...new Set([name, name.replace(/@.*\./, "@.")])];
   // A generated unit is in none of the usual folders.
   const folders = [...FOLDERS, dirname(file)];
   let own: string | undefined;
@@ -136,23 +132,31 @@ async function readAddresses({ name, file }: LoadedSocket, files: PlannedFiles):
   }
   // An empty file masks the unit, with its drop-ins.
   if (!own) return "";
+  const shared = name.replace(/@.*/, "").matchAll(/-/g)
+    .map(({ index }) => `${name.slice(0, index + 1)}.socket`).toArray().reverse();
+  const dropInFolders = [[...names, ...shared], ["socket"]].flatMap((owners) =>
+    folders.flatMap((folder) => owners.map((each) => join(folder, `${each}.d`)))
+  );
   const dropIns = new Map<string, string | undefined>();
-  for (const folder of folders.flatMap((it) => names.map((each) => join(it, `${each}.d`)))) {
+  for (const folder of dropInFolders) {
     for (const dropIn of (await files.list(folder)).filter((each) => each.endsWith(".conf"))) {
       dropIns.set(dropIn, dropIns.get(dropIn) ?? await files.read(join(folder, dropIn)));
     }
   }
   const texts = [own, ...[...dropIns.keys()].sort().map((each) => dropIns.get(each) ?? "")];
-  return joinAddresses(readUnitList(texts.join("\n"), "Socket", "Listen\\w+"));
+  const read = (keys: string) => readUnitList(texts.join("\n"), "Socket", keys);
+  return joinSettings(read("Listen\\w+"), (key) => read(key).at(-1)?.value);
 }
 
-/** The name of a unit, and that of its template if it is an instance. */
-function listFileNames(unit: string): string[] {
-  return [...new Set([unit, unit.replace(/@.*\./, "@.")])];
-}
-
-/** systemd shows a port without a host as `[::]:PORT`. */
-function joinAddresses(settings: readonly Record<"key" | "value", string>[]): string {
-  const lines = settings.map(({ key, value }) => `${key}=${value.replace(/^\d+$/, "[::]:$&")}`);
-  return lines.sort().join("\n");
+/** The addresses of a socket and the permissions of its paths, as one text. It is empty without an address. */
+function joinSettings(
+  addresses: readonly Record<"key" | "value", string>[],
+  readAccess: (key: keyof LoadedUnit["access"]) => string | undefined,
+): string {
+  // systemd shows a port without a host as `[::]:PORT`.
+  const lines = addresses.map(({ key, value }) => `${key}=${value.replace(/^\d+$/, "[::]:$&")}`);
+  const mode = parseInt(readAccess("SocketMode") || DEFAULT_MODE, 8);
+  const access = `${mode} ${readAccess("SocketUser") ?? ""} ${readAccess("SocketGroup") ?? ""}`;
+  const hasPath = addresses.some(({ value }) => /^[/%]/.test(value));
+  return [...lines.sort(), ...hasPath ? [access] : []].join("\n");
 }

@@ -2,11 +2,12 @@
  * The shell functions that restart the sockets and timers which a reload of systemd has left dead (see
  * `probes/unit_triggers.ts`).
  *
- * A unit is _stale_ if systemd has loaded other addresses or times for it since it became active. To know that,
+ * A unit is _stale_ if systemd has loaded other addresses, permissions or times for it since it became active. To know that,
  * the scripts append what is loaded to a file before and after each reload. The file outlives a killed script, so
  * the next reload finishes its work. Each line names one activation, so a restart by anybody makes it obsolete.
  * @module
  */
+import { ACCESS_SETTINGS } from "../probes/loaded_units.ts";
 import { HAS_NEXT_DATE } from "../probes/unit_triggers.ts";
 
 /**
@@ -16,17 +17,24 @@ import { HAS_NEXT_DATE } from "../probes/unit_triggers.ts";
  *   and leaves out the units of `--except=UNIT` and their sockets. It restarts a service only with a socket that
  *   matches a `--restored=PATTERN`.
  * - `revive_sockets SERVICE` stops a service if a socket of it is stale, and restarts that socket.
+ * - `restart_with_service RUN SOCKET SERVICE` stops the service and restarts the socket. `RUN` runs systemctl.
  *
  * Their jobs ignore requirements, since systemd would otherwise also restart the services that require a unit.
  */
 export const STALE_UNITS: string = `
-notes=/run/gossipcheck-loaded-units
+notes=/run/gossipcheck-loaded-settings
 ${HAS_NEXT_DATE}
 property() { value=$(systemctl show -p "$1" -- "$2"); printf '%s\\n' "\${value#*=}"; }
+list_related() {
+  related=$(property "$1" "$2")
+  # systemctl quotes a name with a backslash.
+  case $related in *'"'*) related=$(printf '%s' "$related" | sed 's/"//g; s/\\\\\\\\/\\\\/g') ;; esac
+  printf '%s\\n' "$related"
+}
 describe_units() {
   {
     systemctl show --state="$1" -p Id,ActiveEnterTimestampMonotonic,Listen,TimersCalendar,TimersMonotonic \\
-      '*.socket' '*.timer'
+      -p ${ACCESS_SETTINGS.join()} '*.socket' '*.timer'
     echo
   } | while read -r line; do
     case $line in
@@ -56,7 +64,7 @@ list_stale() {
 }
 find_holder() {
   [ "$(property Accept "$1")" != yes ] || return 0
-  for service in $(property Triggers "$1"); do
+  for service in $(list_related Triggers "$1"); do
     case $(property ActiveState "$service") in inactive | failed) ;; *) printf '%s\\n' "$service" ;; esac
   done
 }
@@ -66,11 +74,30 @@ should_fire() {
   has_next_date "$1"
 }
 run_job() { systemctl --no-ask-password --job-mode=ignore-requirements "$@" >/dev/null 2>&1; }
+restart_with_service() {
+  # A unit that systemd cannot load would not start again.
+  for needed in "$2" "$3"; do
+    case $(property LoadState "$needed") in
+    bad-setting | error) printf '%s\\n' "systemd cannot load $needed"; return 1 ;;
+    esac
+  done
+  others=
+  for other in $(list_related TriggeredBy "$3"); do
+    case $other in "$2") ;; *.socket) ! systemctl -q is-active -- "$other" || others="$others $other" ;; esac
+  done
+  # Any socket that listens starts the service again for the next connection, and systemd then refuses the others.
+  for _ in 1 2 3 4 5; do
+    "$1" stop -- "$2" $others "$3"
+    systemctl reset-failed -- "$2" $others "$3" 2>/dev/null
+    "$1" start -- "$2" $others && return
+    [ -n "$others" ] || break
+  done
+  return 1
+}
 restart_stale() {
-  # A socket that listens would start its service again for the next connection.
-  [ -z "$2" ] || [ "$(property LoadState "$1")" != loaded ] || run_job stop -- "$1" "$2"
   systemctl reset-failed -- "$1" 2>/dev/null
-  if run_job restart -- "$1"; then
+  if [ -n "$2" ]; then restart_with_service run_job "$1" "$2"; else run_job restart -- "$1"; fi
+  if [ $? = 0 ]; then
     printf '%s\\n' "restarted $1, which needs that for its new settings"
   else
     printf '%s\\n' "error: $1 does not start with its new settings; see journalctl -u $1"
@@ -82,7 +109,7 @@ revive() {
   ! is_gone "$1" || return 0
   case $1 in *.timer) should_fire "$1" || return 0 ;; esac
   [ -n "$holder" ] || { restart_stale "$1"; return; }
-  [ -n "$is_restored" ] || { printf '%s\\n' "$1 keeps its old addresses while $holder runs"; return 0; }
+  [ -n "$is_restored" ] || { printf '%s\\n' "$1 was not restarted, since $holder runs"; return 0; }
   restart_stale "$1" "$holder"
   outcome=$?
   systemctl reset-failed -- "$holder" 2>/dev/null

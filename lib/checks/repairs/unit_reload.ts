@@ -2,7 +2,6 @@
  * Makes systemd read changed units, and restarts the sockets and timers that would be dead afterwards.
  * @module
  */
-import { escapedPath } from "../../base/paths.ts";
 import type { Verb } from "../../model/change_groups.ts";
 import { TOOL_ENVIRONMENT } from "../writer/tools.ts";
 import type { Operation, ProgramOperation, RepairPlan } from "./repair.ts";
@@ -15,8 +14,11 @@ const UNIT_FOLDER =
 /** A unit or a drop-in in any folder, as for `systemctl link`, and the sources of Podman's units. */
 const UNIT_SOURCE =
   /\.(?:service|socket|timer|path|slice|mount|automount|target)(?:\.d(?:\/[^/]+\.conf)?)?$|\/containers\/systemd(?:\/|$)/;
-/** The name of a socket or a timer, in the path of its file or of a drop-in. */
-const TRIGGER_NAME = /([^/]+\.(?:socket|timer))(?:\.d(?:\/[^/]+)?)?$/;
+const UNIT_TYPES = "service|socket|timer|path|slice|mount|automount|swap|target";
+/** The name and the type of a unit, in the path of its file or of a drop-in. `socket.d` has only a type. */
+const UNIT_NAME = new RegExp(
+  `(?:^|/)(?:([\\w:@\\\\][\\w:@.\\\\-]*)\\.)?(${UNIT_TYPES})(\\.d(?:/[^/]+)?)?$`,
+);
 
 const RELOAD = "note_units; systemctl --no-ask-password daemon-reload || exit; note_units";
 const REVIVE = 'revive_units "$@"';
@@ -67,9 +69,8 @@ export function forFiles(
   program: ProgramOperation,
   { written = [], restored = [], subscribers = [] }: ReloadedFiles,
 ): ProgramOperation {
-  // The file of a template counts for all its instances.
   const toPatterns = (paths: readonly string[]) =>
-    listTriggers(paths).map((unit) => escapedPath(unit).replace("@.", "@*."));
+    listTriggers(paths).map((pattern) => pattern.replaceAll("\\", "\\\\"));
   // Only a service can reload. Any other unit is restarted instead.
   const restarting = subscribers.filter(({ unit, verb }) =>
     verb === "restart" || !unit.endsWith(".service")
@@ -99,9 +100,23 @@ export function planReload(files: ReloadedFiles = {}): Operation {
   return { ...forFiles(RELOAD_UNITS, files), ...wording("reload", "the units of systemd") };
 }
 
-/** The sockets and timers whose files or drop-ins have these paths. */
+/**
+ * The units whose files or drop-ins have these paths. A file that several units share gives a pattern: `a@*.timer`
+ * for a template, `app-*.socket` for `app-.socket.d`, and `*.socket` for `socket.d`.
+ */
+export function listUnitPatterns(paths: readonly string[]): string[] {
+  const patterns = paths.flatMap((path) => {
+    const [, name, type, dropIn] = UNIT_NAME.exec(path) ?? [];
+    if (name === undefined) return dropIn && isInUnitFolder(path) ? `*.${type}` : [];
+    const isShared = name.endsWith("@") || (dropIn !== undefined && name.endsWith("-"));
+    return `${name}${isShared ? "*" : ""}.${type}`;
+  });
+  return [...new Set(patterns)];
+}
+
+/** As `listUnitPatterns`, for sockets and timers. */
 export function listTriggers(paths: readonly string[]): string[] {
-  return [...new Set(paths.flatMap((path) => TRIGGER_NAME.exec(path)?.[1] ?? []))];
+  return listUnitPatterns(paths).filter((pattern) => /\.(?:socket|timer)$/.test(pattern));
 }
 
 /** Whether a path is in one of systemd's own folders of units. */
@@ -116,7 +131,8 @@ export function listUnitPaths(operations: readonly Operation[]): string[] {
   );
 }
 
-function isUnitPath(path: string): boolean {
+/** Whether systemd may read a path as a unit, a drop-in or a folder of them. */
+export function isUnitPath(path: string): boolean {
   return isInUnitFolder(path) || (UNIT_SOURCE.test(path) && !path.includes("/systemd/user/"));
 }
 

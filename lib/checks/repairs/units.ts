@@ -23,7 +23,8 @@ import { isInUnitFolder } from "./unit_reload.ts";
 /**
  * Runs a systemctl command on a unit. It resets the unit first, since systemd refuses to start a unit that
  * has started too often. On failure it prints the unit's journal. A restart of a service is also the only time at
- * which its sockets can get new addresses.
+ * which its sockets can get new addresses. A socket's service is stopped with it, because systemd refuses to start
+ * a socket while its service runs.
  *
  * If somebody else stops the unit meanwhile, as a package upgrade does, systemd cancels the job. That says
  * nothing about the unit's files, so the command is retried twice, each time after the stop has ended.
@@ -35,8 +36,14 @@ ${STALE_UNITS}
 [ "$1" != restart ] || revive_sockets "$2" || exit
 systemctl reset-failed -- "$2" 2>/dev/null
 since=$(date +%s)
+control() { systemctl --no-ask-password "$@"; }
+attempt() {
+  service=
+  case $1:$2 in *restart:*.socket) [ "$(property Accept "$2")" = yes ] || service=$(list_related Triggers "$2") ;; esac
+  if [ -n "$service" ]; then restart_with_service control "$2" "$service"; else control "$1" -- "$2"; fi
+}
 for retries in 2 1 0; do
-  problem=$(systemctl --no-ask-password "$1" -- "$2" 2>&1) && exit
+  problem=$(attempt "$1" "$2" 2>&1) && exit
   case $problem in *"Job for "*" canceled."*) ;; *) break ;; esac
   [ "$retries" != 0 ] || break
   sleep 1

@@ -119,6 +119,15 @@ export async function probeUntilRepaired(
   return { ...acted, ...measured, ...noted, outcome: withShortReason(outcome) };
 }
 
+/** Passes on the result of a repair that may still be rolled back. It counts if the daemon goes down now. */
+export function reportProvisional(task: Task, whole: CheckResult): void {
+  const { run, check } = task;
+  const result = task.redactor.result(task, whole);
+  if (!check.isFollowed) run.journal?.actionEnded?.(check, result);
+  run.journal?.keep(result);
+  run.onProvisional?.(result);
+}
+
 /** Redacts a result, audits its recheck, and passes it to the journal and to the caller. Returns it. */
 export function report(task: Task, whole: CheckResult): RedactedResult {
   const { pipeline, run, check, hasRebooted } = task;

@@ -47,6 +47,7 @@ import { checkProblem } from "./authorize.ts";
 import { UnendedChanges } from "./change/changes.ts";
 import { GroupChanges } from "./change/group.ts";
 import { decideInterrupted } from "./change/interrupted.ts";
+import { ReviewedWrites } from "./change/reviewed_writes.ts";
 import { resumeAlone } from "./change/single.ts";
 import { listUnits } from "./change/states.ts";
 import { Units } from "./change/units.ts";
@@ -55,7 +56,7 @@ import { NodeLocks, TaskLocks } from "./locks.ts";
 import { DetachedRunner, type ResumedCheck } from "./actions/detached.ts";
 import { commandResult } from "./actions/detached_command.ts";
 import { FileTemplates } from "./file_templates.ts";
-import { judge, report } from "./judging.ts";
+import { judge, report, reportProvisional } from "./judging.ts";
 import { watchForeground } from "./actions/foreground.ts";
 import { Owed } from "./actions/owed.ts";
 import { Dependencies } from "./preconditions.ts";
@@ -129,6 +130,7 @@ export class Runner {
     const results: CheckResult[] = [];
     const redactor = new RunRedactor(allChecks);
     const forecast = new ServiceForecast(checks, this.#pipeline.units);
+    const reviews = new ReviewedWrites(checks);
     const stopping = stop.signal;
     const isBulk = isBulkRun(run);
     const tasks: Promise<Task>[] = [];
@@ -137,7 +139,7 @@ export class Runner {
       const mayChange = mode === "repair" && !decided.has(sent.name);
       const locks = new TaskLocks(this.#locks, { run, check: sent, stopping, mayChange });
       return this.#makeTask(sent, mayChange, {
-        ...{ run, redactor, index, locks, stopping, managedPaths, allChecks, isBulk },
+        ...{ run, redactor, index, locks, stopping, managedPaths, allChecks, isBulk, reviews },
         precedesRestart: mode === "repair" && precedesRestart(sent, upgradeSteps),
         leavesRestarts: leavesRestarts(sent, checks),
         describeServiceSteps: () => forecast.describe(sent),
@@ -169,17 +171,27 @@ export class Runner {
       const earlier = decided.get(sent.name);
       const found = earlier ?? await changes.decide(task);
       const result = earlier ?? (isPostponed(task, checks, found) ? undefined : found);
-      if (result !== undefined) locks.decided(result);
+      const reviewing = reviews.finish(sent.name, result);
+      if (reviewing !== undefined) await reviewing;
+      const known = result && reviews.amend(result);
+      const review = reviews.findWait(sent.name);
+      if (known !== undefined) locks.decided(known);
       task.share?.[Symbol.dispose]();
       locks[Symbol.dispose]();
-      dependencies.decided(sent.name, result?.outcome);
-      if (result !== undefined) results[index] = earlier ?? report(task, result);
+      dependencies.decided(sent.name, known?.outcome);
+      if (result === undefined) return;
+      if (review !== undefined) {
+        reportProvisional(task, result);
+        await review;
+      }
+      results[index] = earlier ?? report(task, reviews.amend(result));
     };
     const tryShortcut = async (index: number) => {
       const passed = await shortcut.pass(checks[index]!);
       if (passed === undefined) return await runTask(index);
       dependencies.decided(passed.check, passed.outcome);
       results[index] = passed;
+      await reviews.finish(passed.check, passed);
     };
     await Promise.all(order.map((index) => index in tasks ? runTask(index) : tryShortcut(index)));
     return results.filter((result) => result !== undefined);

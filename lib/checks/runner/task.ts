@@ -13,6 +13,7 @@ import type { Probe, Prober, ProberOptions } from "../probe.ts";
 import { sha256Of } from "../probes/command_input.ts";
 import { findType } from "../registry.ts";
 import type { Projection } from "../repairs/projection.ts";
+import type { Operation } from "../repairs/repair.ts";
 import type { Revealed, Secrets } from "../secrets/secrets.ts";
 import type { Slots } from "../slots.ts";
 import type { Witnesses } from "../witnesses/witnesses.ts";
@@ -30,6 +31,7 @@ import type { Records } from "../../base/platform/records.ts";
 import type { WrittenFile } from "../../base/platform/writer.ts";
 import type { ActionPolicy } from "./authorize.ts";
 import type { UnendedChanges, UnendedChangesOptions } from "./change/changes.ts";
+import type { RecordedService } from "./change/states.ts";
 import type { Units } from "./change/units.ts";
 import type { CheckMemories } from "./check_memories.ts";
 import type { TaskLocks } from "./locks.ts";
@@ -103,6 +105,15 @@ export interface RunnerParts extends Omit<RunnerOptions, "detached"> {
   readonly closing: AbortSignal;
 }
 
+/** A repair that is about to start, as its review needs it. */
+export interface StartedWrite {
+  readonly operations: readonly Operation[];
+  /** The services that subscribe to it, as they are before the change. */
+  readonly services: readonly RecordedService[];
+  /** Its steps that cannot be rolled back, in words. */
+  readonly lasting: readonly string[];
+}
+
 /** One check of one run. */
 export interface Task {
   readonly pipeline: RunnerParts;
@@ -152,8 +163,13 @@ export interface Task {
   seen?: unknown;
   /** As `listWritten` in `ProbeContext`. */
   written?: readonly WrittenFile[] | undefined;
+  /** The `ReviewedWrites` of its run. */
+  readonly reviews?: { announce(task: Task, started: StartedWrite): Promise<string | undefined> };
+  /** Called after the review of its write, with the redacted cause if that was rolled back. Must not reject. */
+  onReviewed?: (cause: string | undefined) => Promise<void> | undefined;
   /** As in `WriterOrder`. */
   retainAs?: string | undefined;
+  reviewAs?: string | undefined;
 }
 
 /** The result of a check that needs its repair or its action. */

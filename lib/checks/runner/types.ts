@@ -111,6 +111,8 @@ export interface RunContext {
    * `undefined` after the wait. `found` is the result to report if the check stopped waiting now.
    */
   onWait?(check: Check, what: string | undefined, found: RedactedResult): void;
+  /** Called with the result of a repair that systemd or apt may still reject. Its dependents run meanwhile. */
+  onProvisional?(result: RedactedResult): void;
   /** Called with each result as soon as it is final. */
   onResult?(result: RedactedResult): void;
 }

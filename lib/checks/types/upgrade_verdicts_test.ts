@@ -1,10 +1,11 @@
-/** The verdicts on units, holds and homes that release 0.10.0 got wrong start no repair in its schedules. */
+/** The verdicts on units, holds and homes that a release got wrong start no repair in its schedules. */
 import { assertEquals } from "@std/assert";
 import { FakeHost } from "../../../tests/support/fakes/fake_host.ts";
+import { isOlder } from "../../base/features.ts";
 import { checkType } from "../registry.ts";
 
 /** Runs a check of such a schedule. `answers` has the output of each script, by a part of its text. */
-async function probe(type, fields, answers = {}) {
+async function probe(type, fields, answers = {}, sentWith = "0.10.0") {
   const host = new FakeHost();
   host.inspect = (script) => {
     const [, output = ""] = Object.entries(answers).find(([part]) => script.includes(part)) ?? [];
@@ -14,7 +15,8 @@ async function probe(type, fields, answers = {}) {
   const keepSeen = (each) => {
     seen = each;
   };
-  const context = { host, signal: new AbortController().signal, isSentBefore: () => true };
+  const isSentBefore = (release) => isOlder(sentWith, release);
+  const context = { host, signal: new AbortController().signal, isSentBefore };
   const { repair, probe } = checkType(type);
   const { status, correctedIn } = await probe(fields, { ...context, keepSeen });
   return {
@@ -38,6 +40,49 @@ Deno.test("a dead timer and a missing link are corrections", async () => {
   const stopped = await enabled({ running: false });
   assertEquals(stopped.verdict, "fail");
   assertEquals((await stopped.plan()).operations.map(({ words }) => words), ["stop a"]);
+});
+
+Deno.test("a unit that does not load, and a timer whose job stays active, only warn after the upgrade", async () => {
+  const faults = [
+    ["a.timer", unit("a.timer", "SubState=running\nUnit=a.service")],
+    ["a", unit("a.service", "LoadState=bad-setting")],
+  ];
+  for (const [name, answers] of faults) {
+    const verdicts = [];
+    for (const release of ["0.10.0", "0.11.0", "0.12.0"]) {
+      verdicts.push((await probe("service", { name }, answers, release)).verdict);
+    }
+    assertEquals(verdicts, ["warning 0.12.0", "warning 0.12.0", "fail"]);
+  }
+  const changed = unit("a.service", "LoadState=bad-setting\nNeedDaemonReload=yes");
+  const disabled = await probe(
+    "service",
+    { name: "a", running: true, enabled: false },
+    changed,
+    "0.11.0",
+  );
+  assertEquals(disabled.verdict, "fail");
+  assertEquals((await disabled.plan()).operations.at(-1).words, "disable a");
+});
+
+Deno.test("the missing link of an alias starts no repair and no dependent check after the upgrade", async () => {
+  const answers = { ...unit("a.service", ""), "systemctl cat": "[Install]\nAlias=b.service\n" };
+  const verdicts = [];
+  for (const release of ["0.10.0", "0.11.0", "0.12.0"]) {
+    for (const repair of [false, true]) {
+      verdicts.push(
+        (await probe("service", { name: "a", enabled: true, repair }, answers, release)).verdict,
+      );
+    }
+  }
+  assertEquals(verdicts, [
+    "pass",
+    "warning 0.11.0",
+    "pass 0.12.0",
+    "warning",
+    "pass 0.12.0",
+    "warning",
+  ]);
 });
 
 Deno.test("the hold of a package that is not installed is a correction", async () => {

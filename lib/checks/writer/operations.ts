@@ -166,6 +166,8 @@ export interface WriterOrder extends WriterFolders {
    * their `change`.
    */
   readonly retainAs?: string | undefined;
+  /** Like `retainAs`, for the files that systemd or apt may reject later in the run. */
+  readonly reviewAs?: string | undefined;
   /** When the change was sent, in Unix milliseconds: the time of the written files. Default: now. */
   readonly sentAtMs?: number | undefined;
   /**

@@ -64,11 +64,12 @@ async function takeSteps(
     order.steps.some((step) => step.kind === "shell" && step.undoes);
   const leftovers = new Leftovers(host);
   const kept = mayUndo ? new KeptEntries(host, leftovers) : undefined;
-  const retained = order.retainAs ? new KeptEntries(host, leftovers, order.retainAs) : undefined;
+  const retained = [order.retainAs, order.reviewAs]
+    .flatMap((id) => id ? new KeptEntries(host, leftovers, id) : []);
   const save: KeptEntries["keep"] = async (changes, options) => {
-    for (const each of [retained, kept]) await each?.keep(changes, options);
+    for (const each of [...retained, kept]) await each?.keep(changes, options);
   };
-  const context = { host, leftovers, findings, kept, save: (kept ?? retained) && save };
+  const context = { host, leftovers, findings, kept, save: (kept ?? retained[0]) && save };
   try {
     for (const step of order.steps) {
       const status = await takeStep(step, context);

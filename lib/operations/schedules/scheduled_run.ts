@@ -150,6 +150,8 @@ export class ScheduledRun {
   readonly #tentative = new Set<string>();
   /** The checks that have found only a warning. */
   readonly #warned = new Set<string>();
+  /** The checks whose repairs have succeeded, but wait for their review. */
+  readonly #provisional = new Set<string>();
   /** The repairs that have started and not ended, by check. */
   readonly #running = new Map<string, RunningRepair>();
   /** The running repairs that the drain knows of. */
@@ -216,7 +218,9 @@ export class ScheduledRun {
         // If the action has begun a shutdown, the lease must last until after the reboot.
         resumesAll: true,
       },
+      onProvisional: ({ check, outcome }) => isSettled(outcome) && this.#provisional.add(check),
       onResult: (whole) => {
+        this.#provisional.delete(whole.check);
         const { output: _, ...bare } = whole;
         const result = whole.outcome.status === "pass" && !shown.has(whole.check) ? bare : whole;
         const repair = this.#running.get(result.check);
@@ -297,7 +301,9 @@ export class ScheduledRun {
       if (this.#schedule.definition.job) this.#waits.set(check.name, { held: "postponed" });
       return { blockedBy: "the schedule was changed during this run" };
     }
-    const broken = check.dependsOn?.find((name) => !this.#plan.hasSucceeded(name));
+    const broken = check.dependsOn?.find((name) =>
+      !this.#plan.hasSucceeded(name) && !this.#provisional.has(name)
+    );
     if (broken !== undefined) {
       const how = this.#isAccepted(broken) ? "fails and is accepted" : "has failed meanwhile";
       return { blockedBy: `it depends on ${JSON.stringify(broken)}, which ${how}` };

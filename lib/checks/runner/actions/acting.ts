@@ -198,6 +198,7 @@ export function makeCall(
     hasRun,
     sentAtMs,
     retainAs: task.retainAs,
+    reviewAs: task.reviewAs,
   });
 }
 

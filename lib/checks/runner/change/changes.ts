@@ -161,6 +161,34 @@ export class UnendedChanges {
     await this.#attempt(change);
   }
 
+  /**
+   * Stores the record of an ended change whose old files are going to be saved. They stay until `release` or
+   * `revoke`, or until the next session deletes them. Rejects with `HostError`.
+   */
+  reserve(record: ChangeRecord): Promise<void> {
+    return this.#store(record);
+  }
+
+  /** Deletes the old files of an ended change, and then its record. Never rejects. */
+  async release(record: ChangeRecord): Promise<void> {
+    const filesId = findFilesId(record);
+    if (filesId === undefined) return;
+    const order = { change: filesId, steps: [{ kind: "discard" } as const] };
+    const { problem } = await runOrder(this.#options, order, record);
+    if (problem === undefined) {
+      await this.#options.serviceChanges?.put(record.id, undefined, { lazy: true });
+    }
+  }
+
+  /** Rolls back a reserved change. Resolves after the first attempt. Never rejects. */
+  async revoke(record: ChangeRecord, cause: string): Promise<Change> {
+    const change: LiveChange = { record: { ...record, state: "open" }, failures: 0 };
+    this.#live.set(record.id, change);
+    for (const subject of record.subjects ?? []) this.#verified.delete(subject);
+    await this.fail(change, { type: "failed", cause });
+    return change;
+  }
+
   /** Whether the last change of a subject in this session was verified with this fingerprint. */
   isVerified(subject: string, fingerprint: string): boolean {
     return this.#verified.get(subject) === fingerprint;
@@ -237,13 +265,7 @@ export class UnendedChanges {
       await this.#finish(earlier);
     }
     this.#live.delete(id);
-    const filesId = findFilesId(record);
-    if (filesId === undefined) return;
-    const order = { change: filesId, steps: [{ kind: "discard" } as const] };
-    const { problem } = await runOrder(this.#options, order, record);
-    if (problem === undefined) {
-      await this.#options.serviceChanges?.put(id, undefined, { lazy: true });
-    }
+    await this.release(record);
   }
 
   async #retryLater(change: LiveChange): Promise<void> {

@@ -330,7 +330,15 @@ class GroupChange {
       },
     }).run();
     this.#hasFailedFirst = !hasWorked && result.failure !== undefined;
-    if (!first.stopping.aborted) await this.#informLimits(subject, result, retried);
+    const inform = (cause?: string) => {
+      if (first.stopping.aborted) return undefined;
+      if (cause === undefined) return this.#informLimits(subject, result, retried);
+      return run.limits?.failed(subject, { cause, fault: { of: "validate" } });
+    };
+    // systemd or apt may still reject the files.
+    const reviewed = result.failure ? undefined : parts.find(({ reviewAs }) => reviewAs);
+    if (reviewed) reviewed.onReviewed = inform;
+    else await inform();
     const before = new Map(differing.map((task) => [task.check.name, this.#found(task)]));
     const durationMs = Math.round(clock.nowMs() - startMs);
     for (const each of describeEnd(result, { before, durationMs })) {

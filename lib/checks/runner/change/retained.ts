@@ -32,8 +32,8 @@ export function isLasting(operation: Operation): boolean {
 }
 
 /**
- * Saves the original of the file that a repair takes over. Announces the repair to a run that retains its changes,
- * and sets `task.retainAs`. Rejects with `HostError`.
+ * Saves the original of the file that a repair takes over. Announces the repair to the reviews of its run, and to a
+ * run that retains its changes. Sets `task.reviewAs` and `task.retainAs`. Rejects with `HostError`.
  */
 export async function announceRepair(
   task: Task,
@@ -42,13 +42,15 @@ export async function announceRepair(
 ): Promise<void> {
   const { run, check, revealed, pipeline: { originals, purge, replaced } } = task;
   const hasSaved = await originals?.keep(task, operations);
-  if (run.retain === undefined) return;
   const describe = (each: Operation) => revealed.reason(each.words ?? "") || [];
+  const lasting = operations.filter(isLasting).flatMap(describe);
+  task.reviewAs = await task.reviews?.announce(task, { operations, services, lasting });
+  if (run.retain === undefined) return;
   task.retainAs = await run.retain({
     check,
     services,
     writes: operations.filter((each) => !isLasting(each)).flatMap(describe),
-    lasting: operations.filter(isLasting).flatMap(describe),
+    lasting,
     changesUnits: changesUnits(operations),
     originalsFolder: hasSaved ? purge?.archive : undefined,
     recordedAtMs: replaced?.findStartMs(task),

@@ -5,7 +5,7 @@
 import { HostError } from "../../../base/errors.ts";
 import { CHECK_TIMEOUT_MS } from "../../../base/limits.ts";
 import type { ProbeContext } from "../../check_type.ts";
-import { listDown, listTriggered } from "../../probes/unit_relations.ts";
+import { listDown } from "../../probes/unit_relations.ts";
 import { readUnit, type UnitCommand, type UnitState } from "../../repairs/units.ts";
 import type { Host } from "../../../base/platform/host.ts";
 import { within } from "../../../base/platform/on_abort.ts";
@@ -31,12 +31,15 @@ export class Units {
     this.#timers = timers;
   }
 
-  /** Asks systemd a question, with the default timeout of a check. */
-  async ask<T>(question: (context: ProbeContext) => Promise<T>): Promise<T> {
+  /** Asks systemd, or the tool of that name, a question. It has the default timeout of a check. */
+  async ask<T>(
+    question: (context: ProbeContext) => Promise<T>,
+    { name }: { readonly name: string } = { name: "systemd" },
+  ): Promise<T> {
     const ended = new AbortController();
     const answer = question({ host: this.#host, signal: ended.signal });
     if (await within(answer, CHECK_TIMEOUT_MS, this.#timers)) return await answer;
-    const error = new HostError(`systemd did not answer within ${CHECK_TIMEOUT_MS / 1_000} s`);
+    const error = new HostError(`${name} did not answer within ${CHECK_TIMEOUT_MS / 1_000} s`);
     ended.abort(error);
     throw error;
   }
@@ -45,16 +48,11 @@ export class Units {
     return this.ask((context) => readUnit(unit, context));
   }
 
-  /**
-   * Reloads or restarts a unit. For a socket, stops its services first: systemd refuses to start a socket
-   * while its service is running.
-   */
+  /** Reloads or restarts a unit. The service of a socket stops with it. */
   async restart(
     { unit, verb }: RecordedService,
     run: RunUnitCommand,
   ): Promise<void> {
-    const triggered = isSocket(unit) ? await this.ask((it) => listTriggered(unit, it)) : [];
-    for (const each of triggered) await run("stop", each);
     await run(verb, unit);
   }
 

@@ -3,7 +3,7 @@ import { VirtualTime } from "../../../../tests/support/fakes/virtual_time.ts";
 import { listDependents } from "../../probes/unit_relations.ts";
 import { sortForRestart, Units } from "./units.ts";
 
-Deno.test("a socket is restarted while its service is stopped, and what ran runs again", async () => {
+Deno.test("what has stopped with the restart of a socket runs again", async () => {
   const properties = {
     "shop.socket": "Triggers=shop.service",
     "shop.service":
@@ -19,7 +19,7 @@ Deno.test("a socket is restarted while its service is stopped, and what ran runs
   const commands = [];
   const run = (command, unit) => {
     commands.push(`${command} ${unit}`);
-    if (command === "stop") {
+    if (command === "restart") {
       for (const it of ["shop", "worker", "backup"]) down.add(`${it}.service`);
     }
     return Promise.resolve();
@@ -32,7 +32,6 @@ Deno.test("a socket is restarted while its service is stopped, and what ran runs
   await units.restart(socket, run);
   await units.startDependents([socket], run);
   assertEquals(commands, [
-    "stop shop.service",
     "restart shop.socket",
     "start shop.service",
     "start worker.service",

@@ -25,6 +25,7 @@ import type { DeadTrigger } from "../../probes/unit_triggers.ts";
 import {
   type Operation,
   type ProgramOperation,
+  type RepairPlan,
   RepairRefusal,
   type RepairType,
 } from "../../repairs/repair.ts";
@@ -94,6 +95,8 @@ export interface FoundUnit {
   readonly dead?: DeadTrigger | undefined;
   /** Present if it must be enabled, and lacks links. */
   readonly links?: LinkDifference | undefined;
+  /** Set if it must run or be enabled, and systemd cannot load it. */
+  readonly isUnloadable?: boolean;
 }
 
 /** A unit as its repair sees it. */
@@ -163,7 +166,8 @@ export const SERVICE_REPAIR: RepairType<SeenUnit> = {
     const isInEtc = status?.unit?.FragmentPath === `/etc/systemd/system/${unit}`;
     const isOwn = await isOwnUnit(unit, context);
     // A check that fails for another reason must not start these repairs only because of an upgrade.
-    const seen = context.isSentBefore?.("0.11.0") ? { status } : found;
+    const sent = context.isSentBefore?.("0.12.0") ? withoutNewFaults(found) : found;
+    const seen = context.isSentBefore?.("0.11.0") ? { status } : sent;
     return {
       ...seen,
       unit,
@@ -178,6 +182,7 @@ export const SERVICE_REPAIR: RepairType<SeenUnit> = {
     };
   },
   plan(fields, seen) {
+    if (seen.isUnloadable) return planLoad(seen);
     const verbs = listVerbs(fields, seen);
     const refusal = findRefusal(verbs, fields, seen);
     if (refusal !== undefined) throw new RepairRefusal(refusal);
@@ -193,6 +198,19 @@ export const SERVICE_REPAIR: RepairType<SeenUnit> = {
     return { operations: [planReload(), ...operations] };
   },
 };
+
+/** Leaves out the faults that release 0.12.0 is the first to find. */
+export function withoutNewFaults<T extends Pick<FoundUnit, "dead" | "isUnloadable">>(found: T): T {
+  return { ...found, isUnloadable: false, dead: found.dead?.activeJob ? undefined : found.dead };
+}
+
+/** Only a reload can help a unit that systemd cannot load. If it were stopped, it could not start again. */
+function planLoad({ unit, status }: SeenUnit): RepairPlan {
+  if (status?.unit?.NeedDaemonReload === "yes") return { operations: [planReload()] };
+  throw new RepairRefusal(
+    `systemd cannot load ${unit}; correct its files, and see journalctl -u ${unit}`,
+  );
+}
 
 /** Whether a service is a oneshot that runs after each change of its files, and has not failed. */
 export function isHealthyOneshot(fields: FieldValues, status: ServiceStatus | undefined): boolean {
@@ -223,7 +241,7 @@ function listVerbs(fields: FieldValues, seen: SeenUnit): Verb[] {
   if (running !== undefined && running !== isRunning()) {
     if (!isBooted) throw new HostError("systemd is installed but not running");
     verbs.push(running ? "start" : "stop");
-  } else if (dead !== undefined) verbs.push("restart");
+  } else if (dead !== undefined && dead.activeJob === undefined) verbs.push("restart");
   if (masked === true && aliasMask !== "masked") verbs.push("mask");
   return verbs;
 }
@@ -261,7 +279,20 @@ function findRefusal(
   if (has("mask") && seen.isInEtc && !isAlias) {
     return `${unit} cannot be masked, since its own file is in /etc/systemd/system`;
   }
-  return verbs.length === 0 ? seen.triggers : undefined;
+  return verbs.length === 0 ? seen.triggers ?? explainIdleTimer(fields, seen) : undefined;
+}
+
+/** Says what a timer needs that no repair gives it. To stop its job would run that job's `ExecStop=`. */
+function explainIdleTimer(
+  fields: FieldValues,
+  { unit, status, dead }: SeenUnit,
+): string | undefined {
+  const job = dead?.activeJob;
+  if (job !== undefined) {
+    return `${job} stays active; remove RemainAfterExit= from it, and run "systemctl stop ${job}"`;
+  }
+  if (!status?.isElapsed || readRunning(fields) !== true) return undefined;
+  return `${unit} repeats only after a first run of its job; add OnActiveSec= to it`;
 }
 
 function planStep(verb: Verb, fields: FieldValues, seen: SeenUnit): Operation {

@@ -30,6 +30,7 @@ import {
   FAILED_STATES,
   findAliasOwner,
   findService,
+  isRejected,
   known,
   RUNNING_STATES,
   SERVICE_NAME,
@@ -43,11 +44,12 @@ import {
   type UnitProperties,
   uptimeMs,
 } from "../../probes/unit_history.ts";
-import { compareLinks, type LinkDifference } from "../../probes/unit_links.ts";
+import { compareLinks, findMissingBootLink, type LinkDifference } from "../../probes/unit_links.ts";
 import { type DeadTrigger, findDeadTrigger } from "../../probes/unit_triggers.ts";
 import { describeTriggers, listSockets } from "../../probes/unit_relations.ts";
 import { formatTimeSpan, type Quantity } from "../../fields/quantity.ts";
-import { type FoundUnit, isHealthyOneshot, SERVICE_REPAIR } from "./plan.ts";
+import { withBroadMatch } from "../../outcomes.ts";
+import { type FoundUnit, isHealthyOneshot, SERVICE_REPAIR, withoutNewFaults } from "./plan.ts";
 
 const NO_SERVICE: ServiceStatus = { state: "does not exist", isEnabled: false, runlevels: [] };
 const RUNNING = BOOLEAN_MATCHER.read(true);
@@ -59,6 +61,7 @@ interface ProbedService {
   readonly aliasMask?: FoundUnit["aliasMask"];
   readonly dead?: DeadTrigger | undefined;
   readonly links?: LinkDifference | undefined;
+  readonly isUnloadable?: boolean;
 }
 
 /** What decides whether a service counts as running, besides its state. */
@@ -127,8 +130,8 @@ export const SERVICE: CheckType = defineCheckType({
     }),
     masked: optional(
       BOOLEAN,
-      "Whether the service must be masked, so that nothing can start it. A temporary " +
-        "mask, which ends at the next reboot, fails the check with both true and false. " +
+      "Whether the name must be masked, so that nothing can start it by that name. The unit " +
+        "behind an alias stays usable. A temporary mask, which ends at the next reboot, fails the check with both true and false. " +
         "Requires systemd.",
     ),
     runlevels: optional(
@@ -193,10 +196,8 @@ export const SERVICE: CheckType = defineCheckType({
     const expected = running ?? (others.every((each) => each === undefined) ? RUNNING : undefined);
     const mustStop = fields.repair && given.running === false;
     const service = status && !absent ? { name, status, context } : undefined;
-    const faults = service && await findHiddenFaults(service, {
-      running: expected,
-      enabled: fields.enabled_as === "boot" ? enabled : undefined,
-    });
+    const faults = service &&
+      await findHiddenFaults(service, { running: expected, enabled }, fields.enabled_as);
     const isTurnedOff = fields.masked !== false && requiresOnlyOff([expected, enabled]);
     const behind = service && isTurnedOff
       ? await findBehindMask(service, fields.enabled_as)
@@ -228,14 +229,31 @@ export const SERVICE: CheckType = defineCheckType({
           { name: "runlevels", expected: runlevels, read: () => [...service.status.runlevels] },
         ],
       });
-    const outcome = await judgeService(service && { ...service, ...faults, ...behind });
+    const probed = service && { ...service, ...faults, ...behind };
+    const outcome = await judgeService(probed);
+    if (
+      probed && (probed.isUnloadable || probed.dead?.activeJob) && context.isSentBefore?.("0.12.0")
+    ) {
+      const earlier = await judgeService(isEarlier ? service : withoutNewFaults(probed));
+      if (earlier.status !== "fail" && outcome.status === "fail") {
+        return { ...outcome, status: "warning", noAction: true, correctedIn: "0.12.0" };
+      }
+    }
     if ((faults?.dead ?? faults?.links ?? behind) && isEarlier) {
       const earlier = await judgeService(service);
       if (earlier.status !== outcome.status) return { ...outcome, correctedIn: "0.11.0" };
     }
     const triggers = mustStop && seen.status && outcome.status === "pass" &&
       await describeTriggers(seen.status, { name, afterBoot: given.enabled === false }, context);
-    return triggers ? { status: "fail", reason: `service ${name}: ${triggers}` } : outcome;
+    if (triggers) return { status: "fail", reason: `service ${name}: ${triggers}` };
+    if (service === undefined) return outcome;
+    const masksAlias = fields.masked === true && enabled === undefined;
+    const warned = withBroadMatch(
+      outcome,
+      masksAlias ? await describeAliasMask(service) : undefined,
+    );
+    if (!faults?.links || outcome.status !== "pass") return warned;
+    return withMissingAlias(warned, { ...service, links: faults.links }, fields);
   },
 });
 
@@ -243,14 +261,42 @@ export const SERVICE: CheckType = defineCheckType({
 async function findHiddenFaults(
   { status: { unit, unitFileState }, context }: ProbedService,
   { running, enabled }: Readonly<Record<"running" | "enabled", Attribute["expected"]>>,
-): Promise<Pick<FoundUnit, "dead" | "links">> {
+  enabledAs: "boot" | "systemctl",
+): Promise<Pick<FoundUnit, "dead" | "links" | "isUnloadable">> {
   if (unit === undefined) return {};
   const mustRun = running?.matches(false) === false;
-  const needsLinks = enabled?.matches(false) === false && unitFileState === "enabled";
+  const mustBoot = enabledAs === "boot" && enabled?.matches(false) === false;
+  const needsLinks = mustBoot && unitFileState === "enabled";
   return {
+    isUnloadable: (mustRun || mustBoot) && isRejected(unit.LoadState),
     dead: mustRun ? await findDeadTrigger(unit, context) : undefined,
     links: needsLinks ? await compareLinks(unit.Id!, context) : undefined,
   };
+}
+
+/** Warns that a unit which passes otherwise lacks the link of an alias. With `repair`, the link is made. */
+function withMissingAlias(
+  passed: ProbeOutcome,
+  { name, links, context }: ProbedService,
+  { repair }: { readonly repair: boolean },
+): ProbeOutcome {
+  const reason = `service ${name} starts at boot, but lacks the link of its alias ${
+    links?.missing[0]
+  }`;
+  // Release 0.10.0 passed this check, and 0.11.0 failed it.
+  const hasPassed = context.isSentBefore?.("0.11.0");
+  if (repair) return { status: "warning", reason, ...hasPassed && { correctedIn: "0.11.0" } };
+  return { ...withBroadMatch(passed, reason), ...!hasPassed && { correctedIn: "0.12.0" } };
+}
+
+/** Says that the mask of a name leaves a unit enabled, because the name is only its alias. */
+async function describeAliasMask(service: ProbedService): Promise<string | undefined> {
+  const { name, status } = service;
+  const behind = (await findBehindMask(service, "boot"))?.status;
+  const real = behind?.unitId ?? status.unit?.Id ?? unitName(name);
+  if (real === unitName(name) || (behind ?? status).isEnabled !== true) return undefined;
+  return `${name} is an alias, and its mask leaves ${real} enabled; add "enabled: false", ` +
+    `or write "name: ${real}"`;
 }
 
 /** Whether one of these fields requires false, and none requires true. */
@@ -283,7 +329,7 @@ function findFollowerConflict(fields: FieldValues): Required<FieldProblem> | und
 
 /** The attribute `running`. Also notifies the context of a service that is still starting. */
 async function observeRunning(
-  { name, status, context, dead }: ProbedService,
+  { name, status, context, dead, isUnloadable }: ProbedService,
   { expected, mustStop, allowsRestarts, isDone }: RunningRules,
 ): Promise<Attribute> {
   const { unit } = status;
@@ -294,17 +340,24 @@ async function observeRunning(
   const mustRun = expected?.matches(false) === false;
   const loops = mustRun && unit !== undefined && !allowsRestarts && isActive(status) &&
     await isInCrashLoop(unit, context);
-  const idle = mustRun ? dead?.problem ?? await describeIdle(status, context) : undefined;
+  const fault = isUnloadable ? describeLoadState(status) : dead?.problem;
+  const idle = mustRun ? fault ?? await describeIdle(status, context) : undefined;
   // A unit that is waiting for an automatic restart does not count as stopped.
   const isReturning = mustStop && status.state === "activating";
   const state = loops ? `crash loop, ${unit.NRestarts} restarts` : idle ?? `${status.state}`;
   return {
     name: "running",
     expected,
-    read: () => isReturning || isPausing || isDone || (isActive(status) && !loops && !idle),
+    read: () =>
+      isReturning || ((isPausing || isDone) && !isUnloadable) ||
+      (isActive(status) && !loops && !idle),
     text: (isRunning) => `${isRunning} (${state})`,
     code: flagCode(name, "running", state),
   };
+}
+
+function describeLoadState({ state, unit }: ServiceStatus): string {
+  return `${state}, but systemd cannot load it: ${unit?.LoadState}`;
 }
 
 function isActive({ state }: ServiceStatus): boolean {
@@ -336,16 +389,20 @@ function observeFailed(
 }
 
 function observeEnabled(
-  { name, status, links }: ProbedService,
+  { name, status, links, isUnloadable }: ProbedService,
   expected: Attribute["expected"],
 ): Attribute {
-  const unitFile = links
-    ? `it lacks the link ${links.missing[0]}`
+  const missing = findMissingBootLink(links);
+  const isUseless = isUnloadable && expected?.matches(false) === false;
+  const unitFile = isUseless
+    ? `systemd cannot load it: ${status.unit?.LoadState}`
+    : missing
+    ? `it lacks the link ${missing}`
     : status.unitFileState?.replace(/^(?:en|dis)abled$/, "");
   return {
     name: "enabled",
     expected,
-    read: () => known(status.isEnabled) && links === undefined,
+    read: () => known(status.isEnabled) && missing === undefined && !isUseless,
     text: (isEnabled) => unitFile ? `${isEnabled} (${unitFile})` : `${isEnabled}`,
     code: flagCode(name, "enabled", unitFile),
   };
