@@ -200,7 +200,8 @@ export const SCHEDULE_COMMANDS = {
       "- `pause NAME` stops the schedule from running.\n" +
       "- `resume NAME` lets the schedule run again, and resets its repair limits, so that " +
       "earlier repairs and failures no longer count towards them.\n" +
-      "- `rollback NAME` restores the previous version. If the roll-out of a new version was " +
+      "- `rollback NAME` restores the previous version, and ends a halt by -max-failures. " +
+      "If the roll-out of a new version was " +
       "interrupted halfway, `rollback` returns all members to the version from before that " +
       "roll-out.\n" +
       "- `remove NAME` deletes the schedule.\n" +
