@@ -53,7 +53,7 @@ export function addMeasured(
       end: { type: "exited", code: 0 },
       output: `${value}\n`,
       droppedBytes: 0,
-      errors: { output: `${/echo (\S+) >&2/.exec(command)![1]}\n`, droppedBytes: 0 },
+      errors: { output: `${options.environment["GOSSIPCHECK_COMMAND_ID"]}\n`, droppedBytes: 0 },
     });
   };
 }

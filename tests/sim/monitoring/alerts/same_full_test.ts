@@ -185,9 +185,9 @@ Deno.test("a comparison by run has failed for every later reader", async () => {
   using world = await DaemonWorld.of(3);
   for (const [index, { machine }] of world.daemons.entries()) {
     const output = index === 2 ? "odd\n" : "usual\n";
-    machine.runShell = (command, { onOutput }) => {
+    machine.runShell = (_, { environment, onOutput }) => {
       onOutput(new TextEncoder().encode(output), "stdout");
-      const errors = { output: `${/echo (\S+) >&2/.exec(command)[1]}\n`, droppedBytes: 0 };
+      const errors = { output: `${environment.GOSSIPCHECK_COMMAND_ID}\n`, droppedBytes: 0 };
       return Promise.resolve({ end: { type: "exited", code: 0 }, output, droppedBytes: 0, errors });
     };
   }
