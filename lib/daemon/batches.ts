@@ -12,7 +12,7 @@ import type { Outcome } from "../model/check.ts";
 import type { TagChange } from "../model/tag_change.ts";
 import type { Silences } from "../monitoring/silences/silences.ts";
 import { coversMember } from "../model/views/silence_model.ts";
-import { type BatchOrder, startBatchOrder } from "./order/batch_order.ts";
+import { BatchOrder } from "./order/batch_order.ts";
 import { BatchRuns } from "./batches/batch_runs.ts";
 import type { Catalog } from "../operations/schedules/catalog.ts";
 import type { Core } from "./core.ts";
@@ -46,18 +46,16 @@ export class Batches {
     const { dissemination, keys } = node;
     this.#core = core;
 
-    // Subscribers are called in this order: a batch is audited, logged and queued before it runs.
-    events.on("batch_accepted", ({ batch, targeted, body }) => {
-      trust.accepted(batch, {
-        runsHere: targeted,
-        summary: summaryOf(withStoredChecks(body, catalog)),
-      });
+    events.on("batch_accepted", ({ batch, body: sent, targeted, cancelled }) => {
+      const body = withStoredChecks(sent, catalog);
+      trust.accepted(batch, { runsHere: targeted, summary: summaryOf(body) });
+      this.order.accepted(batch, { body, targeted });
+      if (targeted) this.runs.begin(batch, body, cancelled);
     });
     events.on("batch_refused", (event) => trust.refused(event));
     logBatches(events, log);
     events.on("batch_expired", ({ batchId }) => keys.expired(batchId));
-    this.order = startBatchOrder({ ...common, node, events });
-    events.on("batch_excluded", ({ batchId }) => this.order.queue.refused(batchId));
+    this.order = new BatchOrder({ ...common, node, events, hasState: !!state.wasInUse });
     const clocks = new OriginClocks({ node: name, clock, origins: dissemination });
     this.inputs = new StoredInputs(calls, timers);
     this.runs = new BatchRuns({
@@ -89,7 +87,6 @@ export class Batches {
         records: records("orphaned_rollouts"),
         log,
       }),
-      complete: (body) => withStoredChecks(body, catalog),
       guarded,
       values,
       silences: () => silences.own("repairs").filter((each) => coversMember(each, name)),
@@ -110,7 +107,7 @@ export class Batches {
   resume(detachedIds: readonly string[]): void {
     const { node: { dissemination }, resources: { state } } = this.#core;
     this.runs.resume(state.resumable ?? [], (id) => dissemination.isCancelled(id), detachedIds);
-    this.runs.requeue(state.queued ?? [], dissemination);
+    this.order.queue.restore(() => this.runs.requeue(state.queued ?? [], dissemination));
   }
 
   /** Starts no more batches. */

@@ -86,6 +86,9 @@ export interface BatchCopy {
   readonly ageMs: number;
 }
 
+/** No link holds a copy for longer, so a batch is at most this much older than its copy states. */
+export const COPY_DELAY_MAX_MS = 60_000;
+
 /** A domain separator, so that the signature of a batch is not valid for anything else. */
 const CONTEXT = "gossipcheck batch 3";
 /** The latest time that a message may state: about a hundred thousand years from now. */

@@ -43,6 +43,11 @@ export interface Precedence {
   readonly underway?: readonly BatchId[];
   /** The members that were suspect or down for the origin. This batch may end without them before they notice. */
   readonly suspects?: readonly string[];
+  /**
+   * The origin has restarted, and does not know whether its batches up to this rank had ended. Its others up to
+   * `endedRank` had, unless `underway` names them. Absent from releases up to 0.11.0.
+   */
+  readonly unknownRank?: number;
 }
 
 /** A precedence as it travels in a batch and in a reply. */
@@ -55,6 +60,7 @@ export const PRECEDENCE: Codec<Precedence> = row<Precedence>({
   endedRank: count(RANK_MAX),
   underway: trailing(batchIds(UNDERWAY_MAX)),
   suspects: trailing(list(text({ min: 1, max: NAME_MAX_BYTES }), SUSPECTS_MAX)),
+  unknownRank: trailing(count(RANK_MAX)),
 });
 
 /** The fields of a batch that decide its position in the order. */

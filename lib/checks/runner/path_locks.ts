@@ -74,6 +74,8 @@ interface FinishedRequest extends RequestedPath {
   readonly rank: number;
   /** Whether an earlier session has stored it. */
   readonly isRestored: boolean;
+  /** By the monotonic clock; the start of this session if it is restored. */
+  readonly finishedAtMs: number;
 }
 
 interface LockRequest extends RequestedPath {
@@ -100,18 +102,17 @@ export class PathLocks {
   readonly #queue = new Set<LockRequest>();
   /** By the result of `makeKey`. */
   readonly #finished = new BoundedMap<string, FinishedRequest>({ max: FINISHED_MAX });
-  readonly #startedAtMs: number;
 
   /** Raises `StoreError`. */
   constructor(options: PathLocksOptions) {
     this.#options = options;
-    this.#startedAtMs = options.clock.nowMs();
+    const restored = { isRestored: true, finishedAtMs: options.clock.nowMs() };
     const stored = (options.pathOrder?.list() ?? []).flatMap(([key, bytes]) => {
       const request = tryDecode(STORED_REQUEST, bytes);
       return request ? { key, ...request } : [];
     });
     for (const { key, id, rank, extent } of stored.sort((a, b) => a.rank - b.rank)) {
-      this.#remember(key, { managed: { ...parseKey(key), extent }, id, rank, isRestored: true });
+      this.#remember(key, { managed: { ...parseKey(key), extent }, id, rank, ...restored });
     }
   }
 
@@ -178,7 +179,8 @@ export class PathLocks {
     const key = makeKey(request.redacted);
     const last = this.#finished.get(key);
     if (last && this.#isLater(last, request)) return;
-    this.#remember(key, { managed, realPath, id, rank, isRestored: false });
+    const finishedAtMs = this.#options.clock.nowMs();
+    this.#remember(key, { managed, realPath, id, rank, isRestored: false, finishedAtMs });
     const bytes = encodeMessage(STORED_REQUEST, { id, rank, extent: managed.extent });
     // The record reaches the disk together with the report of its batch.
     void this.#options.pathOrder?.put(key, bytes, { lazy: true });
@@ -190,14 +192,14 @@ export class PathLocks {
   }
 
   /**
-   * Whether the batch of `finished` was sent after that of a request. No batch of an earlier session is later
-   * than one sent during this session, so a rank from a wrong clock cannot block a path permanently.
+   * Whether the batch of `finished` was sent after that of a request. It is not later than a batch that was
+   * sent after it had finished here, so a rank from a wrong clock blocks no path.
    */
   #isLater(
     finished: FinishedRequest,
     { rank = Infinity, sentAtLocalMs = -Infinity }: LockRequest,
   ): boolean {
-    return finished.rank > rank && (!finished.isRestored || sentAtLocalMs < this.#startedAtMs);
+    return finished.rank > rank && sentAtLocalMs < finished.finishedAtMs;
   }
 
   async #findLater(request: LockRequest): Promise<string | undefined> {

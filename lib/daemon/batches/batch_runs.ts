@@ -3,7 +3,7 @@
  * @module
  */
 import { errorOutcome } from "../../checks/outcomes.ts";
-import { type Batch, hasChosenExpiry, lifetimeMs } from "../../model/batch.ts";
+import { type Batch, COPY_DELAY_MAX_MS, hasChosenExpiry, lifetimeMs } from "../../model/batch.ts";
 import { isFolderCopy } from "../../model/description.ts";
 import { guardOf, type ReadBody, readBody } from "../../model/body.ts";
 import {
@@ -52,6 +52,7 @@ import { within } from "../../base/platform/on_abort.ts";
 
 const EXPIRED = "the batch expired before this node could start it";
 const STOPPING = "this node is stopping";
+const RAN_EARLY = "ran while changes were still waiting in the queue of this node";
 
 /** Why a run is ended early: the reason in its results. */
 type StopReason = "the batch was cancelled" | typeof STOPPING | typeof EXPIRED;
@@ -62,7 +63,7 @@ export interface BatchRunsOptions {
   readonly origins: { of(batch: Batch): OriginView };
   readonly runner: Pick<Runner, "run" | "resume">;
   /** Orders the batches that change this host. Default: each starts at once. */
-  readonly queue?: Pick<BatchQueue, "enter" | "resume" | "isClosed">;
+  readonly queue?: Pick<BatchQueue, "enter" | "resume" | "isClosed" | "status">;
   /** Time since the issue of a batch; `undefined` if it has expired. */
   readonly ageMs?: (batchId: BatchId) => number | undefined;
   /** The clock of those ages, which includes suspends. Default: `clock`. */
@@ -70,11 +71,9 @@ export interface BatchRunsOptions {
   /** Corrects those ages. Default: they are exact. */
   readonly ages?: Pick<OriginAges, "findErrorMs">;
   /** Decides whether a batch from before this session may run. By default, all of them run. */
-  readonly earlier?: Pick<EarlierBatches, "objection">;
+  readonly earlier?: Pick<EarlierBatches, "findRefusal">;
   /** Default: no origin is forgotten. */
   readonly orphans?: Pick<OrphanedRollouts, "cancelIfOrphaned">;
-  /** Fills in the checks that a body only names. Default: no checks are stored. */
-  readonly complete?: (body: ReadBody) => ReadBody;
   /** Runs the batches that have a guard. */
   readonly guarded: Pick<GuardedRuns, "run" | "resume">;
   /** The silences that block repairs on this node now, for the notes of reports. Default: none. */
@@ -100,7 +99,7 @@ export interface BatchRunsOptions {
 }
 
 /** Resolves with the outcome of a batch that must not run. Undefined if there is no doubt that it may run. */
-type Objection = ReturnType<EarlierBatches["objection"]>;
+type PendingRefusal = ReturnType<EarlierBatches["findRefusal"]>;
 
 /** Makes the report on a batch; `undefined` if it is left to the next session of the daemon. */
 type Work = (signal: AbortSignal) => Promise<Report | undefined>;
@@ -126,12 +125,9 @@ export class BatchRuns {
     this.#unstored = new UnstoredReports(options);
     this.#starts = new RunStarts(options.store);
     const { events } = options;
-    events.on("batch_accepted", ({ batch, body, targeted, cancelled }) => {
-      if (targeted) this.#begin(batch, options.complete?.(body) ?? body, cancelled);
-    });
     events.on("batch_released", ({ batch, cancelled }) => {
       const isCancelled = cancelled || options.orphans?.cancelIfOrphaned(batch) === true;
-      this.#begin(batch, readBody(batch.body), isCancelled);
+      this.begin(batch, readBody(batch.body), isCancelled);
     });
     events.on("batch_cancelled", ({ batchId }) => this.#stop(batchId, "the batch was cancelled"));
     events.on("report_confirmed", ({ batchId }) => this.#settled(batchId));
@@ -141,6 +137,18 @@ export class BatchRuns {
   /** Number of batches that are running. */
   get running(): number {
     return this.#runs.size;
+  }
+
+  /** Runs a batch that targets this node. If it was cancelled already, its checks are reported as skipped. */
+  begin(batch: Batch, body: ReadBody, cancelled: boolean): void {
+    const refusal = this.#options.earlier?.findRefusal(batch, body);
+    const reportStart = () => this.#options.report(batch.id, { state: "running" });
+    // Report the start only after the origin has answered, or it would mistake this report for an earlier
+    // session's.
+    if (refusal === undefined) reportStart();
+    else void refusal.then(reportStart);
+    const work: Work = (signal) => this.#executeInOrder(batch, body, signal, { refusal });
+    this.#track(batch, body, cancelled, work);
   }
 
   /**
@@ -179,7 +187,7 @@ export class BatchRuns {
           ? Promise.resolve(uniformReport(body, { status: "skipped", reason: EXPIRED }))
           : this.#executeInOrder(batch, body, signal, {
             wasQueued: true,
-            objection: this.#options.earlier?.objection(batch, body, { wasQueued: true }),
+            refusal: this.#options.earlier?.findRefusal(batch, body, { wasQueued: true }),
           });
       this.#options.report(batch.id, { state: "running" });
       this.#track(batch, body, batches.isCancelled(batch.id), work);
@@ -217,18 +225,6 @@ export class BatchRuns {
       this.#allSettled = resolve;
     });
     await within(settled, timeoutMs, this.#options.timers);
-  }
-
-  /** If the batch was cancelled already, its checks are reported as skipped. */
-  #begin(batch: Batch, body: ReadBody, cancelled: boolean): void {
-    const objection = this.#options.earlier?.objection(batch, body);
-    const reportStart = () => this.#options.report(batch.id, { state: "running" });
-    // Report the start only after the origin has answered, or it would mistake this report for an earlier
-    // session's.
-    if (objection === undefined) reportStart();
-    else void objection.then(reportStart);
-    const work: Work = (signal) => this.#executeInOrder(batch, body, signal, { objection });
-    this.#track(batch, body, cancelled, work);
   }
 
   #track(batch: Batch, body: ReadBody, cancelled: boolean, work: Work): void {
@@ -293,40 +289,43 @@ export class BatchRuns {
     batch: Batch,
     body: ReadBody,
     signal: AbortSignal,
-    { wasQueued = false, objection }: { wasQueued?: boolean; objection: Objection },
+    { wasQueued = false, refusal }: { wasQueued?: boolean; refusal: PendingRefusal },
   ): Promise<Report | undefined> {
     const { events, queue } = this.#options;
     if (queue === undefined || !changesHost(body)) {
-      using gate = this.#makeGate(batch, body, { signal, objection });
-      const outcome = objection && await objection;
+      using gate = this.#makeGate(batch, body, { signal, refusal });
+      const outcome = refusal && await refusal;
       if (outcome !== undefined) return uniformReport(body, outcome);
-      return await this.#execute(batch, body, { signal, gate });
+      const isEarly = body.type === "checks" && !!queue?.status().waiting;
+      const report = await this.#execute(batch, body, { signal, gate });
+      return withNotes(report, isEarly && report && !reportPassed(report) ? [RAN_EARLY] : []);
     }
     const expired = () => uniformReport(body, { status: "skipped", reason: EXPIRED });
     const start = this.#starts.open(batch.id, { wasQueued });
-    using gate = this.#makeGate(batch, body, { signal, objection, start });
-    using entry = queue.enter(batch, signal, { doubt: objection, wasQueued });
+    using gate = this.#makeGate(batch, body, { signal, refusal, start });
+    using entry = queue.enter(batch, signal, { refusal, wasQueued });
     if (entry.waits) events.publish({ type: "batch_waiting", batchId: batch.id });
-    // Each batch takes the same number of steps from its turn to its locks, so that none overtakes another.
     const turn = await awaitTurn(entry, gate);
     if (turn.type === "closed") return undefined;
-    const outcome = await objection;
-    if (outcome !== undefined) return uniformReport(body, outcome);
-    if (signal.reason === EXPIRED) return expired();
-    if (turn.type === "skip") {
-      return uniformReport(body, { status: "skipped", reason: turn.reason });
+    if (turn.type !== "start") {
+      // As in `begin`, nothing is reported before the origin has answered.
+      const refused = await refusal;
+      if (refused === undefined && turn.type === "skip") {
+        return withNotes(uniformReport(body, turn.outcome), turn.notes ?? []);
+      }
+      return uniformReport(body, refused ?? { status: "skipped", reason: String(signal.reason) });
     }
-    const refusal = await (mayRestart(body) ? start.endWaiting() : start.begin());
-    if (refusal !== undefined) return uniformReport(body, { status: "error", reason: refusal });
-    const report = await this.#execute(batch, body, { signal, gate, start });
+    if (signal.reason === EXPIRED) return expired();
+    const failure = await (mayRestart(body) ? start.endWaiting() : start.begin());
+    if (failure !== undefined) return uniformReport(body, { status: "error", reason: failure });
+    const report = await entry.launch(() => this.#execute(batch, body, { signal, gate, start }));
     if (!start.hasBegun && this.#isLeftToNextSession(batch, report, signal)) {
       start.markWaiting();
       return undefined;
     }
     // A check that only warns would hide that its action has not run.
     if (signal.reason === EXPIRED && report && reportPassed(report)) return expired();
-    const { notes } = turn;
-    return report?.type === "checks" && notes.length > 0 ? { ...report, notes } : report;
+    return withNotes(report, turn.notes);
   }
 
   /** Whether the stop of this node has cut a batch short that the next session can still run. */
@@ -342,7 +341,7 @@ export class BatchRuns {
   #makeGate(
     batch: Batch,
     body: ReadBody,
-    { signal, objection, start }: { signal: AbortSignal; objection: Objection; start?: RunStart },
+    { signal, refusal, start }: { signal: AbortSignal; refusal: PendingRefusal; start?: RunStart },
   ): Gate {
     const { ageMs, ages, clock, ageClock = clock, timers } = this.#options;
     const checks = body.type === "checks" ? body.checks : [];
@@ -357,8 +356,8 @@ export class BatchRuns {
       expire: () => this.#stop(batch.id, EXPIRED),
       onBlocked: start?.markWaiting,
       findAgeErrorMs: ages && hasChosenExpiry(batch) ? () => ages.findErrorMs(batch) : undefined,
-      // As in `#begin`, nothing is reported before the origin has answered.
-      onWait: (what) => objection ? void objection.then(() => report(what)) : report(what),
+      // As in `begin`, nothing is reported before the origin has answered.
+      onWait: (what) => refusal ? void refusal.then(() => report(what)) : report(what),
     });
   }
 
@@ -491,6 +490,8 @@ export class BatchRuns {
       const why = await this.#record({ type: "command_starting", batch, check: check.name });
       return why && describeUnrecorded(why);
     };
+    // No batch waits for a roll-out that it lacks, so one that a link has delayed must not look new.
+    const delayMs = batch.held ? COPY_DELAY_MAX_MS : 0;
     const keep = (result: CheckResult) =>
       store.keep({ type: "check_ended", batchId: batch.id, result });
     const actionEnded = (check: Check, result: CheckResult) => {
@@ -509,7 +510,7 @@ export class BatchRuns {
       origin: origins.of(batch),
       sentAtMs: batch.issuedAtMs,
       rank: rankOf(batch),
-      sentAtLocalMs: clock.nowMs() - (ageMs?.(batch.id) ?? Infinity),
+      sentAtLocalMs: clock.nowMs() - (ageMs?.(batch.id) ?? Infinity) - delayMs,
       journal,
       onWait: (check, what) => this.#awayReports(batch.id).waits(check, what),
       signal,
@@ -575,6 +576,10 @@ async function awaitTurn(entry: QueueEntry, gate: Gate): Promise<Turn> {
 function mayRestart(body: ReadBody): boolean {
   if (body.type !== "checks" || body.guard !== undefined) return false;
   return body.checks.every((check) => rebootOptions(check) === undefined);
+}
+
+function withNotes(report: Report | undefined, notes: readonly string[]): Report | undefined {
+  return report?.type === "checks" && notes.length > 0 ? { ...report, notes } : report;
 }
 
 /** Whether a check, or the action that it needs, has not run. */

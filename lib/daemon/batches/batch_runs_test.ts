@@ -68,6 +68,10 @@ function bench(options: Partial<Pick<BatchRunsOptions, "store" | "trust">> = {})
     timers: time,
     ...options,
   });
+  events.on(
+    "batch_accepted",
+    (it) => it.targeted && batches.begin(it.batch, it.body, it.cancelled),
+  );
   const begin = (event: BatchAccepted | BatchReleased) =>
     events.publish(
       event.type === "batch_accepted" ? { ...event, body: readBody(event.batch.body) } : event,

@@ -51,6 +51,7 @@ function session(disk: Disk, detached: FakeDetached) {
     clock: time,
     timers: time,
   });
+  events.on("batch_accepted", (it) => it.targeted && runs.begin(it.batch, it.body, it.cancelled));
   /** How the checks ended, once the batch has. */
   const ends = () => {
     const last = reports.at(-1);

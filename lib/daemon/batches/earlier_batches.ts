@@ -101,7 +101,7 @@ export class EarlierBatches {
    * Otherwise returns a promise, which resolves with the outcome for all checks if the batch must not run.
    * `wasQueued` means that the journal shows the batch as not started.
    */
-  objection(
+  findRefusal(
     batch: Batch,
     body: ReadBody,
     { wasQueued = false } = {},

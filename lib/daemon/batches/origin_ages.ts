@@ -8,12 +8,9 @@ import { count, optional, record } from "../../base/msgpack_codec.ts";
 import type { Clock } from "../../base/platform/runtime.ts";
 import type { Dissemination } from "../../gossip/batches/dissemination.ts";
 import type { Method, PeerCalls } from "../../gossip/transport/peer_calls.ts";
-import { type Batch, lifetimeMs } from "../../model/batch.ts";
+import { type Batch, COPY_DELAY_MAX_MS, lifetimeMs } from "../../model/batch.ts";
 import type { BatchId } from "../../model/id.ts";
 import { BATCH_ID } from "../../model/id_codec.ts";
-
-/** No link holds a copy for longer. The limit matters if the origin has lost a batch that has not expired. */
-const DELAY_MAX_MS = 60_000;
 
 /** Asks the origin of a batch for its age. The answer has none if the batch has expired there. */
 const AGE: Method<BatchId, { readonly ageMs?: number | undefined }> = {
@@ -53,6 +50,7 @@ export class OriginAges {
     // The origin has read its clock at some time between the question and the answer.
     const mostMs = ageMs - ownAgeMs;
     const leastMs = mostMs - (clock.nowMs() - askedMs);
-    return leastMs > 0 ? Math.min(leastMs, DELAY_MAX_MS) : Math.min(mostMs, 0);
+    // The limit matters if the origin has lost a batch that has not expired.
+    return leastMs > 0 ? Math.min(leastMs, COPY_DELAY_MAX_MS) : Math.min(mostMs, 0);
   }
 }

@@ -48,6 +48,7 @@ function bench() {
     clock: time,
     timers: time,
   });
+  events.on("batch_accepted", (it) => it.targeted && runs.begin(it.batch, it.body, it.cancelled));
   const begin = (event: Partial<BatchAccepted> = {}) =>
     events.publish({ ...ACCEPTED, ...event, body: readBody(BATCH.body) });
   /** How the only action ended; `undefined` if the batch has not ended. */

@@ -2,9 +2,12 @@ import { assertEquals } from "@std/assert";
 import { VirtualTime } from "../../../tests/support/fakes/virtual_time.ts";
 import { checkBatch, testId } from "../../../tests/support/samples/batches.ts";
 import { MISSING_BATCH_WAIT_MS } from "../../base/limits.ts";
-import type { Precedence } from "../../model/precedence.ts";
+import { type Precedence, SUSPECTS_MAX } from "../../model/precedence.ts";
 import { BatchQueue, type QueueEntry } from "./batch_queue.ts";
 import { Contact } from "./contact.ts";
+import { LatestStart } from "./latest_start.ts";
+import { OpenTargets } from "./open_targets.ts";
+import { memoryRecords } from "../journal/records.ts";
 import { Overlaps } from "./overlaps.ts";
 import { describeWait } from "../../checks/runner/waits.ts";
 
@@ -26,11 +29,15 @@ function bench() {
   const state = {
     started: [] as number[],
     skipped: [] as number[],
+    aborted: [] as number[],
+    /** When a part of the missing batch has last arrived. */
+    partMs: -Infinity,
     fetched: [] as string[],
     questions: 0,
     /** What origins answer; `undefined` while they are silent. */
     answer: [] as string[] | undefined,
     isHearing: true,
+    isLaunching: true,
   };
   const hear = () => {
     if (state.isHearing) contact.heard();
@@ -41,15 +48,20 @@ function bench() {
     state.questions++;
     return Promise.resolve(state.answer);
   };
+  const records = memoryRecords();
+  const ageMs = (id: string) => time.nowMs() - issuedAtMs.get(id)!;
   const queue = new BatchQueue({
     clock: time,
     timers: time,
     batches: {
       hasSeen: (id) => issuedAtMs.has(id),
-      ageMs: (id) => time.nowMs() - issuedAtMs.get(id)!,
+      ageMs,
+      findDownloadIdleMs: () => time.nowMs() - state.partMs,
       fetch: (ids) => state.fetched.push(...ids),
     },
     overlaps: new Overlaps({ self: "self", clock: time, contact, askOrigin }),
+    targets: new OpenTargets({ records: records("targets") }),
+    latest: new LatestStart({ ageMs, clock: time, records: records("latest") }),
     saveCutoff() {},
   });
   const send = async (
@@ -59,7 +71,7 @@ function bench() {
       ageMs?: number;
       lifetimeMs?: number;
       signal?: AbortSignal;
-      doubt?: Promise<unknown>;
+      refusal?: Promise<unknown>;
       wasQueued?: boolean;
     } = {},
   ) => {
@@ -67,7 +79,7 @@ function bench() {
       origin = "a",
       ageMs = 0,
       signal = new AbortController().signal,
-      doubt,
+      refusal,
       wasQueued,
       lifetimeMs,
       ...stated
@@ -80,12 +92,13 @@ function bench() {
       ...lifetimeMs !== undefined && { issuedAtMs: 1, expiresAtMs: 1 + lifetimeMs },
     });
     issuedAtMs.set(batch.id, time.nowMs() - ageMs);
-    queue.accepted(batch);
-    const entry = queue.enter(batch, signal, { doubt, wasQueued });
+    queue.accepted(batch, "reserved");
+    const entry = queue.enter(batch, signal, { refusal, wasQueued });
     entries.set(rank, entry);
-    void entry.turn.then(({ type }) =>
-      (type === "start" ? state.started : state.skipped).push(rank)
-    );
+    void entry.turn.then(({ type }) => {
+      if (type !== "start") (type === "skip" ? state.skipped : state.aborted).push(rank);
+      else if (state.isLaunching) entry.launch(() => Promise.resolve(state.started.push(rank)));
+    });
     await time.pass(0);
   };
   const end = (rank: number) => {
@@ -153,6 +166,13 @@ Deno.test("a member that may have been given up on waits for the running batch",
       await send(1);
     },
     "the origin was unknown": ({ send }) => send(1, { origin: "d" }),
+    "the origin had no room to name it": ({ send }) =>
+      send(1, { suspects: Array.from({ length: SUSPECTS_MAX }, (_, index) => `m${index}`) }),
+    async "the origin was cut off"({ time, contact, send }) {
+      await send(1);
+      await time.pass(1_000);
+      for (const state of ["dead", "alive"] as const) contact.memberChanged("a", state);
+    },
     "the origin suspected it": ({ send }) => send(1, { suspects: ["self"] }),
   };
   for (const [name, story] of Object.entries(stories)) {
@@ -188,24 +208,90 @@ Deno.test("an origin is asked until it answers", async () => {
   assertEquals(state.started, [1, 2]);
 });
 
-Deno.test("an origin of 0.10.0 is believed only about a batch that has arrived on time", async () => {
-  for (const [ageMs, started] of [[1_000, [1, 2]], [5_000, [1]]] as const) {
+Deno.test("an origin's statement that its batch has ended outranks a member's contact", async () => {
+  for (const [stated, started] of [[{}, [1]], [{ unknownRank: 1 }, [1, 2]]] as const) {
     const { state, send } = bench();
-    state.answer = [testId(1)];
-    await send(1, { ageMs, underway: undefined });
-    await send(2, { endedRank: 0, underway: undefined });
+    await send(1);
+    await send(2, stated);
     assertEquals(state.started, [...started]);
   }
 });
 
+Deno.test("an origin that has returned outranks another origin, unless it has restarted", async () => {
+  for (const [session, started] of [[undefined, [1]], ["new", [1, 2]]] as const) {
+    const { time, contact, state, send } = bench();
+    await send(1);
+    await time.pass(1_000);
+    contact.memberChanged("a", "dead");
+    contact.memberChanged("a", "alive", session);
+    await send(2, { origin: "b", underway: [testId(1)] });
+    assertEquals(state.started, [...started]);
+  }
+});
+
+Deno.test("batches are launched in the order of their turns, whichever is ready first", async () => {
+  const { entries, state, send, end } = bench();
+  state.isLaunching = false;
+  for (const rank of [1, 2, 3]) await send(rank, { endedRank: 0 });
+  const launched: number[] = [];
+  const launch = (rank: number) =>
+    entries.get(rank)!.launch(() => Promise.resolve(launched.push(rank)));
+  launch(3);
+  launch(1);
+  assertEquals(launched, [1]);
+  await end(2);
+  assertEquals(launched, [1, 3]);
+});
+
+Deno.test("a missing batch is awaited while its download makes progress, until it expires", async () => {
+  for (const [expiresInMs, startMs] of [[0, 100_000 + MISSING_BATCH_WAIT_MS], [70_000, 70_000]]) {
+    const { time, state, send } = bench();
+    await send(2, { after: [{ id: testId(1), rank: 1, expiresInMs }] });
+    for (let partMs = 20_000; partMs <= 100_000; partMs += 20_000) {
+      time.after(partMs, () => {
+        state.partMs = time.nowMs();
+      });
+    }
+    await time.pass(startMs - 1);
+    assertEquals(state.started, []);
+    await time.pass(1_001);
+    assertEquals(state.started, [2]);
+  }
+});
+
+Deno.test("an expired batch from a wrong clock stands for no batch that is sent long after", async () => {
+  const { time, state, send, end } = bench();
+  const rank = 86_400_000;
+  await send(9, { rank, ageMs: 5_000, after: [{ id: testId(8), rank: rank - 1, expiresInMs: 1 }] });
+  await end(9);
+  await time.pass(61_000);
+  await send(1, { lifetimeMs: 900_000 });
+  assertEquals(state.started, [9, 1]);
+});
+
+Deno.test("only a batch with a higher rank is said to have been sent later", async () => {
+  const { entries, send, end } = bench();
+  const listNotes = async (rank: number, ageMs: number) => {
+    await send(rank, { ageMs });
+    await end(rank);
+    return (await entries.get(rank)!.turn).notes;
+  };
+  await listNotes(2, 0);
+  // After a freeze, a member overestimates ages.
+  assertEquals(await listNotes(3, 9_000), []);
+  assertEquals(await listNotes(1, 20_000), [
+    `ran after batch ${testId(3)}, which was sent later by a node that did not have this batch`,
+  ]);
+});
+
 Deno.test("a chain of missing batches is fetched without a pause for each", async () => {
   const { time, state, send, waitOf } = bench();
-  await send(10, { after: after(9) });
+  await send(10, { after: after(9), endedRank: 0 });
   assertEquals(waitOf(10), `the earlier batch ${testId(9)}, which has not arrived`);
   for (let rank = 9; rank > 0; rank--) {
     await time.pass(100);
     assertEquals([state.fetched.at(-1), state.started], [testId(rank), []]);
-    await send(rank, { after: rank > 1 ? after(rank - 1) : [] });
+    await send(rank, { after: rank > 1 ? after(rank - 1) : [], endedRank: 0 });
   }
   assertEquals(state.started, [1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
 });
@@ -245,23 +331,23 @@ Deno.test("a batch that is stopped leaves the queue at once, and frees no other"
   abort.abort();
   await time.pass(0);
   await end(2);
-  assertEquals(state.started, [1, 2]);
+  assertEquals([state.started, state.aborted], [[1], [2]]);
 });
 
 Deno.test("a batch in doubt keeps its place, and leaves at once if it must not run", async () => {
   const { time, state, send, waitOf } = bench();
   const doubt = Promise.withResolvers<void>();
-  await send(1, { doubt: doubt.promise });
-  await send(2);
-  await send(3, { doubt: Promise.resolve("it has run before") });
-  assertEquals([state.started, waitOf(1), waitOf(2)], [
+  await send(1, { refusal: doubt.promise });
+  await send(2, { endedRank: 0 });
+  await send(3, { refusal: Promise.resolve({ status: "skipped" }) });
+  assertEquals([state.skipped, waitOf(1), waitOf(2)], [
     [3],
     "an answer from the origin",
     `the start of batch ${testId(1)}`,
   ]);
   doubt.resolve();
   await time.pass(0);
-  assertEquals(state.started, [3, 1, 2]);
+  assertEquals(state.started, [1, 2]);
 });
 
 Deno.test("a batch far behind in the queue names a new blocker later than the next one does", async () => {

@@ -33,6 +33,9 @@ export class Contact {
   readonly #down = new Set<string>();
   /** Since when each suspect or failed member has not been alive, the oldest first. */
   readonly #lost = new Map<string, number>();
+  readonly #sessions = new Map<string, string | undefined>();
+  /** When each alive member has last returned from being suspect or failed, without a restart. */
+  readonly #returned = new Map<string, number>();
 
   /** `clock` must include the time in which the machine is suspended. */
   constructor(clock: Pick<Clock, "nowMs">) {
@@ -48,8 +51,9 @@ export class Contact {
   }
 
   /** Call this for each other member, and after each change of one. A forgotten member has no state. */
-  memberChanged(name: string, state: MemberState | undefined): void {
+  memberChanged(name: string, state: MemberState | undefined, session?: string): void {
     this.#review();
+    this.#noteReturn(name, state, session);
     const nowMs = this.#clock.nowMs();
     if (this.#active.size === 0) this.#heardMs = nowMs;
     const wasActive = this.#active.has(name);
@@ -76,6 +80,11 @@ export class Contact {
     return (this.#active.get(name) ?? Infinity) <= sinceMs;
   }
 
+  /** Whether another member is alive, but was suspect or failed after `sinceMs`, and has not restarted. */
+  hasReturned(name: string, sinceMs: number): boolean {
+    return (this.#returned.get(name) ?? -Infinity) > sinceMs;
+  }
+
   /** Whether this node has been in contact from `sinceMs` until now. */
   isUnbroken(sinceMs: number): boolean {
     return Math.max(this.#startMs, this.findBreakMs() + RETURN_MS) <= sinceMs;
@@ -90,6 +99,14 @@ export class Contact {
   /** Call this at a start if the cluster has existed before. */
   break(): void {
     this.#breakMs = this.#clock.nowMs();
+  }
+
+  #noteReturn(name: string, state: MemberState | undefined, session: string | undefined): void {
+    const wasAway = this.#suspects.has(name) || this.#down.has(name);
+    if (state !== "alive" || this.#sessions.get(name) !== session) this.#returned.delete(name);
+    else if (wasAway) this.#returned.set(name, this.#clock.nowMs());
+    if (state === undefined) this.#sessions.delete(name);
+    else this.#sessions.set(name, session);
   }
 
   #review(): void {

@@ -1,9 +1,9 @@
 /**
- * The predecessors that have not reached this node: fetches them, and gives up on them after a time. A batch
- * that arrives after that must not run, since later ones already have.
+ * The predecessors that have not reached this node: fetches them, and gives up on them after a time without
+ * progress. A batch that arrives after that must not run, since later ones already have.
  * @module
  */
-import { type Batch, lifetimeMs } from "../../model/batch.ts";
+import { type Batch, COPY_DELAY_MAX_MS, lifetimeMs } from "../../model/batch.ts";
 import type { BatchId } from "../../model/id.ts";
 import { rankOf } from "../../model/precedence.ts";
 import { BoundedMap } from "../../base/bounded_map.ts";
@@ -37,6 +37,8 @@ export interface MissingBatchesOptions {
     hasSeen(id: BatchId): boolean;
     /** Time since the issue of a batch; `undefined` if it has expired. */
     ageMs(id: BatchId): number | undefined;
+    /** Time since the download of a batch has last made progress; `undefined` if there is none. */
+    findDownloadIdleMs(id: BatchId): number | undefined;
     /** Fetches batches from the member `from`, or from a random member. */
     fetch(ids: readonly BatchId[], from?: string): void;
   };
@@ -53,7 +55,7 @@ interface Gap {
   readonly expiresAtMs: number;
   /** The same by the clock of the ranks, which does not depend on this node's estimates of ages. */
   readonly expiryRank: number;
-  /** When the wait for this predecessor ends. Set when the first batch begins to wait for it. */
+  /** When the wait for this predecessor ends. Set when the first batch begins to wait, and moved by a download. */
   deadlineMs?: number;
   isRequested?: boolean;
 }
@@ -78,7 +80,7 @@ export class MissingBatches {
   #cutoffRank: number;
   #nextFetch: { readonly isFirst: boolean; readonly cancel: () => void } | undefined;
 
-  /** `onChange` is called when a batch that has waited may be free to go on. */
+  /** `onChange` is called when time has passed for a batch that waits. */
   constructor(options: MissingBatchesOptions, onChange: () => void) {
     this.#options = options;
     this.#onChange = onChange;
@@ -98,13 +100,13 @@ export class MissingBatches {
       const expiryRank = rankOf(batch) + (expiresInMs || Infinity);
       this.#gaps.set(earlier, { rank, expiresAtMs, expiryRank });
     }
-    this.#closeGap(id);
+    this.#gaps.delete(id);
   }
 
   /** Call this if the node refuses a batch, so that no other batch waits for it. */
   refused(id: BatchId): void {
     this.#refused.set(id, true);
-    this.#closeGap(id);
+    this.#gaps.delete(id);
   }
 
   /** Returns the batch whose start forbids that of this one, if there is one. */
@@ -120,7 +122,12 @@ export class MissingBatches {
     return (this.#skips.get(batch.id) ?? this.#skips.values().find(covers))?.by;
   }
 
-  /** Returns a predecessor that a batch must still wait for, if there is one, and fetches all of them. */
+  /** Returns a predecessor that a batch must still wait for, if there is one. */
+  find(batch: Batch): BatchId | undefined {
+    return this.#listBefore(batch).find(([id, gap]) => this.#isAwaited(id, gap))?.[0];
+  }
+
+  /** Like `find`, but also starts the deadlines of all such predecessors, and fetches them. */
   await(batch: Batch): BatchId | undefined {
     const awaited = this.#listAwaited(batch);
     if (awaited.length > 0) this.#fetchLater(batch, awaited.some(([, gap]) => !gap.isRequested));
@@ -143,7 +150,8 @@ export class MissingBatches {
         continue;
       }
       // It may still arrive, because ages are estimates. A batch that lives longer is named by itself.
-      this.#skips.set(id, { by, rank, wallMs: Infinity, expiryRank });
+      // The limit keeps a rank from a wrong clock from covering the batches that are sent from now on.
+      this.#skips.set(id, { by, rank, wallMs: clock.wallMs() + COPY_DELAY_MAX_MS, expiryRank });
       if (batch.precedence?.after.some((earlier) => earlier.id === id)) {
         notes.push(`skipped the earlier batch ${id}, which expired before it arrived`);
       }
@@ -161,11 +169,6 @@ export class MissingBatches {
     this.#options.saveCutoff({ by, rank: this.#cutoffRank, wallMs });
   }
 
-  #closeGap(id: BatchId): void {
-    // Deferred, so that the batch that has arrived enters the queue first.
-    if (this.#gaps.delete(id)) queueMicrotask(this.#onChange);
-  }
-
   #listBefore(batch: Batch): [BatchId, Gap][] {
     return [...this.#gaps].filter(([, { rank }]) => rank < rankOf(batch));
   }
@@ -173,10 +176,19 @@ export class MissingBatches {
   /** Lists the missing predecessors that are still worth waiting for, and starts their deadlines. */
   #listAwaited(batch: Batch): [BatchId, Gap][] {
     const nowMs = this.#options.clock.nowMs();
-    return this.#listBefore(batch).filter(([, gap]) => {
-      gap.deadlineMs ??= nowMs + MISSING_BATCH_WAIT_MS;
-      return nowMs < Math.min(gap.deadlineMs, gap.expiresAtMs);
-    });
+    const gaps = this.#listBefore(batch);
+    for (const [, gap] of gaps) gap.deadlineMs ??= nowMs + MISSING_BATCH_WAIT_MS;
+    return gaps.filter(([id, gap]) => this.#isAwaited(id, gap));
+  }
+
+  #isAwaited(id: BatchId, gap: Gap): boolean {
+    const { batches, clock } = this.#options;
+    const nowMs = clock.nowMs();
+    if (gap.deadlineMs !== undefined) {
+      const progressMs = nowMs - (batches.findDownloadIdleMs(id) ?? Infinity);
+      gap.deadlineMs = Math.max(gap.deadlineMs, progressMs + MISSING_BATCH_WAIT_MS);
+    }
+    return nowMs < Math.min(gap.deadlineMs ?? Infinity, gap.expiresAtMs);
   }
 
   /**

@@ -1,37 +1,36 @@
 /**
  * Decides whether a batch may start beside an earlier one that still runs on this member. It may if the
- * earlier batch was underway when the later one was sent (`own_batches.ts`). There are three sources for that
- * fact:
+ * earlier batch was underway when the later one was sent (`own_batches.ts`). There are three proofs of that:
  *
  * 1. The later batch states it, as its origin knew it (`predecessors.ts`).
  * 2. This member is a _witness_: it has been in contact since the issue of the earlier batch, which therefore
  *    is still underway (`contact.ts`).
  * 3. The origin of the earlier batch says so.
  *
- * No source says that a batch had ended. Without any of them, the later batch waits.
+ * Only the origin of a batch knows its end. A witness infers it, and so does another origin that states it. Their
+ * proofs do not count if the origin has stated the end, or has returned from an absence and can be asked.
+ * Without a proof, the later batch waits.
  * @module
  */
 import type { Batch } from "../../model/batch.ts";
 import type { BatchId } from "../../model/id.ts";
-import { rankOf } from "../../model/precedence.ts";
+import { rankOf, SUSPECTS_MAX } from "../../model/precedence.ts";
 import type { Clock } from "../../base/platform/runtime.ts";
 import type { Contact } from "./contact.ts";
-
-/** A batch that arrives this long after its issue may have been sent while this member was down. */
-const LATE_MS = 2_000;
 
 /** A batch that waits or runs on this member. */
 export interface LocalBatch {
   readonly batch: Batch;
-  /** The time from which its origin has been waiting for this member; `-Infinity` if it may not have. */
-  readonly awaitedSinceMs: number;
-  readonly hasArrivedLate: boolean;
+  /** When it was issued, by the clock of `contact`; `-Infinity` if that is unknown. */
+  readonly issuedAtMs: number;
+  /** Whether its origin has been waiting for this member from then on. */
+  readonly wasAwaited: boolean;
 }
 
 /** Resolves with those of a member's own batches that were underway; with `undefined` without an answer. */
 export type AskOrigin = (
   origin: string,
-  question: { readonly earlier: readonly Batch[]; readonly later: Batch },
+  question: { readonly earlier: readonly BatchId[]; readonly later: BatchId },
 ) => Promise<readonly BatchId[] | undefined>;
 
 export interface OverlapsOptions {
@@ -39,7 +38,7 @@ export interface OverlapsOptions {
   readonly self: string;
   /** The clock of `contact`. */
   readonly clock: Pick<Clock, "nowMs">;
-  readonly contact: Pick<Contact, "isKnownTo" | "isUnbroken">;
+  readonly contact: Pick<Contact, "isKnownTo" | "isUnbroken" | "hasReturned">;
   /** Never rejects. */
   readonly askOrigin: AskOrigin;
 }
@@ -52,61 +51,68 @@ export class Overlaps {
     this.#options = options;
   }
 
-  /** Notes the circumstances of a batch that is to run here from now on. */
+  /** Notes the circumstances of a batch that is to run here. An age of `Infinity` makes this node no witness. */
   admit(batch: Batch, ageMs: number): LocalBatch {
     const { self, clock, contact } = this.#options;
-    // The origin of a held batch has only now asked this member to start.
-    const delayMs = batch.held ? 0 : ageMs;
-    const sinceMs = clock.nowMs() - delayMs;
+    const issuedAtMs = clock.nowMs() - ageMs;
     const origin = batch.origin.name;
-    const isKnown = origin === self || contact.isKnownTo(origin, sinceMs);
-    const wasUnreachable = batch.precedence?.suspects?.includes(self) === true;
-    return {
-      batch,
-      awaitedSinceMs: isKnown && !wasUnreachable ? sinceMs : -Infinity,
-      hasArrivedLate: delayMs > LATE_MS,
-    };
-  }
-
-  /** Like `admit`, for a batch that an earlier session has started. */
-  resume(batch: Batch): LocalBatch {
-    return { batch, awaitedSinceMs: -Infinity, hasArrivedLate: false };
+    const isKnown = origin === self || contact.isKnownTo(origin, issuedAtMs);
+    return { batch, issuedAtMs, wasAwaited: isKnown && !this.#mayBeSuspect(batch) };
   }
 
   /** Whether this member knows by itself that a batch is underway. */
-  isWitness({ awaitedSinceMs }: LocalBatch): boolean {
-    return this.#options.contact.isUnbroken(awaitedSinceMs);
+  isWitness(local: LocalBatch): boolean {
+    const isInContact = local.wasAwaited && this.#options.contact.isUnbroken(local.issuedAtMs);
+    return isInContact && !this.#hasOriginReturned(local);
+  }
+
+  /** Whether this member has been in contact since the issue of a batch, whatever became of its origin. */
+  hasStayedInContact(batch: Batch, ageMs: number): boolean {
+    const { clock, contact } = this.#options;
+    return !this.#mayBeSuspect(batch) && contact.isUnbroken(clock.nowMs() - ageMs);
   }
 
   /** Whether `later` may start beside a running batch, as far as is known without a question. */
   allows(running: LocalBatch, later: Batch): boolean {
     if (rankOf(running.batch) >= rankOf(later)) return true;
-    return (trustsOrigin(running) && isStatedBy(later, running.batch)) || this.isWitness(running);
+    const statement = readStatement(later, running.batch);
+    if (statement !== undefined) return statement === "underway";
+    if (this.#hasOriginReturned(running)) return false;
+    return namesAsUnderway(later, running.batch) || this.isWitness(running);
   }
 
   /**
-   * Asks the origin of some running batches, which all have the same origin, beside which of them `later` may
-   * start. Resolves with `undefined` if it does not answer.
+   * Asks the origin of some batches which of them were underway when `later` was sent. Resolves with `undefined`
+   * if it does not answer.
    */
-  ask(running: readonly LocalBatch[], later: Batch): ReturnType<AskOrigin> {
-    const earlier = running.filter(trustsOrigin).map(({ batch }) => batch);
-    if (earlier[0] === undefined) return Promise.resolve([]);
-    return this.#options.askOrigin(earlier[0].origin.name, { earlier, later });
+  ask(origin: string, earlier: readonly Batch[], later: BatchId): ReturnType<AskOrigin> {
+    return this.#options.askOrigin(origin, { earlier: earlier.map(({ id }) => id), later });
+  }
+
+  /** A full list may have had no room for this member. */
+  #mayBeSuspect({ origin, precedence }: Batch): boolean {
+    const { self } = this.#options;
+    const { suspects = [] } = precedence ?? {};
+    return suspects.includes(self) || (suspects.length >= SUSPECTS_MAX && origin.name !== self);
+  }
+
+  /** An origin that was cut off has seen its batches end, although no member has lost contact. */
+  #hasOriginReturned({ batch, issuedAtMs }: LocalBatch): boolean {
+    const { contact } = this.#options;
+    // To a member that was away itself, every other seems to return.
+    return contact.hasReturned(batch.origin.name, issuedAtMs) && contact.isUnbroken(issuedAtMs);
   }
 }
 
-/** Whether a batch is from a release after 0.10.0, whose origins know exactly when their batches have ended. */
-export function hasExactEnd({ precedence }: Batch): boolean {
-  return precedence?.underway !== undefined;
+/** What a batch says about an earlier one of the same origin; `undefined` if that origin did not know. */
+function readStatement(later: Batch, earlier: Batch): "underway" | "ended" | undefined {
+  const { origin, precedence } = later;
+  if (precedence === undefined || origin.name !== earlier.origin.name) return undefined;
+  const { endedRank, unknownRank = 0 } = precedence;
+  if (rankOf(earlier) > endedRank || namesAsUnderway(later, earlier)) return "underway";
+  return rankOf(earlier) > unknownRank ? "ended" : undefined;
 }
 
-/** An origin of 0.10.0 takes a batch for underway again if a member that was down at its issue starts it. */
-function trustsOrigin({ batch, hasArrivedLate }: LocalBatch): boolean {
-  return hasExactEnd(batch) || !hasArrivedLate;
-}
-
-function isStatedBy({ origin, precedence }: Batch, earlier: Batch): boolean {
-  if (precedence === undefined) return false;
-  const isRecent = earlier.origin.name === origin.name && rankOf(earlier) > precedence.endedRank;
-  return isRecent || precedence.underway?.includes(earlier.id) === true;
+function namesAsUnderway({ precedence }: Batch, { id }: Batch): boolean {
+  return precedence?.underway?.includes(id) === true;
 }

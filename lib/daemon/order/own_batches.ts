@@ -8,6 +8,9 @@
 import type { Batch } from "../../model/batch.ts";
 import type { BatchId } from "../../model/id.ts";
 import { rankOf } from "../../model/precedence.ts";
+import type { MemberProgress } from "../../model/progress.ts";
+import { isSettled } from "../../gossip/batches/stages.ts";
+import type { Peer } from "../../gossip/batches/types.ts";
 import { BoundedMap } from "../../base/bounded_map.ts";
 
 /** Maximum number of batches in each table. An evicted batch counts as ended, or as having arrived last. */
@@ -18,6 +21,7 @@ export interface OwnBatchesOptions {
   readonly isAwaited: (id: BatchId, member: string) => boolean;
   /** The members that a batch of this node is for. */
   readonly listMembers: (id: BatchId) => Iterable<string>;
+  readonly onEnd?: (id: BatchId) => void;
 }
 
 interface UnderwayBatch {
@@ -51,7 +55,7 @@ export class OwnBatches {
     this.#arrivedAt.set(id, ++this.#arrivals);
   }
 
-  /** Call this when this node has issued a batch that changes hosts. */
+  /** Call this when this node has issued a batch that changes hosts, or resumed a roll-out. */
   issued(batch: Batch): void {
     const evicted = this.#underway.setAndEvict(batch.id, { rank: rankOf(batch) });
     if (evicted !== undefined) this.#end(...evicted);
@@ -68,6 +72,10 @@ export class OwnBatches {
     if (batch.awaited === undefined) this.#end(id, batch);
   }
 
+  reviewAll(): void {
+    for (const id of this.#underway.keys()) this.review(id);
+  }
+
   isUnderway(id: BatchId): boolean {
     this.review(id);
     return this.#underway.has(id);
@@ -81,7 +89,7 @@ export class OwnBatches {
 
   /** The ids and ranks of the batches that are underway. */
   list(): { readonly id: BatchId; readonly rank: number }[] {
-    for (const id of this.#underway.keys()) this.review(id);
+    this.reviewAll();
     return Array.from(this.#underway, ([id, { rank }]) => ({ id, rank }));
   }
 
@@ -89,5 +97,16 @@ export class OwnBatches {
     this.#underway.delete(id);
     this.#endedAt.set(id, this.#arrivals);
     this.#endedRank = Math.max(this.#endedRank, rank);
+    this.#options.onEnd?.(id);
   }
+}
+
+/** Whether a member has yet to report, and is alive or has announced its absence. */
+export function isAwaited(
+  progress: MemberProgress | undefined,
+  member: Pick<Peer, "state"> | undefined,
+): boolean {
+  if (progress === undefined || isSettled(progress)) return false;
+  const hasAnnouncedAbsence = progress.state === "running" && !!progress.awayMs;
+  return hasAnnouncedAbsence || member?.state === "alive";
 }

@@ -15,6 +15,7 @@ import {
 } from "../../model/precedence.ts";
 import { BoundedMap } from "../../base/bounded_map.ts";
 import type { Clock } from "../../base/platform/runtime.ts";
+import { readBatchSignature } from "../../operations/security/batch_signature.ts";
 import type { OwnBatches } from "./own_batches.ts";
 
 /** Expiry times that differ by less than this count as equal, because the ages of batches are estimates. */
@@ -32,6 +33,8 @@ export interface PredecessorsOptions {
     isCancelled(id: BatchId): boolean;
   };
   readonly own: Pick<OwnBatches, "endedRank" | "list">;
+  /** Whether all batches of this node's earlier sessions are known to have ended. */
+  readonly knowsEarlierEnds: boolean;
   /** The batches of which this node knows as a member that they are underway (`overlaps.ts`). */
   readonly listWitnessed: () => readonly Batch[];
   readonly listUnreachable: () => readonly string[];
@@ -42,7 +45,8 @@ interface Head {
   readonly rank: number;
   /** By the monotonic clock. */
   readonly expiresAtMs: number;
-  readonly isSigned: boolean;
+  /** The public key that has signed it; `undefined` if it is unsigned. */
+  readonly signer: string | undefined;
 }
 
 /** Tracks the newest batches that change hosts. */
@@ -50,6 +54,8 @@ export class Predecessors {
   readonly #options: PredecessorsOptions;
   readonly #heads = new BoundedMap<BatchId, Head>({ max: PREDECESSORS_MAX });
   #highestRank = 0;
+  /** The rank just below the first of this session. */
+  #earlierRank: number | undefined;
 
   constructor(options: PredecessorsOptions) {
     this.#options = options;
@@ -58,7 +64,7 @@ export class Predecessors {
   /** Call this for each batch that changes hosts, whatever its target. */
   add(batch: Batch): void {
     this.#highestRank = Math.max(this.#highestRank, rankOf(batch));
-    // A roll-out (`held`) is not a predecessor: if a node lacks it, the origin has not started it there.
+    // A roll-out (`held`) is not a predecessor: it starts when its origin says so (`rollout_ends.ts`).
     if (batch.held) return;
     const head = this.#makeHead(batch);
     for (const { id } of batch.precedence?.after ?? []) {
@@ -70,14 +76,14 @@ export class Predecessors {
 
   /** The precedence of a batch that is issued now. */
   next(): Precedence {
-    const { self, clock, own, listWitnessed, listUnreachable } = this.#options;
+    const { self, clock, own, knowsEarlierEnds, listWitnessed, listUnreachable } = this.#options;
     const rank = Math.min(RANK_MAX, Math.max(Math.floor(clock.wallMs()), this.#highestRank + 1));
     // A batch is added only once it is durable. One that is issued meanwhile must not get the same rank.
     this.#highestRank = rank;
+    this.#earlierRank ??= rank - 1;
     const ownUnderway = own.list();
     const oldest = ownUnderway.reduce((least, batch) => Math.min(least, batch.rank), Infinity);
-    // Batches of earlier sessions count as ended, and are older than those that are underway.
-    const endedRank = Math.max(own.endedRank, Math.min(oldest - 1, rank));
+    const endedRank = Math.max(own.endedRank, this.#earlierRank, Math.min(oldest - 1, rank));
     const underway = [
       ...ownUnderway.filter((batch) => batch.rank <= endedRank),
       ...listWitnessed().filter(({ origin }) => origin.name !== self),
@@ -88,6 +94,7 @@ export class Predecessors {
       endedRank,
       underway: underway.slice(0, UNDERWAY_MAX).map(({ id }) => id),
       suspects: listUnreachable().slice(0, SUSPECTS_MAX),
+      ...!knowsEarlierEnds && { unknownRank: this.#earlierRank },
     };
   }
 
@@ -109,12 +116,13 @@ export class Predecessors {
   #makeHead(batch: Batch): Head {
     const { batches, clock } = this.#options;
     const expiresAtMs = clock.nowMs() - (batches.ageMs(batch.id) ?? 0) + lifetimeMs(batch);
-    return { rank: rankOf(batch), expiresAtMs, isSigned: batch.signature.length > 0 };
+    const signer = readBatchSignature(batch.signature)?.publicKey.toHex();
+    return { rank: rankOf(batch), expiresAtMs, signer };
   }
 
   /**
-   * Replaces a cancelled batch by its predecessors, unless this node lacks one of them. A member of 0.10.0 gets
-   * no copy of a cancelled batch, and would wait for it.
+   * Replaces a cancelled batch by its predecessors, unless this node lacks one of them. No member then
+   * waits for a copy of it.
    */
   #bypass(id: BatchId): void {
     const { batches } = this.#options;
@@ -134,8 +142,9 @@ export class Predecessors {
 /**
  * Whether the later batch can replace the earlier one as a predecessor: every node that can get the earlier
  * batch must also be able to get the later one, which names it. Otherwise further batches must name both.
+ * A node that accepts an unsigned batch accepts all, but one that trusts a key may refuse any other.
  */
 function replaces(later: Head, earlier: Head): boolean {
   return later.expiresAtMs + EXPIRY_TOLERANCE_MS >= earlier.expiresAtMs &&
-    (later.isSigned || !earlier.isSigned);
+    (earlier.signer === undefined || earlier.signer === later.signer);
 }

@@ -21,6 +21,7 @@ function bench() {
       isCancelled: (id) => cancelled.has(id),
     },
     own,
+    knowsEarlierEnds: true,
     listWitnessed: () => witnessed,
     listUnreachable: () => [],
   });

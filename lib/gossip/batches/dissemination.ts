@@ -21,6 +21,7 @@
  */
 import type { Batch } from "../../model/batch.ts";
 import type { BatchId } from "../../model/id.ts";
+import { compareRanks } from "../../model/precedence.ts";
 import type { MemberProgress } from "../../model/progress.ts";
 import { BusyError, RefusedError, UsageError } from "../../base/errors.ts";
 import { REPORT_BODY_MAX_BYTES } from "../../base/limits.ts";
@@ -88,6 +89,7 @@ export class Dissemination {
   readonly #results: Results;
   readonly #cancellations: Cancellations;
   readonly #copies: Copies;
+  readonly #downloads: Downloads;
   readonly #antiEntropy: AntiEntropy;
   readonly #announcements: Announcements;
   readonly #narrow: NarrowBatches;
@@ -126,6 +128,7 @@ export class Dissemination {
     this.#cancellations = cancellations;
     this.#copies = new Copies(context, { history, cancellations });
     const downloads = new Downloads(context);
+    this.#downloads = downloads;
     this.#antiEntropy = new AntiEntropy(context, { history, downloads, runs });
     this.#announcements = new Announcements(context, history, results);
     this.#narrow = new NarrowBatches(context, {
@@ -296,6 +299,28 @@ export class Dissemination {
     return true;
   }
 
+  /**
+   * Lets a batch run here that targets this node only since a change of its tags. `batch_released` follows at
+   * once. Returns false if the batch has run already; for one that has expired, the caller must know that.
+   */
+  release(batch: Batch): boolean {
+    const entry = this.#history.whole(batch.id);
+    if (entry?.released) return false;
+    if (entry === undefined) this.#runs.run(batch, this.isCancelled(batch.id));
+    else this.#runs.release(batch.id);
+    return true;
+  }
+
+  /** Call this for each batch that changes tags. It brings no member into the target of an earlier batch. */
+  fixTargets(batchId: BatchId): void {
+    const change = this.batch(batchId);
+    for (const collected of change ? this.#results.unsettled() : []) {
+      const batch = this.batch(collected.batchId);
+      const isEarlier = batch?.precedence !== undefined && compareRanks(batch, change!) < 0;
+      if (isEarlier && batch.target.where !== undefined) collected.isTargetFixed = true;
+    }
+  }
+
   /** Pauses or resumes a roll-out of which this node is the origin. Raises `UsageError`. */
   steer(batchId: BatchId, step: "pause" | "resume"): void {
     const collected = this.#results.get(batchId);
@@ -337,6 +362,11 @@ export class Dissemination {
     if (member !== undefined) this.#antiEntropy.ask(member, ids);
   }
 
+  /** The time since the download of a batch has last made progress; `undefined` if there is none. */
+  findDownloadIdleMs(batchId: BatchId): number | undefined {
+    return this.#downloads.findIdleMs(batchId);
+  }
+
   /** Whether this node has ever accepted a batch, as far as is remembered. */
   hasSeen(batchId: BatchId): boolean {
     return this.#history.hasSeen(batchId);
@@ -359,6 +389,12 @@ export class Dissemination {
     return this.#results.unsettled().some(({ rollout, expired }) =>
       rollout !== undefined && !expired
     );
+  }
+
+  /** Whether the stage of a member in a roll-out of this node is still to come. */
+  awaitsStage(batchId: BatchId, member: string): boolean {
+    const collected = this.#results.get(batchId);
+    return collected !== undefined && this.#rollouts.awaitsStart(collected, member);
   }
 
   /** The results of one batch that this node issued. */

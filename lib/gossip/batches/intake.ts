@@ -131,37 +131,22 @@ export class Intake {
    * size of the message.
    */
   takeBatches(message: BatchMessage, bytes: number): void {
-    const { from, asked, heads } = message;
     const copyBytes = Math.floor(bytes / message.copies.length);
-    const { antiEntropy } = this.#parts;
     const pauseMs = this.#context.ages.waitedMs();
     const doubted: BatchId[] = [];
-    for (const { batch, ageMs, cancelled } of message.copies) {
+    for (const sent of message.copies) {
+      const { batch, cancelled } = sent;
       if (cancelled) this.#learnOfCancellation(batch.id);
-      // After a pause of this process, a copy may have waited in its socket. An answer is newer than its request.
-      const longestDelayMs = antiEntropy.findLongestDelayMs(batch.id);
-      const waitedMs = Math.round(asked ? Math.min(pauseMs, longestDelayMs) : pauseMs);
-      const copy = { batch, ageMs: ageMs + waitedMs };
-      const mayBeFresh = !asked && ageMs < lifetimeMs(batch) && !this.knows(batch.id);
-      if (mayBeFresh && copy.ageMs >= lifetimeMs(batch)) {
-        doubted.push(batch.id);
-        continue;
-      }
-      const isNew = this.#isAcceptable(copy, from, copyBytes);
-      const targeted = isNew && this.#accept(copy, asked);
-      // A refused batch stays marked as requested. Otherwise every member that announces it would be asked at
-      // once.
-      if (isNew || this.knows(batch.id)) antiEntropy.came(batch.id);
-      // Push even a batch that was already fetched, because this node's part of the tree is waiting for it.
-      if (!asked) this.#push(batch.id, { from: from.name, heads });
-      if (!isNew) continue;
-      for (const offer of this.#parts.downloads.end(batch.id)) this.takeOffer(offer);
-      if (asked) this.#missed(batch.id);
-      this.#emitAccepted(batch, targeted);
-      this.#startIfEarly(batch);
+      const copy = this.#correctAge(sent, message.asked, pauseMs);
+      // Only the correction makes it expired, and the correction may be too large.
+      const mayBeFresh = !message.asked && !isExpired(sent) && !this.knows(batch.id);
+      if (mayBeFresh && isExpired(copy)) doubted.push(batch.id);
+      else if (this.#isAcceptable(copy, message.from, copyBytes)) this.#takeNew(copy, message);
+      else this.#passOn(batch.id, message);
     }
+    if (doubted.length === 0) return;
     // The sender answers with the present age, or not at all if the batch has expired.
-    if (doubted.length > 0) antiEntropy.ask(currentReference(this.#context.peers, from), doubted);
+    this.#parts.antiEntropy.ask(currentReference(this.#context.peers, message.from), doubted);
   }
 
   /** Handles `offer`: downloads the batch, or else pushes it on as if it had come whole. */
@@ -235,6 +220,32 @@ export class Intake {
     else runs.release(batchId);
   }
 
+  /** After a pause of this process, a copy may have waited in its socket. An answer is newer than its request. */
+  #correctAge({ batch, ageMs }: BatchCopy, asked: boolean, pauseMs: number): BatchCopy {
+    const longestDelayMs = asked ? this.#parts.antiEntropy.findLongestDelayMs(batch.id) : Infinity;
+    return { batch, ageMs: ageMs + Math.round(Math.min(pauseMs, longestDelayMs)) };
+  }
+
+  /** Accepts a batch of another node, passes it on, and then hands it to the application. */
+  #takeNew(copy: BatchCopy, message: BatchMessage): void {
+    const { batch } = copy;
+    const targeted = this.#accept(copy, message.asked);
+    this.#passOn(batch.id, message);
+    for (const offer of this.#parts.downloads.end(batch.id)) this.takeOffer(offer);
+    if (message.asked) this.#missed(batch.id);
+    this.#emitAccepted(batch, targeted);
+    this.#startIfEarly(batch);
+  }
+
+  /** Ends the request for a batch, and pushes it on unless it was asked for. */
+  #passOn(batchId: BatchId, { from, asked, heads }: BatchMessage): void {
+    // A refused batch stays marked as requested. Otherwise every member that announces it would be asked at
+    // once.
+    if (this.knows(batchId)) this.#parts.antiEntropy.came(batchId);
+    // Push even a batch that was already fetched, because this node's part of the tree is waiting for it.
+    if (!asked) this.#push(batchId, { from: from.name, heads });
+  }
+
   /** Handles a cancellation that has not come by its push. */
   #learnOfCancellation(batchId: BatchId): void {
     if (this.#cancel(batchId)) this.#missed(batchId);
@@ -265,9 +276,10 @@ export class Intake {
   }
 
   /** Whether a copy is new, has not expired and is not refused. */
-  #isAcceptable({ batch, ageMs }: BatchCopy, from: NodeReference, copyBytes: number): boolean {
+  #isAcceptable(copy: BatchCopy, from: NodeReference, copyBytes: number): boolean {
+    const { batch } = copy;
     if (this.knows(batch.id)) return false;
-    if (ageMs >= lifetimeMs(batch)) {
+    if (isExpired(copy)) {
       this.#context.effects.emit({
         type: "dropped",
         reason: "timed_out",
@@ -368,4 +380,8 @@ export class Intake {
   #isOwn(batch: Batch): boolean {
     return batch.origin.name === this.#context.peers.self.name;
   }
+}
+
+function isExpired({ batch, ageMs }: BatchCopy): boolean {
+  return ageMs >= lifetimeMs(batch);
 }

@@ -3,6 +3,7 @@
  * @module
  */
 import type { NodeReference } from "../../base/address.ts";
+import type { Batch } from "../../model/batch.ts";
 import type { BatchId } from "../../model/id.ts";
 import type { GossipContext } from "./context.ts";
 import type { BatchHistory } from "./history.ts";
@@ -43,10 +44,14 @@ export class LocalRuns {
   release(batchId: BatchId): void {
     const entry = this.#history.whole(batchId);
     if (entry === undefined || entry.released) return;
-    const { batch, cancelled } = entry;
-    const { effects } = this.#context;
     entry.released = true;
-    this.started(batchId, batch.origin);
+    this.run(entry.batch, entry.cancelled);
+  }
+
+  /** Lets a batch run here that has not run at its acceptance. It may have expired since. */
+  run(batch: Batch, cancelled: boolean): void {
+    const { effects } = this.#context;
+    this.started(batch.id, batch.origin);
     effects.persist({ type: "released", batch });
     effects.emit({ type: "batch_released", batch, cancelled });
   }

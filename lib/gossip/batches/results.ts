@@ -37,6 +37,8 @@ export interface CollectedBatch extends RestoredCollection {
   changes: number;
   /** Whether the batch has expired, so that no member may start it any more. */
   expired: boolean;
+  /** Whether a later batch changes tags. A member's tags then no longer show that it runs this batch. */
+  isTargetFixed?: boolean;
   /** Until when members that run a detached action are waited for although they are away. */
   readonly awayUntilMs: Map<string, number>;
   /** With `-stage-delay`: the members whose stage has come. The others may be down until then. */
@@ -323,6 +325,19 @@ export class Results {
       if (isForgotten) collected.awayUntilMs.delete(name);
       this.#reviewMember(collected, name);
     }
+    this.#reviewTags(name);
+  }
+
+  /** A member that returns and then leaves the target of a batch may never report on it. */
+  #reviewTags(node: string): void {
+    const peer = this.#context.peers.peer(node);
+    if (peer?.state !== "alive") return;
+    for (const collected of this.#all.values()) {
+      const { members, held, expired, target } = collected;
+      if (target.where === undefined || held || expired) continue;
+      if (members.get(node)?.state !== "unreached" || matchesTarget(target, peer)) continue;
+      this.set(collected, { node, progress: { state: "skipped", reason: "not_targeted" } });
+    }
   }
 
   /**
@@ -398,10 +413,13 @@ export class Results {
    * unreachable. It waits for a new member only if the batch is not held, because the members of a held batch
    * are fixed at issue.
    */
-  #shouldAwait({ held }: CollectedBatch, before: MemberProgress | undefined): boolean {
+  #shouldAwait(
+    { held, isTargetFixed }: CollectedBatch,
+    before: MemberProgress | undefined,
+  ): boolean {
     if (before?.state === "unreached") return true;
     const leftOut = before?.state === "skipped" && before.reason === "not_alive";
-    return !held && (before === undefined || leftOut);
+    return !held && (leftOut || (before === undefined && !isTargetFixed));
   }
 
   /** Stores a member's progress in memory, and updates the counts that depend on it. */

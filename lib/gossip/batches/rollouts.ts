@@ -135,6 +135,12 @@ export class Rollouts {
     active.cleared = undefined;
   }
 
+  /** Whether a member is pending, and was sent no `start` yet. */
+  awaitsStart(collected: CollectedBatch, name: string): boolean {
+    if (!collected.held || collected.members.get(name)?.state !== "pending") return false;
+    return !this.#active.get(collected)?.starts.has(name);
+  }
+
   /** Skips all members that have not started. */
   cancel(batchId: BatchId): void {
     const { results } = this.#parts;

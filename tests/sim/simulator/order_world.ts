@@ -4,11 +4,15 @@
  */
 import type { Reply, Request } from "../../../lib/daemon/api/protocol.ts";
 import { encodeBody } from "../../../lib/model/body.ts";
+import { issueContent } from "../../../lib/model/order.ts";
+import { signBatch } from "../../../lib/operations/security/batch_signature.ts";
+import type { SigningKey } from "../../../lib/operations/security/signing.ts";
 import type { Target } from "../../../lib/model/target.ts";
 import { nodeResults } from "../../../lib/model/views/node_results.ts";
 import { progressIn } from "../../support/fakes/handler_bench.ts";
 import { DaemonWorld, type WorldDaemon } from "./daemons.ts";
 import { isArchiving } from "./machine.ts";
+import { SeededRandom } from "./time.ts";
 
 /** One run of an action. */
 export interface ActionRun {
@@ -71,15 +75,36 @@ export class OrderWorld extends DaemonWorld {
   }
 }
 
-/** A batch with one action, such as `v1 500`, that runs unless `/v1` exists. */
+/** A batch with one action, such as `v1 500`, that runs unless `/v1` exists. `padBytes` make it larger. */
 export function change(
   action: string,
-  { target = {} as Target, expiresInMs = 900_000, wait = true, recheckMs = 0 } = {},
+  { target = {} as Target, expiresInMs = 900_000, wait = true, recheckMs = 0, padBytes = 0 } = {},
 ): Request & { type: "check" } {
   const fields = { path: `/${action.split(" ")[0]}` };
-  const check = { name: "c", type: "file_exists", fields, action, actionTimeoutMs: 600_000 };
-  const body = encodeBody({ type: "checks", checks: [{ ...check, recheckMs }] });
+  const check = { name: "c", type: "file_exists", fields, action, actionTimeoutMs: 3_600_000 };
+  const stdin = { base64: new SeededRandom("padding").bytes(padBytes).toBase64() };
+  const padding = { name: "pad", type: "command", fields: { command: "pad", stdin }, skip: true };
+  const checks = [{ ...check, recheckMs }, ...padBytes > 0 ? [{ ...check, ...padding }] : []];
+  const body = encodeBody({ type: "checks", checks });
   return { type: "check", order: { type: "unsigned", body, target, expiresInMs }, wait };
+}
+
+/** Signs an unsigned request as `gcheck -sign` does. Resolves with `undefined` if the daemon does not answer. */
+export async function signRequest(
+  request: Request & { type: "check" },
+  { origin, key, isChange = true }: { origin: WorldDaemon; key: SigningKey; isChange?: boolean },
+): Promise<Request | undefined> {
+  const [reply] = await origin.ask({ type: "precedence" }).catch(() => []);
+  if (reply?.type !== "precedence" || request.order.type !== "unsigned") return undefined;
+  const { precedence } = reply;
+  const content = issueContent(request.order, {
+    clock: origin.host.clock,
+    random: new SeededRandom(`${origin.name} ${precedence?.rank}`),
+    originName: origin.name,
+    held: request.rollout !== undefined,
+    precedence: isChange ? precedence : undefined,
+  });
+  return { ...request, order: { type: "signed", content, signature: signBatch(content, key) } };
 }
 
 /** The id of the batch that these replies are about. */

@@ -79,6 +79,19 @@ export class Downloads {
     return this.#downloads.get(batchId)?.isStalled === false;
   }
 
+  /**
+   * The time since a part of a batch has last arrived; `undefined` if it is not being downloaded. A download that
+   * waits for others shares their progress.
+   */
+  findIdleMs(batchId: BatchId): number | undefined {
+    const download = this.#downloads.get(batchId);
+    if (download === undefined) return undefined;
+    const running = this.#downloads.values().take(RUNNING_MAX);
+    const progressAtMs = download.progressAtMs ??
+      Math.max(...running.map((other) => other.progressAtMs!));
+    return this.#context.clock.nowMs() - progressAtMs;
+  }
+
   /** Handles the offer of a batch that this node lacks. */
   takeOffer(message: OfferMessage): void {
     // A copy: the signature is a view of the whole message.

@@ -3,7 +3,9 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { encodeBatchContent } from "../../../../lib/model/batch.ts";
 import { newBatchId } from "../../../../lib/model/id.ts";
 import { MISSING_BATCH_WAIT_MS } from "../../../../lib/base/limits.ts";
-import { change, idIn, OrderWorld, partsIn } from "../../simulator/order_world.ts";
+import { formatAllowedSigner } from "../../../../lib/operations/security/allowed_signers.ts";
+import { signingKeyOf } from "../../../../lib/operations/security/signing.ts";
+import { change, idIn, OrderWorld, partsIn, signRequest } from "../../simulator/order_world.ts";
 import type { WorldDaemon } from "../../simulator/daemons.ts";
 import { SeededRandom } from "../../simulator/time.ts";
 
@@ -164,6 +166,71 @@ Deno.test("a node waits a bounded time for a batch that it cannot get, says so, 
   const { outcome } = (await partOf(world, a, first, "c")).results[0]!;
   assertEquals(outcome.status, "skipped");
   assertStringIncludes(outcome.reason ?? "", `the later batch ${id}`);
+});
+
+for (const next of ["the same origin", "another origin", "the restarted origin"]) {
+  Deno.test(`after its origin was cut off, a batch ends before one through ${next} starts`, async () => {
+    using world = await OrderWorld.named(7, ["a", "b", "c"]);
+    const [a, b] = world.daemons as Three;
+    const target = { nodes: ["b", "c"] };
+    const stopped = a.ask(change("stop 120000", { target }));
+    await world.pass(3_000);
+    world.partition([a]);
+    await world.until(stopped, 60_000);
+    world.heal();
+    if (next === "the restarted origin") await a.start();
+    await world.pass(40_000);
+    await world.send(next === "another origin" ? b : a, change("start 10", { target }));
+    assertEquals(world.started("c"), ["stop", "start"]);
+    assertInOrder(world, ["stop", "start"]);
+  });
+}
+
+for (const end of ["kill", "wipe"] as const) {
+  Deno.test(`an origin does not claim after a ${end} that its running batch has ended`, async () => {
+    using world = await OrderWorld.named(8, ["a", "b", "c"]);
+    const [, b] = world.daemons as Three;
+    const target = { nodes: ["a", "c"] };
+    await world.send(b, change("long 500000", { target, wait: false }));
+    await world.pass(3_000);
+    b[end]();
+    await b.start();
+    await world.pass(15_000);
+    await world.send(b, change("next 10", { target }));
+    assertEquals(world.started("c"), ["long", "next"]);
+  });
+}
+
+Deno.test("a batch that a node refuses hides no batch before it", async () => {
+  using world = await OrderWorld.named(9, ["a", "b"]);
+  const [origin, b] = world.daemons as Three;
+  const [ops, dba] = [1, 2].map((byte) => signingKeyOf(new Uint8Array(32).fill(byte)));
+  await world.until(b.stop({ graceMs: 0 }), 10_000);
+  const requests = [
+    [ops, change("copy 1000", { padBytes: 100_000 })],
+    [dba, change("other 10", { target: { nodes: ["a"] } })],
+    [ops, change("restart 10")],
+  ] as const;
+  for (const [key, request] of requests) {
+    await world.send(origin, await world.until(signRequest(request, { origin, key }), 5_000));
+  }
+  b.files.set("trusted", formatAllowedSigner({ name: "ops", publicKey: ops.publicKey }));
+  await b.start({ trustedKeysFile: "trusted" });
+  await world.pass(20_000);
+  assertEquals(world.started("b"), ["copy", "restart"]);
+  assertInOrder(world, ["copy", "restart"]);
+});
+
+Deno.test("a batch waits for an earlier one for as long as its download makes progress", async () => {
+  using world = await OrderWorld.named(10, ["a", "b"]);
+  const [a, b] = world.daemons as Three;
+  world.network.limitRate(b.host.address, 10);
+  await world.send(a, change("copy 10", { padBytes: 500_000, wait: false }));
+  await world.send(a, change("restart 10", { wait: false }));
+  await world.pass(MISSING_BATCH_WAIT_MS + 10_000);
+  assertEquals(world.started("b"), []);
+  await world.pass(60_000);
+  assertEquals(world.started("b"), ["copy", "restart"]);
 });
 
 for (const seed of [1, 2, 3]) {

@@ -36,3 +36,22 @@ for (const end of ["kill", "cutPower"]) {
     assertEquals(read(), ["newest", "newest"]);
   });
 }
+
+Deno.test("a batch from a wrong clock does not block its path for a member that never had it", async () => {
+  using world = await DaemonWorld.of(2);
+  const [n0, n1] = world.daemons;
+  const host = SimulatedLinux.under(n0, world);
+  host.write(PATH, "first");
+  const send = (origin, content: string, flags = "") => {
+    const motd = { type: "file_equals", path: PATH, content, mode: "0644", repair: true };
+    return origin.gcheck(`check role.json -nodes n0 ${flags}`, { file: { motd } });
+  };
+  n1.setClock(86_400_000);
+  await world.pass(12_000);
+  await send(n1, "ahead", "-expires 6s");
+  await world.pass(7_000);
+  const n2 = await world.add();
+  await world.pass(3_000);
+  const { status } = await send(n2, "later");
+  assertEquals([status, host.folders.text(PATH)], [0, "later"]);
+});

@@ -84,3 +84,19 @@ Deno.test("each queued batch names the batch that blocks the queue, also while t
   assertStringIncludes((await b.gcheck(`results ${ids[0]}`)).stdout, "running (1): b\n");
   assertEquals(status, 3);
 });
+
+Deno.test("a check that fails on a member whose changes still wait says so", async () => {
+  using world = await makeWorld();
+  const [a, b] = world.daemons;
+  await world.until(b.stop({ graceMs: 0 }), 10_000);
+  for (const action of ["long 500000", "second 10"]) {
+    await world.send(a, change(action, { target: { nodes: ["b"] } }));
+  }
+  await b.start();
+  await world.pass(10_000);
+  const note = "ran while changes were still waiting in the queue of this node (1): b\n";
+  const failing = await a.gcheck("check checks.json", { file: check("x", { path: "/none" }) });
+  assertStringIncludes(failing.stdout, note);
+  const passing = await a.gcheck("check checks.json", { file: check("x") });
+  assertEquals(passing.stdout.includes(note), false);
+});
