@@ -4,7 +4,7 @@
  */
 import type { Sent } from "./play.ts";
 import { STORY_END_MS, STREAM_END_MS } from "./story.ts";
-import { returnMs, runOn, type Timeline } from "./timeline.ts";
+import { isRollout, returnMs, runOn, type Timeline } from "./timeline.ts";
 
 /** The time for which a member waits for a missing batch. */
 const MISSING_MS = 30_000;
@@ -16,6 +16,7 @@ type Rule = (timeline: Timeline, member: string) => Iterable<string>;
 
 const RULES: readonly Rule[] = [
   checkOrder,
+  checkTargets,
   checkRemains,
   checkWaits,
   checkCatchingUp,
@@ -35,21 +36,24 @@ function* checkOrder(timeline: Timeline, member: string): Iterable<string> {
   for (const [index, earlier] of ran.entries()) {
     if (earlier.runs.get(member)!.length > 1) yield `1: ${member} ran ${earlier.name} twice`;
     const first = runOn(earlier, member)!;
-    const endedMs = timeline.findEndMs(earlier);
     for (const later of ran.slice(index + 1)) {
       const second = runOn(later, member)!;
       // Batches that are sent at the same time have no order.
       if (second.startMs >= first.endMs || later.askedMs <= earlier.sentMs) continue;
+      const endedMs = timeline.findEndMs(earlier, later.origin);
       // A daemon that was away may send a batch before it has heard of the earlier one.
       const isOrdered = timeline.isOrdered(earlier, later);
       const hasBegunFirst = first.startMs <= second.startMs;
       const names = `${member} started ${later.name} before`;
       const isKnown = isOrdered ||
         (hasBegunFirst && !needsLock(later) && !timeline.story.hasWrongClocks);
-      if (endedMs <= later.sentMs && isKnown) {
+      if (endedMs <= timeline.findPlacedMs(later) && isKnown) {
         yield `1: ${names} it had finished ${earlier.name}, which had ended at ${
           Math.round(endedMs)
         }`;
+      } else if (isRollout(earlier)) {
+        // Until its end, its origin decides when a stage starts.
+        continue;
       } else if (sharesLock(earlier, later) && second.endMs > first.startMs) {
         yield `1: ${names} it had finished ${earlier.name}, which has the same ${later.kind}`;
       } else if (isOrdered && sharesLock(earlier, later) && later.kind !== "repair") {
@@ -58,6 +62,13 @@ function* checkOrder(timeline: Timeline, member: string): Iterable<string> {
         yield `1: ${names} ${earlier.name}`;
       }
     }
+  }
+}
+
+function* checkTargets(timeline: Timeline, member: string): Iterable<string> {
+  for (const batch of timeline.changes) {
+    if (runOn(batch, member) === undefined || timeline.isFor(batch, member) !== false) continue;
+    yield `1: ${member} ran ${batch.name}, which was not for the tags that it had by the order`;
   }
 }
 
@@ -80,6 +91,8 @@ function* checkWaits(timeline: Timeline, member: string): Iterable<string> {
     const run = runOn(batch, member);
     if (run === undefined || batch.sentMs > STREAM_END_MS) continue;
     if (run.startMs <= batch.sentMs + timeline.startMs) continue;
+    // A stage that follows a later batch waits for its origin.
+    if (isRollout(batch) && !timeline.isCalm(batch.origin, batch.sentMs, run.startMs)) continue;
     const allowedMs = findAllowedMs(timeline, batch, { member, startMs: run.startMs });
     if (run.startMs <= allowedMs + timeline.startMs) continue;
     const guarantee = timeline.isCalm(member, 0, run.startMs) ? 2 : 3;
@@ -95,6 +108,7 @@ function findAllowedMs(
   { member, startMs }: { member: string; startMs: number },
 ): number {
   const times = [findArrivalMs(timeline, later, member)];
+  if (isRollout(later)) times.push(later.releases.get(member) ?? Infinity);
   const others = timeline.changes.filter((it) => it !== later && it.sentMs < startMs);
   for (const earlier of others) {
     const run = runOn(earlier, member);
@@ -105,6 +119,9 @@ function findAllowedMs(
       (earlier.arrivals.get(later.origin) ?? Infinity) <= later.sentMs;
     if (isMissing) times.push(earlier.sentMs + (earlier.expiresMs ?? MISSING_MS));
     if (!earlier.targets.includes(member) || arrivalMs > startMs) continue;
+    if (isRollout(earlier) && run === undefined && earlier.releases.get(member)! < startMs) {
+      times.push(Math.min(earlier.reports.get(member) ?? Infinity, startMs));
+    }
     // A batch that never runs here keeps its place until it expires or is cancelled.
     const leftMs = earlier.cancelledMs ?? arrivalMs + (earlier.expiresMs ?? 0);
     if (run === undefined && isSentBefore) times.push(Math.min(leftMs, startMs));
@@ -133,8 +150,8 @@ function findArrivalMs(timeline: Timeline, batch: Sent, member: string): number 
 }
 
 function* checkCatchingUp(timeline: Timeline, member: string): Iterable<string> {
-  const due = timeline.changes.filter(({ targets, cancelAfterMs }) =>
-    targets.includes(member) && cancelAfterMs === undefined
+  const due = timeline.changes.filter((batch) =>
+    timeline.isFor(batch, member) && batch.cancelAfterMs === undefined
   );
   for (const batch of due) {
     if (runOn(batch, member) !== undefined || mayStayUnrun(timeline, batch, member)) continue;
@@ -155,7 +172,12 @@ function mayStayUnrun(timeline: Timeline, batch: Sent, member: string): boolean 
     const hasNoOrder = !timeline.isOrdered(batch, other) && !timeline.isOrdered(other, batch);
     return other.kind === "path" && hasNoOrder && runOn(other, member) !== undefined;
   });
-  if (isOverwritten || isLostToFullDisk(timeline, batch, member)) return true;
+  // A roll-out may end without a member that is away, for its origin.
+  const isMissed = isRollout(batch) &&
+    ![member, batch.origin].every((it) =>
+      timeline.isCalm(it, batch.sentMs, batch.settledMs ?? Infinity)
+    );
+  if (isOverwritten || isMissed || isLostToFullDisk(timeline, batch, member)) return true;
   if (batch.expiresMs === undefined && !needsLock(batch)) return false;
   const lastMs = Math.min(STORY_END_MS, batch.sentMs + (batch.expiresMs ?? Infinity));
   if (batch.expiresMs === undefined && !batch.arrivals.has(member)) return false;
@@ -168,7 +190,7 @@ function isLostToFullDisk(timeline: Timeline, batch: Sent, member: string): bool
   const arrivalMs = batch.firstArrivals.get(member) ?? Infinity;
   return timeline.listFaults(member, 0, Infinity).some(({ startMs, fullFromMs }) => {
     if (fullFromMs === undefined || arrivalMs > startMs) return false;
-    if (needsLock(batch)) {
+    if (needsLock(batch) || batch.kind === "tags") {
       return findAllowedMs(timeline, batch, { member, startMs }) + timeline.startMs > fullFromMs;
     }
     return arrivalMs >= fullFromMs &&

@@ -34,6 +34,9 @@ function* describe({ story, batches }: Timeline): Iterable<string> {
     const { name, kind, origin, sentMs, expiresMs, cancelledMs, settledMs } = batch;
     const notes = Object.entries({ expiresMs, cancelledMs, settledMs })
       .flatMap(([key, ms]) => ms === undefined ? [] : ` ${key.slice(0, -2)} ${seconds(ms)}`);
+    const { stageSize, slot, hasOtherSigner } = batch;
+    notes.push(stageSize ? ` stages of ${stageSize}` : "", slot ? ` slot ${slot}` : "");
+    notes.push(hasOtherSigner ? " other signer" : "");
     const parts = batch.targets.map((member) => {
       const run = runOn(batch, member);
       const times = run && ` (${seconds(run.startMs)} to ${seconds(run.endMs)})`;

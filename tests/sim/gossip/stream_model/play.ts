@@ -7,15 +7,28 @@ import type { Reply, Request } from "../../../../lib/daemon/api/protocol.ts";
 import { formatKeyringFile } from "../../../../lib/gossip/wire/keyring.ts";
 import { encodeBody } from "../../../../lib/model/body.ts";
 import type { Check } from "../../../../lib/model/check.ts";
+import { decodeReport } from "../../../../lib/model/report.ts";
+import { formatAllowedSigner } from "../../../../lib/operations/security/allowed_signers.ts";
+import { signingKeyOf } from "../../../../lib/operations/security/signing.ts";
 import { parseCheckFile } from "../../../support/samples/check_file.ts";
 import { DaemonWorld, WorldDaemon } from "../../simulator/daemons.ts";
 import { isArchiving } from "../../simulator/machine.ts";
+import { signRequest } from "../../simulator/order_world.ts";
 import { hash, SeededRandom } from "../../simulator/time.ts";
-import { type Fault, type Job, SLOTS, type Story, STORY_END_MS, STREAM_END_MS } from "./story.ts";
+import {
+  type Fault,
+  FIRST_SLOT,
+  type Job,
+  SLOTS,
+  type Story,
+  STORY_END_MS,
+  STREAM_END_MS,
+} from "./story.ts";
 
 /** A large input takes 12 s over a slow link, which is more than the timeout of an ordinary message. */
 const SLOW = { bytesPerMs: 10, inputBytes: 90_000 };
 const KEYRING = formatKeyringFile([new Uint8Array(32).fill(1)]);
+const SIGNERS = [1, 2].map((byte) => signingKeyOf(new Uint8Array(32).fill(byte)));
 const PATH = "/srv/file";
 const TIMEOUT_MS = 600_000;
 
@@ -39,6 +52,12 @@ export interface Sent extends Job {
   /** The same, but not for a second arrival after a restart on a full disk. */
   readonly firstArrivals: Map<string, number>;
   readonly runs: Map<string, HostRun[]>;
+  /** For a roll-out, by member: when its stage was released. */
+  readonly releases: Map<string, number>;
+  /** By member: when it had its report. */
+  readonly reports: Map<string, number>;
+  /** For `tags`: the members on which the change has taken effect. */
+  readonly retagged: Set<string>;
   /** The members whose report says that all has passed. */
   readonly passed: Set<string>;
   /** When a sender that waits was told of the end. */
@@ -49,11 +68,14 @@ export interface Sent extends Job {
 
 /** Resolves with the batches in the order of their issue. */
 export async function play(story: Story): Promise<Sent[]> {
-  const settings = { maxParallel: SLOTS, ...story.hasClusterKey && { keyringFile: "keys" } };
+  const tags = new Map([["slot", FIRST_SLOT]]);
+  const settings = { maxParallel: SLOTS, tags, ...story.hasClusterKey && { keyringFile: "keys" } };
   using world = new DaemonWorld({ seed: story.seed, settings });
   for (const name of story.members) {
     const daemon = new WorldDaemon(world, name);
     daemon.files.set("keys", KEYRING);
+    daemon.files.set("trusted", formatAllowedSigner({ ...SIGNERS[0]!, name: "first" }));
+    if (name === story.strictMember) daemon.settings = { trustedKeysFile: "trusted" };
     world.daemons.push(daemon);
     await daemon.start();
   }
@@ -85,6 +107,7 @@ class Player {
     for (const daemon of world.daemons) {
       this.#watchCommands(daemon);
       this.#watchWrites(daemon);
+      this.#watchTags(daemon);
       this.#watchDaemon(daemon);
     }
     for (const { atMs, job } of this.#story.stream) this.#after(atMs, () => this.#send(job));
@@ -94,6 +117,7 @@ class Player {
         world.operator.after(fullFromMs, () => this.#fillDisk(member, true));
       }
       this.#after(startMs, () => this.#inject(fault));
+      if (fault.unseenBy) this.#after(fault.endMs - 1, () => this.#hideReturn(fault));
     }
     this.#after(0, () => this.#runScript());
     await world.pass(STORY_END_MS);
@@ -121,13 +145,23 @@ class Player {
     return this.#daemon(name).ask(request).catch(() => []);
   }
 
-  async #send(job: Job, { wait = false } = {}): Promise<void> {
+  async #send(job: Job, { wait = !!(job.isAwaited ?? job.next) } = {}): Promise<void> {
     this.#jobs.set(job.name, { ...job, askedMs: this.#nowMs });
-    const replies = await this.#ask(job.origin, makeRequest(job, wait));
+    const request = await this.#sign(job, makeRequest(job, wait));
+    const replies = request === undefined ? [] : await this.#ask(job.origin, request);
     const sent = this.#sent.values().find(({ name }) => name === job.name);
     if (sent === undefined) return;
     if (wait && replies.at(-1)?.type === "settled") sent.settledMs = this.#nowMs;
     if (job.cancelAfterMs !== undefined) await this.#cancel(sent);
+    const isNextDue = sent.settledMs !== undefined && this.#nowMs < STREAM_END_MS - 10_000;
+    if (job.next !== undefined && isNextDue) await this.#send(job.next);
+  }
+
+  async #sign(job: Job, request: Request<"check">): Promise<Request | undefined> {
+    if (this.#story.strictMember === undefined) return request;
+    const key = SIGNERS[job.hasOtherSigner ? 1 : 0]!;
+    const isChange = job.kind !== "flood" && job.kind !== "probe";
+    return await signRequest(request, { origin: this.#daemon(job.origin), key, isChange });
   }
 
   async #cancel(sent: Sent): Promise<void> {
@@ -177,6 +211,23 @@ class Player {
     }
   }
 
+  /** Keeps the return of a member from another: drops its packets, the gossip about it, and all push/pulls. */
+  async #hideReturn({ member, unseenBy }: Fault): Promise<void> {
+    const { network } = this.#world;
+    const [hidden, blind] = [member, unseenBy!.member].map((it) => this.#daemon(it).host.address);
+    const { carry, streamsPass } = network;
+    const client = this.#world.operator.host.address;
+    network.streamsPass = (...ends) => ends.some(({ host }) => host === client.host);
+    network.cut(hidden, blind);
+    network.carry = (from, packet) => {
+      const isNews = packet.to.host === blind.host && saysAlive(packet.bytes, member);
+      if (!isNews) carry.call(network, from, packet);
+    };
+    await this.#sleep(unseenBy!.forMs);
+    Object.assign(network, { carry, streamsPass });
+    network.mend();
+  }
+
   #fillDisk(member: string, isFull: boolean): void {
     const daemon = this.#daemon(member);
     daemon.disk.isFull = isFull;
@@ -185,12 +236,15 @@ class Player {
 
   /** Records the arrivals of batches, and the results that the daemon shows as an origin. */
   #watchDaemon({ name, daemon: { events } }: WorldDaemon): void {
-    events.on("batch_accepted", ({ batch: { id }, body }) => {
-      const job = body.type === "checks" ? this.#jobs.get(body.checks[0]!.name) : undefined;
+    events.on("batch_accepted", ({ batch: { id, sender } }) => {
+      const job = this.#jobs.get(sender!.file!);
       const empty = {
         arrivals: new Map(),
         firstArrivals: new Map(),
         runs: new Map(),
+        releases: new Map(),
+        reports: new Map(),
+        retagged: new Set<string>(),
         passed: new Set<string>(),
       };
       const sent = this.#sent.get(id) ?? { ...job!, ...empty, id, sentMs: this.#nowMs };
@@ -198,8 +252,19 @@ class Player {
       sent.arrivals.set(name, this.#nowMs);
       if (!sent.firstArrivals.has(name)) sent.firstArrivals.set(name, this.#nowMs);
     });
+    events.on("batch_released", ({ batch }) => {
+      this.#sent.get(batch.id)?.releases.set(name, this.#nowMs);
+    });
+    events.on("batch_done", ({ batchId, report }) => {
+      const sent = this.#sent.get(batchId);
+      sent?.reports.set(name, this.#nowMs);
+      const isPass = report.type === "checks" && report.results[0]?.outcome.status === "pass";
+      if (sent?.kind === "tags" && isPass) sent.retagged.add(name);
+    });
     events.on("progress", ({ batchId, node, progress }) => {
-      if (progress.state === "done" && progress.passed) this.#sent.get(batchId)!.passed.add(node);
+      if (progress.state !== "done" || !progress.passed) return;
+      const { results } = decodeReport(progress.report);
+      if (results[0].outcome.status !== "skipped") this.#sent.get(batchId)!.passed.add(node);
     });
   }
 
@@ -231,6 +296,15 @@ class Player {
     };
   }
 
+  /** A change of tags runs when it is audited. */
+  #watchTags({ name, audit }: WorldDaemon): void {
+    const push = audit.push.bind(audit);
+    audit.push = (line) => {
+      if (line.event === "tags_changed") this.#recordRun(this.#sent.get(line.batch)!, name)();
+      return push(line);
+    };
+  }
+
   /** Lets each write of the managed file take the time of its job. */
   #watchWrites({ name, machine, host }: WorldDaemon): void {
     const runWriter = machine.runWriter.bind(machine);
@@ -259,14 +333,31 @@ class Player {
   }
 }
 
-function makeRequest(job: Job, wait: boolean): Request {
-  const { targets, expiresMs: expiresInMs = ACTIONS_EXPIRE_DEFAULT_MS } = job;
-  const body = encodeBody({ type: "checks", checks: makeChecks(job) });
-  const order = { type: "unsigned", body, target: { nodes: targets }, expiresInMs } as const;
-  return { type: "check", order, wait };
+/** Whether a packet in plain text has a message `alive` about a member. Only that message has the key `Vsn`. */
+function saysAlive(packet: Uint8Array, member: string): boolean {
+  const text = new TextDecoder().decode(packet);
+  return text.includes("Vsn") && text.includes(member);
 }
 
-/** The first check has the name of the job. */
+function makeRequest(job: Job, wait: boolean): Request<"check"> {
+  const {
+    name,
+    kind,
+    targets,
+    slot,
+    stageSize,
+    expiresMs: expiresInMs = ACTIONS_EXPIRE_DEFAULT_MS,
+  } = job;
+  const body = kind === "tags"
+    ? encodeBody({ type: "tags", changes: [{ key: "slot", value: slot }] })
+    : encodeBody({ type: "checks", checks: makeChecks(job) });
+  const target = { nodes: targets, ...slot && kind !== "tags" && { where: `slot=${slot}` } };
+  const order = { type: "unsigned", body, target, expiresInMs, sender: { file: name } } as const;
+  if (stageSize === undefined) return { type: "check", order, wait };
+  const size = { type: "count", count: stageSize } as const;
+  return { type: "check", order, wait, rollout: { size, maxFailures: targets.length } };
+}
+
 function makeChecks({ name, kind, takesMs }: Job): Check[] {
   const limits = { timeoutMs: TIMEOUT_MS, actionTimeoutMs: TIMEOUT_MS };
   const command = (fields: Check["fields"], checkName = name): Check => (
@@ -297,7 +388,7 @@ function makeChecks({ name, kind, takesMs }: Job): Check[] {
     case "flood":
       return Array.from({ length: 2 * SLOTS }, (_, at) => command({}, at === 0 ? name : `c${at}`));
     default:
-      return kind satisfies never;
+      throw new Error(`a batch of the kind ${kind} has no checks`);
   }
 }
 

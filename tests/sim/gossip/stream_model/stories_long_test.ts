@@ -1,23 +1,62 @@
 /** Written stories of the model of a steady stream. */
 import { assertGuarantees } from "./main.ts";
 
-const members = ["n0", "n1", "n2", "n3", "n4"];
+const members = ["n0", "n1", "n2"];
+
+/** A command that `n0` sends to all members. */
+function job(name, fields = {}) {
+  return { name, kind: "run", origin: "n0", targets: members, takesMs: 100, ...fields };
+}
+
+/** Plays jobs at their times, with one fault of `n2`, under several seeds. */
+async function assertStory(jobs, fault, fields = {}) {
+  for (const seed of [1, 2, 3]) {
+    await assertGuarantees({
+      ...{ seed, members, delayMs: 1, loss: 0, script: [] },
+      ...{ hasWrongClocks: false, hasClusterKey: false },
+      stream: [...jobs, [74_000, job("last")]].map(([atMs, job]) => ({ atMs, job })),
+      faults: [{ member: "n2", startMs: 2_000, endMs: 16_000, ...fault }],
+      ...fields,
+    });
+  }
+}
 
 Deno.test("a member keeps the order although the origin has not seen it return yet", async () => {
-  await assertGuarantees({
-    // With this seed, the origin needs more than two seconds for that.
-    seed: 10,
-    members,
-    delayMs: 1,
-    loss: 0,
-    hasWrongClocks: false,
-    hasClusterKey: false,
-    stream: [],
-    script: Array.from({ length: 50 }, (_, index) => (
-      { name: `job${index}`, kind: "run", origin: "n0", targets: members, takesMs: 250 }
-    )),
-    faults: [{ kind: "cut", member: "n4", startMs: 0, endMs: 13_000 }],
+  // The member has been in contact for ten seconds, and the next batch has another origin.
+  const next = job("next", { origin: "n1", targets: ["n2"] });
+  const first = job("first", { targets: ["n2"], takesMs: 10_000, isAwaited: true });
+  await assertStory([[26_500, first], [32_000, next]], {
+    kind: "freeze",
+    unseenBy: { member: "n0", forMs: 10_700 },
   });
+});
+
+Deno.test("a member that has missed a roll-out does not run it after the next command", async () => {
+  const rollout = job("rollout", { kind: "large", stageSize: 3, next: job("next") });
+  await assertStory([[2_100, rollout]], { kind: "freeze" });
+});
+
+Deno.test("a late member is selected by the tags that an earlier batch gives it", async () => {
+  await assertStory([
+    [3_000, job("tags", { kind: "tags", targets: ["n1", "n2"], slot: "green" })],
+    [4_000, job("green", { slot: "green" })],
+    [5_000, job("blue", { slot: "blue" })],
+  ], { kind: "crash" });
+});
+
+Deno.test("a command does not start beside one whose end its cut-off origin has seen", async () => {
+  const fields = { origin: "n2", targets: ["n0", "n1"] };
+  const stop = job("stop", { ...fields, takesMs: 45_000, next: job("start", fields) });
+  await assertStory([[1_000, stop]], { kind: "cut" });
+});
+
+Deno.test("a batch that a late member refuses hides no earlier one", async () => {
+  const jobs = [
+    [12_000, job("copy", { kind: "large" })],
+    [13_000, job("other", { targets: ["n0"], hasOtherSigner: true })],
+    [14_000, job("restart")],
+  ];
+  await assertStory(jobs, { kind: "crash" }, { strictMember: "n2" });
 });
 
 /** A story of two members, in which `n0` sends commands to `n1`: the time of sending, and the duration. */

@@ -6,6 +6,8 @@ import { SeededRandom } from "../../simulator/time.ts";
 
 /** The `-max-parallel` of all members. Only a `flood` uses it up. */
 export const SLOTS = 24;
+/** The value of the tag `slot` of all members at the start. */
+export const FIRST_SLOT = "blue";
 /** Faults begin before this time, one after the other. */
 const FAULTS_END_MS = 35_000;
 /** The senders stop at this time. */
@@ -19,9 +21,10 @@ export const STORY_END_MS = 95_000;
  * - `repair`: an action that all such batches share, so that they wait for each other.
  * - `serial`: an action with the same `serial` as all such batches.
  * - `path`: a new content for the one file that all such batches manage.
+ * - `tags`: a new value of the tag `slot`.
  * - `flood`: slow checks that fill the slots twice. `probe`: one quick check. Neither changes a host.
  */
-export type Kind = "run" | "large" | "repair" | "serial" | "path" | "flood" | "probe";
+export type Kind = "run" | "large" | "repair" | "serial" | "path" | "tags" | "flood" | "probe";
 
 /** One batch. */
 export interface Job {
@@ -34,6 +37,16 @@ export interface Job {
   /** Absent for the default. */
   readonly expiresMs?: number;
   readonly cancelAfterMs?: number;
+  /** Makes it a roll-out with stages of this size, which no failure stops. */
+  readonly stageSize?: number;
+  /** For `tags`: the new value. For another kind: it is only for the `targets` that have this value. */
+  readonly slot?: string;
+  /** Whether the second key signs it, which the story's `strictMember` refuses. */
+  readonly hasOtherSigner?: boolean;
+  /** Whether its sender waits for its end. */
+  readonly isAwaited?: boolean;
+  /** Sent as soon as this batch has ended. */
+  readonly next?: Job;
 }
 
 /** What happens to one member. `stop` is a graceful one, and `slow` limits the rate of its link. */
@@ -44,6 +57,8 @@ export interface Fault {
   readonly endMs: number;
   /** For `crash` and `stop`: from when the member's disk is full. It has room again at the restart. */
   readonly fullFromMs?: number;
+  /** For written stories: another member that does not learn of the return for a time. */
+  readonly unseenBy?: { readonly member: string; readonly forMs: number };
 }
 
 export interface Story {
@@ -55,6 +70,8 @@ export interface Story {
   /** Whether the wall clocks are wrong, by up to an hour. */
   readonly hasWrongClocks: boolean;
   readonly hasClusterKey: boolean;
+  /** If present, all batches are signed, and this member trusts only the first of two keys. */
+  readonly strictMember?: string;
   /** Sent at their times, without waiting for anything. */
   readonly stream: readonly { readonly atMs: number; readonly job: Job }[];
   /** Each is sent as soon as the one before has ended. */
@@ -90,7 +107,9 @@ export function drawStory(seed: number): Story {
     const path = { kind: "path", takesMs: 1_500, ...random.chance(0.3) && deadline } as const;
     return random.pick([deadline, cancelled, serial, repair, path]);
   };
-  const intervalMs = seed % 10 === 0 ? 250 : between(800, 1_500);
+  // In a quiet story, no backlog hides the order in which a member gets the batches that it has missed.
+  const isQuiet = seed % 4 === 3;
+  const intervalMs = seed % 10 === 0 ? 250 : between(800, 1_500) * (isQuiet ? 20 : 1);
   for (let atMs = 0; atMs < STREAM_END_MS; atMs += intervalMs / 2 + random.below(intervalMs)) {
     send(atMs, random.chance(0.3) ? drawVariant() : {});
   }
@@ -131,15 +150,79 @@ export function drawStory(seed: number): Story {
   send(floodMs, { kind: "flood", takesMs: 10_000, targets: [random.pick(members)] });
   send(floodMs + 1_000, { kind: "probe", takesMs: 10, targets: members });
   send(floodMs + 1_500, { targets: members });
+  const strictMember = random.chance(0.3) ? faults[0]!.member : undefined;
+  for (const fault of faults) {
+    const origin = random.pick(members.filter((other) => other !== fault.member));
+    const parts = { random, members, origin, makeJob, send };
+    random.pick([sendRollout, sendTags, sendAcrossCut])(fault, parts);
+    if (fault.member === strictMember) sendWithTwoKeys(fault, parts);
+  }
+  // This command shows whether a member still lags.
+  if (isQuiet) send(STREAM_END_MS - 1_000, { targets: members });
   return {
     seed,
     members,
+    strictMember,
     delayMs: random.pick([1, 5, 40]),
     loss: random.pick([0, 0, 0.03]),
-    hasWrongClocks: random.chance(0.3),
+    // A signature is valid only at the right time.
+    hasWrongClocks: random.chance(0.3) && strictMember === undefined,
     hasClusterKey: seed % 2 === 1,
     stream,
-    script: Array.from({ length: 30 }, () => makeJob({ takesMs: between(200, 1_500) })),
+    script: Array.from(
+      { length: isQuiet ? 0 : 30 },
+      () => makeJob({ takesMs: between(200, 1_500) }),
+    ),
     faults,
   };
+}
+
+/** What is needed to send batches during a fault. `origin` is not the member of that fault. */
+interface Sender {
+  readonly random: SeededRandom;
+  readonly members: readonly string[];
+  readonly origin: string;
+  readonly makeJob: (fields: Partial<Job>) => Job;
+  readonly send: (atMs: number, fields: Partial<Job>) => void;
+}
+
+/** A roll-out may end without the member of the fault, or lose its origin. A command follows its end. */
+function sendRollout({ member, startMs }: Fault, sender: Sender): void {
+  const { random, members, makeJob, send } = sender;
+  const fields = { targets: members, takesMs: 200 };
+  send(startMs + random.below(3_000), {
+    ...fields,
+    kind: "large",
+    origin: random.pick([sender.origin, sender.origin, member]),
+    stageSize: random.pick([1, 2, members.length]),
+    next: makeJob({ ...fields, origin: sender.origin }),
+  });
+}
+
+/** The member of the fault gets another slot, and then there is a command for the old and the new one. */
+function sendTags({ member, startMs }: Fault, { random, members, origin, send }: Sender): void {
+  const slots = [FIRST_SLOT, "green"];
+  const targets = [member, random.pick(members.filter((other) => other !== member))];
+  send(startMs + 300, { kind: "tags", origin, targets, slot: random.pick([...slots, "green"]) });
+  for (const slot of slots) {
+    send(startMs + 1_200 + random.below(1_000), { origin, targets: members, slot, takesMs: 300 });
+  }
+}
+
+/** If the fault is a cut, its member sees a long command end that still runs, and sends the next one. */
+function sendAcrossCut(fault: Fault, sender: Sender): void {
+  const { members, makeJob, send } = sender;
+  const { kind, member, startMs } = fault;
+  if (kind !== "cut") return sendRollout(fault, sender);
+  const fields = { origin: member, targets: members.filter((other) => other !== member) };
+  send(startMs - 1_000, { ...fields, takesMs: 18_000, next: makeJob(fields) });
+}
+
+/** A batch that the member of the fault refuses lies between two that it accepts. */
+function sendWithTwoKeys({ member, startMs }: Fault, { members, origin, send }: Sender): void {
+  const others = members.filter((other) => other !== member);
+  const fields = { origin, takesMs: 100 };
+  send(startMs + 400, { ...fields, kind: "large", targets: members });
+  send(startMs + 700, { ...fields, targets: others, hasOtherSigner: true });
+  send(startMs + 1_000, { ...fields, targets: members });
 }

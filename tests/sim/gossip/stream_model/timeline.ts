@@ -4,7 +4,7 @@
  * @module
  */
 import type { HostRun, Sent } from "./play.ts";
-import type { Fault, Story } from "./story.ts";
+import { type Fault, FIRST_SLOT, type Story } from "./story.ts";
 
 /**
  * After its fault, a member needs up to this long to be back in the cluster. For ten seconds after a freeze, it
@@ -53,25 +53,46 @@ export class Timeline {
     return this.listFaults(member, fromMs, untilMs).every(({ endMs }) => endMs <= fromMs);
   }
 
+  /** When a batch got its place in the order. A signed one has it before it is sent. */
+  findPlacedMs({ askedMs, sentMs }: Sent): number {
+    return this.story.strictMember === undefined ? sentMs : askedMs;
+  }
+
   /** Whether `later` was sent after `earlier`, by an origin that could know of it. */
   isOrdered(earlier: Sent, later: Sent): boolean {
     if (later.askedMs <= earlier.sentMs) return false;
-    if ((earlier.arrivals.get(later.origin) ?? Infinity) <= later.sentMs) return true;
-    return earlier.sentMs + this.transitMs < later.sentMs &&
+    if (earlier.hasOtherSigner && later.origin === this.story.strictMember) return false;
+    const placedMs = this.findPlacedMs(later);
+    if ((earlier.arrivals.get(later.origin) ?? Infinity) <= placedMs) return true;
+    return earlier.sentMs + this.transitMs < placedMs &&
       [earlier, later].every(({ origin }) => this.isCalm(origin, earlier.sentMs, later.sentMs));
   }
 
-  /** A time by which a batch had surely ended; `Infinity` if there is none. */
-  findEndMs(batch: Sent): number {
+  /** Whether a batch is for a member; `undefined` if that depends on changes of tags that have no order. */
+  isFor(batch: Sent, member: string): boolean | undefined {
+    if (!batch.targets.includes(member)) return false;
+    if (!hasSlotTarget(batch)) return true;
+    const changes = this.changes.filter((it) => it.kind === "tags" && it.targets.includes(member));
+    const earlier = changes.filter((change) => !this.isOrdered(batch, change));
+    const isCertain = earlier.every((change, index) =>
+      change.retagged.has(member) && this.isOrdered(change, earlier[index + 1] ?? batch)
+    );
+    return isCertain ? (earlier.at(-1)?.slot ?? FIRST_SLOT) === batch.slot : undefined;
+  }
+
+  /** A time by which a batch had surely ended, as the origin `of` can know; `Infinity` if there is none. */
+  findEndMs(batch: Sent, of: string): number {
     const { origin, sentMs, settledMs = Infinity, targets } = batch;
     const awayFromMs = this.story.faults.map(({ startMs }) => startMs + UNREACHABLE_MS);
     const doneMs = (member: string) => (runOn(batch, member)?.endMs ?? Infinity) + this.transitMs;
     const isAllDone = (atMs: number) =>
       targets.every((member) => doneMs(member) <= atMs || this.#isUnreachable(member, atMs));
     const moments = [sentMs, ...targets.map(doneMs), ...awayFromMs].filter((it) => it >= sentMs);
-    const endMs = Math.min(settledMs, ...moments.filter(isAllDone));
-    // An origin that is cut off sees every batch end.
-    return this.isCalm(origin, sentMs, endMs) ? endMs : Infinity;
+    // A roll-out may still have a stage for a member that is unreachable.
+    const endMs = Math.min(settledMs, ...isRollout(batch) ? [] : moments.filter(isAllDone));
+    if (this.isCalm(origin, sentMs, endMs)) return endMs;
+    // An origin that is cut off sees every batch end. Only it knows that.
+    return of === origin ? settledMs : Infinity;
   }
 
   /**
@@ -84,6 +105,9 @@ export class Timeline {
   ): boolean {
     const { origin, sentMs, targets } = earlier;
     if (!this.isCalm(origin, sentMs, sentMs + this.transitMs)) return false;
+    // The origin may not have awaited the members that ran it.
+    if (isRollout(earlier) || hasSlotTarget(earlier)) return false;
+    if (this.listFaults(origin, sentMs, askMs).some(({ kind }) => kind === "cut")) return false;
     const isWitness = (name: string, atMs: number) =>
       this.isCalm(name, sentMs, atMs) && (runOn(earlier, name)?.endMs ?? 0) > atMs;
     if (this.isCalm(member, sentMs, askMs)) return true;
@@ -99,6 +123,15 @@ export class Timeline {
       name === member && kind !== "slow" && startMs + UNREACHABLE_MS <= atMs && atMs <= endMs
     );
   }
+}
+
+/** Whether a batch runs in stages. */
+export function isRollout({ stageSize }: Sent): boolean {
+  return stageSize !== undefined;
+}
+
+function hasSlotTarget({ kind, slot }: Sent): boolean {
+  return slot !== undefined && kind !== "tags";
 }
 
 /** The first run of a batch on a member. */
