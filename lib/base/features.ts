@@ -37,6 +37,9 @@ export function isTooOld(
 
 /** The first release that has each feature. */
 export const FEATURES = {
+  /** Says in its metadata whether it requires signatures, and has notices. */
+  notices: "0.12.0",
+
   /** A member's report of a deployment counts any action as a restart. */
   reportsAllActions: "0.12.0",
 } as const satisfies Record<string, Release>;

@@ -244,9 +244,6 @@ export function suggestStep(
  * command changes nothing.
  */
 export function adviseWithout(flag: string, command: string): string {
-  if (flag === "sign" && ["cancel", "pause", "resume"].includes(command)) {
-    return `leave it out, since ${command} needs no signature`;
-  }
   if (flag !== "dry-run") return "leave it out";
   if (command === "deploy") return 'use "gcheck plan", which shows what deploy would change';
   return QUESTIONS.includes(command)

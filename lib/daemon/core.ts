@@ -38,6 +38,7 @@ import type { HttpService } from "./http.ts";
 import { MAP_ORDER } from "./map_order.ts";
 import { type MemberView, memberView } from "./member_view.ts";
 import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
+import { COUNTERSIGNATURE_RULES } from "../operations/security/countersignatures.ts";
 
 /** What `Daemon.start` opens before the node runs. `Daemon.stop` closes it. */
 export interface Resources {
@@ -90,6 +91,8 @@ export class Core {
   readonly forgotten: ForgottenMembers;
   readonly renamed: RenamedMembers;
   readonly expired: ExpiredMembers;
+  /** The setting `-allow-member-lists`, which a reload may change. */
+  allowsMemberLists: boolean;
   /** How long this node lists a member that is down. */
   readonly forgetAfterMs: number;
 
@@ -100,6 +103,7 @@ export class Core {
     const { known, records } = state;
     const { events } = this;
     this.resources = resources;
+    this.allowsMemberLists = settings.allowsMemberLists ?? false;
     this.forgetAfterMs = settings.forgetAfterMs ?? LAN_SETTINGS.failedKeptMs;
 
     const envelope = clusterEnvelope(settings, runtime);
@@ -135,7 +139,7 @@ export class Core {
         state,
         facts: facts.facts,
         http: resources.http?.endpoint(),
-        requiresSignatures: settings.trustedKeysFile !== undefined,
+        requiresSignatures: trust.requiresSignatures,
         admit: (batch) => this.#admit(batch),
         onMemberChange: (name, removed) => {
           if (removed && !isActive(removed.state)) this.expired.add(removed);
@@ -180,6 +184,14 @@ export class Core {
       absence: before,
       onOperatorEntry: () => events.publish({ type: "operator_entry" }),
       distrust: (entry) => trust.judgeEntry(entry).refusal?.reason,
+    });
+    const countersigned = replication.map(COUNTERSIGNATURE_RULES);
+    for (const entry of countersigned.entries()) trust.countersignatures.add(entry);
+    countersigned.onChange((entry) => {
+      trust.countersignatures.add(entry);
+      const fields = { key: entry.key, origin: entry.writer, user: entry.author?.user };
+      log.write("info", "entries_signed", "a key has countersigned stored entries", fields);
+      events.publish({ type: "trust_changed" });
     });
     const startPhase = new CatchUpPhase({ replication, members, timers });
     this.common = { ...common, replication, startPhase };

@@ -53,6 +53,7 @@ import type { DaemonOptions } from "./settings.ts";
 import { Stores } from "./stores.ts";
 import { startWatching } from "./watching.ts";
 import type { Artifacts } from "../operations/artifacts/artifacts.ts";
+import { Notices } from "./notices.ts";
 
 /** What a daemon needs before it has opened anything. */
 type StartOptions = Pick<Resources, "settings" | "runtime" | "move">;
@@ -61,6 +62,7 @@ type StartOptions = Pick<Resources, "settings" | "runtime" | "move">;
 export class Daemon {
   readonly #core: Core;
   readonly #stores: Stores;
+  readonly #notices: Notices;
   readonly #runner: Runner;
   readonly #artifacts: Artifacts | undefined;
   readonly #deployments: Deployments;
@@ -174,6 +176,7 @@ export class Daemon {
     this.silences = silences;
     this.drains = drains;
     this.tokens = tokens;
+    this.#notices = new Notices(core);
 
     const running = createRunner(core, stores);
     const { runner, spreading: artifactDistribution, replaced: replacedFiles } = running;
@@ -272,7 +275,9 @@ export class Daemon {
       replaced: replacedFiles,
       secrets: stores.secrets,
       deployments,
+      notices: this.#notices,
     });
+    events.on("trust_changed", () => this.#reconsiderTrust());
     facts.onChange((changed) => {
       node.updateFacts(changed);
       stores.secrets.keeper.review();
@@ -320,6 +325,7 @@ export class Daemon {
     this.notifier.close();
     this.#ackReviews.close();
     this.#stores.close();
+    this.#notices.close();
     this.#core.close();
     requests.stop();
     http?.stop();
@@ -353,11 +359,22 @@ export class Daemon {
   async reload(): Promise<void> {
     const { trust, access, http } = this.#core.resources;
     await trust.reload();
+    this.events.publish({ type: "trust_changed" });
+    await Promise.all([access.reload(), http?.reload()]);
+  }
+
+  /** Takes the names of the settings that a reload could not apply, for `gcheck status`. */
+  notePending(settings: readonly string[]): void {
+    this.#notices.notePending(settings);
+  }
+
+  #reconsiderTrust(): void {
     this.replication.reconsider();
     this.tokens.reconsider();
+    this.silences.reconsider();
     this.#stores.secrets.keeper.review();
     this.schedules.refresh();
-    await Promise.all([access.reload(), http?.reload()]);
+    this.#notices.review();
   }
 
   /** Applies the settings that a reload may change. Rejects with `UsageError`; nothing has changed then. */
@@ -368,13 +385,17 @@ export class Daemon {
     // The steps that can reject the settings come first.
     const policy = nodePolicy(settings, { readRulesFile, knownTypes: CHECK_TYPES });
     this.#validateTags(settings.tags);
+    const applyKeys = resources.trust.prepareKeys(settings.trustedKeysFile);
     await node.reconfigure(settings);
 
+    this.#core.allowsMemberLists = settings.allowsMemberLists ?? false;
+    applyKeys?.();
     tags.configure(settings.tags);
     resources.trust.policy.replace(policy);
     this.cluster.givenName = settings.clusterName;
     this.notifier.configure(settings);
     this.#core.publishTags();
+    if (applyKeys) this.events.publish({ type: "trust_changed" });
   }
 
   /** Raises `UsageError` if the configured tags, merged with those of `gcheck tags`, are too large. */

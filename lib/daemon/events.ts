@@ -48,6 +48,8 @@ export type StateEvent =
   | { readonly type: "holds_changed" }
   /** An operator has removed a maintenance that covered this node. */
   | { readonly type: "maintenance_removed" }
+  /** The trusted keys or the countersignatures may have changed. */
+  | { readonly type: "trust_changed" }
   /** This node does not trust a batch and will never run it, so later batches need not wait for it. */
   | { readonly type: "batch_excluded"; readonly batchId: BatchId };
 

@@ -112,13 +112,12 @@ export class HttpService {
 
   /** Begins to answer requests. */
   serve({ events, ...parts }: HttpParts): void {
-    const { name: node, runtime: { clock, random, log }, settings } = this.#options;
+    const { name: node, runtime: { clock, random, log } } = this.#options;
     const reached = this.#settings();
     this.#server = new HttpServer({
       ...parts,
       node,
       settings: reached,
-      needsSignatures: settings.trustedKeysFile !== undefined,
       watch(changed) {
         const ends = BATCH_EVENTS.map((type) => events.on(type, () => changed("batches")));
         ends.push(events.on("member_changed", () => changed("members")));

@@ -5,6 +5,8 @@
 
 /** The names of the maps. A node that catches up finishes each map before it fetches the next. */
 export const MAP_ORDER: readonly string[] = [
+  // A node with trusted keys needs the countersignatures before the entries that they list.
+  "countersignatures",
   // Silences and drains come before the checks whose repairs they block.
   "silences",
   "silences2",

@@ -117,7 +117,7 @@ export function createRunner(core: Core, stores: Stores): Running {
       },
     },
     listMembers() {
-      if (settings.trustedKeysFile !== undefined && !settings.allowsMemberLists) {
+      if (trust.requiresSignatures && !core.allowsMemberLists) {
         return { refusal: UNSIGNED_MEMBERS };
       }
       // A node that has stopped waiting for its peers still knows none of them.

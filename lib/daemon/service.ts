@@ -21,6 +21,7 @@ export class Service {
   /** Resolves when no daemon is being replaced. */
   #replaced: Promise<void> = Promise.resolve();
   #stopping = false;
+  #pendingSettings: readonly string[] = [];
 
   /** Resolves when the last daemon has stopped; rejects if one fails, or cannot start. */
   readonly finished: Promise<void>;
@@ -65,6 +66,11 @@ export class Service {
     };
   }
 
+  notePending(settings: readonly string[]): void {
+    this.#pendingSettings = settings;
+    this.#daemon.notePending(settings);
+  }
+
   async #run(): Promise<void> {
     for (;;) {
       const move = await Promise.race([this.#daemon.finished, this.#daemon.cluster.moved]);
@@ -73,6 +79,7 @@ export class Service {
         const { runtime, onRestart } = this.#options;
         const settings = atPorts(this.#options.settings, this.#daemon.ports);
         this.#daemon = await Daemon.start({ settings, runtime, move });
+        this.#daemon.notePending(this.#pendingSettings);
         onRestart?.();
       });
       await this.#replaced;

@@ -24,6 +24,8 @@ import type { ArtifactService } from "./api/artifact_requests.ts";
 import { serveReplacedFiles } from "../monitoring/collectors/replaced_files.ts";
 import type { ReplacedFiles } from "../checks/runner/replaced_files.ts";
 import type { SecretService } from "./api/secret_requests.ts";
+import { serveKeySurvey } from "../operations/security/key_survey.ts";
+import type { Notices } from "./notices.ts";
 
 /** The events that open requests wait for. */
 const REQUEST_EVENTS = ["batch_accepted", "batch_not_stored", "progress", "batch_settled"] as const;
@@ -40,6 +42,7 @@ export interface Served {
   readonly replaced: Pick<ReplacedFiles, "list">;
   readonly secrets: SecretService;
   readonly deployments: Deployments;
+  readonly notices: Pick<Notices, "gather">;
 }
 
 /** Answers `gcheck` and HTTP. */
@@ -92,6 +95,8 @@ export class Serving {
       audit: (change) => trust.changeRequested(change),
       fleet: served.deployments.markRollbacks(judgedView(fleet, schedules, silences)),
       listExpired: (target) => core.expired.list(target),
+      gatherNotices: (target) => served.notices.gather(target),
+      surveyKeys: serveKeySurvey({ calls, peers, listOwn: () => trust.trustedKeys }),
       listForgotten: () => core.forgotten.names,
       schedules,
       members: node.membership,
@@ -165,7 +170,7 @@ export class Serving {
         queues: () => node.countQueued(),
         drops: () => node.drops.counts(),
         watchCommits: (watcher) => state.watchCommits?.(watcher),
-        requiresSignatures: () => this.#core.resources.settings.trustedKeysFile !== undefined,
+        requiresSignatures: () => this.#core.resources.trust.requiresSignatures,
         hasJoined: () => node.unjoinedPeers().length === 0,
         ...health,
       },

@@ -28,6 +28,7 @@ const SOURCES = [
   "lib/model/views/records/plan_records.ts",
   "lib/model/views/records/deployment_records.ts",
   "lib/model/views/silence_model.ts",
+  "lib/model/views/view/notices.ts",
   "lib/model/views/receiver_model.ts",
   "lib/model/views/clusters/cluster_records.ts",
   "lib/daemon/http/api/types.ts",

@@ -23,6 +23,7 @@ const UNREAD = {
 const UNSAMPLED = {
   "replica.notify_ledgers": "it is written only for senders that are older than the last release",
   "replica.renamed": "the last release does not open it",
+  "replica.countersignatures": "the last release does not open it",
   "members.expired": "the last release does not open it",
   "fetch.served": "it is a set of ids without values",
   "cancelled_batches": "it is a set of ids without values",

@@ -14,6 +14,12 @@ import { UsageError } from "../../base/errors.ts";
 import { inFlag } from "../../base/flag_errors.ts";
 import { jsonText, printable } from "../../base/printable.ts";
 import { decodeText } from "../../base/text_encoding.ts";
+import {
+  type FileTemplate,
+  isPackedTemplate,
+  unpackTemplate,
+} from "../../checks/templates/packed.ts";
+import type { FieldValue } from "../../model/check.ts";
 import type { Entry } from "../../gossip/replication/entry.ts";
 import { fingerprint, parseAllowedSigners } from "../../operations/security/allowed_signers.ts";
 import { readBatchSignature } from "../../operations/security/batch_signature.ts";
@@ -22,6 +28,12 @@ import type { ContextWith } from "../commands/context.ts";
 import { Interrupted } from "../commands/interrupted.ts";
 import { usesSsh } from "../flag_values.ts";
 import { signerOf } from "../signed_submission.ts";
+import {
+  COUNTERSIGNATURES,
+  Countersignatures,
+} from "../../operations/security/countersignatures.ts";
+import { apiOf } from "../commands/daemon_replies.ts";
+import { supports } from "../../base/features.ts";
 
 /** Maximum size of the file of `-trusted-keys`. */
 export const TRUSTED_KEYS_MAX_BYTES: number = 1024 * 1024;
@@ -69,8 +81,9 @@ export async function verifyStored(
 }
 
 async function reviewEntry(context: Context, entry: Entry, asked: AskedEntry): Promise<void> {
-  const doubt = findDoubt(entry, await readTrustedKeys(context));
-  if (doubt === undefined) return;
+  const trusted = await readTrustedKeys(context);
+  const doubt = findDoubt(entry, trusted);
+  if (doubt === undefined || await isCountersigned(context, entry, trusted)) return;
   const problem = `the stored ${asked.subject} ${doubt}, and this command would sign parts of it`;
   if (!context.interactive) {
     const naming = readBatchSignature(entry.signature)
@@ -87,6 +100,23 @@ async function reviewEntry(context: Context, entry: Entry, asked: AskedEntry): P
   );
 }
 
+/** Whether `gcheck keys sign` has listed an entry with one of these keys. A daemon of 0.11.0 has no lists. */
+async function isCountersigned(
+  context: Context,
+  entry: Entry,
+  keys: readonly Uint8Array[],
+): Promise<boolean> {
+  const api = apiOf(context);
+  const members = await api.members();
+  if (!members.some((member) => member.self && supports(member, "notices"))) return false;
+  for (const key of keys) {
+    const { entry: list } = await api.entry(COUNTERSIGNATURES, fingerprint(key));
+    const signers = new Countersignatures(list ? [list] : []).findKeys(entry);
+    if (signers.some((signer) => equals(signer, key))) return true;
+  }
+  return false;
+}
+
 /** Why an entry is not known to come from an operator; undefined if it is. */
 function findDoubt(entry: Entry, trusted: readonly Uint8Array[]): string | undefined {
   const signed = readBatchSignature(entry.signature);
@@ -97,7 +127,7 @@ function findDoubt(entry: Entry, trusted: readonly Uint8Array[]): string | undef
 }
 
 /** The public keys of `-sign` and `-trusted-keys`. */
-async function readTrustedKeys(context: Context): Promise<Uint8Array[]> {
+export async function readTrustedKeys(context: Context): Promise<Uint8Array[]> {
   const { key } = (await signerOf(context))!;
   const { trustedKeysFile: path } = context.settings;
   if (path === undefined) return [key.publicKey];
@@ -109,7 +139,7 @@ async function readTrustedKeys(context: Context): Promise<Uint8Array[]> {
 }
 
 /** A decoded value that JSON shows completely. Bytes become text, or else hexadecimal. */
-function toPlain(value: unknown): unknown {
+export function toPlain(value: unknown): unknown {
   if (value instanceof Uint8Array) {
     return isUtf8(value) ? Buffer.from(value).toString() : value.toHex();
   }
@@ -117,5 +147,17 @@ function toPlain(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(toPlain);
   if (typeof value === "bigint") return String(value);
   if (typeof value !== "object" || value === null) return value;
-  return Object.fromEntries(Object.entries(value).map(([name, each]) => [name, toPlain(each)]));
+  const fields = Object.entries({ ...value, ...showTemplate(value as FieldValue) });
+  return Object.fromEntries(fields.map(([name, each]) => [name, toPlain(each)]));
+}
+
+/** A template is stored in base64, which nobody can review. A member refuses a malformed one. */
+function showTemplate(value: FieldValue): { readonly template: FileTemplate } | undefined {
+  if (!isPackedTemplate(value)) return undefined;
+  try {
+    return { template: unpackTemplate(value) };
+  } catch (error) {
+    if (error instanceof UsageError) return undefined;
+    throw error;
+  }
 }

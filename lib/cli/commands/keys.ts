@@ -35,6 +35,9 @@ import { memberNoun } from "../../model/views/text/counts.ts";
  * arguments.
  */
 export async function keys(context: ContextOf<"keys">): Promise<number> {
+  if (context.settings.argument === "sign") {
+    return await (await import("./sign_entries.ts")).signEntries(context);
+  }
   const operation = await readOperation(context);
   if (operation.type === "use" || operation.type === "remove") {
     const before = await ifInterrupted(

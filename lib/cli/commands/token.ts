@@ -22,11 +22,12 @@ import { type Signer, signerOf } from "../signed_submission.ts";
 import type { CommandContext, ContextOf } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 import { removeEntry, writerOf } from "./entries.ts";
+import { withUnaccepted } from "./notices.ts";
 
 /** Runs the subcommand. Returns the exit code. */
 export async function token(context: ContextOf<"token">): Promise<number> {
   const { argument: step, secondArgument: name = "" } = context.settings;
-  if (step === "list") return await list(context);
+  if (step === "list") return await withUnaccepted(context, "token", () => list(context));
   if (!isTokenName(name)) {
     throw new UsageError(`bad name ${JSON.stringify(name)}: expected ${TOKEN_NAME_RULE}`);
   }

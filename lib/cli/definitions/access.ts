@@ -84,8 +84,8 @@ export const ACCESS_COMMANDS = {
     },
   }),
   keys: defineCommand({
-    brief: "rotate the cluster key",
-    summary: "list the cluster's encryption keys, or rotate them on all members without downtime",
+    brief: "rotate keys, and sign",
+    summary: "list or rotate the cluster's encryption keys, or sign what the cluster stores",
     details: "The cluster key encrypts the traffic between members. To rotate it, run these " +
       "subcommands in this order:\n" +
       "- `install` gives a new key to every member. The members can then decrypt with it.\n" +
@@ -95,11 +95,16 @@ export const ACCESS_COMMANDS = {
       "member cannot, nothing is changed. `list` shows which member has which keys.\n\n" +
       "For `use` and `remove`, identify the key either by the fingerprint that `list` shows, or " +
       "with -key-file. The daemon of each member needs a -keyring-file, in which it stores the " +
-      "keys.",
+      "keys.\n\n" +
+      "`sign` signs the stored schedules, silences, tokens and secrets with the key of -sign, " +
+      "and changes none of them. Run it before the members require signatures, and before you " +
+      "remove a trusted key. It shows each entry and asks, unless a key of -trusted-keys has " +
+      "signed it. It never signs an entry that a member refuses.",
     exitCodes: {
       0: "The step succeeded on every member.",
       1: "The step failed on a member, or was not sent because a member cannot " +
-        "carry it out. For `list`, a member lacks a key that another member has.",
+        "carry it out. For `list`, a member lacks a key that another member has. For `sign`, " +
+        "an entry stays unsigned.",
       2: "The command line is invalid, or the cluster is not encrypted. Nothing was sent.",
       3: "A member appears to be down, or did not report its result in time. For " +
         "`use` and `remove`, the code is also 3 if a member is shut down.",
@@ -110,6 +115,7 @@ export const ACCESS_COMMANDS = {
       "keys use -key-file new.key",
       "keys remove 5773803236cab701",
       "keys list",
+      "keys sign -sign ada.key",
     ],
     argument: "[FINGERPRINT]",
     steps: {
@@ -117,6 +123,25 @@ export const ACCESS_COMMANDS = {
       use: { mayHaveArgument: true },
       remove: { mayHaveArgument: true },
       list: {},
+      sign: {
+        flags: {
+          yes: {
+            field: "isConfirmed",
+            brief: "do not ask; sign only what is verified",
+            shorthand: { name: "y", text: "true" },
+            on: true,
+            meaning: "Do not ask. Only entries that a key of -trusted-keys has signed are signed.",
+          },
+          force: {
+            field: "forces",
+            brief: "sign unseen, even what an intruder has planted",
+            on: true,
+            meaning: "Sign unverified entries without showing them. If a member was broken into, " +
+              "this also signs the commands and tokens that the intruder has planted.",
+          },
+          ...shared("trusted-keys"),
+        },
+      },
     },
     flags: {
       "key-file": {
@@ -130,6 +155,14 @@ export const ACCESS_COMMANDS = {
       ...shared("alive-only", "sign", "v"),
       ...ASKING,
       timeout: { ...SHARED_FLAGS.timeout, meaning: "How long to wait for results." },
+    },
+    validate({ args: [step], given, settings }) {
+      if (step !== "sign") return;
+      if (settings.signKeyFile === undefined) {
+        throw new UsageError("keys sign needs the signing key: give -sign KEYFILE");
+      }
+      const unused = (["key-file", "alive-only"] as const).find((flag) => given.has(flag));
+      if (unused) throw new UsageError(`flag -${unused} does not apply to keys sign: leave it out`);
     },
   }),
   keygen: defineCommand({

@@ -15,6 +15,8 @@ import { planRecord, planText } from "./plan_output.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { findRefusal } from "./refusals.ts";
 import { isChange } from "./steps.ts";
+import { findSignatureRefusal } from "./signature_refusals.ts";
+import { warn } from "../safety_checks.ts";
 
 /** Makes the plan. On a terminal it asks, and asks again if the plan has gained a step meanwhile. */
 export async function agreeOnPlan(
@@ -55,6 +57,13 @@ async function approve(
   if (output === "text") context.print(planText(compared, previews, context));
   else if (asks) context.printError(planText(compared, previews, context));
   warnOfMistakes(context, compared);
+  const refusal = await findSignatureRefusal(context, compared, previews);
+  if (refusal !== undefined && !(forces && refusal.mayBeForced)) {
+    const remedy = refusal.remedy + (refusal.mayBeForced ? "; -force goes on without it" : "");
+    context.printError(`gcheck: ${printable(refusal.problem)}, so nothing was sent: ${remedy}\n`);
+    return false;
+  }
+  if (refusal !== undefined) warn(context, `${refusal.problem}: it keeps the old version`);
   const objection = forces ? undefined : findRefusal(previews, compared.facts.members);
   if (objection !== undefined) {
     context.printError(

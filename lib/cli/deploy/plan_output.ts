@@ -288,7 +288,8 @@ function scheduleText(
   const members = change === "added" ? `, for ${names(targeted) || "no member yet"}` : "";
   const isBrief = options.isAsked && !options.verbose;
   const differences = isBrief ? shortenDifferences(record) : record.differences;
-  const head = `schedule ${schedule} ${CHANGES[change]}${members}`;
+  const verb = preview.plan.isOnlySigned ? "is unchanged, and will be signed" : CHANGES[change];
+  const head = `schedule ${schedule} ${verb}${members}`;
   return headText(head, options) +
     linesText(describeReplaced(preview, options.authors.get(schedule)), options) +
     differenceText(differences.flatMap(splitDifference), options).replace(/^(?=.)/gm, "  ") +

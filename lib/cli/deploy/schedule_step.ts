@@ -57,6 +57,7 @@ import {
 import { listKeptFixes, listResumed, withKeptFixes } from "./adopted_stage.ts";
 import { fitsStage } from "./untested_steps.ts";
 import { StepWatch } from "./step_watch.ts";
+import type { ContextWith } from "../commands/context.ts";
 
 /** A deployment in progress. */
 export interface RunningDeployment {
@@ -537,7 +538,10 @@ export class ScheduleStep {
   }
 
   #failIfRefused(receipts: readonly MemberReceipt[]): void {
-    const failures = listRefusals(receipts);
+    const { targeted, targetedBefore } = this.preview;
+    const { settings: { forces } }: ContextWith<"forces"> = this.plan.context;
+    const failures = listRefusals(receipts)
+      .filter(({ node }) => !forces || targeted.includes(node) || targetedBefore.has(node));
     if (failures.length > 0) throw new DeploymentFailed({ failures, from: this.#index });
   }
 

@@ -121,7 +121,7 @@ export class ApiClient {
 /** The status in the replies to the request `status`. */
 export function statusIn(replies: readonly Reply[]): FleetStatus {
   const pages = ofType(replies, "status");
-  const { collectors = [], unjoinedPeers, secretGaps, expired } = pages[0] ?? {};
+  const { collectors = [], unjoinedPeers, secretGaps, expired, notices } = pages[0] ?? {};
   const silences = silencesIn(replies);
   const counts = pages.flatMap(({ passing }) => passing ?? []);
   const sum = (name: keyof PassingMembers) => counts.reduce((sum, each) => sum + each[name], 0);
@@ -133,6 +133,7 @@ export function statusIn(replies: readonly Reply[]): FleetStatus {
     ...(unjoinedPeers && { unjoinedPeers }),
     ...(secretGaps && { secretGaps }),
     ...(expired && { expired }),
+    ...(notices && { notices }),
     ...(silences.length > 0 && { silences }),
     ...(counts.length > 0 && { passing }),
   };

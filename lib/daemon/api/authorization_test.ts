@@ -32,6 +32,7 @@ const READS = [
   "compare_hidden",
   "schedules",
   "silences",
+  "notices",
   "secrets",
   "entry",
   "login_link",

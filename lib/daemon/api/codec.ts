@@ -4,6 +4,7 @@
  */
 import { CLIENT_HANDSHAKE_MAX_BYTES } from "../../base/limits.ts";
 import {
+  boolean,
   bytes,
   count,
   decodeMessage,
@@ -49,7 +50,10 @@ const HANDSHAKE = tagged<Handshake, "type">("type", {
     release: optional(text({ min: 1, max: CLIENT_HANDSHAKE_MAX_BYTES })),
     proof: optional(bytes({ max: CLIENT_HANDSHAKE_MAX_BYTES })),
   },
-  refused: { code: oneOf(["version", "unauthorised", "starting"]) },
+  refused: {
+    code: oneOf(["version", "unauthorised", "starting"]),
+    lacksSignature: optional(boolean),
+  },
 });
 
 const REQUEST = tagged<Request, "type">(

@@ -37,7 +37,7 @@ export interface Credentials {
   readonly tokenFile?: string;
   readonly group?: GroupToken;
   /** The named tokens. Default: there are none. */
-  readonly tokens?: Pick<Tokens, "find" | "isCatchingUp">;
+  readonly tokens?: Pick<Tokens, "find" | "isCatchingUp" | "lacksSignature">;
 }
 
 /** An authenticated client. Without `secrets`, its frames carry no HMAC. */

@@ -6,6 +6,7 @@
 import {
   type NamedToken,
   tokenProof,
+  UNSIGNED_TOKEN,
   verifierOf,
 } from "../../operations/security/tokens/named_token.ts";
 import { DEFAULT_CLIENT_PORT } from "../../base/limits.ts";
@@ -249,7 +250,7 @@ export class Dialer {
     secrets: SessionSecrets | undefined,
   ): Promise<WelcomedToken & { readonly release: string }> {
     const welcome = await this.#receive(stream);
-    if (welcome.type === "refused") throw this.#refused(welcome.code);
+    if (welcome.type === "refused") throw this.#refused(welcome);
     if (welcome.type !== "welcome") throw this.#notGossipcheckd();
     const { token, confinedTo } = welcome;
     return { release: this.#releaseOf(welcome, secrets), token, confinedTo };
@@ -262,7 +263,7 @@ export class Dialer {
   }
 
   #answerHello(hello: Handshake, clientNonce: Uint8Array): Answer {
-    if (hello.type === "refused") throw this.#refused(hello.code);
+    if (hello.type === "refused") throw this.#refused(hello);
     if (
       hello.type !== "hello" || hello.protocol !== CLIENT_PROTOCOL_NAME ||
       hello.nonce.length !== NONCE_BYTES
@@ -281,7 +282,7 @@ export class Dialer {
     if (
       !isProof(proof, { ...secrets, prover: "daemon", texts: helloTexts(node, about, release) })
     ) {
-      throw this.#refused("unauthorised");
+      throw this.#refused({ code: "unauthorised" });
     }
     const own = proofOf({ ...secrets, prover: "gcheck" });
     return {
@@ -359,13 +360,17 @@ export class Dialer {
     );
   }
 
-  #refused(code: HandshakeRefusal): UnreachableError {
+  #refused(
+    { code, lacksSignature }: { code: HandshakeRefusal; lacksSignature?: boolean },
+  ): UnreachableError {
     if (code === "version") return this.#otherVersion(undefined);
     if (this.#named === undefined) {
       return this.#unauthorised("its token is not the one that gcheck has");
     }
     const why = code === "starting"
       ? "yet: it has just started, and must first ask another member which tokens are revoked; try again"
+      : lacksSignature
+      ? UNSIGNED_TOKEN
       : "(expired, revoked, replaced or of another cluster): " +
         '"gcheck token list" shows those that it accepts';
     return new UnreachableError(

@@ -13,13 +13,17 @@ import type { PeerCalls } from "../../gossip/transport/peer_calls.ts";
 import { DEFINITIONS } from "../../operations/schedules/definition.ts";
 import type { MemberReceipt } from "./message_parts.ts";
 import type { ReplyOf, ReplyTo, Request } from "./protocol.ts";
+import { listRankedControls } from "../../operations/schedules/controls.ts";
 
 /** Members that are asked for their receipts at once. */
 const PARALLEL_RECEIPTS = 128;
 
 /** What the answers need of a node. */
 export interface EntryService {
-  readonly replication: Pick<Replication, "find" | "refresh" | "confirm" | "receipts">;
+  readonly replication: Pick<
+    Replication,
+    "find" | "refresh" | "confirm" | "receipts" | "listOperatorEntries"
+  >;
   readonly peers: PeerView;
   readonly calls: Pick<PeerCalls, "supports">;
 }
@@ -48,6 +52,19 @@ export function scheduleEntries(
   const others = allEntries ? listed.map(({ name }) => name) : [];
   return [...entriesOf, ...others.filter((name) => !entriesOf.includes(name))]
     .map((name) => ({ type: "entry", node: peers.self.name, token, ...map.base(name) }));
+}
+
+/** Answers `operator_entries`. */
+export async function listOperatorEntries(
+  { replication, peers }: EntryService,
+): Promise<ReplyOf<"entry">[]> {
+  await replication.refresh();
+  const all = [...listRankedControls(replication), ...replication.listOperatorEntries()];
+  const distinct = new Map(all.map((entry) => [entry.hash, entry]));
+  return Array.from(
+    distinct.values(),
+    (entry) => ({ type: "entry", node: peers.self.name, entry }),
+  );
 }
 
 /** Answers `put_entry`; `signal` ends the collection of receipts. */

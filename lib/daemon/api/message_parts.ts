@@ -91,6 +91,7 @@ import {
 } from "../../model/views/secret_model.ts";
 import { CHECK_RESULT } from "../../model/check_codec.ts";
 import { ORIGIN } from "../../operations/deployments/origins.ts";
+import type { NoticeRecord } from "../../model/views/view/notices.ts";
 
 /** The name of a member or of the daemon's own node. */
 export const NODE_NAME: Codec<string> = text({ min: 1, max: NAME_MAX_BYTES });
@@ -140,6 +141,16 @@ export const PROGRESS = tagged<NodeProgress, "state">("state", {
 
 /** The role of a token. */
 export const ROLE = oneOf<Role>(ROLES);
+
+/** Something to correct in the setup of members. */
+export const NOTICE = record<NoticeRecord>({
+  type: FREE_TEXT,
+  members: list(NODE_NAME),
+  kind: optional(FREE_TEXT),
+  name: optional(FREE_TEXT),
+  problem: FREE_TEXT,
+  remedy: FREE_TEXT,
+});
 
 /** A row of the member list. */
 export const MEMBER_INFO = record<MemberInfo>({

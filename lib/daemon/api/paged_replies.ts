@@ -35,8 +35,10 @@ export function memberPages(
 
 /** The members of a status in at least one page. */
 export function statusPages(
-  { members, collectors, unjoinedPeers, passing, secretGaps = [], expired = [] }: FleetStatus,
+  status: FleetStatus,
 ): ReplyOf<"status">[] {
+  const { members, collectors, unjoinedPeers, passing } = status;
+  const { secretGaps = [], expired = [], notices = [] } = status;
   const all: MemberStatus[][] = [[]];
   let checks = 0;
   for (const member of members) {
@@ -54,6 +56,7 @@ export function statusPages(
     unjoinedPeers,
     ...(passing && page === 0 && { passing }),
     ...(secretGaps.length > 0 && page === 0 && { secretGaps }),
+    ...(notices.length > 0 && page === 0 && { notices }),
     ...(expired.length > 0 && page === 0 && { expired }),
   }));
 }

@@ -98,6 +98,8 @@ export type Handshake =
     readonly type: "refused";
     /** Why the daemon refuses the connection. */
     readonly code: HandshakeRefusal;
+    /** With `unauthorised`: whether no trusted key has signed the client's named token. */
+    readonly lacksSignature?: boolean;
   };
 
 type Requests = typeof REQUESTS;

@@ -41,6 +41,7 @@ import { BatchResults, type BatchResultsOptions, unknownBatch } from "./batch_re
 import {
   confirmEntry,
   type EntryService,
+  listOperatorEntries,
   putEntry,
   readEntry,
   scheduleEntries,
@@ -64,6 +65,8 @@ import type { StoredInputs } from "./stored_inputs.ts";
 import { type ArtifactService, withArtifacts } from "./artifact_requests.ts";
 import { putSecret, type SecretService } from "./secret_requests.ts";
 import { UsageError } from "../../base/errors.ts";
+import type { NoticeRecord } from "../../model/views/view/notices.ts";
+import type { KeySurvey } from "../../operations/security/key_survey.ts";
 
 /** A single-use login link for the web UI. */
 export type LoginLink = Omit<ReplyOf<"login_link">, "type">;
@@ -109,6 +112,11 @@ export interface RequestHandlerOptions extends BatchIssuerOptions, BatchResultsO
   readonly secrets: SecretService;
   /** The members that were forgotten only because they stayed down. */
   readonly listExpired?: (target?: Request<"status">["target"]) => readonly string[];
+  /** What to correct in the setup of members. Default: nothing. */
+  readonly gatherNotices?: (
+    target?: Request<"status">["target"],
+  ) => Promise<readonly NoticeRecord[]>;
+  readonly surveyKeys: () => Promise<KeySurvey>;
   /** The members that operators have retired. */
   readonly listForgotten?: () => readonly string[];
   readonly deployments: Pick<Deployments, "list" | "describe" | "find" | "renew" | "ask">;
@@ -202,9 +210,10 @@ export class RequestHandler implements ClientService {
         !this.#areRetired(silence.nodes)
       );
       const gaps = this.#options.secrets.survey.findGaps(target);
+      const notices = this.#options.gatherNotices?.(target);
       const found = await fleet.detailed(await fleet.status(target));
       const expired = this.#options.listExpired?.(target);
-      const status = { ...found, expired, secretGaps: await gaps };
+      const status = { ...found, expired, secretGaps: await gaps, notices: await notices };
       return [
         ...silences,
         ...this.#scheduleReplies(status.schedules),
@@ -284,6 +293,12 @@ export class RequestHandler implements ClientService {
       const reports = answers.map((answer) => ({ type: "deployment_report" as const, answer }));
       return [...reports, { type: "deployment", view }];
     },
+    notices: async () => ({
+      type: "notices",
+      notices: await this.#options.gatherNotices?.() ?? [],
+    }),
+    trusted_keys: async () => ({ type: "trusted_keys", ...await this.#options.surveyKeys() }),
+    operator_entries: async () => [...await listOperatorEntries(this.#options.entries), SETTLED],
     tokens: () => ({ type: "tokens", tokens: this.#options.tokens.list() }),
     identity: (_request, _signal, { token, role }) => {
       const { members, peers } = this.#options;

@@ -56,6 +56,7 @@ import {
   MEMBER_INFO,
   MEMBER_STATUS,
   NODE_NAME,
+  NOTICE,
   PROGRESS,
   RECEIPT,
   RECEIVER_TEST,
@@ -70,6 +71,7 @@ import { CHUNK_BYTES, CHUNK_RECORD, MEMBER_PULL } from "../../model/artifact.ts"
 import { REPLACED_FILE } from "../../model/replaced_file_codec.ts";
 import { SALTED_VALUE, SIGNED_COMPARISON } from "../../operations/secrets/entry.ts";
 import { DEPLOYMENT_RECORD } from "../../operations/deployments/history_codec.ts";
+import { PUBLIC_KEYS, type TrustingMembers } from "../../operations/security/key_survey.ts";
 
 /** The most names in `entriesOf`. A cluster cannot have that many schedules. */
 export const ENTRY_NAMES_MAX = 256;
@@ -456,6 +458,18 @@ export const REQUESTS = {
   }),
   /** Lists the named tokens. */
   tokens: request({ role: "admin", fields: {}, last: "tokens" }),
+  /** Asks for the notices of all members, which `status` has too. */
+  notices: request({ role: "view", since: "0.12.0", fields: {}, last: "notices" }),
+  /** Asks the members which keys they trust. */
+  trusted_keys: request({ role: "admin", since: "0.12.0", fields: {}, last: "trusted_keys" }),
+  /** Lists the entries of all maps that operators write, for `gcheck keys sign`. */
+  operator_entries: request({
+    role: "admin",
+    since: "0.12.0",
+    fields: {},
+    replies: ["entry"],
+    last: "settled",
+  }),
   /** Asks for a login link for the web UI, with the role of the client's token. */
   login_link: request({ role: "view", fields: {}, last: "login_link" }),
   /** Asks for the data that identifies this cluster, and for the role of the client's token. */
@@ -561,6 +575,19 @@ export const REPLIES = {
     secretGaps: optional(list(FREE_TEXT)),
     /** On the first page: the members that were forgotten only because they stayed down. */
     expired: optional(list(FREE_TEXT)),
+    /** On the first page: what to correct in the setup of members. */
+    notices: optional(list(NOTICE)),
+  },
+  /** What to correct in the setup of members. */
+  notices: { notices: list(NOTICE) },
+  /** The trusted keys of the members that require signatures, by their own word. */
+  trusted_keys: {
+    /** The members that trust the same keys, with those public keys. */
+    groups: list(record<TrustingMembers>({ members: list(NODE_NAME), keys: PUBLIC_KEYS })),
+    /** The members that are up, but have not answered. */
+    unanswered: list(NODE_NAME),
+    /** The members whose release does not know the question. */
+    tooOld: list(NODE_NAME),
   },
   /** The state of one schedule on a member. */
   run: { run: RUN_STATE },

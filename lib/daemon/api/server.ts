@@ -250,7 +250,12 @@ export class ClientServer {
         token,
       });
     }
-    return refuse(stream, code);
+    const isNamed = code === "unauthorised" && token !== undefined;
+    return refuse(
+      stream,
+      code,
+      (isNamed && this.#options.tokens?.lacksSignature(token)) || undefined,
+    );
   }
 
   #logVersion(stream: ByteStream, version: number): void {
@@ -324,7 +329,11 @@ async function receive(
   return payload === undefined ? undefined : decodeHandshake(payload);
 }
 
-async function refuse(stream: ByteStream, code: HandshakeRefusal): Promise<undefined> {
-  await send(stream, { type: "refused", code });
+async function refuse(
+  stream: ByteStream,
+  code: HandshakeRefusal,
+  lacksSignature?: boolean,
+): Promise<undefined> {
+  await send(stream, { type: "refused", code, lacksSignature });
   return undefined;
 }

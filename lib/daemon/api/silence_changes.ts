@@ -5,7 +5,13 @@
 import { UsageError } from "../../base/errors.ts";
 import { ACCEPT_MAX_MS, SILENCE_MAX_MS } from "../../base/limits.ts";
 import { isPattern } from "../../model/node_patterns.ts";
-import { divideNames, newSilenceId, periodAt } from "../../monitoring/silences/entry.ts";
+import {
+  decodeSilence,
+  divideNames,
+  newSilenceId,
+  periodAt,
+  SILENCE_COLLECTIONS,
+} from "../../monitoring/silences/entry.ts";
 import type { Clock, Random } from "../../base/platform/runtime.ts";
 import { isTargeted } from "../../model/views/member_selection.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
@@ -90,6 +96,16 @@ export function checkOrder(order: SilenceOrder, named: (field: string) => string
   else if (durationMs > maxMs) refuse(`lasts at most ${maxMs / DAY_MS}d: shorten <for>`);
   if (kind === "accept" && !comment?.trim()) refuse("needs <comment> with the reason");
   if (order.time_zone && cron === undefined) refuse("takes <time_zone> only with <cron>");
+}
+
+/** The silence with this id that the daemon stores, but does not list for lack of a trusted signature. */
+export async function findUnaccepted(api: ApiClient, id: string): Promise<SilenceInfo | undefined> {
+  if (!/^[0-9a-f]{8}$/.test(id)) return undefined;
+  const replies = await Promise.all(SILENCE_COLLECTIONS.map((name) => api.entry(name, id)));
+  const value = replies.find(({ entry }) => entry?.value)?.entry?.value;
+  if (value === undefined) return undefined;
+  const { removed, ...silence } = decodeSilence(value);
+  return removed ? undefined : { id, ...silence };
 }
 
 /** Changes silences through a daemon. Its methods reject with `UsageError`, and as `ApiClient` does. */

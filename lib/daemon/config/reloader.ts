@@ -12,6 +12,8 @@ import { type Given, namingSources } from "../../base/flags/sources.ts";
 const RELOADABLE: readonly string[] = [
   "tags",
   "peers",
+  "trusted-keys",
+  "allow-member-lists",
   "no-actions",
   "checks",
   "allow-actions",
@@ -43,6 +45,8 @@ export interface ReloaderOptions {
   readonly isPermitted: (settings: DaemonSettings) => boolean;
   /** Applies all of the settings, or rejects and applies none. */
   readonly apply: (settings: DaemonSettings) => Promise<void>;
+  /** Called after each reload with the names of the settings that wait for a restart. */
+  readonly onPending?: (names: readonly string[]) => void;
   readonly log: Log;
 }
 
@@ -85,6 +89,7 @@ export class Reloader {
     // Without a restart, the daemon would use the keys and peers of another cluster with the state of this
     // one.
     if (differences(this.#applied, wanted.given).includes("cluster-id")) {
+      this.#options.onPending?.(differences(this.#applied, wanted.given));
       throw new UsageError("cluster-id has changed, which needs a restart");
     }
     const isReloadable = (name: string) =>
@@ -95,13 +100,17 @@ export class Reloader {
     ];
     const settings = resolveDaemonSettings(given);
     const { keyringFile, allowActionsFile, allowCommandsFile } = settings;
-    for (const path of [keyringFile, allowActionsFile, allowCommandsFile]) {
+    // The same file of trusted keys is read apart from the configuration, and must not hold it up.
+    const hasNewKeys = differences(this.#applied, given).includes("trusted-keys");
+    const trustedKeysFile = hasNewKeys ? settings.trustedKeysFile : undefined;
+    for (const path of [keyringFile, allowActionsFile, allowCommandsFile, trustedKeysFile]) {
       if (path !== undefined) await untilAnswered(path);
     }
     await namingSources(given, () => apply(settings));
     const changed = differences(this.#applied, given).join(",") || "none";
     this.#applied = given;
     const pending = differences(given, wanted.given);
+    this.#options.onPending?.(pending);
     if (pending.length > 0) {
       const message = `these settings change only at a restart: ${pending.join(", ")}`;
       log.write("warn", "restart_needed", message);

@@ -306,7 +306,7 @@ export const DAEMON_SETTINGS = {
     meaning: "A file with public keys. The member then runs and forwards a batch only if it is " +
       "signed with one of these keys. Each line has one key, either in the form `NAME " +
       "ssh-ed25519 BASE64` of an SSH allowed signers file, or as copied from a `.pub` file. " +
-      "SIGHUP reloads the file.",
+      "SIGHUP applies this setting, and reloads the file.",
   },
   "allow-member-lists": {
     field: "allowsMemberLists",

@@ -37,11 +37,9 @@ export interface HttpContext {
   readonly cluster?: { readonly givenName: string | undefined };
   readonly settings: HttpSettings;
   readonly requests: Pick<RequestHandler, "handle" | "denial">;
-  readonly tokens: Pick<Tokens, "callerOf" | "stamped" | "isCatchingUp">;
+  readonly tokens: Pick<Tokens, "callerOf" | "stamped" | "isCatchingUp" | "lacksSignature">;
   /** Where the sessions are stored. */
   readonly sessions: Records;
-  /** Whether schedules and silences must be signed, which the daemon cannot do. */
-  readonly needsSignatures: boolean;
   /** Calls back whenever a member or a batch has changed, until the returned function is called. */
   readonly watch: (changed: (topic: "members" | "batches" | "schedules") => void) => () => void;
   readonly metrics: MetricSource;

@@ -9,6 +9,7 @@ import type { HttpContext, Visitor } from "./context.ts";
 import { HttpError } from "./errors.ts";
 import { LINK_MS, SESSION_MS } from "./limits.ts";
 import { hashOf, IssuedSecrets } from "./secrets.ts";
+import { parseNamedToken, UNSIGNED_TOKEN } from "../../operations/security/tokens/named_token.ts";
 
 /** The credential that starts a session. */
 export type Credential = ({ readonly code: string } | { readonly token: string }) & {
@@ -116,6 +117,10 @@ export class LoginSessions {
     if (refusal !== undefined) throw new HttpError("forbidden", refusal);
     if (caller !== undefined) return caller;
     this.#mustHaveTokens();
+    const name = parseNamedToken(text.trim())?.name;
+    if (name !== undefined && tokens.lacksSignature(name)) {
+      throw new HttpError("unauthorized", `the token is not accepted ${UNSIGNED_TOKEN}`);
+    }
     throw new HttpError(
       "unauthorized",
       'the token is wrong or was revoked, or has expired: see "gcheck token list"',

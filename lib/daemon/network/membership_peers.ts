@@ -38,6 +38,7 @@ export type MemberMeta =
     | "http"
     | "ephemeral"
     | "requiresSignatures"
+    | "hasNotices"
     | "cluster"
   >
   & Pick<Presence, "unreachable">;
@@ -150,6 +151,7 @@ function memberMeta(bytes: Uint8Array): MemberMeta {
     ...(unreachable && { unreachable }),
     ...(cluster && { cluster }),
     ...(requiresSignatures !== undefined && { requiresSignatures }),
+    ...(presence.hasNotices && { hasNotices: true }),
   };
 }
 

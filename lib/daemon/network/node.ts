@@ -314,6 +314,13 @@ export class Node {
     this.#publish({ facts });
   }
 
+  /** Publishes whether this node requires signatures and has notices, if that has changed. */
+  updateSetup(setup: { readonly requiresSignatures: boolean; readonly hasNotices: boolean }): void {
+    const { requiresSignatures, hasNotices = false } = this.#presence;
+    if (setup.requiresSignatures === requiresSignatures && setup.hasNotices === hasNotices) return;
+    this.#publish(setup);
+  }
+
   /** Publishes another claim to a cluster. */
   updateCluster(cluster: string): void {
     this.#publish({ cluster });

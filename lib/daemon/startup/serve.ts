@@ -163,6 +163,7 @@ export async function serve(
       await service.reconfigure(wanted);
       log.level = wanted.logLevel;
     },
+    onPending: (names) => service.notePending(names),
     log,
   });
   let isStopping = false;

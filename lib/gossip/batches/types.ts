@@ -40,6 +40,8 @@ export interface Peer extends NodeReference {
   readonly ephemeral?: true;
   /** Whether it claims to have trusted keys; absent if it does not say. */
   readonly requiresSignatures?: boolean;
+  /** Whether it has notices for `gcheck status`. */
+  readonly hasNotices?: true;
   /** The highest version of the protocol between nodes that it reads; it is sent nothing newer. */
   readonly protocol?: number;
   /** Its current session, which link messages are addressed to; absent if it publishes none. */

@@ -27,6 +27,12 @@ import {
 export const KEYS_MAX = 3_000;
 /** Maximum size of all entries of a map. */
 const MAP_MAX_BYTES = 32 * 1024 * 1024;
+/** Maximum keys of a map whose distrusted versions are remembered, and the largest value that is. */
+const DISTRUSTED_MAX = 256;
+const DISTRUSTED_VALUE_MAX_BYTES = 16 * 1024;
+
+/** A version that a node has refused for its signature. A large value is replaced by an empty one. */
+export type DistrustedEntry = Version & Pick<Entry, "collection" | "value" | "signature">;
 
 /** The rules of one map. They should give the same answers on all nodes. */
 export interface MapRules {
@@ -87,6 +93,9 @@ export class ReplicatedMap {
   readonly #entries = new Map<string, Entry>();
   /** Why entries were refused, by hash, so that they are not fetched in every round. */
   readonly #refused: BoundedMap<string, string>;
+  /** By key: the last version of a peer that was refused for its signature. */
+  readonly #distrusted = new BoundedMap<string, DistrustedEntry>({ max: DISTRUSTED_MAX });
+  #onDistrust = () => {};
   /** The keys whose present versions the disk has refused. */
   readonly #unstored = new Set<string>();
   #trusted = new WeakMap<Entry, boolean>();
@@ -196,6 +205,7 @@ export class ReplicatedMap {
       if (obsolete || refusal !== undefined) {
         this.#refused.set(entry.hash, refusal ?? "it has expired");
         if (refusal !== undefined) this.#logRefusal(entry, refusal);
+        if (!obsolete && this.byOperators && !this.trusts(entry)) this.#noteDistrust(entry);
         return false;
       }
       // A removal must take effect even if the disk is full.
@@ -220,6 +230,22 @@ export class ReplicatedMap {
     const trusted = this.#trusted.get(entry) ?? this.#host.distrust(entry) === undefined;
     this.#trusted.set(entry, trusted);
     return trusted;
+  }
+
+  /** The versions that this node has refused for their signatures, and that are newer than its own. */
+  listDistrusted(): DistrustedEntry[] {
+    return [...this.#distrusted.values()].filter((each) => isNewer(each, this.get(each.key)));
+  }
+
+  /** Sets the one listener, which is called when `listDistrusted` has gained a version. */
+  onDistrust(listener: () => void): void {
+    this.#onDistrust = listener;
+  }
+
+  /** As `reconsider`, after the trusted keys have changed. */
+  reconsiderTrust(): void {
+    this.#distrusted.clear();
+    this.reconsider();
   }
 
   /** Judges refused entries again when peers offer them: call it after the rules have changed. */
@@ -317,6 +343,13 @@ export class ReplicatedMap {
       this.#host.log.write("warn", "edit_lost", "an edit lost against a concurrent one", fields);
     }
     return held;
+  }
+
+  #noteDistrust({ collection, key, removals, counter, hash, signature, value }: Entry): void {
+    const kept = value?.slice(0, value.length > DISTRUSTED_VALUE_MAX_BYTES ? 0 : value.length);
+    const version = { key, removals, counter, hash };
+    this.#distrusted.set(key, { ...version, collection, signature, ...(kept && { value: kept }) });
+    this.#onDistrust();
   }
 
   #logRefusal({ collection, key, writer }: Entry, refusal: string): void {

@@ -154,6 +154,11 @@ export class Replication {
     return this.#maps.values().some((map) => map.byOperators && map.size > 0);
   }
 
+  /** The entries of all maps that operators write, removals included. */
+  listOperatorEntries(): Entry[] {
+    return [...this.#maps.values()].flatMap((map) => map.byOperators ? map.entries() : []);
+  }
+
   /** Opens a map with its stored entries. Raises `StoreError` and `WireError`. */
   map(rules: MapRules): ReplicatedMap {
     const { self, records, log, distrust = () => undefined } = this.#options;
@@ -173,7 +178,7 @@ export class Replication {
 
   /** Judges refused entries again when peers offer them: call it after the trusted keys changed. */
   reconsider(): void {
-    for (const map of this.#maps.values()) map.reconsider();
+    for (const map of this.#maps.values()) map.reconsiderTrust();
   }
 
   /** Asks a member for its receipt of an entry, which it is sent if it lacks it; `undefined` if it does not answer. */

@@ -21,7 +21,7 @@ const MARK = "1";
  * Its value, in words: the mark, the session, three protocol versions, the values of the facts in the
  * order of `FACT_NAMES` with commas in between (an empty word without facts), the release, the
  * HTTP endpoint, the cluster, `e` if the node is ephemeral, `u` if it is unreachable, and `s` if it requires
- * signatures or `n` if not. Further words, and further facts, are left to later releases.
+ * signatures or `n` if not, with `!` if it has notices. Further words, and further facts, are left to later releases.
  */
 const VALUE =
   /^1 ([0-9a-f]{16}) (\d{1,6}) (\d{1,6}) (\d{1,6})(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: |$)/;
@@ -52,6 +52,8 @@ export interface Presence {
   readonly unreachable?: boolean;
   /** Whether it has trusted keys. Absent before 0.12.0, and if anything else would lose its room. */
   readonly requiresSignatures?: boolean | undefined;
+  /** Whether it has notices for `gcheck status`. Published only together with `requiresSignatures`. */
+  readonly hasNotices?: boolean;
 }
 
 /** Decoded metadata of a member. */
@@ -123,7 +125,8 @@ function valuesOf(presence: Presence): string[] {
     )
     .map((count) => values.slice(0, count).join(","));
   const { requiresSignatures } = presence;
-  const signing = requiresSignatures === undefined ? [""] : [requiresSignatures ? "s" : "n", ""];
+  const setup = (requiresSignatures ? "s" : "n") + (presence.hasNotices ? "!" : "");
+  const signing = requiresSignatures === undefined ? [""] : [setup, ""];
   const mark = ephemeral ? "e" : "";
   return [lists, [""]].flatMap((choices) =>
     [http ? formatEndpoint(http) : "", ""].flatMap((endpoint) =>
@@ -145,7 +148,7 @@ function valuesOf(presence: Presence): string[] {
 function presenceOf(value: string): Presence | undefined {
   const [, session, min, max, current, ...words] = VALUE.exec(value) ?? [];
   if (session === undefined) return undefined;
-  const [facts = "", version = "", endpoint = "", cluster = "", mark = "", reach = "", signing] =
+  const [facts = "", version = "", endpoint = "", cluster = "", mark = "", reach = "", setup = ""] =
     words;
   const http = parseEndpoint(endpoint);
   return {
@@ -157,7 +160,8 @@ function presenceOf(value: string): Presence | undefined {
     ...(CLUSTER.test(cluster) && { cluster }),
     ...(mark === "e" && { ephemeral: true }),
     ...(reach === "u" && { unreachable: true }),
-    ...((signing === "s" || signing === "n") && { requiresSignatures: signing === "s" }),
+    ...(/^[sn]/.test(setup) && { requiresSignatures: setup[0] === "s" }),
+    ...(/^[sn]!/.test(setup) && { hasNotices: true }),
   };
 }
 

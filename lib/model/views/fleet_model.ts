@@ -12,6 +12,7 @@ import type { EditLost, HoldReason, ScheduleInfo, ScheduleVersion } from "./sche
 import type { ReceiverState } from "./receiver_model.ts";
 import type { SilenceInfo } from "./silence_model.ts";
 import type { QuoteMark } from "../reason_patterns.ts";
+import type { NoticeRecord } from "./view/notices.ts";
 
 /** One check of a schedule on one member. */
 export interface CheckState {
@@ -273,6 +274,8 @@ export interface FleetStatus {
   readonly expired?: readonly string[] | undefined;
   /** Lines about the members that lack a secret; the API adds them if there are any. */
   readonly secretGaps?: readonly string[] | undefined;
+  /** What to correct in the setup of members; the API adds them. They do not affect the verdict. */
+  readonly notices?: readonly NoticeRecord[] | undefined;
 }
 
 /**

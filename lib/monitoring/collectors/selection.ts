@@ -47,6 +47,9 @@ export function statusOfSchedule(status: FleetStatus, name: string): FleetStatus
     schedules: [schedule],
     secretGaps: undefined,
     expired: undefined,
+    notices: status.notices?.filter((it) =>
+      it.name === name && (it.kind === "schedule" || it.kind === "pause")
+    ),
     members: status.members.map((member) => narrowed(member, schedule)).filter(isWatched),
     silences: status.silences?.filter((silence) => matchesPattern(silence.schedule ?? "*", name)),
   };

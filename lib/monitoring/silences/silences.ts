@@ -177,6 +177,11 @@ export class Silences {
     await this.#open.announce(id, encodeOpenProblems(open));
   }
 
+  /** Call it after the trusted keys have changed: silences may have gained or lost their effect. */
+  reconsider(): void {
+    if (this.#counted().length > 0) this.#options.onChange();
+  }
+
   /** Stores the ages, and stops asking peers for them. */
   close(): void {
     this.#timers.close();

@@ -90,6 +90,11 @@ export class Controls {
   }
 }
 
+/** The controls of the highest rank. One may be in effect although `CONTROLS` has another version. */
+export function listRankedControls(replication: Pick<Replication, "find">): Entry[] {
+  return replication.find(RANKED)?.entries().flatMap((copy) => fromRankedCopy(copy) ?? []) ?? [];
+}
+
 /**
  * The rank of a control as the version of an entry. Controls are compared by the removals of their
  * schedule, then by the pauses that overruled, then by the resumes. In a tie, a paused control wins.

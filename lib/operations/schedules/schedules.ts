@@ -457,15 +457,19 @@ export class Schedules implements ScheduleView {
 
   /** To be called when the tags, the facts or the trusted keys of this node have changed. */
   refresh(): void {
+    const before = this.#verdicts;
     this.#verdicts = new WeakMap();
     const schedules = this.#catalog.all();
-    for (const { name, entry } of schedules) {
+    for (const { name, entry, definition } of schedules) {
       const { refusal } = this.#verdict(entry);
       if (refusal !== undefined) {
         const message = `a schedule does not run until it is signed again: ${refusal.reason}`;
         this.#options.log.write("warn", "schedule_distrusted", message, { schedule: name });
       }
-      if (this.#matchTarget(name)) this.#planner(name).update("changed");
+      // A run replaces the error of a refused signature. A job keeps to its times.
+      const isAcceptedAgain = before.get(entry)?.refusal !== undefined && refusal === undefined &&
+        this.#applying.has(name) && !definition.job;
+      if (this.#matchTarget(name) || isAcceptedAgain) this.#planner(name).update("changed");
     }
     if (schedules.length > 0) this.#options.publish({ type: "schedules_changed" });
   }

@@ -47,7 +47,7 @@ export interface SurveyOptions {
   readonly peers: PeerView;
   readonly members: { readonly asTarget: () => TargetedMember };
   readonly calls: PeerCalls;
-  readonly trust: Pick<Trust, "secretMoving" | "signerOf">;
+  readonly trust: Pick<Trust, "secretMoving" | "judgeEntry">;
   readonly timers: Timers;
 }
 
@@ -254,6 +254,7 @@ export class SecretSurvey {
       const holdings = [...answers.values()].flatMap((each) =>
         typeof each === "string" ? [] : each[index]!
       );
+      const { signer } = this.#options.trust.judgeEntry(entry);
       return {
         name: entry.key,
         version: valueVersion(entry),
@@ -263,8 +264,8 @@ export class SecretSurvey {
         target,
         fleetFile,
         origin: entry.writer,
-        isSigned: entry.signature.length > 0,
-        signer: this.#options.trust.signerOf(entry),
+        isSigned: entry.signature.length > 0 || signer !== undefined,
+        signer,
         author: entry.author,
         members: described.sort((a, b) => compareNames(a.node, b.node)),
       };

@@ -38,12 +38,24 @@ export interface Admission {
 /** Judges batches by the trusted keys as they were last read. */
 export class TrustGate {
   readonly #options: TrustGateOptions;
+  #file: string | undefined;
   #signers: readonly AllowedSigner[] | undefined;
 
   /** Reads the file. Raises `UsageError` that names it. */
   constructor(options: TrustGateOptions) {
     this.#options = options;
+    this.#file = options.file;
     this.reload();
+  }
+
+  /** The file of the keys; undefined if every batch is accepted. */
+  get file(): string | undefined {
+    return this.#file;
+  }
+
+  /** The trusted public keys; undefined if every batch is accepted. */
+  get keys(): Uint8Array[] | undefined {
+    return this.#signers?.map(({ publicKey }) => publicKey);
   }
 
   /** How many keys are trusted; undefined if every batch is accepted. */
@@ -53,12 +65,20 @@ export class TrustGate {
 
   /** Reads the file again. Raises `UsageError` that names it; the keys then stay as they were. */
   reload(): void {
-    const { file, readRulesFile } = this.#options;
-    if (file === undefined) return;
-    this.#signers = inFlag(
+    this.prepare(this.#file)();
+  }
+
+  /** Reads another file, or none. Returns the function that puts it in force. Raises as `reload`. */
+  prepare(file: string | undefined): () => void {
+    const { readRulesFile } = this.#options;
+    const signers = file === undefined ? undefined : inFlag(
       "-trusted-keys",
       () => parseAllowedSigners(readRulesFile(file), { source: file }),
     );
+    return () => {
+      this.#file = file;
+      this.#signers = signers;
+    };
   }
 
   /** Whether a batch is accepted, and which key signed it. */
@@ -74,8 +94,7 @@ export class TrustGate {
   judgeSignature(batch: Signed): Admission {
     const signers = this.#signers;
     if (signers === undefined) return {};
-    const { file = "" } = this.#options;
-    const keys = `a key in this node's trusted keys (${file})`;
+    const keys = `a key in this node's trusted keys (${this.#file})`;
     const trusted = "a key that this node trusts";
     if (batch.signature.length === 0) {
       const reason = `${NOT_SIGNED_BY} ${keys}`;
@@ -100,8 +119,12 @@ export class TrustGate {
   /** The name of the key that an accepted batch is signed by. */
   signerOf(batch: Pick<Batch, "signature">): string | undefined {
     const read = readBatchSignature(batch.signature);
-    return read &&
-      this.#signers?.find(({ publicKey }) => equals(publicKey, read.publicKey))?.name;
+    return read && this.findName([read.publicKey]);
+  }
+
+  /** The name of the first trusted key among some public keys. */
+  findName(keys: readonly Uint8Array[]): string | undefined {
+    return this.#signers?.find(({ publicKey }) => keys.some((key) => equals(publicKey, key)))?.name;
   }
 
   /**

@@ -49,6 +49,7 @@ import {
   type PolicyFlags,
 } from "./node_policy.ts";
 import { type Admission, type Signed, TrustGate } from "./gate.ts";
+import { Countersignatures } from "./countersignatures.ts";
 
 /** How to give a daemon a token. */
 const TOKEN_REMEDY = "keep state (-state-dir) or give -token-file";
@@ -137,6 +138,8 @@ export class Trust {
   /** Whether a reload waits for the file of the trusted keys. */
   #reloading = false;
 
+  /** The lists of `gcheck keys sign`. The owner of their replicated map adds them. */
+  readonly countersignatures: Countersignatures = new Countersignatures([]);
   /** The policy for batches. */
   readonly policy: Policy;
   /** The token of clients; undefined if every user of the machine can control this node. */
@@ -177,6 +180,16 @@ export class Trust {
     });
   }
 
+  /** Whether this node has trusted keys. */
+  get requiresSignatures(): boolean {
+    return this.#gate.file !== undefined;
+  }
+
+  /** The trusted public keys; undefined if this node requires no signatures. */
+  get trustedKeys(): readonly Uint8Array[] | undefined {
+    return this.#gate.keys;
+  }
+
   /** Whether other nodes may change this node: either outsiders cannot reach it, or `-insecure` is given. */
   get trustsPeers(): boolean {
     return this.#networkActionsRefusal === undefined;
@@ -214,9 +227,12 @@ export class Trust {
     return this.#gate.judge(batch).refusal;
   }
 
-  /** Whether a replicated entry of an operator is accepted, and which key signed it. */
+  /** Whether a replicated entry of an operator is accepted, and which key signed or countersigned it. */
   judgeEntry(entry: Signed): Admission {
-    return this.#gate.judgeSignature(entry);
+    const admission = this.#gate.judgeSignature(entry);
+    if (admission.refusal === undefined) return admission;
+    const signer = this.#gate.findName(this.countersignatures.findKeys(entry));
+    return signer === undefined ? admission : { signer };
   }
 
   /** As `contextOf`, for one run of a schedule. */
@@ -325,8 +341,8 @@ export class Trust {
    * Never rejects.
    */
   async reload(): Promise<void> {
-    const { runtime: { log, timers, untilAnswered }, settings: { trustedKeysFile } } =
-      this.#options;
+    const { log, timers, untilAnswered } = this.#options.runtime;
+    const trustedKeysFile = this.#gate.file;
     this.#trail.reopen();
     if (trustedKeysFile === undefined || this.#reloading) return;
     this.#reloading = true;
@@ -338,10 +354,30 @@ export class Trust {
     await untilAnswered(trustedKeysFile);
     disarm();
     this.#reloading = false;
-    this.#readKeysAgain(trustedKeysFile);
+    if (this.#gate.file === trustedKeysFile) this.#readKeysAgain();
   }
 
-  #readKeysAgain(trustedKeysFile: string): void {
+  /**
+   * Reads the keys of a changed `-trusted-keys`, and returns the function that puts them in force. Returns
+   * undefined if the setting is the same. Raises `UsageError`.
+   */
+  prepareKeys(file: string | undefined): (() => void) | undefined {
+    if (file === this.#gate.file) return undefined;
+    const apply = this.#gate.prepare(file);
+    return () => {
+      apply();
+      if (file !== undefined) return this.#logKeys();
+      const message = "this node no longer requires signatures: trusted-keys was removed";
+      this.#options.runtime.log.write("warn", "trusted_keys_removed", message);
+    };
+  }
+
+  #logKeys(): void {
+    const text = `batches run only if one of these keys signed them: ${this.#gate.file}`;
+    this.#options.runtime.log.write("info", "trusted_keys", text, { keys: this.#gate.size });
+  }
+
+  #readKeysAgain(): void {
     const { log } = this.#options.runtime;
     try {
       this.#gate.reload();
@@ -351,14 +387,7 @@ export class Trust {
       const kept = `${problem}; the previous keys stay trusted`;
       return log.write("error", "trusted_keys_failed", kept);
     }
-    log.write(
-      "info",
-      "trusted_keys",
-      `batches run only if one of these keys signed them: ${trustedKeysFile}`,
-      {
-        keys: this.#gate.size,
-      },
-    );
+    this.#logKeys();
   }
 
   /** Logs, at the start, what the flags mean for authorization. */
@@ -379,10 +408,7 @@ export class Trust {
         `this node accepts traffic that is not encrypted (-plaintext ${settings.plaintext})`;
       log.write("warn", "plaintext_accepted", text);
     }
-    if (settings.trustedKeysFile !== undefined) {
-      const text = `batches run only if one of these keys signed them: ${settings.trustedKeysFile}`;
-      log.write("info", "trusted_keys", text, { keys: this.#gate.size });
-    }
+    if (this.requiresSignatures) this.#logKeys();
     if (this.auditPath === undefined) {
       const text = "no audit log is kept of what runs here (-state-dir none)";
       log.write("warn", "audit_not_kept", text);

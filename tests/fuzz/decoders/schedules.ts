@@ -59,6 +59,8 @@ import { type Subject, subject } from "../subject.ts";
 import { HOST_FIGURES } from "../../../lib/monitoring/collectors/host_figures.ts";
 import { RECEIVER_STATES } from "../../../lib/monitoring/collectors/receiver_states.ts";
 import { REPLACED_FILES } from "../../../lib/monitoring/collectors/replaced_files.ts";
+import { OWN_NOTICES } from "../../../lib/daemon/notices.ts";
+import { TRUSTED_KEYS } from "../../../lib/operations/security/key_survey.ts";
 
 function values<T>(
   name: string,
@@ -159,6 +161,8 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
     failed: ["b"],
   }),
   call(HOST_FIGURES, {}, { uptimeS: 9, pendingUpdates: 2, securityUpdates: 1, updatesAtMs: 5 }),
+  call(TRUSTED_KEYS, {}, { keys: [new Uint8Array(32)] }),
+  call(OWN_NOTICES, {}, [{ type: "omitted", members: ["a"], problem: "more", remedy: "ask" }]),
   call(RECEIVER_STATES, {}, [{ name: "ops", kind: "webhook", queued: 0, sent: 2, failed: 1 }]),
   call(REPLACED_FILES, { query: QUERY_SAMPLE, before: 9 }, {
     files: [{ node: "a", atMs: 5, path: "/a", check: "a", cause: "drift", difference: "-a" }],

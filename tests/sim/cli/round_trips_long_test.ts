@@ -14,6 +14,8 @@ import type { CommandContext } from "../../../lib/cli/commands/context.ts";
 // Commands load these after their first request, while virtual time would pass.
 import "../../../lib/cli/commands/batches/failed_of.ts";
 import "../../../lib/cli/commands/guard.ts";
+import "../../../lib/cli/commands/sign_entries.ts";
+import { generateSigningKey } from "../../../lib/operations/security/signing.ts";
 import { COMMANDS } from "../../../lib/cli/definitions/groups.ts";
 import { formatKeyringFile } from "../../../lib/gossip/wire/keyring.ts";
 import type { ByteStream, Timers } from "../../../lib/base/platform/runtime.ts";
@@ -145,6 +147,8 @@ Deno.test("a question takes at most 4 round trips, and a change 6, on one connec
   ], { input: fleetOf(3) });
   // With a change it waits for the members, and so asks again and again.
   await run([["deploy f.json", FOLLOW_UP]], { input: fleetOf(0) });
+  const readSecret = () => Promise.resolve(generateSigningKey());
+  await run([["keys sign -sign key -force", CHANGE]], { readSecret });
   await run([["schedule export out", QUESTION]], {
     checkFile: { read: () => Promise.resolve(undefined), extend() {} },
     createFolder() {},

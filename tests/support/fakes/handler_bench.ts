@@ -138,7 +138,8 @@ export const BARE_NODE = {
     availability: () => ({ fromMs: 0, rows: [], unanswered: [] }),
   },
   alerts: { silences: { list: () => [] }, test: () => [] },
-  entries: { replication: { find: () => undefined, refresh() {} } },
+  entries: { replication: { find: () => undefined, refresh() {}, listOperatorEntries: () => [] } },
+  surveyKeys: () => Promise.resolve({ groups: [], unanswered: [], tooOld: [] }),
   tokens: { list: () => [] },
   secrets: {
     survey: { list: () => [], findGaps: () => [], compare: () => undefined },

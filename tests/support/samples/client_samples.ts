@@ -104,6 +104,9 @@ export const REQUESTS: {
   entry: [{ type: "entry", collection: "schedules", key: "base" }],
   schedules: [{ type: "schedules" }, { type: "schedules", entriesOf: ["base"], allEntries: true }],
   tokens: [{ type: "tokens" }],
+  notices: [{ type: "notices" }],
+  trusted_keys: [{ type: "trusted_keys" }],
+  operator_entries: [{ type: "operator_entries" }],
   secrets: [{ type: "secrets" }, { type: "secrets", name: "db", waitMs: 5 }],
   put_secret: [{
     type: "put_secret",
@@ -304,6 +307,23 @@ export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type:
       },
     },
   ],
+  notices: [{
+    type: "notices",
+    notices: [{
+      type: "not_accepted",
+      members: ["a"],
+      kind: "token",
+      name: "ci",
+      problem: "token ci is not accepted",
+      remedy: "create it again",
+    }],
+  }],
+  trusted_keys: [{
+    type: "trusted_keys",
+    groups: [{ members: ["a"], keys: [new Uint8Array(32)] }],
+    unanswered: ["b"],
+    tooOld: ["c"],
+  }],
   tokens: [{
     type: "tokens",
     tokens: [{ name: "ci", role: "check", createdAtMs: 5, author: "root", refusal: "not signed" }],

@@ -38,6 +38,7 @@ export async function showBatch(
   context: ContextWith<"comparesOutputs" | "dryRun" | "strict" | "validateCommand">,
   request: RequestSource,
   sentChecks?: readonly Check[],
+  onReport?: (report: BatchReport) => void,
 ): Promise<number> {
   const { clock, settings: { strict, dryRun, comparesOutputs: isCompared } } = context;
   const sends = sentChecks !== undefined;
@@ -51,6 +52,7 @@ export async function showBatch(
   if (builder.batchId === undefined) throw makeTimeoutError(context);
   const see = seeLater(context, builder.batchId);
   const report = builder.report(sends ? { elapsedMs: clock.nowMs() - startMs, dryRun } : {});
+  onReport?.(report);
   const { command, target } = context.settings;
   if (command === "results") requireParts(report, target.nodes, "flag -nodes");
   // No warning with a collector: it sees only one of several clusters, or the checks of `facts`, which are

@@ -25,6 +25,7 @@ import type { SchedulePreview } from "../../deploy/preview.ts";
 import { printable } from "../../../base/printable.ts";
 import { shortenId } from "../../../operations/deployments/record.ts";
 import { apiOf } from "../daemon_replies.ts";
+import { findSignatureRefusal } from "../../deploy/signature_refusals.ts";
 
 /** Plans the command `plan`. Its `send` only runs dry runs, and changes nothing. */
 export async function planPlan(given: ContextOf<"plan">): Promise<PlannedChange> {
@@ -51,7 +52,7 @@ export function planPreview(
       await warnOfRunning(context, compared);
       warnOfMistakes(context, compared);
       warnOfOldMembers(context, record);
-      warnOfRefusal(context, compared, previews);
+      await warnOfRefusal(context, compared, previews);
       return findExitStatus(record, {
         isStrict: context.settings.strict ?? false,
         isUnsure: compared.edits.some(({ plan }) => plan.isUnsure),
@@ -80,11 +81,17 @@ function warnOfOldMembers(context: CommandContext, { schedules }: PlanRecord): v
   warn(context, describeOldMembers(describeNames(names, { maxColumns: 200 })));
 }
 
-function warnOfRefusal(
+async function warnOfRefusal(
   context: CommandContext,
   compared: FileComparison,
   previews: readonly SchedulePreview[],
-): void {
+): Promise<void> {
+  // Only `admin` may ask for the keys, and a plan without `-sign` says nothing about the deploy's key.
+  const mayAsk = compared.signer !== undefined && compared.caller.role === "admin";
+  const untrusted = mayAsk ? await findSignatureRefusal(context, compared, previews) : undefined;
+  if (untrusted !== undefined) {
+    warn(context, `deploy would refuse this plan: ${untrusted.problem}: ${untrusted.remedy}`);
+  }
   const refusal = findRefusal(previews, compared.facts.members);
   if (refusal !== undefined) warn(context, `deploy would refuse this plan: ${printable(refusal)}`);
   try {

@@ -60,7 +60,7 @@ export async function leave(context: ContextOf<"leave">): Promise<number> {
     );
   }
   const name = await configuration().then(configuredNodeName, () => "NAME");
-  const isTold = state === "active" && await announce(context);
+  const announced = state === "active" ? await announce(context) : "not_running";
   if (await unitProperty("LoadState") === "loaded") await systemctl("disable", "--now");
   for (const path of files) SETUP_MACHINE.remove(path);
   await removeSecrets(name);
@@ -70,10 +70,23 @@ export async function leave(context: ContextOf<"leave">): Promise<number> {
   if (source !== undefined) {
     warn(context, `${source} still has a cluster key, peers or a cluster-id: remove them`);
   }
-  if (isTold) return EXIT_STATUS.ok;
-  const why = state === "active" ? "no other member has the change" : "the daemon was not running";
-  warn(context, `${why}: run "gcheck forget ${printable(name)}" on another member`);
+  if (announced === "told") return EXIT_STATUS.ok;
+  warn(context, adviseForget(announced, name));
   return EXIT_STATUS.unanswered;
+}
+
+/** Whether the other members know of the leave, or why not. */
+type Announcement = "told" | "unreached" | "unsigned" | "not_running";
+
+function adviseForget(why: Exclude<Announcement, "told">, name: string): string {
+  if (why === "unsigned") {
+    return `the cluster forgets a member only with a signature: run "gcheck forget ${name} ` +
+      '-sign KEYFILE" where your key is';
+  }
+  const cause = why === "unreached"
+    ? "no other member has the change"
+    : "the daemon was not running";
+  return `${cause}: run "gcheck forget ${name}" on another member`;
 }
 
 /** Removes the stored values of secrets. A daemon that was not running could not delete them itself. */
@@ -88,10 +101,10 @@ async function removeSecrets(name: string): Promise<void> {
 }
 
 /**
- * Asks the other members to forget this one. Resolves with true if one has acknowledged, or if there are
- * none.
+ * Asks the other members to forget this one. They count as told if one has acknowledged, or if there
+ * are none. A signing key does not belong on a member, so the leave goes on without it.
  */
-async function announce(context: CommandContext): Promise<boolean> {
+async function announce(context: CommandContext): Promise<Announcement> {
   const signer = await signerOf(context);
   const members = await apiOf(context).members();
   const own = members.find(({ self }) => self)!;
@@ -100,18 +113,25 @@ async function announce(context: CommandContext): Promise<boolean> {
   const value = encodeMessage(FORGET_RECORD, { atMs, user: context.user(), leaving: true });
   const current = await apiOf(context).entry(FORGOTTEN, key);
   const change = { collection: FORGOTTEN, key, value };
-  const written = await writerOf(context, signer).write(current, change);
-  const others = written.receipts.filter(({ node }) => node !== key);
+  const written = await writerOf(context, signer).write(current, change).catch((error) => {
+    if (error instanceof UsageError && error.kind === "unsigned") return undefined;
+    throw error;
+  });
   if (members.every(({ self, runsGossipcheck }) => self || !runsGossipcheck)) {
     context.print(`${printable(key)} was the last member of its cluster\n`);
-    return true;
+    return "told";
   }
+  if (written === undefined) return "unsigned";
+  const others = written.receipts.filter(({ node }) => node !== key);
   // Do not print that the members get the change later: this daemon is about to stop, and cannot send it.
-  if (others.every(({ state }) => state === "unreached")) return false;
+  if (others.every(({ state }) => state === "unreached")) return "unreached";
   context.print(receiptsText(`${printable(key)} forgotten`, others, context));
   for (const schedule of await handOverSeats(context, own)) {
     const missingArbiters = [...schedule.missingArbiters ?? [], key];
     warnOfArbiters(context, { ...schedule, missingArbiters }, [key]);
   }
-  return others.some(({ state }) => state === "held");
+  if (others.some(({ state }) => state === "held")) return "told";
+  return signer === undefined && members.some((it) => it.requiresSignatures)
+    ? "unsigned"
+    : "unreached";
 }

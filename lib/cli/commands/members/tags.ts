@@ -21,6 +21,7 @@ import { apiOf } from "../daemon_replies.ts";
 import { showBatch } from "../batches/show_batch.ts";
 import { type ClusterFacts, readCluster, readIfPossible } from "../schedules/schedule_plan.ts";
 import { selectMembers } from "../secrets/secret_plan.ts";
+import type { NodeResults } from "../../../model/views/node_results.ts";
 
 const POLL_MS = 100;
 const POLLS_MAX = 50;
@@ -50,19 +51,35 @@ export async function tags(context: ContextOf<"tags">): Promise<number> {
     wait: true,
   }, signer && { ...signer, precedence });
   const asCheck = { name: tagsLabel(changes), type: "tags", fields: {}, actionTimeoutMs: 0 };
-  const status = await showBatch(context, request, [asCheck]);
+  const unchanged = new Set<string>();
+  const status = await showBatch(context, request, [asCheck], (report) => {
+    for (const { node } of report.nodes.filter(keepsItsTags)) unchanged.add(node);
+  });
   if (status === EXIT_STATUS.ok) await untilSeen(context, nodes, changes);
-  await warnOfLeftBehind(context, cluster, { nodes, changes });
+  await warnOfLeftBehind(context, cluster, { nodes, changes, unchanged });
   return status;
+}
+
+/** Whether a member has refused, skipped or failed the change. One that is down makes it when it returns. */
+function keepsItsTags(member: NodeResults): boolean {
+  if (member.state !== "done") return member.state === "refused" || member.state === "skipped";
+  return member.results.some(({ outcome }) => !["pass", "repaired"].includes(outcome.status));
 }
 
 /** Warns of what is left behind on members that leave the target of a schedule because of their new tags. */
 async function warnOfLeftBehind(
   context: ContextOf<"tags">,
   cluster: ClusterFacts,
-  { nodes, changes }: { readonly nodes: readonly string[]; readonly changes: readonly TagChange[] },
+  { nodes, changes, unchanged }: {
+    readonly nodes: readonly string[];
+    readonly changes: readonly TagChange[];
+    readonly unchanged: ReadonlySet<string>;
+  },
 ): Promise<void> {
-  const moves = selectMembers(cluster.members, { nodes }).map((before) => {
+  const changed = selectMembers(cluster.members, { nodes }).filter(({ name }) =>
+    !unchanged.has(name)
+  );
+  const moves = changed.map((before) => {
     const tags = new Map(Object.entries(before.tags));
     for (const { key, value } of changes) {
       if (value === undefined) tags.delete(key);

@@ -21,12 +21,13 @@ import { addSchedule } from "./schedule_add.ts";
 import { readSchedules, warnOfDropped } from "./schedule_plan.ts";
 import { rollBack } from "./schedule_rollback.ts";
 import { runSchedule } from "./schedule_run.ts";
+import { withUnaccepted } from "../notices.ts";
 
 /** Runs the subcommand. Returns the exit code. */
 export async function schedule(context: ContextOf<"schedule">): Promise<number> {
   const { argument, secondArgument: name = "" } = context.settings;
   const step = argument as ControlStep | "add" | "list" | "show" | "remove" | "rollback" | "export";
-  if (step === "list") return await list(context);
+  if (step === "list") return await withUnaccepted(context, "schedule", () => list(context));
   if (step === "export") {
     return await (await import("./schedule_export.ts")).exportSchedules(context, name);
   }

@@ -111,6 +111,8 @@ export interface Stored {
 
 /** A change that is not written yet. */
 export interface Plan extends Stored {
+  /** Whether the new version differs from the stored one only by its signature. */
+  readonly isOnlySigned?: true;
   /** A context with the settings of this schedule. */
   readonly context: ContextWith<
     "awaitsResults" | "confirmsCanary" | "dryRun" | "ignored" | "rollout" | "watchMs"
@@ -360,6 +362,7 @@ export function withSignature(plan: Plan, signer: Signer | undefined): Plan {
   return {
     ...plan,
     change: { ...change, change: "replaced", version: change.version + 1 },
+    isOnlySigned: true,
     next: { ...next, present, isRollback: false },
   };
 }

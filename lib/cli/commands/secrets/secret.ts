@@ -32,12 +32,15 @@ import {
   selectMembers,
 } from "./secret_plan.ts";
 import { askSecrets, readSecretEntry } from "./secret_requests.ts";
+import { withUnaccepted } from "../notices.ts";
 
 /** Runs the subcommand. Returns the exit code. */
 export async function secret(context: ContextOf<"secret">): Promise<number> {
   const { argument: step, secondArgument: name = "", dryRun } = context.settings;
   if (step === "list") {
-    printOutput(context, secretsOutput(await askSecrets(context)));
+    await withUnaccepted(context, "secret", async () => {
+      printOutput(context, secretsOutput(await askSecrets(context)));
+    });
     return EXIT_STATUS.ok;
   }
   // The argument may be a value that was typed in the wrong place.

@@ -4,6 +4,7 @@
  */
 import {
   checkOrder,
+  findUnaccepted,
   SilenceChanges,
   type SilenceOrder,
 } from "../../../daemon/api/silence_changes.ts";
@@ -38,6 +39,7 @@ import type { PlannedChange } from "../planned_change.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { warnOfUnwatched } from "./unwatched_checks.ts";
 import { mayBeMistyped, reviewTargetFlags } from "../member_review.ts";
+import { withUnaccepted } from "../notices.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -46,11 +48,16 @@ export async function silence(context: ContextOf<"silence">): Promise<number> {
   const { argument: step, secondArgument: start = "" } = context.settings;
   if (step === "add") return await (await planSilence(context)).send();
   if (step === "list") {
-    printOutput(context, silencesOutput(context, await apiOf(context).silences()));
+    await withUnaccepted(context, "silence", async () => {
+      printOutput(context, silencesOutput(context, await apiOf(context).silences()));
+    });
     return EXIT_STATUS.ok;
   }
   const ahead = sendAhead(context, (api) => api.members());
-  return await (await planRemoval(ahead, findSilence(await apiOf(ahead).silences(), start))).send();
+  const listed = await apiOf(ahead).silences();
+  const isListed = listed.some(({ id }) => id.startsWith(start));
+  const unaccepted = isListed ? undefined : await findUnaccepted(apiOf(context), start);
+  return await (await planRemoval(ahead, unaccepted ?? findSilence(listed, start))).send();
 }
 
 /** Plans `silence add`. Without `id`, the silence gets a new one. */
@@ -261,7 +268,13 @@ function changeText(done: SilenceChange, { clock }: CommandContext, options: Tex
     (kind ?? hold ?? target ?? nextAtMs ?? windows) === undefined;
   const text = options.terminal ? silenceOnScreen(silence, clock.wallMs()) : silenceText(silence);
   const until = change === "added" && isPlain ? `, until ${end}` : "";
-  const effect = change === "added" && !isPlain ? `it ${text}` : undefined;
+  const refusing = receipts.filter(({ state }) => state === "refused").map(({ node }) => node);
+  const exception = refusing.length === 0
+    ? ""
+    : `has no effect on ${foldNames(refusing).join(", ")}; elsewhere it `;
+  const isVoid = refusing.length > 0 &&
+    (silence.matched ?? silence.nodes)?.every((node) => refusing.includes(node));
+  const effect = change === "added" && !isPlain && !isVoid ? `it ${exception}${text}` : undefined;
   return receiptsText(`${kind ?? "silence"} ${id} ${change}${until}`, receipts, options) +
     (effect ? proseText(`${printable(effect)}\n`, options) : "");
 }

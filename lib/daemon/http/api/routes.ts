@@ -12,6 +12,7 @@ import type { CallerClient } from "./client.ts";
 import { type Query, readComment } from "./input.ts";
 import * as reads from "./reads.ts";
 import type { Ability, SessionRecord } from "./types.ts";
+import { roleRefusal } from "../../../operations/security/tokens/caller.ts";
 import {
   addSilence,
   controlSchedule,
@@ -278,6 +279,7 @@ export function sessionRecord(client: CallerClient, { expiresAtMs }: Visitor): S
   const { caller, context: { node, cluster, clock } } = client;
   const reasons = (Object.keys(ROLE_OF) as Ability[])
     .map((ability) => [ability, whyNot(client, ability)] as const);
+  const signed = reasons.filter(([ability, why]) => why && !roleRefusal(caller, ROLE_OF[ability]));
   return {
     node,
     cluster: cluster?.givenName,
@@ -290,5 +292,6 @@ export function sessionRecord(client: CallerClient, { expiresAtMs }: Visitor): S
       reasons.map(([ability, why]) => [ability, !why]),
     ) as SessionRecord["may"],
     why_not: Object.fromEntries(reasons.flatMap(([ability, why]) => why ? [[ability, why]] : [])),
+    needs_signature: signed.length > 0 ? signed.map(([ability]) => ability) : undefined,
   };
 }

@@ -28,6 +28,8 @@ export interface SessionRecord {
   readonly may: Readonly<Record<Ability, boolean>>;
   /** The reason for each field of `may` that is false. */
   readonly why_not: Readonly<Record<string, string>>;
+  /** The fields of `may` that are false only because the change needs a signature. */
+  readonly needs_signature?: readonly Ability[];
 }
 
 /** The body of a login request. It must have either `code` or `token`. */

@@ -45,7 +45,8 @@ export const ROLE_OF: Readonly<Record<Ability, NeededRole>> = {
 export function whyNot({ caller, context }: CallerClient, ability: Ability): string | undefined {
   const refusal = roleRefusal(caller, ROLE_OF[ability]);
   if (refusal !== undefined) return refusal;
-  if (ability === "pause" || ability === "cancel" || !context.needsSignatures) return undefined;
+  if (ability === "pause" || ability === "cancel") return undefined;
+  if (!context.metrics.requiresSignatures()) return undefined;
   const command = ability === "silence" ? "silence" : "schedule";
   return `this cluster accepts only signed changes: use "gcheck ${command}" with -sign`;
 }

@@ -31,6 +31,7 @@ import { silenceText } from "../text/silences.ts";
 import { timeText } from "../text/times.ts";
 import { type BatchCounts, EXIT_STATUS_OF } from "../verdict.ts";
 import { describeDegradations } from "../degradation.ts";
+import { describeNotice } from "../view/notices.ts";
 
 /** Shown in place of a check's name for the checks that did not fit into a member's summary. */
 const MORE_LABEL = "(more)";
@@ -102,6 +103,7 @@ export function fleetReport(status: FleetStatus, style: NoteStyle = DATES): Batc
   const notes = [
     ...notesOf(status, style),
     ...describeExpired(status.expired),
+    ...(status.notices ?? []).map(describeNotice),
     ...describeJobs(status, style.future),
     ...problems.map((each) => each === NO_SCHEDULE.problem ? NO_SCHEDULE.note : each),
   ].map(

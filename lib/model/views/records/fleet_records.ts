@@ -32,6 +32,7 @@ import type { SilenceEdit } from "../../silence_edit.ts";
 import { batchSubject, describeReach, editText, findInterruption } from "../timeline.ts";
 import { listedVerdict } from "../verdict.ts";
 import { isoTime } from "../text/times.ts";
+import type { NoticeRecord } from "../view/notices.ts";
 
 /**
  * The state of one check on one member. For a passing check, the details are present only if the member was
@@ -132,6 +133,8 @@ export interface StatusRecord {
   readonly problems: readonly string[];
   /** The members that were forgotten in the last 30 days only because they stayed down. */
   readonly expired_members?: readonly string[];
+  /** What to correct in the setup of members. Notices do not affect the verdict. */
+  readonly notices?: readonly NoticeRecord[];
   /** The collectors that responded. A collector is a member that gathers the results of the others. */
   readonly collectors: readonly string[];
   readonly schedules: readonly ScheduleRecord[];
@@ -235,6 +238,7 @@ export function statusHead(status: FleetStatus): Omit<StatusRecord, "nodes"> {
     summary: { ...reportRecord({ ...report, nodes: [] }).summary, ...acceptedCount(status) },
     problems: report.fleet?.problems ?? [],
     ...(status.expired?.length ? { expired_members: status.expired } : {}),
+    ...(status.notices?.length ? { notices: status.notices } : {}),
     collectors: status.collectors,
     schedules: status.schedules.map(scheduleRecord),
     silences: status.silences?.map(silenceRecord),

@@ -183,6 +183,7 @@ export function memberRecord(member: MemberInfo): MemberRecord {
     version: member.version,
     too_old: isTooOld(member) || undefined,
     ephemeral: member.ephemeral,
+    requires_signatures: member.requiresSignatures,
     unsupported: member.unsupported,
     degraded: member.degraded,
     indirect: member.indirect,

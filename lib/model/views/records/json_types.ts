@@ -369,6 +369,38 @@ export interface RolloutChangeRecord {
   readonly resumed?: true;
 }
 
+/** The result of `keys sign`. */
+export interface SigningRecord {
+  /** The fingerprint of the signing key. */
+  readonly key: string;
+  /** The entries that the command has signed. */
+  readonly signed: readonly StoredEntryRecord[];
+  /** The number of entries that the key had signed before. */
+  readonly already_signed: Integer;
+  readonly not_signed: readonly UnsignedEntryRecord[];
+  /** Which members have the signatures; empty if the key has never countersigned anything. */
+  readonly members: readonly ReceiptRecord[];
+}
+
+/** An entry that the cluster stores. */
+export interface StoredEntryRecord {
+  /** Such as `schedule`, `pause`, `token`, `secret` or `maintenance`. */
+  readonly kind: string;
+  readonly name: string;
+  /** Such as `removal of token ci`. */
+  readonly title: string;
+  /** `active`; `removal`, which ends an earlier entry; or `record`, which is about a past change. */
+  readonly state: string;
+}
+
+/** An entry that `keys sign` has not signed. */
+export interface UnsignedEntryRecord extends StoredEntryRecord {
+  readonly reason: string;
+  /** The members that refuse it. */
+  readonly refused_by?: readonly string[];
+  readonly remedy?: string;
+}
+
 /** One member of the cluster. */
 export interface MemberRecord {
   /** The unique name of the member. */
@@ -391,6 +423,11 @@ export interface MemberRecord {
   readonly too_old?: true;
   /** True if the member runs with `-ephemeral`. */
   readonly ephemeral?: boolean;
+  /**
+   * Whether the member requires signatures (`-trusted-keys`), by its own claim. Absent if its tags leave no
+   * space for that, or if the member or the responding daemon is older than 0.12.0.
+   */
+  readonly requires_signatures?: boolean;
   /**
    * Present if the member runs an incompatible version of gossipcheck, and so accepts no batches. Says why.
    */

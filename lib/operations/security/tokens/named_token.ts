@@ -10,6 +10,9 @@ import type { Random } from "../../../base/platform/runtime.ts";
 
 /** Length of the secret and of each key. */
 export const TOKEN_KEY_BYTES = 32;
+/** Continues "is not accepted" for a token whose entry lacks a trusted signature. */
+export const UNSIGNED_TOKEN = "because the daemon requires signatures, and no trusted key has " +
+  'signed the token: on a member, run "gcheck token list" for the remedy';
 /** What `isTokenName` accepts, for messages. */
 export const TOKEN_NAME_RULE =
   "up to 64 letters, digits, dots, hyphens and underscores, the first a letter or a digit";

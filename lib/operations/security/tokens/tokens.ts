@@ -125,6 +125,14 @@ export class Tokens {
     return this.#inUse.get(name);
   }
 
+  /** Whether the newest version of a token is refused because no trusted key has signed it. */
+  lacksSignature(name: string): boolean {
+    const offered = this.#map.listDistrusted().find(({ key }) => key === name);
+    if (offered !== undefined) return offered.value !== undefined;
+    const held = this.#map.get(name);
+    return held?.value !== undefined && this.#options.judge(held).refusal !== undefined;
+  }
+
   /** The caller that presents the text of a token, named or the daemon's own; undefined if it is not valid. */
   callerOf(text: string): Caller | undefined {
     const named = parseNamedToken(text);

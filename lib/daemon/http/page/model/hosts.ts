@@ -48,11 +48,20 @@ export const HOST_COLUMNS: Readonly<Record<string, HostColumn>> = {
     rank: ({ host }) => host?.pending_updates ?? host?.security_updates,
   },
   version: { head: "Version", text: ({ status }) => status.version },
+  signatures: { head: "Signatures", text: ({ host }) => host && describeSignatures(host) },
   tags: {
     head: "Tags",
     text: ({ status }) => Object.entries(status.tags).map((tag) => tag.join("=")).sort().join(", "),
   },
 };
+
+/** `required` or `optional`; undefined if the member does not say. */
+export function describeSignatures(
+  { requires_signatures }: Pick<HostRecord, "requires_signatures">,
+): string | undefined {
+  if (requires_signatures === undefined) return undefined;
+  return requires_signatures ? "required" : "optional";
+}
 
 /** `12 pending, 3 security`; empty if no schedule counts the updates. */
 export function describeUpdates({ pending_updates, security_updates }: HostRecord): string {

@@ -15,6 +15,7 @@ import { ApiError, describeError, type Write } from "../data/request.ts";
 import { type Shell, useConnectionState, useShell } from "../data/shell.ts";
 import { groupsOf, listText } from "../model/words.ts";
 import { Caution } from "./layout.tsx";
+import { formatCommand } from "../model/commands.ts";
 
 /** The response to a change. For a replicated change, `members` says whether each member has received it. */
 interface Changed {
@@ -46,6 +47,11 @@ export async function send(
   shell.notify([write.done, ...notes].join(" "), notes.length === 0 ? "done" : "problem");
 }
 
+/** Whether a change needs a signature, so that the web UI can only show its command. */
+export function needsSignature({ session }: Shell, right: Ability): boolean {
+  return session.needs_signature?.includes(right) ?? false;
+}
+
 /**
  * A button that needs a permission and a live connection. If either is missing, a click explains why nothing
  * happens.
@@ -53,9 +59,12 @@ export async function send(
 export function Guarded(
   { right, label, onClick }: { right: Ability; label: string; onClick: () => void },
 ): VNode {
-  const { session, connection, notify } = useShell();
+  const shell = useShell();
+  const { session, connection, notify } = shell;
   const isLive = useConnectionState(connection) === "live";
-  const refusal = session.may[right]
+  const refusal = needsSignature(shell, right)
+    ? undefined
+    : session.may[right]
     ? isLive ? undefined : "The daemon is unreachable."
     : describeError(session.why_not[right] ?? "this token may not do that");
   return (
@@ -99,7 +108,49 @@ export function Action(
         <p>{question}</p>
       </Dialog>,
     );
-  return <Guarded right={right} label={label} onClick={question ? ask : actAtOnce} />;
+  const showCommand = () =>
+    shell.showDialog(
+      <CommandDialog title={submit} format={() => formatCommand(path, body)}>
+        {question && <p>{question}</p>}
+      </CommandDialog>,
+    );
+  const onClick = needsSignature(shell, right) ? showCommand : question ? ask : actAtOnce;
+  return <Guarded right={right} label={label} onClick={onClick} />;
+}
+
+/** A modal form that shows the command for its fields, to be copied. `format` may throw what is missing. */
+export function CommandDialog(
+  { title, format, children }: {
+    title: string;
+    format: (form: FormData) => string;
+    children?: ComponentChildren;
+  },
+): VNode {
+  const { notify } = useShell();
+  const fields = useRef<HTMLDivElement>(null);
+  const [command, setCommand] = useState("");
+  const update = () => {
+    try {
+      setCommand(format(new FormData(fields.current!.closest("form")!)));
+    } catch (error) {
+      setCommand(`# ${describeError(error)}`);
+    }
+  };
+  useLayoutEffect(update, []);
+  const copy = async (form: FormData) => {
+    const text = format(form);
+    // Browsers offer the clipboard only over HTTPS and on loopback.
+    if (!navigator.clipboard) throw new Error("select the command, and copy it");
+    await navigator.clipboard.writeText(text);
+    notify("The command is copied.", "done");
+  };
+  return (
+    <Dialog title={title} submit="Copy command" onSubmit={copy}>
+      <div ref={fields} onInput={update}>{children}</div>
+      <p>This change needs a signature. Run this command where your key is:</p>
+      <pre>{command}</pre>
+    </Dialog>
+  );
 }
 
 /** A modal form. It stays open, with the error, if `onSubmit` fails. */

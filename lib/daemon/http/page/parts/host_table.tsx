@@ -30,6 +30,8 @@ export function HostTable(
   const [shown, setShown] = useState(ROWS_STEP);
   const { sort = "name" } = route.query;
   const hosts = new Map(data?.hosts.map((host) => [host.name, host]));
+  const showsSignatures = data?.hosts.some((host) => host.requires_signatures);
+  const columns = COLUMNS.filter(([name]) => showsSignatures || name !== "signatures");
   const rows = sortHosts(
     members.map((status) => ({
       status,
@@ -56,7 +58,7 @@ export function HostTable(
           <table>
             <thead>
               <tr>
-                {COLUMNS.map(([name, { head }]) => (
+                {columns.map(([name, { head }]) => (
                   <th
                     key={name}
                     scope="col"
@@ -74,7 +76,9 @@ export function HostTable(
               </tr>
             </thead>
             <tbody>
-              {rows.slice(0, shown).map((row) => <Row key={row.status.node} row={row} />)}
+              {rows.slice(0, shown).map((row) => (
+                <Row key={row.status.node} row={row} columns={columns} />
+              ))}
             </tbody>
           </table>
         </div>
@@ -95,11 +99,13 @@ export function HostTable(
   );
 }
 
-function Row({ row, row: { status, host } }: { row: HostRow }): VNode {
+function Row(
+  { row, row: { status, host }, columns }: { row: HostRow; columns: typeof COLUMNS },
+): VNode {
   const counted = host?.updates_at && `Counted at ${new Date(host.updates_at)}`;
   return (
     <tr>
-      {COLUMNS.map(([name, { text }]) =>
+      {columns.map(([name, { text }]) =>
         name === "name"
           ? (
             <th key={name} scope="row">

@@ -9,10 +9,11 @@ import { useShell } from "../data/shell.ts";
 import { type MemberFailure, needsAttention } from "../model/problems.ts";
 import { describeRemoval, KINDS } from "../model/silences.ts";
 import { groupsOf, scopeText } from "../model/words.ts";
-import { Action, Dialog, Guarded, send } from "./actions.tsx";
+import { Action, CommandDialog, Dialog, Guarded, needsSignature, send } from "./actions.tsx";
 import { Card, Some } from "./layout.tsx";
 import { Badge } from "./marks.tsx";
 import { Remaining } from "./time.tsx";
+import { formatCommand } from "../model/commands.ts";
 
 /** A request lists at most this many members. With more, it applies to all members. */
 export const REQUEST_MEMBERS_MAX = 20;
@@ -159,15 +160,17 @@ export function Silence(
 ): VNode {
   const shell = useShell();
   const { button, title, submit, text, duration, done } = FORMS[kind];
-  const add = (form: FormData) => {
+  const read = (form: FormData) => {
     const fields = Array.from(form, ([name, value]) => [name, String(value).trim() || undefined]);
     const { nodes, ...rest } = Object.fromEntries(fields);
     if (!nodes && !rest.schedule && !rest.check) {
       throw new Error("enter a schedule, a check or members; * in Members covers all");
     }
-    const body = { kind, nodes: nodes && parseNodePatterns(nodes), ...rest };
-    return send(shell, "silences", { method: "POST", body, done });
+    return { kind, nodes: nodes && parseNodePatterns(nodes), ...rest };
   };
+  const add = (form: FormData) =>
+    send(shell, "silences", { method: "POST", body: read(form), done });
+  const format = (form: FormData) => formatCommand("silences", read(form));
   const input = (label: string, name: string, value = "", hint = "all") => (
     <label>
       {label}
@@ -180,28 +183,33 @@ export function Silence(
       />
     </label>
   );
+  const inputs = (
+    <>
+      <p>{text}</p>
+      <div class="inputs">
+        {kind !== "maintenance" && input("Schedule", "schedule", scope.schedule)}
+        {kind !== "maintenance" && input("Check", "check", scope.check)}
+        {input("Members", "nodes", scope.nodes?.join(", "))}
+        {input("Duration", "for", duration, "30m, 2h or 7d")}
+        {kind === "silence" && (
+          <label>
+            Suppress
+            <select name="hold">
+              <option value="">alerts and repairs</option>
+              <option value="alerts">only alerts</option>
+              <option value="repairs">only repairs</option>
+            </select>
+          </label>
+        )}
+        {input("Comment", "comment", "", "the reason, shown to other users")}
+      </div>
+    </>
+  );
   const open = () =>
     shell.showDialog(
-      <Dialog title={title} submit={submit} onSubmit={add}>
-        <p>{text}</p>
-        <div class="inputs">
-          {kind !== "maintenance" && input("Schedule", "schedule", scope.schedule)}
-          {kind !== "maintenance" && input("Check", "check", scope.check)}
-          {input("Members", "nodes", scope.nodes?.join(", "))}
-          {input("Duration", "for", duration, "30m, 2h or 7d")}
-          {kind === "silence" && (
-            <label>
-              Suppress
-              <select name="hold">
-                <option value="">alerts and repairs</option>
-                <option value="alerts">only alerts</option>
-                <option value="repairs">only repairs</option>
-              </select>
-            </label>
-          )}
-          {input("Comment", "comment", "", "the reason, shown to other users")}
-        </div>
-      </Dialog>,
+      needsSignature(shell, "silence")
+        ? <CommandDialog title={title} format={format}>{inputs}</CommandDialog>
+        : <Dialog title={title} submit={submit} onSubmit={add}>{inputs}</Dialog>,
     );
   return <Guarded right="silence" label={button} onClick={open} />;
 }

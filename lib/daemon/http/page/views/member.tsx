@@ -20,7 +20,7 @@ import { href, type Route } from "../data/route.ts";
 import { useHosts, useStatus } from "../data/status.tsx";
 import { lacksRun } from "../model/cells.ts";
 import { periodsOf } from "../model/events.ts";
-import { describeUpdates } from "../model/hosts.ts";
+import { describeSignatures, describeUpdates } from "../model/hosts.ts";
 import { failingChecks, type MemberFailure, openAbsences } from "../model/problems.ts";
 import { isInMaintenance, silenceOf } from "../model/silences.ts";
 import {
@@ -278,6 +278,7 @@ function Facts({ member }: { member: MemberRecord }): VNode {
           Address: member.address,
           Membership: labelMemberState(member.state),
           Version: member.too_old ? `${member.version}, too old` : member.version,
+          Signatures: describeSignatures(member),
           Uptime: host?.uptime_s !== undefined && spanText(1_000 * host.uptime_s),
           Updates: host && describeUpdates(host),
           ...member.facts,

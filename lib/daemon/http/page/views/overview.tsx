@@ -54,6 +54,7 @@ import { Clock, Since } from "../parts/time.tsx";
 import { Rollouts } from "./batches.tsx";
 import { FirstSchedule, RunNow, ScheduleNotice } from "./schedules.tsx";
 import { describeDegradations } from "../../../../model/views/degradation.ts";
+import { describeNotice } from "../../../../model/views/view/notices.ts";
 
 /** The view `#/`. */
 export function Overview({ route }: { route: Route }): VNode {
@@ -83,6 +84,9 @@ export function Overview({ route }: { route: Route }): VNode {
                 : problems.map((line) => <Caution key={line}>Incomplete: {line}.</Caution>)}
               {describeExpired(status.expired_members).map((line) => (
                 <Caution key={line}>Members {line}.</Caution>
+              ))}
+              {status.notices?.map(describeNotice).map((line) => (
+                <Caution key={line}>Setup: {line}.</Caution>
               ))}
               <div class="columns">
                 <Sections status={status} text={route.query.text} past={past} />

@@ -1,0 +1,135 @@
+/**
+ * What each kind of an operator's entry means to a user: its name, its content, and how to send it again.
+ * `gcheck keys sign` and the notices of `status` share it.
+ * @module
+ */
+import { GossipcheckError } from "../../base/errors.ts";
+import { type Codec, decodeMessage } from "../../base/msgpack_codec.ts";
+import { quoteWord } from "../../base/quote.ts";
+import { FORGET_RECORD, FORGOTTEN } from "../../gossip/identity/forgotten.ts";
+import type { Entry } from "../../gossip/replication/entry.ts";
+import { decodeSilence, SILENCE_COLLECTIONS } from "../../monitoring/silences/entry.ts";
+import { ORIGIN, ORIGINS } from "../../operations/deployments/origins.ts";
+import { DEPLOYMENT, DEPLOYMENTS } from "../../operations/deployments/record.ts";
+import { decodeStoredVersion, VERSIONS } from "../../operations/deployments/versions.ts";
+import {
+  CONTROLS,
+  decodeControl,
+  decodeDefinition,
+  DEFINITIONS,
+} from "../../operations/schedules/definition.ts";
+import { decodeRenewal, RENEWALS } from "../../operations/schedules/release_marks.ts";
+import { decodeRunRequest, RUN_REQUESTS } from "../../operations/schedules/run_request.ts";
+import { decodeVersions } from "../../operations/schedules/versions.ts";
+import { readSecretDefinition, SECRETS } from "../../operations/secrets/entry.ts";
+import { decodeStoredToken, TOKENS } from "../../operations/security/tokens/token_entry.ts";
+
+/** The collections whose entries can be `active`, the most important first. */
+export const ACTIVE_COLLECTIONS = [DEFINITIONS, CONTROLS, SECRETS, TOKENS, ...SILENCE_COLLECTIONS];
+
+/** An entry as users know it. */
+export interface EntrySubject {
+  /** Such as `schedule` or `maintenance`. For a record, the name of its collection. */
+  readonly kind: string;
+  /** Such as `schedule web` or `removal of token ci`. */
+  readonly title: string;
+  /** `removal`: it ends an earlier entry. `record`: it is about a past change, or has expired. */
+  readonly state: "active" | "removal" | "record";
+  /** How to send it again with a signature. A record has none. */
+  readonly remedy?: string;
+}
+
+type Described = Pick<Entry, "collection" | "key" | "value">;
+
+/** What decides whether an entry still has an effect. */
+export interface EntrySetting {
+  /** The present Unix time. */
+  readonly wallMs: number;
+  /** The entry of a schedule's definition. */
+  findSchedule(name: string): Entry | undefined;
+}
+
+/** Describes an entry. A malformed one counts as a record. */
+export function describeEntry(entry: Described, setting: EntrySetting): EntrySubject {
+  const { collection: kind, key } = entry;
+  const record = { kind, title: `record ${kind}/${key}`, state: "record" } as const;
+  return unlessMalformed(() => findSubject(entry, setting)) ?? record;
+}
+
+/** The whole value of an entry, decoded; undefined if this release cannot decode it. */
+export function decodeEntryValue(entry: Entry): unknown {
+  const { collection, value } = entry;
+  if (value === undefined) return null;
+  return unlessMalformed(() => DECODERS.get(collection)?.(value, entry));
+}
+
+const DECODERS = new Map<string, (value: Uint8Array, entry: Entry) => unknown>([
+  [DEFINITIONS, decodeSchedule],
+  [CONTROLS, decodeControl],
+  [RUN_REQUESTS, decodeRunRequest],
+  [RENEWALS, decodeRenewal],
+  [TOKENS, decodeStoredToken],
+  [SECRETS, (_, entry) => readSecretDefinition(entry)],
+  ...SILENCE_COLLECTIONS.map((name) => [name, decodeSilence] as const),
+  [DEPLOYMENTS, decoding(DEPLOYMENT)],
+  [VERSIONS, (_, entry) => decodeStoredVersion(entry)],
+  [ORIGINS, decoding(ORIGIN)],
+  [FORGOTTEN, decoding(FORGET_RECORD)],
+]);
+
+function decodeSchedule(value: Uint8Array): unknown {
+  const { previous, ...versions } = decodeVersions(value);
+  return { ...versions, previous: previous && decodeDefinition(previous) };
+}
+
+function decoding<T>(codec: Codec<T>): (value: Uint8Array) => T {
+  return (value) => decodeMessage(value, { codec, what: "an entry" });
+}
+
+function findSubject(
+  { collection, key, value }: Described,
+  { wallMs, findSchedule }: EntrySetting,
+): EntrySubject | undefined {
+  const name = quoteWord(key);
+  const run = (command: string) => `run "gcheck ${command} -sign KEYFILE"`;
+  const active = (kind: string, remedy: string, title = `${kind} ${key}`) =>
+    ({ kind, title, state: "active", remedy }) as const;
+  const removal = (kind: string, command: string, title = `removal of ${kind} ${key}`) =>
+    ({ kind, title, state: "removal", remedy: run(command) }) as const;
+  if (collection === DEFINITIONS) {
+    if (value === undefined) return removal("schedule", `schedule remove ${name}`);
+    return active("schedule", `send it again from its file: ${run("deploy FILE")}`);
+  }
+  if (collection === SECRETS) {
+    if (value === undefined) return removal("secret", `secret remove ${name}`);
+    return active("secret", `set it again: ${run(`secret set ${name} -target TARGET`)}`);
+  }
+  if (collection === TOKENS) {
+    if (value === undefined) return removal("token", `token revoke ${name}`);
+    if ((decodeStoredToken(value).expiresAtMs ?? Infinity) <= wallMs) return undefined;
+    return active("token", `${run(`token revoke ${name}`)}, and create it again with -sign`);
+  }
+  if (value === undefined) return undefined;
+  if (collection === CONTROLS) {
+    const { paused, removals } = decodeControl(value);
+    const schedule = findSchedule(key);
+    if (schedule?.value === undefined || schedule.removals !== removals) return undefined;
+    return paused
+      ? active("pause", run(`schedule pause ${name}`), `pause of schedule ${key}`)
+      : removal("pause", `schedule resume ${name}`, `resume of schedule ${key}`);
+  }
+  if (!SILENCE_COLLECTIONS.some((each) => each === collection)) return undefined;
+  const { kind = "silence", removed, endsAtMs } = decodeSilence(value);
+  if (endsAtMs <= wallMs) return undefined;
+  if (removed) return removal(kind, `silence remove ${name}`);
+  return active(kind, `add it again with -sign, and ${run(`silence remove ${name}`)}`);
+}
+
+function unlessMalformed<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof GossipcheckError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,193 @@
+/**
+ * Finds the notices of this member, and gathers those of the cluster for `status` and the lists.
+ *
+ * A member with a notice sets a mark in its metadata, and only such members are asked. So the status of a
+ * cluster that is set up correctly costs no message, and notices need neither a schedule nor a collector.
+ * @module
+ */
+import { supports } from "../base/features.ts";
+import { list, record } from "../base/msgpack_codec.ts";
+import { TimerSet } from "../base/platform/timer_set.ts";
+import type { Peer } from "../gossip/batches/types.ts";
+import type { DistrustedEntry, ReplicatedMap } from "../gossip/replication/replicated_map.ts";
+import type { Method } from "../gossip/transport/peer_calls.ts";
+import { matchesTarget, type Target } from "../model/target.ts";
+import { sortNames } from "../model/views/name_list.ts";
+import type { NoticeRecord } from "../model/views/view/notices.ts";
+import { DEFINITIONS } from "../operations/schedules/definition.ts";
+import { NOTICE } from "./api/message_parts.ts";
+import { ACTIVE_COLLECTIONS, describeEntry } from "./api/operator_entries.ts";
+import type { Core } from "./core.ts";
+
+/** Maximum notices of a member, and of a reply. */
+const NOTICES_MAX = 200;
+/** Maximum members that one request asks. */
+const ASKED_MAX = 32;
+/** How long a status waits for a member's notices. */
+const ANSWER_MS = 1_000;
+/** Entries that arrive within this time are reviewed together. */
+const REVIEW_MS = 200;
+
+/** Reads the notices of a member. They list no members. */
+export const OWN_NOTICES: Method<Record<never, never>, readonly NoticeRecord[]> = {
+  name: "member.notices",
+  request: record({}),
+  response: list(NOTICE, NOTICES_MAX + 1),
+};
+
+/** The notices of one daemon. Create it after the stores have opened their maps. */
+export class Notices {
+  readonly #core: Core;
+  readonly #maps: readonly ReplicatedMap[];
+  readonly #timers: TimerSet;
+  #pendingSettings: readonly string[] = [];
+  #isReviewDue = false;
+
+  constructor(core: Core) {
+    const { calls, replication, timers } = core.common;
+    this.#core = core;
+    this.#timers = new TimerSet(timers);
+    this.#maps = ACTIVE_COLLECTIONS.map((name) => replication.find(name)!);
+    calls.serve(OWN_NOTICES, () => this.review());
+    for (const map of this.#maps) {
+      map.onChange(() => this.#reviewSoon());
+      map.onDistrust(() => this.#reviewSoon());
+    }
+    this.#reviewSoon();
+  }
+
+  /** Takes the names of the settings that the last reload could not apply. */
+  notePending(settings: readonly string[]): void {
+    this.#pendingSettings = settings;
+    this.review();
+  }
+
+  /** Returns the notices of this member, and publishes whether it has any and requires signatures. */
+  review(): NoticeRecord[] {
+    const { node, resources: { trust } } = this.#core;
+    const { requiresSignatures } = trust;
+    const unaccepted = requiresSignatures ? this.#maps.flatMap((it) => this.#listRefused(it)) : [];
+    const notices = limitNotices([...describePending(this.#pendingSettings), ...unaccepted]);
+    if (!this.#timers.closed) {
+      node.updateSetup({ requiresSignatures, hasNotices: notices.length > 0 });
+    }
+    return notices;
+  }
+
+  /** The notices of the members of a target. Never rejects. */
+  async gather(target: Target = {}): Promise<NoticeRecord[]> {
+    const { node: { peers }, common: { calls, members } } = this.#core;
+    const { requiresSignatures } = this.#core.resources.trust;
+    const self = { ...peers.self, ...members.asTarget(), requiresSignatures };
+    const others = peers.peers().filter((peer) => peer.runsGossipcheck && peer.state !== "left");
+    const isSelected = (peer: Peer) => matchesTarget(target, peer);
+    const alive = others.filter((peer) => peer.state === "alive" && isSelected(peer));
+    const marked = alive.filter(({ hasNotices }) => hasNotices);
+    const asked = [...marked, ...alive.filter(lacksRoomForMark)].slice(0, ASKED_MAX);
+    const answers = new Map<string, readonly NoticeRecord[]>();
+    if (isSelected(self)) answers.set(self.name, this.review());
+    await Promise.all(asked.map(async ({ name }) => {
+      const answer = await calls.call(name, OWN_NOTICES, {}, ANSWER_MS);
+      if (answer.ok) answers.set(name, answer.response);
+    }));
+    const unread = marked.filter(({ name }) => !answers.has(name));
+    const all = [self, ...others];
+    const isRequired = all.some((peer) => peer.requiresSignatures);
+    return [
+      ...isRequired ? describeClaims(all.filter(isSelected)) : [],
+      ...limitNotices(mergeNotices(answers)),
+      ...withMembers(unread, OMITTED),
+    ];
+  }
+
+  /** Stops the reviews. */
+  close(): void {
+    this.#timers.close();
+  }
+
+  #reviewSoon(): void {
+    if (this.#isReviewDue || !this.#core.resources.trust.requiresSignatures) return;
+    this.#isReviewDue = true;
+    this.#timers.after(REVIEW_MS, () => {
+      this.#isReviewDue = false;
+      this.review();
+    });
+  }
+
+  /** An entry matters if it is active, or if it would end one that is. */
+  #listRefused(map: ReplicatedMap): NoticeRecord[] {
+    const { clock, replication } = this.#core.common;
+    const findSchedule = (name: string) => replication.find(DEFINITIONS)!.get(name);
+    const setting = { wallMs: clock.wallMs(), findSchedule };
+    const isActive = (entry: DistrustedEntry | undefined) =>
+      entry !== undefined && describeEntry(entry, setting).state === "active";
+    const offered = map.listDistrusted().filter((it) => isActive(it) || isActive(map.get(it.key)));
+    const held = map.entries().filter((entry) => isActive(entry) && !map.trusts(entry));
+    const newest = new Map([...held, ...offered].map((entry) => [entry.key, entry]));
+    return [...newest.values()].flatMap((entry) => {
+      const { kind, title, remedy } = describeEntry(entry, setting);
+      if (remedy === undefined) return [];
+      const cause = entry.signature.length === 0 ? "it is not signed" : "its signer is not trusted";
+      const problem = `${title} is not accepted, because ${cause}`;
+      return { type: "not_accepted", members: [], kind, name: entry.key, problem, remedy };
+    });
+  }
+}
+
+const OMITTED = {
+  type: "omitted",
+  problem: "further entries are not accepted, or settings wait for a restart",
+  remedy: 'see "gcheck status -nodes NAME", and the log of the daemon',
+};
+
+function lacksRoomForMark(peer: Peer): boolean {
+  return peer.requiresSignatures === undefined &&
+    (peer.version === undefined || supports(peer, "notices"));
+}
+
+function describePending(settings: readonly string[]): NoticeRecord[] {
+  if (settings.length === 0) return [];
+  const problem = `changed settings wait for a restart: ${settings.join(", ")}`;
+  return [{ type: "restart_needed", members: [], problem, remedy: "restart the daemon" }];
+}
+
+function describeClaims(peers: readonly Peer[]): NoticeRecord[] {
+  const claiming = (claim: boolean | undefined) =>
+    peers.filter(({ requiresSignatures }) => requiresSignatures === claim);
+  return [
+    ...withMembers(claiming(false), {
+      type: "signatures_optional",
+      problem: "signatures are not required, unlike on other members",
+      remedy: "set trusted-keys there, and reload the daemon",
+    }),
+    ...withMembers(claiming(undefined), {
+      type: "signatures_unknown",
+      problem: "not known to require signatures",
+      remedy: "upgrade the daemon, or shorten its tags",
+    }),
+  ];
+}
+
+function withMembers(
+  peers: readonly Peer[],
+  notice: Omit<NoticeRecord, "members">,
+): NoticeRecord[] {
+  const members = sortNames(peers.map(({ name }) => name));
+  return members.length === 0 ? [] : [{ ...notice, members }];
+}
+
+/** Joins the equal notices of several members. */
+function mergeNotices(answers: ReadonlyMap<string, readonly NoticeRecord[]>): NoticeRecord[] {
+  const all = sortNames([...answers.keys()])
+    .flatMap((member) => answers.get(member)!.map((notice) => ({ member, notice })));
+  return Array.from(
+    Map.groupBy(all, ({ notice }) => notice.problem).values(),
+    (same) => ({ ...same[0]!.notice, members: same.map(({ member }) => member) }),
+  );
+}
+
+function limitNotices(notices: readonly NoticeRecord[]): NoticeRecord[] {
+  if (notices.length <= NOTICES_MAX) return [...notices];
+  const members = new Set(notices.slice(NOTICES_MAX).flatMap((notice) => notice.members));
+  return [...notices.slice(0, NOTICES_MAX), { ...OMITTED, members: sortNames([...members]) }];
+}

@@ -1,0 +1,29 @@
+/**
+ * Notices: what an operator should correct in the setup of members. They change no verdict, and raise no alert.
+ * @module
+ */
+import { foldNames } from "../name_list.ts";
+
+/** Something to correct in the setup of members. */
+export interface NoticeRecord {
+  /**
+   * - `signatures_optional`: they need no signature, although other members do.
+   * - `signatures_unknown`: they do not say whether they need one, although other members do.
+   * - `restart_needed`: a reload has not applied some of their settings.
+   * - `not_accepted`: they do not accept the signature of a stored entry.
+   * - `omitted`: they have further notices.
+   */
+  readonly type: string;
+  readonly members: readonly string[];
+  /** For `not_accepted`: `schedule`, `pause`, `token`, `secret`, `silence`, `maintenance`, `ack` or `accept`. */
+  readonly kind?: string;
+  /** For `not_accepted`: the name or id of the entry. */
+  readonly name?: string;
+  readonly problem: string;
+  readonly remedy: string;
+}
+
+/** One line for the terminal or the web UI. */
+export function describeNotice({ problem, members, remedy }: NoticeRecord): string {
+  return `${problem} (${members.length}): ${foldNames(members).join(", ")}; ${remedy}`;
+}

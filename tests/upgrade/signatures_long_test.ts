@@ -1,0 +1,78 @@
+/** A cluster of the last release is upgraded, and then requires signatures as the guide says. */
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { bearer, httpUrlOf } from "../support/http_client.ts";
+import { eventually, mustRun } from "../support/process.ts";
+import { NAMES, operate } from "./deploying.ts";
+import { Fleet } from "./fleet.ts";
+import { CURRENT, testLastRelease } from "./programs.ts";
+import { Inbox } from "./watching.ts";
+
+testLastRelease(
+  "a cluster of %s is signed and requires signatures, and nothing stops",
+  async (release) => {
+    await using inbox = new Inbox();
+    await using fleet = await Fleet.create(release);
+    const write = (name: string, text: string) => {
+      Deno.writeTextFileSync(fleet.path(name), text, { mode: 0o600 });
+      return fleet.path(name);
+    };
+    const flags = [`-config=${write("config.yaml", "{}")}`, ...inbox.flags({ ops: "webhook" })];
+    for (const name of NAMES) await fleet.add(name, release, {}, flags);
+    await fleet.converged();
+    const { deploy, run, texts, upgrade } = operate(fleet);
+    const old = (...args: string[]) => run(args, 0, release);
+    await old("secret", "set", "db", "-nodes=*", `-file=${write("value", "first")}`);
+    const line = [...deploy("good {{secrets.db}}"), "-every=10s", "-batch-size=100%"];
+    await old(...line);
+    await old("schedule", "add", "paused", fleet.repair("never"), "-cron=0 0 1 1 *");
+    await old("schedule", "pause", "paused");
+    await old("maintenance", "start", "-nodes=b", "-for=2h");
+    await old("token", "create", "prometheus", "-role=metrics", `-out=${fleet.path("token")}`);
+
+    const key = fleet.path("ada.key");
+    const keygen = ["keygen", "-sign", "-name=ada", `-out=${key}`];
+    const trusted = write("trusted", await mustRun(CURRENT.command("gcheck", keygen)));
+    const sign = ["keys", "sign", `-sign=${key}`, "-force"];
+    await upgrade("a");
+    assertStringIncludes(await run(sign, 2), "needs 0.12.0 on all members; upgrade b");
+    assertStringIncludes(await run(["silence", "list"], 0, CURRENT, "b"), "maintenance");
+    await upgrade("b");
+    assertStringIncludes(await run(sign), "0 not signed: on 2 of 2 members");
+    write("config.yaml", `trusted-keys: ${trusted}`);
+    for (const name of NAMES) fleet.node(name).signal("SIGHUP");
+
+    const headers = bearer(Deno.readTextFileSync(fleet.path("token")).trim());
+    const get = (name: string, path: string) =>
+      fetch(new URL(path, httpUrlOf(fleet.node(name))), { headers });
+    for (const name of NAMES) {
+      await eventually(async () => {
+        assertMatch(await (await get(name, "/metrics")).text(), /signatures_required\S* 1$/m);
+      });
+    }
+    const drained = await get("b", "/readyz");
+    assertEquals(drained.status, 503, await drained.text());
+    assertStringIncludes(await run(["run", "true"], 4), "not signed");
+    Deno.writeTextFileSync(fleet.path("conf-a"), "drifted");
+    await run(["schedule", "run", "app", `-sign=${key}`]);
+    await eventually(async () => {
+      assertEquals(texts(), ["good first", "good first"]);
+      const status = await fleet.json("a", ["status"]);
+      assertEquals([status.exit_status, status.notices], [0, undefined]);
+      assertEquals(status.schedules.map(({ state }) => state), ["active", "paused"]);
+    });
+    await run(["status"], 0, release);
+    const notified = Object.keys(inbox.states("ops"));
+    assertEquals(notified.filter((subject) => !/^repair(ed)? conf$/.test(subject)), []);
+
+    write("config.yaml", `trusted-keys: ${trusted}\ngossip-group: 7`);
+    fleet.node("b").signal("SIGHUP");
+    await eventually(async () => {
+      assertStringIncludes(await run(["status"]), "wait for a restart: gossip-group (1): b");
+    });
+    write("config.yaml", "trusted-keys: absent");
+    fleet.node("a").signal("SIGHUP");
+    await fleet.node("a").events.wait(({ event }) => event === "reload_failed", { what: "reload" });
+    assertStringIncludes(await run(["run", "true"], 4), "not signed");
+    fleet.assertAllRead();
+  },
+);
