@@ -17,6 +17,8 @@ import { WireError } from "../../lib/base/errors.ts";
 /** The kinds that the last release never reads, and why that does no harm. Review them with each release. */
 const UNREAD = {
   "fleet.test_writes": "no version reads it",
+  "order.latest_start":
+    "the last release does not open it, and an older value only skips fewer stages",
 };
 
 /** The kinds that the story does not store, and why the last release cannot misread them. */
@@ -28,6 +30,8 @@ const UNSAMPLED = {
   "fetch.served": "it is a set of ids without values",
   "cancelled_batches": "it is a set of ids without values",
   "orphaned_rollouts": "it is a set of ids without values",
+  "order.open_targets": "it is a set of ids without values",
+  "order.ended_rollouts": "it is a set of ids without values",
   "queued_runs": "it is a set of ids without values",
   "aside/": "it lists the ids of clusters, whose state consists of the other kinds",
 };

@@ -376,6 +376,7 @@ export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type:
       endedRank: 8,
       underway: [OTHER_ID],
       suspects: ["b"],
+      unknownRank: 7,
     },
   }],
   members: [{
