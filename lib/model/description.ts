@@ -10,10 +10,11 @@ import { literalPath } from "../base/paths.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import type { Batch } from "./batch.ts";
 import { type ReadBody, readBody } from "./body.ts";
+import { tagsLabel } from "./tag_change.ts";
 import { SENDER, type Sender } from "./sender.ts";
 
 /** A longer command is cut. */
-const COMMAND_MAX_BYTES = 1_024;
+export const COMMAND_MAX_BYTES = 1_024;
 
 /** What a batch does and who sent it. */
 export interface BatchDescription {
@@ -55,6 +56,12 @@ export function describeBatch(batch: Batch): BatchDescription {
   };
   DESCRIBED.set(batch, description);
   return description;
+}
+
+/** What a batch is, for a member that waits for it: its command, its check files, or its change of tags. */
+export function nameSubject(batch: Batch, body: ReadBody): string | undefined {
+  if (body.type === "tags") return tagsLabel(body.changes);
+  return describeBatch(batch).command ?? batch.sender?.file;
 }
 
 /**

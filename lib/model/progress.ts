@@ -64,6 +64,8 @@ export type MemberProgress =
     readonly state: "running";
     readonly awayMs?: number;
     readonly waitsFor?: string;
+    /** The command or the check files of the batch that `waitsFor` names. */
+    readonly blocker?: string;
     /** For clients only: a `Phase`, or one of a later release. */
     readonly phase?: string;
     /** For how long it has been in that phase. */

@@ -11,7 +11,7 @@
 import { abortReason } from "../../base/platform/on_abort.ts";
 import type { Clock, Timers } from "../../base/platform/runtime.ts";
 import type { Slot } from "../slots.ts";
-import { type BatchWait, describeWait, keepsOrder } from "./waits.ts";
+import { type BatchWait, describeWait, keepsOrder, type RunName } from "./waits.ts";
 
 /** The interval at which a wait is reported if it has changed. Most waits are shorter, and cost no report. */
 const REPORT_MS = 1_000;
@@ -44,8 +44,11 @@ export interface GateOptions {
    * was too short.
    */
   readonly findAgeErrorMs?: (() => Promise<number>) | undefined;
-  /** Called with what the batch waits for whenever that changes, and with `undefined` after the wait. */
-  readonly onWait: (what: string | undefined) => void;
+  /**
+   * Called with what the batch waits for whenever that changes, and with `undefined` after the wait. `behind` is
+   * the run in front of it.
+   */
+  readonly onWait: (what: string | undefined, behind?: RunName) => void;
 }
 
 /** Returns what is awaited now. The run in front may change during a wait, but not whether it keeps the order. */
@@ -185,7 +188,7 @@ export class Gate implements Disposable {
     const what = wait && describeWait(wait);
     if (what === this.#reported) return;
     this.#reported = what;
-    this.#options.onWait(what);
+    this.#options.onWait(what, wait && "behind" in wait ? wait.behind : undefined);
   }
 
   #arm(nowMs: number): void {

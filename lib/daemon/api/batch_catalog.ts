@@ -189,6 +189,7 @@ export class BatchCatalog {
     const inState = (state: MemberProgress["state"]) =>
       parts.filter((part) => part.state === state).length;
     const planned = parts.filter(onlyPlans).length;
+    const waiting = parts.filter((part) => part.state === "running" && part.waitsFor).length;
     return {
       targeted: parts.length,
       answered: inState("done"),
@@ -200,6 +201,7 @@ export class BatchCatalog {
       repaired: parts.reduce((sum, part) => sum + listRepairs(part).length, 0),
       ...parts.some(failsAfterAction) && { hasActed: true },
       ...planned > 0 && { planned },
+      ...waiting > 0 && { waiting },
       ...verdictCounts(parts),
       ...countEffects(parts, this.#description(batchId)),
     };

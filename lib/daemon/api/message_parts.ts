@@ -125,6 +125,7 @@ export const PROGRESS = tagged<NodeProgress, "state">("state", {
     node: NODE_NAME,
     awayMs: optional(count(AWAY_MAX_MS)),
     waitsFor: optional(text({ max: WAIT_REASON_MAX_BYTES })),
+    blocker: optional(FREE_TEXT),
     phase: optional(text({ max: WAIT_REASON_MAX_BYTES })),
     phaseMs: optional(count()),
   },
@@ -233,6 +234,7 @@ export const BATCH_COUNTS = record<
   hasActed: optional(boolean),
   planned: optional(count()),
   changes: optional(count()),
+  waiting: optional(count()),
   provisional: optional(count()),
   skippedFor: optional(record<Partial<Record<SkipReason, number>>>({
     rollout_stopped: optional(count()),

@@ -106,7 +106,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   BodySummary: { open: "type names dryRun hasActions step" },
   BatchCounts: {
     open: "targeted answered unreached owed skipped refused notPassing repaired provisional " +
-      "hasActed planned changes",
+      "hasActed planned changes waiting",
     parts: { skippedFor: "SkipCounts" },
   },
   SkipCounts: { open: "rollout_stopped cancelled expired not_targeted not_alive" },
@@ -118,7 +118,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   Conflict: { open: "name", parts: { member: "Address", other: "Address" } },
   Progress: {
     open: "state node awayMs waitsFor phase phaseMs passed provisional memberState",
-    admin: { report: "report", reason: "file_content" },
+    admin: { report: "report", reason: "file_content", blocker: "passwords" },
   },
 
   Report: { open: "type notes", parts: { results: "Result", outcome: "Outcome", listing: "Keys" } },

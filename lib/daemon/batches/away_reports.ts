@@ -19,6 +19,12 @@ import type { Timers } from "../../base/platform/runtime.ts";
 const UPGRADE_AWAY_MS = 10 * 60_000;
 const RENEWAL_MS = 60_000;
 
+/** What a batch waits for, as in `MemberProgress`. */
+export interface ReportedWait {
+  readonly waitsFor: string;
+  readonly blocker?: string;
+}
+
 /** The interim reports of one batch. */
 export class AwayReports {
   readonly #send: (report: LocalReport) => void;
@@ -26,7 +32,7 @@ export class AwayReports {
   /** What each check waits for. */
   readonly #waits = new Map<string, string>();
   /** What the batch waits for, according to its gate. */
-  #batchWait: string | undefined;
+  #batchWait: ReportedWait | undefined;
   #awayMs = 0;
   #cancelRenewal: (() => void) | undefined;
 
@@ -54,8 +60,9 @@ export class AwayReports {
   }
 
   /** Reports what the batch of these checks waits for; `undefined` after its wait. */
-  batchWaits(checks: readonly Check[], what: string | undefined): void {
-    this.#batchWait = what && truncateUtf8(what, WAIT_REASON_MAX_BYTES).text;
+  batchWaits(checks: readonly Check[], what: string | undefined, blocker?: string): void {
+    const waitsFor = what && truncateUtf8(what, WAIT_REASON_MAX_BYTES).text;
+    this.#batchWait = waitsFor ? { waitsFor, ...blocker && { blocker } } : undefined;
     // As above.
     for (const check of what === undefined ? checks.filter(isDetached) : []) {
       this.#awayMs = Math.max(this.#awayMs, awayMsOf(check));
@@ -69,14 +76,13 @@ export class AwayReports {
   }
 
   /** What the reports say that the batch waits for. */
-  findWait(): string | undefined {
-    const [waitsFor = this.#batchWait] = this.#waits.values();
-    return waitsFor;
+  findWait(): ReportedWait | undefined {
+    const [waitsFor] = this.#waits.values();
+    return waitsFor === undefined ? this.#batchWait : { waitsFor };
   }
 
   #report(): void {
-    const waitsFor = this.findWait();
-    this.#send({ state: "detached", awayMs: this.#awayMs, ...(waitsFor && { waitsFor }) });
+    this.#send({ state: "detached", awayMs: this.#awayMs, ...this.findWait() });
   }
 }
 

@@ -4,7 +4,7 @@
  */
 import { errorOutcome } from "../../checks/outcomes.ts";
 import { type Batch, COPY_DELAY_MAX_MS, hasChosenExpiry, lifetimeMs } from "../../model/batch.ts";
-import { isFolderCopy } from "../../model/description.ts";
+import { isFolderCopy, nameSubject } from "../../model/description.ts";
 import { guardOf, type ReadBody, readBody } from "../../model/body.ts";
 import {
   type Check,
@@ -36,6 +36,7 @@ import { isPlainReboot, rebootOptions } from "../../checks/runner/actions/reboot
 import type { BatchJournal } from "../../checks/runner/actions/recorded_command.ts";
 import type { Runner } from "../../checks/runner/runner.ts";
 import type { Run, RunContext } from "../../checks/runner/types.ts";
+import type { RunName } from "../../checks/runner/waits.ts";
 import type { Clock, Timers } from "../../base/platform/runtime.ts";
 import type { Trust } from "../../operations/security/trust.ts";
 import { AwayReports } from "./away_reports.ts";
@@ -104,13 +105,21 @@ type PendingRefusal = ReturnType<EarlierBatches["findRefusal"]>;
 /** Makes the report on a batch; `undefined` if it is left to the next session of the daemon. */
 type Work = (signal: AbortSignal) => Promise<Report | undefined>;
 
+/** A batch that waits or runs here. */
+interface TrackedRun {
+  readonly abort: AbortController;
+  readonly ended: Promise<void>;
+  /** What it is, for the batches that wait for it. */
+  readonly nameSubject: () => string | undefined;
+}
+
 /**
  * Runs each batch that dissemination accepts for this node or releases, and reports on it. The queue
  * orders those that change the host; the runner limits how many checks run at once.
  */
 export class BatchRuns {
   readonly #options: BatchRunsOptions;
-  readonly #runs = new Map<BatchId, { abort: AbortController; ended: Promise<void> }>();
+  readonly #runs = new Map<BatchId, TrackedRun>();
   /** Batches whose reports the origin has not acknowledged. */
   readonly #unsettled = new Set<BatchId>();
   /** By batch: the last check that is being rechecked after an attached action. */
@@ -197,8 +206,7 @@ export class BatchRuns {
   /** The progress of a batch that runs here, or whose report the journal could not store yet. */
   progressInMemory(batchId: BatchId): MemberProgress | undefined {
     if (!this.#runs.has(batchId)) return this.#unstored.get(batchId);
-    const waitsFor = this.#away.get(batchId)?.findWait();
-    return { state: "running", ...waitsFor && { waitsFor } };
+    return { state: "running", ...this.#away.get(batchId)?.findWait() };
   }
 
   /**
@@ -232,6 +240,7 @@ export class BatchRuns {
     if (cancelled) abort.abort("the batch was cancelled" satisfies StopReason);
     this.#runs.set(batch.id, {
       abort,
+      nameSubject: () => nameSubject(batch, body),
       ended: this.#complete(batch, body, () => work(abort.signal)),
     });
   }
@@ -345,8 +354,10 @@ export class BatchRuns {
   ): Gate {
     const { ageMs, ages, clock, ageClock = clock, timers } = this.#options;
     const checks = body.type === "checks" ? body.checks : [];
-    const report = (what: string | undefined) =>
-      this.#awayReports(batch.id).batchWaits(checks, what);
+    const report = (what: string | undefined, behind?: RunName) => {
+      const blocker = behind?.id === undefined ? undefined : this.#runs.get(behind.id);
+      this.#awayReports(batch.id).batchWaits(checks, what, blocker?.nameSubject());
+    };
     const limit = ageMs && changesHost(body) ? limitWaits(batch, ageMs(batch.id) ?? 0) : undefined;
     return new Gate({
       clock: ageClock,
@@ -357,7 +368,7 @@ export class BatchRuns {
       onBlocked: start?.markWaiting,
       findAgeErrorMs: ages && hasChosenExpiry(batch) ? () => ages.findErrorMs(batch) : undefined,
       // As in `begin`, nothing is reported before the origin has answered.
-      onWait: (what) => refusal ? void refusal.then(() => report(what)) : report(what),
+      onWait: (...wait) => refusal ? void refusal.then(() => report(...wait)) : report(...wait),
     });
   }
 

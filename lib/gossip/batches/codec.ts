@@ -5,6 +5,7 @@
  */
 import type { NodeReference } from "../../base/address.ts";
 import { ADDRESS, BATCH, NODE_REFERENCE, TIME_MAX_MS } from "../../model/batch.ts";
+import { COMMAND_MAX_BYTES } from "../../model/description.ts";
 import { BATCH_ID, batchIds } from "../../model/id_codec.ts";
 import { WireError } from "../../base/errors.ts";
 import {
@@ -37,6 +38,7 @@ import {
   row,
   taggedRow,
   text,
+  trailing,
   type Variants,
 } from "../../base/msgpack_codec.ts";
 import { NODE_PROTOCOL } from "../../base/version.ts";
@@ -104,6 +106,7 @@ export const PAYLOAD_FIELDS: Variants<Payload, "type"> = {
       report: bytes({ max: REPORT_BODY_MAX_BYTES }),
       awayMs: optional(count(AWAY_MAX_MS)),
       waitsFor: optional(text({ max: WAIT_REASON_MAX_BYTES })),
+      blocker: trailing(text({ max: COMMAND_MAX_BYTES })),
     }),
     nonce: reportNonce,
     datagram: optional(boolean),

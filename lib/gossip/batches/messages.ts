@@ -28,6 +28,8 @@ export interface NodeReport {
   readonly awayMs?: number;
   /** With `detached`: what a change of the batch is waiting for on the node. */
   readonly waitsFor?: string;
+  /** The command or the check files of the batch that `waitsFor` names. */
+  readonly blocker?: string;
 }
 
 /** A batch on its way to a member. */

@@ -168,8 +168,9 @@ export class Results {
     if (state !== "done") {
       const known = before?.state === "done" ||
         (before?.state === "running" && state === "running");
-      const { awayMs = 0, waitsFor } = report;
-      const away = state === "detached" && { awayMs, ...(waitsFor && { waitsFor }) };
+      const { awayMs = 0, waitsFor, blocker } = report;
+      const wait = waitsFor && { waitsFor, ...blocker && { blocker } };
+      const away = state === "detached" && { awayMs, ...wait };
       if (!known) this.set(collected, { node, progress: { state: "running", ...away } });
       saved();
       return true;

@@ -118,6 +118,8 @@ export type LocalReport =
     readonly awayMs: number;
     /** What a change of the batch is waiting for. */
     readonly waitsFor?: string;
+    /** The command or the check files of the batch that `waitsFor` names. */
+    readonly blocker?: string;
   }
   | {
     readonly state: "provisional" | "done";

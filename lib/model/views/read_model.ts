@@ -170,6 +170,8 @@ export interface BatchInfo extends BatchState {
      * 0.6.0.
      */
     readonly changes?: number;
+    /** Members on which it waits, as for an earlier batch. Absent if 0, and before release 0.12.0. */
+    readonly waiting?: number;
   };
 }
 

@@ -9,7 +9,6 @@ import { UnreachableError } from "../../../base/errors.ts";
 import { STAGE_DELAY_MAX_MS } from "../../../base/limits.ts";
 import { printable } from "../../../base/printable.ts";
 import { type BatchReport, mayChange, ReportBuilder } from "../../../model/views/batch_report.ts";
-import { foldNames } from "../../../model/views/name_list.ts";
 import type { NodeProgress } from "../../../model/views/read_model.ts";
 import { describePhase } from "../../../model/views/text/phases.ts";
 import { batchLine } from "../../../model/views/text/summary.ts";
@@ -24,6 +23,7 @@ import { cancelCommand, seeLater } from "./find_batch.ts";
 import { pauseAfterInterrupt } from "./pause.ts";
 import { warnOfSkippedChecks } from "./skipped_checks.ts";
 import { skipsValidate } from "./unvalidated.ts";
+import { WaitNotices } from "./wait_notices.ts";
 import { Interrupted } from "../interrupted.ts";
 import type { LinesReply } from "../../../daemon/api/followed_lines.ts";
 import { linesOf } from "../../../model/views/text/action_output.ts";
@@ -105,7 +105,6 @@ async function streamResults(
   const limitMs = runLimitMs(sentChecks ?? []);
   const patienceMs = () => timeoutMs + (builder.isRunning ? limitMs : 0);
   const followed = new Set<string>();
-  const waits = new Map<string, string | undefined>();
   let batchShown = false;
   const nodes = command === "results" ? target.nodes : undefined;
   const pulls = live && !quiet && listArtifacts(sentChecks ?? []).length > 0
@@ -123,6 +122,7 @@ async function streamResults(
     columns: context.columns,
   });
   try {
+    using waits = new WaitNotices(timers, (text) => line.above(() => printError(text)));
     await follow(context, request, (reply) => {
       const arrived = addReply(builder, reply, nodes);
       if (isText || arrived.length === 0) printResults(context, arrived);
@@ -136,8 +136,7 @@ async function streamResults(
       }
       if (reply.type === "progress" && !quiet && (sends || hasTimeout)) {
         for (const each of reply.members) line.setPhase(each.node, ...findPhase(each, command));
-        const text = newWaits(reply.members, waits);
-        if (text !== "") line.above(() => printError(text));
+        waits.add(reply.members);
       }
       if (reply.type !== "lines") return;
       line.above(() =>
@@ -165,22 +164,6 @@ function findPhase(progress: NodeProgress, command: string): [phase?: string, ag
   const told = describePhase(progress);
   if (told !== undefined) return [told, progress.phaseMs];
   return [progress.awayMs && command === "reboot" ? "rebooting" : "running"];
-}
-
-/** A line for each new wait of a member. `shown` has the last wait that was printed for each member. */
-function newWaits(
-  members: readonly NodeProgress[],
-  shown: Map<string, string | undefined>,
-): string {
-  const waiting = members.flatMap((each) => {
-    if (each.state !== "running" || each.waitsFor === shown.get(each.node)) return [];
-    shown.set(each.node, each.waitsFor);
-    return each.waitsFor === undefined ? [] : { node: each.node, what: each.waitsFor };
-  });
-  return Array.from(Map.groupBy(waiting, ({ what }) => what), ([what, same]) => {
-    const names = foldNames(same.map(({ node }) => node)).join(", ");
-    return `${printable(`gcheck: ${names}: waiting for ${what}`)}\n`;
-  }).join("");
 }
 
 /** Says what becomes of the batch after Control-C. A roll-out may be paused first. */

@@ -215,6 +215,7 @@ export function batchRecord(batch: BatchInfo): BatchRecord {
       ...(counts.repaired !== undefined && { repaired: counts.repaired }),
       ...(counts.planned !== undefined && { planned: counts.planned }),
       ...(counts.changes !== undefined && { changes: counts.changes }),
+      ...(counts.waiting !== undefined && { waiting: counts.waiting }),
     },
     ...batch.causes && { causes: batch.causes.map(outcomeRecord) },
   };
@@ -366,6 +367,7 @@ function partRecord(progress: NodeResults): NodeRecord {
         detached: !!progress.awayMs || undefined,
         running: true,
         waits_for: progress.waitsFor,
+        blocker: progress.blocker,
         phase: progress.phase,
       };
     case "unreached":

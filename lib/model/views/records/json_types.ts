@@ -197,6 +197,8 @@ export interface NodeRecord {
   readonly running?: true;
   /** For an `unanswered` member: what it is waiting for, such as an earlier batch, a lock or a slot. */
   readonly waits_for?: string;
+  /** The command or the check files of the batch that `waits_for` names, if the member knows them. */
+  readonly blocker?: string;
   /**
    * For an `unanswered` member in a roll-out: its current phase, which is `waiting`, `draining`, `changing`,
    * `rebooting`, `verifying` or `returning`.
@@ -495,7 +497,8 @@ export interface BatchRecord extends StateRecord {
    * Absent if the origin did not respond. These keys count members: `targeted`, `answered`, `unreached`,
    * `owed` (yet to run the batch), `skipped`, `refused` and `not_passing`. `planned` counts the `not_passing`
    * members that fail only because a dry run found changes to make. `repaired` counts repairs. `changes`
-   * counts the changes of a dry run or a `copy`. `planned` and `changes` are omitted if they are 0.
+   * counts the changes of a dry run or a `copy`. `waiting` counts the members on which the batch
+   * waits. `planned`, `changes` and `waiting` are omitted if they are 0.
    */
   readonly counts?: Readonly<Record<string, Integer>>;
   /**

@@ -18,6 +18,7 @@ import { foldNames, sortNames } from "../name_list.ts";
 import { DOWN } from "../view/labels.ts";
 import { plural, unreachedWord } from "./counts.ts";
 import { ageText, isoSeconds } from "./times.ts";
+import { waitText } from "./waits.ts";
 
 /** Maximum number of lines with reasons for refusals; one more line counts the rest. */
 const REFUSAL_LINES_MAX = 20;
@@ -46,7 +47,9 @@ export function missingHead(progress: NodeResults, noun = "node"): string | unde
     case "pending":
       return "not answered";
     case "running":
-      if (progress.waitsFor) return `not answered, waiting for ${printable(progress.waitsFor)}`;
+      if (progress.waitsFor) {
+        return `not answered, ${printable(waitText(progress.waitsFor, progress.blocker))}`;
+      }
       return progress.awayMs ? "not answered, running a detached action" : "not answered, running";
     case "unreached":
       return unreachedHead(memberStateName(progress.memberState), noun);
@@ -185,20 +188,29 @@ export function partialLines(
   return [`partial results: only ${name} has the results of all ${noun}s: run "${command}" there`];
 }
 
+interface StateOptions {
+  readonly nowMs: number;
+  readonly isShort?: boolean;
+  readonly terminal?: boolean;
+}
+
 /**
  * The state column of the batch list, such as `stage 1/4`, `2 still to run it, expires in 14m` or `finished`.
- * With `isShort`, it is a stage or a single word.
+ * It ends with the number of members that wait. With `isShort`, it is a stage or a single word.
  *
  * A roll-out or a sample ends when all reachable members have finished. A member that returns later does not
  * run it, so a terminal calls it `incomplete`.
  */
-export function stateText(
+export function stateText(batch: BatchInfo, options: StateOptions): string {
+  const state = describeState(batch, options);
+  const waiting = batch.counts?.waiting;
+  if (waiting === undefined || batch.cancelled) return state;
+  return options.isShort ? "waiting" : `${state}, ${waiting} waiting`;
+}
+
+function describeState(
   batch: BatchInfo,
-  { nowMs, isShort = false, terminal = false }: {
-    nowMs: number;
-    isShort?: boolean;
-    terminal?: boolean;
-  },
+  { nowMs, isShort = false, terminal = false }: StateOptions,
 ): string {
   const { cancelled, rollout, held = false, expiresAtMs, counts } = batch;
   if (cancelled) return "cancelled";

@@ -1,5 +1,6 @@
 /** On whole daemons: how a wait is shown, and that slow checks and a cancellation leave no batch waiting. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { parseNamedToken } from "../../../../lib/operations/security/tokens/named_token.ts";
 import { check } from "../../simulator/daemons.ts";
 import { change, idIn, OrderWorld } from "../../simulator/order_world.ts";
 
@@ -99,4 +100,31 @@ Deno.test("a check that fails on a member whose changes still wait says so", asy
   assertStringIncludes(failing.stdout, note);
   const passing = await a.gcheck("check checks.json", { file: check("x") });
   assertEquals(passing.stdout.includes(note), false);
+});
+
+Deno.test("a wait names the command in front, once for all members, and the list marks it", async () => {
+  using world = await makeWorld();
+  const [a] = world.daemons;
+  const late = [...world.daemons.slice(1), await world.add("d")];
+  await world.pass(3_000);
+  for (const daemon of late) await world.until(daemon.stop({ graceMs: 0 }), 10_000);
+  const command = "long 500000 --password=hunter2";
+  const front = (await a.gcheck(["run", "-no-wait", "-nodes", "b,c,d", command])).stdout.trim();
+  for (const daemon of late) await daemon.start();
+  await world.pass(10_000);
+  // The members report their waits one by one.
+  world.network.quality = { ...world.network.quality, jitterMs: 100 };
+  const sent = await a.gcheck(["run", "-nodes", "b,c,d", "-timeout", "8s", "next 10"]);
+  const wait = `waiting for the end of batch ${front} (${command})`;
+  assertEquals(sent.stderr.match(/^.*waiting for.*$/gm), [`gcheck: b, c, d: ${wait}`]);
+  assertStringIncludes(sent.stdout, `not answered, ${wait} (3): b, c, d\n`);
+
+  assertMatch((await a.gcheck("results")).stdout, /, 3 waiting .* next 10\n/);
+  const { batches } = JSON.parse((await a.gcheck("results -output json")).stdout);
+  assertEquals(batches.map(({ counts }) => counts.waiting).sort(), [3, undefined]);
+
+  const [, id] = /^batch (\w{26})$/m.exec(sent.stdout)!;
+  const token = parseNamedToken((await a.gcheck("token create v -role view")).stdout.trim());
+  const seen = await a.gcheck(`results ${id}`, { token });
+  assertMatch(seen.stdout, /\(long 500000 --password=(?!hunter2)/);
 });

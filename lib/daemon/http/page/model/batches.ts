@@ -11,6 +11,7 @@ import type {
   StateRecord,
 } from "../../../../model/views/records/json_types.ts";
 import { findEffect } from "../../../../model/views/changes.ts";
+import { waitText } from "../../../../model/views/text/waits.ts";
 import { describePhase } from "../../../../model/views/text/phases.ts";
 import type { Verdict } from "../../../../model/views/verdict.ts";
 import { compareTones, outcomeTone, succeeded, type Tone, TONES } from "./tones.ts";
@@ -156,8 +157,8 @@ export function describeDuration(nodes: readonly NodeRecord[]): string | undefin
 
 /** The state of one member in a batch. */
 export function nodeState(node: NodeRecord, command?: string): Labelled {
-  const { state, results = [], skip_reason, running, waits_for } = node;
-  const phase = waits_for === undefined ? describePhase(node) : `waiting for ${waits_for}`;
+  const { state, results = [], skip_reason, running, waits_for, blocker } = node;
+  const phase = waits_for === undefined ? describePhase(node) : waitText(waits_for, blocker);
   if (running || phase) return { tone: "busy", label: phase ?? "running" };
   if (state === "unanswered") return { tone: "unknown", label: "waiting" };
   if (state === "unreached") return { tone: "down", label: DOWN };
