@@ -11,12 +11,15 @@
  * A new release may also give `error` for a check that the previous release passed. That is a warning too, if the
  * check has a repair or an action. Only then may an error have `correctedIn`: see `new_errors.ts`.
  *
+ * A new release may also fail a check that the previous release could not decide (`wasError`). If the check has an
+ * action, it stays an error: a failure would start the action, and a warning would end the alert of a real problem.
+ *
  * To correct a type, set `correctedIn` on the outcome, but only if the earlier release had a different
  * verdict. To correct a fact, add a row to `FACT_CORRECTIONS` in `probes/facts.ts`. If only the repair was refused
  * before, the check must keep failing: ask `isSentBefore` in the probe, and refuse in the plan.
  * @module
  */
-import { isOlder, type Release } from "../base/features.ts";
+import { isOlder } from "../base/features.ts";
 import { type Check, isFailure, type Outcome } from "../model/check.ts";
 import { readTemplateText } from "../model/artifact.ts";
 import type { FactCorrection } from "../model/facts.ts";
@@ -24,6 +27,7 @@ import { matchesTarget, type Target, type TargetedMember } from "../model/target
 import { deriveReason } from "../model/private_span.ts";
 import { listNamedFacts } from "./named_facts.ts";
 import { withClause } from "./outcomes.ts";
+import type { ProbeOutcome } from "./probe_context.ts";
 
 /** Marks a check with the release that sent its schedule, and with any corrected fact that changes it on this member. */
 export function withSentRelease(
@@ -67,7 +71,7 @@ function isChangedBy(
 export function deferCorrection(
   { action, sentWith }: Check,
   outcome: Outcome,
-  correctedIn: Release | undefined,
+  { correctedIn, wasError }: Pick<ProbeOutcome, "correctedIn" | "wasError">,
 ): Outcome {
   if (sentWith?.hasFirstRendering && outcome.status === "pass") {
     const reason = "it has the template as release 0.5.0 rendered it; the present rendering " +
@@ -93,7 +97,10 @@ export function deferCorrection(
   const cause = isCorrected
     ? `only release ${correctedIn} finds this`
     : correctedFact && `release ${correctedFact.since} corrected the fact ${correctedFact.fact}`;
-  return cause === undefined ? outcome : postpone(cause, outcome);
+  if (cause === undefined) return outcome;
+  const staysError = isCorrected && wasError && outcome.status === "fail";
+  if (staysError) return { status: "error", ...describeWait(cause, outcome) };
+  return postpone(cause, outcome);
 }
 
 /** The outcome of a check whose `only_if` is an error. It warns if that condition passed in the schedule's release. */
@@ -104,15 +111,17 @@ export function deferUndecided({ action }: Check, undecided: Outcome): Outcome {
 }
 
 function postpone(cause: string, outcome: Outcome): Outcome {
+  return { status: "warning", ...describeWait(cause, outcome), noAction: true };
+}
+
+function describeWait(
+  cause: string,
+  outcome: Outcome,
+): Pick<Outcome, "codes"> & { reason: string } {
   // The advice comes first, since a long reason is cut at its end.
   const text = "the repair waits until the schedule is sent again";
   const reason = `${cause}, so ${text}: ${outcome.reason}`;
-  return {
-    status: "warning",
-    ...deriveReason(outcome, reason),
-    noAction: true,
-    codes: [{ type: "awaits_resend", text }],
-  };
+  return { ...deriveReason(outcome, reason), codes: [{ type: "awaits_resend", text }] };
 }
 
 /** Skips a check whose condition passes only because of a correction. Otherwise returns `undefined`. */

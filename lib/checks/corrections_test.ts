@@ -33,6 +33,7 @@ Deno.test("a failure that is newer than its schedule is a warning without an act
 /** Runs a check with its condition, on a host with a process in doubt. */
 async function runStored({ type, fields, ...common }) {
   const host = new FakeHost();
+  host.files.set("/opt/native/worker", "\x7fELF");
   host.running.push(processEntry({ pid: 7, executable: "/bin/perl", command: "worker:" }));
   const time = new VirtualTime();
   const prober = new Prober({ host, clock: time, timers: time });
@@ -61,4 +62,16 @@ Deno.test("an error that is newer than its schedule is a warning, if the check h
   }
   // This one has failed before.
   assertEquals(await runStored({ ...doubted, fields: { path: "/opt/worker" } }), "error");
+});
+
+Deno.test("an error that has become a failure neither ends its alert nor starts its action", async () => {
+  const stored = {
+    type: "process_running",
+    fields: { path: "/opt/native/worker" },
+    sentWith: { release: "0.11.0" },
+  };
+  assertEquals(await runStored(stored), "error");
+  assertEquals(await runStored({ ...stored, severity: "warning" }), "error");
+  assertEquals(await runStored({ ...stored, action: undefined }), "fail");
+  assertEquals(await runStored({ ...stored, sentWith: { release: "0.12.0" } }), "fail");
 });

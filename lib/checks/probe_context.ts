@@ -208,6 +208,8 @@ export type ProbeOutcome =
      * The release that corrected this verdict, if earlier releases had a different one. See `corrections.ts`.
      */
     readonly correctedIn?: Release | undefined;
+    /** With `correctedIn`: whether the outcome was `error` before that release. */
+    readonly wasError?: boolean | undefined;
   }
   & Pick<CheckResult, "performance" | "compared" | "parts" | "output" | "validateOutput" | "copy">;
 

@@ -145,13 +145,16 @@ const TABLE = {
   },
   "Perl that moves, started from above": {
     start: `CODE='chdir "/"' exec perl blog/$N.pl`,
-    doubts: ["blog/$N.pl"],
-    misses: ["shop/$N.pl"],
+    doubts: ["blog/$N.pl", "shop/$N.pl"],
   },
   "Perl that moves, started through a link": {
     start: `ln -s blog current; CODE='chdir "/"' exec perl current/$N.pl`,
     doubts: ["blog/$N.pl", "current/$N.pl"],
-    misses: ["shop/$N.pl"],
+  },
+  "Perl that moves, started through a link elsewhere": {
+    start: `cd shop; ln -s ../blog app; CODE='chdir "/"' exec perl app/$N.pl`,
+    doubts: ["blog/$N.pl"],
+    misses: ["blog/$N.py"],
   },
   "Perl with its path as title": {
     start: `CODE='$0 = "$ENV{D}/shop/$ENV{N}.pl --idle"' exec shop/$N.pl`,

@@ -160,7 +160,9 @@ export class WantedProgram {
       // An interpreter adds an extension only if no file has the name as it is written.
       const program = written && inWorkingDirectory(written, process);
       if (program && await this.#isFile(program)) return { program };
-      return await this.#locateScript(completed, process);
+      const identity = await this.#locateScript(completed, process);
+      const isLostModule = identity === UNKNOWN && written === undefined;
+      return isLostModule && !await this.#mayBeModule(completed) ? undefined : identity;
     }
     if (!this.#showsName(process)) return undefined;
     const { executable } = process;
@@ -190,9 +192,7 @@ export class WantedProgram {
 
   async #isWantedArgument(word: string, process: ProcessEntry): Promise<boolean> {
     if (!this.#isNamed(word)) return false;
-    const identity = await this.#locateScript(word, process);
-    if (identity === undefined) return false;
-    const { program } = identity;
+    const { program } = await this.#locateScript(word, process);
     // A plain word that names no file is no path, such as the subcommand in `python3 -m celery worker`.
     if (program === undefined) return /[./]/.test(word);
     if (!await this.matches(program)) return false;
@@ -225,15 +225,13 @@ export class WantedProgram {
     return this.#names.includes(fileName(path));
   }
 
-  /** Resolves with `undefined` if the script is not found, but cannot be the wanted one. */
-  async #locateScript(script: string, process: ProcessEntry): Promise<ProcessIdentity | undefined> {
+  /** A relative path that is not found may be any file of its name, since each of its directories may be a link. */
+  async #locateScript(script: string, process: ProcessEntry): Promise<ProcessIdentity> {
     if (script.startsWith("/")) return await this.#locate(script);
     const open = findOpenScript(process);
     if (open !== undefined) return { program: open };
     const { pid, workingDirectory, inContainer } = process;
-    if (workingDirectory === undefined) {
-      return await this.#mayLeadHere(script) ? UNKNOWN : undefined;
-    }
+    if (workingDirectory === undefined) return UNKNOWN;
     const { host } = this.#context;
     const directory = withoutDeletionMark(workingDirectory);
     const joined = inWorkingDirectory(script, { ...process, workingDirectory: directory });
@@ -245,13 +243,13 @@ export class WantedProgram {
     // Either the script has been deleted, or the process has changed its directory.
     const identity = { program: joined };
     if (this.findOtherRelease(process, identity) || await this.#isAt(joined)) return identity;
-    return await this.#mayLeadHere(script) ? UNKNOWN : undefined;
+    return UNKNOWN;
   }
 
-  /** Whether a relative path leads to the wanted file from a directory above it, as `http/server.py` may not. */
-  async #mayLeadHere(script: string): Promise<boolean> {
+  /** Whether the path of a module leads to the wanted file from a directory above it, as `http/server.py` may not. */
+  async #mayBeModule(module: string): Promise<boolean> {
     if (this.#isBefore12) return true;
-    const tail = `/${script}`.replace(/^.*\/\.\.(?=\/)/s, "").replace(/\/(?:\.?\/)+/g, "/");
+    const tail = `/${module}`;
     const paths = [this.#path, this.#real ?? this.#path];
     if (paths.some((path) => `/${path}`.endsWith(tail) || tail.endsWith(path))) return true;
     // A part of a path says nothing about the directories before it.

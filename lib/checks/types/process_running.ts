@@ -108,12 +108,12 @@ export const PROCESS_RUNNING: CheckType = defineCheckType({
       const broadMatch = await ignoreHostError(
         describeBroadMatch(wanted, { found, hasPassed }, run),
       );
-      const correctedIn = await findRelease(wanted, run, (status) => status !== outcome.status);
-      return { ...withBroadMatch(outcome, broadMatch), ...correctedIn && { correctedIn } };
+      const correction = await findCorrection(wanted, run, (status) => status !== outcome.status);
+      return { ...withBroadMatch(outcome, broadMatch), ...correction };
     } catch (error) {
       return await markNewError(
         error,
-        () => findRelease(wanted, run, (status) => status === "pass"),
+        async () => (await findCorrection(wanted, run, (status) => status === "pass"))?.correctedIn,
       );
     }
   },
@@ -158,17 +158,18 @@ async function judge(
 }
 
 /** The latest release since the schedule was sent, before which the check had a status that `isSought`. */
-async function findRelease(
+async function findCorrection(
   wanted: WantedProcess,
   run: SearchRun,
   isSought: (status: ProbeOutcome["status"]) => boolean,
-): Promise<WantedProcess["before"]> {
+): Promise<Pick<ProbeOutcome, "correctedIn" | "wasError"> | undefined> {
   for (const before of ["0.12.0", "0.11.0", "0.9.0"] as const) {
     if (!run.context.isSentBefore?.(before)) return undefined;
     // Only release 0.11.0 depended on the scan.
     const isUnread = before === "0.12.0" && run.view.listed.list.hasScanFailed;
     const earlier = isUnread ? undefined : await ignoreHostError(judge({ ...wanted, before }, run));
-    if (isSought(earlier?.outcome.status ?? "error")) return before;
+    if (!isSought(earlier?.outcome.status ?? "error")) continue;
+    return { correctedIn: before, ...earlier === undefined && { wasError: true } };
   }
   return undefined;
 }

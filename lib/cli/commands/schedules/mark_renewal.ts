@@ -80,10 +80,13 @@ export async function warnOfWaitingRepairs(
 ): Promise<void> {
   if (isRenewed(wanted, (await apiOf(context).entry(RENEWALS, name)).entry?.value)) return;
   const { members } = await apiOf(context).status();
+  const acting = new Set(
+    wanted.stored.checks.filter(({ action }) => action !== undefined).map(({ name }) => name),
+  );
   const waiting = members.filter((each) => wanted.members.includes(each.name)).flatMap((member) =>
     member.runs.filter(({ schedule }) => schedule === name).flatMap(({ checks }) => checks)
-      .filter(({ result: { outcome } }) =>
-        outcome.status !== "error" && findCode(outcome, "awaits_resend")
+      .filter(({ result: { check, outcome } }) =>
+        (outcome.status !== "error" || acting.has(check)) && findCode(outcome, "awaits_resend")
       )
       .map(({ result }) => ({ check: result.check, member: member.name }))
   );
