@@ -83,6 +83,8 @@ export interface SeenPackages {
   readonly seesAllHolds?: boolean;
   /** Whether a `version` takes along the packages that must have it too. Only apt needs to be asked for that. */
   readonly bringsSiblings?: boolean;
+  /** Whether it does so only once the schedule is sent again. */
+  readonly awaitsResend?: boolean | undefined;
   readonly packages: readonly SeenPackage[];
   /** The packages that an installation must not pull in, as `PATTERN[=VERSION]`. */
   readonly unwanted?: readonly string[];
@@ -199,8 +201,8 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
     const unwanted = open.length === 0 ? [] : await listUnwanted(catalog, manager, context);
     const { hasNewLists } = context;
     // apt has refused such a repair of an earlier release, and an upgrade alone must install nothing.
-    const bringsSiblings = tool.name === "apt" && !context.isSentBefore?.("0.12.0");
-    const rules = { unwanted, seesAllHolds, bringsSiblings };
+    const awaitsResend = context.isSentBefore?.("0.12.0");
+    const rules = { unwanted, seesAllHolds, bringsSiblings: tool.name === "apt", awaitsResend };
     return { tool: tool.name, hasNewLists, packages: all, file, ...rules };
   },
   plan(fields, seen) {
@@ -237,17 +239,16 @@ export const PACKAGE_REPAIR: RepairType<SeenPackages> = {
 function listVersionRules(
   { choice }: SeenPackage,
   { version, allow_downgrade }: FieldValues,
-  { bringsSiblings }: SeenPackages,
+  { bringsSiblings, awaitsResend }: SeenPackages,
 ): string[] {
   if (choice?.chosen === undefined) return [];
   const { name } = choice.chosen;
-  const hasSiblings = bringsSiblings && version !== undefined;
+  const rules = choice.isDowngrade ? [`--downgrade=${name}`] : [];
+  if (!bringsSiblings || version === undefined) return rules;
+  const prefix = awaitsResend ? "--later-" : "--";
   // A sibling may need a downgrade although the package itself is new.
-  const mayDowngrade = choice.isDowngrade || (hasSiblings && allow_downgrade === true);
-  return [
-    ...mayDowngrade ? [`--downgrade=${name}`] : [],
-    ...hasSiblings ? [`--siblings=${name}`] : [],
-  ];
+  if (allow_downgrade === true && !choice.isDowngrade) rules.push(`${prefix}downgrade=${name}`);
+  return [...rules, `${prefix}siblings=${name}`];
 }
 
 /**
