@@ -20,7 +20,7 @@ import type {
   Ownership,
   SurveyDirectory,
 } from "../../../base/platform/folders.ts";
-import { isSharedFolder } from "../../../checks/repairs/system_folders.ts";
+import { isDistributionFolder, isSharedFolder } from "../../../checks/repairs/system_folders.ts";
 import { type ExtraPath, STAGED_PREFIX } from "../../../checks/writer/operations.ts";
 import { type FingerprintOptions, Fingerprints } from "../../../model/fingerprints.ts";
 import { Seals, SMALL_READS_MAX } from "../../../model/seals.ts";
@@ -147,7 +147,9 @@ class FolderComparison {
           obstacles.push(`${path} is a directory, and the source has a ${entry.type}: ${why}`);
         }
       } else if (old !== undefined && entry.type === "directory") {
-        inTheWay.push({ path, isDirectory: false });
+        const obstacle = this.#describeSystemLink(path, old);
+        if (obstacle === undefined) inTheWay.push({ path, isDirectory: false });
+        else obstacles.push(obstacle);
       }
       const what = old === undefined ? "" : this.#describe(entry, old);
       if (old !== undefined && what === "") continue;
@@ -174,6 +176,14 @@ class FolderComparison {
     else this.#fingerprints.saveWithEarlier(list);
     seals?.save();
     return { entries, inTheWay, extra, obstacles, listed: this.#listed, sparesSystemFolder };
+  }
+
+  /** Why a directory must not replace what is at a path; `undefined` if it may. */
+  #describeSystemLink(path: string, { type, linkTarget }: EntryStatus): string | undefined {
+    const whole = joinEntryPath(this.#wanted.path, path);
+    if (type !== "symlink" || !isDistributionFolder(whole)) return undefined;
+    return `${whole} is a system link to ${linkTarget}, and the source has a directory: ` +
+      `exclude /${path}, and copy that directory to the link's target`;
   }
 
   #keepsAttributes({ type, path }: ListEntry, old: EntryStatus | undefined): boolean {

@@ -277,6 +277,25 @@ Deno.test("existing system directories keep their owner and mode at any depth", 
   assertEquals(find("/opt/wiki").counts.change, 5);
 });
 
+Deno.test("a directory replaces a link, but not one of the system", () => {
+  const disk = new MemoryFolders();
+  for (const name of ["man", "share/icons/wiki"]) {
+    disk.put(`/source/${name}/page`, "x");
+    for (const top of ["/usr/local", "/opt/wiki"]) {
+      disk.put(`${top}/${name}`, { type: "symlink", mode: 0o777, linkTarget: "share/man" });
+    }
+  }
+  const find = (path: string, exclude = []) =>
+    prepare(disk, { path, exclude, deletes: false, keepsTop: true }).find().obstacle;
+  assertEquals(
+    find("/usr/local"),
+    "/usr/local/man is a system link to share/man, and the source has a directory: " +
+      "exclude /man, and copy that directory to the link's target",
+  );
+  assertEquals(find("/usr/local", ["/man"]), undefined);
+  assertEquals(find("/opt/wiki"), undefined);
+});
+
 Deno.test("a new page changes few chunks of a large site", () => {
   const disk = new MemoryFolders();
   for (let page = 0; page < 1_000; page++) disk.put(`/source/${page}`, `${page}`.repeat(300));
