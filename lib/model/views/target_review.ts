@@ -100,7 +100,7 @@ export function findNearestName(name: string, members: readonly MemberInfo[]): s
   return reviewNames([name], members.map((member) => member.name))[0]?.nearest;
 }
 
-/** The first name or pattern that matches none of the `members`, and is a near miss of one of those in `meant`. */
+/** The first name or pattern that matches none of the `members`, and is a near miss or another spelling of one in `meant`. */
 export function findMistypedName(
   nodes: readonly string[],
   members: readonly MemberInfo[],
@@ -109,10 +109,20 @@ export function findMistypedName(
   if (meant.length === 0) return undefined;
   const names = members.map(({ name }) => name);
   for (const { typed, isNearMiss } of reviewNames(nodes, names)) {
+    const spelled = meant.find((name) => isOtherSpelling(typed, name));
+    if (spelled !== undefined) return { typed, nearest: spelled };
     const [doubt] = isNearMiss ? reviewNames([typed], meant) : [];
     if (doubt?.isNearMiss) return { typed, nearest: doubt.nearest! };
   }
   return undefined;
+}
+
+/** Whether a text has a name with other leading zeros, with or without a domain, or in a list that lacks its commas. */
+function isOtherSpelling(typed: string, name: string): boolean {
+  const normalize = (text: string) => `${text.toLowerCase().replace(/(?<!\d)0+(?=\d)/g, "")}.`;
+  const known = normalize(name);
+  const words = typed.split(/[\s;]+/).map(normalize);
+  return words.some((word) => word.startsWith(known) || known.startsWith(word));
 }
 
 /** As `mistake` in `TargetReview`, for conditions that are not those of a flag. */

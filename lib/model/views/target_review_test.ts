@@ -113,7 +113,11 @@ Deno.test("a name is mistyped only if it resembles a member that is meant", () =
   const find = (name, meant) => findMistypedName(["lb-1", name], FLEET, meant)?.nearest;
   assertEquals([find("wbe-1", ["web-1"]), find("wbe-*", ["web-1"])], ["web-1", "web-*"]);
   assertEquals(find("wbe-1", ["lb-1"]), undefined);
-  for (const name of ["web-2", "web-1b", "mail-1", "web-1"]) {
+  for (const name of ["web-01", "web-1.example.com", "web-1 db-1"]) {
+    assertEquals([find(name, ["web-1"]), find(name, ["lb-1"])], ["web-1", undefined], name);
+  }
+  assertEquals(find("mail", ["mail.example.com"]), "mail.example.com");
+  for (const name of ["web-2", "web-10", "web-1b", "mail-1", "web-1"]) {
     assertEquals(find(name, ["web-1"]), undefined, name);
   }
 });
