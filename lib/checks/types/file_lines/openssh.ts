@@ -19,16 +19,18 @@ export function isOpensshPath(path: string): boolean {
 }
 
 /**
- * Warns if a new option lands in an existing block. An item that indents its line, or places it with
- * `before`, means that block.
+ * Warns if a new option lands in an existing block, also in place of an indented one. An item that indents
+ * its line, places it with `before`, or has `each`, means that block.
  */
 export function describeOptionInBlock(
   { lines, changes }: { readonly lines: readonly Line[]; readonly changes: readonly LineChange[] },
   rules: readonly LineRule[],
 ): string | undefined {
-  const added = new Set(
-    changes.filter(({ old }) => BLANK_OR_COMMENT.test(old?.text ?? "")).map(({ line }) => line),
-  );
+  const everywhere = new Set(rules.filter(({ each }) => each).flatMap(listWritten));
+  const isNew = ({ old, line = "" }: LineChange) =>
+    old === undefined || BLANK_OR_COMMENT.test(old.text) ||
+    (measureIndent(old.text) > 0 && !everywhere.has(line));
+  const added = new Set(changes.filter(isNew).map(({ line }) => line));
   const placed = new Set(rules.filter(({ before }) => before !== undefined).flatMap(listWritten));
   const lastOld = lines.findLastIndex(({ number }) => number !== undefined);
   let header: Line | undefined;

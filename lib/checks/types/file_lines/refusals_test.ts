@@ -138,6 +138,8 @@ Deno.test("a new option of OpenSSH warns if it lands in a block that its item do
     [SSHD, `  ${line}`, false],
     [SSHD, ["Match User other", line], false],
     [SSHD, { line: "PasswordAuthentication no", replaces: "^Password" }, false],
+    [`${SSHD}  UseDNS yes\n`, { line, replaces: "UseDNS" }, true],
+    [`${SSHD}  UseDNS yes\n`, { line, replaces: "UseDNS", each: true }, false],
     [`${SSHD}Match all\n`, line, false],
   ];
   for (const [text, lines, warns] of rows) {
