@@ -3,6 +3,7 @@
  * passes while its job never runs, or its rule never applies.
  * @module
  */
+import { join } from "@std/path";
 import type { Problem } from "../../../base/errors.ts";
 import { quote } from "../../../base/quote.ts";
 import { decodeLatin1 } from "../../../base/latin1.ts";
@@ -71,6 +72,20 @@ export function warnOfIgnoredFiles(checks: readonly Check[]): Problem[] {
     if (name.startsWith(".")) return [];
     return listFaults(check, reader, name).map((fault) => ({ check: check.name, ...fault }));
   });
+}
+
+/** Says why cron or sudo will ignore a file that is copied to a path, or into a directory under its own `name`. */
+export function warnOfIgnoredCopy(destination: string, name: string): string | undefined {
+  for (const path of [join(destination), join(destination, name)]) {
+    const filled = path.replace(REFERENCE, "x");
+    const reader = READERS.find((each) => each.path.test(filled));
+    if (reader?.name === undefined) continue;
+    const written = reader.path.exec(filled)![1] ?? "";
+    if (written.startsWith(".") || !reader.name.wrong.test(written)) return undefined;
+    const { advice, program = reader.program } = reader.name;
+    return `${program} ignores the file ${quote(path)}; in its name, ${advice}`;
+  }
+  return undefined;
 }
 
 function listFaults({ fields }: Check, reader: FileReader, name: string): Problem[] {

@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { loadChecks } from "./load.ts";
+import { warnOfIgnoredCopy } from "./ignored_files.ts";
 
 const JOB = "5 * * * * root true";
 const FILES = { whole: `${JOB}\n`, cut: JOB, open: "5 * * * * root {{ node.name }}" };
@@ -56,5 +57,16 @@ Deno.test("a file that cron or sudo will ignore gets a warning, and no other doe
   ];
   for (const [path, fields, expected] of rows) {
     assertEquals(await listWarned({ path, ...fields }), expected, JSON.stringify([path, fields]));
+  }
+});
+
+Deno.test("a copy warns of a name that cron or sudo will ignore", () => {
+  const warning = 'sudo ignores the file "/etc/sudoers.d/a.conf"; in its name, use no ".", ' +
+    'and no "~" at its end';
+  for (const path of ["/etc/sudoers.d", "/etc/sudoers.d/", "/etc/sudoers.d/a.conf"]) {
+    assertEquals(warnOfIgnoredCopy(path, "a.conf"), warning);
+  }
+  for (const path of ["/etc/sudoers.d/a", "/etc/sudoers", "/etc/cron.d/{{node.name}}", "/etc"]) {
+    assertEquals(warnOfIgnoredCopy(path, "a.conf"), undefined, path);
   }
 });

@@ -51,6 +51,9 @@ export async function planCopy(context: ContextOf<"copy">): Promise<PlannedChang
   if (warning) warn(context, `flag -validate ${warning}`);
   const listing = await readLargeSource(context, source, destination);
   if (listing?.type === "folder") return await planFolder(context, listing, destination);
+  const { warnOfIgnoredCopy } = await import("../../../checks/language/files/ignored_files.ts");
+  const ignored = warnOfIgnoredCopy(destination, nameOf(source));
+  if (ignored !== undefined) warn(context, ignored);
   const { bytes, mode: sourceMode = NEW_FILE_MODE } = listing
     ? { bytes: undefined, mode: listing.mode }
     : await readSmallSource(context, source);
