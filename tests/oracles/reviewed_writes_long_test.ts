@@ -144,10 +144,15 @@ containerTest("what systemd or apt rejects has not been repaired", async (host, 
   const { show, expect, assertNothingSaved } = await prepare(host, {
     "job.service": JOB,
     "job.timer": timer("daily"),
+    "once.timer": "[Timer]\nOnBootSec=1ms\nAccuracySec=1ms",
+    "once.service": "[Service]\nType=oneshot\nExecStart=/bin/sh -c 'echo run >>/runs'",
+    "idle.socket": `${listen("/run/idle")}\nService=job.service`,
     "each@.timer": timer("%i"),
     "web.service": `${SLEEP}\n[Install]\nWantedBy=multi-user.target`,
   });
-  await host.sh("systemctl start job.timer each@yearly.timer; systemctl enable -q --now web");
+  await host.sh(
+    "systemctl start job.timer once.timer each@yearly.timer; systemctl enable -q --now web",
+  );
   const gcheck = (...args) => host.run(commandOf("gcheck", args));
   const source = (key) => `deb [signed-by=/${key}.gpg] http://127.0.0.1:1/debian stable main`;
 
@@ -155,11 +160,13 @@ containerTest("what systemd or apt rejects has not been repaired", async (host, 
     await expect({
       typo: unit("job.timer", timer("03.30")),
       template: unit("each@.timer", timer("%i 03.30")),
+      once: unit("once.timer", "[Timer]\nOnBootSec=soon"),
       fine: unit("fine.service", JOB),
       fresh: unit("fresh.service", "[Service]\nType=simple"),
     }, {
       typo: /^fail.*undone: systemd cannot load job.timer/,
       template: /^fail.*undone: systemd cannot load each@yearly.timer/,
+      once: /^fail.*undone: systemd cannot load once.timer/,
       fine: /^repaired/,
       fresh: /^repaired.*systemd cannot load fresh.service/,
     });
@@ -167,6 +174,7 @@ containerTest("what systemd or apt rejects has not been repaired", async (host, 
       assertMatch(await show("NextElapseUSecRealtime", name), /\d/);
     }
     await host.sh(`cd ${UNITS}; ! grep 03.30 *.timer && ls fine.service fresh.service`);
+    assertEquals(await host.sh("cat /runs"), "run");
   });
 
   await test.step("a service is rolled back with all the files that it subscribes to", async () => {
@@ -194,6 +202,31 @@ containerTest("what systemd or apt rejects has not been repaired", async (host, 
     await host.sh("echo broken >/etc/apt/apt.conf.d/broken");
     await expect({ more: file(`${SOURCES}/more.list`, "# none") }, /^repaired.*as before/);
     await host.sh(`rm /etc/apt/apt.conf.d/broken ${SOURCES}/more.list`);
+  });
+
+  await test.step("the setting that a socket or a timer needs may move to a drop-in", async () => {
+    await host.sh(`cd ${UNITS}; mkdir idle.socket.d job.timer.d; systemctl start idle.socket`);
+    const bare = unit("idle.socket", "[Socket]\nService=job.service");
+    await expect({ bare }, /^fail.*undone: systemd cannot load idle.socket/);
+    await expect({ socket: service("idle.socket") }, /^pass/);
+    await expect({
+      bare,
+      address: unit("idle.socket.d/a.conf", listen("/run/idle"), { depends_on: "bare" }),
+      timer: unit("job.timer", "[Timer]\nUnit=job.service"),
+      date: unit("job.timer.d/a.conf", "[Timer]\nOnCalendar=daily", { depends_on: "timer" }),
+    }, /^repaired/);
+    await host.sh("grep /run/idle /proc/net/unix");
+    assertMatch(await show("NextElapseUSecRealtime", "job.timer"), /\d/);
+  });
+
+  await test.step("a folder and an edit are rolled back too", async () => {
+    await host.sh(`mkdir /drop-ins; printf '[Service]\\nExecStart=\\n' >/drop-ins/a.conf`);
+    await expect({
+      folder: { type: "directory_equals", path: `${UNITS}/web.service.d`, source: "/drop-ins" },
+      edit: { type: "file_lines", path: `${SOURCES}/new.list`, lines: "deb", format: "plain" },
+    }, /^fail.*undone/);
+    await host.sh(`test ! -e ${UNITS}/web.service.d && apt-cache policy`);
+    assertEquals(await show("LoadState", "web"), "loaded");
   });
 
   await test.step("a schedule may pass through rejected states", async () => {

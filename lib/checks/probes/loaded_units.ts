@@ -10,7 +10,7 @@ export const ACCESS_SETTINGS = ["SocketMode", "SocketUser", "SocketGroup"] as co
 
 const SHOW_SCRIPT = `
   [ -d /run/systemd/system ] || exit 0
-  systemctl show -p Id,Names,LoadState,ActiveState,UnitFileState,FragmentPath \\
+  systemctl show -p Id,Names,LoadState,ActiveState,SubState,UnitFileState,FragmentPath \\
     -p ActiveEnterTimestampMonotonic,Listen,${ACCESS_SETTINGS.join()} -- "$@"
 `;
 
@@ -22,6 +22,7 @@ export interface LoadedUnit {
   readonly file: string;
   readonly loadState: string;
   readonly activeState: string;
+  readonly subState: string;
   readonly unitFileState: string;
   /** A timestamp that changes with each start. */
   readonly activeSince: string;
@@ -54,6 +55,7 @@ function parseUnit(text: string): LoadedUnit {
     file: read("FragmentPath"),
     loadState: read("LoadState"),
     activeState: read("ActiveState"),
+    subState: read("SubState"),
     unitFileState: read("UnitFileState"),
     activeSince: read("ActiveEnterTimestampMonotonic"),
     addresses: readAll("Listen"),

@@ -75,7 +75,7 @@ export function planCall(plan: RepairPlan, options: PlanCallOptions): RepairCall
     ...hasRun ? [] : [toStep(operation)],
     ...operation.done === undefined ? [] : [{ kind: "print", line: operation.done } as const],
   ]);
-  const files = listReloadedFiles(plan);
+  const files = { ...listReloadedFiles(plan), isReviewed: reviewAs !== undefined };
   if (listTriggers(files.written).length > 0) {
     steps.unshift({ kind: "shell", command: programShell(NOTE_UNITS) });
   }

@@ -15,7 +15,7 @@ import { HAS_NEXT_DATE } from "../probes/unit_triggers.ts";
  * - `note_units` records what systemd has loaded.
  * - `revive_units PATTERN…` restarts the stale units that need it. It fails only for a unit that matches a pattern,
  *   and leaves out the units of `--except=UNIT` and their sockets. It restarts a service only with a socket that
- *   matches a `--restored=PATTERN`.
+ *   matches a `--restored=PATTERN`. With `--reviewed`, it leaves out the units that systemd cannot load.
  * - `revive_sockets SERVICE` stops a service if a socket of it is stale, and restarts that socket.
  * - `restart_with_service RUN SOCKET SERVICE` stops the service and restarts the socket. `RUN` runs systemctl.
  *
@@ -74,12 +74,11 @@ should_fire() {
   has_next_date "$1"
 }
 run_job() { systemctl --no-ask-password --job-mode=ignore-requirements "$@" >/dev/null 2>&1; }
+is_rejected() { case $(property LoadState "$1") in bad-setting | error) ;; *) return 1 ;; esac; }
 restart_with_service() {
   # A unit that systemd cannot load would not start again.
   for needed in "$2" "$3"; do
-    case $(property LoadState "$needed") in
-    bad-setting | error) printf '%s\\n' "systemd cannot load $needed"; return 1 ;;
-    esac
+    ! is_rejected "$needed" || { printf '%s\\n' "systemd cannot load $needed"; return 1; }
   done
   others=
   for other in $(list_related TriggeredBy "$3"); do
@@ -124,6 +123,7 @@ revive_units() {
     case $stale in *.socket) holder=$(find_holder "$stale") ;; esac
     for pattern; do
       case $pattern in "--except=$stale" | "--except=$holder") continue 2 ;; esac
+      [ "$pattern" != --reviewed ] || ! is_rejected "$stale" || continue 2
       case --restored=$stale in $pattern) is_restored=1 ;; esac
       case $stale in $pattern) is_own=1 ;; esac
     done

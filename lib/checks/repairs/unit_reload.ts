@@ -60,6 +60,8 @@ export interface ReloadedFiles {
   readonly written?: readonly string[];
   /** The files that a rollback has brought back. The running service of such a socket restarts with it. */
   readonly restored?: readonly string[];
+  /** Whether a review follows, which alone judges a unit that systemd cannot load. A later write may correct it. */
+  readonly isReviewed?: boolean;
   /** The units that are reloaded or restarted next. The reload leaves to them what they restart anyway. */
   readonly subscribers?: readonly { readonly unit: string; readonly verb: Verb }[];
 }
@@ -67,7 +69,7 @@ export interface ReloadedFiles {
 /** Gives a program of this module its arguments. */
 export function forFiles(
   program: ProgramOperation,
-  { written = [], restored = [], subscribers = [] }: ReloadedFiles,
+  { written = [], restored = [], subscribers = [], isReviewed }: ReloadedFiles,
 ): ProgramOperation {
   const toPatterns = (paths: readonly string[]) =>
     listTriggers(paths).map((pattern) => pattern.replaceAll("\\", "\\\\"));
@@ -76,6 +78,7 @@ export function forFiles(
     verb === "restart" || !unit.endsWith(".service")
   );
   const command = [
+    ...isReviewed ? ["--reviewed"] : [],
     ...restarting.map(({ unit }) => `--except=${unit}`),
     ...toPatterns(restored).map((pattern) => `--restored=${pattern}`),
     ...toPatterns(written),

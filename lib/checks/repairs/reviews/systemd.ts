@@ -52,9 +52,9 @@ export class SystemdReview implements ToolReview {
     const problem = `systemd cannot load ${name} (${loadState}); see journalctl -u ${name}`;
     const before = this.#before.get(name);
     if (before?.loadState !== "loaded") return { problem, isWarning: true };
-    // Such a unit stays active, but triggers nothing until it is restarted.
+    // Such a unit stays active, but triggers nothing until it is restarted. An elapsed timer would run its job twice.
     const isDead = /\.(?:socket|timer|path)$/.test(name) &&
-      RUNNING_STATES.includes(before.activeState);
+      RUNNING_STATES.includes(before.activeState) && before.subState !== "elapsed";
     const dependents = this.#sockets.get(name)?.dependents ?? [];
     return { problem, ...isDead && { restart: { unit: name, dependents } } };
   }
