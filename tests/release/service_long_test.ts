@@ -137,6 +137,33 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
     await awaitMembers(web, 3);
   });
 
+  await test.step("-trusted-keys takes only usable keys, and its absence is noticed", async () => {
+    await spare.sh(`gcheck leave; cd /root
+      for name in ada bob; do gcheck keygen -sign -name $name -out $name >$name.pub; done`);
+    const assertJoins = async (flag: string, code: number, text: string) => {
+      const result = await gcheck(spare, `join -trusted-keys /root/${flag}`, token);
+      assertStringIncludes(result.stdout + result.stderr, text);
+      assertEquals(result.code, code, flag);
+    };
+    await assertJoins("ada", 2, "is a private key");
+    await assertJoins("none.pub", 2, "ssh-keygen -t ed25519");
+    assertEquals(await spare.sh("find /etc/gossipcheck -type f"), "");
+    await assertJoins("ada.pub", 0, "has joined");
+    await assertJoins("ada.pub", 0, "nothing was changed");
+    await assertJoins("bob.pub", 2, "add the keys to /etc/gossipcheck/trusted-keys");
+    await spare.sh("rm /root/ada.pub; systemctl restart gossipcheck");
+    assertStringIncludes((await gcheck(spare, "-nodes web-2 run true")).stderr, "give -sign");
+    await spare.sh("gcheck -sign /root/ada -nodes web-2 run true");
+    await eventually(
+      async () =>
+        assertMatch((await gcheck(db, "join", token)).stderr, /web-2 requires signatures/),
+      WAIT,
+    );
+    await gcheck(spare, "leave -sign /root/ada");
+    assertEquals(await spare.sh("find /etc/gossipcheck -type f"), "");
+    await spare.sh(`echo ${token} | gcheck join`);
+  });
+
   await test.step("a host with state starts a cluster without an id, and moves back", async () => {
     await spare.sh("gcheck leave");
     assertStringIncludes((await gcheck(spare, "init")).stderr, "no cluster-id is written");

@@ -6,7 +6,7 @@ import { UsageError } from "../../../base/errors.ts";
 import { parseKeyringFile } from "../../../gossip/wire/keyring.ts";
 import { type Configuration, loadConfiguration } from "../../../daemon/config/configuration.ts";
 import { defaultName } from "../../../daemon/config/daemon_settings.ts";
-import { DEFAULT_CONFIG_FOLDER } from "../../../daemon/config/settings_table.ts";
+import { CLUSTER_FILE, DEFAULT_CONFIG_FOLDER } from "../../../daemon/config/settings_table.ts";
 import { SETUP_MACHINE } from "../../../base/deno/host/setup_machine.ts";
 import { hostname } from "../../../base/deno/host/systemd_unit.ts";
 import { CONFIG_MACHINE } from "../../../base/deno/startup/config_machine.ts";
@@ -53,6 +53,16 @@ export function clusterSource({ given }: Configuration): string | undefined {
   return given.find(({ name, texts }) =>
     /^(keyring-file|encrypt|peers|cluster-id)$/.test(name) && texts.join("")
   )?.source;
+}
+
+/** The files of `init` or `join` that exist. Trusted keys that another file configures are not among them. */
+export async function listSetupFiles(): Promise<string[]> {
+  const given = await configuration().then((found) => found.given, () => []);
+  const hasKeys = given.some(({ name, source, texts }) =>
+    name === "trusted-keys" && source.startsWith(CLUSTER_FILE) && texts[0] === TRUSTED_KEYS_FILE
+  );
+  return [CLUSTER_FILE, KEYRING_FILE, ...hasKeys ? [TRUSTED_KEYS_FILE] : []]
+    .filter((path) => exists(path));
 }
 
 /** Whether the configuration names no cluster; false if it cannot be read. */

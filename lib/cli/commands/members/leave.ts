@@ -6,10 +6,8 @@ import { formatAddress, isLoopback } from "../../../base/address.ts";
 import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
 import { encodeMessage } from "../../../base/msgpack_codec.ts";
 import { printable } from "../../../base/printable.ts";
-import { CLUSTER_FILE } from "../../../daemon/config/settings_table.ts";
 import { SETUP_MACHINE } from "../../../base/deno/host/setup_machine.ts";
 import { runsInUnit, systemctl, unitProperty } from "../../../base/deno/host/systemd_unit.ts";
-import { exists } from "../../../base/deno/storage/exists.ts";
 import { FORGET_RECORD, FORGOTTEN } from "../../../gossip/identity/forgotten.ts";
 import { receiptsText } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
@@ -22,7 +20,7 @@ import {
   clusterSource,
   configuration,
   configuredNodeName,
-  KEYRING_FILE,
+  listSetupFiles,
   requireRoot,
   requireSystemd,
 } from "./host_service.ts";
@@ -47,7 +45,7 @@ export async function leave(context: ContextOf<"leave">): Promise<number> {
       }; leave retires this host, and needs its daemon on loopback`,
     );
   }
-  const files = [CLUSTER_FILE, KEYRING_FILE].filter((path) => exists(path));
+  const files = await listSetupFiles();
   const state = await unitProperty("ActiveState");
   const isStopped = state === "inactive" || state === "failed";
   if (isStopped && files.length === 0 && await unitProperty("UnitFileState") !== "enabled") {

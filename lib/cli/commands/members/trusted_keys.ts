@@ -76,7 +76,7 @@ export function requireTrusted(
 ): void {
   if (keys === undefined || (path !== undefined && includesAll(readKeys(path), keys))) return;
   const remedy = path === undefined
-    ? "sign what the cluster has stored, and then set trusted-keys on each member"
+    ? 'first run "gcheck keys sign" where your key is, and then set trusted-keys on each member'
     : `add the keys to ${path}, and reload the service`;
   throw new UsageError(
     `this host is in the cluster already, but -trusted-keys differs from its configuration: ${remedy}`,
