@@ -1,17 +1,18 @@
 /**
- * Types the quick start of the README on a laptop that reaches three bare servers by SSH, and then the
- * recipes of the manual that follow it.
+ * Types the quick start and the role of the README on a laptop that reaches three bare servers by SSH, and
+ * then the recipes of the manual that follow it.
  */
 import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
 import { missingForContainer } from "../support/hosts/container.ts";
-import { isOutput, stepsOf } from "../support/hosts/document.ts";
-import { awaitMembers } from "../support/hosts/service_hosts.ts";
+import { isOutput, stepsOf, withoutWaits } from "../support/hosts/document.ts";
+import { awaitMembers, WAIT } from "../support/hosts/service_hosts.ts";
 import { bootSshHosts, type } from "../support/hosts/ssh_hosts.ts";
-import { mustRun, TestProcess } from "../support/process.ts";
+import { eventually, mustRun } from "../support/process.ts";
 import { PROJECT } from "../support/programs.ts";
 import { TestCa } from "../support/samples/certificates.ts";
 import { copySources, shell } from "../support/sources.ts";
 import { inTemporaryFolder } from "../support/temporary_folder.ts";
+import { CONTROL_C, TerminalSession } from "../support/terminal.ts";
 
 const read = (page) => Deno.readTextFileSync(PROJECT + page);
 
@@ -21,7 +22,13 @@ function typedBlocks(page) {
     .map(([, block]) => stepsOf(block));
 }
 
-const [[BUILD, ...INSTALLS], [LOG_IN, ...ON_SERVER]] = typedBlocks("README.md");
+const [[BUILD, KEY, ...STEPS], DEPLOY, BAD_CHANGE] = typedBlocks("README.md");
+const INSTALLS = STEPS.slice(0, -2);
+const [SERVER, UI] = STEPS.slice(-2);
+/** What the laptop's shell remembers. */
+const VARIABLES = `${KEY.command}; ${SERVER.command}; `;
+const ROLE = stepsOf(read("README.md")).find(({ name }) => name === "web.yaml");
+const QUESTIONS = /```sh\n(gcheck status[^`]*)```/.exec(read("README.md"))[1];
 const [[REBUILD, UPGRADE, RESTART]] = typedBlocks("docs/guide/upgrading.md");
 const [UNINSTALL] = typedBlocks("docs/guide/install.md");
 const [OWN_TLS, PROXIED, NGINX] = stepsOf(read("docs/guide/web-ui.md"))
@@ -36,9 +43,23 @@ def read(terminal):
     return text
 sys.exit(os.waitstatus_to_exitcode(pty.spawn(sys.argv[2:], read)))`;
 
+/** Makes the packages of /repository available to apt. */
+const ADD_REPOSITORY = `cd /repository
+for file in *.deb; do
+  dpkg-deb -f "$file"
+  printf 'Filename: ./%s\\nSize: %s\\nSHA256: %s\\n\\n' "$file" "$(stat -c %s "$file")" \\
+    "$(sha256sum <"$file" | cut -d ' ' -f 1)"
+done >Packages
+echo 'deb [trusted=yes] file:/repository ./' >/etc/apt/sources.list`;
+
+/** An output as words, so that it may wrap elsewhere. */
+function toWords(lines) {
+  return lines.join(" ").replaceAll(/[;,]/g, "").trim().split(/\s+/).filter(Boolean);
+}
+
 const missing = await missingForContainer();
 
-Deno.test(`the quick start ends with the page${missing ? ` (needs ${missing})` : ""}`, {
+Deno.test(`the quick start ends with a deployed role${missing ? ` (needs ${missing})` : ""}`, {
   ignore: missing !== undefined,
 }, (test) =>
   inTemporaryFolder(async (folder) => {
@@ -49,12 +70,28 @@ Deno.test(`the quick start ends with the page${missing ? ` (needs ${missing})` :
       timeoutMs: 400_000,
     });
     await using hosts = await bootSshHosts(["laptop", "web-1", "web-2", "db-1"], [folder]);
-    const [laptop, web, , db] = hosts.all;
-    const install = (words) => type(laptop, clone, `scripts/install-ssh.sh ${words}`);
+    const [laptop, web, other, db] = hosts.all;
+    const onLaptop = (line) => type(laptop, clone, VARIABLES + line);
+    const install = (words) => onLaptop(`scripts/install-ssh.sh ${words}`);
+    const openTerminal = (line) =>
+      new TerminalSession(laptop.inside({
+        program: "sh",
+        args: ["-c", VARIABLES + line],
+        directory: "/root",
+        environment: { TERM: "xterm", LANG: "C.UTF-8" },
+      }));
+    // In place of "deno task install", which would build the programs again.
+    assertEquals((await install("laptop")).code, 0);
 
     await test.step("a mistake gets one line, and installs nothing", async () => {
+      await laptop.sh("ssh-keygen -q -t ecdsa -N '' -f /ecdsa; head -c 60 ~/.ssh/*.pub >/cut.pub");
       for (
         const [words, status, text] of [
+          ["db-1 init -trusted-keys ~/.ssh/id_ed25519", 1, "is a private key: give its .pub file"],
+          ["db-1 init -trusted-keys /ecdsa.pub", 1, "ssh-keygen -t ed25519"],
+          ["db-1 init --trusted-keys=/cut.pub", 1, "ssh-keygen -t ed25519"],
+          ["db-1 init -trusted-keys /dev/null", 1, "ssh-keygen -t ed25519"],
+          ["db-1 init -trusted-keys /none.pub", 1, "cannot be read"],
           ["db-1 join -tags role=db", 2, "usage:"],
           ["nobody@db-1 init", 1, "cannot log in to nobody@db-1"],
           ["root@db-1 join web-1", 1, "web-1 gives no join token"],
@@ -67,40 +104,77 @@ Deno.test(`the quick start ends with the page${missing ? ` (needs ${missing})` :
     });
 
     for (const { command, output } of INSTALLS) {
-      const { code, stdout, stderr } = await type(laptop, clone, command);
-      assertEquals(code, 0, stdout + stderr);
+      const { code, stdout, stderr } = await onLaptop(command);
+      assertEquals([code, stderr.match(/.*warning.*/)], [0, null], stdout + stderr);
       if (output.length > 0) {
         assertEquals(isOutput(stdout.trim().split("\n"), output), true, stdout);
       }
     }
     await awaitMembers(web, 3);
 
-    await test.step("the link logs in to the page, through the tunnel", async () => {
-      const typed = ON_SERVER.map(({ command }) => `${command}\n`).join("");
-      const args = ["-c", `{ printf %s "$0"; cat; } | ${LOG_IN.command}`, typed];
-      await using session = new TestProcess(laptop.inside({ program: "sh", args }));
-      const link = await session.stdout.wait((line) => line.includes("#login="), {
-        what: "the link",
-      });
-      assertEquals(isOutput([link], ON_SERVER.at(-1).output), true, link);
+    await test.step("the link logs in to the page", async () => {
+      await using session = openTerminal(`exec ${UI.command}`);
+      await session.waitFor(/#login=\S+\n/);
+      const [link] = session.screen.split("\n");
+      assertEquals(isOutput([link], UI.output), true, link);
       const [url, code] = link.split("#login=");
       const get = (path, flags = "") =>
         laptop.sh(`curl -fsS -b /jar -c /jar ${flags} ${url}${path}`);
       assertStringIncludes(await get(""), "page.js");
       await get("api/v1/session", `--json '${JSON.stringify({ code })}'`);
       assertMatch(await get("api/v1/members"), /db-1[^]*web-1[^]*web-2/);
-      await session.endInput();
-      await session.status;
+      await session.type(CONTROL_C);
+      await eventually(() => laptop.sh("! pgrep -x ssh"));
+    });
+
+    await test.step("the role is deployed, and the bad change is rolled back", async () => {
+      for (const host of [web, other]) await host.sh(ADD_REPOSITORY);
+      await laptop.run({ program: "tee", args: [`/root/${ROLE.name}`] }, ROLE.content);
+      for (const { command, output = [] } of [...DEPLOY, ...BAD_CHANGE]) {
+        await using session = openTerminal(command);
+        const { screen } = await session.ended(4 * WAIT.timeoutMs);
+        const actual = withoutWaits(screen.trimEnd().split("\n"));
+        assertEquals(isOutput(toWords(actual), toWords(output)), true, `$ ${command}\n${screen}`);
+      }
+      for (const host of [web, other]) await host.sh("curl -fsS 127.0.0.1:8080");
+      const { code, stdout, stderr } = await onLaptop(`set -e; ${QUESTIONS}`);
+      assertEquals(code, 0, stdout + stderr);
+    });
+
+    await test.step("root on one member cannot run a command on another", async () => {
+      // Its own daemon no longer asks for signatures.
+      const file = "/etc/gossipcheck/config.d/cluster.yaml";
+      await db.sh(`sed -i.signed /^trusted-keys/d ${file}; systemctl restart gossipcheck`);
+      await awaitMembers(db, 3);
+      const { stdout } = await type(db, "/", "gcheck run touch /taken");
+      assertMatch(stdout, /not signed/);
+      const isTaken = (host) => host.sh("test -e /taken && echo yes || echo no");
+      assertEquals(await Promise.all([web, other, db].map(isTaken)), ["no", "no", "yes"]);
+      await db.sh(`mv ${file}.signed ${file}; systemctl restart gossipcheck`);
+    });
+
+    await test.step("a login needs sudo without a password, the group, or a token", async () => {
+      await db.sh("echo 'admin ALL=(ALL) ALL' >/etc/sudoers.d/admin");
+      const list = (flags = "") => onLaptop(`gcheck -server ssh://db-1 ${flags} list-members`);
+      const { code, stderr } = await list();
+      assertMatch(stderr, /^gcheck: sudo on db-1 does not run gcheck without a password.*\n$/);
+      assertEquals(code, 4);
+      await onLaptop("gcheck -sign ~/.ssh/id_ed25519 token create eye -role view -out /eye.token");
+      await eventually(async () =>
+        assertMatch((await list("-token-file /eye.token")).stdout, /alive/)
+      );
+      await db.sh(`groupadd ops; usermod -aG ops admin
+        echo 'token-group: ops' >/etc/gossipcheck/config.yaml; systemctl restart gossipcheck`);
+      assertMatch((await list()).stdout, /alive/);
     });
 
     await test.step("a line can be repeated, also with a password for sudo", async () => {
       const password = "it's $ecret";
       await db.run({ program: "chpasswd", args: [] }, `admin:${password}\n`);
-      await db.sh("echo 'admin ALL=(ALL) ALL' >/etc/sudoers.d/admin");
       const { command } = INSTALLS.at(-1);
-      const unasked = await type(laptop, clone, `setsid -w ${command}`);
+      const unasked = await onLaptop(`setsid -w ${command}`);
       assertStringIncludes(unasked.stderr, "sudo on db-1 needs a password");
-      const args = ["-c", AT_TERMINAL, password, "sh", "-c", command];
+      const args = ["-c", AT_TERMINAL, password, "sh", "-c", VARIABLES + command];
       const { code, stdout } = await laptop.run({ program: "python3", args, directory: clone });
       assertStringIncludes(stdout, "nothing was changed");
       assertNotMatch(stdout, /ecret|earlier build/);
@@ -156,5 +230,11 @@ Deno.test(`the quick start ends with the page${missing ? ` (needs ${missing})` :
       const left = "find /etc /usr/local /var/lib -name '*gossipcheck*' -o -name gcheck";
       assertEquals(await hosts.all[2].sh(left), "");
       await awaitMembers(web, 2);
+    });
+
+    await test.step("a server that joins without the key is warned", async () => {
+      const { code, stderr } = await install("web-2 join web-1");
+      assertMatch(stderr, /db-1, web-1 require signatures.*-trusted-keys FILE/);
+      assertEquals(code, 0);
     });
   }));

@@ -59,7 +59,7 @@ export function findClientCalls(line: string): string[][] {
   for (const [word] of line.matchAll(SHELL_WORD)) {
     if (word.startsWith("#")) break;
     if (/^(\d?[<>]|[|;&()])/.test(word)) call = undefined;
-    else if (call !== undefined) call.push(word.replaceAll(/'([^']*)'|"([^"]*)"/g, "$1$2"));
+    else if (call !== undefined) call.push(expandWord(word));
     else if (word === "gcheck" && !previous.startsWith("-")) {
       call = [];
       calls.push(call);
@@ -67,4 +67,9 @@ export function findClientCalls(line: string): string[][] {
     previous = word;
   }
   return calls;
+}
+
+/** A word as the shell passes it: with the home folder for `~/`, and without quotes. */
+function expandWord(word: string): string {
+  return word.replace(/^~\//, "/home/ada/").replaceAll(/'([^']*)'|"([^"]*)"/g, "$1$2");
 }
