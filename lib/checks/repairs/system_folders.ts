@@ -17,9 +17,9 @@ const SYSTEM_FOLDERS = new RegExp(
 /** Further directories of the distribution, into which many programs install files. */
 const SHARED_FOLDERS = new RegExp(
   "^/(?:" + [
-    "usr/(?:local/)?(?:etc|games|man)",
+    "usr/(?:local/)?(?:etc|games|man(?:/.*)?)",
     "usr/(?:local/)?share/(?:applications|ca-certificates|doc|fonts|info|keyrings|licenses|misc|pixmaps)",
-    "usr/(?:local/)?share/(?:bash-completion|dbus-1|fish|icons|locale|man|polkit-1|zsh)",
+    "usr/(?:local/)?share/(?:bash-completion|dbus-1|fish|icons|locale|man|polkit-1|zsh)(?:/.*)?",
     "(?:usr/(?:local/)?)?lib(?:64)?/(?:[^/]+-linux-gnu\\w*|firmware|modules|pkgconfig|security)",
     "usr/(?:local/)?lib(?:64)?/python3[.\\d]*(?:/(?:dist|site)-packages)?",
     "(?:etc|(?:usr/(?:local/)?)?lib)/(?:systemd(?:/(?:system|user|network))?|udev(?:/rules\\.d)?)",
@@ -33,10 +33,6 @@ const SHARED_FOLDERS = new RegExp(
   "s",
 );
 
-/** The directories below some of those, which programs share too. */
-const SHARED_TREES =
-  /^\/usr\/(?:local\/)?(?:man|share\/(?:bash-completion|dbus-1|fish|icons|locale|man|polkit-1|zsh))\//;
-
 /** Whether an absolute path without `.`, `..` and a last slash is a folder such as `/etc`. */
 export function isSystemFolder(path: string): boolean {
   return SYSTEM_FOLDERS.test(path);
@@ -47,11 +43,6 @@ export function isSystemFolder(path: string): boolean {
  * owns `/usr/local/bin` or `/etc/cron.d` can run code as root.
  */
 export function isSharedFolder(path: string): boolean {
-  return isDistributionFolder(path) || SHARED_TREES.test(path);
-}
-
-/** Whether the distribution provides this directory, so that a link in its place, such as `/var/run`, must stay. */
-export function isDistributionFolder(path: string): boolean {
   return isSystemFolder(path) || SHARED_FOLDERS.test(path);
 }
 

@@ -274,26 +274,26 @@ Deno.test("existing system directories keep their owner and mode at any depth", 
   const { lines, sparesSystemFolder } = find("/usr/local");
   assertEquals(lines.map(({ path }) => path), ["bin/wiki", "sbin/", "share/wiki/"]);
   assertEquals(sparesSystemFolder, true);
-  assertEquals(find("/opt/wiki").counts.change, 5);
+  assertEquals(find("/usr/local").counts.change, 5);
 });
 
 Deno.test("a directory replaces a link, but not one of the system", () => {
   const disk = new MemoryFolders();
-  for (const name of ["man", "share/icons/wiki"]) {
+  for (const name of ["man", "run"]) {
     disk.put(`/source/${name}/page`, "x");
-    for (const top of ["/usr/local", "/opt/wiki"]) {
-      disk.put(`${top}/${name}`, { type: "symlink", mode: 0o777, linkTarget: "share/man" });
+    for (const top of ["/usr/local", "/var"]) {
+      disk.put(`${top}/${name}`, { type: "symlink", mode: 0o777, linkTarget: `/${name}` });
     }
   }
   const find = (path: string, exclude = []) =>
     prepare(disk, { path, exclude, deletes: false, keepsTop: true }).find().obstacle;
   assertEquals(
-    find("/usr/local"),
-    "/usr/local/man is a system link to share/man, and the source has a directory: " +
-      "exclude /man, and copy that directory to the link's target",
+    find("/var"),
+    "/var/run is a system link to /run, and the source has a directory: " +
+      "exclude /run, and copy that directory to the link's target",
   );
-  assertEquals(find("/usr/local", ["/man"]), undefined);
-  assertEquals(find("/opt/wiki"), undefined);
+  assertEquals(find("/var", ["/run"]), undefined);
+  assertEquals(find("/usr/local"), undefined);
 });
 
 Deno.test("a new page changes few chunks of a large site", () => {
