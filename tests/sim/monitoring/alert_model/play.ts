@@ -399,7 +399,7 @@ class Player implements Disposable {
 
   #ran(
     member: WorldDaemon,
-    { schedule, results, held, pending, repeated, due, durationMs }: ScheduleRan,
+    { schedule, version, results, held, pending, repeated, due, durationMs }: ScheduleRan,
   ): void {
     const decided = results.filter(({ check }) => !pending?.has(check) && !repeated?.has(check));
     const outcomes = Object.fromEntries(decided.map(({ check, outcome, compared }) => [check, {
@@ -411,7 +411,10 @@ class Player implements Disposable {
     }]));
     const slow = this.#slowMs.has(member.name) && { slowMs: durationMs };
     const startMs = this.#world.nowMs - durationMs;
-    this.#note({ type: "run", node: member.name, schedule, outcomes, startMs, ...slow });
+    const latest = this.#first.daemon.schedules.list().find(({ name }) => name === schedule);
+    const outdated = latest?.version.hash !== version.hash && { isOutdated: true as const };
+    const run = { node: member.name, schedule, outcomes, startMs, ...slow, ...outdated };
+    this.#note({ type: "run", ...run });
     for (const { check } of decided) this.#advance(member, check);
   }
 

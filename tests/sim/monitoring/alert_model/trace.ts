@@ -31,6 +31,8 @@ export type Fact =
     outcomes: Record<string, Outcome>;
     startMs: number;
     slowMs?: number;
+    /** Set if a member that has just booted has run the version from before its outage. */
+    isOutdated?: true;
   }
   | { type: "repair"; node: string; check: string }
   /** The drain of a member has changed. */

@@ -406,7 +406,7 @@ export class Truth {
     if (version === undefined) return;
     // A slow run may have begun with the version before, or under a hold.
     const startMs = atMs - slowMs + 1;
-    if (startMs >= version.sinceMs) member.current.add(schedule);
+    if (startMs >= version.sinceMs && !run.isOutdated) member.current.add(schedule);
     for (const [check, state] of member.checks) {
       const [of, name] = check.split("/");
       if (of !== schedule) continue;
