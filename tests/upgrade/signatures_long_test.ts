@@ -76,3 +76,21 @@ testLastRelease(
     fleet.assertAllRead();
   },
 );
+
+testLastRelease("a deploy sends nothing if a member of %s will refuse its key", async (release) => {
+  await using fleet = await Fleet.create(release, { signed: true });
+  const [key, both] = [fleet.path("bea.key"), fleet.path("both")];
+  const line = await mustRun(CURRENT.command("gcheck", ["keygen", "-sign", `-out=${key}`]));
+  Deno.writeTextFileSync(both, Deno.readTextFileSync(fleet.path("trusted")) + line);
+  await fleet.add("old", release);
+  fleet.settings.flags.splice(0, 1, `-trusted-keys=${both}`);
+  await fleet.add("a", CURRENT);
+  await fleet.converged();
+  const { deploy, run } = operate(fleet);
+  const [command, file] = deploy("good");
+  for (const nodes of ["a", "*"]) {
+    const text = await run([command, file, `-nodes=${nodes}`, `-sign=${key}`], 1);
+    assertMatch(text, /gcheck: old .* is not a key that this node trusts.* nothing was sent/);
+  }
+  assertEquals((await fleet.json("a", ["deployments"])).deployments, []);
+});

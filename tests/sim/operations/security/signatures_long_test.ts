@@ -1,5 +1,7 @@
 /** Signatures among whole daemons: what `status` shows, `keys sign`, and deploys that a member would refuse. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+// Commands load these after their first request, while virtual time would pass.
+import "../../../../lib/cli/access/signing_key.ts";
 import "../../../../lib/cli/commands/sign_entries.ts";
 import { packTemplate } from "../../../../lib/checks/templates/packed.ts";
 import { toPlain } from "../../../../lib/cli/access/stored_entries.ts";
