@@ -42,6 +42,7 @@ import { openClusterState } from "./cluster_state.ts";
 import { Core, type Resources } from "./core.ts";
 import type { DaemonEvents } from "./events.ts";
 import { FactWatch } from "./fact_watch.ts";
+import { startGraphs } from "./graphs.ts";
 import { GuardedRuns } from "./batches/guarded_runs.ts";
 import { serveAgentCheck } from "../operations/drains/agent_check.ts";
 import { serveHealth } from "../operations/drains/member_health.ts";
@@ -199,6 +200,11 @@ export class Daemon {
     this.#deployments = deployments;
     this.schedules = schedules;
     this.fleet = fleet;
+    const readGraphs = startGraphs(core, {
+      catalog: stores.catalog,
+      schedules,
+      values: running.values,
+    });
 
     // Ends each `gcheck ack` when its problems are over.
     const ackReviews = new AckReviews({
@@ -275,6 +281,7 @@ export class Daemon {
       replaced: replacedFiles,
       secrets: stores.secrets,
       deployments,
+      readGraphs,
       notices: this.#notices,
     });
     events.on("trust_changed", () => this.#reconsiderTrust());

@@ -46,6 +46,7 @@ export interface HttpParts extends
     | "metrics"
     | "readReceivers"
     | "readHostFigures"
+    | "readGraphs"
     | "cluster"
   > {
   readonly events: DaemonEvents;

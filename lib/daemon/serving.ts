@@ -9,6 +9,7 @@ import { ClientServer } from "./api/server.ts";
 import { Steering } from "./api/steering.ts";
 import type { Deployments } from "../operations/deployments/deployments.ts";
 import type { Fleet } from "../monitoring/collectors/fleet.ts";
+import type { GraphsReader } from "../monitoring/collectors/graphs/gather.ts";
 import { type HostFiguresReader, serveHostFigures } from "../monitoring/collectors/host_figures.ts";
 import { judgedView } from "../monitoring/collectors/judged_view.ts";
 import { serveReceiverStates } from "../monitoring/collectors/receiver_states.ts";
@@ -42,6 +43,7 @@ export interface Served {
   readonly replaced: Pick<ReplacedFiles, "list">;
   readonly secrets: SecretService;
   readonly deployments: Deployments;
+  readonly readGraphs: GraphsReader;
   readonly notices: Pick<Notices, "gather">;
 }
 
@@ -154,6 +156,7 @@ export class Serving {
       cluster: this.#core.cluster,
       readReceivers: this.#readReceivers,
       readHostFigures: this.#readHostFigures,
+      readGraphs: this.#served.readGraphs,
       tokens,
       sessions: this.#core.common.records("http.sessions"),
       events,

@@ -74,6 +74,13 @@ export function measurementsOf(text: string): { name: string; unit: string; valu
   });
 }
 
+/** The unit in which a graph has a value, and the factor that converts to it: `s` for times, `B` for sizes. */
+export function findGraphUnit(unit = ""): { unit: string; factor: number } {
+  const [base, factor = 1] = BASE_UNITS.get(unit) ?? [];
+  if (base === "seconds") return { unit: "s", factor };
+  return base === "bytes" ? { unit: "B", factor } : { unit, factor: 1 };
+}
+
 /** Formats values as `parsePerformance` reads them. Numbers have no exponent and at most 6 decimals. */
 export function formatPerformance(values: readonly PerformanceValue[]): string {
   return values.map(

@@ -7,6 +7,12 @@ import type { Rollout, RolloutOptions } from "./progress.ts";
 
 /** Maximum number of sizes in `-batch-size`. */
 export const STAGE_SIZES_MAX = 32;
+/** The stages of `deploy`: one canary, and then 25 % at a time. */
+export const DEPLOY_STAGES: RolloutOptions = {
+  firstSizes: [{ type: "count", count: 1 }],
+  size: { type: "percent", percent: 25 },
+  maxFailures: 0,
+};
 
 /** Computes the stages for `total` members. A percentage of failures is rounded down. */
 export function resolveRollout(options: RolloutOptions, total: number): Rollout {

@@ -1,5 +1,5 @@
 /**
- * The demo of the web UI: twelve daemons with schedules, failing checks, an audit, repairs, a roll-out,
+ * The demo of the web UI: twelve daemons with schedules, graphs, failing checks, an audit, repairs, a roll-out,
  * changed files, a job, silences and a member that has failed. The services are files in the demo's
  * folder, which plugins read, and each member has a folder there in place of its root.
  * @module
@@ -13,6 +13,8 @@ import { writeShopRole } from "./tour.ts";
 const CRASH_EVERY_MS = 45_000;
 /** The time before each deploy, in which the user can open the link or read the result. */
 const DEPLOY_PAUSE_MS = 20_000;
+/** The interval at which the response times and the lags change. */
+const VARY_EVERY_MS = 2_000;
 const ROLES = { web: 6, db: 3, cache: 3 };
 
 /** The daemons; the first one serves the web UI. */
@@ -27,10 +29,10 @@ export const FLEET_NODES: readonly DemoNode[] = Object.entries(ROLES).flatMap(([
 
 /** The state of each service of a healthy node, as the exit status and the line of a plugin. */
 const HEALTHY = {
-  app: "0 The shop answers in 12 ms | response=12ms;200;1000;0",
-  certificate: "0 The certificate is valid for 71 days | days=71",
-  replication: "0 The replica is 0.2 s behind | lag=0.2s;10;60;0",
-  backup: "0 The last backup is 5 h old | age=5",
+  app: "0 The shop answers | response=60ms;200;1000;0",
+  certificate: "0 The certificate is valid for 71 days | days=71;14:;7:",
+  replication: "0 The replica is up to date | lag=0.2s;10;60;0",
+  backup: "0 The last backup is 5 h old | age=5;26;50",
 };
 
 /** The title and the description of the check of each service. */
@@ -90,9 +92,9 @@ export async function addSchedules(demo: DemoCluster): Promise<void> {
   await add("base", {
     disk: { type: "disk", path: "/", free: ">1M", title: "Space on /" },
     memory: { type: "memory", available: ">1M" },
-    load: { type: "load", load15: "<100" },
+    load: { type: "load", load1: "<100" },
     hosts_file: { type: "file_exists", path: "/etc/hosts" },
-  }, ["-every=1m"]);
+  }, ["-every=20s"]);
   await add("shop", {
     app: { ...plugin("app"), action: restart },
     certificate: plugin("certificate"),
@@ -100,8 +102,38 @@ export async function addSchedules(demo: DemoCluster): Promise<void> {
   await add("database", {
     replication: plugin("replication"),
     backup: plugin("backup"),
-  }, ["-every=10s", "-target=role=db"]);
+  }, ["-every=5s", "-target=role=db"]);
   await demo.until("all checks pass", async () => (await demo.gcheck(["status"])).code === 0);
+}
+
+/** Lets the response times and the lags move, so that their graphs show something, until it is disposed of. */
+export function varyValues(demo: DemoCluster): Disposable {
+  const vary = (path: string, change: (value: number, isPassing: boolean) => number) => {
+    const state = Deno.readTextFileSync(path);
+    const varied = state.replace(
+      /(?<==)[\d.]+/,
+      (value) => change(Number(value), state.startsWith("0")).toFixed(1),
+    );
+    if (varied === state) return;
+    // A plugin must not read a file that is half written.
+    Deno.writeTextFileSync(`${path}.new`, varied);
+    Deno.renameSync(`${path}.new`, path);
+  };
+  const timer = setInterval(() => {
+    FLEET_NODES.forEach(({ name }, index) => {
+      const wave = Math.sin(Date.now() / 15_000 + index);
+      const peak = Math.random() < 0.03 ? 70 : 0;
+      vary(
+        serviceFile(demo, name, "app"),
+        () => 35 + 12 * index + 8 * wave + 8 * Math.random() + peak,
+      );
+      vary(
+        serviceFile(demo, name, "replication"),
+        (lag, isPassing) => isPassing ? 2 + wave + Math.random() : Math.max(61, lag + wave + 0.2),
+      );
+    });
+  }, VARY_EVERY_MS);
+  return { [Symbol.dispose]: () => clearInterval(timer) };
 }
 
 /** Keeps a file on the web servers: a dry run, two versions, and an edit by hand that is overwritten. */
@@ -152,10 +184,10 @@ export async function addTrouble(demo: DemoCluster): Promise<void> {
   await mustRun(demo, ["schedule", "add", "audit", "-file", audit, "-every=1m", "-target=role=db"]);
   await mustRun(demo, ["maintenance", "start", "-nodes=cache-2", "-for=2h", "-comment=New memory"]);
   for (const node of ["db-2", "db-3"]) {
-    const state = "2 The replica is over 60 s behind its primary | lag=214s;10;60;0";
+    const state = "2 The replica is over 60 s behind its primary | lag=62s;10;60;0";
     Deno.writeTextFileSync(serviceFile(demo, node, "replication"), state);
   }
-  const expiring = "1 The certificate expires in 9 days | days=9";
+  const expiring = "1 The certificate expires in 9 days | days=9;14:;7:";
   Deno.writeTextFileSync(serviceFile(demo, "web-4", "certificate"), expiring);
   await mustRun(demo, [
     ...["silence", "add", "-nodes=web-4", "-check=certificate", "-for=8h"],
@@ -192,6 +224,7 @@ async function showDeploys(demo: DemoCluster): Promise<void> {
 export async function serve(demo: DemoCluster): Promise<void> {
   print("[1/3] Adding schedules, and waiting for their first results.");
   await addSchedules(demo);
+  using _varying = varyValues(demo);
   print("[2/3] Changing a configuration file, and editing it by hand on one server.");
   await addChanges(demo);
   print("[3/3] Causing some trouble.");
@@ -199,8 +232,9 @@ export async function serve(demo: DemoCluster): Promise<void> {
   print(`\nOpen this link, which logs in once:\n\n    ${await loginLink(demo)}\n`);
   print("Two replicas lag, a certificate expires, cache-3 is killed, and a roll-out runs. Every");
   print(
-    `${CRASH_EVERY_MS / 1000} s the shop crashes on a web server, and its schedule repairs it.\n`,
+    `${CRASH_EVERY_MS / 1000} s the shop crashes on a web server, and its schedule repairs it.`,
   );
+  print("Select the check app or replication to see its graph.\n");
   const deno = Deno.env.get("npm_command") === "exec" ? `npx -y deno@${Deno.version.deno}` : "deno";
   print(`Another link:     ${deno} task gcheck -server ${demo.server} ui`);
   print(`In the terminal:  ${deno} task gcheck -server ${demo.server} status`);

@@ -22,6 +22,7 @@ const SOURCES = [
   "lib/model/views/records/fleet_records.ts",
   "lib/model/views/records/fetch_records.ts",
   "lib/model/views/availability.ts",
+  "lib/model/views/records/graph_records.ts",
   "lib/model/views/author.ts",
   "lib/model/views/records/schedule_records.ts",
   "lib/model/views/records/secret_records.ts",

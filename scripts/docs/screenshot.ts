@@ -1,7 +1,7 @@
 /**
  * `deno run -A scripts/docs/screenshot.ts`
  *
- * Writes the README's picture of the page, from the fleet of
+ * Writes the pictures of the overview and of a graph, from the fleet of
  * `deno task demo -serve`. Needs Debian's `chromium`, `pngquant` and `fonts-inter`.
  * @module
  */
@@ -15,10 +15,12 @@ import {
   crashApplication,
   FLEET_NODES,
   loginLink,
+  varyValues,
 } from "../demo/fleet.ts";
 import { print } from "../print.ts";
 
-const PATH = "docs/page.png";
+const OVERVIEW_PATH = "docs/page.png";
+const GRAPH_PATH = "docs/graph.png";
 
 /** The steps of a schedule's bar in which a share of its time has failed. */
 const OUTAGES: Readonly<Record<string, Readonly<Record<number, number>>>> = {
@@ -28,7 +30,7 @@ const OUTAGES: Readonly<Record<string, Readonly<Record<number, number>>>> = {
 
 /** The demo is a minute old, so the picture gets a made-up day before the present step. */
 function withPast(record: AvailabilityRecord): AvailabilityRecord {
-  const seconds = record.step_ms / 1_000;
+  const seconds = FLEET_NODES.length * record.step_ms / 1_000;
   const schedules = record.schedules.map(({ schedule, bar: real }) => {
     const past = real.slice(0, -1).map((_, step) => {
       const failing = seconds * (OUTAGES[schedule]?.[step] ?? 0);
@@ -46,6 +48,7 @@ await withDemoCluster(
   { nodes: FLEET_NODES, interrupted: new AbortController().signal },
   async (demo) => {
     await addSchedules(demo);
+    using _varying = varyValues(demo);
     await addChanges(demo);
     await addTrouble(demo);
     await using chromium = await startBrowser();
@@ -71,13 +74,19 @@ await withDemoCluster(
     await page.getByText(/^99\.\d+\s%$/).first().waitFor();
     crashApplication(demo, "web-5");
     await page.getByText("A repair is running").waitFor();
-    await page.screenshot({ path: PATH });
+    await page.screenshot({ path: OVERVIEW_PATH });
     // A repair that still runs would write to the folder while it is removed.
     await page.getByText("A repair is running").waitFor({ state: "detached" });
+    await page.getByRole("link", { name: "app", exact: true }).first().click();
+    await page.locator(".plot canvas").waitFor();
+    await page.locator(".plot").hover();
+    await page.locator(".card", { hasText: "Measured values" }).screenshot({ path: GRAPH_PATH });
     await page.unrouteAll({ behavior: "ignoreErrors" });
   },
 );
-const args = ["--force", "--strip", "--nofs", `--output=${PATH}`, "128", PATH];
-const { success } = await new Deno.Command("pngquant", { args, stderr: "inherit" }).output();
-if (!success) throw new Error(`pngquant cannot reduce ${PATH}`);
-print(`${PATH}: ${Math.round(Deno.statSync(PATH).size / 1000)} KB`);
+for (const path of [OVERVIEW_PATH, GRAPH_PATH]) {
+  const args = ["--force", "--strip", "--nofs", `--output=${path}`, "128", path];
+  const { success } = await new Deno.Command("pngquant", { args, stderr: "inherit" }).output();
+  if (!success) throw new Error(`pngquant cannot reduce ${path}`);
+  print(`${path}: ${Math.round(Deno.statSync(path).size / 1000)} KB`);
+}

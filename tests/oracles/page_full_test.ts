@@ -318,7 +318,7 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
       const deployed = cluster.origin.gcheck(["deploy", write("bad\n", failing)], {
         timeoutMs: 4 * TIMEOUT_MS,
       });
-      await open("", "The new version is on 1 of 2 members");
+      await open("", "0 of 2 members changed, 1 in progress");
       await page.locator(".tile").getByText("changing").waitFor();
       await page.locator(".tile").getByText("waiting").waitFor();
       Deno.writeTextFileSync(gate, "");
@@ -365,7 +365,7 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
     assertStringIncludes(await gcheck("silence", "list"), "ack");
   });
 
-  await step("the page is under 64 KB, and asks no other host", async () => {
+  await step("the page is under 96 KB, and asks no other host", async () => {
     const other = await newPage();
     await other.goto(origin);
     await see(other, "gcheck ui");
@@ -375,7 +375,7 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
     await other.close();
     const bytes = sizes.reduce((sum, size) => sum + size);
     assertLess(10_000, bytes);
-    assertLess(bytes, 64_000);
+    assertLess(bytes, 96_000);
     assertEquals(requested.filter((url) => !url.startsWith(origin)), []);
   });
 

@@ -146,6 +146,8 @@ export const LOG: CheckType = defineCheckType({
     notTried: ["NFS"],
   },
   readsFiles: () => true,
+  listThresholds: ({ count = 0 }) =>
+    typeof count === "number" ? [{ level: "critical", high: count }] : [],
   example: { path: "/var/log/app.log", regex: "ERROR|FATAL", except: "favicon", within: "15m" },
   async probe(fields, context) {
     const { path, unit, within: withinMs } = fields;

@@ -3,7 +3,6 @@
  * @module
  */
 import { formatDuration } from "../../base/duration.ts";
-import type { RolloutOptions } from "../../model/progress.ts";
 import { anyText } from "../flag_values.ts";
 import { defineCommand } from "./command.ts";
 import { NO_DAEMON } from "./exit_codes.ts";
@@ -17,12 +16,6 @@ export const ROLE_EVERY_MS = 300_000;
 export const CANARY_WATCH_MS = 60_000;
 /** The longest time for which it watches the last stage after such a change. */
 export const LAST_WATCH_MS = 30_000;
-/** The stages of `deploy`: one canary, and then 25 % at a time. */
-export const DEPLOY_STAGES: RolloutOptions = {
-  firstSizes: [{ type: "count", count: 1 }],
-  size: { type: "percent", percent: 25 },
-  maxFailures: 0,
-};
 
 const { "batch-size": _size, "stage-delay": _delay, ...SETTINGS } = SCHEDULE_FLAGS;
 

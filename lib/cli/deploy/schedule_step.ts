@@ -16,7 +16,7 @@ import {
 import { sortNames } from "../../model/views/name_list.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
 import type { DeployedScheduleRecord } from "../../model/views/records/plan_records.ts";
-import { DEPLOY_STAGES } from "../definitions/deploy.ts";
+import { DEPLOY_STAGES } from "../../model/stage_sizes.ts";
 import { warn } from "../safety_checks.ts";
 import type { Signer } from "../signed_submission.ts";
 import { apiOf } from "../commands/daemon_replies.ts";

@@ -2,6 +2,7 @@
  * The client's hold on one deployment: it writes the record, renews the lease, and asks the members.
  * @module
  */
+import { STAGES_NOTED } from "../../operations/deployments/next_stages.ts";
 import { UnreachableError } from "../../base/errors.ts";
 import { encodeMessage, tryDecode } from "../../base/msgpack_codec.ts";
 import {
@@ -30,8 +31,8 @@ const RENEW_MS = DEPLOYMENT_LEASE_MS / 5;
 const RETRY_MS = 1_000;
 /** How long a client that ends waits for the release of its lease. */
 const RELEASE_MS = 2_000;
-/** The record names this many stages of a schedule, and this many members of each. */
-const [STAGES_NOTED, NODES_NOTED] = [50, 10];
+/** The record names this many members of each stage. */
+const NODES_NOTED = 10;
 
 /** Someone else has changed or paused a schedule, so its deployment neither continues nor rolls it back. */
 export class Overtaken extends Error {

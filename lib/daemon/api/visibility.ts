@@ -232,7 +232,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   },
   DeploymentRemark: { open: "schedule check count nodes", admin: { reason: "all" } },
   DeploymentSchedule: {
-    open: "schedule change state targeted",
+    open: "schedule change state targeted next_stages",
     parts: { stages: "DeploymentStage" },
     admin: { diff: "all" },
   },

@@ -11,6 +11,7 @@ import type { RequestHandler } from "../api/request_handler.ts";
 import type { PageFiles } from "../../base/platform/page.ts";
 import type { Records } from "../../base/platform/records.ts";
 import type { Clock, Log, Random, Timers } from "../../base/platform/runtime.ts";
+import type { GraphsReader } from "../../monitoring/collectors/graphs/gather.ts";
 import type { HostFiguresReader } from "../../monitoring/collectors/host_figures.ts";
 import type { ReceiverSendersRecord } from "../../model/views/receiver_model.ts";
 import type { Hono } from "../../base/npm/hono.ts";
@@ -45,6 +46,7 @@ export interface HttpContext {
   readonly metrics: MetricSource;
   readonly readReceivers: () => Promise<ReceiverSendersRecord[]>;
   readonly readHostFigures: HostFiguresReader;
+  readonly readGraphs: GraphsReader;
   /** The files of the web UI; absent if the daemon has none. */
   readonly page?: Promise<PageFiles> | undefined;
   readonly clock: Clock;

@@ -98,7 +98,6 @@ export function groupStagedMembers(
   stageIndex: number,
 ): (DeploymentLabel & { readonly nodes: readonly string[] })[] {
   const stages = step.stages!;
-  const isLastStep = record.schedules.findLast((each) => each.stages?.length) === step;
   const isNamed = (remarks: readonly DeploymentRemarkRecord[] = [], node: string) =>
     remarks.some(({ schedule, nodes }) => schedule === step.schedule && nodes.includes(node));
   const labelMember = (node: string): DeploymentLabel => {
@@ -107,27 +106,45 @@ export function groupStagedMembers(
     if (isNamed(record.failures, node)) return { label: "failed", tone: "fail" };
     if (isNamed(record.left_out, node)) return { label: "left out", tone: "warning" };
     // The record does not say in which schedule a member has failed. It was the last one to begin.
-    if (isLastStep && record.failed_nodes?.includes(node)) {
+    if (isLastStep(record, step) && record.failed_nodes?.includes(node)) {
       const label = step.state === "rolled_back" ? `failed, ${whole.label}` : "failed";
       return { label: record.rollback ? "failed" : label, tone: "fail" };
     }
     if (step.state !== "staged") return whole;
-    const isCurrent = record.outcome === "running" && isLastStep &&
-      stageIndex === stages.length - 1;
+    const isCurrent = stages[stageIndex] === findRunningStage(record, step);
     return { label: isCurrent ? "in progress" : "changed", tone: isCurrent ? "busy" : "pass" };
   };
   const groups = Map.groupBy(stages[stageIndex]!.nodes, (node) => labelMember(node).label);
   return Array.from(groups.values(), (nodes) => ({ ...labelMember(nodes[0]!), nodes }));
 }
 
-/** How far the stages of a schedule have come: `1 of 2 members changed`. Undefined if it has none. */
+/** The stage of a schedule that is in progress, if one is. */
+export function findRunningStage(
+  record: DeploymentRecord,
+  step: DeploymentScheduleRecord,
+): DeploymentStageRecord | undefined {
+  const isRunning = record.outcome === "running" && step.state === "staged";
+  return isRunning && isLastStep(record, step) ? step.stages?.at(-1) : undefined;
+}
+
+/** Whether a schedule is the last one whose stages have begun. */
+function isLastStep({ schedules }: DeploymentRecord, step: DeploymentScheduleRecord): boolean {
+  return schedules.findLast((each) => each.stages?.length) === step;
+}
+
+/** How far the stages of a schedule have come: `1 of 6 members changed, 2 in progress`. Undefined if it has none. */
 export function describeReach(
-  { stages = [], targeted }: DeploymentScheduleRecord,
+  record: DeploymentRecord,
+  step: DeploymentScheduleRecord,
 ): string | undefined {
+  const { stages = [], targeted } = step;
   const count = stages.reduce((sum, stage) => sum + stage.count, 0);
   if (count === 0) return undefined;
-  if (targeted === undefined) return `${plural(count, "member")} changed`;
-  return `${count} of ${plural(Math.max(count, targeted), "member")} changed`;
+  const running = findRunningStage(record, step)?.count ?? 0;
+  const changed = targeted === undefined
+    ? plural(count - running, "member")
+    : `${count - running} of ${plural(Math.max(count, targeted), "member")}`;
+  return running > 0 ? `${changed} changed, ${running} in progress` : `${changed} changed`;
 }
 
 /** Whether a deployment will stay as it is, and has left nothing to finish. */

@@ -23,7 +23,10 @@ Deno.test("each member of a stage has its own state", () => {
     const groups = [0, 1].flatMap((at) =>
       groupStagedMembers({ ...fields, schedules: [step] }, step, at)
     );
-    assertEquals(describeReach(step), "4 of 9 members changed");
+    assertEquals(
+      describeReach({ ...fields, schedules: [step] }, step),
+      state === "staged" ? "1 of 9 members changed, 3 in progress" : "4 of 9 members changed",
+    );
     return groups.map(({ nodes, label }) => `${nodes} ${label}`).join("; ");
   };
   const remarks = [{ schedule: "app", count: 1, nodes: ["d"] }];

@@ -60,6 +60,7 @@ export const DEPLOYMENT_RECORD: Codec<DeploymentRecord> = record<DeploymentRecor
     state: oneOf(["waiting", "staged", "deployed", "rolled_back", "skipped"]),
     targeted: optional(count()),
     stages: optional(list(STAGE)),
+    next_stages: optional(list(count())),
     diff: optional(list(TEXT)),
   })),
 });

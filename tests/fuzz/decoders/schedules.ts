@@ -56,6 +56,7 @@ import {
   RUN_SAMPLE,
 } from "../../support/samples/fleet_samples.ts";
 import { type Subject, subject } from "../subject.ts";
+import { MARGIN, VALUES } from "../../../lib/monitoring/collectors/graphs/calls.ts";
 import { HOST_FIGURES } from "../../../lib/monitoring/collectors/host_figures.ts";
 import { RECEIVER_STATES } from "../../../lib/monitoring/collectors/receiver_states.ts";
 import { REPLACED_FILES } from "../../../lib/monitoring/collectors/replaced_files.ts";
@@ -163,6 +164,20 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
   call(HOST_FIGURES, {}, { uptimeS: 9, pendingUpdates: 2, securityUpdates: 1, updatesAtMs: 5 }),
   call(TRUSTED_KEYS, {}, { keys: [new Uint8Array(32)] }),
   call(OWN_NOTICES, {}, [{ type: "omitted", members: ["a"], problem: "more", remedy: "ask" }]),
+  call(MARGIN, { schedule: "a", check: "b" }, {
+    hasValues: true,
+    isFull: false,
+    severity: 1,
+    margin: -0.5,
+    latest: 3,
+  }),
+  call(VALUES, { schedule: "a", check: "b", sampled: [{ label: "lag", unit: "s" }] }, [{
+    label: "lag",
+    unit: "s",
+    isCurrent: true,
+    thresholds: [{ level: "critical", low: 1, high: 2.5, isInverted: true }],
+    segments: [{ agesMs: [9, 0], values: [1.5, -2] }],
+  }]),
   call(RECEIVER_STATES, {}, [{ name: "ops", kind: "webhook", queued: 0, sent: 2, failed: 1 }]),
   call(REPLACED_FILES, { query: QUERY_SAMPLE, before: 9 }, {
     files: [{ node: "a", atMs: 5, path: "/a", check: "a", cause: "drift", difference: "-a" }],

@@ -35,6 +35,7 @@ export interface Query {
   readonly since?: number;
   readonly until?: number;
   readonly limit?: number;
+  readonly offset?: number;
   readonly period?: Period;
   readonly schedule?: string;
   readonly check?: string;
@@ -58,6 +59,10 @@ const PARAMETERS: { readonly [K in keyof Query]-?: (text: string, nowMs: number)
   limit(text) {
     if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
     throw new UsageError(`bad value ${quote(text)}: expected a whole number of at least 1`);
+  },
+  offset(text) {
+    if (/^\d{1,9}$/.test(text)) return Number(text);
+    throw new UsageError(`bad value ${quote(text)}: expected a whole number`);
   },
   period(text) {
     if (Object.hasOwn(PERIODS, text)) return text as Period;

@@ -26,6 +26,7 @@ const PARAMETERS: Readonly<Record<keyof Query, readonly [object, string]>> = {
     { type: "integer", minimum: 1 },
     "Only this many of the newest events, plus any others from the same millisecond.",
   ],
+  offset: [{ type: "integer", minimum: 0 }, "The number of graphs to skip. Default 0."],
   period: [
     { enum: ["hour", "day", "week", "month"] },
     "The period, in 30 steps of 2 minutes, 24 of an hour, 28 of 6 hours, or 30 of a day. Default day.",

@@ -25,6 +25,7 @@ import {
   memberRecord,
   reportRecord,
 } from "../../../model/views/records/json_records.ts";
+import type { GraphsRecord } from "../../../model/views/records/graph_records.ts";
 import type { BatchesRecord, MembersRecord } from "../../../model/views/records/json_types.ts";
 import { isTargeted, unknownName } from "../../../model/views/member_selection.ts";
 import { compareNames } from "../../../model/views/name_list.ts";
@@ -267,6 +268,16 @@ export async function availability(
     period,
     await client.ask({ type: "availability", period, schedule, check }),
   );
+}
+
+/** A page of the graphs of one check. */
+export async function graphs(client: CallerClient, query: Query): Promise<GraphsRecord> {
+  const { schedule, check, offset = 0 } = query;
+  if (schedule === undefined || check === undefined) {
+    throw new HttpError("bad_request", "the parameters schedule and check are required");
+  }
+  mustKnowCheck(query, await client.schedules());
+  return await client.context.readGraphs({ schedule, check, offset });
 }
 
 function mustKnowCheck({ schedule, check }: Query, schedules: readonly ScheduleInfo[]): void {

@@ -215,6 +215,16 @@ export const ROUTES: readonly ApiRoute[] = [
     answer: ({ client, query }) => reads.availability(client, query),
   },
   {
+    name: "getGraphs",
+    method: "GET",
+    path: "/graphs",
+    summary: "The measured values of one check in the last 24 hours; needs schedule and check",
+    query: ["schedule", "check", "offset"],
+    response: "Graphs",
+    isShared: true,
+    answer: ({ client, query }) => reads.graphs(client, query),
+  },
+  {
     name: "listReceivers",
     method: "GET",
     path: "/receivers",

@@ -88,6 +88,11 @@ export interface DeploymentScheduleRecord {
   /** The first 50 stages. Only in the record of a single deployment. */
   readonly stages?: readonly DeploymentStageRecord[];
   /**
+   * While its stages run: the expected sizes of those to come, up to stage 50. Members that need no change or are
+   * down make them fewer. Only in the record of a single deployment.
+   */
+  readonly next_stages?: readonly Integer[];
+  /**
    * The lines of a diff of its settings, checks and files, without confidential ones. Only in the record of a
    * single deployment, for `admin`, and while both versions are stored.
    */

@@ -84,6 +84,11 @@ Deno.test("the API shows and steers a cluster", (t) =>
       assertEquals([member.name, status.results[0].performance.length > 0], ["n01", true]);
       const { hosts } = await api.ok("GET", "/hosts?nodes=n01");
       assertEquals(hosts.map(({ name, uptime_s }: Json) => [name, uptime_s > 0]), [["n01", true]]);
+      const { graphs } = await api.ok("GET", "/graphs?schedule=base&check=disk&offset=0");
+      assertEquals(graphs.map(({ label, lines }: Json) => [label, lines.length]), [
+        ["free", 2],
+        ["free_percent", 2],
+      ]);
       assertEquals(await api.ok("GET", "/receivers"), { receivers: [] });
       assertEquals((await api.ok("GET", "/history/files?since=1h&check=base")).files, []);
       const { nodes } = await api.ok("GET", "/status?passing=false&nodes=n01");

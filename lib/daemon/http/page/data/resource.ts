@@ -29,11 +29,14 @@ interface Read<T> extends Omit<ApiResource<T>, "stale"> {
  *
  * Only one request runs at a time. It is followed by a pause as long as the request took, and at least
  * `pauseMs`, so that a large fleet does not keep the daemon busy.
+ *
+ * If `pauseMs` is a function of the document, the path is polled: it is read again after each pause. A hidden tab
+ * reads nothing.
  */
 export function useResource<T>(
   path: string,
   topics: readonly Topic[],
-  pauseMs = 0,
+  pauseMs: number | ((data: T) => number) = 0,
 ): ApiResource<T> {
   const { connection } = useShell();
   const state = useConnectionState(connection);
@@ -43,11 +46,15 @@ export function useResource<T>(
     let isActive = true;
     let isReading = false;
     let isDue = false;
+    let leastPauseMs = typeof pauseMs === "number" ? pauseMs : 0;
     const readOnce = async () => {
       const { epoch } = connection;
       try {
         const data = await connection.request<T>(path);
         if (isActive) setRead({ path, epoch, data });
+        if (typeof pauseMs === "number") return;
+        leastPauseMs = pauseMs(data);
+        isDue = true;
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         if (!isActive) return;
@@ -70,7 +77,7 @@ export function useResource<T>(
         isDue = false;
         const startMs = performance.now();
         await readOnce();
-        await pause(Math.max(pauseMs, performance.now() - startMs));
+        await pause(Math.max(leastPauseMs, performance.now() - startMs));
       }
       isReading = false;
     };

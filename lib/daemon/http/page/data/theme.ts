@@ -19,3 +19,15 @@ export function toggleTheme(): void {
   }
   applyStoredTheme();
 }
+
+/** Calls back whenever the theme may have changed, until the returned function is called. */
+export function watchTheme(changed: () => void): () => void {
+  const system = matchMedia("(prefers-color-scheme: dark)");
+  const chosen = new MutationObserver(changed);
+  system.addEventListener("change", changed);
+  chosen.observe(document.documentElement, { attributeFilter: ["style"] });
+  return () => {
+    system.removeEventListener("change", changed);
+    chosen.disconnect();
+  };
+}

@@ -7,9 +7,6 @@ import type { AvailabilityRecord, Bar } from "../../../../model/views/availabili
 /** The tone of each of the four numbers in a step. */
 export const STEP_TONES = ["pass", "warning", "fail", "unknown"] as const;
 
-/** A bar keeps this many steps, even if they are empty. */
-const STEPS_MIN = 3;
-
 /** The number of steps since the first one in which any schedule has data. */
 export function countRecordedSteps({ schedules }: AvailabilityRecord): number {
   return Math.max(
@@ -21,19 +18,9 @@ export function countRecordedSteps({ schedules }: AvailabilityRecord): number {
   );
 }
 
-/** Removes the steps before the first data, so that a new cluster shows no empty steps. */
-export function trimSteps(record: AvailabilityRecord): AvailabilityRecord {
-  const length = record.schedules[0]?.bar.length ?? 0;
-  const dropped = Math.max(0, length - Math.max(STEPS_MIN, countRecordedSteps(record)));
-  const trim = <T extends { readonly bar: Bar }>(row: T) => ({
-    ...row,
-    bar: row.bar.slice(dropped),
-  });
-  return {
-    ...record,
-    from: new Date(Date.parse(record.from) + dropped * record.step_ms).toISOString(),
-    schedules: record.schedules.map((row) => ({ ...trim(row), checks: row.checks?.map(trim) })),
-  };
+/** Whether no schedule has data in the first step. The bars then begin with their data. */
+export function isYoung(record: AvailabilityRecord): boolean {
+  return countRecordedSteps(record) < (record.schedules[0]?.bar.length ?? 0);
 }
 
 /** One step of a bar. */
@@ -68,4 +55,16 @@ export function listSteps(
         .filter(({ share }) => share > 0),
     };
   });
+}
+
+/** The steps of a bar without the time before its first data. A bar without data stays as it is. */
+export function trimSteps(steps: readonly BarStep[], stepMs: number): readonly BarStep[] {
+  const index = steps.findIndex(({ filled }) => filled > 0);
+  if (index === -1) return steps;
+  const { fromMs, length, filled, parts } = steps[index]!;
+  const startMs = fromMs + (1 - filled) * length * stepMs;
+  return [
+    { fromMs: startMs, length: filled * length, filled: 1, parts },
+    ...steps.slice(index + 1),
+  ];
 }

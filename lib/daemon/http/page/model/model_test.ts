@@ -13,7 +13,7 @@ import { type ScheduleInfo, stagedVersion } from "../../../../model/views/schedu
 import { skippedCount, verdictCounts } from "../../../../model/views/verdict.ts";
 import { splitLogLines } from "../../../../model/log_reason.ts";
 import { href, parseRoute } from "../data/route.ts";
-import { listSteps, trimSteps } from "./bars.ts";
+import { isYoung, listSteps, trimSteps } from "./bars.ts";
 import {
   batchState,
   describeDuration,
@@ -26,7 +26,7 @@ import {
 } from "./batches.ts";
 import { cellOf, columnsOf, scheduleTone } from "./cells.ts";
 import { isPlainCommand, listChanges, listLatestChanges } from "./changes.ts";
-import { findDeployEnd, listDeployed } from "./deploys.ts";
+import { describeProgress, findDeployEnd, listDeployed } from "./deploys.ts";
 import { eventLabel, eventRows, foldedRows, periodsOf } from "./events.ts";
 import { describeUpdates, exportHosts, sortHosts } from "./hosts.ts";
 import { flappingTexts, sectionsOf } from "./overview.ts";
@@ -661,6 +661,14 @@ Deno.test("a deploy shows each member by its results of the new version, and the
     listDeployed(schedules[0], nodes, new Set(["n5"])).map(({ name, label }) => `${name} ${label}`),
     ["n4 updated", "n1 failing", "n2 checking", "n3 changing", "n0 waiting", "n5 waiting"],
   );
+  assertEquals(
+    describeProgress(listDeployed(schedules[0], nodes, new Set(["n5"]))),
+    "1 of 6 members changed, 2 in progress, 1 failing",
+  );
+  assertEquals(
+    describeProgress(listDeployed(schedules[0], nodes, new Set(["n5"]), 4)),
+    "0 of 6 members changed, 3 in progress, 1 failing",
+  );
   const end = (...changes: string[]) =>
     findDeployEnd("base", changes.map((change) => ({ subject: "schedule", name: "base", change })))
       ?.label;
@@ -670,14 +678,23 @@ Deno.test("a deploy shows each member by its results of the new version, and the
   );
 });
 
-Deno.test("the bars begin with the first data of any schedule, but keep a few steps", () => {
-  const bar = (steps: number) => Array.from({ length: 24 }, (_, at) => [Number(at >= 24 - steps)]);
-  const trim = (...steps: number[]) => {
-    const schedules = steps.map((count) => ({ bar: bar(count) }));
-    const trimmed = trimSteps({ from: new Date(0).toISOString(), step_ms: 1, schedules });
-    return [Date.parse(trimmed.from), trimmed.schedules[0].bar.length];
+Deno.test("the bars of a young cluster are full, and each begins with its first result", () => {
+  const hour = { from: new Date(0).toISOString(), step_ms: 120_000 };
+  const makeBar = (...last: number[]) =>
+    [...Array(30 - last.length).fill(0), ...last].map((seconds) => [seconds, 0, 0, 0]);
+  const trim = (...last: number[]) => {
+    const steps = listSteps(hour, makeBar(...last), { members: 2, nowMs: 3_540_000 });
+    return trimSteps(steps, hour.step_ms)
+      .map(({ fromMs, length, filled }) => [fromMs / 1_000, 120 * length, filled]);
   };
-  assertEquals([trim(1), trim(1, 10), trim(24)], [[21, 3], [14, 10], [0, 24]]);
+  assertEquals(trim(2 * 30), [[3_510, 30, 1]]);
+  assertEquals(trim(2 * 30, 2 * 60), [[3_450, 30, 1], [3_480, 60, 1]]);
+  assertEquals(trim().length, 30);
+  const rows = (...steps: number[]) => steps.map((n) => ({ bar: makeBar(...Array(n).fill(1)) }));
+  assertEquals([rows(1, 29), rows(1, 30)].map((schedules) => isYoung({ schedules })), [
+    true,
+    false,
+  ]);
 });
 
 Deno.test("members that wait for the same thing share a line, which leads to the batch in front", () => {

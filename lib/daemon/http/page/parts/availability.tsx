@@ -8,9 +8,9 @@ import { h, type VNode } from "../../../../base/npm/preact.ts";
 import { type ApiResource, useResource } from "../data/resource.ts";
 import { type PageQuery, type Route, withQuery } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
-import { countRecordedSteps, listSteps, STEP_TONES, trimSteps } from "../model/bars.ts";
+import { countRecordedSteps, isYoung, listSteps, STEP_TONES, trimSteps } from "../model/bars.ts";
 import { TONES } from "../model/tones.ts";
-import { clockText, listText, percentText, spanText, stepText } from "../model/words.ts";
+import { clockText, listText, percentText, stepText } from "../model/words.ts";
 import { rangeOf } from "./history.tsx";
 
 /** Reading the availability queries every member, so it is done at most this often. */
@@ -40,14 +40,13 @@ export function useAvailability(
   const hour = usePeriod(isNew ? "hour" : "");
   const fits = isNew && (!hour.data || countRecordedSteps(hour.data) < PERIODS.hour.steps);
   const shown = fits ? hour : chosen;
-  const data = shown.data && trimSteps(shown.data);
-  return { ...shown, data, isShortened: !!fits || data?.from !== shown.data?.from };
+  return { ...shown, isShortened: shown.data !== undefined && isYoung(shown.data) };
 }
 
 /** The bar of a schedule, or of one of its checks. An empty placeholder is shown while the data loads. */
 export function Bar(
-  { of: { data }, schedule, check, members }: {
-    of: ApiResource<AvailabilityRecord>;
+  { of: { data, isShortened }, schedule, check, members }: {
+    of: ShownAvailability;
     schedule: string;
     check?: string;
     members: readonly MemberStatusRecord[];
@@ -59,8 +58,12 @@ export function Bar(
   if (data === undefined || row === undefined) return <div class="past" />;
   const figure = row.availability === null ? "no data" : percentText(row.availability);
   const applied = members.filter(({ schedules }) => schedules.includes(schedule));
-  const steps = listSteps(data, row.bar, { members: applied.length, nowMs });
-  const startMs = Date.parse(data.from);
+  const all = listSteps(data, row.bar, { members: applied.length, nowMs });
+  const steps = isShortened ? trimSteps(all, data.step_ms) : all;
+  const startMs = steps[0]!.fromMs;
+  const totalLength = steps.reduce((sum, { length }) => sum + length, 0);
+  // A warning counts as available, which an orange bar beside "100 %" does not say by itself.
+  const hasWarnings = steps.some(({ parts }) => parts.some(({ tone }) => tone === "warning"));
   return (
     <div class="past" role="img" aria-label={`Availability in the last ${data.period}: ${figure}`}>
       <div class="steps">
@@ -73,7 +76,7 @@ export function Bar(
             <span
               key={index}
               title={`From ${from}: ${texts.join(", ") || "no data"}`}
-              style={{ flexGrow: length }}
+              style={{ flexGrow: 100 * length / totalLength }}
             >
               {parts.map(({ tone, share }) => (
                 <span
@@ -92,18 +95,17 @@ export function Bar(
         <span>{stepText((startMs + nowMs) / 2, data.period)}</span>
         <span>now</span>
       </div>
+      <small>{row.availability !== null && (hasWarnings ? "with warnings" : "available")}</small>
     </div>
   );
 }
 
 /** Explains the bars, and says what they lack. */
 export function Legend({ of: { data, error, isShortened } }: { of: ShownAvailability }): VNode {
-  const nowMs = useShell().connection.now();
-  const span = data && isShortened && spanText(nowMs - Date.parse(data.from));
   const notes = [
     error && `The availability could not be loaded: ${error.message}.`,
     !!data?.unanswered.length && `The history of ${listText(data.unanswered)} is missing.`,
-    span && `The bars show only the last ${span}: no older results are recorded.`,
+    isShortened && "Each bar begins with its first result.",
   ];
   // The notes are bare text, since a `span` of the legend does not wrap on a phone.
   return (

@@ -5,7 +5,7 @@
 import { labelDeployment, listAftermath } from "../../../../model/views/deployment_story.ts";
 import type { DeploymentRecord } from "../../../../model/views/records/deployment_records.ts";
 import { lengthText } from "../../../../model/views/text/times.ts";
-import { Fragment, h, type VNode } from "../../../../base/npm/preact.ts";
+import { type ComponentChildren, Fragment, h, type VNode } from "../../../../base/npm/preact.ts";
 import { href } from "../data/route.ts";
 import { Card } from "./layout.tsx";
 import { Badge } from "./marks.tsx";
@@ -39,8 +39,10 @@ export function DeploymentSummary({ record }: { record: DeploymentRecord }): VNo
   );
 }
 
-/** The card of a running or failed deployment. */
-export function DeploymentCard({ record }: { record: DeploymentRecord }): VNode {
+/** The card of a deployment. Its children show the progress. */
+export function DeploymentCard(
+  { record, children }: { record: DeploymentRecord; children?: ComponentChildren },
+): VNode {
   const { id, comment, source, outcome } = record;
   const title = `${outcome === "aborted" ? "Failed deployment" : "Deployment"}: ${
     comment ?? source
@@ -53,6 +55,7 @@ export function DeploymentCard({ record }: { record: DeploymentRecord }): VNode 
           <a href={href({ view: "deployments", name: id })}>See its details</a>
         </p>
       </div>
+      {children}
     </Card>
   );
 }

@@ -1,5 +1,5 @@
 /**
- * One check: what to do about it, where it fails and why, its output, its definition and its past.
+ * One check: what to do about it, where it fails and why, its output, its graphs, its definition and its past.
  * @module
  */
 import type {
@@ -18,6 +18,7 @@ import { compareTones, type Tone } from "../model/tones.ts";
 import { counted, describeTarget, groupsOf, timingText } from "../model/words.ts";
 import { Bar, Legend, useAvailability } from "../parts/availability.tsx";
 import { LatestChanges } from "../parts/changes.tsx";
+import { Graphs } from "../parts/graphs.tsx";
 import { ChangesBefore, CheckHistory, Range } from "../parts/history.tsx";
 import { JobRuns } from "../parts/jobs.tsx";
 import { Card, Empty, Fields, Heading, Loaded, Members, Output, Some } from "../parts/layout.tsx";
@@ -94,6 +95,12 @@ export function CheckView(
                 {description && <Description text={description} />}
                 <MemberGroups cells={cells} failures={failures} />
                 <ScheduleNotice schedule={schedule} />
+                <Graphs
+                  key={`${name}/${check}`}
+                  schedule={name}
+                  check={check}
+                  isMeasuring={cells.some(({ result }) => result?.performance?.length)}
+                />
                 <Card title="History" aside={<Range route={route} />}>
                   <div class="lines padded large">
                     {schedule.job ? <JobRuns job={schedule} members={nodes} /> : (

@@ -18,6 +18,7 @@ import {
   labelDeployment,
   listAftermath,
 } from "../../../../model/views/deployment_story.ts";
+import { nameStage } from "../model/deploys.ts";
 import { DeploymentSummary, describeDuration } from "../parts/deployment_summary.tsx";
 import { Card, Caution, Empty, Fields, Heading, Loaded, Members, Some } from "../parts/layout.tsx";
 import { Badge } from "../parts/marks.tsx";
@@ -124,7 +125,7 @@ function Step(
   { record, step }: { record: DeploymentRecord; step: DeploymentScheduleRecord },
 ): VNode {
   const { schedule, change, stages = [], diff } = step;
-  const reach = describeReach(step);
+  const reach = describeReach(record, step);
   const isAdmin = useShell().session.role === "admin";
   const note = change === "removed"
     ? "This removes the schedule."
@@ -138,7 +139,7 @@ function Step(
         {stages.map(({ count, nodes }, index) => (
           <p class="inline" key={index}>
             <span class="muted">
-              {index === 0 && count === 1 ? "Canary" : `Stage ${index + 1}`}
+              {nameStage(index, count)}
             </span>
             {groupStagedMembers(record, step, index).map(({ nodes, ...state }) => (
               <Fragment key={state.label}>

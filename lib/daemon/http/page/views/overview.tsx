@@ -78,7 +78,6 @@ export function Overview({ route }: { route: Route }): VNode {
           return (
             <>
               <Headline status={status} stale={resource.stale} />
-              <Deploys schedules={schedules} />
               {schedules.length === 0
                 ? <FirstSchedule />
                 : problems.map((line) => <Caution key={line}>Incomplete: {line}.</Caution>)}
@@ -92,7 +91,7 @@ export function Overview({ route }: { route: Route }): VNode {
                 <Sections status={status} text={route.query.text} past={past} />
                 <div class="stack">
                   <Rollouts batches={batches} />
-                  <Drained members={nodes} />
+                  <Drained status={status} />
                   <PastDeploys />
                   <LatestChanges
                     members={nodes}
@@ -133,7 +132,7 @@ function Headline({ status, stale }: { status: StatusRecord; stale: boolean }): 
 
 /**
  * The main column. Unacknowledged absences and failures come first, then other problems of members, then the
- * remaining schedules.
+ * remaining schedules. The deployments follow the last failure, and so precede schedules that only warn.
  */
 function Sections(
   { status, text, past }: {
@@ -158,6 +157,13 @@ function Sections(
   const named = text ? members.filter(({ node }) => finds(text, { node })) : [];
   const open = openAbsences(members, status.silences);
   const absent = <Absences key="/absences" members={members} open={open} />;
+  const ordered = cards.toSpliced(urgent, 0, <Troubles key="/troubles" members={members} />)
+    .toSpliced(open.length > 0 ? 0 : urgent, 0, absent);
+  const failed = cards.filter((_, index) =>
+    sections[index]!.failing.some(({ tone }) => tone === "fail" || tone === "error")
+  );
+  if (open.length > 0) failed.push(absent);
+  const deploysAt = ordered.findLastIndex((card) => failed.includes(card)) + 1;
   return (
     <div class="stack">
       {named.length > 0 && (
@@ -165,8 +171,7 @@ function Sections(
           <Tiles tiles={named.map(memberTile)} total={named.length} />
         </Card>
       )}
-      {cards.toSpliced(urgent, 0, <Troubles key="/troubles" members={members} />)
-        .toSpliced(open.length > 0 ? 0 : urgent, 0, absent)}
+      {ordered.toSpliced(deploysAt, 0, <Deploys key="/deploys" schedules={status.schedules} />)}
       {sections.length > 0 && <Legend of={past} />}
       {text && sections.length + members.length === 0 && (
         <Empty>No check, reason or member matches this filter.</Empty>
@@ -349,9 +354,13 @@ function Absences(
   );
 }
 
-/** The members that a roll-out has taken out of their load balancers. */
-function Drained({ members }: { members: readonly MemberStatusRecord[] }): VNode | null {
-  const tiles = members.filter(({ drain }) => drain).map(({ node: name, drain }): Tile =>
+/** The members that a roll-out has taken out of their load balancers, unless the card of a deploy shows them. */
+function Drained({ status: { nodes, schedules } }: { status: StatusRecord }): VNode | null {
+  const staged = new Set(schedules.flatMap(({ staged_nodes = [] }) => staged_nodes));
+  const drained = nodes.filter(({ node, drain }) =>
+    drain === "failed" || (drain && !staged.has(node))
+  );
+  const tiles = drained.map(({ node: name, drain }): Tile =>
     drain === "failed"
       ? { name, tone: "down", label: "stays drained" }
       : { name, tone: "busy", label: "changing" }

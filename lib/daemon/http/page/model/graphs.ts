@@ -1,0 +1,154 @@
+/**
+ * What a graph shows: its ranges, its thresholds, the samples under the pointer, and the notes about its members.
+ * @module
+ */
+import type {
+  GraphLineRecord,
+  GraphRecord,
+  GraphsRecord,
+  ThresholdRecord,
+} from "../../../../model/views/records/graph_records.ts";
+import { counted, listText, valueText } from "./words.ts";
+
+/** A threshold is inside the axis if it is at most this many times the largest value away from the values. */
+const THRESHOLD_REACH = 4;
+/** A sample this near to the pointer is preferred to the time under the pointer, so that a peak is easy to hit. */
+const SNAP_PX = 12;
+const EXACT_FORMAT = new Intl.NumberFormat("en", { maximumSignificantDigits: 15 });
+
+/** One measurement. */
+export interface GraphSample {
+  readonly node: string;
+  readonly atMs: number;
+  readonly value: number;
+}
+
+/** The lowest and the highest value of an axis. */
+export type AxisRange = [number, number];
+
+/** A threshold of a graph, and the members that have it. */
+export interface SharedThreshold extends ThresholdRecord {
+  readonly nodes: readonly string[];
+}
+
+/** The samples of a line, the oldest first. */
+export function listSamples({ node, segments }: GraphLineRecord): GraphSample[] {
+  return segments.flatMap(({ times_ms, values }) =>
+    times_ms.map((atMs, index) => ({ node, atMs, value: values[index]! }))
+  );
+}
+
+/** The time of the oldest sample; `Infinity` if there is none. */
+export function findStartMs(lines: readonly GraphLineRecord[]): number {
+  return Math.min(...lines.map(({ segments }) => segments[0]!.times_ms[0]!));
+}
+
+/** The distinct thresholds of a graph, the warnings first. */
+export function listThresholds({ lines }: GraphRecord): SharedThreshold[] {
+  const all = lines.flatMap(({ node, thresholds }) => thresholds.map((each) => ({ node, each })));
+  return [...Map.groupBy(all, ({ each }) => JSON.stringify(each)).values()]
+    .map((same) => ({ ...same[0]!.each, nodes: same.map(({ node }) => node) }))
+    .sort((a, b) => Number(a.level === "critical") - Number(b.level === "critical"));
+}
+
+/** The values at which a threshold is drawn. */
+export function listBounds({ low, high }: ThresholdRecord): number[] {
+  return [low, high].filter((bound) => bound !== undefined);
+}
+
+/** `critical above 90 %`. */
+export function describeThreshold(threshold: ThresholdRecord, unit: string): string {
+  const { level, low, high, inverted } = threshold;
+  const bounds = [...new Set(listBounds(threshold))].map((bound) => formatValue(bound, unit));
+  if (low === high) return `${level} ${inverted ? "at" : "unless"} ${bounds[0]}`;
+  if (low !== undefined && high !== undefined) {
+    return `${level} ${inverted ? "from" : "outside"} ${bounds.join(" to ")}`;
+  }
+  return `${level} ${(low === undefined) === !inverted ? "above" : "below"} ${bounds[0]}`;
+}
+
+/** The range of the vertical axis. It leaves out a threshold that is so far away that the lines would be flat. */
+export function findValueRange(graph: GraphRecord, fromMs: number): AxisRange {
+  const all = graph.lines.flatMap(listSamples);
+  const shown = all.filter(({ atMs }) => atMs >= fromMs);
+  const values = (shown.length > 0 ? shown : all).map(({ value }) => value);
+  const [least, most] = [Math.min(...values), Math.max(...values)];
+  const reach = THRESHOLD_REACH * Math.max(Math.abs(least), Math.abs(most)) || Infinity;
+  const bounds = listThresholds(graph).flatMap(listBounds)
+    .filter((bound) => bound >= least - reach && bound <= most + reach);
+  const [low, high] = [Math.min(least, ...bounds), Math.max(most, ...bounds)];
+  const padding = Math.max((high - low) / 10, Math.abs(high) / 50) || 1;
+  return [low >= 0 ? Math.max(0, low - padding) : low - padding, high + padding];
+}
+
+/** The sample of a line that is nearest to a time; undefined if that is more than `slackMs` inside a gap. */
+export function findSampleAt(
+  line: GraphLineRecord,
+  timeMs: number,
+  slackMs: number,
+): GraphSample | undefined {
+  const segments = line.segments.filter(({ times_ms }) =>
+    times_ms[0]! - slackMs <= timeMs && timeMs <= times_ms.at(-1)! + slackMs
+  );
+  return findLowest(listSamples({ ...line, segments }), ({ atMs }) => Math.abs(atMs - timeMs));
+}
+
+/** The sample that a pointer selects; undefined if no line has one at its time. */
+export function pickSample(
+  { lines }: GraphRecord,
+  pointer: { timeMs: number; value: number; msPerPx: number; valuePerPx: number },
+): GraphSample | undefined {
+  const { timeMs, value, msPerPx, valuePerPx } = pointer;
+  const slackMs = SNAP_PX * msPerPx;
+  const near = lines.flatMap((line) => [
+    ...listSamples(line).filter(({ atMs }) => Math.abs(atMs - timeMs) <= slackMs),
+    ...[findSampleAt(line, timeMs, slackMs) ?? []].flat(),
+  ]);
+  return findLowest(
+    near,
+    (each) => Math.hypot((each.atMs - timeMs) / msPerPx, (each.value - value) / valuePerPx),
+  );
+}
+
+function findLowest<T>(items: readonly T[], measure: (item: T) => number): T | undefined {
+  return items.reduce<T | undefined>(
+    (best, item) => best === undefined || measure(item) < measure(best) ? item : best,
+    undefined,
+  );
+}
+
+/** A value in a unit that is easy to read: `12 ms`, `1.5 GiB`. Only large sizes and times are rounded. */
+export function formatValue(value: number, unit: string): string {
+  if (isScaled(value, unit)) return valueText({ label: "", value, unit });
+  const isShort = unit === "s" && value !== 0 && Math.abs(value) < 1;
+  return isShort ? formatExactly(value * 1_000, "ms") : formatExactly(value, unit);
+}
+
+/** As `formatValue`, followed by the exact value if that was rounded: `1.5 GiB (1,610,612,737 B)`. */
+export function describeValue(value: number, unit: string): string {
+  const exact = isScaled(value, unit) ? ` (${formatExactly(value, unit)})` : "";
+  return formatValue(value, unit) + exact;
+}
+
+function isScaled(value: number, unit: string): boolean {
+  return unit === "B" ? value >= 1_024 : unit === "s" && value >= 3_600;
+}
+
+function formatExactly(value: number, unit: string): string {
+  return `${EXACT_FORMAT.format(value)} ${unit}`.trim();
+}
+
+/** Says which members the graphs lack, and why. */
+export function listGraphNotes(record: GraphsRecord): string[] {
+  const { nodes, left_out, unanswered, too_old, no_values, full } = record;
+  const name = (names: readonly string[], head: string) =>
+    names.length === 0 ? [] : [`${head}: ${listText(names)}.`];
+  const all = counted(nodes.length + left_out, "member");
+  return [
+    ...left_out > 0 ? [`Showing the ${nodes.length} of ${all} that are nearest to failing.`] : [],
+    ...name(unanswered, "No answer"),
+    ...name(too_old, "Too old for graphs, upgrade to 0.12.0 or later"),
+    ...name(no_values, "No values"),
+    ...name(full, "No room for some values"),
+  ];
+}

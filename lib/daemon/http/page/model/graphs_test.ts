@@ -1,0 +1,46 @@
+import { assertEquals } from "@std/assert";
+import {
+  describeThreshold,
+  describeValue,
+  findValueRange,
+  listGraphNotes,
+  pickSample,
+} from "./graphs.ts";
+
+const SEGMENTS = [
+  { times_ms: [0, 100, 101, 102], values: [10, 10, 50, 10] },
+  { times_ms: [500], values: [20] },
+];
+const makeGraph = (...thresholds) => ({ lines: [{ node: "a", thresholds, segments: SEGMENTS }] });
+
+Deno.test("the pointer selects a peak that is near, and nothing in a gap", () => {
+  const pick = (timeMs: number, value: number) =>
+    pickSample(makeGraph(), { timeMs, value, msPerPx: 1, valuePerPx: 1 })?.value;
+  assertEquals([pick(95, 48), pick(40, 48), pick(300, 20), pick(495, 0)], [50, 10, undefined, 20]);
+});
+
+Deno.test("the axis includes a threshold, unless that would flatten the lines", () => {
+  const range = (high: number) => findValueRange(makeGraph({ level: "critical", high }), 0);
+  assertEquals([range(110), range(1_000)], [[0, 120], [6, 54]]);
+});
+
+Deno.test("values are exact, and thresholds say on which side they fail", () => {
+  assertEquals(
+    [[1_610_612_737, "B"], [0.012345, "s"], [0.00001, ""]].map((each) => describeValue(...each)),
+    ["1.5 GiB (1,610,612,737 B)", "12.345 ms", "0.00001"],
+  );
+  assertEquals(
+    [{ high: 9 }, { low: 9 }, { low: 1, high: 9 }, { low: 9, high: 9 }, { low: 9, inverted: true }]
+      .map((ends) => describeThreshold({ level: "warning", ...ends }, "%").replace("warning ", "")),
+    ["above 9 %", "below 9 %", "outside 1 % to 9 %", "unless 9 %", "above 9 %"],
+  );
+});
+
+Deno.test("the notes say that members are left out, and name those that are missing", () => {
+  const record = { nodes: Array(10), left_out: 2, no_values: [], full: [] };
+  assertEquals(listGraphNotes({ ...record, unanswered: ["a"], too_old: ["b"] }), [
+    "Showing the 10 of 12 members that are nearest to failing.",
+    "No answer: a.",
+    "Too old for graphs, upgrade to 0.12.0 or later: b.",
+  ]);
+});

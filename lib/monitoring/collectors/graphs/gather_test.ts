@@ -1,0 +1,96 @@
+import { assertEquals } from "@std/assert";
+import { decodeMessage, encodeMessage } from "../../../base/msgpack_codec.ts";
+import { serveValues } from "./calls.ts";
+import { gatherGraphs } from "./gather.ts";
+import { RETENTION_MS } from "./time_series.ts";
+import { VALUES_MAX, ValueStore } from "./value_store.ts";
+
+/** Members with real stores and codecs. A member without a store gives the failure that is its name. */
+function makeFleet() {
+  let nowMs = 0;
+  const clock = { nowMs: () => nowMs, wallMs: () => 1_000_000 + nowMs };
+  const stores = new Map<string, ValueStore>();
+  const handlers = new Map();
+  const call = (node, method, request) => {
+    const handler = handlers.get(`${node} ${method.name}`);
+    if (handler === undefined) return { ok: false, failure: node };
+    const bytes = encodeMessage(method.response, handler(request));
+    return { ok: true, response: decodeMessage(bytes, { codec: method.response, what: "test" }) };
+  };
+  return {
+    stores,
+    wait(durationMs: number) {
+      nowMs += durationMs;
+    },
+    run(node: string, performance?: string, { status = "pass", check = "c" } = {}) {
+      if (!stores.has(node)) {
+        const store = new ValueStore(clock);
+        stores.set(node, store);
+        const serve = ({ name }, handler) => handlers.set(`${node} ${name}`, handler);
+        serveValues({ serve }, ({ schedule, check }) => store.read(schedule, check));
+      }
+      stores.get(node).record("s", { check, outcome: { status }, performance }, 2_500);
+    },
+    read({ others = [], offset = 0, check = "c" } = {}) {
+      const members = [...stores.keys().map((name) => ({ name, state: "alive" })), ...others];
+      return gatherGraphs({ schedule: "s", check, offset }, { calls: { call }, clock, members });
+    },
+  };
+}
+
+Deno.test("a line has one unit, and a gap for a run without a value and for missed runs", async () => {
+  const fleet = makeFleet();
+  for (const data of ["t=12ms", "t=1.5s", undefined, "t=3s", "t=U", "t=4s", "missed", "t=5s;;9"]) {
+    if (data === "missed") fleet.wait(1_000);
+    else fleet.run("a", data);
+    fleet.wait(1_000);
+  }
+  const { graphs: [{ unit, lines: [{ segments, thresholds }] }], total } = await fleet.read();
+  assertEquals([total, unit, thresholds[0].high], [1, "s", 9]);
+  assertEquals(segments.map(({ values }) => values), [[0.012, 1.5], [3], [4], [5]]);
+  assertEquals(segments[0].times_ms, [1_000_000, 1_001_000]);
+  fleet.run("a", undefined);
+  assertEquals((await fleet.read()).graphs[0].lines[0].current, false);
+  fleet.wait(RETENTION_MS);
+  assertEquals((await fleet.read()).no_values, ["a"]);
+});
+
+Deno.test("the ten members nearest to failing are shown, and the missing ones are named", async () => {
+  const fleet = makeFleet();
+  for (let free = 20; free < 32; free++) fleet.run(`n${free}`, `free=${free};;10:`);
+  fleet.run("own-limit", "free=90;;89:");
+  fleet.run("refusing", "free=99;;10:");
+  fleet.run("refusing", undefined, { status: "fail" });
+  fleet.run("new");
+  const others = [
+    ...["unanswered", "unsupported"].map((name) => ({ name, state: "alive" })),
+    { name: "down", state: "dead" },
+  ];
+  const { nodes, left_out, no_values, unanswered, too_old } = await fleet.read({ others });
+  assertEquals(nodes.join(" "), "n20 n21 n22 n23 n24 n25 n26 n27 own-limit refusing");
+  assertEquals(
+    [left_out, no_values, unanswered, too_old],
+    [4, ["new"], ["down", "unanswered"], ["unsupported"]],
+  );
+});
+
+Deno.test("a full store says so, and makes room only of values that are no longer measured", async () => {
+  const fleet = makeFleet();
+  const many = (length: number) => Array.from({ length }, (_, at) => `v${at}=1`).join(" ");
+  const add = async (check: string) => {
+    fleet.wait(1_000);
+    fleet.run("a", "x=1", { check });
+    const { total, full } = await fleet.read({ check });
+    return [total, full];
+  };
+  fleet.run("a", many(VALUES_MAX));
+  const { graphs, total } = await fleet.read({ offset: VALUES_MAX - 2 });
+  assertEquals([total, graphs.map(({ label }) => label)], [VALUES_MAX, ["v248", "v249"]]);
+  assertEquals(await add("late"), [0, ["a"]]);
+  fleet.run("a", undefined, { status: "error" });
+  assertEquals(await add("late"), [0, ["a"]]);
+  fleet.run("a", many(VALUES_MAX - 1));
+  assertEquals([await add("late"), await add("later")], [[1, []], [0, ["a"]]]);
+  fleet.stores.get("a").retain(() => new Set(["later"]));
+  assertEquals([await add("later"), (await fleet.read()).total], [[1, []], 0]);
+});

@@ -1,0 +1,187 @@
+/** The graphs and the card of a deploy in Debian's Chromium, with real daemons and a `view` token. */
+import { assert, assertEquals, assertLess, assertMatch } from "@std/assert";
+import { print } from "../../scripts/print.ts";
+import { hasChromium, startBrowser } from "../support/browser.ts";
+import { TestCluster } from "../support/cluster.ts";
+import { freePort } from "../support/free_port.ts";
+import { audit, press, see, TIMEOUT_MS } from "../support/page_steps.ts";
+import { eventually } from "../support/process.ts";
+
+if (!hasChromium()) print("skipped: the graphs: chromium is not installed");
+
+Deno.test({ name: "graphs and deploys in Chromium", ignore: !hasChromium() }, async (t) => {
+  await using cluster = new TestCluster();
+  const origin = `http://127.0.0.1:${freePort()}/`;
+  await cluster.add("web-1", {
+    flags: [`-http=${new URL(origin).host}`, "-check-env=PORT_LIMIT"],
+    tags: { limit: "70" },
+    wrap: (line) => ({ ...line, environment: { ...line.environment, PORT_LIMIT: "815" } }),
+  });
+  await cluster.add("web-2", { tags: { limit: "80" } });
+  await cluster.together();
+  const gcheck = async (...args: string[]) => {
+    const { code, stdout, stderr } = await cluster.origin.gcheck(args);
+    assertEquals(code, 0, stdout + stderr);
+  };
+  // The plugin prints the file `once` a single time.
+  const once = cluster.path("once-$GOSSIPCHECK_NODE");
+  const command = `cat ${once} 2>/dev/null && rm ${once} || echo 'OK | <marquee>=12ms;200;300'`;
+  const printOnce = async (line: string) => {
+    Deno.writeTextFileSync(cluster.path("next"), line);
+    Deno.renameSync(cluster.path("next"), cluster.path("once-web-2"));
+    await until(() =>
+      assert(!Deno.readDirSync(cluster.directory).some((it) => /^once/.test(it.name)))
+    );
+  };
+  const schedule = (secret: boolean) => {
+    const file = cluster.writeChecks("base.json", {
+      shop: { type: "command", plugin: true, command },
+      queue: { type: "command", command: "echo 7", value: "<{{tags.limit}}" },
+      ports: { type: "command", command: "echo 7", value: '<{{env.PORT_LIMIT | default "4711"}}' },
+      balance: { type: "command", command: "echo 31337", value: ">0", secret },
+      key: { type: "file_exists", path: "/etc/passwd", size: ">1B", content: ["root"], secret },
+    });
+    return gcheck("schedule", "add", "base", "-every=1s", `-file=${file}`);
+  };
+  const startMs = Date.now();
+  await schedule(false);
+  await gcheck("token", "create", "wall", "-role=view", `-out=${cluster.path("token")}`);
+  const token = Deno.readTextFileSync(cluster.path("token")).trim();
+  const get = (query: string, authorization = `Bearer ${token}`) =>
+    fetch(`${origin}api/v1/graphs?schedule=base&${query}`, { headers: { authorization } });
+  const readLines = async (check: string) =>
+    (await (await get(`check=${check}`)).json()).graphs[0]?.lines ?? [];
+  const until = (test: () => unknown) => eventually(test, { timeoutMs: TIMEOUT_MS });
+
+  await using chromium = await startBrowser();
+  const page = await chromium.browser.newPage({ hasTouch: true });
+  page.setDefaultTimeout(TIMEOUT_MS);
+  const errors: string[] = [];
+  page.on("pageerror", (error) => errors.push(String(error)));
+  page.on("console", (line) => /Security Policy/.test(line.text()) && errors.push(line.text()));
+
+  await t.step("a peak of one run is read with the pointer, a finger and the keys", async () => {
+    await until(async () => assertEquals((await readLines("shop")).length, 2));
+    await printOnce("OK | <marquee>=187.125ms;200;300");
+    await printOnce("OK without a value");
+    const segments = await until(async () => {
+      const { segments } = (await readLines("shop"))[1];
+      assert(segments.slice(0, -1).some(({ values }) => values.includes(0.187125)));
+      return segments;
+    });
+    await page.goto(`${origin}#/check/base/shop`);
+    await page.getByLabel("Or paste a token").fill(token);
+    await press(page, "Log in");
+    await page.locator(".plot canvas").waitFor();
+    for (const text of [/^Values since /, "warning above 200 ms", "critical above 300 ms"]) {
+      await see(page, text);
+    }
+    // The gap is the widest run of columns without the colour of web-2, between two that have it.
+    const gapPx = await page.locator(".plot canvas").evaluate((canvas) => {
+      const { width, height } = canvas;
+      const { data } = canvas.getContext("2d").getImageData(0, 0, width, height);
+      const columns = Array(width).fill(" ");
+      for (let at = 0; at < data.length; at += 4) {
+        const [red, green, blue] = data.subarray(at, at + 3);
+        if (green > red + 60 && green > blue - 40) columns[at / 4 % width] = "x";
+      }
+      return Math.max(...columns.join("").trim().split("x").map(({ length }) => length));
+    });
+    const [before, after] = segments.slice(-2).map(({ times_ms }) => times_ms);
+    const spanMs = Math.max(60_000, Date.now() - startMs);
+    const pxPerMs = (await page.locator(".u-over").boundingBox()).width / spanMs;
+    assertLess(pxPerMs * (after[0] - before.at(-1)) - 7, gapPx);
+    // The peak is the highest pixel in the colour of web-2.
+    const findPeak = () =>
+      page.locator(".plot canvas").evaluate((canvas) => {
+        const { width, height } = canvas;
+        const { data } = canvas.getContext("2d").getImageData(0, 0, width, height);
+        const at = data.findIndex((red, at) =>
+          at % 4 === 0 && data[at + 1] > red + 90 && data[at + 2] < 120
+        );
+        return { x: at / 4 % width, y: Math.floor(at / 4 / width) };
+      });
+    const plot = page.locator(".plot");
+    const readout = async () => (await page.locator(".readout").allTextContents()).join();
+    for (const act of ["hover", "tap"] as const) {
+      await until(async () => {
+        await plot[act]({ position: await findPeak() });
+        assertMatch(await readout(), /^web-2: 187\.125 ms at /);
+      });
+      assertEquals(await page.locator(".graph-legend b").allTextContents(), [
+        "12 ms",
+        "187.125 ms",
+      ]);
+      if (act === "hover") await page.mouse.move(0, 0);
+      await until(async () => assertEquals(await readout() === "", act === "hover"));
+    }
+    await plot.press("ArrowUp");
+    await until(async () => assertMatch(await readout(), /^web-1: 12 ms at /));
+    await audit(page);
+  });
+
+  await t.step(
+    "a view token gets no secret value, and no threshold of the environment",
+    async () => {
+      const readLimits = async (check: string) =>
+        (await readLines(check)).map(({ thresholds }) => thresholds.map(({ high }) => high));
+      assertEquals([await readLimits("queue"), await readLimits("ports")], [[[70], [80]], [
+        [],
+        [],
+      ]]);
+      const count =
+        async () => [(await readLines("balance")).length, (await readLines("key")).length];
+      assertEquals(await count(), [2, 2]);
+      await schedule(true);
+      await until(async () => assertEquals(await count(), [0, 0]));
+      const answers = [
+        get("check=shop", ""),
+        get(""),
+        get("check=no"),
+        get("check=shop&offset=-1"),
+      ];
+      const errors = await Promise.all(
+        answers.map(async (each) => (await (await each).json()).code),
+      );
+      assertEquals(errors, ["unauthorized", "bad_request", "not_found", "bad_request"]);
+    },
+  );
+
+  await t.step("a deploy is one card below the failures, with its stages to come", async () => {
+    const missing = cluster.writeChecks("disk.json", {
+      gone: { type: "file_exists", path: "/gone" },
+    });
+    await gcheck("schedule", "add", "broken", "-every=1s", `-file=${missing}`);
+    const [path, gate] = [cluster.path("done-{{node.name}}"), cluster.path("gate")];
+    const action = `until test -e ${gate}; do sleep 0.1; done; touch ${path}`;
+    const file = cluster.writeChecks("app.json", { done: { type: "file_exists", path, action } });
+    const args = ["deploy", file, "-nodes=*", "-every=1h", "-stage-delay=0s"];
+    const deployed = cluster.origin.gcheck(args, { timeoutMs: 2 * TIMEOUT_MS });
+    try {
+      await page.goto(`${origin}#/`);
+      await see(page, "0 of 2 members changed, 1 in progress");
+      await page.locator(".stages .ahead").getByText("Stage 2: 1 member").waitFor();
+      await see(page, "/gone does not exist");
+      const titles = await page.locator("main .card h2").allTextContents();
+      const shown = titles.map((each) => /^(broken|Deploy|Roll-out)/.exec(each)?.[1]).filter(
+        Boolean,
+      );
+      assertEquals(shown, ["broken", "Deploy"]);
+      assertEquals(await page.getByText("rollback").count(), 0);
+      await audit(page);
+    } finally {
+      Deno.writeTextFileSync(gate, "");
+    }
+    assertEquals((await deployed).code, 0);
+    await page.locator(".card", { hasText: "Deployment: " }).locator(".card-head .badge.pass")
+      .waitFor();
+  });
+
+  await t.step("a member that does not answer is named", async () => {
+    await cluster.node(1).kill();
+    await page.goto(`${origin}#/check/base/shop`);
+    await see(page, "No answer: web-2.");
+    assertEquals(await page.locator(".graph-legend a").allTextContents(), ["web-1"]);
+    assertEquals(errors, []);
+  });
+});
