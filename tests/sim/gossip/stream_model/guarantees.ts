@@ -8,6 +8,8 @@ import { isRollout, returnMs, runOn, type Timeline } from "./timeline.ts";
 
 /** The time for which a member waits for a missing batch. */
 const MISSING_MS = 30_000;
+/** A command of this length is long, and a member needs as long to start the backlog behind it. */
+const LONG_MS = 10_000;
 /** While one batch fills the slots, another begins within this time. */
 const SHARE_MS = 2_500;
 
@@ -161,9 +163,21 @@ function* checkCatchingUp(timeline: Timeline, member: string): Iterable<string> 
     kind === "run" && expiresMs === undefined && sentMs <= STREAM_END_MS
   );
   const lagMs = last === undefined ? 0 : (runOn(last, member)?.startMs ?? 0) - last.sentMs;
-  if (lagMs > timeline.startMs) {
+  if (lagMs > timeline.startMs && !wasBlockedUntilEnd(timeline, member)) {
     yield `3: ${member} still lags by ${Math.round(lagMs)} ms at the end`;
   }
+}
+
+/** Whether a member had to finish a long command that had ended without it, and had no time left to catch up. */
+function wasBlockedUntilEnd(timeline: Timeline, member: string): boolean {
+  return timeline.changes.some((batch) => {
+    const run = runOn(batch, member);
+    if (run === undefined || batch.takesMs < LONG_MS || batch.cancelAfterMs !== undefined) {
+      return false;
+    }
+    return !timeline.isCalm(member, batch.sentMs, run.startMs) &&
+      run.endMs > STREAM_END_MS - LONG_MS;
+  });
 }
 
 /** Whether a batch could not start before its expiry or the end of the story, or a later one has set its path. */
