@@ -85,6 +85,7 @@ const ROLLING = {
       "- You have given a schedule a target that selects no member and looks like a typo, such as " +
       "`rloe=web` or `role=`, or that no longer selects any member.\n" +
       "- A name in `-nodes` looks like a typo of a member that would lose the schedule.\n" +
+      "- A member outside the target refuses your key. It then keeps the old version.\n" +
       "- No member can test the change, for example because all are down. The schedule is " +
       "then stored untested.\n" +
       "- A rollback restores the check of a file that another schedule now manages.",
