@@ -274,7 +274,7 @@ Deno.test("existing system directories keep their owner and mode at any depth", 
   const { lines, sparesSystemFolder } = find("/usr/local");
   assertEquals(lines.map(({ path }) => path), ["bin/wiki", "sbin/", "share/wiki/"]);
   assertEquals(sparesSystemFolder, true);
-  assertEquals(find("/usr/local").counts.change, 5);
+  assertEquals(find("/opt/wiki").counts.change, 5);
 });
 
 Deno.test("a directory replaces a link, but not one of the system", () => {
