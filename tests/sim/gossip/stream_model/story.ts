@@ -157,8 +157,8 @@ export function drawStory(seed: number): Story {
     random.pick([sendRollout, sendTags, sendAcrossCut])(fault, parts);
     if (fault.member === strictMember) sendWithTwoKeys(fault, parts);
   }
-  // This command shows whether a member still lags.
-  if (isQuiet) send(STREAM_END_MS - 1_000, { targets: members });
+  // This command shows whether a member still lags. An origin that was away may delay it by two seconds.
+  if (isQuiet) send(STREAM_END_MS - 3_000, { targets: members });
   return {
     seed,
     members,

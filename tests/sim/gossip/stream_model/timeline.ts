@@ -64,7 +64,8 @@ export class Timeline {
     if (earlier.hasOtherSigner && later.origin === this.story.strictMember) return false;
     const placedMs = this.findPlacedMs(later);
     if ((earlier.arrivals.get(later.origin) ?? Infinity) <= placedMs) return true;
-    return earlier.sentMs + this.transitMs < placedMs &&
+    // The download of a large batch has no bound, since its source may have a slow link.
+    return earlier.kind !== "large" && earlier.sentMs + this.transitMs < placedMs &&
       [earlier, later].every(({ origin }) => this.isCalm(origin, earlier.sentMs, later.sentMs));
   }
 
