@@ -85,7 +85,10 @@ containerTest("a socket is judged by its state", async (host, test) => {
     await expect({
       port: port(7002),
       other: step("{ systemctl restart app-web.socket || :; }", { depends_on: "port" }),
-    }, { port: /^fail.*undone: app-web.socket was active/, other: /^repaired/ });
+    }, {
+      port: /^fail.*undone: app-web.socket was active.*cannot start while app-web.service/,
+      other: /^repaired/,
+    });
     await assertServing(7001);
     const wider = unit("app-web.socket", listen("0.0.0.0:7001"), { action: "true" });
     await expect({ wider }, /^fail.*undone.*does not listen on 0.0.0.0:7001/);
@@ -250,7 +253,7 @@ containerTest("what systemd or apt rejects has not been repaired", async (host, 
     await host.sh("sed -i 's/stable main//' /role.json");
     const failed = await deploy();
     assertEquals(failed.code, 1, failed.stdout);
-    assertMatch(failed.stdout + failed.stderr, /apt rejects/);
+    assertMatch(failed.stdout + failed.stderr, /apt rejects.*Malformed entry.*; E: The list/);
     await host.sh("apt-cache policy");
     await gcheck("schedule", "remove", "role");
   });
@@ -289,6 +292,21 @@ containerTest("what systemd or apt rejects has not been repaired", async (host, 
       slow: /^pass/,
       never: /^refused: .*add OnActiveSec=/,
     });
+  });
+
+  await test.step("a timer fails if its job does not exist", async () => {
+    const role = (job) => ({
+      file: unit("lost.timer", `[Timer]\nOnCalendar=yearly\nUnit=${job}.service`),
+      timer: service("lost.timer", { depends_on: "file" }),
+    });
+    await expect(role("job"), /^repaired/);
+    await expect(role("jbo"), { file: /^repaired/, timer: /^refused: jbo.service does not exist/ });
+    await expect(role("job"), { file: /^repaired/, timer: /^pass/ });
+  });
+
+  await test.step("a unit file does not replace a mask", async () => {
+    await host.sh(`ln -s /dev/null ${UNITS}/off.service`);
+    await expect({ off: unit("off.service", JOB) }, /^refused: .*it is masked, so unmask it/);
   });
 
   await test.step("an alias only warns", async () => {

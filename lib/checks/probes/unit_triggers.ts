@@ -49,8 +49,8 @@ export interface DeadTrigger {
   readonly problem: string;
   /** As `findSocketHolder` finds it. */
   readonly holder?: string | undefined;
-  /** For a timer: its job, which has ended but stays active. No restart of the timer helps then. */
-  readonly activeJob?: string;
+  /** For a timer whose job is at fault: what the user must do. No restart of the timer helps then. */
+  readonly jobAdvice?: string;
 }
 
 /** Examines a unit; undefined unless it is such a socket or timer. Rejects with `HostError`. */
@@ -66,7 +66,15 @@ export async function findDeadTrigger(
   if (name.endsWith(".timer") && SubState === "running" && job !== undefined) {
     const { code } = await runScript(ACTIVE_JOB_SCRIPT, [name, job], context);
     const problem = `it does not fire again while ${job} stays active after its end`;
-    return code === 0 ? { problem, activeJob: job } : undefined;
+    const jobAdvice =
+      `${job} stays active; remove RemainAfterExit= from it, and run "systemctl stop ${job}"`;
+    return code === 0 ? { problem, jobAdvice } : undefined;
+  }
+  if (name.endsWith(".timer") && SubState === "waiting" && job !== undefined) {
+    const { stdout } = await runScript('systemctl show -p LoadState -- "$1"', [job], context);
+    if (stdout.trim() !== "LoadState=not-found") return undefined;
+    const jobAdvice = `${job} does not exist; install it, or correct Unit= in ${name}`;
+    return { problem: `its job ${job} does not exist`, jobAdvice };
   }
   const address = name.endsWith(".socket") ? await findClosedAddress(name, context) : undefined;
   if (address === undefined) return undefined;

@@ -173,8 +173,9 @@ export function planFile(wanted: ManagedFile, seen: SeenFile): Operation[] {
     ...listChanges(wanted, file?.type === "file" ? seen : { ...seen, file: undefined }),
   ];
   if (changes.length === 0) return [];
+  const advice = linkEnd === "/dev/null" ? "it is masked, so unmask it" : "name that file";
   const refusal = file?.type === "symlink"
-    ? `${path} is a symbolic link to ${linkEnd}: name that file` +
+    ? `${path} is a symbolic link to ${linkEnd}: ${advice}` +
       (replace_link === false ? ', or add "replace_link: true"' : "")
     : `${path} is not a regular file`;
   const octal = (digits?: string) => digits === undefined ? undefined : parseInt(digits, 8);

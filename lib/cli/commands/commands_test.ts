@@ -378,12 +378,12 @@ Deno.test("a daemon that does not reply, or closes the connection, is an error",
   await silent.time.pass(1_000);
   await waiting;
 
-  const lost = new UnreachableError("it closed the connection", { reason: "lost" });
+  const lost = new UnreachableError("it closed the connection; try again", { reason: "lost" });
   const bench = new CommandBench({ script: [[ACCEPTED, lost]], file: FILE });
   const error = await assertRejects(() => bench.run("check", "-file=f"), UnreachableError);
-  assertStringIncludes(
+  assertEquals(
     error.message,
-    `batch ${ID} was sent, but the daemon stopped answering; when it is up again run "gcheck results ${ID}"`,
+    `batch ${ID} was sent, but the daemon stopped answering; when it is up again run "gcheck results ${ID}": it closed the connection`,
   );
 });
 

@@ -107,10 +107,14 @@ function warnOfActions(
     (changed.has(it.name) || affected.has(it.name)) && shownAction(it) !== undefined
   );
   if (acting.length === 0) return;
+  const restored = new Set(
+    to.checks.filter((it) => shownAction(it) !== undefined).map((it) => it.name),
+  );
+  const names = acting.map((it) =>
+    restored.has(it.name) ? `${it.name} (unless its old action reverts it)` : it.name
+  );
   warn(
     context,
-    `schedule ${name}: what the actions of these checks have done stays: ${
-      acting.map((it) => it.name).join(", ")
-    }`,
+    `schedule ${name}: what the actions of these checks have done stays: ${names.join(", ")}`,
   );
 }

@@ -33,24 +33,32 @@ export function describeStageFailure(
  */
 function quoteService({ action, validateOutput }: CheckResult): string {
   const log = action?.excerpts?.find(({ kind }) => kind === "service_log");
-  return printableCell(validateOutput ?? failureLine(log?.text ?? ""));
+  return joinLines(splitLines(validateOutput ?? failureLine(log?.text ?? "")));
+}
+
+function splitLines(text: string): string[] {
+  return text.split(/[\r\n]+/).map((line) => line.trim()).filter((line) => line !== "");
+}
+
+function joinLines(lines: readonly string[]): string {
+  return lines.map((line) => printableCell(line)).join("; ");
 }
 
 /** The reason of a failure, with how its action ended and the action's last lines of output. */
 function failureText(
   { outcome: { reason = "" }, action, validateOutput, isUndone }: CheckResult,
 ): string {
-  if (validateOutput) return `${reason}: ${printableCell(validateOutput)}`;
+  if (validateOutput) return `${reason}: ${joinLines(splitLines(validateOutput))}`;
   // After a rollback the repair is blocked. That is a consequence and not the cause, so do not mention it.
   if (action === undefined || (isUndone && action.end.type === "refused")) return reason;
   if (action.end.type === "refused") {
     const why = withoutHeldPrefix(action.end.reason);
     return `${reason}; ${action.end.blocked ? "repair blocked" : "no repair"}: ${why}`;
   }
-  const lines = wholeOutput(action).split(/[\r\n]+/).map((line) => line.trim())
-    .filter((line) => line !== "" && !reason.includes(line)).slice(-ACTION_LINES);
-  const words = lines.length === 0
-    ? ""
-    : `: ${lines.map((line) => printableCell(line)).join("; ")}`;
-  return `${reason}; its action ended with ${endText(action.end)}${words}`;
+  const lines = splitLines(wholeOutput(action)).filter((line) => !reason.includes(line));
+  const words = lines.length === 0 ? "" : `: ${joinLines(lines.slice(-ACTION_LINES))}`;
+  // A repair that was rolled back counts as failed, even if the user's action has succeeded.
+  return `${reason}; its ${isUndone ? "repair" : "action"} ended with ${
+    endText(action.end)
+  }${words}`;
 }

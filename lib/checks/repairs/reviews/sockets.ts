@@ -69,10 +69,15 @@ async function reviewStopped(
   const isEnabled = now.unitFileState === "enabled";
   const wasDisabled = before.unitFileState === "enabled" && !isEnabled;
   if (!mustRun && (wasDisabled || own.some(({ mayRun }) => !mayRun))) return undefined;
-  const isNeeded = mustRun || isEnabled || now.activeState === "failed" ||
-    await findSocketHolder(now.name, context) !== undefined;
-  const problem = `${now.name} was active, and is now ${now.activeState}; if it should be ` +
-    'stopped, add a service check of it with "running: false"';
+  const holder = await findSocketHolder(now.name, context);
+  const isNeeded = mustRun || isEnabled || now.activeState === "failed" || holder !== undefined;
+  const advice = [
+    ...holder === undefined ? [] : [
+      `it cannot start while ${holder} runs, so name the check in the "restart_after" of ${now.name}`,
+    ],
+    ...mustRun ? [] : ['if it should be stopped, add a service check of it with "running: false"'],
+  ];
+  const problem = [`${now.name} was active, and is now ${now.activeState}`, ...advice].join("; ");
   return { problem, isWarning: !isNeeded };
 }
 

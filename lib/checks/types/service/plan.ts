@@ -201,7 +201,7 @@ export const SERVICE_REPAIR: RepairType<SeenUnit> = {
 
 /** Leaves out the faults that release 0.12.0 is the first to find. */
 export function withoutNewFaults<T extends Pick<FoundUnit, "dead" | "isUnloadable">>(found: T): T {
-  return { ...found, isUnloadable: false, dead: found.dead?.activeJob ? undefined : found.dead };
+  return { ...found, isUnloadable: false, dead: found.dead?.jobAdvice ? undefined : found.dead };
 }
 
 /** Only a reload can help a unit that systemd cannot load. If it were stopped, it could not start again. */
@@ -241,7 +241,7 @@ function listVerbs(fields: FieldValues, seen: SeenUnit): Verb[] {
   if (running !== undefined && running !== isRunning()) {
     if (!isBooted) throw new HostError("systemd is installed but not running");
     verbs.push(running ? "start" : "stop");
-  } else if (dead !== undefined && dead.activeJob === undefined) verbs.push("restart");
+  } else if (dead !== undefined && dead.jobAdvice === undefined) verbs.push("restart");
   if (masked === true && aliasMask !== "masked") verbs.push("mask");
   return verbs;
 }
@@ -287,10 +287,7 @@ function explainIdleTimer(
   fields: FieldValues,
   { unit, status, dead }: SeenUnit,
 ): string | undefined {
-  const job = dead?.activeJob;
-  if (job !== undefined) {
-    return `${job} stays active; remove RemainAfterExit= from it, and run "systemctl stop ${job}"`;
-  }
+  if (dead?.jobAdvice !== undefined) return dead.jobAdvice;
   if (!status?.isElapsed || readRunning(fields) !== true) return undefined;
   return `${unit} repeats only after a first run of its job; add OnActiveSec= to it`;
 }

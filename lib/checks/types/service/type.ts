@@ -232,7 +232,7 @@ export const SERVICE: CheckType = defineCheckType({
     const probed = service && { ...service, ...faults, ...behind };
     const outcome = await judgeService(probed);
     if (
-      probed && (probed.isUnloadable || probed.dead?.activeJob) && context.isSentBefore?.("0.12.0")
+      probed && (probed.isUnloadable || probed.dead?.jobAdvice) && context.isSentBefore?.("0.12.0")
     ) {
       const earlier = await judgeService(isEarlier ? service : withoutNewFaults(probed));
       if (earlier.status !== "fail" && outcome.status === "fail") {

@@ -148,8 +148,10 @@ async function streamResults(
   } catch (error) {
     const { batchId } = builder;
     if (!(error instanceof UnreachableError) || batchId === undefined) throw error;
+    // The advice for a lost connection would run the batch twice.
+    const cause = error.message.replace(/; try again$/, "");
     const message = `batch ${batchId} was sent, but the daemon stopped answering; ` +
-      `when it is up again run "${seeLater(context, batchId)}": ${error.message}`;
+      `when it is up again run "${seeLater(context, batchId)}": ${cause}`;
     throw new UnreachableError(message, { cause: error, reason: error.reason });
   } finally {
     line.stop();

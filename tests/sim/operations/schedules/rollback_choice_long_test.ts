@@ -225,3 +225,17 @@ Deno.test("-prune finds a schedule that an interrupted deploy has added", async 
   const { schedules } = JSON.parse(await lab.run("schedule list -o json"));
   assertEquals(schedules.map(({ name }) => name), ["db"]);
 });
+
+Deno.test("a rollback says which actions the old version may revert", async () => {
+  using lab = await start(1);
+  const acting = (name, action) => check(name, { action });
+  await lab.release("good", "-nodes n*", acting("release", "install 1"));
+  await lab.release("bad", "-nodes n*", {
+    ...acting("release", "install 2"),
+    ...acting("data", "migrate"),
+  });
+  assertStringIncludes(
+    await lab.run("rollback app"),
+    "stays: release (unless its old action reverts it), data",
+  );
+});
