@@ -5,7 +5,8 @@ import { hasChromium, startBrowser } from "../support/browser.ts";
 import { TestCluster } from "../support/cluster.ts";
 import { freePort } from "../support/free_port.ts";
 import { audit, press, see, TIMEOUT_MS } from "../support/page_steps.ts";
-import { eventually } from "../support/process.ts";
+import { eventually, TestProcess } from "../support/process.ts";
+import { commandOf } from "../support/programs.ts";
 
 if (!hasChromium()) print("skipped: the graphs: chromium is not installed");
 
@@ -175,6 +176,19 @@ Deno.test({ name: "graphs and deploys in Chromium", ignore: !hasChromium() }, as
     assertEquals((await deployed).code, 0);
     await page.locator(".card", { hasText: "Deployment: " }).locator(".card-head .badge.pass")
       .waitFor();
+  });
+
+  await t.step("only an interrupted deploy gets the advice to roll back", async () => {
+    const [path, gate] = [cluster.path("next-{{node.name}}"), cluster.path("next-gate")];
+    const action =
+      `for i in $(seq 600); do test -e ${gate} && break; sleep 0.1; done; touch ${path}`;
+    const file = cluster.writeChecks("app.json", { done: { type: "file_exists", path, action } });
+    const args = ["-server", cluster.origin.clientAddress, "deploy", file];
+    await using client = new TestProcess(commandOf("gcheck", args));
+    await see(page, "0 of 2 members changed, 1 in progress");
+    await client.stop("SIGKILL");
+    Deno.writeTextFileSync(gate, "");
+    await see(page, "gcheck schedule rollback app");
   });
 
   await t.step("a member that does not answer is named", async () => {
