@@ -5,8 +5,9 @@ import { STORED_STORIES } from "./stored_stories.ts";
 const FILE = new URL("../../../data/deploy_stories.jsonl", import.meta.url);
 
 for (const line of Deno.readTextFileSync(FILE).trim().split("\n")) {
-  const story = JSON.parse(line);
-  Deno.test(`the stored story ${story.seed} holds`, () => assertHolds(story));
+  const { name, ...story } = JSON.parse(line);
+  if (!name) throw new Error(`the stored story ${story.seed} needs a "name" that says its fault`);
+  Deno.test(name, () => assertHolds(story));
 }
 
 for (const [name, story] of Object.entries(STORED_STORIES)) {
