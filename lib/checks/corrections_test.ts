@@ -11,7 +11,10 @@ Deno.test("a failure that is newer than its schedule is a warning without an act
   const find = (check, correctedIn) =>
     prober.outcome({
       check: { name: "a", type: "a", fields: {}, ...check },
-      type: { probe: () => ({ status: "fail", reason: "it is full", correctedIn }) },
+      type: {
+        runs: { program: "none" },
+        probe: () => ({ status: "fail", reason: "it is full", correctedIn }),
+      },
       stopping: new AbortController().signal,
       options: { node: "n", batchId: "b" },
     });

@@ -8,7 +8,7 @@ import { checkType, findType } from "./registry.ts";
 
 /** Whether a check runs a command that the user wrote. */
 export function runsCommand({ type }: Probed): boolean {
-  return checkType(type)?.commandOf !== undefined;
+  return checkType(type)?.runs.program === "user";
 }
 
 /** Whether a check has an action, or is the command of `gcheck run` or the `copy` of a file. */

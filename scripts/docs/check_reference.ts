@@ -70,7 +70,10 @@ export function typePageParts(): Record<string, () => string> {
   ]));
 }
 
-function describeFields({ name, fields, atLeastOneOf, addition, needsProcesses }: CheckType) {
+function describeFields({ name, fields, atLeastOneOf, addition, runs }: CheckType) {
+  const subject = runs.program === "own" && runs.onlyFor
+    ? `The field \`${runs.onlyFor}\``
+    : "The check";
   const notes = [
     atLeastOneOf && `At least one of \`${atLeastOneOf.join("`, `")}\` is required.`,
     "The check also takes the [fields of every check](../check-types.md#fields-of-every-check).",
@@ -79,8 +82,8 @@ function describeFields({ name, fields, atLeastOneOf, addition, needsProcesses }
     Object.values(fields).some(({ kind }) => kind.name.includes("matcher")) &&
     "A [matcher](../check-types.md#matchers) is either the expected value itself, or a " +
       "condition such as `{ not: 0 }`.",
-    needsProcesses &&
-    "The check needs [programs that are installed on the host](../check-types.md#programs-of-the-host).",
+    runs.program !== "none" &&
+    `${subject} needs [programs that are installed on the host](../check-types.md#programs-of-the-host).`,
     addition &&
     `[\`gcheck add ${addition.word ?? name} …\`](../commands/add.md) writes such a check from ` +
       "the current state of the host.",

@@ -32,6 +32,7 @@ import { fillIn, hasBraces, type Names } from "../variables/fill.ts";
 import type { Scope } from "../variables/names.ts";
 import type { CheckSource } from "./check_source.ts";
 import type { ProblemList } from "./problems.ts";
+import { findUserProgram } from "../probe_runs.ts";
 
 /** A valid check, before the rules of its includes apply. */
 export interface ValidCheck {
@@ -141,7 +142,7 @@ export class CheckReader {
     const { onlyIf, ...settings } = commonOf(commonFields);
     const message = COMMON_FIELDS.action.kind.warning?.(settings.action ?? "", "action");
     if (message !== undefined) this.#problems.warnAtField(found, { field: "action", message });
-    if (type.userOf?.(ownFields) && settings.action && !settings.actionUser) {
+    if (findUserProgram(type)?.findUser?.(ownFields) && settings.action && !settings.actionUser) {
       this.#problems.warnAtField(found, { field: "action", message: ACTION_AS_ROOT });
     }
     const ofSetup = settings.action && type.warnOfAction?.(ownFields, settings.action);

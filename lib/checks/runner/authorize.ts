@@ -11,6 +11,7 @@ import { findType } from "../registry.ts";
 import { findRepair, followingAction, repairLines } from "../repairs/traits.ts";
 import type { Revealed } from "../secrets/secrets.ts";
 import { conditionCheck } from "./preconditions.ts";
+import { findUserProgram } from "../probe_runs.ts";
 
 /** The policy of a node: the check types and actions that may run on it. */
 export interface ActionPolicy {
@@ -76,10 +77,10 @@ function probeProblem(
   const repair = invalid.length === 0 ? findRepair(check) : undefined;
   const problems = repair?.problems?.(fields, new Set(Object.keys(fields))) ?? invalid;
   if (problems.length === 0) {
-    const command = type.commandOf?.(check.fields);
-    return command === undefined
-      ? undefined
-      : policy?.commandRefusal(command, type.setupOf?.(check.fields));
+    const program = findUserProgram(type);
+    if (program === undefined) return undefined;
+    const command = program.formatCommand(check.fields);
+    return policy?.commandRefusal(command, program.digestSetup?.(check.fields));
   }
   const listed = problems.map(({ field, message }) =>
     field ? `field ${field} ${message}` : message

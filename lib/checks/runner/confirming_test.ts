@@ -75,7 +75,7 @@ Deno.test("a stall does not lose what a check has consumed from a log", async ()
   };
   const found = new Prober(parts).find({
     check: { name: "log", type: "log", fields: { path: "/log" } },
-    type: { probe },
+    type: { probe, runs: { program: "none" } },
     stopping: new AbortController().signal,
     options: { node: "a", batchId: "1", memory: { own: () => ({ write() {} }) } },
     mayRepeat: true,
@@ -99,7 +99,7 @@ Deno.test("after a long stall, a service has more time to answer, but not for ev
     };
     const found = new Prober(parts).find({
       check: { name: "up", type: "http", fields: {} },
-      type: { probe },
+      type: { probe, runs: { program: "none" } },
       stopping: new AbortController().signal,
       options: { node: "a", batchId: "1" },
       mayRepeat: true,
@@ -118,7 +118,7 @@ Deno.test("a stall repeats a warning only if it may have caused it, or an action
     };
     const found = new Prober(parts).find({
       check: { name: "audit", type: "file_exists", fields: {}, severity: "warning", ...check },
-      type: { probe, ...type },
+      type: { probe, runs: { program: "none" }, ...type },
       stopping: new AbortController().signal,
       options: { node: "a", batchId: "1" },
       mayRepeat: true,
@@ -131,5 +131,5 @@ Deno.test("a stall repeats a warning only if it may have caused it, or an action
   assertEquals(await countRuns({ severity: "critical" }), 2);
   assertEquals(await countRuns({ action: "restart" }), 2);
   assertEquals(await countRuns({}, { seesOtherHosts: true }), 2);
-  assertEquals(await countRuns({}, { needsProcesses: true }), 2);
+  assertEquals(await countRuns({}, { runs: { program: "own" } }), 2);
 });

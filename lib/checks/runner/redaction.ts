@@ -54,8 +54,8 @@ type Redact = (text: string, kind: TextKind, maxBytes?: number) => string;
 
 /** Whether the reason of a check may quote what other programs have written. */
 export function quotesPrograms({ type, fields }: Check): boolean {
-  const { commandOf, readsFiles } = checkType(type) ?? {};
-  return commandOf !== undefined || readsFiles?.(fields) === true;
+  const { runs, readsFiles } = checkType(type) ?? {};
+  return runs?.program === "user" || readsFiles?.(fields) === true;
 }
 
 /** The result of a check that has passed without any text, so that there is nothing to redact. */

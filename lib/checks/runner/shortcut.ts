@@ -16,6 +16,7 @@ import type { ProbeContext } from "../check_type.ts";
 import { digestFields } from "../fields/digest.ts";
 import { fieldProblems } from "../fields/fields.ts";
 import { validateExpressions } from "../matching/comparison.ts";
+import { runsCommand } from "../effects.ts";
 import { findType } from "../registry.ts";
 import { findRepair } from "../repairs/traits.ts";
 import { hasFileTemplate } from "../templates/packed.ts";
@@ -188,10 +189,6 @@ async function passesProbe(check: Check, context: ProbeContext): Promise<boolean
 /** Whether only its fields, files and accounts decide the outcome of a check. */
 function hasDeclaredInputs(check: Check): boolean {
   return findType(check)?.inputs?.(check.fields) !== undefined;
-}
-
-function runsCommand(check: Check): boolean {
-  return findType(check)?.commandOf !== undefined;
 }
 
 /** Whether the result of a check that passes is that of its probe, with the fields as they are. */

@@ -162,7 +162,7 @@ export class SecretValues {
     const { files, problem, directories } = this.#files;
     // Do not redact for a confined check: its sender could guess secrets from what is redacted.
     const type = checkType(check.type);
-    const readsAll = type?.commandOf !== undefined ||
+    const readsAll = type?.runs.program === "user" ||
       (("path" in check.fields || type?.readsFiles?.(check.fields)) && !("confinedTo" in check));
     const redacted = acts || readsAll ? this.all : [];
     const names = secretNames(check);

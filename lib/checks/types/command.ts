@@ -123,15 +123,17 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
     return plugin === true && (value ?? warn) !== undefined ? { field, message } : undefined;
   },
   findWarnings: warnOfEnvironment,
-  needsProcesses: true,
-  commandOf,
+  runs: {
+    program: "user",
+    formatCommand,
+    digestSetup,
+    findUser: ({ user = "root" }) => user === "root" ? undefined : String(user),
+    findScript: ({ script }) => script === undefined ? undefined : SCRIPT.read(script),
+  },
   changesHost: ({ output }) => output === true,
   withOutput: (fields) => fields.output === true ? undefined : { ...fields, output: true },
   detached: { prepare: makeDetachedStart, describe: ({ command }) => COMMAND_LINE.read(command!) },
-  setupOf: digestSetup,
-  userOf: ({ user = "root" }) => user === "root" ? undefined : String(user),
   warnOfAction,
-  scriptOf: ({ script }) => script === undefined ? undefined : SCRIPT.read(script),
   addition: { fieldsOf: (command) => ({ command }), observed: ["status"] },
   example: { command: "nginx -t" },
   async probe(fields, context) {
@@ -220,7 +222,7 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
  * The command as the node's policy and audit log see it. The script and the input decide what the command
  * does, so their digests are included: `script:SHA256 stdin:SHA256 deploy.sh --now`.
  */
-function commandOf({ command = null, script, stdin }: FieldValues): string {
+function formatCommand({ command = null, script, stdin }: FieldValues): string {
   return [
     ...(script === undefined ? [] : [`script:${sha256Of(SCRIPT.read(script))}`]),
     ...(stdin === undefined ? [] : [`stdin:${sha256Of(INPUT.read(stdin))}`]),

@@ -88,6 +88,7 @@ export const DIRECTORY_EQUALS: CheckType = defineRepairedType({
   summary: "Passes if a directory has the same files, links, subdirectories and permissions as " +
     "its source. Results list the first paths that differ, but no file contents.",
   fields: FIELDS,
+  runs: { program: "none" },
   readsFiles: () => false,
   atLeastOneOf: ["source", "content"],
   conflictIn({ path, exclude = [], ...fields }) {

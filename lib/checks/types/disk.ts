@@ -84,7 +84,7 @@ export const DISK: CheckType = defineCheckType({
   fields: FIELDS,
   readsFiles: () => false,
   atLeastOneOf: ["free", "used", "size", "inodes_free", "inodes_used", "mount", "writable"],
-  needsProcesses: true,
+  runs: { program: "own" },
   comparedWith: { tools: ["df of coreutils 9.1"], notTried: ["Btrfs", "ZFS", "NFS", "quotas"] },
   example: { path: "/var", free: ">10%", inodes_free: ">5%" },
   conflictIn({ path, all, except, mount }) {

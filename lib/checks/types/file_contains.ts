@@ -32,6 +32,7 @@ export const FILE_CONTAINS: CheckType = defineCheckType({
       default: false,
     }),
   },
+  runs: { program: "none" },
   readsFiles: () => false,
   inputs: () => ["files"],
   atLeastOneOf: ["check", "regex", "all", "any"],

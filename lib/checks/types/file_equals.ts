@@ -83,6 +83,7 @@ export const FILE_EQUALS: CheckType = defineRepairedType({
         "member keeps no backup, except for the original of a file that no schedule had managed.",
     }),
   },
+  runs: { program: "none" },
   readsFiles: () => false,
   inputs: () => ["files", "accounts"],
   atLeastOneOf: ["source", "content", "template"],

@@ -36,6 +36,7 @@ export const FILE_ORIGINAL: CheckType = defineRepairedType({
     repair: required(BOOLEAN, ""),
   },
   example: {},
+  runs: { program: "none" },
   readsFiles: () => true,
   async probe({ path, schedule, version, secret }, context): Promise<Finding> {
     if (context.findPathHistory === undefined) throw new HostError("a restore needs a daemon");

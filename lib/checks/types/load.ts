@@ -28,7 +28,7 @@ export const LOAD: CheckType = defineCheckType({
   },
   readsFiles: () => false,
   atLeastOneOf: ["load1", "load5", "load15"],
-  needsProcesses: true,
+  runs: { program: "own" },
   example: { load5: "<2" },
   async probe({ per_core, ...expected }, context) {
     const averages = await kernelText("/proc/loadavg", context);

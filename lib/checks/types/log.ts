@@ -136,7 +136,7 @@ export const LOG: CheckType = defineCheckType({
     const message = "needs unit: the lines of a file have no priority; use regex";
     return priority === undefined ? undefined : { field: "priority", message };
   },
-  needsProcesses: true,
+  runs: { program: "own" },
   comparedWith: {
     tools: [
       "logrotate 3.21",

@@ -25,6 +25,7 @@ export const MATCHING: CheckType = defineCheckType({
     content: required(VALUE, "The value to test, usually a variable or a fact."),
     matches: required(MATCHER, "The matcher that the value must satisfy."),
   },
+  runs: { program: "none" },
   readsFiles: () => false,
   example: { content: ["10.0.0.1", "10.0.0.2"], matches: { "have-len": 2 } },
   probe: ({ content, matches }, { hasSecret }) =>

@@ -27,7 +27,7 @@ export const MEMORY: CheckType = defineCheckType({
   },
   readsFiles: () => false,
   atLeastOneOf: ["available", "used", "size"],
-  needsProcesses: true,
+  runs: { program: "own" },
   example: { available: ">10%" },
   async probe({ available, used, size }, context) {
     const valueOf = await readMemory(context);

@@ -82,7 +82,7 @@ export const PROCESS_RUNNING: CheckType = defineCheckType({
     return { field: "exact", message: 'needs a "path" that is the absolute path of a program' };
   },
   atLeastOneOf: ["path", "check", "comm", "user"],
-  needsProcesses: true,
+  runs: { program: "own" },
   addition: {
     word: "process",
     fieldsOf: (named): FieldValues => {

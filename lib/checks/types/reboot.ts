@@ -12,6 +12,7 @@ export const REBOOT: CheckType = {
   summary: "",
   fields: { force: optional(BOOLEAN, ""), inhibitors: optional(BOOLEAN, "") },
   example: {},
+  runs: { program: "none" },
   readsFiles: () => false,
   isInternal: true,
   reboots: ({ force, inhibitors }) => ({ force: force === true, inhibitors: inhibitors === true }),

@@ -81,7 +81,7 @@ export const REBOOT_REQUIRED: CheckType = defineCheckType({
     }),
   },
   readsFiles: () => false,
-  needsProcesses: true,
+  runs: { program: "own" },
   comparedWith: {
     tools: ["needs-restarting of dnf 4.14 and 5.4, and of zypper 1.14", "needrestart 3.6"],
     notTried: ["real kernels other than Debian's", "NixOS itself"],

@@ -19,7 +19,7 @@ export const SWAP: CheckType = defineCheckType({
   },
   readsFiles: () => false,
   atLeastOneOf: ["used", "free", "size"],
-  needsProcesses: true,
+  runs: { program: "own" },
   example: { used: "<50%" },
   async probe({ used, free, size }, context) {
     const valueOf = await readMemory(context);

@@ -17,7 +17,7 @@ export const UPTIME: CheckType = defineCheckType({
     time: required(quantity("ms"), 'Time since the last boot: "<90d" or ">10m".'),
   },
   readsFiles: () => false,
-  needsProcesses: true,
+  runs: { program: "own" },
   example: { time: "<90d" },
   async probe({ time }, context) {
     const seconds = Math.floor(parseFloat(await kernelText("/proc/uptime", context)));

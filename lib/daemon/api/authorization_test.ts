@@ -101,13 +101,17 @@ Deno.test("a refusal names the role that is enough for the batch", () => {
   assertStringIncludes(denialOf(checking(COMMAND), operator)!, "needs the role admin");
 });
 
-Deno.test("role check: of the check types only command is forbidden, also in only_if", () => {
+Deno.test("role check: each check type that runs a user's program is forbidden, also in only_if", () => {
   const forbidden = (changes: (probed: Pick<Check, "type" | "fields">) => Partial<Check>) =>
     CHECK_TYPES.filter(({ name, example }) =>
       denialOf(checking(changes({ type: name, fields: example })))
     ).map(({ name }) => name);
-  assertEquals(forbidden((probed) => probed), ["command"]);
-  assertEquals(forbidden((check) => ({ onlyIf: { type: "check", check } })), ["command"]);
+  const expected = CHECK_TYPES.filter(({ runs }) => runs.program === "user").map(({ name }) =>
+    name
+  );
+  assertEquals(expected.includes("command"), true);
+  assertEquals(forbidden((probed) => probed), expected);
+  assertEquals(forbidden((check) => ({ onlyIf: { type: "check", check } })), expected);
 });
 
 Deno.test("role check: what changes something, or might on a later release, is forbidden", () => {

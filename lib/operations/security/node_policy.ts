@@ -7,6 +7,7 @@ import { FlagError, inFlag } from "../../base/flag_errors.ts";
 import { nearWord } from "../../base/near_word.ts";
 import type { Address } from "../../base/platform/runtime.ts";
 import { parseAllowedCommands, Policy } from "./policy.ts";
+import { type ProbeRuns, startsProcesses } from "../../checks/probe_runs.ts";
 
 /** The flags that restrict what may run. */
 export interface PolicyFlags {
@@ -26,8 +27,7 @@ export interface PolicyFlags {
 export interface CheckTypeTraits {
   /** What a check's `type` says. */
   readonly name: string;
-  /** Whether a probe needs another process. */
-  readonly needsProcesses?: boolean;
+  readonly runs: ProbeRuns;
 }
 
 /** The policy that the flags ask for. Raises `UsageError` that names the flag. */
@@ -63,8 +63,8 @@ export function needsProcesses(
   knownTypes: readonly CheckTypeTraits[],
 ): boolean {
   if (!noActions) return true;
-  return knownTypes.some(({ name, needsProcesses = false }) =>
-    needsProcesses && (checkTypes?.includes(name) ?? true)
+  return knownTypes.some((type) =>
+    startsProcesses(type) && (checkTypes?.includes(type.name) ?? true)
   );
 }
 

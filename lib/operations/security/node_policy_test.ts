@@ -9,9 +9,9 @@ import {
 } from "./node_policy.ts";
 
 const KNOWN = [
-  { name: "file_exists" },
-  { name: "file_contains" },
-  { name: "process_running", needsProcesses: true },
+  { name: "file_exists", runs: { program: "own", onlyFor: "newest" } },
+  { name: "file_contains", runs: { program: "none" } },
+  { name: "process_running", runs: { program: "own" } },
 ];
 
 function policy(flags: Partial<PolicyFlags>, text = "mend a\n") {
@@ -62,10 +62,14 @@ Deno.test("processes are needed by actions and by some check types alone", () =>
   assertEquals(needs({}), true, "actions run unless a flag forbids them");
 });
 
-Deno.test("what needs processes is known for every check type of this version", () => {
-  const needs = (name: string) =>
-    needsProcesses({ noActions: true, checkTypes: [name] }, CHECK_TYPES);
-  assertEquals(["process_running", "file_exists"].map(needs), [true, false]);
+Deno.test("with -no-actions, only these check types let a daemon give up starting processes", () => {
+  const names = CHECK_TYPES.map(({ name }) => name)
+    .filter((name) => !needsProcesses({ noActions: true, checkTypes: [name] }, CHECK_TYPES));
+  assertEquals(
+    names.join(" "),
+    "file_exists file_contains file_equals file_lines directory_equals json yaml toml " +
+      "port http tls cert_file dns clock matching invalid",
+  );
 });
 
 Deno.test("the network may run actions over a key, on loopback, or where the operator insists", () => {

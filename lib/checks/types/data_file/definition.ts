@@ -98,6 +98,7 @@ export function defineDataFile(format: DataFileFormat): TypeDefinition<typeof DA
       `file is invalid, or larger than ${bytesText(format.maxBytes)}. It may be in UTF-8, ` +
       "UTF-16, UTF-32 or Latin-1.",
     fields: DATA_FIELDS,
+    runs: { program: "none" },
     readsFiles: () => false,
     inputs: () => ["files"],
     atLeastOneOf: ["values", "absent"],

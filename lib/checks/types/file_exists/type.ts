@@ -185,6 +185,7 @@ export const FILE_EXISTS: CheckType = defineCheckType({
     "file, a directory or anything else. Symbolic links are followed. The outcome is " +
     "error if the file system does not respond within 10 s.",
   fields: FIELDS,
+  runs: { program: "own", onlyFor: "newest" },
   readsFiles: () => false,
   inputs: (fields) =>
     ALWAYS_PROBED.some((name) => name in fields) ? undefined : ["files", "accounts"],

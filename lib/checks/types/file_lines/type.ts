@@ -100,6 +100,7 @@ export const FILE_LINES: CheckType = defineRepairedType({
     }
     return warnings;
   },
+  runs: { program: "none" },
   readsFiles: () => false,
   inputs: () => ["files", "accounts"],
   example: {

@@ -45,7 +45,7 @@ export const GROUP: CheckType = defineCheckType({
     }),
   },
   readsFiles: () => false,
-  needsProcesses: true,
+  runs: { program: "own" },
   addition: {
     fieldsOf: (name) => ({ name }),
     observed: ["gid"],

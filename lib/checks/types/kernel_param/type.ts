@@ -66,7 +66,7 @@ export const KERNEL_PARAM: CheckType = defineCheckType({
     }),
   },
   atLeastOneOf: ["value", "same"],
-  needsProcesses: true,
+  runs: { program: "own" },
   readsFiles: ({ repair }) => repair === true,
   addition: { fieldsOf: (name) => ({ name }), observed: ["value"] },
   comparedWith: { tools: ["sysctl of procps 4.0"] },

@@ -103,7 +103,7 @@ export const MOUNT: CheckType = defineCheckType({
       ? [{ field: "path", message: "is a mount point, which swap does not have; write none" }]
       : [],
   readsFiles: () => false,
-  needsProcesses: true,
+  runs: { program: "own" },
   addition: {
     fieldsOf: (path) => ({ path }),
     observed: ["source", "filesystem", "options"],

@@ -37,6 +37,7 @@ export const CERT_FILE: CheckType = defineCheckType({
         "you give a list, the certificate may contain other names too.",
     ),
   },
+  runs: { program: "none" },
   readsFiles: () => false,
   addition: { fieldsOf: (path) => ({ path }), observed: ["names"] },
   comparedWith: { tools: ["OpenSSL 3.0"] },

@@ -59,6 +59,7 @@ export const CLOCK: CheckType = defineCheckType({
     }),
     within: { ...WITHIN, summary: "How long the time server has to answer." },
   },
+  runs: { program: "none" },
   readsFiles: () => false,
   comparedWith: { tools: ["chrony 4.3"], notTried: ["ntpd", "the time service of Windows"] },
   example: { server: "pool.ntp.org", offset: "<500ms" },

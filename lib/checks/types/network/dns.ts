@@ -93,6 +93,7 @@ export const DNS: CheckType = defineCheckType({
     latency: optional(LATENCY, "How long the answer takes."),
     within: WITHIN,
   },
+  runs: { program: "none" },
   readsFiles: () => false,
   addition: {
     fieldsOf: (name) => ({ name }),

@@ -122,10 +122,13 @@ export const HTTP: CheckType = defineCheckType({
     notTried: ["proxies other than tinyproxy"],
   },
   example: { url: "https://example.com/", body: ["Example Domain"], latency: "<2s" },
-  findEffect: ({ method = "GET" }) =>
-    SAFE_METHODS.includes(method)
-      ? undefined
-      : `sends a request with the method ${JSON.stringify(method)}`,
+  runs: {
+    program: "none",
+    findEffect: ({ method = "GET" }) =>
+      SAFE_METHODS.includes(method)
+        ? undefined
+        : `sends a request with the method ${JSON.stringify(method)}`,
+  },
   async probe(fields, context) {
     const { services } = context.host;
     const { clock } = services;

@@ -65,7 +65,7 @@ export const INTERFACE: CheckType = defineCheckType({
     }),
   },
   readsFiles: () => false,
-  needsProcesses: true,
+  runs: { program: "own" },
   addition: {
     fieldsOf: (name) => ({ name }),
     observed: ["up", "mtu", "addresses"],

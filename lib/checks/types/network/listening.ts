@@ -60,7 +60,7 @@ export const LISTENING: CheckType = defineCheckType({
     }),
   },
   readsFiles: () => false,
-  needsProcesses: true,
+  runs: { program: "own" },
   addition: {
     fieldsOf(named) {
       const [, protocol, port] = /^(tcp|udp):(.*)$/.exec(named) ?? [, , named];

@@ -57,7 +57,7 @@ export const PING: CheckType = defineCheckType({
     tools: ["ping of iputils 20221126"],
     notTried: ["ping of BusyBox and of inetutils"],
   },
-  needsProcesses: true,
+  runs: { program: "own" },
   example: { host: "gateway.example.com", latency: "<50ms" },
   whyIgnored: (field, { reachable }) =>
     reachable === false && field === "latency" ? 'with "reachable: false"' : undefined,

@@ -53,6 +53,7 @@ export const PORT: CheckType = defineCheckType({
     latency: optional(LATENCY, "How long it takes to look up the name and to connect: <50ms."),
     within: WITHIN,
   },
+  runs: { program: "none" },
   readsFiles: () => false,
   addition: {
     fieldsOf(named) {

@@ -87,6 +87,7 @@ export const TLS: CheckType = defineCheckType({
     ),
     within: WITHIN,
   },
+  runs: { program: "none" },
   readsFiles: () => false,
   comparedWith: {
     tools: ["OpenSSL 3.0"],

@@ -118,7 +118,7 @@ export const PACKAGE: CheckType = defineCheckType({
     }),
   },
   readsFiles: () => false,
-  needsProcesses: true,
+  runs: { program: "own" },
   addition: {
     fieldsOf(name) {
       if (!hasWildcards(name)) return { name };

@@ -25,7 +25,7 @@ export const RESTART_REQUIRED: CheckType = defineCheckType({
     }),
   },
   readsFiles: () => false,
-  needsProcesses: true,
+  runs: { program: "own" },
   comparedWith: {
     tools: ["systemd 252 and 257"],
     notTried: ["real container runtimes and display managers (only their unit names were tested)"],

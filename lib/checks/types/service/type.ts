@@ -176,7 +176,7 @@ export const SERVICE: CheckType = defineCheckType({
   },
   readsFiles: () => false,
   conflictIn: findFollowerConflict,
-  needsProcesses: true,
+  runs: { program: "own" },
   addition: {
     fieldsOf: (name) => ({ name }),
     observed: ["running", "enabled"],

@@ -100,7 +100,7 @@ export const UPDATES: CheckType = defineCheckType({
   },
   readsFiles: () => false,
   atLeastOneOf: ["pending", "security"],
-  needsProcesses: true,
+  runs: { program: "own" },
   comparedWith: {
     tools: ["apt 2.6 to 3.3", "dnf 4.14 and 5.4", "zypper 1.14", "pacman 6.0"],
     notTried: ["yum 3", "a real apk (only its recorded output was tested)", "Amazon Linux itself"],

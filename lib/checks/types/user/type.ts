@@ -97,7 +97,7 @@ export const USER: CheckType = defineCheckType({
         "never moves or removes a home directory. The `action`, if any, runs afterwards.",
     }),
   },
-  needsProcesses: true,
+  runs: { program: "own" },
   conflictIn({ only_these_groups: only, groups }) {
     const isList = groups !== undefined &&
       [groups].flat().every((each) => typeof each === "string");

@@ -40,8 +40,8 @@ function effectOfCheck(check: Check, { isDryRun }: { isDryRun: boolean }): strin
 function effectOfProbe({ type, fields }: Probed): string | undefined {
   const known = checkType(type);
   if (known === undefined) return `has the unknown type ${JSON.stringify(type)}`;
-  if (known.commandOf !== undefined) return "runs a command";
+  if (known.runs.program === "user") return "runs a command";
   const unknown = Object.keys(fields).find((field) => !Object.hasOwn(known.fields, field));
   if (unknown !== undefined) return `has the unknown field ${JSON.stringify(unknown)}`;
-  return known.findEffect?.(fields);
+  return known.runs.findEffect?.(fields);
 }
