@@ -30,8 +30,9 @@ import { OriginRates } from "./origin_rates.ts";
 import type { Outbox } from "./outbox.ts";
 import { push, type PushSource } from "./burst/push_tree.ts";
 import type { BatchRefusals } from "./refusals.ts";
-import type { Results } from "./results.ts";
+import type { CollectedBatch, Results } from "./results.ts";
 import type { Rollouts } from "./rollouts.ts";
+import { countsAsFailure } from "./stages.ts";
 import type { RestoredState } from "./types.ts";
 import { beginsNarrow, type NarrowBatches } from "./burst/narrow_batches.ts";
 
@@ -114,11 +115,23 @@ export class Intake {
       this.#remember(copy, { targeted, asked: false });
       const { results, rollouts } = this.#parts;
       const collected = results.open(openCollection(this.#context, { batch, collection }));
+      if (batch.held) this.#storeFailures(collected);
       this.#push(batch.id, { from: batch.origin.name, heads: [] });
       if (beginsNarrow(batch)) this.#parts.narrow.watch(batch.id);
       this.#emitAccepted(batch, targeted);
       rollouts.advance(collected);
     });
+  }
+
+  /**
+   * Stores which members of a new roll-out are down or cannot run it. The journal begins with them as pending,
+   * so a restart would start them even after the end of the roll-out.
+   */
+  #storeFailures({ batchId, members }: CollectedBatch): void {
+    for (const [node, progress] of members) {
+      if (!countsAsFailure(progress)) continue;
+      this.#context.effects.persist({ type: "progress", batchId, node, progress });
+    }
   }
 
   /** Whether the batch was accepted here before, or waits for the journal, as far as is remembered. */

@@ -76,3 +76,22 @@ for (const [name, end] of Object.entries(ENDS)) {
     assertEquals(b.detached.started.size, 0);
   });
 }
+
+Deno.test("a restart of the origin does not start an ended roll-out on a member that was down", async () => {
+  const { world, b, results } = await makeWorld();
+  using _ = world;
+  const [a] = world.daemons;
+  b.kill();
+  await world.pass(30_000);
+  const file = failing("release 10");
+  const id = (await a.gcheck("-no-wait -batch-size 1 -max-failures 1 check f.json", { file }))
+    .stdout.trim();
+  await world.pass(5_000);
+  await b.start();
+  await world.pass(10_000);
+  await ENDS.stop(world, a);
+  await a.start();
+  await world.pass(30_000);
+  assertEquals([world.started("a").length, world.started("b").length], [1, 0]);
+  assertStringIncludes(await results(id), "unreached, failed (1): b\n");
+});
