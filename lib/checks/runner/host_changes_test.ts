@@ -73,6 +73,18 @@ Deno.test("no change starts while the host goes down, but one does if it stays u
   }
 });
 
+Deno.test("without systemd, changes wait after a reboot command until the reboot has failed", async () => {
+  const { host, send, started, end, pass } = bench();
+  host.inspections.set("30", "unknown\n");
+  await send({ ...reboot(), recheckMs: 30_000 });
+  await send(change("next"));
+  await end(0);
+  await pass(20_000);
+  assertEquals(started(), ["reboot"]);
+  for (let second = 0; second < 15; second++) await pass(1_000);
+  assertEquals(started(), ["reboot", "next"]);
+});
+
 Deno.test("a reboot waits for the package manager, and for inhibitors if it is asked to", async () => {
   const lock = "the package manager's lock, which dpkg (pid 9) holds";
   const rows = [

@@ -57,10 +57,10 @@ export async function shutdownInhibitor(host: Pick<Host, "inspect">): Promise<st
 
 /**
  * Prints `down` if systemd is shutting down, or if `shutdown` has scheduled that within `$1` seconds. While a
- * delay lock postpones a shutdown, only logind knows about it.
+ * delay lock postpones a shutdown, only logind knows about it. Prints `unknown` without systemd.
  */
 const SHUTDOWN_SCRIPT = `
-  [ -d /run/systemd/system ] || exit 1
+  [ -d /run/systemd/system ] || { echo unknown; exit; }
   [ "$(systemctl is-system-running)" != stopping ] || { echo down; exit; }
   [ "$(busctl get-property ${LOGIND} PreparingForShutdown 2>/dev/null)" != "b true" ] || { echo down; exit; }
   at=$(sed -n 's/^USEC=//p' /run/systemd/shutdown/scheduled) && [ -n "$at" ] &&
@@ -69,11 +69,25 @@ const SHUTDOWN_SCRIPT = `
 
 /** Whether the machine is shutting down, or is scheduled to within `ms`. Always false without systemd. */
 export async function goesDownWithin(host: Pick<Host, "inspect">, ms: number): Promise<boolean> {
+  return await findShutdown(host, ms) === "down";
+}
+
+/** Whether systemd says that the machine stays up for the next `ms`. Always false without systemd. */
+export async function staysUpFor(host: Pick<Host, "inspect">, ms: number): Promise<boolean> {
+  return await findShutdown(host, ms) === "none";
+}
+
+async function findShutdown(
+  host: Pick<Host, "inspect">,
+  ms: number,
+): Promise<"down" | "none" | "unknown"> {
   try {
     const args = [String(Math.ceil(ms / 1_000))];
-    return (await host.inspect(SHUTDOWN_SCRIPT, { args })).output.trimEnd().endsWith("down");
+    const answer = (await host.inspect(SHUTDOWN_SCRIPT, { args })).output.trimEnd();
+    if (answer.endsWith("down")) return "down";
+    return answer.endsWith("unknown") ? "unknown" : "none";
   } catch (error) {
-    if (error instanceof HostError) return false;
+    if (error instanceof HostError) return "unknown";
     throw error;
   }
 }

@@ -15,7 +15,7 @@ import { act, endAction, sweep } from "../actions/acting.ts";
 import { type EndedAction, hasSucceeded } from "../actions/ended_action.ts";
 import { judge } from "../judging.ts";
 import { hashSubject } from "../actions/owed.ts";
-import { goesDownWithin, rebootOptions } from "../actions/reboots.ts";
+import { rebootOptions, staysUpFor } from "../actions/reboots.ts";
 import { type FailedResult, makeProbe, type Task } from "../task.ts";
 import type { Change } from "./changes.ts";
 import { endBlocked, planWithNewLists, prepare } from "./preparing.ts";
@@ -61,7 +61,8 @@ export async function changeAlone(
   if (action !== undefined) await endAlone(task, change, action);
   task.share?.[Symbol.dispose]();
   locks.endAction();
-  if (rebootOptions(check) && !await goesDownWithin(host, check.actionTimeoutMs)) {
+  // A reboot command returns before the shutdown. In doubt, other changes wait until the check is decided.
+  if (rebootOptions(check) && await staysUpFor(host, check.actionTimeoutMs)) {
     locks.releaseHost();
   }
   return action && await judge(task, probe, endAction(task, prepared.found, action));
