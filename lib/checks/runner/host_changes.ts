@@ -16,6 +16,7 @@ import { abortReason, onAbort } from "../../base/platform/on_abort.ts";
 import type { Clock, Timers } from "../../base/platform/runtime.ts";
 import { rebootOptions, shutdownInhibitor } from "./actions/reboots.ts";
 import { RebootPriority } from "./reboot_priority.ts";
+import type { RunName } from "./waits.ts";
 
 /** A change that has waited this long is refused, because nobody would expect it to start any more. */
 export const HOST_WAIT_MAX_MS: number = 60 * 60_000;
@@ -36,7 +37,7 @@ export interface HostChange {
   /** Absent for a batch. */
   readonly schedule?: string | undefined;
   /** The same object for all changes of a run. Only a batch has a rank. */
-  readonly run: { readonly rank?: number };
+  readonly run: RunName & { readonly rank?: number };
   /** Aborts its waits. */
   readonly stopping: AbortSignal;
   /** Called with what it waits for whenever that changes, and with `undefined` after the wait. */
@@ -47,6 +48,8 @@ export interface HostChange {
 export interface HostObstacle {
   /** In words that continue "waiting for". */
   readonly what: string;
+  /** The run of the change in front, unless that is a reboot. */
+  readonly behind?: RunName;
   /** Whether the wait does not count towards the expiry of a batch. */
   readonly isExempt?: boolean;
 }
@@ -219,14 +222,16 @@ export class HostChanges {
     if (reboot?.force) return undefined;
     if (reboot !== undefined) {
       const [other] = [...this.#changes, ...this.#killed];
-      return other && { what: `the change ${other.name}` };
+      return other && { what: `the change ${other.name}`, behind: other.run };
     }
     const [started] = this.#reboots;
     if (started !== undefined) return { what: `the reboot ${started.name}` };
     // The repair of a schedule may end an outage, and a batch that has begun must be able to finish.
     if (change.schedule !== undefined || this.#begun.has(change.run)) return undefined;
     const [killed] = this.#killed;
-    if (killed !== undefined) return { what: `the end of ${killed.name}, which has timed out` };
+    if (killed !== undefined) {
+      return { what: `the end of ${killed.name}, which has timed out`, behind: killed.run };
+    }
     const waiting = this.#findPriorReboot(change);
     return waiting && { what: `the reboot ${waiting.name}, which is next`, isExempt: true };
   }

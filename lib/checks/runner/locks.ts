@@ -332,7 +332,10 @@ export class TaskLocks implements Disposable {
     const onWait = (obstacle: HostObstacle | undefined) => {
       wait?.[Symbol.dispose]();
       wait = obstacle &&
-        this.#enterWait(() => ({ kind: "host", obstacle: obstacle.what }), obstacle);
+        this.#enterWait(
+          () => ({ kind: "host", obstacle: obstacle.what, behind: obstacle.behind }),
+          obstacle,
+        );
       const what = obstacle?.what;
       const reason = `waiting for ${what}`;
       const outcome = withShortReason({ status: "skipped", reason });

@@ -22,7 +22,7 @@ export type BatchWait =
     readonly kind: "missing" | "queued" | "running" | "serial" | "repair" | "path" | "queue";
     readonly behind: RunName;
   }
-  | { readonly kind: "host"; readonly obstacle: string }
+  | { readonly kind: "host"; readonly obstacle: string; readonly behind?: RunName | undefined }
   | { readonly kind: "origin" | "slot" };
 
 /** Describes a wait in words that continue "waiting for". Every token may read them, so they name no path. */

@@ -67,7 +67,9 @@ export class AwayReports {
     for (const check of what === undefined ? checks.filter(isDetached) : []) {
       this.#awayMs = Math.max(this.#awayMs, awayMsOf(check));
     }
-    if (this.#waits.size === 0) this.#report();
+    const addsBlocker = this.#batchWait?.blocker !== undefined &&
+      this.findWait() === this.#batchWait;
+    if (this.#waits.size === 0 || addsBlocker) this.#report();
   }
 
   /** Ends the renewal. */
@@ -78,7 +80,9 @@ export class AwayReports {
   /** What the reports say that the batch waits for. */
   findWait(): ReportedWait | undefined {
     const [waitsFor] = this.#waits.values();
-    return waitsFor === undefined ? this.#batchWait : { waitsFor };
+    // Only the gate knows the blocker.
+    const isOfGate = waitsFor === undefined || waitsFor === this.#batchWait?.waitsFor;
+    return isOfGate ? this.#batchWait : { waitsFor };
   }
 
   #report(): void {

@@ -128,3 +128,17 @@ Deno.test("a wait names the command in front, once for all members, and the list
   const seen = await a.gcheck(`results ${id}`, { token });
   assertMatch(seen.stdout, /\(long 500000 --password=(?!hunter2)/);
 });
+
+Deno.test("a reboot names the file of the batch that it waits for", async () => {
+  using world = await makeWorld();
+  const [a] = world.daemons;
+  const send = async (line, file) =>
+    (await a.gcheck(`-no-wait -nodes b ${line}`, { file })).stdout.trim();
+  const long = check("long", { path: "/none", action: "long 500000", action_timeout: "10m" });
+  const front = await send("check f.json", long);
+  await world.pass(1_000);
+  const reboot = await send("reboot", {});
+  await world.pass(5_000);
+  const wait = `waiting for the change "long" of batch ${front} (f.json) (1): b\n`;
+  assertStringIncludes((await a.gcheck(`results ${reboot}`)).stdout, wait);
+});
