@@ -10,6 +10,10 @@ import { decode } from "../../lib/base/npm/msgpack_decode.ts";
 import { LAN_SETTINGS } from "../../lib/gossip/swim/config.ts";
 import { encodeMessage, encodeStreamUser } from "../../lib/gossip/wire/codec.ts";
 import { MESSAGE_TYPE, type WireMessage } from "../../lib/gossip/wire/messages.ts";
+import { PROTOCOL_VERSIONS } from "../../lib/gossip/swim/versions.ts";
+import { NODE_PROTOCOL } from "../../lib/base/version.ts";
+import { CLIENT_PROTOCOL_VERSION } from "../../lib/daemon/api/protocol.ts";
+import { LAYOUT_VERSION } from "../../lib/daemon/journal/schema.ts";
 import { SAMPLES } from "../../tests/support/samples/wire_samples.ts";
 import { constantsOf, type Declaration } from "./declarations.ts";
 import { fieldTable, interfacesIn, sourceOf, table } from "./references.ts";
@@ -142,4 +146,18 @@ export function boundsReference(): string {
       { name, comment },
     ) => [`\`${name}\``, String(limits[name as keyof typeof limits]), comment]);
   return table(["bound", "value", "of"], rows);
+}
+
+/** The versions of the state's layout and of the protocols. */
+export function versionsReference(): string {
+  const [, content] = /"gossipcheck batch (\d+)"/.exec(sourceOf("lib/model/batch.ts")) ?? [];
+  if (content === undefined) throw new Error("lib/model/batch.ts names no version of a batch");
+  const { min, max } = NODE_PROTOCOL;
+  return table(["format", "version"], [
+    ["layout of the state", String(LAYOUT_VERSION)],
+    ["protocol between members", `${max}; older members can use versions from ${min} on`],
+    ["protocol between `gcheck` and its daemon", String(CLIENT_PROTOCOL_VERSION)],
+    ["content of a batch, which a signature covers", content],
+    ["memberlist's protocol", String(PROTOCOL_VERSIONS.current)],
+  ]);
 }
