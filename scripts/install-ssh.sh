@@ -132,6 +132,9 @@ IS_OUTDATED=$(printf '%s ' \
 # A line of trusted keys: empty, a comment, or an Ed25519 key with or without a name before it.
 KEY_LINE='^[[:space:]]*(#|$|([^[:space:]]+[[:space:]]+)?ssh-ed25519[[:space:]]+'\
 'AAAAC3NzaC1lZDI1NTE5AAAAI[A-P][A-Za-z0-9+/]{42}([[:space:]]|$))'
+# A line with an option of authorized_keys or known_hosts in place of the name.
+OPTION_LINE='^[[:space:]]*([^#[:space:]]*="|([^#[:space:]]*,)?(@?cert-authority|@revoked|restrict|'\
+'verify-required|no-(pty|user-rc|touch-required|[a-z0-9]+-forwarding))[,[:space:]])'
 
 # read_keys FILE: sets $keys. No other file, such as a private key, ever leaves this machine.
 read_keys() {
@@ -141,6 +144,9 @@ read_keys() {
   case $keys in
     *'PRIVATE KEY-----'*) fail "-trusted-keys $1 is a private key: give its .pub file; nothing was installed" ;;
   esac
+  if printf '%s\n' "$keys" | LC_ALL=C grep -Eqi "$OPTION_LINE"; then
+    fail "-trusted-keys $1 has an ssh option, which does not restrict what a key may sign: remove it or its line; nothing was installed"
+  fi
   if printf '%s\n' "$keys" | LC_ALL=C grep -Eqv "$KEY_LINE" ||
     ! printf '%s\n' "$keys" | LC_ALL=C grep -q '^[^#]*ssh-ed25519'; then
     fail "-trusted-keys $1 must have only public Ed25519 keys, one on each line: $make_key"

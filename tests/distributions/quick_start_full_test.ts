@@ -85,11 +85,13 @@ Deno.test(`the quick start ends with a deployed role${missing ? ` (needs ${missi
 
     await test.step("a mistake gets one line, and installs nothing", async () => {
       await laptop.sh("ssh-keygen -q -t ecdsa -N '' -f /ecdsa; head -c 60 ~/.ssh/*.pub >/cut.pub");
+      await laptop.sh("sed 's/^/restrict /' ~/.ssh/id_ed25519.pub >/option.pub");
       for (
         const [words, status, text] of [
           ["db-1 init -trusted-keys ~/.ssh/id_ed25519", 1, "is a private key: give its .pub file"],
           ["db-1 init -trusted-keys /ecdsa.pub", 1, "ssh-keygen -t ed25519"],
           ["db-1 init --trusted-keys=/cut.pub", 1, "ssh-keygen -t ed25519"],
+          ["db-1 init -trusted-keys /option.pub", 1, "has an ssh option"],
           ["db-1 init -trusted-keys /dev/null", 1, "ssh-keygen -t ed25519"],
           ["db-1 init -trusted-keys /none.pub", 1, "cannot be read"],
           ["db-1 join -tags role=db", 2, "usage:"],

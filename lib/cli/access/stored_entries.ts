@@ -11,9 +11,7 @@ import { Buffer, isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
 import { equals } from "@std/bytes";
 import { UsageError } from "../../base/errors.ts";
-import { inFlag } from "../../base/flag_errors.ts";
 import { jsonText, printable } from "../../base/printable.ts";
-import { decodeText } from "../../base/text_encoding.ts";
 import {
   type FileTemplate,
   isPackedTemplate,
@@ -21,7 +19,7 @@ import {
 } from "../../checks/templates/packed.ts";
 import type { FieldValue } from "../../model/check.ts";
 import type { Entry } from "../../gossip/replication/entry.ts";
-import { fingerprint, parseAllowedSigners } from "../../operations/security/allowed_signers.ts";
+import { fingerprint } from "../../operations/security/allowed_signers.ts";
 import { readBatchSignature } from "../../operations/security/batch_signature.ts";
 import { verifySignature } from "../../operations/security/signing.ts";
 import type { ContextWith } from "../commands/context.ts";
@@ -34,9 +32,7 @@ import {
 } from "../../operations/security/countersignatures.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
 import { supports } from "../../base/features.ts";
-
-/** Maximum size of the file of `-trusted-keys`. */
-export const TRUSTED_KEYS_MAX_BYTES: number = 1024 * 1024;
+import { readTrustedKeysFile } from "./trusted_keys_file.ts";
 
 type Context = ContextWith<"dryRun">;
 
@@ -131,10 +127,7 @@ export async function readTrustedKeys(context: Context): Promise<Uint8Array[]> {
   const { key } = (await signerOf(context))!;
   const { trustedKeysFile: path } = context.settings;
   if (path === undefined) return [key.publicKey];
-  const others = await inFlag("-trusted-keys", async () => {
-    const { bytes } = await context.readInput(path, TRUSTED_KEYS_MAX_BYTES);
-    return parseAllowedSigners(decodeText(bytes).text, { source: path });
-  });
+  const others = await readTrustedKeysFile(path, context.readInput);
   return [key.publicKey, ...others.map(({ publicKey }) => publicKey)];
 }
 

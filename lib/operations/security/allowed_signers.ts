@@ -7,11 +7,16 @@
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { UsageError } from "../../base/errors.ts";
+import { printable } from "../../base/printable.ts";
 import { PUBLIC_KEY_BYTES } from "./signing.ts";
 import { SSH_ED25519 as KEY_TYPE, sshNumber, sshString } from "./ssh_wire.ts";
 
 /** The wire form of a public key up to the key itself (RFC 8709 section 4). */
 const ENCODED_PREFIX = Buffer.concat([sshString(KEY_TYPE), sshNumber(PUBLIC_KEY_BYTES)]);
+
+/** What may precede the key type in `authorized_keys` (sshd(8)) or `known_hosts`, where a name does here. */
+const SSH_OPTION =
+  /="|(^|,)(@?cert-authority|@revoked|restrict|verify-required|no-(pty|user-rc|touch-required|\w+-forwarding))(,|$)/i;
 
 /** A signer whose batches run. */
 export interface AllowedSigner {
@@ -50,6 +55,20 @@ export function parseAllowedSigners(text: string, options: { source: string }): 
     );
   }
   return signers;
+}
+
+/**
+ * Describes the first signer whose name is an option of ssh, such as `from="10.0.0.1"`; undefined if there is none.
+ * The author of such a line expects a restriction that does not apply.
+ */
+export function describeSshOption(
+  signers: readonly AllowedSigner[],
+  source: string,
+): string | undefined {
+  const signer = signers.find(({ name }) => SSH_OPTION.test(name));
+  if (signer === undefined) return undefined;
+  return `${source} has the ssh option ${printable(signer.name)} before a key, which does not ` +
+    "restrict what the key may sign; replace the option with a name, or remove the line";
 }
 
 function parseLine(words: readonly string[], where: string): AllowedSigner {

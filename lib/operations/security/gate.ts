@@ -11,7 +11,12 @@ import { SIGNED_CLOCK_TOLERANCE_MS } from "../../base/limits.ts";
 import { inFlag } from "../../base/flag_errors.ts";
 import type { Refusal } from "../../gossip/batches/types.ts";
 import type { Clock } from "../../base/platform/runtime.ts";
-import { type AllowedSigner, fingerprint, parseAllowedSigners } from "./allowed_signers.ts";
+import {
+  type AllowedSigner,
+  describeSshOption,
+  fingerprint,
+  parseAllowedSigners,
+} from "./allowed_signers.ts";
 import { readBatchSignature } from "./batch_signature.ts";
 import { verifySignature } from "./signing.ts";
 
@@ -61,6 +66,11 @@ export class TrustGate {
   /** How many keys are trusted; undefined if every batch is accepted. */
   get size(): number | undefined {
     return this.#signers?.length;
+  }
+
+  /** Describes a key that is trusted although its line seems to restrict it; undefined if there is none. */
+  get warning(): string | undefined {
+    return this.#signers && describeSshOption(this.#signers, this.#file!);
   }
 
   /** Reads the file again. Raises `UsageError` that names it; the keys then stay as they were. */

@@ -374,7 +374,10 @@ export class Trust {
 
   #logKeys(): void {
     const text = `batches run only if one of these keys signed them: ${this.#gate.file}`;
-    this.#options.runtime.log.write("info", "trusted_keys", text, { keys: this.#gate.size });
+    const { log } = this.#options.runtime;
+    log.write("info", "trusted_keys", text, { keys: this.#gate.size });
+    const { warning } = this.#gate;
+    if (warning !== undefined) log.write("warn", "trusted_keys_option", warning);
   }
 
   #readKeysAgain(): void {

@@ -172,6 +172,18 @@ Deno.test("trusted keys are read at the start and again on demand, a bad file ch
   assertThrows(open, UsageError, "keys is not there");
 });
 
+Deno.test("a key after an ssh option stays trusted, with a warning", async () => {
+  const { trust: open, files, logged } = bench({ settings: { trustedKeysFile: "keys" } });
+  const trust = open();
+  files.set("keys", SIGNER.replace("alice", 'from="10.0.0.1"'));
+  await trust.reload();
+  assertEquals(logged.map((line) => line.split(":")[0]), [
+    "info trusted_keys",
+    "warn trusted_keys_option",
+  ]);
+  assertStringIncludes(logged[1] ?? "", 'keys has the ssh option from="10.0.0.1"');
+});
+
 Deno.test("while the file of the trusted keys does not answer, those from before are trusted", async () => {
   const answer = Promise.withResolvers<void>();
   let asked = 0;

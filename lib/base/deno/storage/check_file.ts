@@ -62,7 +62,8 @@ export async function readInput(
     );
   } catch (cause) {
     const name = path === "-" ? "stdin" : JSON.stringify(path);
-    throw new UsageError(`cannot send ${name}: ${reasonOf(cause)}`, { cause });
+    const verb = cause instanceof UsageError ? "send" : "read";
+    throw new UsageError(`cannot ${verb} ${name}: ${reasonOf(cause)}`, { cause });
   }
 }
 

@@ -3,7 +3,7 @@ import { join } from "@std/path";
 import { inTemporaryFolder } from "../../../../tests/support/temporary_folder.ts";
 import { CheckFileError, UsageError } from "../../errors.ts";
 import { CHECK_FILE_MAX_BYTES } from "../../limits.ts";
-import { readCheckFile } from "./check_file.ts";
+import { readCheckFile, readInput } from "./check_file.ts";
 
 Deno.test("a file is read whole up to the maximum, and a longer one is refused with its size", () =>
   inTemporaryFolder(async (folder) => {
@@ -30,4 +30,12 @@ Deno.test("a file that cannot be read is an error that names it and says why", (
       (await read(folder)).message,
       `cannot read the check file "${folder}": it is a directory`,
     );
+  }));
+
+Deno.test("the error for a missing input, such as a key, does not say that it would be sent", () =>
+  inTemporaryFolder(async (folder) => {
+    const path = join(folder, "id.pub");
+    await assertRejects(() => readInput(path, 1), UsageError, `cannot read "${path}": no such`);
+    Deno.writeTextFileSync(path, "ab");
+    await assertRejects(() => readInput(path, 1), UsageError, `cannot send "${path}": it is 2`);
   }));

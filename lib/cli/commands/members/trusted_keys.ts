@@ -7,9 +7,7 @@ import { equals } from "@std/bytes";
 import { CONFIG_MACHINE } from "../../../base/deno/startup/config_machine.ts";
 import { exists } from "../../../base/deno/storage/exists.ts";
 import { UsageError } from "../../../base/errors.ts";
-import { inFlag } from "../../../base/flag_errors.ts";
 import { printable } from "../../../base/printable.ts";
-import { decodeText } from "../../../base/text_encoding.ts";
 import type { Configuration } from "../../../daemon/config/configuration.ts";
 import { describeNames } from "../../../model/views/name_list.ts";
 import type { MemberInfo } from "../../../model/views/read_model.ts";
@@ -18,7 +16,7 @@ import {
   formatAllowedSigner,
   parseAllowedSigners,
 } from "../../../operations/security/allowed_signers.ts";
-import { TRUSTED_KEYS_MAX_BYTES } from "../../access/stored_entries.ts";
+import { readTrustedKeysFile } from "../../access/trusted_keys_file.ts";
 import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
 import { TRUSTED_KEYS_FILE } from "./host_service.ts";
@@ -29,13 +27,7 @@ export async function readGivenKeys(
 ): Promise<readonly AllowedSigner[] | undefined> {
   if (path === undefined) return undefined;
   try {
-    return await inFlag("-trusted-keys", async () => {
-      const { text } = decodeText((await readInput(path, TRUSTED_KEYS_MAX_BYTES)).bytes);
-      if (text.includes("PRIVATE KEY-----")) {
-        throw new UsageError(`${path} is a private key; expected its .pub file`);
-      }
-      return parseAllowedSigners(text, { source: path });
-    });
+    return await readTrustedKeysFile(path, readInput);
   } catch (error) {
     if (error instanceof UsageError) error.message += '; "ssh-keygen -t ed25519" makes a key';
     throw error;
