@@ -132,6 +132,13 @@ Deno.test(`gcheck reaches a cluster by SSH${missing ? ` (needs ${missing})` : ""
     assertEquals((await control("exit")).code, 0);
   });
 
+  await test.step("the options of a background tunnel neither break a login nor leave ssh behind", async () => {
+    const options = ["ForkAfterAuthentication yes", "SessionType none", "StdinNull yes"];
+    ssh.addHost("tunnel", { daemon, options });
+    await assertEnds(["-server=ssh://tunnel", "list-members"], 0, "1 alive");
+    await assertNoSshLeft();
+  });
+
   await test.step("a killed gcheck leaves no ssh and no proxy, even during the login", async () => {
     const file = cluster.path("proxy.pid");
     ssh.addHost("hangs", { options: [`ProxyCommand sh -c 'echo $$ >${file}; exec sleep 600'`] });

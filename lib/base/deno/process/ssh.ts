@@ -11,12 +11,18 @@ import { PipeStream } from "./pipe_stream.ts";
 /**
  * `ssh` stays in the foreground, where it can ask for a password, but ignores Control-C: `gcheck` still has
  * requests to send then. Without `ControlPersist`, it must not become the master of a shared connection, since its
- * end would cut the other sessions.
+ * end would cut the other sessions. The options that put `ssh` into the background or take its command away are
+ * overridden only if they are set, because OpenSSH before 8.7 does not know them.
  */
 const RUN_SSH = `command -v ssh >/dev/null || exit 127
 trap '' INT
-case $(ssh -G "$@" </dev/null 2>/dev/null) in
+settings=$(ssh -G "$@" </dev/null 2>/dev/null)
+case $settings in
   *'controlpersist no'*) set -- -o ControlMaster=no "$@" ;;
+esac
+case $settings in
+  *'forkafterauthentication yes'* | *'stdinnull yes'* | *'sessiontype none'* | *'sessiontype subsystem'*)
+    set -- -o ForkAfterAuthentication=no -o StdinNull=no -o SessionType=default "$@" ;;
 esac
 exec ssh "$@"`;
 
