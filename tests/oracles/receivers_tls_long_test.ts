@@ -93,7 +93,8 @@ Deno.test(`receivers verify certificates, and send secrets only over TLS${becaus
 
   const reasons = {
     good: /: sent$/,
-    foreign: /: failed: .*: no trusted CA issued its certificate: its chain lacks /,
+    // The TLS library of a webhook does not show the chain.
+    foreign: /(-hook .*: no trusted CA issued its certificate$|: its chain lacks )/,
     expired: /: failed: .*: its certificate expired at /,
     misnamed:
       /: failed: .*: its certificate is not valid for name "127.0.0.1", but for "other.test"$/,

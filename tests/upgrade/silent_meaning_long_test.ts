@@ -18,7 +18,7 @@ const VARIABLES = {
 };
 
 /** Where the last release has its functions. */
-const FUNCTIONS = "lib/templates/functions.ts";
+const FUNCTIONS = "lib/base/go_templates/functions.ts";
 const RENDER = fromFileUrl(new URL("silent/render_templates.ts", import.meta.url));
 
 /** What each template gives: its text, or that it is refused. */

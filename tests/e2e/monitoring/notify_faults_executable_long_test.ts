@@ -22,7 +22,7 @@ Deno.test("a node with trusted keys follows only signed silences, while it trust
   let strict = await cluster.add("strict", { flags: [`-trusted-keys=${keys}`] });
   await cluster.together();
   const silences = async () =>
-    JSON.parse(await gcheck(strict, "silence list -output json")).silences;
+    JSON.parse((await strict.gcheck(["silence", "list", "-output=json"])).stdout).silences;
   const add = "silence add -nodes strict -for 1h";
   const signed = `-sign ${operator.keyFile}`;
 

@@ -80,13 +80,14 @@ function listRequests({ daemon: { replication } }, names): object[] {
 }
 
 function listRoutes(names): string[][] {
-  const routes = ROUTES.flatMap(({ method, path }) =>
+  const graphs = names.schedules.map((name) => `/api/v1/graphs?schedule=${name}&check=answers`);
+  const routes = ROUTES.filter(({ path }) => path !== "/graphs").flatMap(({ method, path }) =>
     (path.includes("{") ? names[path.split("/")[1]] : [""])
       .map((name) => [method, `/api/v1${path.replace(/\{\w+\}/, name)}`])
   );
   const health = names.schedules.map((name) => `/healthz/${name}`);
   const others = ["/api/v1/history?timeline=true", "/metrics", "/sd", "/readyz", ...health];
-  return [...others.map((path) => ["GET", path]), ...routes];
+  return [...[...others, ...graphs].map((path) => ["GET", path]), ...routes];
 }
 
 /** Reports and entries are bytes. */

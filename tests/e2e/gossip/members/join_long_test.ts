@@ -32,6 +32,7 @@ Deno.test("list-members shows name, address, state, tags and who runs gossipchec
         tags: {},
         gossipcheck: true,
         version: VERSION,
+        requires_signatures: false,
         self: true,
       },
       {
@@ -41,6 +42,7 @@ Deno.test("list-members shows name, address, state, tags and who runs gossipchec
         tags: { role: "web", zone: "b" },
         gossipcheck: true,
         version: VERSION,
+        requires_signatures: false,
         self: false,
       },
     ]);

@@ -114,7 +114,13 @@ export class ShopHost {
     const worker = `[Unit]\n${relation}=shop.service\n[Service]\nExecStart=sleep Infinity\n`;
     if (!layout.isNew) linux.write(`${UNIT_FOLDER}/worker.service`, worker);
     if (layout.hasSocket) linux.write(`${UNIT_FOLDER}/shop.socket`, "[Socket]\nListenStream=80\n");
-    if (layout.hasTimer) linux.write(TIMER, renderTimer(FIRST_VERSIONS.unit));
+    if (layout.hasTimer) {
+      linux.write(TIMER, renderTimer(FIRST_VERSIONS.unit));
+      linux.write(
+        `${UNIT_FOLDER}/backup.service`,
+        "[Service]\nType=oneshot\nExecStart=/bin/true\n",
+      );
+    }
     linux.programs["shop-validate"] = (call) => this.#tryFiles("validate", "refused", call);
     linux.programs["shop-prepare"] = (call) => this.#tryFiles("restart", "dies", call);
     linux.programs["shop-reload"] = (call) => this.#reload(call);

@@ -110,7 +110,7 @@ Deno.test("a batch expires behind the lock of a path, unless it only keeps its o
   await world.pass(1_500);
   assertStringIncludes(
     (await results(world, brief)).stdout,
-    `${first}, which changes the same path`,
+    `${first} (checks.json), which changes the same path`,
   );
   await world.pass(ACTIONS_EXPIRE_DEFAULT_MS + 10_000);
   slowWrite.resolve();

@@ -178,6 +178,8 @@ export const UNRELATED: readonly string[] = [
   ...["init", "join-token", "join", "leave"],
   ...["token create", "token list", "token revoke"],
   ...["keys install", "keys use", "keys remove", "keys list"],
+  // It changes no entry, and these members require no signatures.
+  ...["keys sign"],
 ];
 
 /** Adds the first versions of both schedules. */

@@ -115,6 +115,7 @@ function describeUnit(systemd: Systemd, unit: SimulatedUnit): Record<string, unk
     ReloadResult: unit.reloadResult,
     ConsistsOf: systemd.listParts(unit).map((each) => each.id).join(" "),
     TriggeredBy: systemd.findSocket(unit)?.id,
+    Unit: id.endsWith(".timer") ? id.replace(/timer$/, "service") : undefined,
     InvocationID: unit.invocation,
     NRestarts: unit.restarts,
     Requires: unit.requires.join(" "),

@@ -13,6 +13,7 @@ import { declaredFields } from "../../../../support/declared_fields.ts";
 import { bearer, httpUrlOf } from "../../../../support/http_client.ts";
 import { eventually } from "../../../../support/process.ts";
 import { isFullRun } from "../../../../support/seeds.ts";
+import { newSigner } from "../../../../support/samples/signers.ts";
 
 /** Where markers stand. The caller has written that of `configuration`. */
 export const PLACES = ["managed", "replaced", "copied", "stdin", "script", "configuration"];
@@ -84,6 +85,7 @@ const ARGUMENTS = {
   "keys use": "-key-file=@/key",
   "keys remove": "-key-file=@/key",
   "keys list": "",
+  "keys sign": "-sign=@/signer.key",
 };
 
 /** A line for each command and step; a new one fails here until it has its arguments. */
@@ -115,7 +117,11 @@ function requests(batches: readonly string[]): [string, string][] {
     (path.includes("{") ? keys[path.split("/")[1]] : [""])
       .map((key) => [method, `api/v1${path.replace(/\{\w+\}/, key)}`])
   );
-  const others = ["api/v1/status?schedule=files&check=quoted", "api/v1/history?timeline=true"];
+  const others = [
+    "api/v1/status?schedule=files&check=quoted",
+    "api/v1/history?timeline=true",
+    "api/v1/graphs?schedule=files&check=quoted",
+  ];
   return [...routes, ...[...others, "metrics", "sd", "healthz/files"].map((path) => ["GET", path])];
 }
 
@@ -168,6 +174,7 @@ export async function assertFilesHidden(
     unread: { type: "file_exists", path: cluster.path("replaced"), content: { gjson: { a: 1 } } },
     broken: { type: "toml", path: config, values: { a: 1 }, secret: true },
   };
+  newSigner("signer", { folder: cluster.directory });
   cluster.writeChecks("files.json", files);
   cluster.writeChecks("other.json", { ...files, job: { ...job, script: ":", stdin: "" } });
   const schedule = { file: "other.json", every: "1h" };
