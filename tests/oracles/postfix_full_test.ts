@@ -122,7 +122,7 @@ Deno.test(`mail reaches Postfix, or its refusal is told${because}`, { ignore }, 
     const { stdout } = await node.gcheck(["notify", "test"]);
     const expected = [
       ...Array(6).fill(/: sent$/),
-      /^password .*: no trusted CA issued its certificate|^password .*self-signed/,
+      /^password .*: no trusted CA issued its certificate$|^password .*self-signed/,
       /^downgraded .*: it offers no STARTTLS/,
       /^some .*: it refused mail to gone@example.test, full@example.test: 5/,
     ];

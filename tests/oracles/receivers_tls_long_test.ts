@@ -93,8 +93,7 @@ Deno.test(`receivers verify certificates, and send secrets only over TLS${becaus
 
   const reasons = {
     good: /: sent$/,
-    // The TLS library of a webhook does not show the chain.
-    foreign: /(-hook .*: no trusted CA issued its certificate$|: its chain lacks )/,
+    foreign: /: failed: .*: no trusted CA issued its certificate$/,
     expired: /: failed: .*: its certificate expired at /,
     misnamed:
       /: failed: .*: its certificate is not valid for name "127.0.0.1", but for "other.test"$/,

@@ -26,6 +26,9 @@ export async function readPublicText(world: DaemonWorld): Promise<[string, strin
     batches: (await list("results")).batches.map(({ batch }) => batch),
     deployments: (await list("deployments")).deployments.map(({ id }) => id),
     silences: ["none"],
+    checks: (await list("status")).schedules.flatMap(({ name: schedule, checks }) =>
+      checks.map(({ name: check }) => ({ schedule, check }))
+    ),
   };
   const answers = [];
   for (const role of ROLES.filter((each) => each !== "admin")) {
@@ -80,7 +83,7 @@ function listRequests({ daemon: { replication } }, names): object[] {
 }
 
 function listRoutes(names): string[][] {
-  const graphs = names.schedules.map((name) => `/api/v1/graphs?schedule=${name}&check=answers`);
+  const graphs = names.checks.map((check) => `/api/v1/graphs?${new URLSearchParams(check)}`);
   const routes = ROUTES.filter(({ path }) => path !== "/graphs").flatMap(({ method, path }) =>
     (path.includes("{") ? names[path.split("/")[1]] : [""])
       .map((name) => [method, `/api/v1${path.replace(/\{\w+\}/, name)}`])
