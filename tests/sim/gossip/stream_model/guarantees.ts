@@ -163,21 +163,24 @@ function* checkCatchingUp(timeline: Timeline, member: string): Iterable<string> 
     kind === "run" && expiresMs === undefined && sentMs <= STREAM_END_MS
   );
   const lagMs = last === undefined ? 0 : (runOn(last, member)?.startMs ?? 0) - last.sentMs;
-  if (lagMs > timeline.startMs && !wasBlockedUntilEnd(timeline, member)) {
+  if (lagMs > timeline.startMs + findAllowedLagMs(timeline, member)) {
     yield `3: ${member} still lags by ${Math.round(lagMs)} ms at the end`;
   }
 }
 
-/** Whether a member had to finish a long command that had ended without it, and had no time left to catch up. */
-function wasBlockedUntilEnd(timeline: Timeline, member: string): boolean {
-  return timeline.changes.some((batch) => {
+/**
+ * The lag that remains at the end of the stream, if a member had to finish a long command that had ended without
+ * it. From the end of that command, the member must gain at least a second each second.
+ */
+function findAllowedLagMs(timeline: Timeline, member: string): number {
+  const lags = timeline.changes.map((batch) => {
     const run = runOn(batch, member);
-    if (run === undefined || batch.takesMs < LONG_MS || batch.cancelAfterMs !== undefined) {
-      return false;
-    }
-    return !timeline.isCalm(member, batch.sentMs, run.startMs) &&
-      run.endMs > STREAM_END_MS - LONG_MS;
+    if (run === undefined || batch.takesMs < LONG_MS || batch.cancelAfterMs !== undefined) return 0;
+    if (timeline.isCalm(member, batch.sentMs, run.startMs)) return 0;
+    const leftMs = STREAM_END_MS - run.endMs;
+    return leftMs < LONG_MS ? Infinity : run.endMs - batch.sentMs - leftMs;
   });
+  return Math.max(0, ...lags);
 }
 
 /** Whether a batch could not start before its expiry or the end of the story, or a later one has set its path. */
