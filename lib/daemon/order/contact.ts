@@ -36,6 +36,8 @@ export class Contact {
   readonly #sessions = new Map<string, string | undefined>();
   /** When each alive member has last returned from being suspect or failed, without a restart. */
   readonly #returned = new Map<string, number>();
+  /** When each member was last seen with a new session. */
+  readonly #restarted = new Map<string, number>();
 
   /** `clock` must include the time in which the machine is suspended. */
   constructor(clock: Pick<Clock, "nowMs">) {
@@ -82,6 +84,8 @@ export class Contact {
 
   /** Whether another member is alive, but was suspect or failed after `sinceMs`, and has not restarted. */
   hasReturned(name: string, sinceMs: number): boolean {
+    // A restarted daemon may still be suspected for its crash, and knows nothing of the time before it.
+    if ((this.#restarted.get(name) ?? -Infinity) > sinceMs) return false;
     return (this.#returned.get(name) ?? -Infinity) > sinceMs;
   }
 
@@ -105,6 +109,9 @@ export class Contact {
     const wasAway = this.#suspects.has(name) || this.#down.has(name);
     if (state !== "alive" || this.#sessions.get(name) !== session) this.#returned.delete(name);
     else if (wasAway) this.#returned.set(name, this.#clock.nowMs());
+    const hasRestarted = this.#sessions.has(name) && this.#sessions.get(name) !== session;
+    if (hasRestarted) this.#restarted.set(name, this.#clock.nowMs());
+    if (state === undefined) this.#restarted.delete(name);
     if (state === undefined) this.#sessions.delete(name);
     else this.#sessions.set(name, session);
   }
