@@ -58,11 +58,15 @@ async function rollBack(
   transaction: AbortedTransaction,
   { from, cause, failures = [] }: AbortOrder,
 ): Promise<Map<string, Recovery>> {
-  const { session, steps, turn } = transaction;
+  const { session, judge, steps, turn } = transaction;
   const reach = { step: turn, changed: steps.flatMap(({ record }) => record.reached) };
   const quotes = quoteCulprit(failures);
   for (const line of quotes.log ?? []) printProgress(session.context, `  | ${line}`);
-  const recoveries = await abortDeployment(session, {
+  const abort: typeof abortDeployment = async (...order) => {
+    using _lookout = judge.startLookout(reach.changed);
+    return await abortDeployment(...order);
+  };
+  const recoveries = await abort(session, {
     from,
     cause,
     quotes,
@@ -79,7 +83,7 @@ async function rollBack(
     it.state === "staged" && steps.indexOf(it) >= first
   );
   if (!blamesEarlier || !hasEarlier) return withUnrecovered(recoveries, unrecovered);
-  const all = await abortDeployment(session, { from: first, cause }, recoveries);
+  const all = await abort(session, { from: first, cause }, recoveries);
   return withUnrecovered(all, await findUnrecovered(transaction, all, reach));
 }
 

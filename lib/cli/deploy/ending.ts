@@ -161,7 +161,8 @@ export async function awaitRollback(
   const { context } = session;
   session.announce(`rolling back schedule ${schedule}`);
   const parts = assignPart(stage!.nodes, "stage");
-  const order = { parts, query: { schedule }, definition: present ?? stage!.definition };
+  const definition = present ?? stage!.definition;
+  const order = { parts, query: { schedule }, definition, isReverting: true };
   const members = await awaitEach(session, order, (member) => {
     const progress = findProgress(member, schedule)!;
     const hasReturned = returning?.nodes.includes(member.node) &&

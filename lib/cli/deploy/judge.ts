@@ -16,6 +16,7 @@ import {
   type DeploymentReport,
   type DeploymentView,
   findProgress,
+  type MemberAnswer,
 } from "../../operations/deployments/report.ts";
 import type { Definition } from "../../operations/schedules/definition.ts";
 import { Interrupted } from "../commands/interrupted.ts";
@@ -32,6 +33,7 @@ import { findSecretSpan } from "../../operations/deployments/judge/open_failures
 import { hasPartialOutage } from "../../operations/deployments/judge/outage.ts";
 import { type OpenFailure, spansStep } from "../../operations/deployments/open_failure.ts";
 import { isStopped, mayBreakAbsent } from "../../operations/deployments/record.ts";
+import { startLookout } from "./lookout.ts";
 import { OpenFailureLog } from "./open_failure_log.ts";
 
 /** An inspection starts again at most this often, so that it ends even if members keep coming and going. */
@@ -226,12 +228,19 @@ export class DeploymentJudge {
   ): Promise<PassedStage> {
     const local = stage.definition?.checks.filter(({ type }) => !checkType(type)?.seesOtherHosts);
     const pending = [...stage.nodes, ...stage.pending ?? []];
+    using _lookout = this.startLookout(stage.nodes);
     return (await this.#decide({ ...stage, pending }, {
       parts: new Map([...assignPart(earlier, "changed"), ...assignPart(stage.nodes, "stage")]),
       query: { schedule: this.#session.deployment.steps[stage.step]!.schedule },
       earlierRound: this.#last?.round,
       awaited: { ...awaited, localChecks: new Set(local?.map(({ name }) => name)) },
     }))!;
+  }
+
+  /** Names the failures that other members see while these ones are `changing`, until it is disposed. */
+  startLookout(changing: readonly string[]): Disposable {
+    const note = (answers: readonly MemberAnswer[]) => this.openFailures.noteSightings(answers);
+    return startLookout(this.#session, changing, note);
   }
 
   /** Compares the changed members and the observers with their baselines. On a terminal, it asks about warnings. */

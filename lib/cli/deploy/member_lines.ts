@@ -1,5 +1,5 @@
 /**
- * The line that a terminal gets for each member of a stage, once that member has made its change:
+ * The line for each member of a stage, once that member has made or reverted its change:
  * `web-2: drained, changed 2 checks, restarted, serving again (34s)`.
  * @module
  */
@@ -15,6 +15,7 @@ import {
   findProgress,
   type ScheduleProgress,
 } from "../../operations/deployments/report.ts";
+import { readRecovery } from "../../operations/deployments/rollback_reports.ts";
 import { listNames } from "./plan_output.ts";
 import type { DeploymentSession } from "./session.ts";
 import { isChange, type PlanStep } from "./steps.ts";
@@ -26,6 +27,7 @@ const SINGLE_LINES_MAX = 20;
 interface StageWork {
   readonly definition?: Definition | undefined;
   readonly planned?: readonly PlanStep[] | undefined;
+  readonly isReverting?: boolean;
 }
 
 /** The lines of one stage. */
@@ -35,18 +37,20 @@ export class MemberLines {
   readonly #checks: readonly Check[];
   /** The planned changes, by member. */
   readonly #changes: ReadonlyMap<string, readonly PlanStep[]>;
+  readonly #isReverting: boolean;
   readonly #startMs: number;
   readonly #printed = new Set<string>();
 
   constructor(
     session: DeploymentSession,
     schedule: string,
-    { definition, planned = [] }: StageWork,
+    { definition, planned = [], isReverting = false }: StageWork,
   ) {
     this.#session = session;
     this.#schedule = schedule;
     this.#checks = definition?.checks ?? [];
     this.#changes = Map.groupBy(planned.filter(isChange), ({ node }) => node);
+    this.#isReverting = isReverting;
     this.#startMs = session.context.clock.nowMs();
   }
 
@@ -59,7 +63,12 @@ export class MemberLines {
     const finished = stage.flatMap((member) => {
       const progress = findProgress(member, this.#schedule);
       const isOpen = awaited.has(member.node) || this.#printed.has(member.node);
-      if (isOpen || progress?.phase !== "finished" || progress.entry !== hash) return [];
+      if (isOpen || progress === undefined) return [];
+      if (this.#isReverting) {
+        if (member.lost !== undefined) return [];
+        return { node: member.node, story: describeRevert(member, progress) };
+      }
+      if (progress.phase !== "finished" || progress.entry !== hash) return [];
       const restart = describeRestart(this.#checks, this.#changes.get(member.node) ?? []);
       return { node: member.node, story: describeProgress(progress, restart) };
     });
@@ -102,6 +111,16 @@ function describeProgress(
     ...drain ? ["drained"] : [],
     `changed ${plural(repairs, "check")}`,
     ...hasRestarted ? [restart] : [],
-    ...drain ? [drain === "ended" ? "serving again" : "still drained"] : [],
+    ...describeDrainEnd(drain),
   ].join(", ");
+}
+
+function describeRevert(member: Participant, { schedule, drain }: ScheduleProgress): string {
+  const { failures, lasting } = readRecovery([member], schedule);
+  const success = lasting.length > 0 ? "partly reverted" : "reverted";
+  return [failures.length > 0 ? "failed" : success, ...describeDrainEnd(drain)].join(", ");
+}
+
+function describeDrainEnd(drain: ScheduleProgress["drain"]): string[] {
+  return drain ? [drain === "ended" ? "serving again" : "still drained"] : [];
 }

@@ -1,7 +1,7 @@
 /**
  * Polls the members of a deployment until their reports decide something. Every such wait is bounded, and is
- * explained: on a terminal in one line that is updated, and otherwise once it has lasted ten seconds, and again
- * before a minute has passed.
+ * explained: on a terminal in one line that is updated, and otherwise once it has itself lasted `EXPLAIN_MS`,
+ * and again before a minute has passed. A shorter wait is printed only to end a silence of `REPEAT_MS`.
  * @module
  */
 import { formatDuration } from "../../base/duration.ts";
@@ -29,7 +29,8 @@ import { describeAbsence, describeLoss, LOSS_MS } from "../../operations/deploym
 
 const FIRST_POLL_MS = 50;
 const POLL_MS = 500;
-const EXPLAIN_MS = 8_000;
+/** A pipe gets no line for a shorter wait. */
+export const EXPLAIN_MS = 8_000;
 /** A CI runner takes a silent command for a hung one. */
 export const REPEAT_MS = 45_000;
 /** An explanation waits this long for the reports that it needs. */
@@ -49,6 +50,8 @@ export interface PollOrder {
   readonly earlierRound?: number | undefined;
   /** Whether the deployment cannot go on without its changed members, so that absent ones get time to return. */
   readonly needsChanged?: boolean;
+  /** Whether the members of the stage roll back. */
+  readonly isReverting?: boolean;
   /** Set while a question is on the terminal. */
   readonly isQuiet?: boolean;
 }
@@ -74,6 +77,9 @@ export async function pollMembers<T extends { readonly type: string }>(
   if (groups.size === 0) groups.set("observer", []);
   const saidAtMs = new Map<string, number>();
   let waits: readonly MemberWait[] = [];
+  /** By `nameWait`: when each of the `waits` began. */
+  let sinceMs = new Map<string, number>();
+  let reviewedAtMs = -Infinity;
   let wasStuck = false;
   const describe = () =>
     `waiting for ${foldNames(waits.map(({ node }) => node)).join(", ") || "the members"}`;
@@ -81,19 +87,22 @@ export async function pollMembers<T extends { readonly type: string }>(
   using line = order.isQuiet ? undefined : session.showWait(summarize);
   const { schedule, round } = order.query;
   const isChanging = order.needsChanged && schedule !== undefined && round === undefined;
-  const memberLines = isChanging && context.terminal
-    ? new MemberLines(session, schedule, order)
+  const memberLines = isChanging || order.isReverting
+    ? new MemberLines(session, schedule!, order)
     : undefined;
   const say = (lines: readonly string[]) => {
     for (const text of lines) {
       if (clock.nowMs() - (saidAtMs.get(text) ?? -Infinity) < REPEAT_MS) continue;
       saidAtMs.set(text, clock.nowMs());
+      session.explainedAtMs = clock.nowMs();
       line?.above(() => context.printError(`  ${printable(text)}\n`));
     }
   };
   for (let pauseMs = FIRST_POLL_MS;; pauseMs = Math.min(POLL_MS, 1.5 * pauseMs)) {
+    const askedAtMs = clock.nowMs();
+    const quietMs = Math.max(0, session.explainedAtMs + REPEAT_MS - askedAtMs);
     const cancel = timers.after(
-      Math.max(0, session.explainedAtMs + EXPLAIN_MS - clock.nowMs()) + LATE_ANSWER_MS,
+      Math.min(EXPLAIN_MS, quietMs) + LATE_ANSWER_MS,
       () => say(context.live ? [] : [`${describe()}: an answer is overdue`]),
     );
     const asked = await Promise.all(
@@ -108,9 +117,17 @@ export async function pollMembers<T extends { readonly type: string }>(
     const isStuck = members.some((each) => findProgress(each, order.query.schedule)?.isLastServer);
     const isUrgent = isStuck && !wasStuck;
     wasStuck = isStuck;
-    if (isUrgent || clock.nowMs() >= session.explainedAtMs + EXPLAIN_MS) {
-      session.explainedAtMs = clock.nowMs();
-      say(await explain(session, order.query.schedule, { members, waits }));
+    const nowMs = clock.nowMs();
+    sinceMs = new Map(waits.map(nameWait).map((name) => [name, sinceMs.get(name) ?? askedAtMs]));
+    const long = waits.filter((it) => nowMs - sinceMs.get(nameWait(it))! >= EXPLAIN_MS);
+    const isSilent = !context.live && nowMs - session.explainedAtMs >= REPEAT_MS;
+    const isDue = (long.length > 0 || isSilent) && nowMs - reviewedAtMs >= EXPLAIN_MS;
+    if (isUrgent || isDue) {
+      reviewedAtMs = nowMs;
+      // The members that wait for the same share a line.
+      const activities = new Set((isUrgent || isSilent ? waits : long).map((it) => it.activity));
+      const shown = waits.filter(({ activity }) => activities.has(activity));
+      say(await explain(session, schedule, { members, waits, shown }));
     }
     await pause(pauseMs + 2 * members.length, timers, interrupted);
   }
@@ -224,6 +241,10 @@ class Patience {
   }
 }
 
+function nameWait({ node, activity }: MemberWait): string {
+  return `${node} ${activity}`;
+}
+
 function describeWaits(waits: readonly MemberWait[], options: TextOptions): string[] {
   return Array.from(
     Map.groupBy(waits, ({ activity }) => activity),
@@ -232,15 +253,19 @@ function describeWaits(waits: readonly MemberWait[], options: TextOptions): stri
   );
 }
 
-/** The lines that explain a wait. Beside the waiting line of a terminal, only those that ask the user to act. */
+/** The lines that explain the `shown` waits. Beside the waiting line of a terminal, only those that ask the user to act. */
 async function explain(
   { context }: DeploymentSession,
   schedule: string | undefined,
-  { members, waits }: { members: readonly Participant[]; waits: readonly MemberWait[] },
+  { members, waits, shown }: {
+    members: readonly Participant[];
+    waits: readonly MemberWait[];
+    shown: readonly MemberWait[];
+  },
 ): Promise<string[]> {
   const lastServers = members.filter((each) => findProgress(each, schedule)?.isLastServer);
   const needsUser = ({ node }: MemberWait) => lastServers.some((each) => each.node === node);
-  const lines = describeWaits(context.live ? waits.filter(needsUser) : waits, context);
+  const lines = describeWaits(context.live ? shown.filter(needsUser) : shown, context);
   if (!members.some((each) => findProgress(each, schedule)?.phase === "waiting")) return lines;
   const status = await untilAnswered(context, () => apiOf(context).status());
   const ahead = status.members.filter(({ name }) => !waits.some(({ node }) => node === name));

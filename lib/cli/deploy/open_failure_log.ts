@@ -1,6 +1,6 @@
 /**
  * Prints each open failure when it begins and when it ends, and measures how long it has lasted. It also measures
- * the failures that the deployment only warns of.
+ * the failures that the deployment only warns of, and those that observers see during a stage.
  * @module
  */
 import { sortNames } from "../../model/views/name_list.ts";
@@ -29,6 +29,8 @@ interface Outage extends ExpectedFailure {
   sinceMs: number | undefined;
   /** Whether a line has named the step that should end its present failure. */
   isAnnounced?: boolean;
+  /** Whether only sightings have shown it. They are printed, and are no part of the result. */
+  isOnlySighted?: boolean;
 }
 
 /** One inspection. */
@@ -52,7 +54,8 @@ export class OpenFailureLog {
   /** The checks that have failed so far. */
   get records(): OpenFailureRecord[] {
     const nowMs = this.#session.context.clock.nowMs();
-    return Array.from(this.#outages.values(), ({ schedule, check, nodes, endedMs, sinceMs }) => ({
+    const judged = this.#outages.values().filter(({ isOnlySighted }) => !isOnlySighted);
+    return Array.from(judged, ({ schedule, check, nodes, endedMs, sinceMs }) => ({
       schedule,
       check,
       nodes: sortNames(nodes),
@@ -95,6 +98,28 @@ export class OpenFailureLog {
     }
   }
 
+  /** Prints the failures and recoveries that observers see between two inspections. */
+  noteSightings(members: readonly MemberAnswer[]): void {
+    const seen = members.filter(({ excuse }) => excuse !== "upkeep")
+      .flatMap(({ node, report }) => (report?.sightings ?? []).map((it) => ({ ...it, node })));
+    const found = seen.flatMap(({ node, failures }) => failures.map((it) => ({ ...it, node })));
+    const failing = Map.groupBy(found, nameCheck);
+    for (const [name, same] of failing) {
+      const { schedule, check, reason } = same[0]!;
+      const nodes = same.map(({ node }) => node);
+      const { sinceMs, isOnlySighted = true } = this.#outages.get(name) ?? {};
+      this.#noteFailing({ schedule, check, nodes }, nodes);
+      this.#outages.get(name)!.isOnlySighted = isOnlySighted;
+      if (sinceMs !== undefined) continue;
+      const names = listNames(nodes, this.#session.context);
+      this.#session.announce(`  ${name} fails on ${names}: ${reason}`);
+    }
+    for (const [name, { schedule, check, nodes }] of this.#outages) {
+      const passing = seen.filter((it) => it.schedule === schedule && it.passing.includes(check));
+      if (nodes.isSubsetOf(new Set(passing.map(({ node }) => node)))) this.#notePassing(name);
+    }
+  }
+
   /** Notes the new failures that stop nothing: those outside the file, and those that may have another cause. */
   noteTolerated(failures: readonly DeployFailure[]): void {
     for (const { node, schedule, check } of failures) {
@@ -110,6 +135,7 @@ export class OpenFailureLog {
       { schedule, check, until, nodes: new Set<string>(), endedMs: 0, sinceMs: undefined };
     this.#outages.set(name, outage);
     for (const node of failing) outage.nodes.add(node);
+    outage.isOnlySighted = false;
     outage.sinceMs ??= context.clock.nowMs();
     // `DeployNotices` warns of a failure that waits for no step.
     if (until === undefined || outage.isAnnounced) return;

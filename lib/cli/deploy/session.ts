@@ -111,7 +111,7 @@ export class DeploymentSession implements AsyncDisposable {
   readonly context: ContextWith<"isConfirmed">;
   readonly signer: Signer | undefined;
   readonly absences: AbsenceTimer = new AbsenceTimer();
-  /** When the operator was last told what is going on. Several short waits in a row make a long one. */
+  /** When the last line of progress was printed. */
   explainedAtMs: number;
 
   /** Begins to renew the lease. A new deployment must then be stored with `write`. */
@@ -128,8 +128,9 @@ export class DeploymentSession implements AsyncDisposable {
     return this.#deployment;
   }
 
-  /** Prints a line of progress. */
+  /** Prints a line of progress, if the format is text. */
   announce(line: string): void {
+    if (this.context.settings.output !== "text") return;
     this.explainedAtMs = this.context.clock.nowMs();
     const print = () => printProgress(this.context, line);
     if (this.#waitingLine) this.#waitingLine.above(print);

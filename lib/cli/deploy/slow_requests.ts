@@ -6,6 +6,7 @@ import type { RequestSource } from "../../daemon/api/client.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { deriveContext } from "../commands/derived_context.ts";
 import { showProgress, type WaitingLine } from "./deploy_output.ts";
+import { EXPLAIN_MS, REPEAT_MS } from "./member_poll.ts";
 
 const SILENT_MS = 9_000;
 /** A request that has taken less is not the cause of a silence. */
@@ -29,8 +30,13 @@ export function explainSlowRequests<Context extends CommandContext>(context: Con
       own = showProgress(context, () => `waiting for the members ${what}`);
       line = own;
     };
+    const longAtMs = clock.nowMs() + (context.live ? 0 : EXPLAIN_MS);
     const review = () => {
-      const leftMs = printedAtMs + SILENT_MS - clock.nowMs();
+      const dueAtMs = Math.min(
+        printedAtMs + REPEAT_MS,
+        Math.max(printedAtMs + SILENT_MS, longAtMs),
+      );
+      const leftMs = dueAtMs - clock.nowMs();
       if (leftMs <= 0 && !isExplained) explain();
       isExplained ||= leftMs <= 0;
       cancel = timers.after(Math.max(SLOW_MS, leftMs), review);

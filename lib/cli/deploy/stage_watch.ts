@@ -39,6 +39,7 @@ export async function watchStage(
   while (true) {
     if (!context.live && clock.nowMs() - saidAtMs >= REPEAT_MS && durationMs > CANARY_WATCH_MS) {
       saidAtMs = clock.nowMs();
+      session.explainedAtMs = saidAtMs;
       const left = formatDuration(Math.ceil(leftMs() / 1_000) * 1_000);
       context.printError(
         `  still watching ${printable(listNames(stage.nodes, context))} for ${left}\n`,
@@ -50,8 +51,6 @@ export async function watchStage(
       );
       await pause(Math.min(INSPECTION_INTERVAL_MS, leftMs()), timers, interrupted);
     }
-    // The watch explains a slow inspection, unless its last line is almost a minute old.
-    if (context.live || clock.nowMs() - saidAtMs < REPEAT_MS) session.explainedAtMs = clock.nowMs();
     const passed = await judge.inspect(stage);
     endMs += passed.absentMs;
     const isMoot = listJudged(stage, passed).length === 0;

@@ -9,6 +9,7 @@ import { type Recovery, summarizeRecoveries } from "../../operations/deployments
 import type { StageFailureRecord } from "../../model/views/records/schedule_records.ts";
 import { pollUntil } from "../poll.ts";
 import { DeploymentFailed, type DeploymentJudge, RETRY_MS } from "./judge.ts";
+import { EXPLAIN_MS } from "./member_poll.ts";
 import type { DeploymentSession } from "./session.ts";
 
 /** By schedule. */
@@ -30,17 +31,19 @@ export async function findUnrecovered(
   const hasFailed = recoveries.values().some(({ failures }) => failures.length > 0);
   if (recoveries.size === 0 || hasFailed) return [];
   for (const node of changed) judge.changed.set(node, step);
-  return await pollUntil(session.context, {
-    read: () => inspect(judge, step),
-    isDone: (failures) => failures.length === 0,
-    timeoutMs,
-    intervalMs: RETRY_MS,
-    explain: (failures) => {
-      const { node, schedule, check } = failures[0]!;
-      const wait = `  waiting for ${node}: ${schedule}/${check} still fails`;
-      session.context.printError(`${printable(wait)}\n`);
-    },
-  });
+  const { context, context: { clock } } = session;
+  let explainAtMs = clock.nowMs() + EXPLAIN_MS;
+  const read = async () => {
+    const failures = await inspect(judge, step);
+    if (failures.length === 0 || clock.nowMs() < explainAtMs) return failures;
+    explainAtMs = Infinity;
+    const { node, schedule, check } = failures[0]!;
+    const wait = `  waiting for ${node}: ${schedule}/${check} still fails`;
+    context.printError(`${printable(wait)}\n`);
+    return failures;
+  };
+  const isDone = (failures: readonly DeployFailure[]) => failures.length === 0;
+  return await pollUntil(context, { read, isDone, timeoutMs, intervalMs: RETRY_MS });
 }
 
 /** Adds each failure to its schedule, or to the first one if its own was not rolled back. */

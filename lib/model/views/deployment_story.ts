@@ -48,7 +48,7 @@ const LABELS: Readonly<Record<State, DeploymentLabel>> = {
 };
 
 const SHORTFALLS: Readonly<Record<DeploymentShortfall, DeploymentLabel>> = {
-  failed: { label: "deployed (failed at the end)", tone: "fail" },
+  failed: { label: "failed (its changes are deployed)", tone: "fail" },
   incomplete: { label: "deployed (incomplete)", tone: "warning" },
   changes_stay: { label: "deployed (some changes stay)", tone: "warning" },
 };
@@ -182,12 +182,12 @@ export function listAftermath(record: DeploymentRecord): string[] {
 
 /** An ended deployment in one line. Its state comes first, since a receiver may cut the line. */
 export function summarizeDeployment(record: DeploymentRecord): string {
-  const { id, source, user, comment, cause, outcome } = record;
+  const { id, source, user, comment, cause, outcome, shortfall } = record;
   const subject = user ? `${source} by ${user}` : source;
   const names = comment ? `${id}, ${comment}` : id;
   const { label } = labelDeployment(record);
   const head = outcome === "deployed"
-    ? `${subject} is ${label}`
+    ? `${subject} ${shortfall === "failed" ? "has" : "is"} ${label}`
     : `${subject} failed (${label}): ${cause}`;
   return `${[head, ...listAftermath(record)].join("; ")} (${names})`;
 }

@@ -2,6 +2,7 @@
  * What a deployment inherits from the failed tries of the same change, so that repeating a command is safe.
  * @module
  */
+import type { DeploymentRemarkRecord } from "../../model/views/records/deployment_records.ts";
 import type { StageFailureRecord } from "../../model/views/records/schedule_records.ts";
 import { findStep } from "./lineage.ts";
 import { nameCheck, type OpenFailure } from "./open_failure.ts";
@@ -47,7 +48,9 @@ export function listLeftovers(
   all: readonly Deployment[],
   step: DeploymentStep,
 ): StageFailureRecord[] {
-  return listLasting(listFailedTries(all, step)[0])
+  const [last] = listFailedTries(all, step);
+  if (last?.recoveredAtMs !== undefined) return [];
+  return listLasting(last)
     .flatMap(({ schedule, ...change }) => schedule === step.schedule ? change : []);
 }
 
@@ -62,15 +65,22 @@ export function listLasting(tried: Deployment | undefined): StageFailureRecord[]
 /** What a command does to one schedule. */
 export type StepDigests = Pick<DeploymentStep, "schedule" | "from" | "to" | "isChanged">;
 
+/** The failures that the rollback of a deployment has left, unless their end is recorded. */
+export function listDamage(tried: Deployment | undefined): readonly DeploymentRemarkRecord[] {
+  if (tried?.recoveredAtMs !== undefined) return [];
+  return tried?.rollbackEnd?.failures ?? [];
+}
+
 /**
- * The last failed deploy that has left members not recovered, if `changes` are the files from before it and bring
- * nothing new. Only a whole file shows that it lacks a schedule which that deploy has added.
+ * The failed deploys with damage, the newest first, for which `changes` have a suspected schedule as it was before.
+ * Only a whole file shows that it lacks a schedule which such a deploy has added.
  */
-export function findRevertedTry(
+export function listRevertedTries(
   all: readonly Deployment[],
   changes: readonly StepDigests[],
   { isWholeFile }: { readonly isWholeFile: boolean },
-): Deployment | undefined {
+): Deployment[] {
+  const reverted: Deployment[] = [];
   const replaced = new Set<string>();
   for (const tried of all) {
     const changed = tried.steps.filter(({ isChanged }) => isChanged);
@@ -82,12 +92,16 @@ export function findRevertedTry(
     const suspects = changed.filter(({ schedule, stages }) =>
       stages !== undefined && tried.rolledBack.includes(schedule) && !replaced.has(schedule)
     );
-    const hasDamage = !tried.isRollback && !!tried.rollbackEnd?.failures.length;
-    const bringsNothingNew = changes.every((it) => !it.isChanged || revertsStep(it, tried));
-    if (hasDamage && bringsNothingNew && suspects.some(isAsBefore)) return tried;
+    const hasDamage = !tried.isRollback && listDamage(tried).length > 0;
+    if (hasDamage && suspects.some(isAsBefore)) reverted.push(tried);
     for (const { schedule } of changed) if (isDeployed(tried, schedule)) replaced.add(schedule);
   }
-  return undefined;
+  return reverted;
+}
+
+/** Whether `changes` do nothing but revert a failed deployment. */
+export function bringsNothingNew(changes: readonly StepDigests[], tried: Deployment): boolean {
+  return changes.every((it) => !it.isChanged || revertsStep(it, tried));
 }
 
 /** Whether a change takes back a step that a failed deployment has left deployed. */
@@ -104,7 +118,7 @@ export function inheritFailures(all: readonly Deployment[], deployment: Deployme
   for (const [index, step] of deployment.steps.entries()) {
     const last = listFailedTries(all, step)
       .find((it) => it.rollbackEnd && isSameCommand(it, deployment));
-    for (const { schedule, check, nodes } of last?.rollbackEnd?.failures ?? []) {
+    for (const { schedule, check, nodes } of listDamage(last)) {
       if (check === undefined) continue;
       const name = nameCheck({ schedule, check });
       const { since = index, until = index } = byCheck.get(name) ?? {};

@@ -81,7 +81,7 @@ export async function listHistory(
   return [{ ...summary, log: deployment.log, schedules }];
 }
 
-/** The deployments that have ended lately, and had reached a member. */
+/** The deployments that have ended lately, and had reached a member or have failed on one. */
 export function listEnds(host: Host): DeploymentEnd[] {
   return host.store.all().flatMap((deployment) => {
     // The time of the decision identifies the message, also for a sender of 0.8.0.
@@ -89,7 +89,9 @@ export function listEnds(host: Host): DeploymentEnd[] {
     if (host.clock.wallMs() - atMs > REPAIR_NEWS_MS) return [];
     // Its client is still making the final plan.
     if (deployment.state === "committed" && host.store.isLive(deployment.id)) return [];
-    const [node] = steps.flatMap(({ stages }) => stages?.[0]?.nodes ?? []);
+    const reached = steps.flatMap(({ stages }) => stages?.[0]?.nodes ?? []);
+    // A revert that only removes a schedule has no stage, and can still fail.
+    const node = reached[0] ?? commitEnd?.failures[0]?.nodes[0];
     const open = {
       ...deployment,
       cause: cause && toPublicCause(deployment, cause),

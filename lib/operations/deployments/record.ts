@@ -130,6 +130,8 @@ export interface Deployment {
   readonly errorLine?: string | undefined;
   /** Present once the members have rolled back those schedules. */
   readonly rollbackEnd?: RollbackEnd | undefined;
+  /** When a later deploy has found that the failures of `rollbackEnd` have ended. Absent in 0.11.0. */
+  readonly recoveredAtMs?: number | undefined;
   /** Present if it was committed, and has left something undone. */
   readonly commitEnd?: CommitEnd | undefined;
 }
@@ -187,6 +189,7 @@ export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
   ),
   hasOutage: optional(boolean),
   hasPlainCause: optional(boolean),
+  recoveredAtMs: optional(count(8.64e15)),
 });
 
 /** The index of a schedule's step; -1 for a schedule outside the file. */

@@ -35,6 +35,8 @@ export interface ReportQuery {
    * unconfirmed, and decide nothing. A member of 0.10.0 ignores this.
    */
   readonly runsOnce?: boolean | undefined;
+  /** Asks only for `sightings`. A new number discards the earlier runs. A member of 0.11.0 ignores this. */
+  readonly lookout?: number | undefined;
   /** Whether it also runs the checks with `severity: warning` of other schedules. An audit has hundreds. */
   readonly withWarnings?: boolean | undefined;
   /** Whether a voter of `schedule` also lists its lease holders. */
@@ -70,6 +72,14 @@ export interface NewFailure {
 export interface OldFailure extends ScheduleCheck {
   /** Whether it asks a service, rather than the host. */
   readonly isOfService: boolean;
+}
+
+/** What an observer sees of one schedule while others change. It is only printed, and decides nothing. */
+export interface Sighting {
+  readonly schedule: string;
+  readonly failures: readonly NewFailure[];
+  /** The names of the checks that pass. */
+  readonly passing: readonly string[];
 }
 
 /** How far a member is with its version of one schedule. */
@@ -132,6 +142,8 @@ export interface DeploymentReport {
   readonly oldFailures?: readonly OldFailure[] | undefined;
   /** In a voter's answer to `withLeases`: the members to which it has leased a slot. Absent in 0.9.0. */
   readonly leaseHolders?: readonly string[] | undefined;
+  /** In the answer to `lookout`: the results on which the last two runs agree. Absent in 0.11.0. */
+  readonly sightings?: readonly Sighting[] | undefined;
 }
 
 /**
@@ -222,6 +234,9 @@ const REPORT = record<DeploymentReport>({
     list(record<OldFailure>({ schedule: SCHEDULE_NAME, check: TEXT, isOfService: boolean })),
   ),
   leaseHolders: optional(list(MEMBER)),
+  sightings: optional(
+    list(record<Sighting>({ schedule: SCHEDULE_NAME, failures: REGRESSIONS, passing: list(TEXT) })),
+  ),
 });
 
 /** A query in a request and in a call. */
@@ -234,6 +249,7 @@ export const REPORT_QUERY: Codec<ReportQuery> = record<ReportQuery>({
   withWarnings: optional(boolean),
   withLeases: optional(boolean),
   runsOnce: optional(boolean),
+  lookout: optional(count()),
 });
 
 /** An answer in a reply. */

@@ -84,6 +84,7 @@ export const DEPLOYMENT_SAMPLES: {
       warnings: FAILURES,
       storeError: "the disk is full",
       excusedChecks: 2,
+      sightings: [{ schedule: "lb", failures: [], passing: ["page"] }],
       oldFailures: [{ schedule: "app", check: "disk", isOfService: false }],
       schedules: [{
         schedule: "app",

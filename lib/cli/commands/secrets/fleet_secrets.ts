@@ -26,6 +26,7 @@ import {
   secretChangeStatus,
   secretChangeText,
   type ShownChange,
+  unchangedSecretsText,
 } from "./secret_output.ts";
 import {
   hasTarget,
@@ -47,23 +48,25 @@ const PARALLEL_COMPARISONS = 8;
 /** A secret of a fleet file, with its value. */
 export type FleetSecret = WantedSecret & Pick<ListedSecret, "place">;
 
+/** How the secrets are printed that are unchanged, and on all their members. */
+type RoutineLines = "each" | "shared" | "none";
+
 /** The planned changes of the secrets of one cluster. */
 export class FleetSecrets {
   readonly #context: ContextWith<"dryRun">;
   readonly #writes: readonly SecretPlan[];
   readonly #removals: readonly SecretPlan[];
-  readonly #isBrief: boolean;
+  readonly #routine: RoutineLines;
   /** The last step of each change. */
   readonly #done = new Map<SecretPlan, ShownChange>();
 
-  /** With `isBrief`, a secret that is unchanged and on all its members gets no line. */
   constructor(
     context: ContextWith<"dryRun">,
     writes: SecretPlan[],
     removals: SecretPlan[],
-    { isBrief = false } = {},
+    { routine = "each" }: { readonly routine?: RoutineLines } = {},
   ) {
-    this.#isBrief = isBrief;
+    this.#routine = routine;
     this.#context = context;
     this.#writes = writes;
     this.#removals = removals;
@@ -165,14 +168,17 @@ export class FleetSecrets {
   ): Promise<void> {
     const context = this.#context;
     const { dryRun, output } = context.settings;
+    const routine: ShownChange[] = [];
     for (const plan of plans) {
       const shown = dryRun ? { ...plan, dryRun } : await send(plan);
       this.#done.set(plan, shown);
       const isRoutine = shown.change === "unchanged" &&
         secretChangeStatus(shown) === EXIT_STATUS.ok;
-      if (isRoutine && this.#isBrief) continue;
-      if (output === "text") context.print(secretChangeText(shown, context));
+      if (isRoutine && this.#routine !== "each") routine.push(shown);
+      else if (output === "text") context.print(secretChangeText(shown, context));
     }
+    if (output !== "text" || this.#routine !== "shared" || routine.length === 0) return;
+    context.print(unchangedSecretsText(routine, context));
   }
 }
 
@@ -263,8 +269,9 @@ export async function planFleetSecrets(
   }
   const removals = pruned.map((it) => planSecretRemoval(given, it, signer));
   // A deploy has shown its plan before.
-  const isBrief = stages && given.terminal && !given.verbose;
-  return new FleetSecrets(given, writes, removals, { isBrief });
+  const brief = given.terminal ? "none" : "shared";
+  const routine = stages && !given.verbose ? brief : "each";
+  return new FleetSecrets(given, writes, removals, { routine });
 }
 
 async function readSource(

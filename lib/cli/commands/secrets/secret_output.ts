@@ -93,6 +93,13 @@ export function secretChangeText(shown: ShownChange, options: TextOptions): stri
   return linesText([head, ...details.map((line) => `  ${line}`)], options);
 }
 
+/** One line for secrets that are unchanged, and on all their members. */
+export function unchangedSecretsText(all: readonly ShownChange[], options: TextOptions): string {
+  if (all.length === 1) return secretChangeText(all[0]!, options);
+  const names = all.map(({ secret }) => secret.name).join(", ");
+  return linesText([`secrets ${names} unchanged`], options);
+}
+
 /** The record of a change. */
 export function secretChangeRecord(shown: ShownChange): SecretChangeRecord {
   const { secret: { name, members }, version, change, dryRun, uncompared, targeted, losing } =

@@ -21,7 +21,7 @@ import {
   mayBreakAbsent,
   mayMend,
 } from "../record.ts";
-import type { NewFailure, OldFailure, ReportQuery } from "../report.ts";
+import type { NewFailure, OldFailure, ReportQuery, Sighting } from "../report.ts";
 import {
   BASELINES,
   listWarned,
@@ -248,6 +248,19 @@ export class Inspector {
     const { results } = await this.#host.schedules.probe(schedule, checks);
     const found = this.judge(schedule, results, { hasRepaired: false });
     return { failures: found.filter(({ isFlaky }) => !isFlaky), warnings: [] };
+  }
+
+  /** Runs the checks of other hosts once. Unlike an inspection, it leaves no trace in later judgements. */
+  async sight(schedule: Schedule): Promise<Sighting> {
+    const checks = selectJudged(schedule, { isWhole: false, withWarnings: false });
+    const probed = await this.#host.schedules.probe(schedule, checks);
+    const results = probed.results.filter((result) => !isUnaudited(result));
+    const found = this.judge(schedule, results, { hasRepaired: false });
+    return {
+      schedule: schedule.name,
+      failures: found.filter(({ isNew }) => !isNew),
+      passing: results.filter(({ outcome }) => isAtMostWarning(outcome)).map(({ check }) => check),
+    };
   }
 
   /** Finds the checks that fail or warn now and after a pause, and that the baseline does not excuse. */

@@ -32,6 +32,7 @@ import { isIrreversible } from "../undo/scope.ts";
 import { findExcuse } from "./excuses.ts";
 import { findLostPorts } from "./listeners.ts";
 import { InspectionRounds } from "./rounds.ts";
+import { Sightings } from "./sightings.ts";
 import { explainRepair } from "../cause.ts";
 import { hasOwnAction } from "../../../checks/repairs/traits.ts";
 
@@ -54,6 +55,7 @@ export class Reporter {
   /** The schedules for whose repairs this member was drained. */
   readonly #drained = new Set<string>();
   readonly #rounds: InspectionRounds;
+  readonly #sightings: Sightings;
 
   /** Raises `StoreError`. */
   constructor(deployment: Deployment, host: DeploymentHost, runs: RecentRuns, undo: StageUndo) {
@@ -62,6 +64,7 @@ export class Reporter {
     this.#host = host;
     this.#runs = runs;
     this.#inspector = new Inspector(deployment, host, runs);
+    this.#sightings = new Sightings(this.#inspector);
     this.#rounds = new InspectionRounds({
       prepare: (query) => this.#inspector.prepare(query),
       listInspected: (query) => this.#inspector.listInspected(query),
@@ -69,14 +72,21 @@ export class Reporter {
     }, host.clock);
   }
 
-  /** As `InspectionRounds.start`. */
+  /** As `InspectionRounds.start`; with `lookout`, as `Sightings.start`. */
   inspect(query: ReportQuery): Promise<void> {
+    if (query.lookout !== undefined) return this.#sightings.start(query);
     return this.#rounds.start(query);
   }
 
   /** The report as it is now. */
-  async report(query: Pick<ReportQuery, "schedule" | "prepares">): Promise<DeploymentReport> {
+  async report(
+    query: Pick<ReportQuery, "schedule" | "prepares" | "lookout">,
+  ): Promise<DeploymentReport> {
     const { store, catalog, members } = this.#host;
+    if (query.lookout !== undefined) {
+      const sightings = this.#sightings.confirmed;
+      return { isLive: store.isLive(this.#id), schedules: [], regressions: [], sightings };
+    }
     const { steps = [] } = store.get(this.#id) ?? {};
     const names = steps.map(({ schedule }) => schedule).filter((name) => {
       const { deployment, nodes } = catalog.findStage(name) ?? {};
@@ -228,9 +238,11 @@ export class Reporter {
     if (isIdle && schedule.isWithdrawn && schedule.control.paused) {
       return { phase: "blocked", failures: late };
     }
-    if (isIdle && this.#host.schedules.findDrain(name)?.state === "draining") {
+    // A repair that had to wait for its turn stays queued during the drain period.
+    const isQueued = state.phase === "waiting" && !state.isLastServer;
+    if ((isIdle || isQueued) && this.#host.schedules.findDrain(name)?.state === "draining") {
       const activity = "it is drained, and lets the load balancer notice that (-drain)";
-      return { phase: "running", activity, failures: late };
+      return { phase: state.phase, activity, failures: late };
     }
     if (state.phase !== "finished") return { ...state, failures: late };
     const { final, open, isSilenced } = this.#judgeRun(schedule, state.ran);

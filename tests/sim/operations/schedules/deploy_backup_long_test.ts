@@ -65,7 +65,10 @@ for (const [name, [old, failed]] of Object.entries(CHANGES)) {
     const before = describe(member);
     files["app.json"] = { it: failed, ...check("late", { after: "it" }) };
     const text = await run("deploy app.json", 1);
-    assertMatch(text, /failed on n0: check late.*\n.*\n +restored \S+\nschedule app rolled back\n/);
+    assertMatch(
+      text,
+      /failed on n0: check late.*\n.*\n +n0: reverted .*\n +restored \S+\nschedule app rolled back\n/,
+    );
     assertEquals([describe(member), listRetained(member)], [before, []]);
   });
 }

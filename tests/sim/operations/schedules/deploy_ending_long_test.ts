@@ -175,7 +175,10 @@ Deno.test("the record says that the final plan has failed", async () => {
     isCommit(entry) && machine.folders.put("/srv/extra", { type: "directory", mode: 0o755 })
   );
   await deploy.end(1);
-  assertMatch(await show(site), /deployed \(failed at the end\)[^]*failed on n1: check app\/extra/);
+  assertMatch(
+    await show(site),
+    /failed \(its changes are deployed\)[^]*failed on n1: check app\/extra/,
+  );
 });
 
 Deno.test("the record of a rollback says that it has failed, or what it has left", async () => {

@@ -78,7 +78,7 @@ Deno.test("the action of a file is watched, whatever its text", async () => {
   }
   const conf = managed("/srv/app", "two", { action: "docker compose up -d" });
   const client = await site.deploy({ app: { ...app("two"), conf } });
-  assertMatch(await client.end(1), /canary.*\n +watching n\d for 1m\nfailed/);
+  assertMatch(await client.end(1), /canary.*\n.*\n +watching n\d for 1m\nfailed/);
 });
 
 for (

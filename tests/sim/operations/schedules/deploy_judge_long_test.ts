@@ -79,7 +79,10 @@ Deno.test("a release that dies on the last member soon after its restart is roll
     };
   }
   lab.files["shop.json"] = shopRole({ ...OLD, a: "two" });
-  assertMatch(await lab.run("deploy fleet.json", 1), /stage 2.*\n {2}watching n\d for 30s\nfailed/);
+  assertMatch(
+    await lab.run("deploy fleet.json", 1),
+    /stage 2.*\n(?: {2}n\d: .*\n)+ {2}watching n\d for 30s\nfailed/,
+  );
   assertEquals(states(lab), Array(2).fill("one one/one one"));
 });
 
@@ -98,7 +101,10 @@ for (const schedule of ["app", "sshd"]) {
     assertNotMatch(await (await site.deploy(roles("closed"), "", typing(false))).end(1), /stage 2/);
     assertEquals(site.versions(), "open open");
     const text = await (await site.deploy(roles("closed"), "-judge-all")).end(0);
-    assertMatch(text, /canary.*\ngcheck: warning: \w+\/ssh has a new warning on n\d: .*\nstage 2/);
+    assertMatch(
+      text,
+      /canary.*\n.*\ngcheck: warning: \w+\/ssh has a new warning on n\d: .*\nstage 2/,
+    );
   });
 }
 

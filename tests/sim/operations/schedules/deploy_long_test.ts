@@ -30,7 +30,7 @@ Deno.test("a good change goes to a canary, is watched for a minute, and then to 
   const text = await run("deploy fleet.json");
   assertMatch(
     text,
-    /canary of shop: n\d\n {2}watching n\d for 1m\nstage 2 of shop: n\d, n\d\nstage 3 of/,
+    /canary of shop: n\d\n.*\n {2}watching n\d for 1m\nstage 2 of shop: n\d, n\d\n.*\n.*\nstage 3 of/,
   );
   assertMatch(
     text,
@@ -66,15 +66,15 @@ Deno.test("the canary is a member that would change, and drift is repaired witho
   for (const member of world.daemons) {
     member.machine.folders.put("/srv/shop/b", "hotfix");
     const text = await run("deploy fleet.json -stage-delay 0s");
-    assertStringIncludes(
+    assertMatch(
       text,
-      `canary of shop: ${member.name}\nschedule shop repaired on 1 member\n`,
+      RegExp(`canary of shop: ${member.name}\n.*\nschedule shop repaired on 1 member\n`),
     );
   }
   assertEquals(states(lab), Array(4).fill("one one/one one"));
   files["shop.json"].motd = managed("/srv/motd", "x");
   for (const member of world.daemons.slice(1)) member.machine.folders.put("/srv/motd", "x");
-  assertStringIncludes(await run("deploy fleet.json"), "canary of shop: n0\nstage 2");
+  assertMatch(await run("deploy fleet.json"), /canary of shop: n0\n {2}n0: .*\nstage 2/);
 });
 
 Deno.test("only a new impossible step stops a deployment, and an old failure rolls nothing back", async () => {
@@ -117,7 +117,7 @@ Deno.test("members that are down or silenced are left out and named, and so is a
   await world.pass(40_000);
   files["shop.json"] = shopRole({ ...OLD, a: "two" });
   const text = await run("deploy fleet.json -stage-delay 0s", 3);
-  assertMatch(text, /canary of shop: n0\nschedule shop deployed to 1 member/);
+  assertMatch(text, /canary of shop: n0\n {2}n0: .*\nschedule shop deployed to 1 member/);
   assertStringIncludes(
     text,
     `down or silenced: ${[n1, n2, n3].map(({ name }) => name).join(", ")};`,

@@ -267,7 +267,10 @@ async function startShop() {
 Deno.test("a migration alone fails each time, and its release then mends the site", async () => {
   using site = await startShop();
   for (const _ of [1, 2]) await (await site.rename("name")).end(1);
-  assertNotMatch(await (await site.rename("title")).end(0), /canary of app.*\n +watching/);
+  assertNotMatch(
+    await (await site.rename("title")).end(0),
+    /canary of app.*\n(?: .*\n)* +watching/,
+  );
   assertEquals(site.versions(), "title title title");
 });
 

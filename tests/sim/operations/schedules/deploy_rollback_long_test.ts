@@ -116,7 +116,7 @@ for (const prunes of [false, true]) {
     assertStringIncludes(text, "another schedule will purge /srv/shop/b (check b)");
     assertMatch(
       text,
-      /canary of first: n\d\n.*\nschedule first repaired on 2 members\ndeployment .*\nDeploy complete/,
+      /canary of first: n\d\n.*\nstage 2.*\n.*\nschedule first repaired on 2 members\ndeployment .*\nDeploy complete/,
     );
     assertEquals(lab.texts("/srv/shop/b"), [undefined, undefined]);
     await run("plan fleet.json -strict");

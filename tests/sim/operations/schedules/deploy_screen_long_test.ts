@@ -50,7 +50,9 @@ Deno.test("a terminal gets a line for each member, and no waiting line stays", a
     piped,
     /\ndeployment \w{7} took 2m\d+s\nDeploy complete\.\n {2}waiting for n\d: it is drained/,
   );
-  assertNotMatch(piped, /serving again|-stage-delay/);
+  assertEquals(piped.match(RegExp(`^${member}$`, "gm")).length, 2);
+  assertEquals(piped.match(/waiting for/g).length, 2, piped);
+  assertNotMatch(piped, /-stage-delay/);
 });
 
 Deno.test("the record and the next plan say who has failed, and whose version runs", async () => {
