@@ -33,7 +33,6 @@ import type { BatchQueue, QueueEntry, Turn } from "../order/batch_queue.ts";
 import { Gate, type WaitLimit } from "../../checks/runner/gate.ts";
 import { detachedId } from "../../checks/runner/actions/detached.ts";
 import { isPlainReboot, rebootOptions } from "../../checks/runner/actions/reboots.ts";
-import type { BatchJournal } from "../../checks/runner/actions/recorded_command.ts";
 import type { Runner } from "../../checks/runner/runner.ts";
 import type { Run, RunContext } from "../../checks/runner/types.ts";
 import type { RunName } from "../../checks/runner/waits.ts";
@@ -509,7 +508,7 @@ export class BatchRuns {
       this.#rechecked.set(batch.id, check);
       store.keep({ type: "action_ended", batchId: batch.id, result });
     };
-    const journal: BatchJournal = {
+    const journal = {
       actionStarting,
       commandStarting,
       keep,

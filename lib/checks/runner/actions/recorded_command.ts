@@ -8,22 +8,19 @@
  */
 import { withShortReason } from "../../outcomes.ts";
 import type { Probe } from "../../probe.ts";
-import { actionId, type Check, type CheckResult, resultOf } from "../../../model/check.ts";
+import { actionId, type CheckResult, resultOf } from "../../../model/check.ts";
+import { abortReason } from "../../../base/platform/on_abort.ts";
 import type { Task } from "../task.ts";
-import type { RunJournal } from "../types.ts";
-
-/** The journal of a batch, which also records commands. */
-export interface BatchJournal extends RunJournal {
-  /** Records that a command starts. Resolves when that is durable, or with the reason why it is not. */
-  commandStarting?(check: Check): Promise<string | undefined>;
-}
 
 /** Records and runs a command of a batch. In any other run, it is an ordinary probe. Never rejects. */
 export async function runRecordedCommand(task: Task, probe: Probe): Promise<CheckResult> {
-  const { pipeline: { prober }, run: { signal }, check, locks } = task;
-  const journal: BatchJournal | undefined = task.run.journal;
+  const { pipeline: { prober }, run: { journal, signal }, check, locks } = task;
   if (journal?.commandStarting === undefined) return await prober.probe(probe);
   const reason = await journal.commandStarting(check);
+  if (signal?.aborted) {
+    const outcome = { status: "skipped", reason: abortReason(signal) } as const;
+    return resultOf(check, { outcome, durationMs: 0 });
+  }
   if (reason !== undefined) {
     return resultOf(check, {
       outcome: withShortReason({ status: "error", reason }),
