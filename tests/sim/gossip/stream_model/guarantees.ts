@@ -3,7 +3,7 @@
  * @module
  */
 import type { Sent } from "./play.ts";
-import { STORY_END_MS, STREAM_END_MS } from "./story.ts";
+import { SLOTS, STORY_END_MS, STREAM_END_MS } from "./story.ts";
 import { isRollout, returnMs, runOn, type Timeline } from "./timeline.ts";
 
 /** The time for which a member waits for a missing batch. */
@@ -61,6 +61,10 @@ function* checkOrder(timeline: Timeline, member: string): Iterable<string> {
       } else if (isOrdered && sharesLock(earlier, later) && later.kind !== "repair") {
         yield `1: ${names} ${earlier.name}, which has the same ${later.kind}`;
       } else if (isOrdered && ![earlier, later].some(needsLock) && !hasBegunFirst) {
+        // A change of tags needs no slot, so it passes a command that waits for one.
+        if (later.kind === "tags" && countRunning(timeline, member, second.startMs) >= SLOTS) {
+          continue;
+        }
         yield `1: ${names} ${earlier.name}`;
       }
     }
@@ -72,6 +76,12 @@ function* checkTargets(timeline: Timeline, member: string): Iterable<string> {
     if (runOn(batch, member) === undefined || timeline.isFor(batch, member) !== false) continue;
     yield `1: ${member} ran ${batch.name}, which was not for the tags that it had by the order`;
   }
+}
+
+/** The number of commands that run on a member at a time, or start within the next moment. */
+function countRunning({ batches }: Timeline, member: string, atMs: number): number {
+  const runs = batches.flatMap((batch) => runOn(batch, member) ?? []);
+  return runs.filter(({ startMs, endMs }) => startMs <= atMs + 100 && atMs < endMs).length;
 }
 
 /** A restarted daemon starts nothing beside a command that has outlived its crash. */
