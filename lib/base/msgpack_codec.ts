@@ -36,6 +36,8 @@ export interface Codec<T> {
   readonly properties?: readonly { readonly key: string; readonly codec: Codec<unknown> }[];
   /** Set by `trailing`. */
   readonly isTrailing?: boolean;
+  /** Set by `encodedAs`. */
+  readonly mapKey?: string;
 }
 
 /** The type of the values of a codec. */
@@ -188,6 +190,14 @@ export function trailing<T>(codec: Codec<T>): Codec<T | undefined> {
   return { ...optional(codec), isTrailing: true };
 }
 
+/**
+ * For a property of a record whose key on the wire or on disk differs from its name, because a release has
+ * used that key: `record({ fixed: encodedAs("mended", list(TEXT)) })`.
+ */
+export function encodedAs<T>(mapKey: string, codec: Codec<T>): Codec<T> {
+  return { ...codec, mapKey };
+}
+
 /** A codec with a further check: `check` returns the decoded value, or raises `WireError`. */
 export function checked<T>(codec: Codec<T>, check: (value: T, at: string) => T): Codec<T> {
   return {
@@ -264,13 +274,14 @@ export function record<T extends object>(fields: Fields<T>): Codec<T> {
     encode: (value) => {
       const map: Record<string, ValueType> = {};
       for (const { key, codec } of entries) {
-        if (value[key] !== undefined) map[key] = codec.encode(value[key]);
+        if (value[key] !== undefined) map[codec.mapKey ?? key] = codec.encode(value[key]);
       }
       return map;
     },
     decode: (value, at) => {
       const map = mapOf(value, at);
-      return objectOf<T>(entries, { at, values: entries.map(({ key }) => own(map, key)) });
+      const values = entries.map(({ key, codec }) => own(map, codec.mapKey ?? key));
+      return objectOf<T>(entries, { at, values });
     },
   };
 }

@@ -10,6 +10,7 @@ import {
   count,
   decodeMessage,
   dictionary,
+  encodedAs,
   encodeMessage,
   list,
   malformed,
@@ -350,4 +351,14 @@ Deno.test("a value of no variant is not written", () => {
   for (const make of [tagged<Shape, "kind">, taggedRow<Shape, "kind">]) {
     assertThrows(() => encodeMessage(make("kind", SHAPE), square), RangeError, "square");
   }
+});
+
+Deno.test("a renamed property keeps the key of earlier releases", () => {
+  const [before, after] = [
+    record({ old: count() }),
+    record({ renamed: encodedAs("old", count()) }),
+  ];
+  const bytes = encodeMessage(after, { renamed: 7 });
+  assertEquals(bytes, encodeMessage(before, { old: 7 }));
+  assertEquals(decodeMessage(bytes, { codec: after, what: "a test" }), { renamed: 7 });
 });

@@ -7,15 +7,19 @@ function print(kind: string, keys: readonly string[]): void {
   Deno.stdout.writeSync(new TextEncoder().encode(`${[`${kind}:`, ...keys].join(" ")}\n`));
 }
 
+function listKeys(fields: object): string[] {
+  return Object.entries(fields).map(([name, codec]) => codec.mapKey ?? name);
+}
+
 function printVariants(kind: string, variants: object): void {
   for (const [tag, fields] of Object.entries(variants)) {
-    print(`${kind}=${tag}`, Object.keys(fields));
+    print(`${kind}=${tag}`, listKeys(fields));
   }
 }
 
 /** Prints the keys in their order, on which hashes and signatures depend. */
 export const record: typeof real.record = (fields) => {
-  print("record", Object.keys(fields));
+  print("record", listKeys(fields));
   return real.record(fields);
 };
 
