@@ -1,13 +1,13 @@
 /**
  * The program `gcheck`, the client of an operator: parses the arguments, runs the command, and maps
- * its outcome to the exit status. Help, the version and refused arguments load no more than this.
+ * its outcome to the exit code. Help, the version and refused arguments load no more than this.
  * @module
  */
 import { introHelp } from "./lib/cli/client_help.ts";
 import { parseClientArguments } from "./lib/cli/client_settings.ts";
 import { formatError, formatFailure } from "./lib/cli/output.ts";
 import { messageColumns, printMessage, printOut } from "./lib/base/deno/write_all.ts";
-import { errorText, EXIT_STATUS, explainPermission, GossipcheckError } from "./lib/base/errors.ts";
+import { errorText, EXIT_CODE, explainPermission, GossipcheckError } from "./lib/base/errors.ts";
 import { withoutTokens } from "./lib/base/secret_paths.ts";
 import "./lib/daemon/workers/threads.ts";
 
@@ -25,7 +25,7 @@ function fail(thrown: unknown, output: string): never {
     if (failure !== undefined) printOut(failure.text);
   } finally {
     // Also if stdout is closed.
-    Deno.exit(failure?.exitStatus ?? (known ? error.exitStatus : EXIT_STATUS.failed));
+    Deno.exit(failure?.exitCode ?? (known ? error.exitCode : EXIT_CODE.failed));
   }
 }
 
@@ -37,7 +37,7 @@ function outputIn(args: readonly string[]): string {
 /** Runs `gcheck` with the arguments of its command line, and exits with its status. */
 export async function runGcheck(args: readonly string[]): Promise<never> {
   // For an end without an answer, if nothing is left to wait for.
-  Deno.exitCode = EXIT_STATUS.failed;
+  Deno.exitCode = EXIT_CODE.failed;
   let output = outputIn(args);
   globalThis.addEventListener("unhandledrejection", (event) => fail(event.reason, output));
   globalThis.addEventListener("error", (event) => fail(event.error, output));
@@ -45,7 +45,7 @@ export async function runGcheck(args: readonly string[]): Promise<never> {
     if (args[0] === "__complete") {
       const { complete } = await import("./lib/cli/completion/complete.ts");
       printOut(await complete(args.slice(1)));
-      Deno.exit(EXIT_STATUS.ok);
+      Deno.exit(EXIT_CODE.ok);
     }
     if (args[0] === "__ssh-relay") {
       const { runRelay } = await import("./lib/cli/ssh/run_relay.ts");
@@ -53,12 +53,12 @@ export async function runGcheck(args: readonly string[]): Promise<never> {
     }
     if (args.length === 0) {
       printMessage(introHelp());
-      Deno.exit(EXIT_STATUS.usage);
+      Deno.exit(EXIT_CODE.usage);
     }
     const settings = parseClientArguments(args);
     if ("help" in settings) {
       printOut(settings.help);
-      Deno.exit(EXIT_STATUS.ok);
+      Deno.exit(EXIT_CODE.ok);
     }
     output = settings.output;
     const { runClient } = await import("./lib/cli/run_client.ts");

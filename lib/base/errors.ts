@@ -10,7 +10,7 @@
  */
 
 /** Exit codes of both programs, which scripts rely on. */
-export const EXIT_STATUS = {
+export const EXIT_CODE = {
   /** All checks passed or were repaired on all nodes. */
   ok: 0,
   /**
@@ -31,23 +31,23 @@ export const EXIT_STATUS = {
 } as const;
 
 /** Maps the code of an error to the exit code of a program that ends with this error. */
-export const ERROR_EXIT_STATUS = {
-  usage: EXIT_STATUS.usage,
-  check_file: EXIT_STATUS.usage,
-  address: EXIT_STATUS.usage,
-  stream: EXIT_STATUS.failed,
-  service: EXIT_STATUS.failed,
-  host: EXIT_STATUS.failed,
-  busy: EXIT_STATUS.failed,
-  refused: EXIT_STATUS.unreachable,
-  store: EXIT_STATUS.failed,
-  identity: EXIT_STATUS.identity,
-  unreachable: EXIT_STATUS.unreachable,
-  wire: EXIT_STATUS.failed,
+export const EXIT_CODE_BY_ERROR = {
+  usage: EXIT_CODE.usage,
+  check_file: EXIT_CODE.usage,
+  address: EXIT_CODE.usage,
+  stream: EXIT_CODE.failed,
+  service: EXIT_CODE.failed,
+  host: EXIT_CODE.failed,
+  busy: EXIT_CODE.failed,
+  refused: EXIT_CODE.unreachable,
+  store: EXIT_CODE.failed,
+  identity: EXIT_CODE.identity,
+  unreachable: EXIT_CODE.unreachable,
+  wire: EXIT_CODE.failed,
 } as const;
 
 /** Stable code of an error class. */
-export type ErrorCode = keyof typeof ERROR_EXIT_STATUS;
+export type ErrorCode = keyof typeof EXIT_CODE_BY_ERROR;
 
 /** The kinds of errors to which a client adds its own advice. */
 export const ERROR_KINDS = ["unsigned", "unknown_member"] as const;
@@ -79,8 +79,8 @@ export abstract class GossipcheckError extends Error {
     return this.constructor.name;
   }
   /** The exit code of a program that ends with this error. */
-  get exitStatus(): number {
-    return ERROR_EXIT_STATUS[this.code];
+  get exitCode(): number {
+    return EXIT_CODE_BY_ERROR[this.code];
   }
 }
 

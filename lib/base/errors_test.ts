@@ -1,9 +1,9 @@
-/** The exit statuses of the documents, which scripts rely on. */
+/** The exit codes of the documents, which scripts rely on. */
 import { assertEquals } from "@std/assert";
 import * as errors from "./errors.ts";
 
-Deno.test("each exit status is the one that the documents give", () => {
-  assertEquals({ ...errors.EXIT_STATUS }, {
+Deno.test("each exit code is the one that the documents give", () => {
+  assertEquals({ ...errors.EXIT_CODE }, {
     ok: 0,
     failed: 1,
     usage: 2,
@@ -29,7 +29,7 @@ Deno.test("an error ends a program with the status of its class", () => {
     [new errors.WireError("malformed", "x"), "WireError", 1],
   ];
   for (const [error, name, status] of expected) {
-    assertEquals([error.name, error.exitStatus], [name, status]);
+    assertEquals([error.name, error.exitCode], [name, status]);
   }
   const cause = new Error("why");
   assertEquals(new errors.UsageError("x", { cause }).cause, cause);

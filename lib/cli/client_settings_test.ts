@@ -548,7 +548,7 @@ Deno.test("an error in gcheck's command line is one line that names the flag, wi
     const error = assertThrows(() => parseClientArguments(args), UsageError);
     assertStringIncludes(error.message, expected);
     assertEquals(error.message.split("\n").length, 1);
-    assertEquals(error.exitStatus, 2);
+    assertEquals(error.exitCode, 2);
   }
 });
 

@@ -2,7 +2,7 @@
  * Loads the code of a command of `gcheck`, and runs it.
  * @module
  */
-import { EXIT_STATUS, GossipcheckError } from "../base/errors.ts";
+import { EXIT_CODE, GossipcheckError } from "../base/errors.ts";
 import { inFlag } from "../base/flag_errors.ts";
 import { quoteWord } from "../base/quote.ts";
 import { mustCompile } from "../model/target.ts";
@@ -20,7 +20,7 @@ export async function dispatchCommand(context: CommandContext): Promise<number> 
     if (error instanceof GossipcheckError) error.message += adviseOn(error, context);
     if (!(error instanceof Interrupted)) throw error;
     if (error.message !== "") context.printError(`gcheck: ${error.message}\n`);
-    return EXIT_STATUS.interrupted;
+    return EXIT_CODE.interrupted;
   }
 }
 

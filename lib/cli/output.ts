@@ -54,7 +54,7 @@ export function printReport(
   shown: Omit<ReportOptions, keyof TextOptions>,
 ): number {
   collector?.report(report);
-  if (collector) return report.exitStatus;
+  if (collector) return report.exitCode;
   const format = reportFormat(settings.output);
   const options = {
     color,
@@ -68,7 +68,7 @@ export function printReport(
   };
   if (!settings.quiet) print(format.write(report, options));
   else if (report.verdict !== "pass") print(formatReport(format, report, options));
-  return format.exitStatus?.(report) ?? report.exitStatus;
+  return format.exitCode?.(report) ?? report.exitCode;
 }
 
 /** The text of an error for stderr: one line, wrapped if that is a terminal of this width. */
@@ -87,10 +87,10 @@ export function formatFailure(format: string, message: string): FormatFailure | 
 /**
  * Ends a command that failed before it had a report, and has already printed the error to stderr. If the
  * output format can represent a failure, prints `message` in that format too. Returns the format's own
- * exit code, or else `exitStatus`.
+ * exit code, or else `exitCode`.
  */
-export function printFailure(context: CommandContext, message: string, exitStatus: number): number {
+export function printFailure(context: CommandContext, message: string, exitCode: number): number {
   const failure = formatFailure(context.settings.output, message);
   if (failure !== undefined) context.print(failure.text);
-  return failure?.exitStatus ?? exitStatus;
+  return failure?.exitCode ?? exitCode;
 }

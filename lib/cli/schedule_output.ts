@@ -6,7 +6,7 @@ import type { MemberReceipt } from "../daemon/api/message_parts.ts";
 import { OLDEST_PEER } from "../base/features.ts";
 import type { Author } from "../model/sender.ts";
 import { formatDuration } from "../base/duration.ts";
-import { EXIT_STATUS } from "../base/errors.ts";
+import { EXIT_CODE } from "../base/errors.ts";
 import { printable } from "../base/printable.ts";
 import {
   checkValues,
@@ -286,16 +286,16 @@ export function changeRecord(change: ScheduleChange): ScheduleChangeRecord {
  * has not received the change or has no result.
  */
 export function changeStatus({ failures, receipts = [], results }: ScheduleChange): number {
-  if (failures || results?.failures.length) return EXIT_STATUS.failed;
+  if (failures || results?.failures.length) return EXIT_CODE.failed;
   return receiptsStatus(receipts) ||
-    (results?.unanswered.length ? EXIT_STATUS.unanswered : EXIT_STATUS.ok);
+    (results?.unanswered.length ? EXIT_CODE.unanswered : EXIT_CODE.ok);
 }
 
 /** The exit code after a replicated change. */
 export function receiptsStatus(receipts: readonly MemberReceipt[]): number {
   const states = new Set(receipts.map(({ state }) => state));
-  if (states.has("refused") || states.has("replaced")) return EXIT_STATUS.failed;
-  return states.has("unreached") || states.has("too_old") ? EXIT_STATUS.unanswered : EXIT_STATUS.ok;
+  if (states.has("refused") || states.has("replaced")) return EXIT_CODE.failed;
+  return states.has("unreached") || states.has("too_old") ? EXIT_CODE.unanswered : EXIT_CODE.ok;
 }
 
 /** A new schedule is shown in full only in a dry run. */

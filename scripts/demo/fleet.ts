@@ -27,7 +27,7 @@ export const FLEET_NODES: readonly DemoNode[] = Object.entries(ROLES).flatMap(([
   })
 );
 
-/** The state of each service of a healthy node, as the exit status and the line of a plugin. */
+/** The state of each service of a healthy node, as the exit code and the line of a plugin. */
 const HEALTHY = {
   app: "0 The shop answers | response=60ms;200;1000;0",
   certificate: "0 The certificate is valid for 71 days | days=71;14:;7:",

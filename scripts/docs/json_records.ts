@@ -11,7 +11,7 @@ import { STANDINGS } from "../../lib/model/views/fleet_model.ts";
 import { newNameOf, OLD_NAMES } from "../../lib/model/views/records/old_names.ts";
 import { RECEIVER_KINDS } from "../../lib/model/views/receiver_model.ts";
 import { HOLDS, SILENCE_KINDS } from "../../lib/model/views/silence_model.ts";
-import { EXIT_STATUS_OF } from "../../lib/model/views/verdict.ts";
+import { EXIT_CODE_BY_VERDICT } from "../../lib/model/views/verdict.ts";
 import type { Declaration, DeclaredProperty } from "./declarations.ts";
 import { interfacesIn } from "./references.ts";
 
@@ -80,7 +80,7 @@ const CHOICES: Readonly<Record<string, readonly string[]>> = {
   Severity: ["warning", "critical"],
   SilenceKind: SILENCE_KINDS,
   Standing: STANDINGS,
-  Verdict: Object.keys(EXIT_STATUS_OF),
+  Verdict: Object.keys(EXIT_CODE_BY_VERDICT),
 };
 
 /** One field of a record. */

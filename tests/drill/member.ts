@@ -16,7 +16,7 @@ import type { Failure, Outage, Session } from "./judge/evidence.ts";
 import type { Lab } from "./lab.ts";
 
 const DISK_BYTES = 64 << 20;
-/** An exit status of `gcheck`. */
+/** An exit code of `gcheck`. */
 const UNREACHABLE = 4;
 
 /** What makes a member. */
@@ -135,7 +135,7 @@ export class Member {
     this.#daemon?.process.signal(signal);
   }
 
-  /** Runs `gcheck` on this host, and returns its output. Rejects on any other exit status. */
+  /** Runs `gcheck` on this host, and returns its output. Rejects on any other exit code. */
   async gcheck(args: readonly string[], statuses: readonly number[] = [0]): Promise<string> {
     const line = commandOf("gcheck", ["-timeout=3m", ...args]);
     const { code, stdout, stderr } = await eventually(async () => {

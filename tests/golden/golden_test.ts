@@ -20,7 +20,7 @@ const OF_ALL_FORMATS = ["all_passed", "every_outcome", "hostile", "missing", "ou
  * The file names of a case, by format; those of a terminal, with colours and with long cells cut,
  * are the text format's alone, and so are those of `-v`.
  */
-function outputs(name: string, { print, exitStatus }: OutputCase): Map<string, string> {
+function outputs(name: string, { print, exitCode }: OutputCase): Map<string, string> {
   const files = new Map<string, string>();
   for (const format of REPORT_FORMATS) {
     if (!format.isGeneral && !OF_ALL_FORMATS.includes(name)) continue;
@@ -32,7 +32,7 @@ function outputs(name: string, { print, exitStatus }: OutputCase): Map<string, s
     };
     for (const [suffix, text] of Object.entries(shown)) {
       if (suffix !== "" && text === shown[""]) continue;
-      files.set(`${name}.${exitStatus}.${format.name}${suffix}`, text);
+      files.set(`${name}.${exitCode}.${format.name}${suffix}`, text);
     }
   }
   return files;

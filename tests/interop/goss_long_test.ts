@@ -26,7 +26,7 @@ file: {"/{{.Env.STAGE}}/{{.Vars.name}}": {exists: true}}
     ]);
   }));
 
-/** Runs `local-check` in a folder; returns its exit status, its results and its stderr. */
+/** Runs `local-check` in a folder; returns its exit code, its results and its stderr. */
 async function localCheck(input, args, { directory = "/", ...variables } = {}) {
   const line = commandOf("gcheck", ["-output=jsonl", "-file=-", ...args, "local-check"]);
   const environment = { ...line.environment, ...variables };

@@ -1,6 +1,6 @@
 /**
  * Deploys good and bad changes to the company of examples/fleet, with real nginx, HAProxy, PostgreSQL and
- * sshd under steady requests. A bad change must end in the old state, with exit status 1 and its cause, and
+ * sshd under steady requests. A bad change must end in the old state, with exit code 1 and its cause, and
  * reach only the canary.
  */
 import { assert, assertEquals, assertGreater, assertLessOrEqual, assertMatch } from "@std/assert";

@@ -1,4 +1,4 @@
-/** The check type `command` beside `/bin/sh` itself: exit status, stdout and stderr of each command. */
+/** The check type `command` beside `/bin/sh` itself: exit code, stdout and stderr of each command. */
 import { assert, assertEquals } from "@std/assert";
 import { join } from "@std/path";
 import { eventually, runCommand } from "../support/process.ts";
@@ -9,7 +9,7 @@ import { inTemporaryFolder } from "../support/temporary_folder.ts";
 const CHILD = `tail -f --pid=${Deno.pid} /dev/null`;
 
 const COMMANDS = [
-  // The exit statuses of sh(1).
+  // The exit codes of sh(1).
   "true",
   "false",
   "exit 255",
@@ -75,7 +75,7 @@ for (const user of [undefined, "nobody"]) {
   );
 }
 
-Deno.test("output of any length leaves the exit status as in the shell", async () => {
+Deno.test("output of any length leaves the exit code as in the shell", async () => {
   const command = "seq 2000000; seq 2000000 >&2; exit 3";
   assertEquals(await probeHere({ type: "command", command, status: 3 }), { status: "pass" });
   assertEquals((await probeHere({ type: "command", command })).status, "fail");

@@ -202,7 +202,7 @@ containerTest(
   },
 );
 
-containerTest("service agrees with init scripts on each exit status", async (container) => {
+containerTest("service agrees with init scripts on each exit code", async (container) => {
   const codes = [0, 1, 2, 3, 4, 150];
   await container.sh(`${SCRIPT}
     ln -sf /bin/true /sbin/init

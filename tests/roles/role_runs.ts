@@ -27,7 +27,7 @@ export async function startMember(host: Container, ...flags: string[]): Promise<
   await startDaemon(host, ...flags);
 }
 
-/** Runs a role, by its name or its path. Returns the exit status, what was printed, and the names of the checks by their ends. */
+/** Runs a role, by its name or its path. Returns the exit code, what was printed, and the names of the checks by their ends. */
 export async function run(host: Container, role: string, uses: Uses, ...flags: string[]) {
   const include = uses.map((parameters) => ({
     file: role.startsWith("/") ? role : `${ROLES}/${role}.yaml`,

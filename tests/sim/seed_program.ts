@@ -10,7 +10,7 @@ export function print(line: string): void {
 
 /**
  * Runs a scenario for the seeds from the first argument to the second; by default 1 to `count`. Prints
- * each failure and the sums of what the others return, and sets the exit status.
+ * each failure and the sums of what the others return, and sets the exit code.
  */
 export async function trySeeds(
   scenario: (seed: number) => Promise<Record<string, number>>,

@@ -192,7 +192,7 @@ export function nodeName(index: number): string {
   return `n${String(index).padStart(2, "0")}`;
 }
 
-/** Exit status of `gcheck` and the document that it printed. */
+/** Exit code of `gcheck` and the document that it printed. */
 export interface Answer {
   readonly code: number;
   /** Its stderr. */

@@ -112,7 +112,7 @@ export class GossipcheckNode implements ClusterNode {
     return this.#process.stderr;
   }
 
-  /** Its exit status, once it ends. */
+  /** Its exit code, once it ends. */
   get status(): Promise<Deno.CommandStatus> {
     return this.#process.status;
   }

@@ -18,7 +18,7 @@ export interface CommandLine {
 
 /** Result of a program that has ended. */
 export interface CommandResult {
-  /** Exit status; 128 plus the signal's number if a signal ended it. */
+  /** Exit code; 128 plus the signal's number if a signal ended it. */
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
@@ -51,7 +51,7 @@ export async function runCommand(
   }
 }
 
-/** Runs a program like `runCommand` and returns its stdout. Rejects if the exit status is not 0. */
+/** Runs a program like `runCommand` and returns its stdout. Rejects if the exit code is not 0. */
 export async function mustRun(
   line: CommandLine,
   options: { readonly input?: string; readonly timeoutMs?: number } = {},
@@ -95,7 +95,7 @@ export class TestProcess implements AsyncDisposable {
     return this.#child.pid;
   }
 
-  /** Its exit status, once it ends. */
+  /** Its exit code, once it ends. */
   get status(): Promise<Deno.CommandStatus> {
     return this.#child.status;
   }
@@ -200,7 +200,7 @@ function endProcess(child: Deno.ChildProcess, signal: Deno.Signal): void {
 
 async function writeAll(stream: WritableStream<Uint8Array>, text: string): Promise<void> {
   const writer = stream.getWriter();
-  // A program may end before it has read all input. Its exit status then says more than EPIPE.
+  // A program may end before it has read all input. Its exit code then says more than EPIPE.
   await writer.write(new TextEncoder().encode(text)).catch(() => {});
   await writer.close().catch(() => {});
 }

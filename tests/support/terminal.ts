@@ -23,7 +23,7 @@ export interface TerminalOptions {
   readonly redirect?: string;
 }
 
-/** The exit status of a program, and what its terminal shows at the end. */
+/** The exit code of a program, and what its terminal shows at the end. */
 export interface TerminalResult {
   readonly code: number;
   /** Stdout and stderr, without colors and erased lines; lines end in `\n`. */

@@ -13,7 +13,7 @@ import { PATIENT } from "./fleet.ts";
 import { CURRENT, type Programs, running, testLastRelease } from "./programs.ts";
 import { sample } from "../support/seeds.ts";
 
-/** Exit status of `gcheck` for a text that is no check file, or that needs variables. */
+/** Exit code of `gcheck` for a text that is no check file, or that needs variables. */
 const BAD_FILE = 2;
 
 interface Result {

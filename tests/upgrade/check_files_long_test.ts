@@ -1,4 +1,4 @@
-/** The check files of each release give the same outcomes and exit statuses with `local-check`. */
+/** The check files of each release give the same outcomes and exit codes with `local-check`. */
 import { assert } from "@std/assert";
 import { join } from "@std/path";
 import { runCommand } from "../support/process.ts";
@@ -21,7 +21,7 @@ import { sample } from "../support/seeds.ts";
 /** What commands of checks print, such as free space, varies as well. */
 const MEASURED = new RegExp(`${VARYING.source}|\\]\\.(output|line)$`);
 
-/** Exit status of `gcheck` for a text that is no check file, or that needs variables. */
+/** Exit code of `gcheck` for a text that is no check file, or that needs variables. */
 const BAD_FILE = 2;
 const ACCEPTED = "the file is accepted";
 const LAST = RELEASES.at(-1)!;

@@ -3,7 +3,7 @@
  * @module
  */
 import process from "node:process";
-import { EXIT_STATUS } from "../errors.ts";
+import { EXIT_CODE } from "../errors.ts";
 import { onAbort } from "../platform/on_abort.ts";
 import { readVariable } from "./startup/own_process.ts";
 
@@ -71,7 +71,7 @@ export async function readTypedLine(signal: AbortSignal): Promise<string> {
 export function interruptSignal(): AbortSignal {
   const first = new AbortController();
   Deno.addSignalListener("SIGINT", () => {
-    if (first.signal.aborted) Deno.exit(EXIT_STATUS.interrupted);
+    if (first.signal.aborted) Deno.exit(EXIT_CODE.interrupted);
     first.abort();
   });
   return first.signal;

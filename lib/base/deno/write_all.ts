@@ -4,7 +4,7 @@
  */
 import { errorText, HostError } from "../errors.ts";
 
-/** Exit status that a shell reports for a program that SIGPIPE ended: the reader closed the pipe. */
+/** Exit code that a shell reports for a program that SIGPIPE ended: the reader closed the pipe. */
 const BROKEN_PIPE_STATUS = 141;
 /**
  * Maximum bytes of one write: a non-blocking pipe takes all of them or none (`PIPE_BUF` of Linux,

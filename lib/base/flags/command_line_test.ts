@@ -36,7 +36,7 @@ Deno.test("an entry added to the flags of gossipcheckd appears in settings, help
     const error = assertThrows(() => parseFlags([`-max-retries=${text}`], flags), UsageError);
     const shown = JSON.stringify(text);
     assertEquals(error.message, `flag -max-retries: bad number ${shown}: expected 0 to 9`);
-    assertEquals(error.exitStatus, 2);
+    assertEquals(error.exitCode, 2);
   }
   assertThrows(
     () => parseFlags(["-max-retrys=1"], flags),

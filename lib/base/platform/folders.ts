@@ -114,7 +114,7 @@ export interface WriterSystem {
   readonly survey: SurveyDirectory;
   /** The cache in a directory. */
   openCache(directory: string): FolderCache;
-  /** Runs a script of `/bin/sh`, and resolves with its exit status and its stdout. */
+  /** Runs a script of `/bin/sh`, and resolves with its exit code and its stdout. */
   ask(
     script: string,
     options?: { readonly args?: readonly string[]; readonly input?: string },

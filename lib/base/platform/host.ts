@@ -226,7 +226,7 @@ export interface InspectionCall extends HostCall {
 
 /** What a script found. */
 export interface Inspection {
-  /** Exit status. */
+  /** Exit code. */
   readonly code: number;
   /** Its stdout; invalid UTF-8 is replaced by U+FFFD. */
   readonly output: string;

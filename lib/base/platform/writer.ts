@@ -49,7 +49,7 @@ export interface ChangedPaths {
 
 /** How an order has ended. */
 export interface WriterAnswer {
-  /** 0, the exit status of the shell step that has failed, or 1 with `error`. */
+  /** 0, the exit code of the shell step that has failed, or 1 with `error`. */
   readonly status: number;
   /** Why an operation on files has failed. */
   readonly error?: string;

@@ -21,7 +21,7 @@ export const PACMAN: PackageManager = {
 
   async pending(_, context) {
     const output = await runScript("pacman -Qu", [], context);
-    // Its exit status is 1 also if there are no updates.
+    // Its exit code is 1 also if there are no updates.
     if (output.code > 1 || output.stderr.includes("error:")) {
       throw programError("pacman cannot list the pending updates", output);
     }

@@ -15,9 +15,9 @@ const ZYPPER_SCRIPT = 'zypper --xmlout --non-interactive --no-refresh "$@"';
 /** A patch conflicts with the old versions of its packages: `openssl.x86_64 < 3.1-2`. */
 const PATCHES_SCRIPT = 'zypper --non-interactive --no-refresh info --conflicts --type patch "$@"';
 const ZYPPER_CACHE = "/var/cache/zypp/raw";
-/** Exit statuses of zypper(8) that are no errors: done, no repository is defined, and nothing found. */
+/** Exit codes of zypper(8) that are no errors: done, no repository is defined, and nothing found. */
 const ZYPPER_SUCCESS = [0, 6, 104];
-/** The exit status if another process has zypper's lock, and how long one attempt waits for it. */
+/** The exit code if another process has zypper's lock, and how long one attempt waits for it. */
 const ZYPPER_LOCKED = 7;
 const LOCK_ATTEMPT_MS = 3_000;
 /** States of a patch that is not applied; a locked one is unwanted. */

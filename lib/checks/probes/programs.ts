@@ -5,7 +5,7 @@
 import { HostError } from "../../base/errors.ts";
 import type { ProbeContext } from "../check_type.ts";
 
-/** What a program or script printed, and its exit status. */
+/** What a program or script printed, and its exit code. */
 export interface ProgramOutput {
   readonly code: number;
   readonly stdout: string;

@@ -61,7 +61,7 @@ export function isRejected(loadState: string | undefined): boolean {
 const NO_MANAGER_MESSAGE =
   "this host has no service manager; expected systemd, OpenRC or init scripts";
 
-/** Exit statuses of the scripts. */
+/** Exit codes of the scripts. */
 const MISSING = 3;
 const NO_MANAGER = 4;
 const NOT_BOOTED = 5;
@@ -108,7 +108,7 @@ const SHOWN = [
 ];
 
 /**
- * Prints `KEY=VALUE` lines about the service $1, whose unit is $2; with $3, also the exit status of
+ * Prints `KEY=VALUE` lines about the service $1, whose unit is $2; with $3, also the exit code of
  * `systemctl is-enabled`. An init script gets 5 s, since
  * other checks wait for it.
  */
@@ -194,7 +194,7 @@ const SCRIPT = `
   esac
 `;
 
-/** States by the exit status of `status`: the Linux Standard Base's for scripts, and OpenRC's. */
+/** States by the exit code of `status`: the Linux Standard Base's for scripts, and OpenRC's. */
 const STATES: Readonly<Record<"Script" | "OpenRC", Readonly<Record<string, string>>>> = {
   Script: { 0: "running", 1: "crashed", 2: "crashed", 3: "stopped" },
   OpenRC: {
@@ -271,7 +271,7 @@ export async function serviceStatus(
   const levels = values("Link").map((link) => RUNLEVEL.exec(link)?.slice(1).join(""));
   const isLinked = levels.some((level = "") => !SPECIAL_RUNLEVELS.includes(level));
   const isUnknown = unitFileState === "bad" || (unitFileState === "" && !hasNoFile(output.stderr));
-  const [exitStatus] = values("IsEnabled");
+  const [exitCode] = values("IsEnabled");
   const startsAtBoot = unitFileState === "enabled" || isLinked;
   const isStarting = state === "starting" ||
     (state === "activating" && !values("SubState")[0]?.includes("auto-restart"));
@@ -289,9 +289,9 @@ export async function serviceStatus(
     ...((isStarting || isInstanceStarting) && { isStarting: true }),
     isEnabled: isUnknown
       ? programError(`it is not known whether ${name} is enabled`, output)
-      : exitStatus === undefined
+      : exitCode === undefined
       ? startsAtBoot
-      : exitStatus === "0",
+      : exitCode === "0",
     ...(unitFileState && { unitFileState }),
     ...(unit && { unit }),
     runlevels: [...new Set(levels.filter((level) => level !== undefined))],

@@ -17,7 +17,7 @@ import { defaultLine, OWES_AFTER_CHANGE } from "./wanted.ts";
 import { isOlder } from "../../base/features.ts";
 import { isWithin } from "../../base/paths.ts";
 
-/** The exit status of a shell whose command was ended by SIGTERM. */
+/** The exit code of a shell whose command was ended by SIGTERM. */
 const SIGTERM_STATUS = 143;
 
 /** The repair that a check has turned on; undefined if it has none. */

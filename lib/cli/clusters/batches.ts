@@ -3,7 +3,7 @@
  * @module
  */
 import { addReply } from "../../daemon/api/batch_replies.ts";
-import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
+import { EXIT_CODE, UsageError } from "../../base/errors.ts";
 import { isAtMostWarning } from "../../model/check.ts";
 import { type BatchReport, mayChange, ReportBuilder } from "../../model/views/batch_report.ts";
 import { type ClusterPart, sharedLines } from "../../model/views/clusters/cluster_part.ts";
@@ -138,11 +138,11 @@ function printJoined(
     { noun: "member", omitsDown: true, nowMs: context.clock.wallMs() };
   const joined = joinReports(parts, { ...options, elapsedMs, ...onScreen });
   const format = reportFormat(output);
-  const exitStatus = format.exitStatus?.(joined) ?? joined.exitStatus;
-  if (quiet && joined.exitStatus === EXIT_STATUS.ok) return exitStatus;
+  const exitCode = format.exitCode?.(joined) ?? joined.exitCode;
+  if (quiet && joined.exitCode === EXIT_CODE.ok) return exitCode;
   if (output === "json" || output === "jsonl") {
     print(formatOutput(output, jsonOutput(parts, quiet === true), options));
-    return exitStatus;
+    return exitCode;
   }
   print(format.write(joined, options));
   const late = parts.map(({ cluster, report, gap }, index) => ({
@@ -152,7 +152,7 @@ function printJoined(
       : [],
   }));
   for (const line of sharedLines(late)) print(`${line}\n`);
-  return exitStatus;
+  return exitCode;
 }
 
 function jsonOutput(parts: readonly ClusterPart<BatchReport>[], withResults: boolean): Output {

@@ -181,7 +181,7 @@ export async function showClustersHistory(context: ContextOf<"history">): Promis
     return { ...part, report: { verdict, document, lines: document.events } };
   });
   const timeOf = (line: { readonly at?: string }) => line.at ? Date.parse(line.at) : 8.64e15;
-  const exitStatus = printClusters(
+  const exitCode = printClusters(
     context,
     parts,
     (options) =>
@@ -204,7 +204,7 @@ export async function showClustersHistory(context: ContextOf<"history">): Promis
     const names = foldNames(unanswered).join(", ");
     warn(context, `the events of members that do not answer are missing: ${names}`);
   }
-  return exitStatus;
+  return exitCode;
 }
 
 function qualifyEvent(cluster: string, event: TimelineEvent): TimelineEvent {

@@ -3,7 +3,7 @@
  * `-no-wait`.
  * @module
  */
-import { EXIT_STATUS } from "../../base/errors.ts";
+import { EXIT_CODE } from "../../base/errors.ts";
 import {
   type ClusterPart,
   countClusters,
@@ -99,9 +99,9 @@ function outputPart(
     if (text === "") return part;
     return { ...part, report: { verdict: "incomplete", text, document: {}, lines: [] } };
   }
-  const verdict = status === EXIT_STATUS.ok
+  const verdict = status === EXIT_CODE.ok
     ? "pass"
-    : status === EXIT_STATUS.unanswered
+    : status === EXIT_CODE.unanswered
     ? "incomplete"
     : "fail";
   const lines = last?.lines as readonly object[] | undefined;
@@ -122,11 +122,11 @@ export function printWithVerdict(
   context: CommandContext,
   parts: readonly ClusterPart<ClusterOutput>[],
 ): number {
-  const exitStatus = printOutputs(context, parts, indentBelow);
-  if (context.settings.output !== "text") return exitStatus;
+  const exitCode = printOutputs(context, parts, indentBelow);
+  if (context.settings.output !== "text") return exitCode;
   const { text, style } = verdictCell(clustersRecord(parts));
   context.print(`${paint(text, { style, color: context.color })}  ${countClusters(parts)}\n`);
-  return exitStatus;
+  return exitCode;
 }
 
 /** Prints the outputs of all clusters, equal texts once as `layOut` says. Returns the exit code. */

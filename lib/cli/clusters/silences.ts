@@ -3,7 +3,7 @@
  * @module
  */
 import { newSilenceId } from "../../daemon/api/silence_changes.ts";
-import { EXIT_STATUS } from "../../base/errors.ts";
+import { EXIT_CODE } from "../../base/errors.ts";
 import type { ClusterPart } from "../../model/views/clusters/cluster_part.ts";
 import type { SilenceInfo } from "../../model/views/silence_model.ts";
 import type { ContextOf } from "../commands/context.ts";
@@ -64,7 +64,7 @@ function removalPlanner(
     if (silence !== undefined) return planRemoval(own, silence);
     const send = () => {
       printOutput(own, { text: () => "no such silence\n", document: {}, lines: [] });
-      return Promise.resolve(EXIT_STATUS.ok);
+      return Promise.resolve(EXIT_CODE.ok);
     };
     return Promise.resolve({ isUnchanged: true, send });
   };

@@ -97,8 +97,8 @@ function screenOf(
   if (output !== "json" && output !== "jsonl") {
     const format = reportFormat(output);
     const report = join();
-    const exitStatus = format.exitStatus?.(report) ?? report.exitStatus;
-    return { text: format.write(report, options), content, exitStatus };
+    const exitCode = format.exitCode?.(report) ?? report.exitCode;
+    return { text: format.write(report, options), content, exitCode };
   }
   const records = parts.map(({ report, ...part }) => {
     if (report === undefined) return part;
@@ -109,5 +109,5 @@ function screenOf(
   const document = clustersRecord(records);
   const lines = output === "jsonl" ? clustersLines(records) : [];
   const text = formatOutput(output, { text: () => "", document, lines }, options);
-  return { text, content, exitStatus: document.exit_status };
+  return { text, content, exitCode: document.exit_status };
 }

@@ -9,7 +9,7 @@ import {
 } from "../../checks/language/files/extend.ts";
 import { type Language, LANGUAGES } from "../../base/data_formats/format_names.ts";
 import { formatOfPath } from "../../base/data_formats/formats.ts";
-import { CheckFileError, EXIT_STATUS, UsageError } from "../../base/errors.ts";
+import { CheckFileError, EXIT_CODE, UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import { plural } from "../../model/views/text/counts.ts";
@@ -46,11 +46,11 @@ export async function add(context: ContextOf<"add">): Promise<number> {
     for (const note of notes) {
       printError(`${note.startsWith(" ") ? "" : "gcheck: "}${printable(note)}\n`);
     }
-    return EXIT_STATUS.ok;
+    return EXIT_CODE.ok;
   } catch (error) {
     if (!(error instanceof CheckFileError)) throw error;
     printProblems(context, { file: path ?? "stdout", problems: error.problems });
-    return EXIT_STATUS.usage;
+    return EXIT_CODE.usage;
   }
 }
 

@@ -8,7 +8,7 @@ import { checkType } from "../../checks/registry.ts";
 import type { LoadOptions } from "../../checks/language/files/load.ts";
 import type { SourceText } from "../../base/data_formats/source.ts";
 import { formatProblem } from "../../checks/language/problems.ts";
-import { CheckFileError, EXIT_STATUS, type Problem, UsageError } from "../../base/errors.ts";
+import { CheckFileError, EXIT_CODE, type Problem, UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
 import { shownPath } from "../../base/paths.ts";
 import { problemRecord } from "../../model/views/records/json_records.ts";
@@ -55,7 +55,7 @@ export async function findFleet(
 /** Ends a command after `readChecks` has printed errors. Returns the exit code. */
 export function invalidChecks(context: CommandContext): number {
   const message = 'the check files have errors: "gcheck validate" shows them';
-  return printFailure(context, message, EXIT_STATUS.usage);
+  return printFailure(context, message, EXIT_CODE.usage);
 }
 
 /** Prints the errors of check files to stderr, a line for each. */
@@ -123,9 +123,9 @@ export function validationOutput(
 export async function convert(context: ContextOf<"convert">): Promise<number> {
   const { file, found, problems } = await readCheckFiles(context, context.convertChecks);
   printProblems(context, { file, problems });
-  if (found === undefined) return EXIT_STATUS.usage;
+  if (found === undefined) return EXIT_CODE.usage;
   context.print(found);
-  return EXIT_STATUS.ok;
+  return EXIT_CODE.ok;
 }
 
 /** What was read, or the errors of the files. */

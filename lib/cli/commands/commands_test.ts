@@ -172,7 +172,7 @@ Deno.test("-no-wait prints the id and returns", async () => {
   }
 });
 
-Deno.test("-no-wait has exit status 3 if nodes that the batch is for cannot get it now", async () => {
+Deno.test("-no-wait has exit code 3 if nodes that the batch is for cannot get it now", async () => {
   const state = { target: {}, cancelled: false };
   const unreached = { node: "b", state: "unreached", memberState: "suspect" } as const;
   const leftOut = { node: "b", state: "skipped", reason: "not_alive" } as const;
@@ -345,7 +345,7 @@ Deno.test("list-members shows the members that -target and -nodes select", async
   );
 });
 
-Deno.test("an error reply becomes a one-line error with an exit status", async () => {
+Deno.test("an error reply becomes a one-line error with an exit code", async () => {
   const error = (code: Reply & { type: "error" } extends { code: infer C } ? C : never): Reply => ({
     type: "error",
     code,
@@ -363,7 +363,7 @@ Deno.test("an error reply becomes a one-line error with an exit status", async (
   for (const [step, status, message] of cases) {
     const bench = new CommandBench({ script: [[step]], file: FILE });
     const raised = await assertRejects(() => bench.run("check", "-file=f"), GossipcheckError);
-    assertEquals(raised.exitStatus, status, message);
+    assertEquals(raised.exitCode, status, message);
     assertStringIncludes(raised.message, message);
   }
 });
@@ -391,7 +391,7 @@ Deno.test("an error that is no lost connection stays what it is, also after the 
   const refusal: Reply = { type: "error", code: "bad_request", message: "because" };
   const bench = new CommandBench({ script: [[ACCEPTED, refusal]], file: FILE });
   const error = await assertRejects(() => bench.run("check", "-file=f"), GossipcheckError);
-  assertEquals([error.exitStatus, error.message.includes("because")], [2, true]);
+  assertEquals([error.exitCode, error.message.includes("because")], [2, true]);
   assertEquals(error.message.includes("was sent"), false, error.message);
   const early = new UnreachableError("no daemon listens");
   const before = new CommandBench({ script: [[early]], file: FILE });

@@ -2,7 +2,7 @@
  * `gcheck help TOPIC` and `gcheck help TYPE`. `gcheck help COMMAND` is handled by the parser.
  * @module
  */
-import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
+import { EXIT_CODE, UsageError } from "../../base/errors.ts";
 import { nearWord } from "../../base/near_word.ts";
 import { findTypeSynonym, LISTED_TYPES } from "../../checks/type_hints.ts";
 import { commandHelp } from "../client_help.ts";
@@ -15,7 +15,7 @@ import type { ContextOf } from "./context.ts";
 export function help({ settings, print }: ContextOf<"help">): Promise<number> {
   const word = settings.argument!;
   print(topicHelp(word) ?? helpOnOtherWord(word));
-  return Promise.resolve(EXIT_STATUS.ok);
+  return Promise.resolve(EXIT_CODE.ok);
 }
 
 function helpOnOtherWord(word: string): string {

@@ -4,7 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { fingerprintOf } from "../../model/encryption_key.ts";
-import { EXIT_STATUS } from "../../base/errors.ts";
+import { EXIT_CODE } from "../../base/errors.ts";
 import { formatAllowedSigner } from "../../operations/security/allowed_signers.ts";
 import { generateSigningKey, parseSigningKey } from "../../operations/security/signing.ts";
 import { printable } from "../../base/printable.ts";
@@ -28,7 +28,7 @@ export function keygen(context: ContextOf<"keygen">): Promise<number> {
   printOutput(context, keyOutput(made, file));
   // On stderr, so that stdout contains only the private key and can be redirected to a key file.
   if (made.trusted !== undefined && file === undefined) printError(`${made.trusted}\n`);
-  return Promise.resolve(EXIT_STATUS.ok);
+  return Promise.resolve(EXIT_CODE.ok);
 }
 
 /** A generated key. */

@@ -12,7 +12,7 @@ import type { CheckResult, Outcome } from "../../model/check.ts";
 import type { KeyListing, KeyOperation } from "../../model/key_operation.ts";
 import { fingerprintOf, parseKey } from "../../model/encryption_key.ts";
 import { isFingerprint } from "../../model/key_format.ts";
-import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
+import { EXIT_CODE, UsageError } from "../../base/errors.ts";
 import { inFlag, withSource } from "../../base/flag_errors.ts";
 import { KEY_OPERATION_EXPIRES_MS } from "../../base/limits.ts";
 import { type BatchReport, ReportBuilder, withResults } from "../../model/views/batch_report.ts";
@@ -46,7 +46,7 @@ export async function keys(context: ContextOf<"keys">): Promise<number> {
     );
     const reasons = obstacles(operation, before.nodes);
     // A node of an older release that cannot list its keys cannot carry out the step either.
-    const isKnown = before.exitStatus === EXIT_STATUS.ok;
+    const isKnown = before.exitCode === EXIT_CODE.ok;
     if (!isKnown || reasons.size > 0) return refuse(context, before, reasons);
     const absent = context.settings.aliveOnly ? [] : await shutDownMembers(context, before);
     if (absent.length > 0) return refuseForAbsent(context, absent);
@@ -143,7 +143,7 @@ function refuseForAbsent(context: CommandContext, names: readonly string[]): num
     `gcheck: nothing was changed: this step may lock out members that are shut down (${shown}); ` +
       'start them, or run "gcheck forget" if they are retired; -alive-only leaves them out\n',
   );
-  return EXIT_STATUS.unanswered;
+  return EXIT_CODE.unanswered;
 }
 
 /** The reasons why nodes cannot carry out the step, by node. */
@@ -221,7 +221,7 @@ function show(
   const { settings, color, terminal, columns, verbose } = context;
   const options = { color, terminal, columns, verbose, ...shown };
   context.print(formatReport(reportFormat(settings.output), report, options));
-  return report.exitStatus;
+  return report.exitCode;
 }
 
 function resultOf(outcome: Outcome, check = KEYS_LABEL): CheckResult {

@@ -36,9 +36,9 @@ export async function localCheck(context: ContextOf<"local-check">): Promise<num
   }
   const report = reportOf(results, clock.nowMs() - startMs);
   warnOfBroadMatches(context, report.nodes);
-  const exitStatus = printReport(context, report, { showPassing: true });
+  const exitCode = printReport(context, report, { showPassing: true });
   if (interrupted.aborted) throw new Interrupted();
-  return exitStatus;
+  return exitCode;
 }
 
 /** Runs all checks until they succeed or `-retry-timeout` is over; returns the last results. */

@@ -26,6 +26,6 @@ export interface PlannedChange {
 export type ChangePlanner = (context: CommandContext) => Promise<PlannedChange>;
 
 /** A plan that sends nothing, for a command that has already printed the reason. */
-export function planNothing(exitStatus: number): PlannedChange {
-  return { isUnchanged: true, send: () => Promise.resolve(exitStatus) };
+export function planNothing(exitCode: number): PlannedChange {
+  return { isUnchanged: true, send: () => Promise.resolve(exitCode) };
 }

@@ -3,7 +3,7 @@
  * from the list of members, so nothing runs on the member and no secret leaves it.
  * @module
  */
-import { EXIT_STATUS, HostError, UsageError } from "../../base/errors.ts";
+import { EXIT_CODE, HostError, UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
 import { quote } from "../../base/quote.ts";
 import { isPackedTemplate, unpackTemplate } from "../../checks/templates/packed.ts";
@@ -65,12 +65,12 @@ export async function render(context: ContextOf<"render">): Promise<number> {
         terminal ? text.replace(/[^\n\t\r]+|\r(?!\n)/g, (piece) => printable(piece)) : text,
       document: { node: name, check: check.name, content: text },
     });
-    return EXIT_STATUS.ok;
+    return EXIT_CODE.ok;
   } catch (error) {
     if (!(error instanceof HostError)) throw error;
     const message = `${name}: ${error.message}`;
     context.printError(`gcheck: ${printable(message)}\n`);
-    return printFailure(context, message, EXIT_STATUS.failed);
+    return printFailure(context, message, EXIT_CODE.failed);
   }
 }
 

@@ -10,7 +10,7 @@
  * @module
  */
 import { equals } from "@std/bytes";
-import { EXIT_STATUS, UnreachableError, UsageError } from "../../base/errors.ts";
+import { EXIT_CODE, UnreachableError, UsageError } from "../../base/errors.ts";
 import { jsonText, printable } from "../../base/printable.ts";
 import type { MemberReceipt } from "../../daemon/api/message_parts.ts";
 import {
@@ -90,7 +90,7 @@ export async function signEntries(context: Context): Promise<number> {
   const isLeft = candidates.some((it) =>
     !chosen.has(it) && (it.state === "active" || it.refusedBy.length === 0)
   );
-  return isLeft ? EXIT_STATUS.failed : receiptsStatus(members);
+  return isLeft ? EXIT_CODE.failed : receiptsStatus(members);
 }
 
 function hasKey(keys: readonly Uint8Array[], key: Uint8Array): boolean {

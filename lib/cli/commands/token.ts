@@ -11,7 +11,7 @@ import {
   verifierOf,
 } from "../../operations/security/tokens/named_token.ts";
 import { encodeStoredToken, TOKENS } from "../../operations/security/tokens/token_entry.ts";
-import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
+import { EXIT_CODE, UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
 import { tokenRecord } from "../../model/views/records/json_records.ts";
 import type { TokenChangeRecord } from "../../model/views/records/json_types.ts";
@@ -117,5 +117,5 @@ async function list(context: CommandContext): Promise<number> {
     document: { tokens: lines },
     lines,
   });
-  return EXIT_STATUS.ok;
+  return EXIT_CODE.ok;
 }

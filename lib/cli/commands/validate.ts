@@ -2,7 +2,7 @@
  * The command `validate`, of check files or of a fleet file.
  * @module
  */
-import { EXIT_STATUS, type Problem, UsageError } from "../../base/errors.ts";
+import { EXIT_CODE, type Problem, UsageError } from "../../base/errors.ts";
 import { shownPath } from "../../base/paths.ts";
 import { type Output, printOutput } from "../output.ts";
 import { findFleet, printWarning, readCheckFiles, validationOutput } from "./check_file.ts";
@@ -30,7 +30,7 @@ export async function validate(context: ContextOf<"validate">): Promise<number> 
   );
   const valid = found.every(({ problems }) => problems.length === 0);
   printOutput(context, outputs.length === 1 ? outputs[0]! : joinOutputs(outputs, valid));
-  return valid ? EXIT_STATUS.ok : EXIT_STATUS.usage;
+  return valid ? EXIT_CODE.ok : EXIT_CODE.usage;
 }
 
 /**

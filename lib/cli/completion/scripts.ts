@@ -4,7 +4,7 @@
  * programs are upgraded, and it never evaluates the answer.
  * @module
  */
-import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
+import { EXIT_CODE, UsageError } from "../../base/errors.ts";
 import type { ContextOf } from "../commands/context.ts";
 
 /** The script of each shell. */
@@ -63,5 +63,5 @@ export function completion({ settings, print }: ContextOf<"completion">): number
     throw new UsageError(`unknown shell ${JSON.stringify(settings.argument)}: expected ${shells}`);
   }
   print(script[1]);
-  return EXIT_STATUS.ok;
+  return EXIT_CODE.ok;
 }

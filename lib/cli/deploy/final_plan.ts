@@ -2,7 +2,7 @@
  * Judges a deployment by a plan that was made after it. That plan must be empty.
  * @module
  */
-import { EXIT_STATUS } from "../../base/errors.ts";
+import { EXIT_CODE } from "../../base/errors.ts";
 import { isIgnored } from "../../operations/deployments/record.ts";
 import type {
   DeployedScheduleRecord,
@@ -133,7 +133,7 @@ export function findResult(
     state === undefined || (state === "halted" && hasChange && version === undefined);
   const statuses = secrets?.listStatuses(records.flatMap((it) => it.left_out)) ?? [];
   const hasFailed = records.some(({ result }) => result === "failed");
-  if (hasFailed || statuses.includes(EXIT_STATUS.failed)) return "failed";
+  if (hasFailed || statuses.includes(EXIT_CODE.failed)) return "failed";
   const isWhole = records.every((each) => each.left_out.length === 0 && isInEffect(each));
-  return isWhole && !statuses.includes(EXIT_STATUS.unanswered) ? "deployed" : "incomplete";
+  return isWhole && !statuses.includes(EXIT_CODE.unanswered) ? "deployed" : "incomplete";
 }

@@ -8,7 +8,7 @@ import { DenoRandom, DenoTimers } from "../../base/deno/runtime.ts";
 import { readUserId } from "../../base/deno/startup/own_process.ts";
 import { revokePermissions } from "../../base/deno/startup/permissions.ts";
 import { printOut } from "../../base/deno/write_all.ts";
-import { EXIT_STATUS, GossipcheckError, UnreachableError, UsageError } from "../../base/errors.ts";
+import { EXIT_CODE, GossipcheckError, UnreachableError, UsageError } from "../../base/errors.ts";
 import { withSource } from "../../base/flag_errors.ts";
 import { CLIENT_HANDSHAKE_TIMEOUT_MS } from "../../base/limits.ts";
 import { printable } from "../../base/printable.ts";
@@ -21,7 +21,7 @@ import { NO_PERMISSION, type RelayStatus, STATUS_MARK } from "./relay_protocol.t
 
 /** Serves the laptop on stdin and stdout. Returns the exit code. */
 export async function runRelay([mode, server]: readonly string[]): Promise<number> {
-  if (mode !== "login" && mode !== "token") return EXIT_STATUS.usage;
+  if (mode !== "login" && mode !== "token") return EXIT_CODE.usage;
   revokePermissions({ processes: false, files: false });
   const network = new DenoNetwork();
   const timeoutMs = CLIENT_HANDSHAKE_TIMEOUT_MS;
@@ -41,7 +41,7 @@ export async function runRelay([mode, server]: readonly string[]): Promise<numbe
     const unreachable = error instanceof UnreachableError ? error : undefined;
     if (unreachable?.reason === "unauthorised" && readUserId() !== 0) return NO_PERMISSION;
     report("failed", `${unreachable?.reason} ${unreachable?.problem ?? error.message}`);
-    return EXIT_STATUS.ok;
+    return EXIT_CODE.ok;
   }
   report("ready");
   await serveRelay(openStandardStreams(), {
@@ -49,7 +49,7 @@ export async function runRelay([mode, server]: readonly string[]): Promise<numbe
     dialer,
     connect: (address) => network.connect(address, { timeoutMs }),
   });
-  return EXIT_STATUS.ok;
+  return EXIT_CODE.ok;
 }
 
 function parseOwnServer(text: string | undefined): ServerAddress {

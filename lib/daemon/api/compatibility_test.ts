@@ -47,7 +47,7 @@ Deno.test("a request that the daemon is too old for is not sent, and names the v
     "the gossipcheckd at 127.0.0.1:5924 is version 0.7.0, and this command needs 0.11.0 or later: " +
       "upgrade the daemon and restart it",
   );
-  assertEquals([error.exitStatus, handled], [4, 0]);
+  assertEquals([error.exitCode, handled], [4, 0]);
 });
 
 Deno.test("a daemon that names no release is too old", async () => {

@@ -153,7 +153,7 @@ Deno.test("gcheck names both versions in one line when the daemon is of another 
     assert(stream !== undefined);
     await stream.write(encodeFrame(answer));
     const error = await assertRejects(() => asking, UnreachableError);
-    assertEquals([error.reason, error.exitStatus], ["version", 4], what);
+    assertEquals([error.reason, error.exitCode], ["version", 4], what);
     assertEquals(
       error.message,
       `the gossipcheckd at 127.0.0.1:5924 speaks ${theirs}, gcheck protocol 5: ` +
@@ -198,7 +198,7 @@ Deno.test("who cannot read the token is told which file it is", async () => {
     UnreachableError,
     "asks for the token in /state/token: it belongs to another user",
   );
-  assertEquals([error.reason, error.exitStatus], ["unauthorised", 4]);
+  assertEquals([error.reason, error.exitCode], ["unauthorised", 4]);
   const silent = new TestServer({ token: "secret", tokenFile: `/${"x".repeat(512)}` });
   await assertRejects(
     () => collect(silent.client({ findToken }).request(MEMBERS)),

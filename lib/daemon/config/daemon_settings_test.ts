@@ -210,6 +210,6 @@ Deno.test("an error in the daemon's command line is one line that names the flag
     const error = assertThrows(() => parseDaemonArguments(args), UsageError);
     assertStringIncludes(error.message, expected);
     assertEquals(error.message.split("\n").length, 1);
-    assertEquals(error.exitStatus, 2);
+    assertEquals(error.exitCode, 2);
   }
 });

@@ -143,7 +143,7 @@ Deno.test("state of another machine is refused unless the operator says that it 
         "it was moved here and the original is not used any more, give -state-moved once; else " +
         "delete it, and this machine starts as a new node",
     );
-    assertEquals(error.exitStatus, 5);
+    assertEquals(error.exitCode, 5);
     directories.start("a", { stateMoved: true });
     directories.start("a");
     assertEquals(directories.events, ["state_moved"]);

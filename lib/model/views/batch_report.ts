@@ -9,7 +9,13 @@ import { compareOutputs } from "./compared_outputs.ts";
 import type { BatchState } from "./read_model.ts";
 import { compareNames } from "./name_list.ts";
 import type { AnsweredNode, NodeResults } from "./node_results.ts";
-import { type BatchCounts, EXIT_STATUS_OF, NO_SKIPS, type Verdict, verdictOf } from "./verdict.ts";
+import {
+  type BatchCounts,
+  EXIT_CODE_BY_VERDICT,
+  NO_SKIPS,
+  type Verdict,
+  verdictOf,
+} from "./verdict.ts";
 
 /** The results of a batch when it is complete, or when the wait for it ended. */
 export interface BatchReport {
@@ -26,7 +32,7 @@ export interface BatchReport {
   /** True if a repair counts as a failure. */
   readonly strict?: boolean;
   /** The exit code of the verdict: 0, 1 or 3. */
-  readonly exitStatus: number;
+  readonly exitCode: number;
   /** Time from sending to the end of the wait, in milliseconds; absent for `results`. */
   readonly elapsedMs?: number;
   /**
@@ -191,7 +197,7 @@ export class ReportBuilder {
       counts,
       verdict,
       ...(this.#strict && { strict: true }),
-      exitStatus: EXIT_STATUS_OF[verdict],
+      exitCode: EXIT_CODE_BY_VERDICT[verdict],
     };
   }
 

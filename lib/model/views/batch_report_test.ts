@@ -22,7 +22,7 @@ function skipped(reason: SkipReason): NodeResults {
   return { node: "skipped", state: "skipped", reason };
 }
 
-Deno.test("the exit status is the highest that applies", () => {
+Deno.test("the exit code is the highest that applies", () => {
   const cases: [string, NodeResults[], number][] = [
     ["the batch has no members", [], 3],
     ["all passed", [done("x", [PASS])], 0],
@@ -56,7 +56,7 @@ Deno.test("the exit status is the highest that applies", () => {
   for (const [what, parts, expected] of cases) {
     const builder = new ReportBuilder();
     for (const part of parts) builder.update(part);
-    assertEquals(builder.report().exitStatus, expected, what);
+    assertEquals(builder.report().exitCode, expected, what);
   }
 });
 
@@ -110,7 +110,7 @@ Deno.test("an outcome missing from a report is not a pass", () => {
     ["a", "pass"],
     ["b", "error"],
   ]);
-  assertEquals(builder.report().exitStatus, 1);
+  assertEquals(builder.report().exitCode, 1);
   const unreadable: CheckResult = { ...ERROR, check: "(batch)" };
   assertEquals(builder.update({ ...done("y", [unreadable]), about: "batch" }), [unreadable]);
 });
@@ -125,11 +125,11 @@ Deno.test("a report of another type is not a pass of the checks that were sent",
       ["a", "error"],
       ["b", "error"],
     ]);
-    assertEquals(builder.report().exitStatus, 1);
+    assertEquals(builder.report().exitCode, 1);
     // If the checks are not known, or for a key operation, the report counts as it is.
     const open = new ReportBuilder();
     assertEquals(open.update({ ...done("x", [odd]), about }), [odd]);
-    assertEquals(open.report().exitStatus, 0);
+    assertEquals(open.report().exitCode, 0);
   }
 });
 
@@ -145,16 +145,16 @@ Deno.test("a repair is a success, unless the builder is strict", () => {
     [true, [PASS], 0],
     [false, [repaired, FAIL], 1],
   ];
-  for (const [strict, results, exitStatus] of cases) {
+  for (const [strict, results, exitCode] of cases) {
     const builder = new ReportBuilder({ checks: [], ...(strict && { strict }) });
     builder.update(done("x", results));
     const { counts, ...report } = builder.report();
     const { repaired: count, notPassing } = counts;
     assertEquals(count, results.includes(repaired) ? 1 : 0);
     assertEquals(notPassing, results.includes(FAIL) ? 1 : 0);
-    assertEquals(report.exitStatus, exitStatus);
+    assertEquals(report.exitCode, exitCode);
     builder.expect(["y"]);
-    assertEquals(builder.report().exitStatus, 3, "a node is missing");
+    assertEquals(builder.report().exitCode, 3, "a node is missing");
   }
 });
 
@@ -163,11 +163,11 @@ Deno.test("a member that refuses counts as failed, and its report replaces that"
   builder.expect(["x", "y"]);
   builder.update({ node: "x", state: "refused", reason: "it is not signed" });
   builder.update(done("y", [PASS]));
-  assertEquals([builder.counts().refused, builder.report().exitStatus], [1, 1]);
+  assertEquals([builder.counts().refused, builder.report().exitCode], [1, 1]);
   builder.update(done("x", [PASS]));
-  assertEquals([builder.counts().refused, builder.report().exitStatus], [0, 0]);
+  assertEquals([builder.counts().refused, builder.report().exitCode], [0, 0]);
   assertEquals(builder.update({ node: "x", state: "refused", reason: "late" }), undefined);
-  assertEquals(builder.report().exitStatus, 0);
+  assertEquals(builder.report().exitCode, 0);
 });
 
 Deno.test("one name that two nodes have is enough for a batch to lack nodes", () => {

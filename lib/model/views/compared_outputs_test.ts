@@ -15,15 +15,15 @@ function compare(...texts) {
 
 Deno.test("equal outputs pass and are not shown; of the minority only the difference is", () => {
   const equal = compare("usual", "usual");
-  assertEquals([equal.exitStatus, equal.text.includes("usual")], [0, false]);
-  const { exitStatus, counts, text } = compare("usual\nold", "usual\nnew", "usual\nnew");
-  assertEquals([exitStatus, counts.failed, text.includes("usual")], [1, 1, false]);
+  assertEquals([equal.exitCode, equal.text.includes("usual")], [0, false]);
+  const { exitCode, counts, text } = compare("usual\nold", "usual\nnew", "usual\nnew");
+  assertEquals([exitCode, counts.failed, text.includes("usual")], [1, 1, false]);
   assertStringIncludes(text, "- new");
   assertStringIncludes(text, "+ old");
 });
 
 Deno.test("without a majority all fail, and each output is shown", () => {
-  const { exitStatus, counts, text } = compare("left", "right");
-  assertEquals([exitStatus, counts.failed], [1, 2]);
+  const { exitCode, counts, text } = compare("left", "right");
+  assertEquals([exitCode, counts.failed], [1, 2]);
   for (const output of ["left", "right"]) assertStringIncludes(text, output);
 });

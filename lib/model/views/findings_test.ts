@@ -42,13 +42,13 @@ function reportOf(parts: readonly NodeResults[], state: Partial<BatchState> = {}
   return builder.report();
 }
 
-Deno.test("a report has a failing test case exactly if its exit status is not 0", () => {
+Deno.test("a report has a failing test case exactly if its exit code is not 0", () => {
   const pairs = partsOf("a").flatMap((a) => partsOf("b").map((b) => [a, b]));
   for (const state of [{}, { left: ["c"] }, { partial: true }, { unjoinedPeers: ["p"] }]) {
     for (const parts of [[], ...pairs]) {
       for (const strict of [false, true]) {
         const report = reportOf(parts, state, strict);
-        const fails = report.exitStatus !== 0;
+        const fails = report.exitCode !== 0;
         assertEquals(listReportCases(report).some(isProblem), fails, JSON.stringify(report));
       }
     }
@@ -58,6 +58,6 @@ Deno.test("a report has a failing test case exactly if its exit status is not 0"
 Deno.test("nagios: a failure is critical although members are missing, and a warning is not", () => {
   const away = { node: "b", state: "unreached", memberState: "dead" } as const;
   const statusOf = (status: "fail" | "warning") =>
-    NAGIOS_FORMAT.exitStatus?.(reportOf([done("a", { status, reason: "r" }), away]));
+    NAGIOS_FORMAT.exitCode?.(reportOf([done("a", { status, reason: "r" }), away]));
   assertEquals([statusOf("fail"), statusOf("warning")], [2, 3]);
 });

@@ -44,7 +44,7 @@ export interface ReportFormat {
   /** Formats the report at the end; a streaming format leaves out what `stream` has formatted. */
   write(report: BatchReport, options: ReportOptions): string;
   /** The exit code of `gcheck`, if the format defines its own. Default: the exit code of the report. */
-  exitStatus?(report: BatchReport): number;
+  exitCode?(report: BatchReport): number;
   /**
    * The output and exit code for a command that fails without a report. Only formats whose readers always
    * expect output have this method.
@@ -55,7 +55,7 @@ export interface ReportFormat {
 /** The output and the exit code of a command that has no report. */
 export interface FormatFailure {
   readonly text: string;
-  readonly exitStatus: number;
+  readonly exitCode: number;
 }
 
 /** Formats a whole report whose results were not streamed. */

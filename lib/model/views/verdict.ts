@@ -3,7 +3,7 @@
  * @module
  */
 import type { MemberProgress, SkipReason } from "../progress.ts";
-import { EXIT_STATUS } from "../../base/errors.ts";
+import { EXIT_CODE } from "../../base/errors.ts";
 import type { BatchInfo, BatchState, VerdictCounts } from "./read_model.ts";
 
 /** Numbers of members by state, and of outcomes over all members. */
@@ -61,11 +61,11 @@ export const NO_SKIPS: BatchCounts["skippedNodes"] = {
 export type Verdict = "pass" | "warning" | "fail" | "incomplete";
 
 /** The exit code of `gcheck` for each verdict. */
-export const EXIT_STATUS_OF: Readonly<Record<Verdict, number>> = {
-  pass: EXIT_STATUS.ok,
-  warning: EXIT_STATUS.failed,
-  fail: EXIT_STATUS.failed,
-  incomplete: EXIT_STATUS.unanswered,
+export const EXIT_CODE_BY_VERDICT: Readonly<Record<Verdict, number>> = {
+  pass: EXIT_CODE.ok,
+  warning: EXIT_CODE.failed,
+  fail: EXIT_CODE.failed,
+  incomplete: EXIT_CODE.unanswered,
 };
 
 /**

@@ -21,7 +21,7 @@ async function outcomesOf(...checks: readonly FieldValues[]): Promise<string[]> 
   });
 }
 
-Deno.test("a command is decided by its exit status, stdout and stderr", () =>
+Deno.test("a command is decided by its exit code, stdout and stderr", () =>
   inTemporaryFolder(async (folder) => {
     const syntaxError = Deno.env.has("GOSSIPCHECK_WITH_BASH")
       ? "eval: line 2: syntax error: unexpected end of file"
@@ -63,7 +63,7 @@ Deno.test("a command is decided by its exit status, stdout and stderr", () =>
     );
   }));
 
-Deno.test("a plugin decides by its exit status, and its performance data is kept", async () => {
+Deno.test("a plugin decides by its exit code, and its performance data is kept", async () => {
   const says = (text: string, code: number) => ({
     plugin: true,
     command: ["sh", "-c", 'printf "$0"; exit "$1"', text, `${code}`],

@@ -30,7 +30,7 @@ function outcome(node: string, reason?: string): Reply {
   return { type: "progress", members: [{ node, state: "done", passed, report }] };
 }
 
-Deno.test("check: exit status and output, the file from stdin", async () => {
+Deno.test("check: exit code and output, the file from stdin", async () => {
   const settled: Reply = { type: "settled" };
   const cases: [Reply[], number, string][] = [
     [[accepted("a"), outcome("a"), settled], 0, "PASS  1 node answered: 1 passed"],
@@ -49,7 +49,7 @@ Deno.test("check: exit status and output, the file from stdin", async () => {
   }
 });
 
-Deno.test("what goes wrong is one line on stderr and an exit status", async () => {
+Deno.test("what goes wrong is one line on stderr and an exit code", async () => {
   const nobody = `127.0.0.1:${freePort()}`;
   using stranger = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const greeting = stranger.accept().then(async (connection) => {

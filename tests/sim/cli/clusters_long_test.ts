@@ -418,11 +418,11 @@ Deno.test("the target is compared with a cluster that is back by its turn", asyn
     "-nodes b": [0, /^us: no member is selected/m],
     "-target role=db": [0, /^us: no member is selected/m],
   };
-  for (const [target, [exitStatus, pattern]] of Object.entries(expected)) {
+  for (const [target, [exitCode, pattern]] of Object.entries(expected)) {
     const options = { file: check("disk"), wrap: secondIsLate() };
     const { status, stdout } = await sites.gcheck(`check c.json -batch-size 1 ${target}`, options);
     assertMatch(stdout, pattern);
-    assertEquals(status, exitStatus, target);
+    assertEquals(status, exitCode, target);
   }
   const typed = { file: check("disk"), wrap: secondIsLate(), isTyped: true };
   const line = "check c.json -batch-size 1 -nodes till -target rol!=db";

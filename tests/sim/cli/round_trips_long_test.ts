@@ -36,7 +36,7 @@ const LOCAL = [
   ...["init", "join-token", "join", "leave"],
 ];
 
-/** A command line, its most round trips, and its exit status. */
+/** A command line, its most round trips, and its exit code. */
 type Row = readonly [line: string, trips: number, status?: number];
 
 /** Counts the connections and round trips of one command. */

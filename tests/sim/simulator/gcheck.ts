@@ -19,7 +19,7 @@ import { MemoryFolders } from "../../support/fakes/memory_folders.ts";
 
 const RELEASE = new Uint8Array(INPUT_MAX_BYTES + 1);
 
-/** What a command has printed, and its exit status. */
+/** What a command has printed, and its exit code. */
 export interface CommandResult {
   readonly status: number;
   readonly stdout: string;
@@ -105,7 +105,7 @@ export async function startCommand(
   const ended = run().catch((error) => {
     if (!(error instanceof GossipcheckError)) throw error;
     printed.stderr += `gcheck: ${error.message}\n`;
-    return error.exitStatus;
+    return error.exitCode;
   }).then((status) => ({ status, ...printed }));
   await Promise.race([asks.promise, ended]);
   return { ended };

@@ -68,7 +68,7 @@ export class CommandBench {
     this.#options = options;
   }
 
-  /** Runs a command line; returns the exit status. */
+  /** Runs a command line; returns the exit code. */
   async run(...args: string[]): Promise<number> {
     const settings = parseClientArguments(args);
     if ("help" in settings) throw new TypeError("the command line asks for help");

@@ -47,7 +47,7 @@ export class FakeDetached implements DetachedActions {
     return Promise.resolve();
   }
 
-  /** Ends an action, by default with exit status 0. */
+  /** Ends an action, by default with exit code 0. */
   end(id: string, result: Partial<DetachedResult & { type: "ended" }> = {}): void {
     this.#end(id).resolve({
       type: "ended",

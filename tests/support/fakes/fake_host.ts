@@ -92,7 +92,7 @@ export class FakeHost implements Host {
       return content.length === 0 ? undefined : digestFileContent(content);
     },
   };
-  /** What scripts print, or their exit status too, by their arguments with spaces in between. */
+  /** What scripts print, or their exit code too, by their arguments with spaces in between. */
   readonly inspections = new Map<string, string | Inspection>();
   /** The text files of the kernel, or why one cannot be read. */
   readonly kernelTexts = new Map<string, string | HostError>();

@@ -7,7 +7,7 @@ import { eventually } from "../process.ts";
 import { commandOf } from "../programs.ts";
 import type { Container } from "./container.ts";
 
-/** Starts a daemon. The result runs `patch`, asserts its exit status, and returns what it printed. */
+/** Starts a daemon. The result runs `patch`, asserts its exit code, and returns what it printed. */
 export async function startDaemon(container: Container, ...further: string[]) {
   const flags = ["-insecure", "-name", "host", "-state-dir", "/var/lib/node", ...further];
   const { program, args, ...rest } = commandOf("gossipcheckd", flags);

@@ -37,12 +37,12 @@ import {
   stopped,
 } from "./output_nodes.ts";
 
-/** The output and the exit status of a command. */
+/** The output and the exit code of a command. */
 export interface OutputCase {
   /** What it prints to stdout. */
   readonly print: (format: ReportFormat, options: TextOptions) => string;
-  /** The exit status of `gcheck`. */
-  readonly exitStatus: number;
+  /** The exit code of `gcheck`. */
+  readonly exitCode: number;
 }
 
 const BATCH_ID = "01JGFJJZ00ABCDEFGHJKMNPQRS";
@@ -58,12 +58,12 @@ function streamed(
     print: (format, options) =>
       arrived.map((each) => format.stream?.(each) ?? "").join("") +
       format.write(report, { ...options, ...shown }),
-    exitStatus: report.exitStatus,
+    exitCode: report.exitCode,
   };
 }
 
-function printed(output: Output, exitStatus = 0): OutputCase {
-  return { print: ({ name }, options) => formatOutput(name, output, options), exitStatus };
+function printed(output: Output, exitCode = 0): OutputCase {
+  return { print: ({ name }, options) => formatOutput(name, output, options), exitCode };
 }
 
 function batch(

@@ -22,7 +22,7 @@ const OUTPUT_MAX_BYTES = 16 * 1024 * 1024;
 const KEYS_MAX = 500;
 /** A file is cached only from this age on. Before that, another change could leave its mtime the same. */
 const SETTLED_MS = 1_000;
-/** Exit status of the shell if a program is missing. */
+/** Exit code of the shell if a program is missing. */
 const NOT_INSTALLED = 127;
 /** Sources in nsswitch.conf that can be ignored if they cannot be asked, because the local files suffice. */
 const LOCAL_SOURCE = /^(?:files|compat|systemd|\[.*)$/;

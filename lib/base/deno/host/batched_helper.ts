@@ -2,7 +2,7 @@
  * Answers the requests of many checks with one helper process, since starting a process takes longer
  * than most answers. The helper prints one frame for each request:
  *
- *     OUTPUT MARK "=" EXIT_STATUS NUL
+ *     OUTPUT MARK "=" EXIT_CODE NUL
  *
  * The mark is random and is in no command line, so no output can imitate it.
  * @module
@@ -12,7 +12,7 @@ import { decodeLatin1 } from "../../latin1.ts";
 import { Batcher } from "./batcher.ts";
 import { type HelperOptions, runHelper } from "./helper.ts";
 
-/** Shell command that ends a frame with the exit status of the last command. */
+/** Shell command that ends a frame with the exit code of the last command. */
 export const END_FRAME = `printf '%s=%s\\0' "$GOSSIPCHECK_MARK" $?`;
 
 /**
@@ -31,7 +31,7 @@ const DECODER = new TextDecoder();
 export class Frame {
   /** What the script printed. */
   readonly output: Uint8Array;
-  /** Exit status. */
+  /** Exit code. */
   readonly code: number;
   #text: string | undefined;
 

@@ -12,7 +12,7 @@ import { type HelperOptions, runHelper } from "./helper.ts";
 /** Maximum length of a path that a helper prints; Linux has a maximum of 4 KiB (`PATH_MAX`). */
 const PRINTED_PATH_MAX_BYTES = 64 * 1024;
 
-/** Exit status of the scripts if the file does not exist; no shell uses it itself. */
+/** Exit code of the scripts if the file does not exist; no shell uses it itself. */
 const MISSING = 13;
 
 /**

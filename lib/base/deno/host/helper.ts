@@ -60,7 +60,7 @@ function helperPath(): string {
 export interface HelperOutput {
   readonly pid: number;
   readonly stdout: Uint8Array<ArrayBuffer>;
-  /** Exit status. */
+  /** Exit code. */
   readonly code: number;
 }
 

@@ -71,7 +71,7 @@ const INSPECT_EACH = `
   exit 0
 `;
 
-/** Exit status of `PRINT_ONE_FILE` if the file does not exist. */
+/** Exit code of `PRINT_ONE_FILE` if the file does not exist. */
 const MISSING = 3;
 const PRINT_ONE_FILE = `[ -e "$1" ] || exit ${MISSING}; cat -- "$1"`;
 

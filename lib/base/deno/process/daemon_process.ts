@@ -6,7 +6,7 @@ import { handleUncaught } from "./uncaught_errors.ts";
 import { StderrLog } from "../log.ts";
 import { LogOutput } from "../log_output.ts";
 import { keepReaping, type WaitCalls } from "./reaper.ts";
-import { errorText, EXIT_STATUS, explainPermission, GossipcheckError } from "../../errors.ts";
+import { errorText, EXIT_CODE, explainPermission, GossipcheckError } from "../../errors.ts";
 import { LOG_GRACE_MS } from "../../limits.ts";
 import { withoutTokens } from "../../secret_paths.ts";
 
@@ -33,7 +33,7 @@ export async function fail(
   output.write(`gossipcheckd: ${line}\n`);
   if (showStack && !known && error instanceof Error) output.write(`${error.stack}\n`);
   await output.close(LOG_GRACE_MS);
-  Deno.exit(known ? error.exitStatus : EXIT_STATUS.failed);
+  Deno.exit(known ? error.exitCode : EXIT_CODE.failed);
 }
 
 /** Ends the program on an uncaught error of its own code, and logs those of libraries. */
@@ -54,7 +54,7 @@ export function stopSignal(): Promise<void> {
   return new Promise((resolve) => {
     let asked = false;
     const stop = () => {
-      if (asked) Deno.exit(EXIT_STATUS.interrupted);
+      if (asked) Deno.exit(EXIT_CODE.interrupted);
       asked = true;
       resolve();
     };

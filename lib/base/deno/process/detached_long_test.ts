@@ -54,7 +54,7 @@ function shown(result: DetachedResult | undefined) {
   return [result.end, result.output, result.droppedBytes];
 }
 
-Deno.test("a detached action ends with its exit status, its output in order and its environment", async () => {
+Deno.test("a detached action ends with its exit code, its output in order and its environment", async () => {
   await withActions(async ({ start, wait, actions, root }) => {
     await start('echo "$NAME"; echo err >&2; exit 3');
     assertEquals(shown(await wait()), [{ type: "exited", code: 3 }, "value\nerr\n", 0]);

@@ -39,7 +39,7 @@ async function hasEnded(pid: string): Promise<boolean> {
   return code === 0;
 }
 
-Deno.test("an action has its exit status, its environment and its output in order", async () => {
+Deno.test("an action has its exit code, its environment and its output in order", async () => {
   const command = 'echo "$WHAT"; echo err >&2; printf out; exit 7';
   assertEquals(await run(command, { environment: { WHAT: "a b" } }), {
     end: { type: "exited", code: 7 },
@@ -91,7 +91,7 @@ Deno.test("an aborted action is ended with its children; one that was aborted be
     assertEquals([...Deno.readDirSync(folder)], []);
   }));
 
-Deno.test("a helper has its arguments, and gives its output and its exit status", async () => {
+Deno.test("a helper has its arguments, and gives its output and its exit code", async () => {
   const { pid, stdout, code } = await runHelper('printf "$1|$2|$$"; exit 3', {
     args: ["a b", "c"],
     outputLimitBytes: 100,

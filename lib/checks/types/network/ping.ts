@@ -23,7 +23,7 @@ const SCRIPT = 'LC_ALL=C exec ping -n -c 1 -w "$GOSSIPCHECK_SECONDS" -- "$GOSSIP
 /** Extra time for the `sleep 1` before a retry, and for ping to exit after its own deadline. */
 const GRACE_MS = 3_000;
 const OUTPUT_MAX_BYTES = 4_096;
-/** Exit status of a shell that finds no such program. */
+/** Exit code of a shell that finds no such program. */
 const NOT_FOUND = 127;
 
 const UNKNOWN_NAME = /: (?:name or service not known|no address associated with hostname)$/im;

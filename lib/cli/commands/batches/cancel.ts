@@ -2,7 +2,7 @@
  * The command `cancel ID`: stops a batch on every node.
  * @module
  */
-import { EXIT_STATUS } from "../../../base/errors.ts";
+import { EXIT_CODE } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
 import { cancelRecord } from "../../../model/views/records/json_records.ts";
 import type { BatchEnd } from "../../../model/views/read_model.ts";
@@ -29,7 +29,7 @@ export async function cancel(context: ContextOf<"cancel">): Promise<number> {
   const batchId = await batchIdOf(context, context.settings.argument ?? "");
   const done = await apiOf(context).ask({ type: "cancel", batchId });
   printOutput(context, cancelOutput({ ...done, batchId, seeLater: seeLater(context, batchId) }));
-  return EXIT_STATUS.ok;
+  return EXIT_CODE.ok;
 }
 
 /** The output of `cancel`. */

@@ -8,7 +8,7 @@ import type { BatchId } from "../../../model/id.ts";
 import { limitedPatterns } from "../../../model/node_patterns.ts";
 import type { Target } from "../../../model/target.ts";
 import type { BatchState } from "../../../model/views/read_model.ts";
-import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { EXIT_CODE, UsageError } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
 import { ReportBuilder } from "../../../model/views/batch_report.ts";
 import { foldNames } from "../../../model/views/name_list.ts";
@@ -40,7 +40,7 @@ const FAILED: readonly MemberState[] = ["failed", "refused", "unreached"];
 export async function failedTarget(
   context: CommandContext,
   typed: string,
-): Promise<{ readonly target: Target } | { readonly exitStatus: number }> {
+): Promise<{ readonly target: Target } | { readonly exitCode: number }> {
   const { batchId, context: found } = await findResults(context, typed);
   const nodes = await nodesOf(found, batchId);
   const known = await apiOf(context).members();
@@ -73,7 +73,7 @@ export async function failedTarget(
     );
   }
   if (failed.length > 0) return { target: { ...target, nodes: limitedPatterns(failed) } };
-  return { exitStatus: late.length + skipped.length > 0 ? EXIT_STATUS.unanswered : EXIT_STATUS.ok };
+  return { exitCode: late.length + skipped.length > 0 ? EXIT_CODE.unanswered : EXIT_CODE.ok };
 }
 
 /** The names of the members that failed in a batch, as one string; empty if this daemon knows of none. */

@@ -73,7 +73,7 @@ Deno.test("an argument that no id begins with is refused before anything is sent
     for (const typed of bad) {
       const bench = new CommandBench({ script: [[listOf(ID)]] });
       const error = await assertRejects(() => bench.run(command, typed), UsageError);
-      assertEquals(error.exitStatus, 2);
+      assertEquals(error.exitCode, 2);
       assertEquals(
         error.message,
         `${JSON.stringify(typed)} is not a batch id or the start of one: expected at most 26 ` +
@@ -103,7 +103,7 @@ Deno.test("first characters that match no known batch are refused, and no batch 
       for (const batches of [listOf(OTHER, ID, OLD), listOf()]) {
         const bench = new CommandBench({ script: [[batches]] });
         const error = await assertRejects(() => bench.run(command, typed), UsageError);
-        assertEquals(error.exitStatus, 2);
+        assertEquals(error.exitCode, 2);
         assertEquals(
           error.message,
           `no recent batch begins with "${typed}": see "gcheck results", ` +
@@ -118,7 +118,7 @@ Deno.test("first characters that match no known batch are refused, and no batch 
     const unknown: Reply = { type: "error", code: "unknown_batch", message };
     const bench = new CommandBench({ script: [[unknown]] });
     const error = await assertRejects(() => bench.run(command, UNLISTED), UsageError, message);
-    assertEquals(error.exitStatus, 2);
+    assertEquals(error.exitCode, 2);
   }
 });
 

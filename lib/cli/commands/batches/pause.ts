@@ -7,7 +7,7 @@ import type { Check } from "../../../model/check.ts";
 import { resolveRollout, stageCount } from "../../../model/stage_sizes.ts";
 import type { Target } from "../../../model/target.ts";
 import { formatDuration } from "../../../base/duration.ts";
-import { EXIT_STATUS, GossipcheckError } from "../../../base/errors.ts";
+import { EXIT_CODE, GossipcheckError } from "../../../base/errors.ts";
 import { CHECK_TIMEOUT_MS } from "../../../base/limits.ts";
 import { printable } from "../../../base/printable.ts";
 import type { BatchState } from "../../../model/views/read_model.ts";
@@ -28,7 +28,7 @@ export async function pause(context: ContextOf<"pause">): Promise<number> {
       pausedText(context, batchId).replace(/.*/, (line) => proseText(line, options)),
     document: { batch: batchId, paused: true },
   });
-  return EXIT_STATUS.ok;
+  return EXIT_CODE.ok;
 }
 
 /**

@@ -2,7 +2,7 @@
  * The commands `results` and `resume`: list batches, or show the results of one.
  * @module
  */
-import { EXIT_STATUS } from "../../../base/errors.ts";
+import { EXIT_CODE } from "../../../base/errors.ts";
 import { batchRecord } from "../../../model/views/records/json_records.ts";
 import type { BatchInfo } from "../../../model/views/read_model.ts";
 import { batchesText } from "../../../model/views/text/batches.ts";
@@ -44,7 +44,7 @@ export async function results(context: ContextOf<"results">): Promise<number> {
     const listed = `only the newest ${reply.batches.length} batches are listed`;
     context.printError(`gcheck: ${listed}: ${hint} can select older ones\n`);
   }
-  return EXIT_STATUS.ok;
+  return EXIT_CODE.ok;
 }
 
 /** The output of `results` without an id. `nowMs` is the present Unix time. */
@@ -82,5 +82,5 @@ export async function resume(context: ContextOf<"resume">): Promise<number> {
     text: () => `${printable(batchId)}\n`,
     document: { batch: batchId, resumed: true },
   });
-  return EXIT_STATUS.ok;
+  return EXIT_CODE.ok;
 }

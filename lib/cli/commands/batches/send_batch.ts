@@ -14,7 +14,7 @@ import { type BatchBody, encodeBody } from "../../../model/body.ts";
 import type { Check } from "../../../model/check.ts";
 import type { Target } from "../../../model/target.ts";
 import type { RequestSource } from "../../../daemon/api/client.ts";
-import { EXIT_STATUS } from "../../../base/errors.ts";
+import { EXIT_CODE } from "../../../base/errors.ts";
 import {
   ACTIONS_EXPIRE_DEFAULT_MS,
   BATCH_EXPIRES_DEFAULT_MS,
@@ -91,7 +91,7 @@ export async function planChecks(
   const chosen = failedOf === undefined
     ? settings
     : await (await import("./failed_of.ts")).failedTarget(context, failedOf);
-  if ("exitStatus" in chosen) return planNothing(chosen.exitStatus);
+  if ("exitCode" in chosen) return planNothing(chosen.exitCode);
   const guard = settings.healthy === undefined
     ? undefined
     : await (await import("../guard.ts")).guardFor(context, checks, chosen.target);
@@ -173,7 +173,7 @@ async function sendWithoutWaiting(
   for (const line of lines) context.printError(`gcheck: ${line}\n`);
   const isWhole = missing.every((node) => node.state !== "unreached") &&
     (state === undefined || !lacksNodes(state));
-  return isWhole ? EXIT_STATUS.ok : EXIT_STATUS.unanswered;
+  return isWhole ? EXIT_CODE.ok : EXIT_CODE.unanswered;
 }
 
 /** The output of `-no-wait`; `missing` are the members that were not alive. */

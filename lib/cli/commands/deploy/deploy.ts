@@ -5,7 +5,7 @@
  * @module
  */
 import { roleRefusal } from "../../../operations/security/tokens/caller.ts";
-import { EXIT_STATUS, UnreachableError, UsageError } from "../../../base/errors.ts";
+import { EXIT_CODE, UnreachableError, UsageError } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
 import type {
   DeployedScheduleRecord,
@@ -48,11 +48,11 @@ import { completeRollbacks } from "../../deploy/rollback_repeat.ts";
 /** Two clients that have begun at once try again within this time. */
 const COLLISION_MS = 5_000;
 
-const EXIT_STATUSES: Readonly<Record<DeployRecord["result"], number>> = {
-  deployed: EXIT_STATUS.ok,
-  refused: EXIT_STATUS.failed,
-  failed: EXIT_STATUS.failed,
-  incomplete: EXIT_STATUS.unanswered,
+const EXIT_CODES: Readonly<Record<DeployRecord["result"], number>> = {
+  deployed: EXIT_CODE.ok,
+  refused: EXIT_CODE.failed,
+  failed: EXIT_CODE.failed,
+  incomplete: EXIT_CODE.unanswered,
 };
 
 /** Plans the command. Raises each usage error before anything is sent. */
@@ -90,7 +90,7 @@ async function deploy(context: CommandContext, first: FileComparison): Promise<n
         text: (options) => endText(record, options, compared.file),
         document: record,
       });
-      return EXIT_STATUSES[record.result];
+      return EXIT_CODES[record.result];
     } catch (error) {
       if (!(error instanceof DeploymentCollision)) throw error;
       await pause(COLLISION_MS * context.random.next(), context.timers, context.interrupted);

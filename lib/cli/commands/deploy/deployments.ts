@@ -2,7 +2,7 @@
  * The command `deployments`: lists the last deployments, or shows one.
  * @module
  */
-import { EXIT_STATUS } from "../../../base/errors.ts";
+import { EXIT_CODE } from "../../../base/errors.ts";
 import { andMore } from "../../../base/lists.ts";
 import { printable } from "../../../base/printable.ts";
 import type {
@@ -49,7 +49,7 @@ export async function deployments(context: ContextOf<"deployments">): Promise<nu
       }
       : { text: (options) => detailText(lines[0]!, options), document: lines[0] },
   );
-  return EXIT_STATUS.ok;
+  return EXIT_CODE.ok;
 }
 
 function listText(

@@ -2,7 +2,7 @@
  * The command `plan`: shows what `deploy` would do to the schedules, the secrets and the hosts.
  * @module
  */
-import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { EXIT_CODE, UsageError } from "../../../base/errors.ts";
 import { describeNames } from "../../../model/views/name_list.ts";
 import type { PlanRecord } from "../../../model/views/records/plan_records.ts";
 import { printOutput } from "../../output.ts";
@@ -53,7 +53,7 @@ export function planPreview(
       warnOfMistakes(context, compared);
       warnOfOldMembers(context, record);
       await warnOfRefusal(context, compared, previews);
-      return findExitStatus(record, {
+      return findExitCode(record, {
         isStrict: context.settings.strict ?? false,
         isUnsure: compared.edits.some(({ plan }) => plan.isUnsure),
       });
@@ -102,12 +102,12 @@ async function warnOfRefusal(
   }
 }
 
-function findExitStatus(
+function findExitCode(
   { schedules, empty }: PlanRecord,
   { isStrict, isUnsure }: { readonly isStrict: boolean; readonly isUnsure: boolean },
 ): number {
   const isImpossible = schedules.some(({ steps }) => steps.some((it) => it.kind === "impossible"));
-  if (isImpossible || (isStrict && !empty)) return EXIT_STATUS.failed;
+  if (isImpossible || (isStrict && !empty)) return EXIT_CODE.failed;
   const isIncomplete = schedules.some(({ unreached }) => unreached.length > 0);
-  return isIncomplete || (isStrict && isUnsure) ? EXIT_STATUS.unanswered : EXIT_STATUS.ok;
+  return isIncomplete || (isStrict && isUnsure) ? EXIT_CODE.unanswered : EXIT_CODE.ok;
 }

@@ -3,7 +3,7 @@
  * uptime and the versions of packages come from a batch of checks that every release can run.
  * @module
  */
-import { EXIT_STATUS } from "../../../base/errors.ts";
+import { EXIT_CODE } from "../../../base/errors.ts";
 import { formatTimeSpan } from "../../../checks/fields/quantity.ts";
 import type { Check, CheckResult } from "../../../model/check.ts";
 import { BASIC_FACTS } from "../../../model/facts.ts";
@@ -33,7 +33,7 @@ export async function showInventory(
 ): Promise<number> {
   const records = await readInventory(context, selected);
   printOutput(context, inventoryOutput(records, listColumns(context)));
-  return records.some(({ problem }) => problem) ? EXIT_STATUS.unanswered : EXIT_STATUS.ok;
+  return records.some(({ problem }) => problem) ? EXIT_CODE.unanswered : EXIT_CODE.ok;
 }
 
 /** The columns of `-columns`, or else the basic facts. */

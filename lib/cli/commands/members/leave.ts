@@ -3,7 +3,7 @@
  * @module
  */
 import { formatAddress, isLoopback } from "../../../base/address.ts";
-import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { EXIT_CODE, UsageError } from "../../../base/errors.ts";
 import { encodeMessage } from "../../../base/msgpack_codec.ts";
 import { printable } from "../../../base/printable.ts";
 import { SETUP_MACHINE } from "../../../base/deno/host/setup_machine.ts";
@@ -50,7 +50,7 @@ export async function leave(context: ContextOf<"leave">): Promise<number> {
   const isStopped = state === "inactive" || state === "failed";
   if (isStopped && files.length === 0 && await unitProperty("UnitFileState") !== "enabled") {
     context.print("this host has left already: its service is stopped and disabled\n");
-    return EXIT_STATUS.ok;
+    return EXIT_CODE.ok;
   }
   if (!isStopped && await runsInUnit()) {
     throw new UsageError(
@@ -68,9 +68,9 @@ export async function leave(context: ContextOf<"leave">): Promise<number> {
   if (source !== undefined) {
     warn(context, `${source} still has a cluster key, peers or a cluster-id: remove them`);
   }
-  if (announced === "told") return EXIT_STATUS.ok;
+  if (announced === "told") return EXIT_CODE.ok;
   warn(context, adviseForget(announced, name));
-  return EXIT_STATUS.unanswered;
+  return EXIT_CODE.unanswered;
 }
 
 /** Whether the other members know of the leave, or why not. */

@@ -5,7 +5,7 @@
 import { isTargeted, unknownName } from "../../../model/views/member_selection.ts";
 import type { Target } from "../../../model/target.ts";
 import type { MemberInfo } from "../../../model/views/read_model.ts";
-import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { EXIT_CODE, UsageError } from "../../../base/errors.ts";
 import { memberRows } from "../../../model/views/inventory.ts";
 import { memberRecord } from "../../../model/views/records/json_records.ts";
 import { compareNames } from "../../../model/views/name_list.ts";
@@ -23,7 +23,7 @@ import { apiOf } from "../daemon_replies.ts";
  */
 export async function listMembers(context: ContextOf<"list-members">): Promise<number> {
   printOutput(context, membersOutput(await selectMembers(context)));
-  return EXIT_STATUS.ok;
+  return EXIT_CODE.ok;
 }
 
 /** Shows the facts of the members that `listMembers` selects. */
@@ -34,7 +34,7 @@ export async function facts(context: ContextOf<"facts">): Promise<number> {
     return await (await import("./inventory.ts")).showInventory(context, members);
   }
   printOutput(context, factsOutput(members));
-  return EXIT_STATUS.ok;
+  return EXIT_CODE.ok;
 }
 
 /** The output of `list-members`. */

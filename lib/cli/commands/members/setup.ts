@@ -21,7 +21,7 @@ import {
 import { formatDuration } from "../../../base/duration.ts";
 import {
   errorText,
-  EXIT_STATUS,
+  EXIT_CODE,
   HostError,
   UnreachableError,
   UsageError,
@@ -156,7 +156,7 @@ export async function joinToken(context: ContextOf<"join-token">): Promise<numbe
     each.name === "cluster-name" && each.source.startsWith(CLUSTER_FILE)
   )?.texts[0];
   context.print(`${formatJoinToken({ peers, label, keys, id, name })}\n`);
-  return EXIT_STATUS.ok;
+  return EXIT_CODE.ok;
 }
 
 /** The cluster that this host is configured for. */
@@ -241,7 +241,7 @@ async function keepRunning(
     // A repeated command succeeds even if the daemon does not answer.
     warnIfUnprotected(context, await apiOf(context).members().catch(() => []));
   }
-  return EXIT_STATUS.ok;
+  return EXIT_CODE.ok;
 }
 
 /**
@@ -332,7 +332,7 @@ async function setUp(context: ContextOf<"init" | "join">, cluster: JoinToken): P
       : `${name} has joined the cluster: ${members.length} members are alive\n`,
   );
   if (!requiresSignatures) warnIfUnprotected(context, members);
-  return EXIT_STATUS.ok;
+  return EXIT_CODE.ok;
 }
 
 /** What `init` prints on the member `name`. */

@@ -2,7 +2,7 @@
  * The command `tags`: sets and removes tags of members, by a batch.
  * @module
  */
-import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { EXIT_CODE, UsageError } from "../../../base/errors.ts";
 import { ACTIONS_EXPIRE_DEFAULT_MS, META_MAX_BYTES } from "../../../base/limits.ts";
 import { utf8Length } from "../../../base/utf8.ts";
 import { TAGS } from "../../../base/flags/value_kinds.ts";
@@ -55,7 +55,7 @@ export async function tags(context: ContextOf<"tags">): Promise<number> {
   const status = await showBatch(context, request, [asCheck], (report) => {
     for (const { node } of report.nodes.filter(keepsItsTags)) unchanged.add(node);
   });
-  if (status === EXIT_STATUS.ok) await untilSeen(context, nodes, changes);
+  if (status === EXIT_CODE.ok) await untilSeen(context, nodes, changes);
   await warnOfLeftBehind(context, cluster, { nodes, changes, unchanged });
   return status;
 }

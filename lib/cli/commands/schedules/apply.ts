@@ -2,7 +2,7 @@
  * The command `apply`: updates the schedules and secrets of the cluster to match a fleet file.
  * @module
  */
-import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { EXIT_CODE, UsageError } from "../../../base/errors.ts";
 import type { ApplyRecord } from "../../../model/views/records/schedule_records.ts";
 import { fileDifferences } from "../../managed_files.ts";
 import { printOutput } from "../../output.ts";
@@ -205,11 +205,11 @@ function printResult(
   const statuses = [
     ...secrets?.statuses ?? [],
     ...changes.map(changeStatus),
-    strict && hasDrift && EXIT_STATUS.failed,
-    strict && steps.some(({ plan }) => plan.isUnsure) && EXIT_STATUS.unanswered,
+    strict && hasDrift && EXIT_CODE.failed,
+    strict && steps.some(({ plan }) => plan.isUnsure) && EXIT_CODE.unanswered,
   ];
-  return [EXIT_STATUS.failed, EXIT_STATUS.unanswered].find((each) => statuses.includes(each)) ??
-    EXIT_STATUS.ok;
+  return [EXIT_CODE.failed, EXIT_CODE.unanswered].find((each) => statuses.includes(each)) ??
+    EXIT_CODE.ok;
 }
 
 function notesOf({ skipped, unlisted }: ApplyRecord): string {

@@ -4,7 +4,7 @@
  * @module
  */
 import { STEP_DONE } from "../../../daemon/api/entry_changes.ts";
-import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { EXIT_CODE, UsageError } from "../../../base/errors.ts";
 import { nameProblem } from "../../../model/schedule_codec.ts";
 import type { ControlStep } from "../../../operations/schedules/definition.ts";
 import { pauseWarning } from "../../../model/views/records/schedule_records.ts";
@@ -50,7 +50,7 @@ export async function schedule(context: ContextOf<"schedule">): Promise<number> 
   }
   if (step === "run") return await runSchedule(context, info, entry);
   const asks = step === "pause" && context.isTyped && !info.paused;
-  if (asks && !await confirmPause(context, name)) return EXIT_STATUS.failed;
+  if (asks && !await confirmPause(context, name)) return EXIT_CODE.failed;
   if (step !== "show") {
     const writer = writerOf(context, await signerOf(context));
     const { receipts } = await writer.controlSchedule(entry, step, context.clock.wallMs());
@@ -59,7 +59,7 @@ export async function schedule(context: ContextOf<"schedule">): Promise<number> 
     return printChange(context, { schedule: name, version: entry.counter, change, receipts });
   }
   printOutput(context, showOutput(info, decodeVersions(entry.value), context.clock.wallMs()));
-  return EXIT_STATUS.ok;
+  return EXIT_CODE.ok;
 }
 
 /** A pause can empty a load balancer, so a user at a terminal is asked first. */
@@ -73,5 +73,5 @@ async function confirmPause(context: ContextOf<"schedule">, name: string): Promi
 async function list(context: CommandContext): Promise<number> {
   const schedules = await apiOf(context).schedules();
   printOutput(context, listOutput(schedules, context.clock.wallMs()));
-  return EXIT_STATUS.ok;
+  return EXIT_CODE.ok;
 }

@@ -4,7 +4,7 @@
  * @module
  */
 import { join } from "@std/path";
-import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { EXIT_CODE, UsageError } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
 import { yamlOf } from "../../../checks/language/files/extend.ts";
 import { SourceText } from "../../../base/data_formats/source.ts";
@@ -81,7 +81,7 @@ export async function exportSchedules(context: CommandContext, directory: string
     text: () => `${printable(`wrote ${plural(listed.size, "schedule")} to ${file}${effect}`)}\n`,
     document: { file, schedules: [...listed.keys()], inexact } satisfies ExportRecord,
   });
-  return inexact.length === 0 ? EXIT_STATUS.ok : EXIT_STATUS.failed;
+  return inexact.length === 0 ? EXIT_CODE.ok : EXIT_CODE.failed;
 }
 
 /**

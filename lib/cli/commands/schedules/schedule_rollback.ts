@@ -3,7 +3,7 @@
  * With `-batch-size`, it restores that version in stages.
  * @module
  */
-import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { EXIT_CODE, UsageError } from "../../../base/errors.ts";
 import { findVersion } from "../../../model/secret_versions.ts";
 import {
   decodeDefinition,
@@ -62,8 +62,8 @@ export async function rollBack(context: ContextOf<"schedule">, name: string): Pr
     const advice = isIncomplete
       ? ADVICE_IF_UNRECOVERED
       : 'next: see what is missing with "gcheck status"';
-    if (isIncomplete || status !== EXIT_STATUS.ok) context.printError(`${advice}\n`);
-    return status || (isIncomplete ? EXIT_STATUS.failed : EXIT_STATUS.ok);
+    if (isIncomplete || status !== EXIT_CODE.ok) context.printError(`${advice}\n`);
+    return status || (isIncomplete ? EXIT_CODE.failed : EXIT_CODE.ok);
   }
   const { present: definition } = plan.next;
   if (definition && plan.change.change !== "unchanged") {

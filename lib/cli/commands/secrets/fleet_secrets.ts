@@ -3,7 +3,7 @@
  * `deploy` stages a changed value instead, and promotes or drops it after the schedules.
  * @module
  */
-import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { EXIT_CODE, UsageError } from "../../../base/errors.ts";
 import { withSource } from "../../../base/flag_errors.ts";
 import { SECRET_MAX_BYTES } from "../../../base/secret_text.ts";
 import { encodeUtf8 } from "../../../base/utf8.ts";
@@ -173,7 +173,7 @@ export class FleetSecrets {
       const shown = dryRun ? { ...plan, dryRun } : await send(plan);
       this.#done.set(plan, shown);
       const isRoutine = shown.change === "unchanged" &&
-        secretChangeStatus(shown) === EXIT_STATUS.ok;
+        secretChangeStatus(shown) === EXIT_CODE.ok;
       if (isRoutine && this.#routine !== "each") routine.push(shown);
       else if (output === "text") context.print(secretChangeText(shown, context));
     }

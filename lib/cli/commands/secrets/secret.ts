@@ -2,7 +2,7 @@
  * The command `secret`: sets, lists, rolls back and removes the secrets of the cluster.
  * @module
  */
-import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { EXIT_CODE, UsageError } from "../../../base/errors.ts";
 import { SECRET_MAX_BYTES } from "../../../base/secret_text.ts";
 import { hasDefaultFor, namesSecret } from "../../../checks/secrets/named.ts";
 import { isSecretName, SECRET_NAME_RULE, SECRETS } from "../../../operations/secrets/entry.ts";
@@ -41,7 +41,7 @@ export async function secret(context: ContextOf<"secret">): Promise<number> {
     await withUnaccepted(context, "secret", async () => {
       printOutput(context, secretsOutput(await askSecrets(context)));
     });
-    return EXIT_STATUS.ok;
+    return EXIT_CODE.ok;
   }
   // The argument may be a value that was typed in the wrong place.
   if (!isSecretName(name)) {

@@ -3,7 +3,7 @@
  * @module
  */
 import { formatDuration } from "../../../base/duration.ts";
-import { EXIT_STATUS } from "../../../base/errors.ts";
+import { EXIT_CODE } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
 import { describeNames } from "../../../model/views/name_list.ts";
 import {
@@ -121,11 +121,11 @@ export function secretChangeRecord(shown: ShownChange): SecretChangeRecord {
  * it.
  */
 export function secretChangeStatus({ secret: { members }, change, dryRun }: ShownChange): number {
-  if (change === "skipped") return EXIT_STATUS.unanswered;
+  if (change === "skipped") return EXIT_CODE.unanswered;
   const has = (...states: SecretMember["state"][]) =>
     !dryRun && members.some(({ state }) => states.includes(state));
-  if (has("refused", "replaced", "lacking")) return EXIT_STATUS.failed;
-  return has("unreached", "too_old") ? EXIT_STATUS.unanswered : EXIT_STATUS.ok;
+  if (has("refused", "replaced", "lacking")) return EXIT_CODE.failed;
+  return has("unreached", "too_old") ? EXIT_CODE.unanswered : EXIT_CODE.ok;
 }
 
 function summarize(shown: ShownChange, options: TextOptions): string {

@@ -2,7 +2,7 @@
  * The command `notify test`: the daemon sends a test to its receivers.
  * @module
  */
-import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { EXIT_CODE, UsageError } from "../../../base/errors.ts";
 import { NAME_MAX_BYTES } from "../../../base/limits.ts";
 import { printable } from "../../../base/printable.ts";
 import { truncateUtf8 } from "../../../base/utf8.ts";
@@ -32,7 +32,7 @@ export async function notify(context: ContextOf<"notify">): Promise<number> {
     lines: tests,
   });
   for (const warning of warnings) warn(context, warning);
-  return tests.some(({ error }) => error !== undefined) ? EXIT_STATUS.failed : EXIT_STATUS.ok;
+  return tests.some(({ error }) => error !== undefined) ? EXIT_CODE.failed : EXIT_CODE.ok;
 }
 
 /** The daemon replies when its slowest receiver has answered. An explicit `-timeout` still applies. */

@@ -2,7 +2,7 @@
  * `history -diff`: the differences of the files that members have replaced.
  * @module
  */
-import { EXIT_STATUS } from "../../../base/errors.ts";
+import { EXIT_CODE } from "../../../base/errors.ts";
 import { foldNames } from "../../../model/views/name_list.ts";
 import { periodOf } from "../../../model/views/since.ts";
 import { replacedFilesText } from "../../../model/views/text/differences.ts";
@@ -27,8 +27,8 @@ export async function readReplacedFiles(context: ContextOf<"history">): Promise<
     if (tooOld.length > 0) {
       warn(context, `some members are too old to keep replaced files: upgrade ${names(tooOld)}`);
     }
-    if (unanswered.length === 0) return EXIT_STATUS.ok;
+    if (unanswered.length === 0) return EXIT_CODE.ok;
     warn(context, `the files of members that do not answer are missing: ${names(unanswered)}`);
-    return EXIT_STATUS.unanswered;
+    return EXIT_CODE.unanswered;
   };
 }

@@ -9,7 +9,7 @@ import {
   type SilenceOrder,
 } from "../../../daemon/api/silence_changes.ts";
 import { formatDuration } from "../../../base/duration.ts";
-import { EXIT_STATUS, GossipcheckError, UsageError } from "../../../base/errors.ts";
+import { EXIT_CODE, GossipcheckError, UsageError } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
 import { foldNames } from "../../../model/views/name_list.ts";
 import {
@@ -51,7 +51,7 @@ export async function silence(context: ContextOf<"silence">): Promise<number> {
     await withUnaccepted(context, "silence", async () => {
       printOutput(context, silencesOutput(context, await apiOf(context).silences()));
     });
-    return EXIT_STATUS.ok;
+    return EXIT_CODE.ok;
   }
   const ahead = sendAhead(context, (api) => api.members());
   const listed = await apiOf(ahead).silences();

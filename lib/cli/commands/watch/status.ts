@@ -2,7 +2,7 @@
  * The commands `status` and `history`: what the schedules have found, now and in the past.
  * @module
  */
-import { EXIT_STATUS, UnreachableError, UsageError } from "../../../base/errors.ts";
+import { EXIT_CODE, UnreachableError, UsageError } from "../../../base/errors.ts";
 import { CHECK_FILTER_MAX_BYTES } from "../../../monitoring/collectors/codec.ts";
 import { printable } from "../../../base/printable.ts";
 import type { History, TimelineEvent } from "../../../model/views/fleet_model.ts";
@@ -63,7 +63,7 @@ export interface StatusScreen {
   readonly text: string;
   /** Differs if the status has changed in more than its times. */
   readonly content: string;
-  readonly exitStatus: number;
+  readonly exitCode: number;
   /** The schedule that the argument names, if the status has none of its members. */
   readonly idle?: ScheduleInfo | undefined;
   /** The results of its members, if the output is text. */
@@ -94,10 +94,10 @@ export async function showStatus(
 ): Promise<number> {
   const screen = first ?? await fetch();
   if (context.settings.watch) return await watch(context, screen, fetch);
-  if (context.settings.quiet && screen.exitStatus === EXIT_STATUS.ok) return screen.exitStatus;
+  if (context.settings.quiet && screen.exitCode === EXIT_CODE.ok) return screen.exitCode;
   context.print(screen.text);
   warnOfBroadMatches(context, screen.results ?? []);
-  return screen.exitStatus;
+  return screen.exitCode;
 }
 
 /** The options of a status on a terminal that follow from the command line and the present moment. */
@@ -120,7 +120,7 @@ export async function history(given: ContextOf<"history">): Promise<number> {
   const found = await readTimeline(context);
   const printFiles = context.settings.showsFiles
     ? await readReplacedFiles(context)
-    : () => EXIT_STATUS.ok;
+    : () => EXIT_CODE.ok;
   const { events, unanswered, more } = found;
   // Check the names only if there are no events, since a forgotten member may still have some. Edits do not
   // count, because they are listed for any name.
@@ -144,7 +144,7 @@ export async function history(given: ContextOf<"history">): Promise<number> {
   if (unanswered.length === 0) return status;
   const names = foldNames(unanswered.map(printable)).join(", ");
   warn(context, `the events of members that do not answer are missing: ${names}`);
-  return EXIT_STATUS.unanswered;
+  return EXIT_CODE.unanswered;
 }
 
 /** Reads the events that the flags select. Raises `UsageError`. */
@@ -227,7 +227,7 @@ async function watch(
       else if (text !== drawn) print(CLEAR_FIRST_LINE + text.replace("\n", `${CLEAR_BELOW}\n`));
       drawn = text;
     } else if (isChanged) {
-      if (screen.exitStatus !== EXIT_STATUS.unreachable) print(screen.text);
+      if (screen.exitCode !== EXIT_CODE.unreachable) print(screen.text);
       else context.printError(screen.text);
     }
     shown = screen;
@@ -235,7 +235,7 @@ async function watch(
     screen = await fetch().catch((error) => {
       if (!(error instanceof UnreachableError)) throw error;
       const text = `gcheck: ${printable(error.message)}\n`;
-      return { text, content: text, exitStatus: EXIT_STATUS.unreachable };
+      return { text, content: text, exitCode: EXIT_CODE.unreachable };
     });
   }
 }
@@ -252,21 +252,21 @@ function renderScreen(context: ContextOf<"status">, status: FleetStatus): Status
   const report = fleetReport(status, chooseNoteStyle(output, terminal));
   const format = reportFormat(output);
   const options = { color, terminal, columns, verbose, showPassing: verbose };
-  const exitStatus = format.exitStatus?.(report) ?? report.exitStatus;
+  const exitCode = format.exitCode?.(report) ?? report.exitCode;
   const content = watch
     ? reportFormat("text").write(report, { ...options, columns: undefined })
     : "";
   const results = output === "text" ? report.fleet?.shown : undefined;
   if (output === "text" && isForScreen(options)) {
     const screen = { ...options, ...screenOptions(context) };
-    return { text: statusOnScreen(status, screen), content, exitStatus, results };
+    return { text: statusOnScreen(status, screen), content, exitCode, results };
   }
   if (output !== "json" && output !== "jsonl") {
-    return { text: format.write(report, options), content, exitStatus, results };
+    return { text: format.write(report, options), content, exitCode, results };
   }
   const document = statusRecord(status);
   const records = { text: () => "", document, lines: statusLines(document) };
-  return { text: formatOutput(output, records, options), content, exitStatus };
+  return { text: formatOutput(output, records, options), content, exitCode };
 }
 
 /** Raises `UsageError` for a name of `-nodes` that no member has. */

@@ -190,7 +190,7 @@ Deno.test("a typed schedule pause warns of the load balancer and asks before it 
   assertMatch(stderr, /503[^]*nothing was sent/);
 });
 
-Deno.test("a member that is down makes the status red, comes first, and keeps exit status 3", async () => {
+Deno.test("a member that is down makes the status red, comes first, and keeps exit code 3", async () => {
   const down = { state: "failed", standing: "failed", stale: true, why: "it does not answer" };
   const status = member([FAILED], { ...down, failedAtMs: 0 });
   const shown = await gcheck("status", status, { ...TERMINAL, color: true });

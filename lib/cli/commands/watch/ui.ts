@@ -3,7 +3,7 @@
  * @module
  */
 import { formatAddress, isLoopback, splitHostPort } from "../../../base/address.ts";
-import { EXIT_STATUS, UnreachableError } from "../../../base/errors.ts";
+import { EXIT_CODE, UnreachableError } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
 import type { ReplyOf } from "../../../daemon/api/protocol.ts";
 import { printOutput } from "../../output.ts";
@@ -16,7 +16,7 @@ export async function ui(context: ContextOf<"ui">): Promise<number> {
   const forwarding = context.findForwarding?.();
   if (forwarding === undefined) {
     printLink(context, link, tunnelHint(link.url));
-    return EXIT_STATUS.ok;
+    return EXIT_CODE.ok;
   }
   const { forwardConnections, listenOnLoopback } = await import("./forwarded_ui.ts");
   const { listens } = link;
@@ -36,7 +36,7 @@ export async function ui(context: ContextOf<"ui">): Promise<number> {
   const warning = tls ? "; the browser will warn that the certificate is for another name" : "";
   printLink(context, { ...link, url }, `${warning}; Control-C ends the forwarding`);
   await forwarded;
-  return EXIT_STATUS.ok;
+  return EXIT_CODE.ok;
 }
 
 function printLink(

@@ -3,7 +3,7 @@
  * @module
  */
 import type { Integer } from "../records/json_types.ts";
-import { EXIT_STATUS_OF, type Verdict } from "../verdict.ts";
+import { EXIT_CODE_BY_VERDICT, type Verdict } from "../verdict.ts";
 import { type ClusterPart, clusterVerdict, worstVerdict } from "./cluster_part.ts";
 
 /**
@@ -57,7 +57,7 @@ export function clustersRecord(parts: readonly ClusterPart<ClusterJson>[]): Clus
       state: gap?.state ?? "answered",
       reason: gap?.reason,
       verdict,
-      exit_status: verdict && EXIT_STATUS_OF[verdict],
+      exit_status: verdict && EXIT_CODE_BY_VERDICT[verdict],
     };
     // The fields of `head` come first in the output, and override fields with the same names.
     return Object.assign({ ...head }, own, head);
@@ -65,7 +65,7 @@ export function clustersRecord(parts: readonly ClusterPart<ClusterJson>[]): Clus
   const verdict = worstVerdict(clusters.map(({ verdict }) => verdict));
   return {
     verdict,
-    exit_status: EXIT_STATUS_OF[verdict],
+    exit_status: EXIT_CODE_BY_VERDICT[verdict],
     ...(Object.keys(summary).length > 0 && { summary }),
     clusters,
   };

@@ -16,7 +16,7 @@ const NAMED_CLUSTERS_MAX = 3;
 export function clustersOnScreen(
   parts: readonly ClusterPart<FleetStatus>[],
   options: StatusScreenOptions,
-): { readonly text: string; readonly exitStatus: number } {
+): { readonly text: string; readonly exitCode: number } {
   const contents = parts.map(({ report, ...part }) => (
     { ...part, content: report && screenContent(report, options.nowMs) }
   ));
@@ -33,7 +33,7 @@ export function clustersOnScreen(
   const all = contents.flatMap(({ content }) => content?.schedules ?? [])
     .sort((a, b) => Number(a.state === "paused") - Number(b.state === "paused"));
   const schedules = [...new Map(all.map((each) => [each.name, each])).values()];
-  const statuses = contents.flatMap(({ content }) => content?.report.exitStatus ?? []);
+  const statuses = contents.flatMap(({ content }) => content?.report.exitCode ?? []);
   const passing = parts.reduce((sum, { report }) => sum + (report?.passing?.members ?? 0), 0);
   const { text } = statusHeadline(
     { nodes, schedules, exit_status: Math.max(0, ...statuses) },
@@ -49,7 +49,7 @@ export function clustersOnScreen(
   const headline = gaps.length === 0 ? text : [...gaps, ...rest].join("; ");
   return {
     text: screenText({ report, nodes, down }, headline, options),
-    exitStatus: report.exitStatus,
+    exitCode: report.exitCode,
   };
 }
 

@@ -6,7 +6,7 @@
 import type { CheckResult } from "../../check.ts";
 import { type BatchReport, type FleetDetails, ReportBuilder } from "../batch_report.ts";
 import { noteLines, type NoteOptions, screenLabel, summaryText } from "../text/summary.ts";
-import { type BatchCounts, EXIT_STATUS_OF } from "../verdict.ts";
+import { type BatchCounts, EXIT_CODE_BY_VERDICT } from "../verdict.ts";
 import {
   type ClusterPart,
   clusterVerdict,
@@ -59,7 +59,7 @@ export function joinReports(
     ),
     counts: sumCounts(reported.map(({ report }) => report.counts)),
     verdict,
-    exitStatus: EXIT_STATUS_OF[verdict],
+    exitCode: EXIT_CODE_BY_VERDICT[verdict],
     ...(options.elapsedMs !== undefined && { elapsedMs: options.elapsedMs }),
     clusters: { parts, notes },
   };

@@ -29,7 +29,7 @@ import { unjoinedLines } from "../text/batch_status.ts";
 import { countIfAny } from "../text/counts.ts";
 import { silenceText } from "../text/silences.ts";
 import { timeText } from "../text/times.ts";
-import { type BatchCounts, EXIT_STATUS_OF } from "../verdict.ts";
+import { type BatchCounts, EXIT_CODE_BY_VERDICT } from "../verdict.ts";
 import { describeDegradations } from "../degradation.ts";
 import { describeNotice } from "../view/notices.ts";
 
@@ -121,7 +121,7 @@ export function fleetReport(status: FleetStatus, style: NoteStyle = DATES): Batc
       status.passing,
     ),
     verdict,
-    exitStatus: EXIT_STATUS_OF[verdict],
+    exitCode: EXIT_CODE_BY_VERDICT[verdict],
     fleet: { shown, since, gaps, problems, notes },
   };
 }

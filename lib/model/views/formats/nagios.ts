@@ -28,7 +28,7 @@ export const NAGIOS_FORMAT: ReportFormat = {
     const findings = listReportCases(report);
     const details = detailLines(findings, verbose);
     const worst = findings.some(isProblem) ? `; ${details[0]}` : "";
-    const status = `GOSSIPCHECK ${STATES[exitStatusOf(findings)]} - ${summaryText(report)}${worst}`;
+    const status = `GOSSIPCHECK ${STATES[findExitCode(findings)]} - ${summaryText(report)}${worst}`;
     const shown = verbose ? details : details.slice(0, DETAILS_MAX);
     const rest = details.length - shown.length;
     return [
@@ -37,11 +37,11 @@ export const NAGIOS_FORMAT: ReportFormat = {
       ...(rest === 0 ? [] : [`${rest} more lines: -v shows all`]),
     ].map((line) => `${line}\n`).join("");
   },
-  exitStatus: (report) => exitStatusOf(listReportCases(report)),
-  failure: (message) => ({ text: `GOSSIPCHECK UNKNOWN - ${escape(message)}\n`, exitStatus: 3 }),
+  exitCode: (report) => findExitCode(listReportCases(report)),
+  failure: (message) => ({ text: `GOSSIPCHECK UNKNOWN - ${escape(message)}\n`, exitCode: 3 }),
 };
 
-function exitStatusOf(findings: readonly ReportCase[]): 0 | 1 | 2 | 3 {
+function findExitCode(findings: readonly ReportCase[]): 0 | 1 | 2 | 3 {
   const grades = new Set(findings.map(({ grade }) => grade));
   return PRECEDENCE.find(([grade]) => grades.has(grade))?.[1] ?? 0;
 }

@@ -14,7 +14,7 @@ import { countIfAny, memberNoun, plural } from "../text/counts.ts";
 import { proseText } from "../text/wrap.ts";
 import { verdictCell } from "../text/summary.ts";
 import { paint, table, type TextOptions } from "../text/table.ts";
-import { EXIT_STATUS_OF, lacksNodes, type Verdict } from "../verdict.ts";
+import { EXIT_CODE_BY_VERDICT, lacksNodes, type Verdict } from "../verdict.ts";
 
 /** The result of `gcheck fetch` on one member. */
 export interface FetchedFileRecord {
@@ -88,7 +88,7 @@ export function fetchRecord(fetch: {
     id,
     path,
     verdict,
-    exit_status: EXIT_STATUS_OF[verdict],
+    exit_status: EXIT_CODE_BY_VERDICT[verdict],
     elapsed_ms: Math.round(elapsedMs),
     nodes: nodes.toSorted((a, b) => compareNames(a.node, b.node)),
     left: state.left,

@@ -234,7 +234,7 @@ export function statusHead(status: FleetStatus): Omit<StatusRecord, "nodes"> {
   const schedules = status.schedules.map((schedule) => ({ ...schedule, checks: [] }));
   const report = fleetReport({ ...status, schedules });
   return {
-    exit_status: report.exitStatus,
+    exit_status: report.exitCode,
     summary: { ...reportRecord({ ...report, nodes: [] }).summary, ...acceptedCount(status) },
     problems: report.fleet?.problems ?? [],
     ...(status.expired?.length ? { expired_members: status.expired } : {}),

@@ -137,7 +137,7 @@ export function reportRecord(report: BatchReport): ReportRecord {
     batch: report.batchId,
     dry_run: report.dryRun || undefined,
     verdict: report.verdict,
-    exit_status: report.exitStatus,
+    exit_status: report.exitCode,
     summary: {
       nodes,
       answered,

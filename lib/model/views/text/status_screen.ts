@@ -57,7 +57,7 @@ export interface ScreenContent {
 /** The text of a status. */
 export function statusOnScreen(status: FleetStatus, options: StatusScreenOptions): string {
   const content = screenContent(status, options.nowMs);
-  const summary = { ...content, exit_status: content.report.exitStatus };
+  const summary = { ...content, exit_status: content.report.exitCode };
   return screenText(
     content,
     statusHeadline(summary, status.passing?.members).text,

@@ -10,7 +10,7 @@ const REFUSED = { ...FAIL, action: { end: { type: "refused", reason: "no" } } };
 const SKIPPED = { outcome: { status: "skipped", reason: "skip", planned: true } };
 const wrote = (text) => ({ ...PASS, output: { text } });
 
-/** The last line of a report and its exit status. A member has a list of results, or a state. */
+/** The last line of a report and its exit code. A member has a list of results, or a state. */
 function lastLine(members, { command, dryRun } = {}) {
   const builder = new ReportBuilder();
   Object.assign(builder, { batchId: "1", state: { target: {}, command } });
@@ -21,7 +21,7 @@ function lastLine(members, { command, dryRun } = {}) {
     })
   );
   const report = builder.report({ dryRun });
-  return `${report.exitStatus} ${screenLabel(report).text} ${summaryText(report, "member")}`;
+  return `${report.exitCode} ${screenLabel(report).text} ${summaryText(report, "member")}`;
 }
 
 Deno.test("a dry run is a plan, unless something else is wrong", () => {

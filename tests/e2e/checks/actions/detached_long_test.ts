@@ -160,7 +160,7 @@ for (const how of ["killed", "stopped"] as const) {
   });
 }
 
-Deno.test("a detached action ends while no daemon runs, and is found with its exit status and output", async () => {
+Deno.test("a detached action ends while no daemon runs, and is found with its exit code and output", async () => {
   await using cluster = await pair();
   const action = waiting(cluster, "head -c 100000 /dev/zero | tr '\\0' x; exit 3");
   const file = cluster.writeChecks("wait.json", { wait: detached(cluster, action) });

@@ -48,7 +48,7 @@ Deno.test(
     await cluster.together();
     const stamp = cluster.writeChecks("root.json", { root: { type: "file_exists", path: "/" } });
     suspended.signal("SIGSTOP");
-    // The exit status depends on whether the suspended node is a suspect already.
+    // The exit code depends on whether the suspended node is a suspect already.
     const { stdout } = await cluster.origin.gcheck([`-file=${stamp}`, "-no-wait", "check"]);
     // What n1 sent waits in the buffers of n2's machine.
     await cluster.origin.events.wait(({ event }) => event === "batch_done", { what: "batch_done" });

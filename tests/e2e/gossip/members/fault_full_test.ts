@@ -18,7 +18,7 @@ function waitFor(path: string): string {
   return `while [ -e '${dirname(path)}' ] && ! [ -e '${path}' ]; do sleep 0.05; done`;
 }
 
-Deno.test("a node killed in the middle is unreached long before the timeout, exit status 3", async () => {
+Deno.test("a node killed in the middle is unreached long before the timeout, exit code 3", async () => {
   await withCluster({ size: 5, flags: [] }, async (cluster) => {
     const victim = cluster.node(3);
     const pidFile = cluster.path("pid");

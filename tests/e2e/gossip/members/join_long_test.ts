@@ -117,7 +117,7 @@ Deno.test("a name conflict is said on both sides, in a line that says what to do
   }
 });
 
-Deno.test("a port that is in use is an error of one line that names the flag, exit status 2", async () => {
+Deno.test("a port that is in use is an error of one line that names the flag, exit code 2", async () => {
   await using cluster = new TestCluster();
   const first = await cluster.add("first");
   const error = await cluster.add("second", { bind: first.address }).then(

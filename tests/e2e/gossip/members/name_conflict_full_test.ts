@@ -121,7 +121,7 @@ Deno.test("a node that was killed comes back at another address, once its old en
 });
 
 Deno.test({
-  name: "a conflict that exists is shown by list-members and check, with exit status 3" +
+  name: "a conflict that exists is shown by list-members and check, with exit code 3" +
     (missingGo === undefined ? "" : ` (skipped, this machine lacks ${missingGo})`),
   ignore: missingGo !== undefined,
 }, async () => {

@@ -81,7 +81,7 @@ Deno.test("who has another token is turned away, and the daemon says so", () =>
   }));
 
 Deno.test({
-  name: "another user of the machine gets exit status 4 and the name of the file that they lack",
+  name: "another user of the machine gets exit code 4 and the name of the file that they lack",
   ignore: NO_OTHER_USER !== undefined,
   fn: () =>
     withFolder(async (folder) => {

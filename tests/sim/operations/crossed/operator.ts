@@ -13,7 +13,7 @@ import { MarkedSecrets } from "./secrets.ts";
 
 /** Of a command: longer than a daemon waits for the receipts of the members. */
 const TIMEOUT_MS = 12_000;
-/** The exit statuses of bad usage, and of a daemon that does not answer. */
+/** The exit codes of bad usage, and of a daemon that does not answer. */
 const NOTHING_SENT = [2, 4];
 const UNRUN: readonly Effect[] = ["alerts", "reminders", "repairs", "results"];
 

@@ -265,7 +265,7 @@ export class FleetHost {
     return files.conf === release ? kind !== "crash" : stuck !== this.member.name;
   }
 
-  /** Records a start, and who serves before and after `takeEffect`. Returns the exit status 0. */
+  /** Records a start, and who serves before and after `takeEffect`. Returns the exit code 0. */
   #recordStart(schedule: string, files: Files, takeEffect = () => {}): number {
     const estate = this.#estate;
     const listServing = () =>

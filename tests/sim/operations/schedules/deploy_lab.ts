@@ -80,7 +80,7 @@ export async function startLab(
     services,
     files,
     folders,
-    /** Runs a command, and rejects unless it has this exit status. Resolves with all that it has printed. */
+    /** Runs a command, and rejects unless it has this exit code. Resolves with all that it has printed. */
     async run(line: string, expected = 0, options = {}): Promise<string> {
       const { status, stdout, stderr } = await gcheck(line, options);
       if (status === expected) return line.includes("-o json") ? stdout : stdout + stderr;

@@ -123,7 +123,7 @@ for (const prunes of [false, true]) {
   });
 }
 
-Deno.test("a member whose daemon was stopped is named, with exit status 3", async () => {
+Deno.test("a member whose daemon was stopped is named, with exit code 3", async () => {
   using lab = await startHosts(2);
   const { files, run, world } = lab;
   files["app.json"] = file("a");

@@ -58,7 +58,7 @@ export class SimulatedLinux {
     this.folders.put(this.follow(path), text);
   }
 
-  /** Runs a script, and resolves with its exit status. */
+  /** Runs a script, and resolves with its exit code. */
   run(script: string, call: Partial<ProgramCall> = {}): Promise<number> {
     const quiet = { args: [], environment: {}, input: "", print() {}, printError() {} };
     return runScript(this, script, { ...quiet, signal: NEVER, ...call });

@@ -17,7 +17,7 @@ export interface ProgramCall {
   readonly signal: AbortSignal;
 }
 
-/** A simulated program. It returns its exit status. */
+/** A simulated program. It returns its exit code. */
 export type Program = (call: ProgramCall) => number | Promise<number>;
 
 /** What a shell needs of its host. */
@@ -27,12 +27,12 @@ export interface ShellHost {
   write(path: string, text: string): void;
 }
 
-/** The exit status of a shell that was killed. */
+/** The exit code of a shell that was killed. */
 export const KILLED = 137;
 
 const TREES = new Map<string, ShellCommand>();
 
-/** Runs a script, and resolves with its exit status. Rejects if it needs a program that is not simulated. */
+/** Runs a script, and resolves with its exit code. Rejects if it needs a program that is not simulated. */
 export async function runScript(
   host: ShellHost,
   script: string,
@@ -68,7 +68,7 @@ class Shell {
   #args: readonly string[];
   #functions = new Map<string, ShellCommand>();
   #status = 0;
-  /** The exit status of the last command substitution of the present command. */
+  /** The exit code of the last command substitution of the present command. */
   #substituted = 0;
 
   constructor(host: ShellHost, signal: AbortSignal, variables, args: readonly string[]) {
@@ -322,7 +322,7 @@ class Shell {
   }
 }
 
-/** The exit status of a jump of one of these kinds. Throws anything else again. */
+/** The exit code of a jump of one of these kinds. Throws anything else again. */
 function catchJump(error: unknown, ...kinds: string[]): number {
   if (error instanceof Jump && kinds.includes(error.kind)) return error.status;
   throw error;

@@ -113,7 +113,7 @@ Deno.test("a cell of the page passes only with a current result of the present v
   assertEquals(tonesOf({ ...MEMBER_SAMPLE, runs: [cut] }), unknown);
 });
 
-Deno.test("the page's headline is good only if the exit status of the status is 0", () => {
+Deno.test("the page's headline is good only if the exit code of the status is 0", () => {
   const unwatched = { ...HEALTHY, runs: [], schedules: [] };
   const audit = { ...SCHEDULE, name: "audit" };
   const result = { check: "disk", outcome: { status: "warning", reason: "full" }, durationMs: 1 };
@@ -333,7 +333,7 @@ Deno.test("the page has the verdict of gcheck on a batch, also in the list", () 
   };
   const passed = done("pass");
   for (
-    const [other, more, exitStatus, label] of [
+    const [other, more, exitCode, label] of [
       [passed, {}, 0, "passed"],
       [{ ...passed, provisional: true }, {}, 3, "incomplete"],
       [passed, { conflicts: [{ name: "a", member: address, other: address }] }, 3, "incomplete"],
@@ -349,7 +349,7 @@ Deno.test("the page has the verdict of gcheck on a batch, also in the list", () 
     builder.update({ node: "b", ...other });
     const report = builder.report();
     const record = reportRecord(report);
-    assertEquals([record.exit_status, reportState(record).label], [exitStatus, label]);
+    assertEquals([record.exit_status, reportState(record).label], [exitCode, label]);
     const skipped = skippedCount(report.counts);
     const counts = { ...report.counts, targeted: 2, skipped, ...verdictCounts(report.nodes) };
     const listed = { ...builder.state, issuedAtMs: 0, summary: { type: "keys" }, counts };
@@ -564,7 +564,7 @@ Deno.test("the page names a zone with its offset at that time", () => {
   assertEquals(zones, ["GMT+1", "GMT+2"]);
 });
 
-Deno.test("an undone change is one event of that name, without an exit status", () => {
+Deno.test("an undone change is one event of that name, without an exit code", () => {
   const record = { at: "", node: "a", status: "fail", undone: true };
   const labels = ["change", "repair"].map((event) => eventLabel({ ...record, event }).label);
   assertEquals(labels, ["failing", "rolled back"]);
