@@ -18,7 +18,7 @@ Deno.test("a failure that is newer than its schedule is a warning without an act
       stopping: new AbortController().signal,
       options: { node: "n", batchId: "b" },
     });
-  const old = { action: "mend", sentWith: { release: "0.6.0" } };
+  const old = { action: "fix", sentWith: { release: "0.6.0" } };
   assertEquals(await find(old, "0.7.0"), {
     status: "warning",
     reason:
@@ -30,7 +30,7 @@ Deno.test("a failure that is newer than its schedule is a warning without an act
   assertEquals(await find(old, undefined), failure);
   assertEquals(await find({ ...old, sentWith: { release: "0.7.0" } }, "0.7.0"), failure);
   assertEquals(await find({ ...old, action: undefined }, "0.7.0"), failure);
-  assertEquals(await find({ action: "mend" }, "0.7.0"), failure, "a batch is sent now");
+  assertEquals(await find({ action: "fix" }, "0.7.0"), failure, "a batch is sent now");
 });
 
 /** Runs a check with its condition, on a host with a process in doubt. */

@@ -8,7 +8,7 @@ import type { CheckResult } from "../model/check.ts";
 import { decodeReport } from "../model/report.ts";
 import type { Reply, Request } from "./api/protocol.ts";
 
-const CHECKS = [checkNamed("a", { action: "mend" })];
+const CHECKS = [checkNamed("a", { action: "fix" })];
 
 function checkOn(nodes: readonly string[]): Request {
   const body = encodeBody({ type: "checks", checks: CHECKS });
@@ -55,7 +55,7 @@ Deno.test("a batch for another node is stored, recorded and forwarded, and not r
   using _ = world;
   const asked = one.ask(checkOn(["other"]));
   await world.pass(1_000);
-  assertEquals(other.machine.shells.map(({ command }) => command), ["mend"]);
+  assertEquals(other.machine.shells.map(({ command }) => command), ["fix"]);
   other.machine.shells[0]?.end();
   await world.pass(5_000);
   const replies = await asked;

@@ -128,10 +128,10 @@ async function separate(
   const others = lab.network.hosts
     .filter((host) => !hosts.includes(host) && (alsoReceivers || host !== lab.outside));
   const ends = side.map((member) => member.outage("cut", cut));
-  const mend = await lab.cut(hosts, others);
+  const fix = await lab.cut(hosts, others);
   return async () => {
     lab.note(`connected again: ${names}`);
-    await mend();
+    await fix();
     for (const end of ends) end();
   };
 }
@@ -161,10 +161,10 @@ function refuseNotifications({ lab }: Target): Lift {
 async function cutOffReceivers({ lab }: Target): Promise<Lift> {
   lab.note("the receivers do not answer");
   const end = lab.refusal();
-  const mend = await lab.cut([lab.outside], lab.network.hosts, { protocol: "tcp" });
+  const fix = await lab.cut([lab.outside], lab.network.hosts, { protocol: "tcp" });
   return async () => {
     lab.note("the receivers answer again");
-    await mend();
+    await fix();
     end();
   };
 }

@@ -15,7 +15,7 @@ export interface Feature {
   /** After a calm, right before the faults of a round. Rounds count from 1. */
   disturb?(round: number, random: SeededRandom): void | Promise<void>;
   /** In the last round: ends the failures that it has caused. */
-  mend?(): void | Promise<void>;
+  fix?(): void | Promise<void>;
   /** What must hold at a calm, beyond the assertions of the judge, and does not hold yet. */
   lacks?(): string[] | Promise<string[]>;
   /** The status that the last call of `lacks` has read. */

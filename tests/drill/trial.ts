@@ -2,7 +2,7 @@
  * One drill, inside the namespaces of `main.ts`.
  *
  * After a start without faults, each round lets the features disturb the fleet, injects a few faults,
- * lifts them, and waits for a calm. The last round mends all. The first violation ends the drill.
+ * lifts them, and waits for a calm. The last round fixes all. The first violation ends the drill.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { sample } from "../../lib/gossip/batches/sample.ts";
@@ -107,10 +107,10 @@ async function run(lab: Lab): Promise<string[]> {
   const plan = rounds();
   for (let round = 1; lacks.length + judge(lab.evidence).violations.length === 0; round++) {
     const isLast = round > Math.ceil(minutes * 60_000 / ROUND_MS);
-    lab.note(isLast ? "last round: all is mended" : `round ${round}`);
+    lab.note(isLast ? "last round: all is fixed" : `round ${round}`);
     for (const [index, feature] of features.entries()) {
       const random = randomOf(round, FEATURES[index]!.name);
-      await (isLast ? feature.mend?.() : feature.disturb?.(round, random));
+      await (isLast ? feature.fix?.() : feature.disturb?.(round, random));
     }
     for (const lift of lasting) await lift();
     if (isLast) return await calm(lab, features);

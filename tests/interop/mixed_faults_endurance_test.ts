@@ -54,7 +54,7 @@ async function blockProtocol(
     assertEquals(failuresSeenBy(cluster.nodes), []);
   };
   await noticed(cluster.network.cut(cut), works);
-  await noticed(cluster.network.mend(cut), undefined);
+  await noticed(cluster.network.heal(cut), undefined);
 }
 
 async function cutOneWay(cluster: MixedCluster): Promise<void> {
@@ -63,7 +63,7 @@ async function cutOneWay(cluster: MixedCluster): Promise<void> {
   await cluster.network.cut(cut);
   await new Promise((resolve) => setTimeout(resolve, PARTITION_MS));
   assertEquals(failuresSeenBy(cluster.nodes), []);
-  await cluster.network.mend(cut);
+  await cluster.network.heal(cut);
 }
 
 async function splitAndJoin(cluster: MixedCluster): Promise<void> {
@@ -77,7 +77,7 @@ async function splitAndJoin(cluster: MixedCluster): Promise<void> {
     untilHoldsFailed(right, left),
     new Promise((resolve) => setTimeout(resolve, PARTITION_MS)),
   ]);
-  await cluster.network.mend(cut);
+  await cluster.network.heal(cut);
   await cluster.untilAllSee(cluster.names, { timeoutMs: REUNION_MS });
 }
 

@@ -41,7 +41,7 @@ Deno.test(
     const cut = { from: [network.host(0)], to: [network.host(1)] };
     await network.cut(cut);
     await a.waitFor("failed", { name: "b" });
-    await network.mend(cut);
+    await network.heal(cut);
     const since = a.events.all.length;
     await b.join(a.address);
     await a.waitFor("join", { name: "b", since });

@@ -48,10 +48,10 @@ open("/locked", "w"); time.sleep(5)' </dev/null >/dev/null 2>&1 &
   assertEquals(await versions(), "app=2 fixed=2 held=1 kernel=2 kernel-2=1");
   assertEquals(await sh("cat /etc/app.conf"), "mine");
 
-  await sh("postinst='test -e /mended' make_deb app 3; publish");
+  await sh("postinst='test -e /fixed' make_deb app 3; publish");
   assertMatch(await patch("", 1), /exit 100: dpkg: error processing package app .* exit status 1/);
   await assertRows(container, [[PENDING, /^fail: .* interrupted: app is half-configured$/]]);
-  await sh("touch /mended");
+  await sh("touch /fixed");
   assertMatch(await patch(""), /app 3\(half-configured\) -> 3\n/);
 
   await sh("make_deb app 4 'Conflicts: fixed'; publish");

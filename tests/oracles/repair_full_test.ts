@@ -48,7 +48,7 @@ const FACTS =
 const SET_UP =
   /^uid=1500\(app\) gid=\d+\(app\) groups=.*1600\(deploy\).*\n.*:\/home\/app:\/bin\/bash\n750 app deploy\n700 app app\n600 app app\nkey-1 key-2\n20000\t50000\nactive\nenabled$/;
 
-containerTest("repairs set up a host, mend it, and then change nothing", async (host) => {
+containerTest("repairs set up a host, fix it, and then change nothing", async (host) => {
   await startDaemon(host);
   await host.sh(`${UNIT}; unit shop`);
   const role = Object.fromEntries(

@@ -80,8 +80,8 @@ class Chaos {
       ["partition", () => this.#partition()],
       [`no packets ${node.name}`, () => this.#world.network.cutPackets(node.address)],
       [`no streams ${node.name}`, () => this.#world.network.cutStreams(node.address)],
-      ["mend", () => this.#world.network.mend()],
-      ["mend", () => this.#world.network.mend()],
+      ["fix", () => this.#world.network.heal()],
+      ["fix", () => this.#world.network.heal()],
       [`pause ${node.name}`, () => node.host.pause(30_000 * random.next() ** 2)],
       [`clock ${node.name}`, () => this.#jump(node)],
       [`meta ${node.name}`, () => node.membership.updateMeta(random.bytes(random.below(40)))],
@@ -149,7 +149,7 @@ class Chaos {
 
   async #heal(): Promise<number | undefined> {
     const { network } = this.#world;
-    network.mend();
+    network.heal();
     network.quality = { loss: 0, delayMs: 1, jitterMs: 1, duplicate: 0 };
     const right = () => this.#world.converged() && this.#endedAreGone();
     const healedAfterMs = await this.#world.passUntil(right, {

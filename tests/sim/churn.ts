@@ -219,7 +219,7 @@ class Churn {
       () => powerCycle(random.chance(0.3) ? members : []),
       () => one.host.running && trial.end(one, "kill"),
       () => trial.setClock(one, (2 * random.next() - 1) * random.pick(CLOCK_ERRORS_MS)),
-      () => trial[one.machine.broken.has("disk") ? "mend" : "break"](one, "base/disk"),
+      () => trial[one.machine.broken.has("disk") ? "fix" : "break"](one, "base/disk"),
     ])();
     await world.pass(random.below(10_000));
     this.#removals.assertGone();

@@ -99,7 +99,7 @@ export class Trial implements Disposable {
   async join(): Promise<WorldDaemon> {
     const daemon = await this.world.add(undefined, this.#peers());
     daemon.machine.onChecked = (check) => this.#checked(daemon, check);
-    daemon.machine.onRepaired = (check) => this.#mended(daemon, check);
+    daemon.machine.onRepaired = (check) => this.#fixed(daemon, check);
     this.#started(daemon);
     return daemon;
   }
@@ -173,10 +173,10 @@ export class Trial implements Disposable {
   }
 
   /** Makes a check pass. */
-  mend(daemon: WorldDaemon, check: string): void {
+  fix(daemon: WorldDaemon, check: string): void {
     if (!daemon.machine.broken.delete(nameOf(check))) return;
-    this.note(`mend ${check} on ${daemon.name}`);
-    this.#mended(daemon, nameOf(check));
+    this.note(`fix ${check} on ${daemon.name}`);
+    this.#fixed(daemon, nameOf(check));
   }
 
   /** Makes a wall clock wrong by so much. */
@@ -285,9 +285,9 @@ export class Trial implements Disposable {
     this.evidence.sessions.push({ node: daemon.name, startMs: nowMs, upMs: nowMs });
   }
 
-  #mended({ name }: WorldDaemon, mended: string): void {
+  #fixed({ name }: WorldDaemon, fixed: string): void {
     const { failures } = this.evidence;
-    this.#close(failures.filter(({ node, check }) => node === name && nameOf(check) === mended));
+    this.#close(failures.filter(({ node, check }) => node === name && nameOf(check) === fixed));
   }
 
   #checked(daemon: WorldDaemon, name: string): void {

@@ -45,7 +45,7 @@ testLastRelease("no alert of %s is lost or left open by an upgrade", async (rele
   const change = (step: number) => {
     for (const { check, node, begins, ends } of FAILURES) {
       if (begins === step) switches.break(check, node);
-      if (ends === step) switches.mend(check, node);
+      if (ends === step) switches.fix(check, node);
     }
   };
   const notified = (step: number) =>
@@ -126,7 +126,7 @@ testLastRelease("what a sender of %s has only counted gets its end", async (rele
     await fleet.restart(name, CURRENT);
     await fleet.converged();
   }
-  for (const check of checks) switches.mend(check, "a");
+  for (const check of checks) switches.fix(check, "a");
   await hasGot("firing", "resolved");
   fleet.assertAllRead();
 });

@@ -63,7 +63,7 @@ testState(
       const kinds = async () =>
         (await fleet.json("serving", ["silence", "list"])).silences.map(({ kind }: Json) => kind);
       assert((await kinds()).includes("ack"));
-      switches.mend("acknowledged", "serving");
+      switches.fix("acknowledged", "serving");
       await fleet.change("serving", "maintenance end -nodes=drained,maintained");
       await inbox.told("all", {
         "check acknowledged": ENDED,

@@ -61,7 +61,7 @@ testEachRelease("nodes of %s and of this version watch together", async (release
       await assertStatus(fleet, release, [...FAILING, `${other} base/silenced fail`].sort());
       const series = 'gcheck_check_silenced{schedule="base",check="silenced"} 1';
       assert((await callHttp(fleet, other, "GET /metrics")).body.includes(series));
-      switches.mend("silenced", other);
+      switches.fix("silenced", other);
       await assertStatus(fleet, release, FAILING);
       await fleet.change(other, `silence remove ${id}`);
     });
@@ -71,13 +71,13 @@ testEachRelease("nodes of %s and of this version watch together", async (release
     fleet.assertAllRead();
     for (const name of ["old1", "old2"]) {
       await fleet.node(name).leave();
-      if (name === "old2") switches.mend("on_new", "new2");
+      if (name === "old2") switches.fix("on_new", "new2");
       await fleet.restart(name, CURRENT);
       await fleet.converged();
     }
     const ended = ["firing", "resolved"];
     await told({ ...firing, "check on_new": ended });
-    switches.mend("on_old", "old2");
+    switches.fix("on_old", "old2");
     await told({ "check on_old": ended, "check on_new": ended });
   });
 }, WITH_SCHEDULES);

@@ -41,7 +41,7 @@ testState("what %s stored of schedules and alerts opens whole", {
   produce,
 }, async ({ fleet, inbox, version }, { before, since }, test) => {
   const switches = new Switches(fleet);
-  switches.mend("recovers", "b");
+  switches.fix("recovers", "b");
   switches.break("begins", "a");
 
   await Promise.all(BOTH.map((name) => fleet.restart(name, CURRENT)));
@@ -71,7 +71,7 @@ testState("what %s stored of schedules and alerts opens whole", {
     const ended = ["firing", "resolved"];
     const meanwhile = { ...TOLD, "check recovers": ended, "check begins": ["firing"] };
     await inbox.told("ops", meanwhile);
-    switches.mend("lasts", "b");
+    switches.fix("lasts", "b");
     await inbox.told("ops", { ...meanwhile, "check lasts": ended });
   });
   await test.step("no repair passes its limit, or runs for a paused or removed schedule", () => {

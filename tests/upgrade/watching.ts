@@ -102,7 +102,7 @@ export class Switches {
     Deno.writeTextFileSync(this.path(check, node), "");
   }
 
-  mend(check: string, node: string): void {
+  fix(check: string, node: string): void {
     Deno.removeSync(this.path(check, node));
   }
 }

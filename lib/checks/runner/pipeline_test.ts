@@ -6,7 +6,7 @@ import { settle } from "../../../tests/support/fakes/virtual_time.ts";
 import { HostError } from "../../base/errors.ts";
 import type { RunAuditEntry, RunContext } from "./types.ts";
 
-const REPAIR = checkNamed("a", { action: "mend", recheckMs: 1 });
+const REPAIR = checkNamed("a", { action: "fix", recheckMs: 1 });
 const COMMAND = { ...checkNamed("c"), type: "command", fields: { command: "look" } };
 
 function recorder() {

@@ -122,7 +122,7 @@ Deno.test("retry runs a check again, without a slot in between, before it has fa
   const { host, time, run, started } = runnerBench({ maxParallel: 1 });
   const retry = { attempts: 3, delay: "2s" };
   const done: string[] = [];
-  const running = run(checks({ slow: { retry }, never: { retry, action: "mend" }, other: {} }), {
+  const running = run(checks({ slow: { retry }, never: { retry, action: "fix" }, other: {} }), {
     onResult: ({ check }) => done.push(check),
   });
   await time.pass(1_999);
@@ -131,7 +131,7 @@ Deno.test("retry runs a check again, without a slot in between, before it has fa
   await time.pass(1);
   assertEquals([done, started()], [["other", "slow"], []]);
   await time.pass(2_000);
-  assertEquals(started(), ["mend"]);
+  assertEquals(started(), ["fix"]);
   host.shells[0]?.end({ end: { type: "exited", code: 1 } });
   const results = await running;
   assertEquals(lines(results), [

@@ -15,7 +15,7 @@ const EXIT_0: ShellResult["end"] = { type: "exited", code: 0 };
 function check(name: string, more: Partial<Check> = {}): Check {
   return {
     ...{ name, type: "file_exists", fields: { path: `/${name}` } },
-    ...{ action: `mend ${name}`, actionTimeoutMs: 60_000, recheckMs: 10_000 },
+    ...{ action: `fix ${name}`, actionTimeoutMs: 60_000, recheckMs: 10_000 },
     ...more,
   };
 }
@@ -34,17 +34,17 @@ function bench(options: { maxParallel?: number } = {}) {
       journal: journalWith({ keep }),
       ...more,
     });
-  /** Runs the check `a` until its action has ended; `/a` is there after it if `mended`. */
+  /** Runs the check `a` until its action has ended; `/a` is there after it if `fixed`. */
   const act = async (
-    { recheckMs = 10_000, end = EXIT_0, mended = false }: {
+    { recheckMs = 10_000, end = EXIT_0, fixed = false }: {
       recheckMs?: number;
       end?: ShellResult["end"];
-      mended?: boolean;
+      fixed?: boolean;
     },
   ) => {
     const running = run([check("a", { recheckMs })]);
     await settle();
-    if (mended) host.files.set("/a", "");
+    if (fixed) host.files.set("/a", "");
     host.shells[0]?.end({ end });
     await settle();
     return { result: async () => (await running)[0] };
@@ -58,7 +58,7 @@ function textOf(outcome: Outcome): string {
 
 Deno.test("a check that passes right after its action is repaired, with the reason of the failure", async () => {
   const b = bench();
-  const running = await b.act({ mended: true });
+  const running = await b.act({ fixed: true });
   const result = await running.result();
   assertEquals(result?.outcome, { status: "repaired", reason: GONE });
   assertEquals(result?.action?.end, { type: "exited", code: 0 });
@@ -111,7 +111,7 @@ Deno.test("a repair that takes effect later is seen, and what a repair changed i
 });
 
 Deno.test("if the last probe cannot decide, the outcome is error; an error before that is probed again", async () => {
-  for (const [mendedAtMs, expected] of [[400, "repaired"], [undefined, "error"]] as const) {
+  for (const [fixedAtMs, expected] of [[400, "repaired"], [undefined, "error"]] as const) {
     const b = bench();
     const contains = { type: "file_contains", fields: { path: "/a", check: "x" } };
     const running = b.run([check("a", { recheckMs: 1_000, ...contains })]);
@@ -119,7 +119,7 @@ Deno.test("if the last probe cannot decide, the outcome is error; an error befor
     b.host.files.set("/a", { kind: "denied" });
     b.host.shells[0]?.end();
     await b.time.pass(400);
-    if (mendedAtMs !== undefined) b.host.files.set("/a", "x");
+    if (fixedAtMs !== undefined) b.host.files.set("/a", "x");
     await b.time.pass(1_000);
     const [result] = await running;
     assertEquals(result?.outcome.status, expected);
@@ -158,7 +158,7 @@ Deno.test("only an action that exits with 0 may have helped, and 0 turns the sec
   ];
   for (const [end, recheckMs] of cases) {
     const b = bench();
-    const running = await b.act({ end, recheckMs, mended: true });
+    const running = await b.act({ end, recheckMs, fixed: true });
     const result = await running.result();
     assertEquals(result?.outcome, { status: "fail", reason: GONE }, JSON.stringify(end));
     assertEquals(b.host.asked, ["/a"]);
@@ -170,10 +170,10 @@ Deno.test("no slot is held while a check waits to run again", async () => {
   const b = bench({ maxParallel: 1 });
   const running = b.run([check("a"), check("b")]);
   await settle();
-  assertEquals(b.host.shells.map(({ command }) => command), ["mend a"]);
+  assertEquals(b.host.shells.map(({ command }) => command), ["fix a"]);
   b.host.shells[0]?.end();
   await settle();
-  assertEquals(b.host.shells.map(({ command }) => command), ["mend a", "mend b"]);
+  assertEquals(b.host.shells.map(({ command }) => command), ["fix a", "fix b"]);
   // The action of b holds up no check: a runs again meanwhile.
   b.host.files.set("/a", "");
   await b.time.pass(20_000);
@@ -221,17 +221,17 @@ Deno.test("a cancellation ends the wait at once, also during a probe", async () 
 });
 
 Deno.test("a node that stops looks once more, and does not wait", async () => {
-  for (const mended of [false, true]) {
+  for (const fixed of [false, true]) {
     const b = bench({ maxParallel: 1 });
     const running = b.run([check("a", { recheckMs: 3_600_000 })]);
     await settle();
     b.host.shells[0]?.end();
     await b.time.pass(250);
-    if (mended) b.host.files.set("/a", "");
+    if (fixed) b.host.files.set("/a", "");
     b.runner.close("this node is stopping");
     const [result] = await running;
     const fail = `fail: still failing after the action, and this node is stopping: ${GONE}`;
-    assertEquals(result && textOf(result.outcome), mended ? `repaired: ${GONE}` : fail);
+    assertEquals(result && textOf(result.outcome), fixed ? `repaired: ${GONE}` : fail);
     assertEquals(b.time.pending, 0);
   }
 });

@@ -3,7 +3,7 @@ import { settle } from "../../../tests/support/fakes/virtual_time.ts";
 import { RepairLocks } from "./repair_locks.ts";
 
 const NEVER = new AbortController().signal;
-const checkOf = (path) => ({ name: path, type: "file_exists", fields: { path }, action: "mend" });
+const checkOf = (path) => ({ name: path, type: "file_exists", fields: { path }, action: "fix" });
 
 Deno.test("a repair waits for each equal one before it, and for no other", async () => {
   const locks = new RepairLocks();

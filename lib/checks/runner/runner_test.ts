@@ -53,13 +53,13 @@ Deno.test("only the action of a failed check runs, once, with the reason in its 
   host.files.set("/good", "").set("/secret", { kind: "denied" });
   const contains = { type: "file_contains", fields: { path: "/secret", check: "x" } };
   const running = run([
-    check("good", { action: "mend good" }),
-    check("bad", { action: "mend bad" }),
+    check("good", { action: "fix good" }),
+    check("bad", { action: "fix bad" }),
     check("plain"),
-    check("error", { ...contains, action: "mend error" }),
+    check("error", { ...contains, action: "fix error" }),
   ]);
   await settle();
-  assertEquals(host.shells.map(({ command }) => command), ["mend bad"]);
+  assertEquals(host.shells.map(({ command }) => command), ["fix bad"]);
   assertEquals(host.shells[0]?.options.environment, {
     GOSSIPCHECK_NODE: "node-1",
     GOSSIPCHECK_BATCH: "batch-1",
@@ -68,12 +68,12 @@ Deno.test("only the action of a failed check runs, once, with the reason in its 
   });
   assertEquals(host.shells[0]?.options.timeoutMs, 1_000);
   await time.pass(40);
-  host.shells[0]?.end({ output: "mended\n", droppedBytes: 3 });
+  host.shells[0]?.end({ output: "fixed\n", droppedBytes: 3 });
   const results = await running;
   assertEquals(summary(results), ["good pass", "bad fail exited", "plain fail", "error error"]);
   assertEquals(results[1]?.action, {
     end: { type: "exited", code: 0 },
-    output: "mended\n",
+    output: "fixed\n",
     droppedBytes: 3,
     durationMs: 40,
   });
@@ -121,7 +121,7 @@ Deno.test("a check that waits for a hung file system leaves its slot to others",
 
 Deno.test("with actions off, a failed check is only reported", async () => {
   const { host, run } = bench();
-  const results = await run([check("bad", { action: "mend" }), check("worse")], {
+  const results = await run([check("bad", { action: "fix" }), check("worse")], {
     mode: "probe",
   });
   assertEquals(summary(results), ["bad fail", "worse fail"]);
@@ -129,15 +129,15 @@ Deno.test("with actions off, a failed check is only reported", async () => {
 });
 
 Deno.test("a dry run says which actions would run, and which the node refuses, and runs none", async () => {
-  const refusal = (command: string) => command === "mend" ? undefined : "not allowed here";
+  const refusal = (command: string) => command === "fix" ? undefined : "not allowed here";
   const policy = { refusal, commandRefusal: refusal, checkTypeAllowed: () => true };
   const { host, run } = bench({ policy });
   host.files.set("/good", "");
   const command = { type: "command", fields: { command: "true" } };
   const checks = [
-    check("bad", { action: "mend" }),
+    check("bad", { action: "fix" }),
     check("worse", { action: "break", serial: "a" }),
-    check("good", { action: "mend" }),
+    check("good", { action: "fix" }),
     check("plain"),
     check("refused", { fields: { path: "/good" }, action: "break" }),
     check("a", { ...command, skip: true }),
@@ -152,7 +152,7 @@ Deno.test("a dry run says which actions would run, and which the node refuses, a
     "refused pass refused",
     "a error",
   ]);
-  assertEquals(results[0]?.action?.end, { type: "would_run", command: "mend" });
+  assertEquals(results[0]?.action?.end, { type: "would_run", command: "fix" });
   const reason = "no actions of other nodes";
   const refused = await run([checks[0]!], { ...dry, refusal: reason });
   assertEquals(refused[0]?.action?.end, { type: "refused", reason });
@@ -189,19 +189,19 @@ Deno.test("actions that hang hold up no check of any batch, and other actions un
   const hung = run([check("h1", { action: "h1" }), check("h2", { action: "h2" })]);
   await settle();
   const seen: string[] = [];
-  const checks = ["good", "bad", "late", "mended"].map((name) =>
+  const checks = ["good", "bad", "late", "fixed"].map((name) =>
     check(name, name === "bad" ? {} : { action: name })
   );
   const other = run(checks, { onResult: ({ check }) => seen.push(check) });
   await settle();
   assertEquals(seen.toSorted(), ["bad", "good"]);
-  host.files.set("/mended", "by others");
+  host.files.set("/fixed", "by others");
   host.shells[0]?.end();
   await settle();
   assertEquals(host.shells.map(({ command }) => command), ["h1", "h2", "late"]);
   host.shells[1]?.end();
   host.shells[2]?.end();
-  assertEquals(summary(await other), ["good pass", "bad fail", "late fail exited", "mended pass"]);
+  assertEquals(summary(await other), ["good pass", "bad fail", "late fail exited", "fixed pass"]);
   await hung;
 });
 
@@ -209,7 +209,7 @@ Deno.test("a probe that times out is an error and frees its slot", async () => {
   const { host, time, run } = bench({ maxParallel: 1 });
   host.hanging.add("/slow");
   const seen: string[] = [];
-  const running = run([check("slow", { action: "mend" }), check("next")], {
+  const running = run([check("slow", { action: "fix" }), check("next")], {
     onResult: ({ check }) => seen.push(check),
   });
   await time.pass(CHECK_TIMEOUT_MS - 1);
@@ -229,7 +229,7 @@ Deno.test("a probe that times out is an error and frees its slot", async () => {
 Deno.test("a check type or field that this version does not know is an error", async () => {
   const { host, run } = bench();
   const results = await run([
-    check("new", { type: "port_open", action: "mend" }),
+    check("new", { type: "port_open", action: "fix" }),
     check("more", { fields: { path: "/x", colour: "red" } }),
     check("less", { fields: {} }),
     check("other", { fields: { path: ["/x", "/y"] } }),
@@ -247,13 +247,13 @@ Deno.test("a check type or field that this version does not know is an error", a
 Deno.test("check types and actions that the policy forbids are refused, with the reason in the results", async () => {
   const { host, run } = bench({
     policy: {
-      refusal: (command) => command === "mend" ? undefined : "not on the list",
+      refusal: (command) => command === "fix" ? undefined : "not on the list",
       commandRefusal: () => undefined,
       checkTypeAllowed: (type) => type === "file_exists",
     },
   });
   const running = run([
-    check("a", { action: "mend" }),
+    check("a", { action: "fix" }),
     check("b", { action: "harm" }),
     check("c", { type: "file_contains", fields: { path: "/x", check: "y" } }),
   ]);
@@ -318,7 +318,7 @@ Deno.test("an action is not started if its batch is cancelled or the node stops 
     const { host, runner, run } = bench();
     const may = Promise.withResolvers<void>();
     const cancelling = new AbortController();
-    const running = run([check("a", { action: "mend" })], {
+    const running = run([check("a", { action: "fix" })], {
       signal: cancelling.signal,
       journal: journalWith({ actionStarting: () => may.promise }),
     });
@@ -337,7 +337,7 @@ Deno.test("a cancellation skips checks that have not started and aborts running 
   host.hanging.add("/slow");
   const cancelling = new AbortController();
   const running = run(
-    [check("acting", { action: "mend" }), check("slow"), check("waiting")],
+    [check("acting", { action: "fix" }), check("slow"), check("waiting")],
     { signal: cancelling.signal },
   );
   await settle();
@@ -352,7 +352,7 @@ Deno.test("a cancellation skips checks that have not started and aborts running 
 
 Deno.test("a closed runner starts nothing and lets running actions end", async () => {
   const { host, runner, run } = bench({ maxParallel: 1 });
-  const running = run([check("a", { action: "mend" }), check("b", { action: "mend" })]);
+  const running = run([check("a", { action: "fix" }), check("b", { action: "fix" })]);
   await settle();
   runner.close("the daemon stops");
   await settle();

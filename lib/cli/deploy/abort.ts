@@ -77,8 +77,8 @@ async function rollBack(
   const blamesEarlier = unrecovered.some(({ schedule = "" }) =>
     !recoveries.has(schedule) && failures.some((each) => each.schedule === schedule)
   );
-  // A step that has mended a member stays, with those before it.
-  const first = steps.findLastIndex((step) => step.hasMended) + 1;
+  // A step that has fixed a member stays, with those before it.
+  const first = steps.findLastIndex((step) => step.hasFixed) + 1;
   const hasEarlier = listKept(transaction).some((it) =>
     it.state === "staged" && steps.indexOf(it) >= first
   );

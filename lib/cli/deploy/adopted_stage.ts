@@ -1,5 +1,5 @@
 /**
- * Divides the members of a stage that an earlier command has left. Those that it has mended keep their version until
+ * Divides the members of a stage that an earlier command has left. Those that it has fixed keep their version until
  * their turn for the new one, and return to it if that fails.
  * @module
  */
@@ -21,9 +21,9 @@ export function listResumed(stage: StagedVersion, definition: Definition): strin
 export function listKeptFixes(
   stage: StagedVersion,
   definition: Definition,
-  mended: readonly string[],
+  fixed: readonly string[],
 ): AssignedVersion[] {
-  const keepers = new Set([...mended, ...stage.kept?.flatMap(({ nodes }) => nodes) ?? []]);
+  const keepers = new Set([...fixed, ...stage.kept?.flatMap(({ nodes }) => nodes) ?? []]);
   const others = splitStage(stage).filter((each) => !isSame(each, definition));
   return selectAssigned(others, (node) => keepers.has(node));
 }

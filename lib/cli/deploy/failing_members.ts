@@ -1,7 +1,7 @@
 /**
  * The members that fail before a schedule changes, and their place in its stages.
  *
- * A member is _broken_ if it is out of service, or fails a check that the change can mend. One broken member comes
+ * A member is _broken_ if it is out of service, or fails a check that the change can fix. One broken member comes
  * first, and the others follow without a watch once it has recovered. A broken member cannot show what a change
  * breaks, so the first healthy one is a canary too.
  * @module
@@ -11,7 +11,7 @@ import {
   type OpenFailure,
   spansStep,
 } from "../../operations/deployments/open_failure.ts";
-import { mayMend } from "../../operations/deployments/record.ts";
+import { mayFix } from "../../operations/deployments/record.ts";
 import { findProgress, type OldFailure } from "../../operations/deployments/report.ts";
 import { findWaiting } from "../../model/change_groups.ts";
 import { isAtMostWarning } from "../../model/check.ts";
@@ -36,7 +36,7 @@ export interface StepFacts {
   readonly preview: SchedulePreview;
   /** As `listHitMembers` returns them. */
   readonly hit: readonly string[];
-  /** The members that an earlier version has mended. Their baselines are from before it. */
+  /** The members that an earlier version has fixed. Their baselines are from before it. */
   readonly keepers: readonly string[];
 }
 
@@ -49,7 +49,7 @@ export class FailingMembers {
   /** The checks of the schedule that the step repairs, and those that wait for them. */
   #affected: ReadonlySet<string> = new Set();
   readonly #isIrreversible: boolean;
-  /** The checks that the step has mended on some member. */
+  /** The checks that the step has fixed on some member. */
   readonly #fixed = new Set<string>();
   #hasBegun = false;
 
@@ -79,7 +79,7 @@ export class FailingMembers {
   }
 
   /** Whether a member has recovered with the step. */
-  get hasMended(): boolean {
+  get hasFixed(): boolean {
     return this.#fixed.size > 0;
   }
 
@@ -99,13 +99,13 @@ export class FailingMembers {
     return this.#listOpen(node).some(({ since }) => since < index || hit.includes(node));
   }
 
-  /** Whether a member fails in a way that the step has mended elsewhere. */
+  /** Whether a member fails in a way that the step has fixed elsewhere. */
   hasProvenFix(node: string): boolean {
     const failures = [...this.#listOld(node), ...this.#listOpen(node)];
     return failures.some((failure) => this.#fixed.has(nameCheck(failure)));
   }
 
-  /** Whether a member had a failure before the deployment that the step has mended elsewhere. */
+  /** Whether a member had a failure before the deployment that the step has fixed elsewhere. */
   hasOldFailureFixed(node: string): boolean {
     return this.#facts.judge.hasFirstBaseline(node) &&
       this.#listOld(node).some((failure) => this.#fixed.has(nameCheck(failure)));
@@ -117,8 +117,8 @@ export class FailingMembers {
     const condition = this.#readCondition(node);
     if (condition !== "failing") return condition !== "healthy";
     // The fix may be a later step, which needs this one first.
-    const { mended } = this.#facts.judge;
-    if (this.#listOld(node).some((failure) => mended.has(nameCheck(failure)))) return true;
+    const { fixed } = this.#facts.judge;
+    if (this.#listOld(node).some((failure) => fixed.has(nameCheck(failure)))) return true;
     return !this.#hasBegun ||
       !!this.#facts.session.deployment.isRollback;
   }
@@ -143,7 +143,7 @@ export class FailingMembers {
       Number(needsCanary && this.isBroken(node)),
       hit.includes(node) && this.#changing.has(node) ? hit.indexOf(node) : hit.length,
       // A failure that all members share must not hide the one that is down.
-      this.isUrgent(node) ? -this.#listOld(node).filter((it) => this.#canMend(it)).length : 0,
+      this.isUrgent(node) ? -this.#listOld(node).filter((it) => this.#canFix(it)).length : 0,
       needsCanary && !isRollback ? 0 : -counts.get(node)!,
     ]]));
     const compare = (a: string, b: string) =>
@@ -151,12 +151,12 @@ export class FailingMembers {
     return usual.filter((node) => ranks.has(node)).sort(compare);
   }
 
-  /** Notes which checks an inspection has found mended. */
+  /** Notes which checks an inspection has found fixed. */
   noteRecoveries({ members, open }: PassedStage): void {
     const { index, preview: { plan: { name } } } = this.#facts;
-    const mended = members.flatMap((member) => findProgress(member, name)?.mended ?? []);
+    const fixed = members.flatMap((member) => findProgress(member, name)?.fixed ?? []);
     const ended = open.filter((it) => it.isFixProven && it.until === index).map(nameCheck);
-    for (const check of [...mended, ...ended]) this.#fixed.add(check);
+    for (const check of [...fixed, ...ended]) this.#fixed.add(check);
     this.#hasBegun = true;
   }
 
@@ -170,13 +170,13 @@ export class FailingMembers {
     if (!this.#changing.has(node) || !this.#facts.judge.hasFirstBaseline(node)) return "healthy";
     const health = guard?.schedule.split(",") ?? [];
     if (failures.some(({ schedule }) => health.includes(schedule))) return "out of service";
-    return failures.some((failure) => this.#canMend(failure)) ? "failing" : "healthy";
+    return failures.some((failure) => this.#canFix(failure)) ? "failing" : "healthy";
   }
 
   /** A full disk is no reason to come first, and neither is a service that the file sets up before this one. */
-  #canMend(failure: OldFailure): boolean {
+  #canFix(failure: OldFailure): boolean {
     const { session: { deployment }, index } = this.#facts;
-    if (!mayMend(deployment, index, failure.schedule)) return false;
+    if (!mayFix(deployment, index, failure.schedule)) return false;
     return failure.isOfService || this.#isAffected(failure) || this.#fixed.has(nameCheck(failure));
   }
 
@@ -189,8 +189,8 @@ export class FailingMembers {
     if (!this.isUrgent(node)) return 5;
     const condition = this.#readCondition(node);
     if (condition === "drained") return 0;
-    // A member that an earlier step could not mend cannot show whether this one works.
-    if (this.#facts.judge.unmended.some((failure) => failure.node === node)) return 4;
+    // A member that an earlier step could not fix cannot show whether this one works.
+    if (this.#facts.judge.unfixed.some((failure) => failure.node === node)) return 4;
     if (condition === "damaged" && this.#facts.hit.includes(node)) return 1;
     const isAffected = this.#listOld(node).some((failure) => this.#isAffected(failure));
     if (condition === "out of service" || isAffected) return 2;

@@ -75,8 +75,8 @@ export function withFinalPlan(
   const isLate = (node: string) =>
     record.left_out.includes(node) || !before.targeted.includes(node);
   const late = open.map(({ node }) => node).filter(isLate);
-  const unmended = new Set(record.failures.map(({ node }) => node));
-  const differences = open.filter(({ node }) => !isLate(node) && !unmended.has(node)).map((
+  const unfixed = new Set(record.failures.map(({ node }) => node));
+  const differences = open.filter(({ node }) => !isLate(node) && !unfixed.has(node)).map((
     { node, check, kind, description },
   ) => (
     { node, check, reason: isChange({ kind }) ? `it would still ${description}` : description }

@@ -6,8 +6,8 @@ import { next, RECOVERY_MS } from "../../operations/deployments/next.ts";
 import type {
   DeployDecision,
   DeployFailure,
+  FixedMembers,
   LaterStep,
-  MendedMembers,
   Participant,
   Situation,
   UnjudgedMember,
@@ -47,13 +47,13 @@ const LOCK_OUT_WAIT_MS = 500;
 export class DeploymentFailed extends Error {
   readonly failures: readonly DeployFailure[];
   readonly from: number;
-  readonly mended?: MendedMembers | undefined;
+  readonly fixed?: FixedMembers | undefined;
 
-  constructor({ failures, from, mended }: Pick<DeploymentFailed, "failures" | "from" | "mended">) {
+  constructor({ failures, from, fixed }: Pick<DeploymentFailed, "failures" | "from" | "fixed">) {
     super("the deployment has failed");
     this.failures = failures;
     this.from = from;
-    this.mended = mended;
+    this.fixed = fixed;
   }
 }
 
@@ -115,9 +115,9 @@ export class DeploymentJudge {
   /** As in `Situation`. */
   readonly broken: Set<string> = new Set();
   /** The old failures that any step has ended on some member, as `SCHEDULE/CHECK`. */
-  readonly mended: Set<string> = new Set();
+  readonly fixed: Set<string> = new Set();
   /** As in the last decision to go on. */
-  unmended: readonly DeployFailure[] = [];
+  unfixed: readonly DeployFailure[] = [];
   /** By schedule: the hash that its entry must keep. */
   readonly entries: Map<string, string> = new Map();
   /** As in `Situation`. */
@@ -155,13 +155,13 @@ export class DeploymentJudge {
   }
 
   /** Those members of an adopted stage that fail with the version before it. */
-  listMended(step: number, nodes: readonly string[]): string[] {
+  listFixed(step: number, nodes: readonly string[]): string[] {
     const { schedule } = this.#session.deployment.steps[step]!;
     const isNeeded = this.#open.some((it) =>
       it.until === step && it.isIrreversible && it.isFixProven
     );
     return nodes.filter((node) =>
-      isNeeded || findProgress({ report: this.baselines.get(node) }, schedule)?.mended?.length
+      isNeeded || findProgress({ report: this.baselines.get(node) }, schedule)?.fixed?.length
     );
   }
 
@@ -361,16 +361,16 @@ export class DeploymentJudge {
         isQuiet: !!answered,
       });
       if (passed === undefined) continue;
-      const { open, unmended } = passed;
+      const { open, unfixed } = passed;
       if (JSON.stringify(open) !== JSON.stringify(this.#open)) await this.#session.write({ open });
       // Between its stages, a partial inspection misses the members that still fail.
       const isConclusive = !this.#isPartial || stage.ends === "step";
       if (isConclusive) this.openFailures.note({ members: passed.members, round, schedule });
       this.openFailures.noteTolerated([...passed.outside, ...passed.doubtful]);
       if (this.#isPartial) await this.#findLockOuts(until);
-      this.unmended = unmended;
+      this.unfixed = unfixed;
       const progress = passed.members.flatMap(({ report }) => report?.schedules ?? []);
-      for (const check of progress.flatMap(({ mended = [] }) => mended)) this.mended.add(check);
+      for (const check of progress.flatMap(({ fixed = [] }) => fixed)) this.fixed.add(check);
       this.#last = { stage, round, atMs: clock.nowMs() };
       return { ...passed, absentMs: waitedMs + passed.absentMs };
     }

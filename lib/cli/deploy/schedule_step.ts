@@ -151,8 +151,8 @@ export class ScheduleStep {
   }
 
   /** Whether a member has recovered with it. */
-  get hasMended(): boolean {
-    return this.#failing?.hasMended ?? false;
+  get hasFixed(): boolean {
+    return this.#failing?.hasFixed ?? false;
   }
 
   /** Whether it has a version to send. */
@@ -198,7 +198,7 @@ export class ScheduleStep {
     const { context, name, versions: { stage } } = this.plan;
     if (stage === undefined || !this.isNew) return;
     const definition = this.#definition;
-    const fixes = listKeptFixes(stage, definition, judge.listMended(this.#index, stage.nodes));
+    const fixes = listKeptFixes(stage, definition, judge.listFixed(this.#index, stage.nodes));
     const nodes = fixes.flatMap((each) => each.nodes);
     const largest = { definition, nodes: this.preview.targeted, kept: fixes };
     if (nodes.length === 0) return;
@@ -384,7 +384,7 @@ export class ScheduleStep {
     const isLast = pending.length === 0;
     for (const node of [...able, ...pending]) {
       if (this.#failing!.isBroken(node)) judge.broken.add(node);
-      else if (!judge.unmended.some((it) => it.node === node)) judge.broken.delete(node);
+      else if (!judge.unfixed.some((it) => it.node === node)) judge.broken.delete(node);
     }
     const title = isFirst && able.length === 1 ? "canary" : `stage ${number}`;
     running.session.announce(`${title} of ${name}: ${listNames(able, context)}`);

@@ -93,7 +93,7 @@ export class StepWatch {
     const hurry = watchMs > 0 ? this.#findHurry(stage, order, passed) : undefined;
     if (hurry !== undefined) this.#open = { nodes: stage.nodes, endMs };
     else this.#hasWatched ||= listJudged(stage, passed).length > 0;
-    this.#owedMs = hurry === "proven fix" || hurry === "not mended" ? watchMs : 0;
+    this.#owedMs = hurry === "proven fix" || hurry === "not fixed" ? watchMs : 0;
     if (hurry === "proven fix") {
       const names = listNames(this.#listAwaitingFix(stage), context);
       this.#running.session.announce(
@@ -116,12 +116,12 @@ export class StepWatch {
   #findHurry(
     stage: JudgedStage,
     { waiting }: WatchOrder,
-    { unmended, deferred }: PassedStage,
-  ): "proven fix" | "not mended" | "later step" | undefined {
+    { unfixed, deferred }: PassedStage,
+  ): "proven fix" | "not fixed" | "later step" | undefined {
     const { step, ends, nodes } = stage;
-    const isFutile = nodes.every((node) => unmended.some((failure) => failure.node === node));
+    const isFutile = nodes.every((node) => unfixed.some((failure) => failure.node === node));
     if (this.#listAwaitingFix(stage).length > 0) return "proven fix";
-    if (isFutile && waiting.length > 0) return "not mended";
+    if (isFutile && waiting.length > 0) return "not fixed";
     if (deferred.length > 0) return "later step";
     if (ends === "step" && this.#running.judge.findAwaitedStep(step) > step) return "later step";
     return undefined;

@@ -1,10 +1,10 @@
 /**
- * Ends a failed deployment that has mended members. An abort would return them to a version that fails, so only
+ * Ends a failed deployment that has fixed members. An abort would return them to a version that fails, so only
  * the other members roll back. The deployment stays unfinished, and a repeated command continues it.
  * @module
  */
-import { isReversibleHarm } from "../../operations/deployments/judge/mended.ts";
-import type { MendedMembers } from "../../operations/deployments/judge/situation.ts";
+import { isReversibleHarm } from "../../operations/deployments/judge/fixed_members.ts";
+import type { FixedMembers } from "../../operations/deployments/judge/situation.ts";
 import { listRolledBack } from "../../operations/deployments/record.ts";
 import { sortNames } from "../../model/views/name_list.ts";
 import type { Recovery } from "../../operations/deployments/recovery.ts";
@@ -23,16 +23,16 @@ import { findUnrecovered, withUnrecovered } from "./verified_rollback.ts";
 export async function stopTransaction(
   running: RunningDeployment & { readonly turn: number },
   { cause, from }: AbortOrder,
-  found: MendedMembers | undefined,
+  found: FixedMembers | undefined,
 ): Promise<boolean> {
   const { session, session: { context }, steps, turn } = running;
-  const mended = found ?? findEarlierFix(running, from);
-  if (mended === undefined) return false;
-  const fix = steps[mended.step]!;
+  const fixed = found ?? findEarlierFix(running, from);
+  if (fixed === undefined) return false;
+  const fix = steps[fixed.step]!;
   const recoveries = new Map<string, Recovery>();
   const withdrawn: string[] = [];
-  for (const step of steps.slice(Math.min(turn, mended.step)).toReversed()) {
-    const except = steps.indexOf(step) <= mended.step ? mended.nodes : [];
+  for (const step of steps.slice(Math.min(turn, fixed.step)).toReversed()) {
+    const except = steps.indexOf(step) <= fixed.step ? fixed.nodes : [];
     const stage = await step.withdraw(running, { except });
     if (stage === undefined) continue;
     const { name, versions } = step.plan;
@@ -41,7 +41,7 @@ export async function stopTransaction(
     const stored = { name, versions: { ...versions, stage } };
     recoveries.set(name, await awaitRollback(session, stored, returning));
   }
-  const reach = { step: mended.step, changed: withdrawn };
+  const reach = { step: fixed.step, changed: withdrawn };
   const unrecovered = await findUnrecovered(running, recoveries, reach);
   const elsewhere = unrecovered.filter(({ node }) => !withdrawn.includes(node));
   // An abort restores the state at the start, so it cannot end a failure of that state.
@@ -59,7 +59,7 @@ export async function stopTransaction(
       not_rolled_back: lasting,
     };
   }
-  const keepers = sortNames(new Set([...mended.nodes, ...fix.keepers]));
+  const keepers = sortNames(new Set([...fixed.nodes, ...fix.keepers]));
   const version = fix.keepers.length > 0 ? "a fixed version" : "this version";
   warn(
     context,
@@ -74,7 +74,7 @@ export async function stopTransaction(
 function findEarlierFix(
   { session, steps }: RunningDeployment,
   from: number,
-): MendedMembers | undefined {
+): FixedMembers | undefined {
   const undone = listRolledBack(session.deployment, from);
   const step = steps.findLastIndex((it) => it.keepers.length > 0 && undone.includes(it.plan.name));
   return step < 0 ? undefined : { step, nodes: [] };

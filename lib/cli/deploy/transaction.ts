@@ -151,7 +151,7 @@ export class DeployTransaction {
       await this.#fail(running, error);
       return error instanceof DeploymentUnverified ? "incomplete" : "failed";
     }
-    this.#noteUnmended(judge.unmended);
+    this.#noteUnfixed(judge.unfixed);
     const result = await this.#commit(running).catch((error) => this.#report(error));
     const commitEnd = summarizeCommit(result, this.records);
     if (commitEnd || deployment.isRollback) await session.write({ commitEnd });
@@ -263,7 +263,7 @@ export class DeployTransaction {
   }
 
   /** Records the members that a rollback has gone past. */
-  #noteUnmended(failures: readonly DeployFailure[]): void {
+  #noteUnfixed(failures: readonly DeployFailure[]): void {
     const findStep = ({ schedule }: DeployFailure) =>
       this.#steps.find(({ plan }) => plan.name === schedule) ?? this.#steps[this.#turn]!;
     for (const [step, own] of Map.groupBy(failures, findStep)) {
@@ -419,9 +419,9 @@ export class DeployTransaction {
     if (error instanceof DeploymentFailed) {
       this.#report(error);
       const failing = new Set(error.failures.map(({ node }) => node));
-      this.#noteUnmended(running.judge.unmended.filter(({ node }) => !failing.has(node)));
+      this.#noteUnfixed(running.judge.unfixed.filter(({ node }) => !failing.has(node)));
       const order = { ...error, cause: describeCause(error.failures) };
-      if (await stopTransaction({ ...running, turn: this.#turn }, order, error.mended)) return;
+      if (await stopTransaction({ ...running, turn: this.#turn }, order, error.fixed)) return;
       return await this.#abort(running, order);
     }
     if (!(error instanceof EndedElsewhere || (error instanceof Overtaken && !error.isPaused))) {

@@ -18,7 +18,7 @@ const BATCH = checkBatch({
   id: ID,
   body: encodeBody({
     type: "checks",
-    checks: [checkNamed("a", { action: "mend a" }), checkNamed("there", { action: "mend there" })],
+    checks: [checkNamed("a", { action: "fix a" }), checkNamed("there", { action: "fix there" })],
   }),
 });
 const ACCEPTED: BatchAccepted = {
@@ -75,7 +75,7 @@ Deno.test("an action is started when the journal has answered, and not before", 
   });
   journal.answer();
   await settle();
-  assertEquals(host.shells.map(({ command }) => command), ["mend a"]);
+  assertEquals(host.shells.map(({ command }) => command), ["fix a"]);
   host.shells[0]?.end();
   await settle();
   journal.answer();

@@ -55,7 +55,7 @@ Deno.test("the round-trip time of a member is remembered between messages", () =
   pair.network.cutPackets(pair.b.host.address);
   pair.a.send("b", messageOf(500));
   pair.pass(10);
-  pair.network.mend();
+  pair.network.heal();
   pair.pass(100);
   assertEquals([pair.a.results.length, pair.b.delivered.length], [2, 2], "sent again after 60 ms");
 });

@@ -76,8 +76,8 @@ class Run {
       () => pair.network.cutStreams(node.host.address),
       () => pair.network.cutPackets(node.host.address),
       () => pair.network.cut(node.host.address, this.#other(node).host.address),
-      () => pair.network.mend(),
-      () => pair.network.mend(),
+      () => pair.network.heal(),
+      () => pair.network.heal(),
       () => this.#pause(node),
       () => this.#setQuality(),
       () => this.#replay(node),
@@ -131,7 +131,7 @@ class Run {
   /** The network is whole again, and all know all: every message ends, and new ones are delivered. */
   settle(): void {
     const { pair } = this;
-    pair.network.mend();
+    pair.network.heal();
     pair.network.quality = { loss: 0, delayMs: 5, jitterMs: 5, duplicate: 0 };
     for (const node of pair.nodes) {
       node.peer = {};

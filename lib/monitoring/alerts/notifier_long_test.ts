@@ -34,7 +34,7 @@ Deno.test("a check alerts at its second failing run, once, and recovers once", a
   assertEquals(await world.after(59_000), []);
   assertEquals(await world.after(16_000), [FIRING]);
   assertEquals(await world.after(3 * MINUTE), []);
-  n0.mend("c0");
+  n0.fix("c0");
   assertEquals(await world.after(2 * MINUTE), [RESOLVED]);
 });
 
@@ -70,7 +70,7 @@ Deno.test("a further member is told of, also one that had recovered", async () =
     assertEquals(await world.after(2 * MINUTE), [
       `[CRITICAL, UPDATE] base/c0 fails on n0, n1: ${MISSING}`,
     ]);
-    n1.mend("c0");
+    n1.fix("c0");
     assertEquals(await world.after(2 * MINUTE), []);
   }
 });
@@ -79,7 +79,7 @@ Deno.test("a flapping check is one message, and one when it is steady", async ()
   using world = await started({ size: 1, flags: "-every 30s" });
   const [n0] = world.daemons;
   for (let run = 0; run < 20; run++) {
-    n0[run % 2 ? "mend" : "break"]("c0");
+    n0[run % 2 ? "fix" : "break"]("c0");
     await nextRun(world, n0);
   }
   assertEquals(world.web.take().length, 1);
@@ -105,7 +105,7 @@ Deno.test("reminders follow at the receiver's interval", async () => {
   assertEquals(await world.after(12 * MINUTE), [FIRING, reminder, reminder]);
 });
 
-Deno.test("a resumed schedule reminds of nothing that was mended in its pause", async () => {
+Deno.test("a resumed schedule reminds of nothing that was fixed in its pause", async () => {
   using world = await started({ size: 1, checks: repaired("c0"), receiver: { repeat: "5m" } });
   const [n0] = world.daemons;
   n0.machine.repairHelps = false;
@@ -237,7 +237,7 @@ Deno.test("a receiver that was down gets all in order, and stops the heartbeat m
   n0.break("c0");
   await world.after(2 * MINUTE);
   web.requests.length = 0;
-  n0.mend("c0");
+  n0.fix("c0");
   await world.after(2 * MINUTE);
   const [{ queued, error }] = n0.daemon.notifier.receivers();
   assertEquals([queued, web.beats], [1, []]);
@@ -278,7 +278,7 @@ for (const recoversFirst of [true, false]) {
     const failOnce = async (name: string) => {
       n0.break(name);
       await world.pass(MINUTE);
-      n0.mend(name);
+      n0.fix(name);
       await world.pass(MINUTE);
     };
     if (recoversFirst) await failOnce("c0");
@@ -287,7 +287,7 @@ for (const recoversFirst of [true, false]) {
     await failOnce("c1");
     n2.break("c0");
     await world.pass(MINUTE);
-    n2.mend("c0");
+    n2.fix("c0");
     world.heal();
     await world.pass(2 * MINUTE);
     const states = world.web.notifications.flatMap(({ alerts }) => alerts)

@@ -204,7 +204,7 @@ Deno.test("the history has each change once, and survives a restart", async () =
     (await events(n3, { nodes: ["n1"] })).filter((line) => line !== "n1 started"),
     [...changes, "n1 failed", "n1 returned"],
   );
-  assertMatch((await n0.gcheck("history -nodes n2 -v")).stdout, /^ {2}\| mended/m);
+  assertMatch((await n0.gcheck("history -nodes n2 -v")).stdout, /^ {2}\| fixed/m);
   assertEquals(await events(n0, { sinceMs: Math.floor(n0.host.clock.wallMs()) }), []);
 });
 
@@ -212,7 +212,7 @@ Deno.test("a flapping check is one event until it is steady", async () => {
   using world = await running(1, "-every 1s");
   const [n0] = world.daemons;
   for (let run = 0; run < 60; run++) {
-    n0[run < 30 && run % 2 ? "break" : "mend"]("motd");
+    n0[run < 30 && run % 2 ? "break" : "fix"]("motd");
     await nextRun(world, n0);
   }
   const recorded = await events(n0, { check: "base/motd" });

@@ -7,7 +7,7 @@
  * 1. Which reports can be judged (`member_states.ts`), and what they say (`findings.ts`).
  * 2. Which failures a later step may end (`open_failures.ts`).
  * 3. Which failures count (`verdict.ts`).
- * 4. If one does, which members must keep their version (`mended.ts`).
+ * 4. If one does, which members must keep their version (`fixed_members.ts`).
  * @module
  */
 import { describeAbsence } from "./absences.ts";
@@ -18,7 +18,7 @@ import {
   readState,
   type ReportState,
 } from "./judge/member_states.ts";
-import { findMended } from "./judge/mended.ts";
+import { findFixedMembers } from "./judge/fixed_members.ts";
 import { finishesFirst, listPossibleFixes, trackOpenFailures } from "./judge/open_failures.ts";
 import type {
   DeployDecision,
@@ -68,8 +68,8 @@ export function next(recorded: Deployment, situation: Situation): DeployDecision
       ...lost.map(({ lastStep = step }) => lastStep),
       ...new Set(counting.flatMap((failure) => listSuspectedSteps(failure, deployment, step))),
     );
-    const mended = findMended(deployment, situation, { failures, from });
-    return { type: "abort", failures, from, mended, mayRecover };
+    const fixed = findFixedMembers(deployment, situation, { failures, from });
+    return { type: "abort", failures, from, fixed, mayRecover };
   }
 
   const missing = findMissingEvidence(deployment, situation);
@@ -77,8 +77,8 @@ export function next(recorded: Deployment, situation: Situation): DeployDecision
   if (waits.length > 0) return { type: "wait", waits };
   if (missing.waits.length > 0) return { type: "wait", waits: missing.waits };
   if (missing.losses.length > 0) {
-    const mended = findMended(deployment, situation, { failures: [], from: step });
-    return { type: "unverified", failures: missing.losses, mended };
+    const fixed = findFixedMembers(deployment, situation, { failures: [], from: step });
+    return { type: "unverified", failures: missing.losses, fixed };
   }
 
   const running = deployment.open.filter((each) => spansStep(each, step));
@@ -101,7 +101,7 @@ export function next(recorded: Deployment, situation: Situation): DeployDecision
     warnings: warnings.map(withoutMember),
     outside: certain.map(withoutMember),
     doubtful: doubtful.map(withoutMember),
-    unmended: (verdicts.unmended ?? []).filter(isInFile).map(withoutMember),
+    unfixed: (verdicts.unfixed ?? []).filter(isInFile).map(withoutMember),
     open: deployment.open,
   };
 }
@@ -121,7 +121,7 @@ function mayChangeVerdict(
     return isUp && !!running?.some((it) => isJudged(deployment, it));
   }
   const isFailing = counting.some((failure) => failure.node === node);
-  // It may turn out to be mended.
+  // It may turn out to be fixed.
   if (part === "stage" && report && broken?.has(node) && !isFailing) return true;
   if (counting.some(({ schedule }) => schedule === steps[step]?.schedule)) return false;
   // The others may fail because it is being changed, or is out of service.

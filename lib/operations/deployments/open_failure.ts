@@ -1,5 +1,5 @@
 /**
- * An _open failure_ is a check that a deployment has broken, and that a later step of it must mend. The record
+ * An _open failure_ is a check that a deployment has broken, and that a later step of it must fix. The record
  * keeps it after that, because it ties those steps together for a rollback.
  * @module
  */

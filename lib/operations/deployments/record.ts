@@ -74,7 +74,7 @@ export interface Observers {
   readonly nodes: readonly string[];
 }
 
-/** A member's abort that concerns only some members, because the deployment has mended the others. */
+/** A member's abort that concerns only some members, because the deployment has fixed the others. */
 export interface PartialAbort {
   readonly schedules: readonly string[];
   readonly nodes: readonly string[];
@@ -219,7 +219,7 @@ export function mayBreakAbsent({ steps, open = [] }: Deployment): boolean {
   return open.length > 0 || steps.some(({ secrets }) => secrets.length > 0);
 }
 
-/** Whether it has failed, and stays unfinished so that the members that it has mended keep their version. */
+/** Whether it has failed, and stays unfinished so that the members that it has fixed keep their version. */
 export function isStopped({ state, cause }: Deployment): boolean {
   return state === "running" && cause !== undefined;
 }
@@ -244,7 +244,7 @@ export function isJudged(deployment: Deployment, schedule: string): boolean {
  * Whether a step may end a failure in a schedule. A file sets up first what the later schedules need. A rollback
  * has another order, and the siblings have none.
  */
-export function mayMend(deployment: Deployment, step: number, schedule: string): boolean {
+export function mayFix(deployment: Deployment, step: number, schedule: string): boolean {
   const index = findStepIndex(deployment, schedule);
   return index < 0 ? isJudged(deployment, schedule) : index >= step || !!deployment.isRollback;
 }

@@ -7,6 +7,7 @@ import {
   boolean,
   type Codec,
   count,
+  encodedAs,
   list,
   oneOf,
   optional,
@@ -111,7 +112,7 @@ export interface ScheduleProgress {
   /** Whether it has made a change that a rollback leaves in place, such as a migration. */
   readonly isIrreversible?: boolean | undefined;
   /** The old failures that have ended with this version, as `SCHEDULE/CHECK`. Absent in 0.9.0. */
-  readonly mended?: readonly string[] | undefined;
+  readonly fixed?: readonly string[] | undefined;
   /** As in `StagedChanges`. */
   readonly originals?: SavedOriginals | undefined;
   /** The failures that no further run can end, such as a repair that has failed or was refused. */
@@ -222,7 +223,7 @@ const REPORT = record<DeploymentReport>({
       lasting: REMARKS,
       failures: REMARKS,
     })),
-    mended: optional(list(TEXT)),
+    fixed: encodedAs("mended", optional(list(TEXT))),
   })),
   round: optional(count()),
   unfinished: optional(record({ round: count(), schedules: list(SCHEDULE_NAME) })),

@@ -13,7 +13,7 @@ const CHECK: Check = {
   name: "a",
   type: "file_exists",
   fields: { path: "/a" },
-  action: "mend a",
+  action: "fix a",
   actionTimeoutMs: 1000,
 };
 const BATCH = checkBatch({ body: encodeBody({ type: "checks", checks: [CHECK] }) });
@@ -52,13 +52,13 @@ function bench(options: { signer?: string; file?: "none" } = {}) {
   return { trail, records, logged, disk, time };
 }
 
-const STARTED = { event: "action_started", check: "a", command: "mend a" } as const;
+const STARTED = { event: "action_started", check: "a", command: "fix a" } as const;
 const ENDED = { ...STARTED, event: "action_ended", outcome: "exit 3" } as const;
 
 Deno.test("a batch and its action are recorded, with the signer where there is one", () => {
   const { trail, records } = bench({ signer: "alice" });
   const of = { ...OF_BATCH, signer: "alice" };
-  const action = { check: "a", command: "mend a" };
+  const action = { check: "a", command: "fix a" };
   trail.accepted(BATCH, ACCEPTED);
   trail.starting(BATCH);
   trail.ofRun(BATCH).before(STARTED);

@@ -14,7 +14,7 @@ const KNOWN = [
   { name: "process_running", runs: { program: "own" } },
 ];
 
-function policy(flags: Partial<PolicyFlags>, text = "mend a\n") {
+function policy(flags: Partial<PolicyFlags>, text = "fix a\n") {
   const readRulesFile = (path: string) => {
     if (path === "absent") throw new UsageError("absent is not there");
     return text;
@@ -28,10 +28,10 @@ Deno.test("flags that are not given restrict nothing", () => {
 });
 
 Deno.test("each flag restricts what it names, and says so", () => {
-  assertMatch(policy({ noActions: true }).refusal("mend a") ?? "", /\(-no-actions\)/);
+  assertMatch(policy({ noActions: true }).refusal("fix a") ?? "", /\(-no-actions\)/);
   const some = policy({ allowActionsFile: "file" });
-  assertEquals(some.refusal("mend a"), undefined);
-  assertMatch(some.refusal("mend b") ?? "", /-allow-actions/);
+  assertEquals(some.refusal("fix a"), undefined);
+  assertMatch(some.refusal("fix b") ?? "", /-allow-actions/);
   const types = policy({ checkTypes: ["file_exists"] });
   assertEquals(types.checkTypeAllowed("file_exists"), true);
   assertEquals(types.checkTypeAllowed("file_contains"), false);

@@ -10,7 +10,7 @@ Deno.test("a policy allows what no flag restricts", () => {
 
 Deno.test("a policy compares commands whole", () => {
   const allowedActions = parseAllowedCommands(
-    "# mend\n\nservice nginx restart\r\n touch a\nb \t\nc\\ \n  \n",
+    "# fix\n\nservice nginx restart\r\n touch a\nb \t\nc\\ \n  \n",
     {
       source: "f",
     },
@@ -25,7 +25,7 @@ Deno.test("a policy compares commands whole", () => {
     ["b", true],
     ["c\\", false],
     ["", false],
-    ["# mend", false],
+    ["# fix", false],
   ];
   for (const [command, allowed] of cases) {
     assertEquals(policy.refusal(command) === undefined, allowed, command);

@@ -212,7 +212,7 @@ Deno.test("refusals are on record, and the policy is the flags'", () => {
   const id = BATCH.id;
   trust.refused({ type: "batch_refused", batchId: id, origin: "o", from: "f", reason: "why" });
   assertStringIncludes(audit[0] ?? "", '"event":"batch_refused"');
-  assertEquals(trust.policy.refusal("mend"), "this node runs no actions (-no-actions)");
+  assertEquals(trust.policy.refusal("fix"), "this node runs no actions (-no-actions)");
 });
 
 Deno.test("a flag that names a check type that this version lacks does not start a node", () => {

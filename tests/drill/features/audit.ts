@@ -8,7 +8,7 @@ import { addSchedule } from "./trust.ts";
 
 const CONTROLS = Array.from({ length: 400 }, (_, index) => `control_${index}`);
 
-/** Its findings are warnings, and are never mended. */
+/** Its findings are warnings, and are never fixed. */
 export function audit(lab: Lab): Feature {
   const checks = CONTROLS.map((name) => [name, {
     type: "file_exists",

@@ -48,7 +48,7 @@ export function deploys(lab: Lab): Feature {
       lab.note(`release "${bad}" reaches ${findCanary()?.name}, and its client dies`);
       await client.stop("SIGKILL");
     },
-    mend() {
+    fix() {
       wanted = "good 2";
       return deploy();
     },

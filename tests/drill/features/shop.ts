@@ -1,5 +1,5 @@
 /**
- * Critical checks without a repair, which the drill breaks and mends.
+ * Critical checks without a repair, which the drill breaks and fixes.
  * @module
  */
 import { sample } from "../../../lib/gossip/batches/sample.ts";
@@ -15,14 +15,14 @@ const CHECKS = Array.from({ length: 12 }, (_, index) => `service_${index}`);
 /** A check fails on three members, so on at least one that is up at the next calm. */
 export function shop(lab: Lab): Feature {
   let broken: { member: Member; name: string; failure: Failure }[] = [];
-  const mend = (chosen: typeof broken) => {
+  const fix = (chosen: typeof broken) => {
     for (const { member, name, failure } of chosen) {
       Deno.writeTextFileSync(member.file(name), "");
       failure.untilMs ??= Date.now();
     }
     broken = broken.filter((each) => !chosen.includes(each));
     for (const [name, group] of Map.groupBy(chosen, ({ name }) => name)) {
-      lab.note(`shop/${name} is mended on ${group.map(({ member }) => member.name).join(", ")}`);
+      lab.note(`shop/${name} is fixed on ${group.map(({ member }) => member.name).join(", ")}`);
     }
   };
   return {
@@ -39,7 +39,7 @@ export function shop(lab: Lab): Feature {
     },
     disturb(round, random) {
       const name = CHECKS[round % CHECKS.length]!;
-      mend(broken.filter((each) => each.name === name || random.chance(0.8)));
+      fix(broken.filter((each) => each.name === name || random.chance(0.8)));
       const members = sample(lab.members, 3, random);
       lab.note(`shop/${name} breaks on ${members.map((member) => member.name).join(", ")}`);
       for (const member of members) {
@@ -51,6 +51,6 @@ export function shop(lab: Lab): Feature {
         Deno.removeSync(member.file(name));
       }
     },
-    mend: () => mend(broken),
+    fix: () => fix(broken),
   };
 }

@@ -153,7 +153,7 @@ Deno.test(`one client patches and watches two distant sites, one behind NAT${bec
     assertEquals(patchedSites(), "shop shop eu eu eu eu");
     await watched(/^shop: not reached: .*\nINCOMPLETE +1 of 2 clusters, .*$(?![^])/m);
 
-    await network.mend(link);
+    await network.heal(link);
     await watched(/^shop\/n1, shop\/n2 +base\/up +fail[^]*\nFAIL +2 clusters, .*$(?![^])/m);
     await inOps("kill $(cat watch.pid)");
     assertMatch(await gcheck("-cluster all patch"), /^shop\/n1, shop\/n2:\n.*2 -> 3\n[^]*exit 0$/m);

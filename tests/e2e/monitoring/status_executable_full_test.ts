@@ -35,8 +35,8 @@ Deno.test("status and history survive a killed collector, a restart of all, and 
       },
       data: { type: "file_exists", path: cluster.path("data-{{node.name}}") },
     });
-    const mend = (name: string) => Deno.writeTextFileSync(cluster.path(`data-${name}`), "");
-    for (const name of [...cluster.names, "n04"]) mend(name);
+    const fix = (name: string) => Deno.writeTextFileSync(cluster.path(`data-${name}`), "");
+    for (const name of [...cluster.names, "n04"]) fix(name);
     assertStringIncludes(await gcheck(cluster.origin, "status", 3), "there is no schedule");
     await cluster.together();
     await gcheck(cluster.origin, `schedule add base -file ${file} -every 1s`);
@@ -85,7 +85,7 @@ Deno.test("status and history survive a killed collector, a restart of all, and 
     });
 
     await t.step("a new node is in the status, and has that of the others", async () => {
-      mend(victim);
+      fix(victim);
       const added = await cluster.add("n04");
       await eventually(async () => {
         assertEquals(await gcheck(added, "status"), "PASS  5 nodes answered: 10 passed\n");

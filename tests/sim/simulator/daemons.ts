@@ -142,7 +142,7 @@ export class DaemonWorld implements Disposable {
 
   /** Restores all links. */
   heal(): void {
-    this.network.mend();
+    this.network.heal();
   }
 
   /** Lets time pass. Rejects with what a bug in a daemon has thrown. */
@@ -396,7 +396,7 @@ export class WorldDaemon {
   }
 
   /** Makes checks pass on its machine. */
-  mend(...checks: string[]): void {
+  fix(...checks: string[]): void {
     for (const name of checks) this.machine.broken.delete(name);
   }
 

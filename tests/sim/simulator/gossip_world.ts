@@ -116,7 +116,7 @@ export class GossipWorld implements Disposable {
     this.tell(node.name);
   }
 
-  /** Cuts all links of a node, until the network is mended. */
+  /** Cuts all links of a node, until the network is healed. */
   cutOff(node: GossipNode): void {
     this.network.cutStreams(node.host.address);
     this.network.cutPackets(node.host.address);

@@ -1,5 +1,5 @@
 /**
- * The machine of a simulated daemon: checks that a test breaks and mends, and repairs that take
+ * The machine of a simulated daemon: checks that a test breaks and fixes, and repairs that take
  * virtual time and outlive the daemon that started them.
  * @module
  */
@@ -47,7 +47,7 @@ export interface Repair {
   endMs: number;
 }
 
-/** A `FakeHost` on which the command `repair NAME` mends a check. A test ends all other commands. */
+/** A `FakeHost` on which the command `repair NAME` fixes a check. A test ends all other commands. */
 export class WorldMachine extends FakeHost {
   /** The names of the checks that fail. */
   readonly broken = new Set<string>();
@@ -60,9 +60,9 @@ export class WorldMachine extends FakeHost {
   readonly repairs: Repair[] = [];
   /** How long a repair takes, unless its timeout is shorter. */
   repairMs: () => number = () => 1_000;
-  /** Whether a repair mends its check. */
+  /** Whether a repair fixes its check. */
   repairHelps = true;
-  /** Is called when a repair has mended a check. */
+  /** Is called when a repair has fixed a check. */
   onRepaired: (check: string) => void = () => {};
   /** Is called whenever a check runs. */
   onChecked: (check: string) => void = () => {};
@@ -134,7 +134,7 @@ export class WorldMachine extends FakeHost {
       this.#running.delete(options.id);
       const helps = end.type === "exited" && this.repairHelps;
       if (helps && this.broken.delete(name)) this.onRepaired(name);
-      resolve({ end, output: helps ? "mended\n" : "", droppedBytes: 0 });
+      resolve({ end, output: helps ? "fixed\n" : "", droppedBytes: 0 });
     };
     const takesMs = this.repairMs();
     time.after(

@@ -140,7 +140,7 @@ export class VirtualNetwork {
 
   /**
    * Loses larger packets between a host and others, as a tunnel does that sends no ICMP. A connection
-   * stalls at its first such segment. `Infinity` ends that; `mend` does not.
+   * stalls at its first such segment. `Infinity` ends that; `heal` does not.
    */
   limitPackets(host: Address, others: readonly Address[], maxBytes: number): void {
     for (const key of others.flatMap((other) => [link(host, other), link(other, host)])) {
@@ -177,7 +177,7 @@ export class VirtualNetwork {
   }
 
   /** Restores everything that was cut. */
-  mend(): void {
+  heal(): void {
     this.#cut.clear();
     this.#cutPackets.clear();
     this.#cutStreams.clear();

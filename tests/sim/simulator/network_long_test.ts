@@ -116,7 +116,7 @@ Deno.test("a cut that ends delays a connection, and loses packets", async () => 
   socket.send(b.address, new Uint8Array([1]));
   await near.write(new Uint8Array([1]));
   await network.schedule.passSettled(2_000);
-  network.mend();
+  network.heal();
   socket.send(b.address, new Uint8Array([2]));
   near.close();
   assertEquals(await until(readAll(far)), [1]);

@@ -126,7 +126,7 @@ export class WorldService {
   #load(texts: string | undefined): void {
     this.loaded = texts;
     if (texts === undefined || texts.includes("sick")) this.member.break("answers");
-    else this.member.mend("answers");
+    else this.member.fix("answers");
     const isDeaf = texts?.includes("deaf");
     this.member.callsPass = ({ method }) => !isDeaf || method !== "members.connect_back";
   }

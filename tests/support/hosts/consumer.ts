@@ -15,7 +15,7 @@ const KEYS = [0, 1];
 const PORTS = { store: 7071, printer: 7072, linked: 7073 };
 const PARAMETERS = ["ip_forward", "conf.lo.forwarding", "conf.all.accept_redirects"];
 
-/** The failures that a repair may not mend, and must name. */
+/** The failures that a repair may not fix, and must name. */
 const EXCUSED =
   /sshd refuses the home|cannot log in; add "locked|is currently used by process|printer.socket can start it again/;
 

@@ -122,7 +122,7 @@ export class TestNetwork implements AsyncDisposable {
   }
 
   /** Ends a cut. */
-  async mend(cut: Cut): Promise<void> {
+  async heal(cut: Cut): Promise<void> {
     await this.#nft([`delete element ip faults cuts { ${cutElements(cut)} }`]);
   }
 

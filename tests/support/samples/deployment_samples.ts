@@ -97,7 +97,7 @@ export const DEPLOYMENT_SAMPLES: {
         repairs: 1,
         isRepairing: true,
         hasRestarted: true,
-        mended: ["app/answers"],
+        fixed: ["app/answers"],
         isIrreversible: true,
         failures: FAILURES,
         rollback: {

@@ -213,9 +213,9 @@ Deno.test("-v on a terminal cuts nothing, and fits its width", async () => {
 });
 
 Deno.test("a terminal does not show how the shell of an action was started", async () => {
-  const output = "gossipcheck-action: 1: eval: mend: not found";
+  const output = "gossipcheck-action: 1: eval: fix: not found";
   const status = member([failure({ type: "exited", code: 127 }, output)]);
-  assertStringIncludes((await gcheck("status", status, TERMINAL)).stdout, ": sh: mend: not found");
+  assertStringIncludes((await gcheck("status", status, TERMINAL)).stdout, ": sh: fix: not found");
   assertStringIncludes((await gcheck("status", status)).stdout, output);
 });
 

@@ -55,7 +55,7 @@ Deno.test("each member has an alert of its own, which any sender ends", async ()
   n3.break("a");
   assertEquals(await world.after(30_000), ["firing: a n3"]);
   n0.kill();
-  n2.mend("a");
+  n2.fix("a");
   assertEquals(await world.after(70_000), [
     "firing: gossipcheck_member_failed n0",
     "resolved: a n2",
@@ -86,7 +86,7 @@ Deno.test("an open alert goes on under the cluster-name of a reload", async () =
   await n0.reload({ clusterName: "prod" });
   assertEquals(await world.after(70_000), ["firing: a n1", "it continues with other labels: a n1"]);
   assertEquals(world.firing().map(({ labels }) => labels.cluster), ["prod"]);
-  n1.mend("a");
+  n1.fix("a");
   assertEquals(await world.after(30_000), ["resolved: a n1"]);
 });
 
@@ -97,7 +97,7 @@ Deno.test("a pause, a silence and a member that is off are no recovery, also aft
   assertEquals((await world.after(30_000)).length, 3);
   await n0.gcheck("silence add -nodes n1 -for 1h");
   await n2.shutDown();
-  n0.mend("a");
+  n0.fix("a");
   await n0.start();
   assertEquals(await world.after(40_000), ["resolved: a n0"]);
   await n1.gcheck("schedule pause base");
@@ -125,7 +125,7 @@ Deno.test("an alert of version 0.2.0 is kept while it holds, and then ended", as
   world.alerts.set(labelKey(alert), alert);
   await n0.start();
   assertEquals(await world.after(TIMEOUT_MS + 10_000), []);
-  n1.mend("a");
+  n1.fix("a");
   assertEquals(await world.after(30_000), ["resolved: a n1", "resolved: a undefined"]);
 });
 
@@ -143,7 +143,7 @@ Deno.test("a sender that cannot know does not post again what another one has en
   n0.break("a");
   assertEquals(await world.after(30_000), ["firing: a n0"]);
   world.partition([n2]);
-  n0.mend("a");
+  n0.fix("a");
   const events = await world.after(200_000);
   assertEquals(events.filter((each) => each.includes(" a ")), ["resolved: a n0"]);
 });

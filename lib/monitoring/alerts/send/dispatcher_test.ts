@@ -98,7 +98,7 @@ for (const answer of [400, 503]) {
     status = 200;
     n1.break("a");
     await world.pass(100_000);
-    n1.mend("a");
+    n1.fix("a");
     await world.pass(40_000);
     assertEquals(world.web.notifications.map(({ alerts }) => alerts[0].state), [
       "firing",

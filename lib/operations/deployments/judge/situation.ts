@@ -44,7 +44,7 @@ export interface LaterStep {
 }
 
 /** The members that fail with the version before a step, and work with the step's own. */
-export interface MendedMembers {
+export interface FixedMembers {
   readonly step: number;
   readonly nodes: readonly string[];
 }
@@ -100,7 +100,7 @@ export type DeployDecision =
   | {
     readonly type: "unverified";
     readonly failures: readonly DeployFailure[];
-    readonly mended: MendedMembers | undefined;
+    readonly fixed: FixedMembers | undefined;
   }
   | {
     readonly type: "abort";
@@ -108,7 +108,7 @@ export type DeployDecision =
     /** The index of the first step to roll back. */
     readonly from: number;
     /** These members must keep their version. */
-    readonly mended: MendedMembers | undefined;
+    readonly fixed: FixedMembers | undefined;
     /** Whether all the failures are older than their fix, which may need a moment to show. */
     readonly mayRecover: boolean;
   }
@@ -124,8 +124,8 @@ export type DeployDecision =
     readonly outside: readonly DeployFailure[];
     /** New failures on unchanged members that may have another cause. */
     readonly doubtful: readonly DeployFailure[];
-    /** The failures of broken members that the change has not mended. */
-    readonly unmended: readonly DeployFailure[];
+    /** The failures of broken members that the change has not fixed. */
+    readonly unfixed: readonly DeployFailure[];
     /** The new value of the record's `open`. */
     readonly open: readonly OpenFailure[];
   };

@@ -13,7 +13,7 @@ export type FailureVerdict =
   | "old version"
   | "awaits step"
   | "awaits members"
-  | "unmended"
+  | "unfixed"
   | "counts";
 
 /** What is known of one failure. */
@@ -40,7 +40,7 @@ export function judgeFailure(facts: FailureFacts): FailureVerdict {
   if (facts.hasLaterStep) return "awaits step";
   if (facts.isOfLateMember) return "awaits members";
   if (facts.hasUnfixedMembers && !facts.refutesFix) return "awaits members";
-  if (facts.mayBeLocal && facts.goesForward) return "unmended";
+  if (facts.mayBeLocal && facts.goesForward) return "unfixed";
   return "counts";
 }
 
@@ -57,14 +57,14 @@ export function readFacts(
   const hit = new Set(due.flatMap(({ nodes }) => nodes));
   const hasBrokenLeft = pending.some((node) => broken.has(node) || hit.has(node));
   const isFixProven = due.some((each) => each.isFixProven);
-  const hasMended = members.some((member) => findProgress(member, schedule)?.mended?.length);
-  // Only the inspection after a stage shows which of its members are mended.
-  const goesForward = isRollback || awaited !== undefined || (hasMended && hasBrokenLeft);
+  const hasFixed = members.some((member) => findProgress(member, schedule)?.fixed?.length);
+  // Only the inspection after a stage shows which of its members are fixed.
+  const goesForward = isRollback || awaited !== undefined || (hasFixed && hasBrokenLeft);
   const regressed = members.filter(({ report }) => report?.regressions.some((it) => !it.isNew));
   const hasOthers = pending.length > 0 ||
     members.filter((it) => hasVersion(it, schedule)).length > 1;
   // One broken member does not refute a fix that others can try.
-  const trustsFix = hasMended || (regressed.length <= 1 && hasOthers);
+  const trustsFix = hasFixed || (regressed.length <= 1 && hasOthers);
   return (failure) => {
     const { node, member, isNew } = failure;
     const index = findStepIndex(deployment, failure.schedule);

@@ -11,7 +11,7 @@ Deno.test("a failure counts unless a whole reason excuses it", () => {
     [["isOfLateMember", "refutesFix"], "awaits members"],
     [["mayBeLocal"], "counts"],
     [["goesForward"], "counts"],
-    [["mayBeLocal", "goesForward"], "unmended"],
+    [["mayBeLocal", "goesForward"], "unfixed"],
   ];
   for (const [facts, verdict] of rows) {
     assertEquals(judgeFailure(Object.fromEntries(facts.map((fact) => [fact, true]))), verdict);

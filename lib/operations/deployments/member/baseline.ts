@@ -39,13 +39,13 @@ export interface ScheduleBaseline {
   /** The checks that did not run, such as for their `only_if`. Absent in a baseline of 0.8.0. */
   readonly skipped?: readonly string[] | undefined;
   /** Absent in a baseline of 0.9.0. */
-  readonly mended?: readonly MendedCheck[] | undefined;
+  readonly fixed?: readonly FixedCheck[] | undefined;
   /** Whether the deployment may have caused its failures, whose end then proves no fix. Absent in 0.10.0. */
   readonly isLate?: boolean | undefined;
 }
 
 /** A lasting failure that has ended after a change. */
-export interface MendedCheck {
+export interface FixedCheck {
   readonly check: string;
   /** The schedule of that change. Absent once the check has failed again, since the pass was luck. */
   readonly by?: string | undefined;
@@ -63,9 +63,9 @@ export const BASELINES: Codec<readonly ScheduleBaseline[]> = list(row<ScheduleBa
   warned: optional(NAMES),
   withWarnings: optional(boolean),
   skipped: optional(NAMES),
-  mended: optional(
+  fixed: optional(
     list(
-      row<MendedCheck>({ check: text({ max: CHECK_NAME_MAX_BYTES }), by: optional(SCHEDULE_NAME) }),
+      row<FixedCheck>({ check: text({ max: CHECK_NAME_MAX_BYTES }), by: optional(SCHEDULE_NAME) }),
     ),
   ),
   isLate: trailing(boolean),
@@ -132,31 +132,31 @@ export function withPasses(
 }
 
 /** The baseline after an inspection of a member whose last change was that of the schedule `by`. */
-export function withMended(
+export function withFixed(
   baseline: ScheduleBaseline,
   results: readonly CheckResult[],
   { by, checks }: { readonly by: string; readonly checks: readonly Check[] },
 ): ScheduleBaseline {
   if (baseline.isLate) return baseline;
-  const mended = new Map(baseline.mended?.map((each) => [each.check, each]));
+  const fixed = new Map(baseline.fixed?.map((each) => [each.check, each]));
   const failing = new Set(
     results.filter((it) => !isAtMostWarning(it.outcome)).map((it) => it.check),
   );
-  // A service that runs again, and does not answer, is not mended.
+  // A service that runs again, and does not answer, is not fixed.
   const works = (check: string) =>
     !failing.has(check) &&
     failing.isDisjointFrom(findWaiting(checks, [check], { inGroups: false }));
   let isChanged = false;
   for (const { check, outcome } of results) {
-    const known = mended.get(check);
+    const known = fixed.get(check);
     const hasEnded = !known && isSuccess(outcome) && baseline.lasting.includes(check) &&
       works(check);
     const hasRelapsed = known?.by === by && !works(check);
     if (!hasEnded && !hasRelapsed) continue;
-    mended.set(check, hasEnded ? { check, by } : { check });
+    fixed.set(check, hasEnded ? { check, by } : { check });
     isChanged = true;
   }
-  return isChanged ? { ...baseline, mended: [...mended.values()] } : baseline;
+  return isChanged ? { ...baseline, fixed: [...fixed.values()] } : baseline;
 }
 
 /** The names of the checks that have a warning. */

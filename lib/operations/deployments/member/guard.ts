@@ -115,18 +115,18 @@ export class UnattendedGuard {
 
   async #abort(
     deployment: Deployment,
-    { failures, from, mended }: DeployDecision & { readonly type: "abort" },
+    { failures, from, fixed }: DeployDecision & { readonly type: "abort" },
     members: readonly Participant[],
   ): Promise<void> {
     const { store, replication, log, schedules } = this.#host;
     const { id, steps, partialAbort } = deployment;
-    const withdrawn = steps.slice(mended?.step).map(({ schedule }) => schedule);
+    const withdrawn = steps.slice(fixed?.step).map(({ schedule }) => schedule);
     const staged = new Set(
       withdrawn.flatMap((name) => this.#host.catalog.findStage(name)?.nodes ?? []),
     );
-    const unmended = members.map(({ node }) => node)
-      .filter((node) => staged.has(node) && !mended?.nodes.includes(node));
-    if (mended && unmended.length === 0) return;
+    const unfixed = members.map(({ node }) => node)
+      .filter((node) => staged.has(node) && !fixed?.nodes.includes(node));
+    if (fixed && unfixed.length === 0) return;
     await replication.refresh();
     // A renewal, a commit or another member's abort replaces the object.
     if (store.get(id) !== deployment || schedules.isStopping) return;
@@ -134,8 +134,8 @@ export class UnattendedGuard {
     log.write("warn", "deployment_aborted", `rolling back an abandoned deployment: ${cause}`, {
       id,
     });
-    if (mended) {
-      const nodes = [...partialAbort?.nodes ?? [], ...unmended];
+    if (fixed) {
+      const nodes = [...partialAbort?.nodes ?? [], ...unfixed];
       return await store.abortPartly(id, { schedules: withdrawn, nodes }, cause);
     }
     const rolledBack = listRolledBack(deployment, from);

@@ -19,7 +19,7 @@ import {
   hasChanges,
   isIgnored,
   mayBreakAbsent,
-  mayMend,
+  mayFix,
 } from "../record.ts";
 import type { NewFailure, OldFailure, ReportQuery, Sighting } from "../report.ts";
 import {
@@ -28,7 +28,7 @@ import {
   makeBaseline,
   type ScheduleBaseline,
   selectJudged,
-  withMended,
+  withFixed,
   withPasses,
 } from "./baseline.ts";
 import { type DeploymentHost, sleep } from "./host.ts";
@@ -171,10 +171,10 @@ export class Inspector {
     return hasRun || !schedules.isNew(catalog.get(name)!, check);
   }
 
-  /** As `ScheduleProgress.mended`. */
-  listMended(by: string): string[] {
-    return this.#baselines.values().flatMap(({ schedule, mended = [] }) =>
-      mended.filter((each) => each.by === by).map(({ check }) => nameCheck({ schedule, check }))
+  /** As `ScheduleProgress.fixed`. */
+  listFixed(by: string): string[] {
+    return this.#baselines.values().flatMap(({ schedule, fixed = [] }) =>
+      fixed.filter((each) => each.by === by).map(({ check }) => nameCheck({ schedule, check }))
     ).take(FAILURES_MAX).toArray();
   }
 
@@ -202,7 +202,7 @@ export class Inspector {
     { hasRepaired }: { readonly hasRepaired: boolean },
   ): NewFailure[] {
     const { name } = schedule;
-    const { failing = [], lasting = [], flaky = [], mended = [] } = this.#baselines.get(name) ?? {};
+    const { failing = [], lasting = [], flaky = [], fixed = [] } = this.#baselines.get(name) ?? {};
     const failed = results.filter(({ outcome }) => !isAtMostWarning(outcome));
     // A failed repair of old drift must not keep back the change of another schedule.
     const isBystander = !this.isStaged(schedule) && hasChanges(this.#deployment);
@@ -219,7 +219,7 @@ export class Inspector {
         // The baseline of a retry has the damage of the try before it.
         const isOpen = this.#isOpen(name, check);
         // A fix must last.
-        const hasRelapsed = hasRepaired && mended.some((each) => each.check === check);
+        const hasRelapsed = hasRepaired && fixed.some((each) => each.check === check);
         // A check is skipped because another one fails, and that one decides.
         const isOld = outcome.status === "skipped" ||
           (!isOpen && !hasRelapsed && excused.includes(check));
@@ -294,7 +294,7 @@ export class Inspector {
       const isReplaced = this.#host.catalog.get(name)?.entry !== schedule.entry && !hasRepaired;
       if (isReplaced || this.#host.schedules.isStopping) return { failures: [], warnings: [] };
       this.#notePasses(name, probed.results);
-      this.#noteMended(schedule, results);
+      this.#noteFixed(schedule, results);
       const warning = this.#findWarnings(schedule, probed.results);
       const warnings = warning.filter(({ check, isNew }) =>
         isNew || warnedBefore.includes(check) || this.#warned.has(`${name}/${check}`)
@@ -356,7 +356,7 @@ export class Inspector {
     this.#passes.set(schedule, passes);
   }
 
-  #noteMended({ name, definition: { checks } }: Schedule, results: readonly CheckResult[]): void {
+  #noteFixed({ name, definition: { checks } }: Schedule, results: readonly CheckResult[]): void {
     const known = this.#baselines.get(name);
     const changed = this.#deployment.steps.flatMap((it) =>
       this.#host.catalog.get(it.schedule) ?? []
@@ -365,8 +365,8 @@ export class Inspector {
     if (known === undefined || changed === undefined) return;
     // The reason for a rollback may show in any schedule.
     const step = findStepIndex(this.#deployment, changed.name);
-    if (!this.#deployment.isRollback && !mayMend(this.#deployment, step, name)) return;
-    const baseline = withMended(known, results, { by: changed.name, checks });
+    if (!this.#deployment.isRollback && !mayFix(this.#deployment, step, name)) return;
+    const baseline = withFixed(known, results, { by: changed.name, checks });
     this.#baselines.set(name, baseline);
     if (baseline !== known) void this.store();
   }

@@ -197,7 +197,7 @@ export class Reporter {
       isRepairing: repairing.size > 0,
       hasRestarted: services.length > 0 || changed.some(hasOwnAction),
       drain: this.#readDrain(name),
-      mended: isHarmed ? [] : this.#inspector.listMended(name),
+      fixed: isHarmed ? [] : this.#inspector.listFixed(name),
       isIrreversible: changed.some((it) =>
         isIrreversible(it, schedule?.versions.present?.checks ?? [])
       ),
@@ -298,8 +298,8 @@ export class Reporter {
     const check = [...this.#runs.of(name).repairs.keys()].at(-1);
     if (state !== "failed" || check === undefined || isWithdrawn) return [];
     const summary = "the member stays drained";
-    // The old version would not return a mended member to service either.
-    const isNew = this.#inspector.listMended(name).length > 0;
+    // The old version would not return a fixed member to service either.
+    const isNew = this.#inspector.listFixed(name).length > 0;
     return [{ schedule: name, check, reason: `${summary}: ${failure}`, summary, isNew }];
   }
 

@@ -5,7 +5,7 @@ import { memoryInUseBytes } from "../../../support/heap.ts";
 
 Deno.test("each of 2000 equal repairs that wait takes less than 4 KiB", () => {
   const locks = new RepairLocks();
-  const check = { name: "a", type: "file_exists", fields: { path: "/a" }, action: "mend" };
+  const check = { name: "a", type: "file_exists", fields: { path: "/a" }, action: "fix" };
   const { signal } = new AbortController();
   const requests = Array.from({ length: 2_000 }, () => locks.request(check, {}));
   const before = memoryInUseBytes();

@@ -83,7 +83,7 @@ async function useLimitedLinks(cluster: FaultCluster): Promise<void> {
     "sent by the one on TCP alone": await batches.send(cluster.node("n19")),
   };
   await cluster.assertAllHome(sent, { timeoutMs: PATIENCE_MS });
-  for (const cut of cuts) await network.mend(cut);
+  for (const cut of cuts) await network.heal(cut);
 }
 
 async function splitAndJoin(cluster: FaultCluster): Promise<void> {
@@ -106,7 +106,7 @@ async function splitAndJoin(cluster: FaultCluster): Promise<void> {
   await healed;
   const own = Object.values({ ...early, ...late }).flatMap((batch) => batches.runs(batch));
   assertEquals(own.length, 4 * NODES / 2, "each side ran its own batches");
-  await network.mend(cut);
+  await network.heal(cut);
   const endedMs = performance.now();
   await cluster.assertAllHome({ ...early, ...late }, { timeoutMs: PATIENCE_MS });
   print(

@@ -41,7 +41,7 @@ Deno.test("batches and actions are on record: who sent and signed them, and how 
   const failing = { type: "file_exists", path: "/nowhere/at/all" };
   const file = cluster.writeChecks("checks.json", {
     passes: { type: "file_exists", path: "/etc/hosts" },
-    mends: { ...failing, action: `exit 3 # ${UNSAFE}` },
+    fixes: { ...failing, action: `exit 3 # ${UNSAFE}` },
     hangs: { ...failing, action: "sleep 100", action_timeout: "100ms" },
   });
   await node.gcheck([`-file=${file}`, "check"]);
@@ -56,16 +56,16 @@ Deno.test("batches and actions are on record: who sent and signed them, and how 
       ...of,
       runs_here: true,
       runsHere: true,
-      checks: ["passes", "mends", "hangs"],
+      checks: ["passes", "fixes", "hangs"],
     },
   ]);
   const byCheck = (check: string) => lines.filter((line) => line["check"] === check);
-  const mends = { ...of, check: "mends", command: `exit 3 # ${UNSAFE}` };
+  const fixes = { ...of, check: "fixes", command: `exit 3 # ${UNSAFE}` };
   const hangs = { ...of, check: "hangs", command: "sleep 100" };
   assertEquals(byCheck("passes"), []);
-  assertEquals(byCheck("mends"), [
-    { event: "action_started", ...mends },
-    { event: "action_ended", ...mends, outcome: "exit 3" },
+  assertEquals(byCheck("fixes"), [
+    { event: "action_started", ...fixes },
+    { event: "action_ended", ...fixes, outcome: "exit 3" },
   ]);
   assertEquals(byCheck("hangs"), [
     { event: "action_started", ...hangs },

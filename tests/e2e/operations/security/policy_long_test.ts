@@ -20,28 +20,28 @@ function failing(action: string) {
 Deno.test("each node obeys its own flags, and the results say what it refused", async () => {
   await using cluster = new TestCluster();
   const allowed = cluster.path("allowed");
-  Deno.writeTextFileSync(allowed, "# mend it\necho mended\n");
+  Deno.writeTextFileSync(allowed, "# fix it\necho fixed\n");
   await cluster.add("free");
   await cluster.add("checks-only", { flags: ["-no-actions"] });
   await cluster.add("listed", { flags: [`-allow-actions=${allowed}`] });
   await cluster.add("no-processes", { flags: ["-checks=file_exists,file_contains"] });
   await cluster.together();
   const answer = await cluster.check(cluster.writeChecks("checks.json", {
-    listed: failing("echo mended"),
-    unlisted: failing("echo mended; echo more"),
+    listed: failing("echo fixed"),
+    unlisted: failing("echo fixed; echo more"),
     process: { type: "process_running", path: "/" },
   }));
   const ends = (node: string) =>
     ["listed", "unlisted"].map((check) => answer.result(node, check)?.action);
   const shown = (node: string) => ends(node).map((end) => JSON.stringify(end));
   for (const node of ["free", "no-processes"]) {
-    for (const text of shown(node)) assertMatch(text, /"mended\\n/);
+    for (const text of shown(node)) assertMatch(text, /"fixed\\n/);
   }
   for (const text of shown("checks-only")) {
     assertStringIncludes(text, "this node runs no actions (-no-actions)");
   }
   const [listed, unlisted] = shown("listed");
-  assertMatch(listed ?? "", /"mended\\n"/);
+  assertMatch(listed ?? "", /"fixed\\n"/);
   assertStringIncludes(unlisted ?? "", "the command is not in this node's -allow-actions file");
   for (const node of ["free", "checks-only", "listed"]) {
     assertEquals(answer.result(node, "process")?.status, "pass");
@@ -191,12 +191,12 @@ Deno.test("a node that may start no process still decides checks of files", asyn
   const answer = await cluster.check(cluster.writeChecks("checks.json", {
     hosts: { type: "file_exists", path: "/etc/hosts" },
     kernel: { type: "file_exists", path: "/proc/version" },
-    mended: failing("echo no"),
+    fixed: failing("echo no"),
   }));
   assertEquals(answer.result("n00", "hosts")?.status, "pass");
   const kernel = answer.result("n00", "kernel");
   assert(kernel?.status === "error", "what only a helper process could see is not decided");
-  assertStringIncludes(JSON.stringify(answer.result("n00", "mended")), "-no-actions");
+  assertStringIncludes(JSON.stringify(answer.result("n00", "fixed")), "-no-actions");
 });
 
 Deno.test("the threat model says of every permission what it is for, and of none that is not asked for", () => {

@@ -20,7 +20,7 @@ const BATCH: Request = {
         name: "absent",
         type: "file_exists",
         fields: { path: "/absent" },
-        action: "mend",
+        action: "fix",
         actionTimeoutMs: 60_000,
       }],
     }),

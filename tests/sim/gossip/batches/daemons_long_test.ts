@@ -69,16 +69,16 @@ Deno.test("five daemons run a client's batch and its actions once each, and repo
   const { world, daemons } = await cluster(1);
   using _ = world;
   for (const { machine } of daemons) machine.files.set("/there", "");
-  const asked = daemons[2]!.ask(batch("mend"));
+  const asked = daemons[2]!.ask(batch("fix"));
   await world.pass(5_000);
-  assertEquals(daemons.map(({ actions }) => actions), NAMES.map(() => ["mend"]));
-  for (const { machine } of daemons) machine.shells[0]?.end({ output: "mended" });
+  assertEquals(daemons.map(({ actions }) => actions), NAMES.map(() => ["fix"]));
+  for (const { machine } of daemons) machine.shells[0]?.end({ output: "fixed" });
   const replies = await world.until(asked, 10_000);
   assertEquals(replies[0]?.type, "accepted");
   assertEquals(replies.at(-1), { type: "settled" });
   assertEquals(described(replies), everyNode(["there pass", "absent fail exit 0"]));
   for (const results of resultsOf(replies).values()) {
-    assertEquals(results[1]?.action?.output, "mended");
+    assertEquals(results[1]?.action?.output, "fixed");
   }
 
   const [members] = await world.until(daemons[4]!.ask({ type: "members" }), 1_000);
@@ -114,7 +114,7 @@ Deno.test("a daemon that is killed while an action runs starts nothing again, an
   const { world, daemons } = await cluster(3);
   using _ = world;
   const victim = daemons[1]!;
-  const asked = daemons[0]!.ask(batch("mend"));
+  const asked = daemons[0]!.ask(batch("fix"));
   await world.pass(5_000);
   for (const daemon of daemons) if (daemon !== victim) daemon.machine.shells[0]?.end();
   victim.kill();
@@ -126,7 +126,7 @@ Deno.test("a daemon that is killed while an action runs starts nothing again, an
   assertEquals(b, ["there fail", "absent fail interrupted"]);
   assertEquals(Object.keys(others), ["a", "c", "d", "e"]);
   await world.pass(120_000);
-  assertEquals(daemons.map(({ actions }) => actions), NAMES.map(() => ["mend"]));
+  assertEquals(daemons.map(({ actions }) => actions), NAMES.map(() => ["fix"]));
   assert(victim.logged.some(({ event }) => event === "batches_interrupted"));
 });
 
@@ -135,7 +135,7 @@ Deno.test("an origin that is killed keeps what it has, gets the rest, and answer
   using _ = world;
   const origin = daemons[0]!;
   let batchId = "";
-  const asked = origin.ask(batch("mend"), {
+  const asked = origin.ask(batch("fix"), {
     onReply: (reply) => {
       if (reply.type === "accepted") batchId = reply.batchId;
     },
@@ -152,7 +152,7 @@ Deno.test("an origin that is killed keeps what it has, gets the rest, and answer
   await world.pass(30_000);
   const replies = await world.until(origin.ask({ type: "results", batchId }), 1_000);
   assertEquals(described(replies), everyNode(["there fail", "absent fail exit 0"]));
-  assertEquals(daemons.map(({ actions }) => actions), NAMES.map(() => ["mend"]));
+  assertEquals(daemons.map(({ actions }) => actions), NAMES.map(() => ["fix"]));
 });
 
 Deno.test("a client without the daemon's token is refused", async () => {
@@ -170,7 +170,7 @@ Deno.test("a client without the daemon's token is refused", async () => {
 Deno.test("a daemon that is stopped lets its action end, reports and leaves", async () => {
   const { world, daemons } = await cluster(6);
   using _ = world;
-  const asked = daemons[0]!.ask(batch("mend"));
+  const asked = daemons[0]!.ask(batch("fix"));
   await world.pass(5_000);
   const stopped = daemons[4]!.stop({ graceMs: 10_000 });
   await world.pass(1_000);
@@ -189,7 +189,7 @@ Deno.test("the same seed gives the same run of whole daemons, another seed anoth
   const trace = async (seed: number): Promise<string> => {
     const { world, daemons } = await cluster(seed);
     using _ = world;
-    const asked = daemons[0]!.ask(batch("mend"));
+    const asked = daemons[0]!.ask(batch("fix"));
     await world.pass(5_000);
     for (const { machine } of daemons) machine.shells[0]?.end();
     const replies = await world.until(asked, 10_000);

@@ -13,7 +13,7 @@ async function fleet(downMs = (_name: string) => 20_000) {
     each.break("patch");
     each.machine.onRepaired = () => {
       each.break("nginx");
-      world.network.schedule.after(downMs(each.name), () => each.mend("nginx"));
+      world.network.schedule.after(downMs(each.name), () => each.fix("nginx"));
     };
   }
   await world.pass(5_000);
@@ -71,7 +71,7 @@ Deno.test("a member that fails stops the roll-out, stays drained and alerts", as
   const [{ node }, second] = world.repairs;
   assertEquals([status, second], [1, undefined]);
   const failed = world.daemons.find(({ name }) => name === node);
-  failed.mend("nginx");
+  failed.fix("nginx");
   failed.cutPower();
   await failed.start();
   await world.pass(60_000);
@@ -114,12 +114,12 @@ Deno.test("no stage takes down the last healthy member, whatever its last run sa
   using world = await fleet();
   const [n0, n1, n2] = world.daemons;
   n1.break("nginx");
-  n1.mend("patch");
+  n1.fix("patch");
   const line = `${GUARD} -max-failures 1 -nodes n1,n2 -file c.json check`;
   const { status, stdout } = await n0.gcheck(line, { file });
   assertStringIncludes(stdout, "no member of the target is healthy by schedule web outside of n2");
   assertEquals([status, world.repairs], [1, []]);
-  n1.mend("nginx");
+  n1.fix("nginx");
   await n0.gcheck(`resume ${/^batch (\w+)/.exec(stdout)[1]}`);
   assertEquals(world.repairs.map(({ node }) => node), [n2.name]);
 

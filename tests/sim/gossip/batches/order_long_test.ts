@@ -104,7 +104,7 @@ Deno.test("a batch runs beside one that has not ended, and after one that has en
   assert(world.nowMs < 15_000);
   world.partition([c]);
   await world.pass(30_000);
-  world.network.mend();
+  world.network.heal();
   await world.pass(40_000);
   await world.send(b, change("next 10"));
   await world.pass(30_000);
@@ -160,7 +160,7 @@ Deno.test("a node waits a bounded time for a batch that it cannot get, says so, 
   ]);
   world.crash(c);
   await c.start();
-  world.network.mend();
+  world.network.heal();
   await world.pass(90_000);
   assertEquals(["a", "b", "c"].map((node) => world.started(node)), [["v1", "v2"], ["v2"], ["v2"]]);
   const { outcome } = (await partOf(world, a, first, "c")).results[0]!;
@@ -252,12 +252,12 @@ for (const seed of [1, 2, 3]) {
         world.crash(victim);
         crashed.add(victim.name);
       } else if (fault === 1) world.partition([victim]);
-      else if (fault === 2) world.network.mend();
+      else if (fault === 2) world.network.heal();
       const repair = change(`fix${index} ${below(3_000)}`, { wait: false, recheckMs: 1_000 });
       await world.until(Promise.all(origins.map((origin) => origin.ask(repair))), 30_000);
       await world.send(origins[below(2)]!, change(`${version} ${below(3_000)}`));
     }
-    world.network.mend();
+    world.network.heal();
     for (const victim of victims) if (!victim.host.running) await victim.start();
     await world.pass(150_000);
 

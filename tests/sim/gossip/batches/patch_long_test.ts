@@ -145,7 +145,7 @@ Deno.test("a finding that is accepted after a reboot keeps no lease", async () =
   await world.passUntil(() => world.repairs.length === 1, MINUTE, 500);
   await world.pass(2_000);
   await first.shutDown();
-  first.mend("kernel");
+  first.fix("kernel");
   await first.start();
   second.break("kernel");
   await origin.gcheck("schedule run patch");

@@ -10,7 +10,7 @@ Deno.test("any member shows the phases of a roll-out, each while it lasts", asyn
   n1.machine.repairMs = () => 10_000;
   n1.machine.onRepaired = () => {
     n1.break("nginx");
-    world.network.schedule.after(10_000, () => n1.mend("nginx"));
+    world.network.schedule.after(10_000, () => n1.fix("nginx"));
   };
   await world.pass(5_000);
   const sent = await n0.gcheck("-drain 10s -healthy web -nodes n1 -no-wait -file c.json check", {

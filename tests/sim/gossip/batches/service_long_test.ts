@@ -19,7 +19,7 @@ async function fleet(size, seed = 1) {
     each.machine.onRepaired = (name) => {
       if (name === "nginx") return;
       each.break("nginx");
-      world.network.schedule.after(world.downMs, () => each.mend("nginx"));
+      world.network.schedule.after(world.downMs, () => each.fix("nginx"));
     };
   }
   await world.pass(5_000);
@@ -77,7 +77,7 @@ Deno.test("a canary that breaks or dies after it has passed stops the roll-out",
     );
     assertEquals([status, changed(world)], [1, [canary.name]]);
     assertEquals([(await n0.gcheck(`resume ${id}`)).status, world.repairs.length], [1, 1]);
-    if (harm === "break") canary.mend("nginx");
+    if (harm === "break") canary.fix("nginx");
     else await n0.gcheck(`maintenance start -nodes ${canary.name} -for 1h`);
     assertEquals([(await n0.gcheck(`resume ${id}`)).status, world.repairs.length], [0, 3]);
   }
@@ -152,13 +152,13 @@ Deno.test("a schedule drains one member at a time, also over a reboot", async ()
   const first = named(world, changed(world)[0]);
   await world.pass(1_000);
   first.cutPower();
-  first.mend("patch");
+  first.fix("patch");
   first.break("nginx");
   await world.pass(3_000);
   await first.start();
   await world.pass(40_000);
   assertEquals([drained(world), world.repairs.length], [[first.name], 1]);
-  first.mend("nginx");
+  first.fix("nginx");
   await world.pass(8 * MINUTE);
   assertEquals([balancer, drained(world), world.repairs.length], [{ lost: 0, fewest: 2 }, [], 3]);
   // Neither the drained member nor the wait for its lease alerts.
@@ -179,7 +179,7 @@ Deno.test("a member that fails after a scheduled repair stays drained, alerts an
   assertStringIncludes(world.web.take().join(), "schedule web did not pass within 1m: nginx");
 
   // A later run that passes ends the drain. The repair of the next member does not help.
-  first.mend("nginx");
+  first.fix("nginx");
   for (const { machine } of world.daemons) machine.repairHelps = false;
   await n0.gcheck("schedule run patches");
   await world.pass(3 * MINUTE);
@@ -196,7 +196,7 @@ Deno.test("a schedule does not drain the last healthy member, and refuses what c
   using world = await fleet(2);
   const [n0, n1] = world.daemons;
   n1.break("nginx");
-  n1.mend("patch");
+  n1.fix("patch");
   await n0.addSchedule("patches", `-every 1h ${GUARD}`, PATCH.file);
   await world.pass(MINUTE);
   assertStringIncludes(
@@ -204,7 +204,7 @@ Deno.test("a schedule does not drain the last healthy member, and refuses what c
     "no other member of the target is healthy",
   );
   assertEquals([drained(world), changed(world)], [[], []]);
-  n1.mend("nginx");
+  n1.fix("nginx");
   await world.pass(2 * MINUTE);
   assertEquals([drained(world), changed(world)], [[], ["n0"]]);
 

@@ -112,7 +112,7 @@ Deno.test("a daemon with a slow disk stores everything before it ends", async ()
   for (const name of ["a", "slow"]) await world.add(name);
   await world.pass(10_000);
   const [a, slow] = world.daemons as [WorldDaemon, WorldDaemon];
-  const asked = a.ask(batch("mend"));
+  const asked = a.ask(batch("fix"));
   await world.pass(1_000);
   for (const { machine } of world.daemons) machine.shells[0]?.end();
   slow.disk.commitMs = COMMIT_MS;

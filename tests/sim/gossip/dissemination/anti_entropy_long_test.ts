@@ -72,7 +72,7 @@ Deno.test("a node that was cut off in the burst has the batch a probe interval a
     // Longer than anybody tries to push the batch or to announce it.
     await world.pass(6_000);
     assertEquals(world.running.filter((node) => !node.dissemination.hasSeen(id)), [away]);
-    world.network.mend();
+    world.network.heal();
     assertLess(await untilAllHave(id, world), HEALED_MS, `seed ${seed}`);
   }
 });

@@ -65,7 +65,7 @@ Deno.test("what nobody heard of by the end of a batch's life is waited for no lo
   await world.pass(20_000);
   assertEquals(origin.states(id).n3, "skipped:expired");
   assertEquals(origin.of("batch_settled").length, 1);
-  world.network.mend();
+  world.network.heal();
   await world.pass(120_000);
   assertEquals(world.runs(id), [1, 1, 1, 0]);
 });
@@ -97,7 +97,7 @@ Deno.test("batches sent on both sides of a partition reach the other when it hea
   await world.pass(60_000);
   assertEquals(world.runs(ids[0]!), [1, 1, 1, 1, 1, 1, 0, 0, 0, 0, 0, 0]);
   assertEquals(world.runs(ids[1]!), [0, 0, 0, 0, 0, 0, 1, 1, 1, 1, 1, 1]);
-  world.network.mend();
+  world.network.heal();
   await world.passUntil(() => left.allDone(ids[0]!) && right.allDone(ids[1]!), 90_000);
   ids.forEach((id) => assertEquals(world.runs(id), Array(12).fill(1)));
 });

@@ -97,7 +97,7 @@ Deno.test("nodes that nobody could reach in the burst get the batch in the secon
   const { id } = await world.node(0).submit();
   await world.pass(15_000);
   assertEquals(cutOff.runs.get(id), undefined);
-  world.network.mend();
+  world.network.heal();
   await world.passUntil(() => world.node(0).allDone(id), 60_000);
   assertEquals(world.runs(id), Array(10).fill(1));
 });

@@ -274,7 +274,7 @@ Deno.test("a member whose tags change before it heard of the batch is not waited
   world.tell(changed.name);
   assertEquals(world.node(0).states(id)[changed.name], "skipped:not_targeted");
   assertEquals(world.node(0).of("batch_settled").length, 1);
-  world.network.mend();
+  world.network.heal();
   await world.pass(60_000);
   assertEquals(world.runs(id), [1, 1, 1, 0]);
 });

@@ -54,7 +54,7 @@ Deno.test("a download continues at another member if its source dies, and after 
   await world.pass(5_000);
   world.cutOff(slow);
   await world.pass(20_000);
-  world.network.mend();
+  world.network.heal();
   await world.pass(10_000);
   origin.kill();
   world.setState(origin, "dead");
@@ -76,7 +76,7 @@ for (const [release, state] of [["this", "cancelled"], ["the last", "skipped:can
         await world.pass(20);
         origin.machine.cancel(id);
         await world.pass(cutMs);
-        world.network.mend();
+        world.network.heal();
         await world.pass(MINUTE);
         const what = `${bytes} bytes, ${cutMs} ms`;
         assertEquals(away.runs.size, 0, what);
@@ -97,7 +97,7 @@ Deno.test("a download that is cancelled at any point runs nothing, also if the c
     world.cutOff(slow);
     origin.machine.cancel(id);
     await world.pass(12_000);
-    world.network.mend();
+    world.network.heal();
     await world.passUntil(() => origin.allDone(id), 2 * MINUTE);
     assertEquals(slow.runs.size, 0);
   }
@@ -126,7 +126,7 @@ Deno.test("a member that runs an expired batch learns of its cancellation from a
   world.setState(origin, "dead");
   world.node(1).kill();
   world.node(1).start();
-  world.network.mend();
+  world.network.heal();
   await world.passUntil(() => wasCancelledAt(away), 25_000);
 });
 
@@ -136,7 +136,7 @@ Deno.test("a restarted origin sends the cancellation of an expired batch to a me
   world.setState(away, "dead");
   origin.kill();
   origin.start();
-  world.network.mend();
+  world.network.heal();
   world.setState(away, "alive");
   await world.passUntil(() => wasCancelledAt(away), 1_000);
 });
@@ -145,7 +145,7 @@ Deno.test("a cancellation can be repeated, through any member", async () => {
   for (const through of [0, 1]) {
     const { world, away, id } = await cancelWhileAway(WITHOUT_ASKING);
     using _ = world;
-    world.network.mend();
+    world.network.heal();
     await world.pass(MINUTE);
     assert(!wasCancelledAt(away));
     world.node(through).machine.cancel(id);

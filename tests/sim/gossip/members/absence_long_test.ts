@@ -148,7 +148,7 @@ Deno.test("a roll-out that is resumed leaves out a member that was forgotten", a
     file,
   );
   const [batch] = (stdout + stderr).match(/\b[0-9A-Z]{26}\b/);
-  for (const node of world.daemons) node.mend("gate");
+  for (const node of world.daemons) node.fix("gate");
   const [, first] = stdout.match(/^(n\d) +gate/m);
   const retired = world.daemons.findLast(({ name }) => name !== first);
   await retired.shutDown();

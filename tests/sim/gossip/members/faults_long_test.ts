@@ -42,7 +42,7 @@ Deno.test("two halves of a healed partition find each other within a minute", as
     world.network.partition([addresses.slice(0, 10), addresses.slice(10)]);
     await world.pass(180_000);
     assertEquals(nodes[0]!.membership.size, 10);
-    world.network.mend();
+    world.network.heal();
     const ms = await world.passUntil(() => world.converged(), { withinMs: 60_000 });
     assert(ms !== undefined, `not within a minute, seed ${seed}`);
   }
@@ -54,7 +54,7 @@ Deno.test("one that was cut off alone comes back by itself", async () => {
   world.network.partition([[lone!], others]);
   await world.pass(300_000);
   assertEquals(nodes[0]!.membership.size, 1);
-  world.network.mend();
+  world.network.heal();
   assert(await world.passUntil(() => world.converged(), { withinMs: 60_000 }) !== undefined);
 });
 
@@ -153,7 +153,7 @@ Deno.test("a member without UDP stays, and all notice; likewise one without TCP"
     const ms = await world.passUntil(noticed, { withinMs: 1_800_000 });
     assert(ms !== undefined, `${cut}: ${views().map((member) => member?.degraded)}`);
     assert(views().every((member) => member?.state === "alive"), cut);
-    world.network.mend();
+    world.network.heal();
     await world.pass(90_000);
     for (const node of nodes) assertEquals(node.sees("node-2")?.degraded, undefined);
   }

@@ -98,7 +98,7 @@ eachSeed("a member that was only cut off returns without a restart", async (worl
   world.network.partition([[x.host.address], others.map(({ host }) => host.address)]);
   await world.pass(60_000);
   assertEquals(await forget(world, a), "entry_put");
-  world.network.mend();
+  world.network.heal();
   await world.pass(90_000);
   await assertState(world, "abc", "alive");
   x.kill();

@@ -225,7 +225,7 @@ class Player {
     };
     await this.#sleep(unseenBy!.forMs);
     Object.assign(network, { carry, streamsPass });
-    network.mend();
+    network.heal();
   }
 
   #fillDisk(member: string, isFull: boolean): void {

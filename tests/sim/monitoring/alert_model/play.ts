@@ -425,7 +425,7 @@ class Player implements Disposable {
     if (!runs) return;
     const [next, rest] = [runs[0]!, runs.slice(1)];
     this.#outcomes.set(key, rest.endsWith("*") ? `${rest.slice(0, -1)}${next}*` : rest);
-    member[next === "p" ? "mend" : "break"](check);
+    member[next === "p" ? "fix" : "break"](check);
     this.#mild[next === "w" ? "add" : "delete"](key);
   }
 }

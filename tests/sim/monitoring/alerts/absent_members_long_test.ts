@@ -63,7 +63,7 @@ Deno.test("a halt after one failure names its member for a receiver with per_mem
   n1.machine.repairHelps = false;
   await n0.addSchedule("base", "-every 10s -max-failures 1", repaired("app"));
   assertEquals(await told(world, "brake"), ["firing n1"]);
-  n1.mend("app");
+  n1.fix("app");
   await n0.gcheck("schedule resume base");
   assertEquals(await told(world, "brake"), ["resolved n1"]);
 });
@@ -118,12 +118,12 @@ for (const [isRecovered, expected] of [[true, []], [false, ["resolved"]]]) {
     await world.pass(25_000);
     world.partition([first]);
     assertEquals(await told(world, "check"), ["firing"]);
-    if (isRecovered) other.mend("disk");
+    if (isRecovered) other.fix("disk");
     assertEquals(await told(world, "check"), isRecovered ? ["resolved"] : []);
     world.heal();
     world.web.reachable = () => true;
     assertEquals(await told(world, "check", 5 * MINUTE), []);
-    other.mend("disk");
+    other.fix("disk");
     assertEquals(await told(world, "check"), expected);
     other.break("disk");
     assertEquals(await told(world, "check"), ["firing"]);

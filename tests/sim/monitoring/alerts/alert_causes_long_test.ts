@@ -55,7 +55,7 @@ Deno.test("a check that is skipped for its dependency neither alerts nor recover
   assertEquals(await world.after(MINUTE), [FAILS.replaceAll("disk", "a")]);
   n2.break("disk");
   assertEquals(await world.after(MINUTE), [FAILS]);
-  n2.mend("disk");
+  n2.fix("disk");
   assertEquals(await world.after(MINUTE), ["[RESOLVED] base/disk no longer fails on n2"]);
 });
 
@@ -99,12 +99,12 @@ for (const [why, end] of Object.entries(ENDS)) {
 
 Deno.test("an alert that both sides of a partition have sent waits for the members of both", async () => {
   using world = await watched(4);
-  const [witness, away, other, mended] = world.daemons;
+  const [witness, away, other, fixed] = world.daemons;
   world.partition([witness, away]);
-  for (const member of [away, mended]) member.break("disk");
+  for (const member of [away, fixed]) member.break("disk");
   await world.pass(2 * MINUTE);
   // The ledger of the other side changes more often, and so wins.
-  for (const step of ["break", "mend", "break", "mend"]) {
+  for (const step of ["break", "fix", "break", "fix"]) {
     other[step]("disk");
     await world.pass(2 * MINUTE);
   }
@@ -116,9 +116,9 @@ Deno.test("an alert that both sides of a partition have sent waits for the membe
   }
   world.heal();
   await world.after(2 * MINUTE);
-  mended.mend("disk");
+  fixed.fix("disk");
   assertEquals((await world.after(2 * MINUTE)).filter((line) => line.includes("base/disk")), []);
-  away.mend("disk");
+  away.fix("disk");
   await away.start();
   assertMatch((await world.after(2 * MINUTE)).join(), /RESOLVED\] base\/disk/);
 });
@@ -134,7 +134,7 @@ Deno.test("a sender that loses its place after a partition hands over its alerts
   // The other side publishes its log last, so that copy wins.
   world.daemons.find((daemon) => daemon !== lone).break("cert");
   await world.pass(MINUTE);
-  lone.mend("disk");
+  lone.fix("disk");
   world.heal();
   await world.pass(20_000);
   lone.kill();
@@ -154,7 +154,7 @@ Deno.test("one side of a partition tells of no recovery of the other side", asyn
   world.partition(far);
   for (const daemon of near) await daemon.start();
   await world.pass(3 * MINUTE);
-  near[0].mend("disk");
+  near[0].fix("disk");
   const told = await world.after(3 * MINUTE);
   world.heal();
   told.push(...await world.after(3 * MINUTE));
@@ -209,7 +209,7 @@ Deno.test("a short failure in an outage of the receiver outlives the first sende
   };
   world.daemons[2].break("disk");
   await world.pass(14_000);
-  world.daemons[2].mend("disk");
+  world.daemons[2].fix("disk");
   await world.pass(30_000);
   world.daemons.find(({ name }) => name === senders[0]).kill();
   world.web.respond = () => ({ status: 200 });
@@ -245,7 +245,7 @@ for (const why of ["the check was removed", "a member that had it was forgotten"
     for (let round = 0; round < 2; round++) {
       world.daemons[2].break("disk");
       await world.after(40_000);
-      world.daemons[2].mend("disk");
+      world.daemons[2].fix("disk");
       await world.after(40_000);
     }
     world.daemons[2].break("disk");

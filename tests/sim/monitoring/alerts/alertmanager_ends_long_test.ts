@@ -20,7 +20,7 @@ Deno.test("an end does not lie in Alertmanager's future after a step of the cloc
   using world = await startFiring(1);
   const [n0] = world.daemons;
   n0.host.jumpClock({ wallMs: 3_600_000 });
-  n0.mend("disk");
+  n0.fix("disk");
   await world.pass(40_000);
   assertEquals(world.listChanges().map(({ fires }) => fires), [true, false]);
 });
@@ -28,7 +28,7 @@ Deno.test("an end does not lie in Alertmanager's future after a step of the cloc
 Deno.test("another sender ends an alert again that a late request has reopened", async () => {
   using world = await startFiring(3);
   const start = world.web.requests.findLast(({ body }) => body.includes("disk"));
-  world.daemons.at(-1).mend("disk");
+  world.daemons.at(-1).fix("disk");
   await world.passUntil(() => world.listChanges().length === 2, 60_000);
   await world.pass(10_000);
   // This sender would repeat the end by itself.

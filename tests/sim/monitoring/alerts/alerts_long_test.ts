@@ -6,7 +6,7 @@ import { Trial } from "../../trial.ts";
 
 const CHECKS = ["c0", "c1", "c2"];
 
-/** Breaks and mends checks on one of five members at random. */
+/** Breaks and fixes checks on one of five members at random. */
 async function churn(trial: Trial): Promise<void> {
   const { world } = trial;
   for (let count = 0; count < 5; count++) await trial.join();
@@ -16,7 +16,7 @@ async function churn(trial: Trial): Promise<void> {
   for (let step = 0; step < 12; step++) {
     for (const name of world.random.chance(0.4) ? CHECKS : []) {
       if (world.random.chance(0.5)) trial.break(first, `base/${name}`);
-      else trial.mend(first, `base/${name}`);
+      else trial.fix(first, `base/${name}`);
     }
     await world.pass(world.random.next() * 40_000);
   }

@@ -41,7 +41,7 @@ Deno.test("an audit crowds out neither another schedule nor its own last check",
   assertEquals((await n0.gcheck("status -output tap")).stdout.match(/^not ok/gm).length, 601);
 
   alertsOf(world);
-  n1.mend("front", ...names);
+  n1.fix("front", ...names);
   await world.pass(2 * MINUTE);
   const resolved = alertsOf(world).filter(({ state, ended }) => state === "resolved" && !ended);
   assertEquals(resolved.length, 402);

@@ -41,7 +41,7 @@ Deno.test("with 100%, a check passes while one member passes, and the others are
   assertEquals(await world.told(), ["firing"]);
   assertEquals((await world.status()).summary.failed, 3);
   assertEquals((await world.status("-nodes n1")).exit_status, 1);
-  n0.mend("backup");
+  n0.fix("backup");
   assertEquals(await world.told(), ["resolved"]);
   assertEquals((await world.status()).exit_status, 0);
 });
@@ -61,7 +61,7 @@ for (const flag of ["-fail-when", "-alert-when"]) {
     assertEquals(await told("schedule run base"), ["firing"]);
     (await world.add()).break("backup");
     assertEquals(await told(), []);
-    n0.mend("backup");
+    n0.fix("backup");
     assertEquals(await told("schedule run base"), ["resolved"]);
   });
 }
@@ -110,8 +110,8 @@ Deno.test("a roll-out counts the failures of its version, whichever member comes
   assertEquals(await rollOut("base", "2", "strict"), "new");
   n2.break("backup");
   assertEquals(await rollOut("c", "100%", "broken"), undefined);
-  n1.mend("backup");
-  assertEquals(await rollOut("c", "3", "mended"), "mended");
+  n1.fix("backup");
+  assertEquals(await rollOut("c", "3", "fixed"), "fixed");
 });
 
 Deno.test("failures beyond the details of a summary are accepted too", async () => {

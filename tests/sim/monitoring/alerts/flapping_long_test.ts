@@ -26,7 +26,7 @@ Deno.test("an open alert whose check begins to flap has one update, whoever send
   await world.pass(2 * MINUTE);
   // One passing run is too short to resolve the alert.
   let runs = 0;
-  n3.machine.onChecked = () => n3[++runs % 2 === 0 ? "break" : "mend"]("disk");
+  n3.machine.onChecked = () => n3[++runs % 2 === 0 ? "break" : "fix"]("disk");
   await world.pass(2 * MINUTE);
   const update = listSent("chat").at(-1);
   assertEquals(
@@ -41,7 +41,7 @@ Deno.test("an open alert whose check begins to flap has one update, whoever send
   for (const daemon of world.daemons.slice(0, 3)) await daemon.start();
   await world.pass(2 * MINUTE);
   n3.machine.onChecked = () => {};
-  n3.mend("disk");
+  n3.fix("disk");
   await world.pass(5 * MINUTE);
 
   for (const [name, node] of [["chat", undefined], ["pager", "n3"]]) {

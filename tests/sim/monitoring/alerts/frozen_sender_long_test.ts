@@ -13,11 +13,11 @@ Deno.test("a sender that wakes does not repeat what the others have told and end
   // The update for a further member waits for a minute.
   for (const daemon of world.daemons) daemon.break("cert", "disk");
   await world.pass(30_000);
-  first.mend("disk");
+  first.fix("disk");
   await world.pass(5_000);
   first.host.pause(150_000);
   await world.pass(90_000);
-  for (const daemon of world.daemons) daemon.mend("disk");
+  for (const daemon of world.daemons) daemon.fix("disk");
   await world.pass(59_000);
   assertMatch(world.web.take().join(), /UPDATE.*disk no longer fails/s);
   await world.pass(120_000);

@@ -37,7 +37,7 @@ Deno.test("a restart on a full disk is no recovery, and is not green", async () 
   await n1.start();
   assertEquals(await world.after(40_000), []);
   assertEquals((await n0.status()).members[1].standing, "unknown");
-  n1.mend("disk");
+  n1.fix("disk");
   assertEquals(await world.after(3 * MINUTE), [RESOLVED]);
 });
 
@@ -46,7 +46,7 @@ Deno.test("a member that passes and then dies has recovered", async () => {
   const [n0, n1] = world.daemons;
   n1.break("disk");
   assertEquals(await world.after(MINUTE), [FAILS]);
-  n1.mend("disk");
+  n1.fix("disk");
   while ((await n0.status()).members[1].standing !== "ok") await world.pass(100);
   n1.kill();
   assertEquals(aboutDisk(await world.after(2 * MINUTE)), [RESOLVED]);
@@ -71,7 +71,7 @@ Deno.test("an audit that fails everywhere takes no names from the alerts of othe
   assertEquals(aboutDisk(await world.after(MINUTE)), [
     FAILS.replace("n1", "4 members: n1, n2, n3, n4"),
   ]);
-  for (const daemon of failing) daemon.mend("disk");
+  for (const daemon of failing) daemon.fix("disk");
   assertEquals(aboutDisk(await world.after(30_000)), []);
   await leaving.start({ peers: [n0.peer] });
   assertMatch(aboutDisk(await world.after(MINUTE)).join(), /^\[RESOLVED\][^[]*$/);
@@ -82,7 +82,7 @@ Deno.test("a failure in an outage of the receiver outlives a restart of all send
   world.web.reachable = () => false;
   world.daemons[1].break("disk");
   await world.pass(MINUTE);
-  world.daemons[1].mend("disk");
+  world.daemons[1].fix("disk");
   await world.pass(MINUTE);
   for (const daemon of world.daemons) daemon.kill();
   world.web.reachable = () => true;
@@ -97,7 +97,7 @@ Deno.test("an alert whose sender loses its disk as it sends gets its end", async
   n1.break("disk");
   await world.passUntil(() => world.web.notifications.length > 0, 2 * MINUTE, 20);
   world.daemons.find(({ name }) => name === world.web.notifications[0].sender).wipe();
-  n1.mend("disk");
+  n1.fix("disk");
   assertEquals(aboutDisk(await world.after(2 * MINUTE)).at(-1), RESOLVED);
 });
 
@@ -113,7 +113,7 @@ Deno.test("a sender that returns does not repeat an incident that the others hav
     sender.kill();
     world.web.reachable = () => true;
     await world.pass(MINUTE);
-    n1.mend("disk");
+    n1.fix("disk");
     assertEquals(await world.after(2 * MINUTE), [FAILS, RESOLVED]);
     await sender.start();
     assertEquals(await world.after(3 * MINUTE), []);
@@ -135,7 +135,7 @@ for (const hold of ["", " -hold repairs"]) {
     assertEquals(await brakes(), ["firing"]);
     assertEquals((await n0.gcheck(`silence add -for 50s -nodes n1${hold}`)).status, 0);
     assertEquals([await brakes(), await brakes()], [[], []]);
-    n1.mend("motd");
+    n1.fix("motd");
     assertEquals(await brakes(), ["resolved"]);
   });
 }
@@ -155,11 +155,11 @@ Deno.test("an alert that the other side of a long partition has resolved is sent
   world.partition([n0]);
   for (const daemon of world.daemons) daemon.break("disk");
   await world.pass(2 * MINUTE);
-  n0.mend("disk");
+  n0.fix("disk");
   assertEquals(aboutDisk(await world.after(15 * MINUTE)).at(-1), RESOLVED.replace("n1", "n0"));
   world.heal();
   assertEquals(aboutDisk(await world.after(2 * MINUTE)), [FAILS]);
-  n1.mend("disk");
+  n1.fix("disk");
   assertEquals(await world.after(MINUTE), [RESOLVED]);
 });
 
@@ -178,7 +178,7 @@ Deno.test("the end of a forgotten member is not sent again in place of a recover
   n1.break("disk");
   assertEquals(aboutDisk(await world.after(MINUTE)), [FAILS]);
   world.web.reachable = () => false;
-  n1.mend("disk");
+  n1.fix("disk");
   await world.pass(MINUTE);
   world.heal();
   await world.pass(MINUTE);
@@ -192,7 +192,7 @@ Deno.test("a sender that has not caught up since its start ends no earlier alert
   n1.break("disk");
   assertEquals(await world.after(MINUTE), [FAILS]);
   world.partition([n1]);
-  n1.mend("disk");
+  n1.fix("disk");
   await n1.start();
   assertEquals(aboutDisk(await world.after(3 * MINUTE)), []);
   world.heal();
@@ -208,7 +208,7 @@ Deno.test("a sender that cannot catch up reports a new failure and its end in ti
   await world.pass(MINUTE);
   n1.break("disk");
   assertEquals(aboutDisk(await world.after(45_000)), [FAILS]);
-  n1.mend("disk");
+  n1.fix("disk");
   assertEquals(aboutDisk(await world.after(45_000)), [RESOLVED]);
   await n2.start();
   assertEquals(aboutDisk(await world.after(3 * MINUTE)), []);
@@ -223,7 +223,7 @@ Deno.test("a sender that has not caught up since its start sends no failure that
   await world.pass(MINUTE);
   n2.kill();
   world.web.reachable = () => true;
-  n1.mend("disk");
+  n1.fix("disk");
   assertEquals(aboutDisk(await world.after(2 * MINUTE)), [FAILED, RESOLVED]);
   world.partition([n2]);
   await n2.start(notifying());
@@ -335,7 +335,7 @@ Deno.test("Alertmanager gets a problem that was over before it was back, after a
   world.web.reachable = () => false;
   n0.break("disk");
   await world.pass(MINUTE);
-  n0.mend("disk");
+  n0.fix("disk");
   await world.pass(MINUTE);
   await n0.start();
   world.web.reachable = () => true;
@@ -368,7 +368,7 @@ for (const how of ["hangs", "is refused"]) {
       world.partition([sender], others);
       const told = () => aboutDisk(world.web.notifications.flatMap(({ text }) => text.split("\n")));
       await world.passUntil(() => told().length === 1, 2 * MINUTE);
-      others[0].mend("disk");
+      others[0].fix("disk");
       await world.passUntil(() => told().length === 2, 2 * MINUTE);
       await world.pass(restMs);
       world.heal();

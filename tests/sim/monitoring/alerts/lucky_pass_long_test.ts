@@ -30,7 +30,7 @@ async function failing(flags, { ack = "base/disk", failsOnBoth = false } = {}) {
     /** Lets `n1` pass or fail in its next runs, a letter each. */
     async run(outcomes) {
       for (const outcome of outcomes) {
-        n1[outcome === "p" ? "mend" : "break"]("disk");
+        n1[outcome === "p" ? "fix" : "break"]("disk");
         const { length } = n1.runs;
         if (flags.includes("1h")) await n0.gcheck("schedule run base");
         await world.passUntil(() => n1.runs.length > length, 2 * MINUTE);

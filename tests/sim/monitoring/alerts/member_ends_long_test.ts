@@ -75,7 +75,7 @@ Deno.test("a new sender takes over the alerts of checks in Alertmanager during a
   await world.pass(30_000);
   world.partition([n1]);
   await world.pass(MINUTE);
-  n1.mend("disk");
+  n1.fix("disk");
   await world.pass(15_000);
   await n1.reload({ receivers });
   await world.pass(2 * MINUTE);

@@ -43,7 +43,7 @@ Deno.test("a receiver gets what it matches, and the status names what nobody get
   assertEquals([url, description], ["https://ops.test/#/check/web/nginx", "Restart it."]);
   assertAlmostEquals(Date.parse(started_at), brokenAtMs + 5_000, 6_000);
 
-  db.mend("disk");
+  db.fix("disk");
   const [resolved, ...others] = await told();
   assertEquals([lines([resolved, ...others]), resolved.ended], [
     ["/db resolved disk 1"],
@@ -84,7 +84,7 @@ Deno.test("availability counts failures, and no time without knowledge as good",
   await world.pass(120_000);
   n1.break("disk");
   await world.pass(180_000);
-  n1.mend("disk");
+  n1.fix("disk");
   await n0.addSchedule("base", "-every 10s", { ...checks, ...check("late") });
   await world.pass(120_000);
   const [disk, motd, late] = [[11, 0, 3, 0], [14, 0, 0, 0], [4, 0, 0, 0]];

@@ -78,7 +78,7 @@ for (
     n1.break("cert", "disk");
     await n0.addSchedule("base", "-every 10s", { ...check("cert"), ...check("disk") });
     await world.pass(40_000);
-    if (when === "has passed again") n1.mend("cert");
+    if (when === "has passed again") n1.fix("cert");
     await world.pass(30_000);
     // The other sender has the old match, and adopts the new one.
     await n1.reload(matching("disk"));

@@ -83,8 +83,8 @@ Deno.test("an acknowledgement stops reminders for its members until they recover
   assertEquals(world.having("repairs"), []);
   n2.break("disk");
   assertStringIncludes(await world.after(90_000), "fails on n1, n2");
-  n1.mend("disk");
-  n2.mend("disk");
+  n1.fix("disk");
+  n2.fix("disk");
   assertStringIncludes(await world.after(MINUTE), "[RESOLVED]");
   assertEquals(world.running.map(({ daemon }) => daemon.silences.list().length), [0, 0, 0]);
 
@@ -120,8 +120,8 @@ Deno.test("an acknowledgement outlasts drains and silences, and covers no later 
   n1.break("d");
   assertStringIncludes(await world.after(MINUTE), "[CRITICAL] base/d");
   assertMatch(await world.after(2 * MINUTE), /^\[CRITICAL, REMINDER\] base\/d[^\n]*$/);
-  n1.mend("c");
-  n2.mend("c");
+  n1.fix("c");
+  n2.fix("c");
   assertStringIncludes(await world.after(MINUTE), "[RESOLVED] base/c");
   assertEquals((await world.listed()).map(({ kind }) => kind), ["accept"]);
 });
@@ -137,7 +137,7 @@ Deno.test("a problem that comes back is no longer acknowledged, though others la
     // The problem of a member that is away has not recovered.
     await n0.gcheck("maintenance start -nodes n3");
     n3.kill();
-    n1.mend("c");
+    n1.fix("c");
     assertEquals(await world.after(3 * MINUTE), "");
     await n0.shutDown();
     await n0.start();

@@ -132,7 +132,7 @@ Deno.test("a new sender without a stored wait counts from its list of members", 
 async function failBriefly(world): Promise<void> {
   world.daemons[0].break("disk");
   await world.pass(35_000);
-  world.daemons[0].mend("disk");
+  world.daemons[0].fix("disk");
   await world.pass(35_000);
 }
 

@@ -31,9 +31,9 @@ for (const size of [2, 3]) {
     away.break("disk");
     await listSent(world, 2 * MINUTE);
     for (const daemon of world.daemons) daemon.cutPower();
-    n0.mend("cert");
-    n0.mend("disk");
-    away.mend("disk");
+    n0.fix("cert");
+    n0.fix("disk");
+    away.fix("disk");
     for (const daemon of [n0, ...others]) await daemon.start();
     // One of two is no majority.
     if (size === 2) assertEquals(await listSent(world, 10 * MINUTE), []);
@@ -74,7 +74,7 @@ for (const wasLastUp of [false, true]) {
       await world.pass(MINUTE);
     }
     n1.kill();
-    n1.mend("disk");
+    n1.fix("disk");
     n0.break("disk");
     if (wasLastUp) await n0.start();
     assertEquals(await listSent(world, 2 * MINUTE), ["ops update disk"]);
@@ -82,7 +82,7 @@ for (const wasLastUp of [false, true]) {
     await n1.start();
     assertEquals(await listSent(world, 3 * MINUTE), []);
     world.heal();
-    n0.mend("disk");
+    n0.fix("disk");
     assertEquals(await listSent(world, 2 * MINUTE), ["ops resolved disk"]);
   });
 }

@@ -101,7 +101,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
     if (random.chance(0.5)) return;
     // A good deploy.
     await fleet.world.pass(12_000);
-    fleet.mend(member, check);
+    fleet.fix(member, check);
     await endMaintenance(operator, member);
   },
   "maintenance end": (operator) => endMaintenance(operator, operator.member()),

@@ -110,7 +110,7 @@ function fillDisk({ fleet, member }: Target): Lift {
     fleet.note(`the disk of ${member.name} has room`);
     cancel();
     member.disk.isFull = false;
-    fleet.mend(member, "base/space");
+    fleet.fix(member, "base/space");
     end();
   };
 }
@@ -146,7 +146,7 @@ function narrow({ fleet, member }: Target): Lift {
   return () => {
     fleet.note(`all packets of ${member.name} pass`);
     network.limitPackets(member.host.address, others, Infinity);
-    for (const name of WORDY) fleet.mend(member, `base/${name}`);
+    for (const name of WORDY) fleet.fix(member, `base/${name}`);
     end();
   };
 }

@@ -31,7 +31,7 @@ export const BASE = {
   },
 };
 
-/** The checks that the trial breaks and mends. Only some versions of `web` have `extra`. */
+/** The checks that the trial breaks and fixes. Only some versions of `web` have `extra`. */
 export const CHECKS = ["base/disk", "base/cert", "web/app", "web/db", "web/extra"];
 
 /** A trial whose machines reboot and install updates when asked, and end all commands with success. */
@@ -89,9 +89,9 @@ export class Fleet extends Trial {
     this.#startLater(daemon, afterMs);
   }
 
-  /** Breaks a check that passes, or mends one that fails. */
+  /** Breaks a check that passes, or fixes one that fails. */
   flip(daemon: WorldDaemon, check: string): void {
-    this[daemon.machine.broken.has(check.split("/")[1]!) ? "mend" : "break"](daemon, check);
+    this[daemon.machine.broken.has(check.split("/")[1]!) ? "fix" : "break"](daemon, check);
   }
 
   #startLater(daemon: WorldDaemon, afterMs: number): void {
@@ -113,7 +113,7 @@ export class Fleet extends Trial {
       if (id === undefined || !daemon.host.running) return;
       served.add(id);
       daemon.detached.end(id);
-      if (id.endsWith("/updates")) return daemon.mend("updates");
+      if (id.endsWith("/updates")) return daemon.fix("updates");
       this.note(`${daemon.name} reboots`);
       this.stopped(daemon, "restart");
       const { process } = daemon.host;

@@ -85,8 +85,8 @@ class Rounds {
       await world.pass(10_000);
     }
     // A failure under a hold must not delay the recovery of the others.
-    await this.#mend((item) => !new Truth(fleet.evidence).mayBeHeld(item, "alerts", world.nowMs));
-    await this.#mend(() => true);
+    await this.#fix((item) => !new Truth(fleet.evidence).mayBeHeld(item, "alerts", world.nowMs));
+    await this.#fix(() => true);
     // What is untrue often comes late.
     const hasFlapped = fleet.evidence.notices.some(({ state }) => state === "flapping");
     const waits = hasFlapped && world.seed % WAITING_SEED === 0;
@@ -100,15 +100,15 @@ class Rounds {
     }
   }
 
-  /** Mends some of the checks that fail, and waits for a calm. */
-  async #mend(isChosen: (item: Case) => boolean): Promise<void> {
+  /** Fixes some of the checks that fail, and waits for a calm. */
+  async #fix(isChosen: (item: Case) => boolean): Promise<void> {
     const fleet = this.#fleet;
     const before = fleet.steps.length;
     for (const member of fleet.members) {
       const chosen = CHECKS.filter((about) =>
         isChosen({ kind: "check", about, node: member.name })
       );
-      for (const check of chosen) fleet.mend(member, check);
+      for (const check of chosen) fleet.fix(member, check);
     }
     if (fleet.steps.length > before) await this.#calm(false);
   }

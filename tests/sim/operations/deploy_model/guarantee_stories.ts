@@ -67,7 +67,7 @@ export const GUARANTEE_STORIES: Record<string, Omit<Story, "seed" | "size">> = {
     limit: "max-failures",
     rounds: [RELEASE, { ...ROLLBACK, outage: { ...ONE_SICK, kind: "crash" } }],
   },
-  "4: an old failure keeps no mended member drained": {
+  "4: an old failure keeps no fixed member drained": {
     drains: true,
     failing: "app",
     rounds: [{ ...RELEASE, outage: { ...ALL_SICK, kind: "crash", ageMs: 70_000 } }],

@@ -172,7 +172,7 @@ class Operator {
     if (this.#down === undefined) {
       member.break("copes");
       const output = await this.#run(line);
-      member.mend("copes");
+      member.fix("copes");
       await this.#run("schedule run app");
       await world.pass(5_000);
       assert(

@@ -206,7 +206,7 @@ Deno.test("failed repairs count on under other arbiters, also one that took its 
     if (index === 0) worker.cutPower();
   }
   await world.pass(15_000);
-  workers[1].mend("motd");
+  workers[1].fix("motd");
   for (const daemon of first) {
     await join(world);
     await retire(world, daemon);

@@ -240,7 +240,7 @@ Deno.test("-wait takes no earlier failure for the result of a check that waits f
   await member.addSchedule("web", "-every 1h", check("answers"));
   await world.pass(5_000);
   machine.repairMs = () => 5_000;
-  machine.onRepaired = () => member.mend("answers");
+  machine.onRepaired = () => member.fix("answers");
   const fileStatus = machine.fileStatus.bind(machine);
   machine.fileStatus = async (path, call) => {
     if (path.endsWith("answers")) await new Promise((done) => world.operator.after(3_000, done));

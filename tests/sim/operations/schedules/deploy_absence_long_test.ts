@@ -105,7 +105,7 @@ for (
       canary.break("health");
       return 25_000;
     };
-    machine.onRepaired = () => canary.mend("health");
+    machine.onRepaired = () => canary.fix("health");
     site.files["patch.json"] = repaired("patched");
     await site.run(`schedule add patch -file patch.json -every 1h -drain 1s -nodes n1,n2 ${flag}`);
     await site.run("schedule run patch");

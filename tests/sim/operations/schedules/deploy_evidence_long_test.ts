@@ -20,13 +20,13 @@ Deno.test("after an outage, an outside check counts if its failure lasts, and no
   site.webs[0].break("health");
   await site.run("schedule run db");
   await site.world.pass(3_000);
-  site.webs[0].mend("health");
+  site.webs[0].fix("health");
   assertNotMatch(await (await site.deploy(site.roles("bad"))).end(1), /stage 2/);
   const client = await site.deploy(site.roles("two"), "-stage-delay 15s");
   await client.printed(/watching/);
   site.webs[0].break("health");
   await site.world.pass(25_000);
-  site.webs[0].mend("health");
+  site.webs[0].fix("health");
   await client.end(0);
 });
 

@@ -19,7 +19,7 @@ Deno.test("a check that failed only when the deploy began still stops a bad rele
   for (const web of site.webs) web.break("health");
   const client = await site.deploy({ db: db("two"), app: app("bad") }, "-stage-delay 2s");
   await client.printed(/canary of db/);
-  for (const web of site.webs) web.mend("health");
+  for (const web of site.webs) web.fix("health");
   assertNotMatch(await client.end(1), /stage 2/);
 });
 
@@ -65,7 +65,7 @@ for (const failing of ["app", "web"]) {
     const canary = await client.printed(/waiting for (n\d): it runs the checks of audit/);
     canary.break(failing);
     await site.world.passUntil(() => site.versions() === "one", 20_000);
-    canary.mend(failing);
+    canary.fix(failing);
     await client.end(1);
   });
 }
@@ -166,7 +166,7 @@ Deno.test("a failure that only the judge has seen is shown, raises no alert, and
   site.webs[0].break("health");
   assertMatch(await client.end(0), /app\/answers has begun to fail/);
   await site.run("status", 1);
-  site.webs[0].mend("health");
+  site.webs[0].fix("health");
   await site.world.pass(20_000);
   await site.run("status");
   assertEquals(site.world.web.take().filter((text) => /CRITICAL/.test(text)), []);

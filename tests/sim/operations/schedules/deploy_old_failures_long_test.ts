@@ -34,14 +34,14 @@ Deno.test("a failure stays old if its check passes only while the broken server 
 
 Deno.test("a failure that comes back takes no fix away, since the old version has it too", async () => {
   using site = await startBalanced();
-  const [mended, harmed] = site.webs;
+  const [fixed, harmed] = site.webs;
   const { backends } = site.programs;
   let isDamaged = false;
-  site.programs.health = (web) => web !== mended || site.read(web) !== "one";
+  site.programs.health = (web) => web !== fixed || site.read(web) !== "one";
   site.programs.backends = () => {
     isDamaged ||= site.read(harmed) === "fix";
     return !isDamaged && backends();
   };
   assertMatch(await site.release("fix", 1), /not recovered on n0: check db\/all[^]*stays on n1/);
-  assertEquals([site.read(mended), site.read(harmed)], ["fix", "one"]);
+  assertEquals([site.read(fixed), site.read(harmed)], ["fix", "one"]);
 });

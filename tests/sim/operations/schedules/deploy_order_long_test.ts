@@ -107,7 +107,7 @@ Deno.test("a failure that the repair of a rollback ends is not reported", async 
   await run("deploy app.json -nodes n0");
   member.break("new");
   member.machine.onRepaired = (name) =>
-    name === "new" ? member.break("old", "works") : member.mend("works");
+    name === "new" ? member.break("old", "works") : member.fix("works");
   files["app.json"] = role("new");
   assertMatch(
     await run("deploy app.json", 1),

@@ -89,7 +89,7 @@ Deno.test("the health check before a drain runs no check whose dependency fails"
   assertEquals(writers, []);
 });
 
-Deno.test("a fix that breaks a healthy member stays on the mended one, also when it is repeated", async () => {
+Deno.test("a fix that breaks a healthy member stays on the fixed one, also when it is repeated", async () => {
   using site = await startOutage(3, ["one"]);
   Object.assign(site.fails, { n1: ["one"], n2: ["fix"], n3: ["fix"] });
   const first = await site.release("fix", 1);
@@ -113,7 +113,7 @@ Deno.test("a stopped fix promises nothing to a member that is down", async () =>
   assertEquals(site.running(), "fix one one");
 });
 
-Deno.test("the correction of a stopped fix has a canary, and the mended members keep their fix if it fails", async () => {
+Deno.test("the correction of a stopped fix has a canary, and the fixed members keep their fix if it fails", async () => {
   using site = await startOutage(3, ["one"]);
   Object.assign(site.fails, {
     n1: ["one", "worse", "picky"],
@@ -168,7 +168,7 @@ Deno.test("a failure outside the file neither excuses a member, nor proves a fix
 });
 
 for (const sick of ["n1", "n2", "n3"]) {
-  Deno.test(`a rollback goes past ${sick}, which it cannot mend`, async () => {
+  Deno.test(`a rollback goes past ${sick}, which it cannot fix`, async () => {
     using site = await startOutage(3, ["one", "two"]);
     for (const { name } of site.webs) site.fails[name] = ["two"];
     site.stuck.add(sick);
@@ -264,7 +264,7 @@ async function startShop() {
   return Object.assign(site, { rename });
 }
 
-Deno.test("a migration alone fails each time, and its release then mends the site", async () => {
+Deno.test("a migration alone fails each time, and its release then fixes the site", async () => {
   using site = await startShop();
   for (const _ of [1, 2]) await (await site.rename("name")).end(1);
   assertNotMatch(

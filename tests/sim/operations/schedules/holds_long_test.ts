@@ -40,7 +40,7 @@ Deno.test("when a hold ends, its member runs again, and only what still fails al
     await n0.gcheck(start);
     await world.pass(2_000);
     await world.failChecks("app", "disk", "motd");
-    n1.mend("app");
+    n1.fix("app");
     if (end) await n0.gcheck(end);
     const sent = (await world.after(35_000)).split("\n").filter((line) => !/repair/.test(line));
     assertMatch(sent.join("\n"), /^\[CRITICAL.*\] web\/disk [^\n]*$/, start);
@@ -65,7 +65,7 @@ Deno.test("what another schedule has found during a drain does not alert after i
     file: repaired("patch"),
   });
   await world.failChecks("app");
-  n1.mend("app");
+  n1.fix("app");
   assertEquals(await world.after(MINUTE), "");
   assertEquals((await n0.gcheck("status")).status, 0);
 });
@@ -123,7 +123,7 @@ Deno.test("a silence does not hold the recovery of an alert that was sent", asyn
   await world.failChecks("app");
   assertStringIncludes(await world.after(10_000), "[CRITICAL] web/app");
   await world.n0.gcheck("maintenance start -nodes n1");
-  world.n1.mend("app");
+  world.n1.fix("app");
   await world.failChecks();
   assertStringIncludes(await world.after(10_000), "[RESOLVED] web/app");
 });

@@ -38,7 +38,7 @@ Deno.test("-no-repairs and -nodes narrow a run, and a repair by hand ends the al
   assertMatch((await origin.gcheck("schedule run weekly -nodes n1")).stdout, /on 1 of 1 member/);
   await world.pass(MINUTE);
   assertEquals(world.web.take().length, 1);
-  broken.mend("updates");
+  broken.fix("updates");
   await origin.gcheck("schedule run weekly -no-repairs");
   await world.pass(MINUTE);
   assertEquals([world.repairs.length, (await status(origin)).status], [1, 0]);

@@ -154,7 +154,7 @@ Deno.test("a rollback that fails is undone, and can be repeated", async () => {
   member.break("base");
   await run("rollback app", 1);
   assertEquals(texts("/srv/a"), ["new"]);
-  member.mend("base");
+  member.fix("base");
   await run(`rollback -to ${id}`);
   assertEquals(texts("/srv/a"), ["hand a\n"]);
 });

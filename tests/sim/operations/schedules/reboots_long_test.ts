@@ -72,7 +72,7 @@ Deno.test("an action is judged after the boot, however the shutdown has ended it
     },
     "passed already": async () => {
       member.machine.inspections.set("30", "down\n");
-      member.mend("kernel");
+      member.fix("kernel");
       await shutdowns.returned();
       member.machine.inspections.delete("30");
     },
@@ -91,7 +91,7 @@ Deno.test("an action is judged after the boot, however the shutdown has ended it
     await world.pass(20_000);
     const meanwhile = (await origin.gcheck(`results ${batch}`)).stdout;
     assertMatch(meanwhile, how === "power cut" ? /unreached/ : /not answered/, how);
-    member.mend("kernel");
+    member.fix("kernel");
     await member.start();
     await world.pass(15_000);
     assertMatch((await origin.gcheck(`results ${batch}`)).stdout, /1 repaired/, how);
@@ -127,7 +127,7 @@ Deno.test("a member keeps its lease until it is back and has passed, or an opera
   const first = await goesDown(1);
   const reasons = others.filter((each) => each !== first).map(refusal).join();
   assertMatch(reasons, new RegExp(`${first.name} did not come back .* resume patch`));
-  first.mend("kernel");
+  first.fix("kernel");
   first.break("nginx", "site");
   first.machine.repairHelps = true;
   await first.start();
@@ -136,7 +136,7 @@ Deno.test("a member keeps its lease until it is back and has passed, or an opera
   await Promise.all([first.start(), n0.start()]);
   await world.pass(3 * MINUTE);
   assertEquals(reboots().length, 1);
-  first.mend("site");
+  first.fix("site");
 
   const second = await goesDown(2);
   await n0.gcheck(`forget ${second.name}`);
@@ -146,7 +146,7 @@ Deno.test("a member keeps its lease until it is back and has passed, or an opera
 
   // A holder that has lost its state says so.
   last.wipe();
-  last.mend("kernel");
+  last.fix("kernel");
   await last.start();
   n0.break("kernel");
   await world.passUntil(() => reboots().length === 5, 2 * MINUTE, 500);

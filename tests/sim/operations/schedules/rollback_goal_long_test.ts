@@ -67,7 +67,7 @@ async function startReleased() {
 
 const OBSTACLES = [
   { name: "down", code: 3, begin: (it) => it.kill(), end: (it) => it.start() },
-  { name: "sick", code: 1, begin: (it) => it.break("health"), end: (it) => it.mend("health") },
+  { name: "sick", code: 1, begin: (it) => it.break("health"), end: (it) => it.fix("health") },
 ];
 
 for (const { name, code, begin, end } of OBSTACLES) {

@@ -29,7 +29,7 @@ Deno.test("during a slow repair the other checks fail, alert, recover and are re
   node.break("disk");
   await world.pass(MINUTE);
   assertMatch(world.web.take().join(), /^\[CRITICAL\] base\/disk fails[^,]*$/);
-  node.mend("disk");
+  node.fix("disk");
   await world.pass(2 * MINUTE);
   assertMatch(world.web.take().join(), /RESOLVED.*base\/disk/);
   node.break("motd");
@@ -203,7 +203,7 @@ Deno.test("the dependent of a flapping check does not flap", async () => {
   const file = { ...check("disk"), ...check("app", { depends_on: ["disk"] }) };
   await node.addSchedule("base", "-every 10s", file);
   for (let run = 0; run < 10; run++) {
-    node[run % 2 ? "mend" : "break"]("disk");
+    node[run % 2 ? "fix" : "break"]("disk");
     await world.pass(10_000);
   }
   assertEquals(own(node).runs[0].checks.map(({ flapping }) => flapping), [true, false]);

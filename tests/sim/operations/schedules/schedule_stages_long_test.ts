@@ -23,7 +23,7 @@ for (const repairMs of [10, 2_000]) {
     assertMatch(bad.stdout, /failed on n\d: check ok: .*\n.*rolled back/);
     assertEquals([bad.status, world.repairs.length], [1, 1]);
     await world.pass(2_000);
-    const good = await stage((node) => node.mend("ok"));
+    const good = await stage((node) => node.fix("ok"));
     assertEquals([good.status, world.repairs.length], [0, 2], good.stdout);
   });
 }
@@ -38,7 +38,7 @@ Deno.test("the status passes right after a roll-out, of a new schedule and of a 
   }
 });
 
-Deno.test("after a rollback, a check that the old version's repair has mended passes", async () => {
+Deno.test("after a rollback, a check that the old version's repair has fixed passes", async () => {
   using world = await DaemonWorld.of(1);
   const [node] = world.daemons;
   await node.addSchedule("base", "-every 1h", { ...repaired("m"), ...check("ok") });
@@ -47,7 +47,7 @@ Deno.test("after a rollback, a check that the old version's repair has mended pa
   await world.pass(2_000);
   node.break("m");
   node.break("ok");
-  node.machine.onRepaired = () => node.mend("ok");
+  node.machine.onRepaired = () => node.fix("ok");
   await node.gcheck("schedule rollback base");
   await world.pass(10_000);
   const { status, stdout } = await node.gcheck("status");

@@ -125,7 +125,7 @@ Deno.test("a check that changes with the files takes no waiting member out, and 
     await send(a);
     for (let step = 0; step < 2_400; step++) {
       for (const { member, loaded } of services) {
-        member[loaded.includes("moved") ? "mend" : "break"]("new port");
+        member[loaded.includes("moved") ? "fix" : "break"]("new port");
       }
       await world.pass(100);
       assert(services.filter(serves).length >= 2, `${a}, step ${step}`);

@@ -157,7 +157,7 @@ Deno.test("-wait ends after all repairs and what depends on them, and exits by t
   assertMatch(bad.stdout, /failed on n1: check runs: .*\n.* passes on 2 members, and fails on 1\n/);
   assertEquals(bad.status, 1);
 
-  n1.mend("runs");
+  n1.fix("runs");
   n2.kill();
   await world.pass(60_000);
   const { status, stdout } = await add(" -alert-after 4 -output json");

@@ -3,41 +3,41 @@
  * @module
  */
 import { selectOpen } from "../open_failure.ts";
-import { type Deployment, listRolledBack, mayMend } from "../record.ts";
+import { type Deployment, listRolledBack, mayFix } from "../record.ts";
 import { findProgress } from "../report.ts";
 import { hasVersion, mayProveFix } from "./findings.ts";
 import { hasRecovered } from "./open_failures.ts";
-import type { DeployFailure, MendedMembers, Participant, Situation } from "./situation.ts";
+import type { DeployFailure, FixedMembers, Participant, Situation } from "./situation.ts";
 
 /** Whether a rollback can end a failure: the check has passed before, and nothing irreversible has broken it. */
 export function isReversibleHarm(failure: DeployFailure, deployment: Deployment): boolean {
   return !failure.isNew && !selectOpen(deployment, failure).some((it) => it.isIrreversible);
 }
 
-/** The working members of the last step that has mended any, among the steps that an abort would withdraw. */
-export function findMended(
+/** The working members of the last step that has fixed any, among the steps that an abort would withdraw. */
+export function findFixedMembers(
   deployment: Deployment,
   { members, round }: Situation,
   { failures, from }: { readonly failures: readonly DeployFailure[]; readonly from: number },
-): MendedMembers | undefined {
+): FixedMembers | undefined {
   const names = deployment.steps.map(({ schedule }) => schedule);
   const harms = failures.filter((failure) => isReversibleHarm(failure, deployment));
   const harmed = new Set(harms.map(({ node }) => node));
   for (const schedule of listRolledBack(deployment, from).toReversed()) {
     const step = names.indexOf(schedule);
-    const mended = new Set(
-      members.filter((it) => !harmed.has(it.node) && isMended(it, deployment, { step, round })),
+    const fixed = new Set(
+      members.filter((it) => !harmed.has(it.node) && isFixed(it, deployment, { step, round })),
     );
-    if (mended.size === 0) continue;
-    const hasOtherSuspect = members.some((it) => it.part !== "observer" && !mended.has(it));
-    // Otherwise the mended members themselves cause what the observers see.
+    if (fixed.size === 0) continue;
+    const hasOtherSuspect = members.some((it) => it.part !== "observer" && !fixed.has(it));
+    // Otherwise the fixed members themselves cause what the observers see.
     if (harms.length > 0 && !hasOtherSuspect) return undefined;
-    return { step, nodes: Array.from(mended, ({ node }) => node) };
+    return { step, nodes: Array.from(fixed, ({ node }) => node) };
   }
   return undefined;
 }
 
-function isMended(
+function isFixed(
   member: Participant,
   deployment: Deployment,
   { step, round }: Pick<Situation, "step" | "round">,
@@ -45,9 +45,9 @@ function isMended(
   const { steps, open = [] } = deployment;
   const { schedule } = steps[step]!;
   if (!mayProveFix(member, schedule)) return false;
-  const { mended = [] } = findProgress(member, schedule)!;
+  const { fixed = [] } = findProgress(member, schedule)!;
   const lasting = open.filter((it) => it.isIrreversible && it.since < step && step <= it.until);
-  if (mended.some((name) => mayMend(deployment, step, name.split("/")[0]!))) return true;
+  if (fixed.some((name) => mayFix(deployment, step, name.split("/")[0]!))) return true;
   if (lasting.some((it) => it.isFixProven && it.until === step)) return true;
   // A recovery in this inspection is the work of the member's last step.
   const isLast = !steps.slice(step + 1).some((it) => hasVersion(member, it.schedule));
