@@ -128,7 +128,7 @@ export interface Rollout {
   /**
    * The failures of this many members at the start do not count, because the roll-out was resumed after them.
    */
-  readonly excused?: number;
+  readonly exempt?: number;
   /** The roll-out stops if more members than this have failed or were unreachable. */
   readonly maxFailures: number;
 }

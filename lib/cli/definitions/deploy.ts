@@ -92,7 +92,7 @@ const ROLLING = {
   },
   ignore: {
     field: "ignored",
-    brief: "excuse a failure that is intended",
+    brief: "do not count a failure that is intended",
     value: IGNORED,
     unset: "none",
     meaning: "Do not count the failures of this schedule or check, because your change is " +

@@ -13,12 +13,12 @@ export type ChecksByMember = ReadonlyMap<string, ReadonlySet<string>>;
 /**
  * The targeted members in the order of their stages. The canary is a member that would change, if possible a
  * healthy one that would restart a service or run an action. Of equal members, it is the one with the fewest
- * `excusedChecks`, because those hide what the change breaks. The members of an interrupted roll-out come first.
+ * `oldFailureCounts`, because those hide what the change breaks. The members of an interrupted roll-out come first.
  */
 export function orderMembers(
   { plan, draft, targeted, steps }: SchedulePreview,
   oldFailures: ChecksByMember,
-  excusedChecks: ReadonlyMap<string, number>,
+  oldFailureCounts: ReadonlyMap<string, number>,
 ): string[] {
   const changes = Map.groupBy(steps.filter(isChange), ({ node }) => node);
   const earlier = new Set(plan.versions.stage?.nodes);
@@ -33,9 +33,9 @@ export function orderMembers(
     ].reduce((sum, isWorse) => 2 * sum + Number(isWorse), 0);
   };
   const ranks = new Map(targeted.map((node) => [node, rank(node)]));
-  const excused = (node: string) => excusedChecks.get(node) ?? 0;
+  const countOld = (node: string) => oldFailureCounts.get(node) ?? 0;
   return rendezvous(plan.name, targeted)
-    .sort((a, b) => ranks.get(a)! - ranks.get(b)! || excused(a) - excused(b));
+    .sort((a, b) => ranks.get(a)! - ranks.get(b)! || countOld(a) - countOld(b));
 }
 
 /** The unchanged checks that would fail even without the change, according to the dry run. */

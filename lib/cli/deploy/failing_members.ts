@@ -133,12 +133,12 @@ export class FailingMembers {
     const counts = new Map(
       nodes.map((
         node,
-      ) => [node, judge.baselines.get(node)?.excusedChecks ?? this.#listOld(node).length]),
+      ) => [node, judge.baselines.get(node)?.oldFailureCount ?? this.#listOld(node).length]),
     );
     const usual = orderMembers(preview, findOldFailures(preview), counts);
     const ranks = new Map(nodes.map((node) => [node, [
       this.#rankUrgency(node),
-      // A member that has missed the plan takes its baseline late, which excuses what earlier steps have broken.
+      // A member that has missed the plan takes its baseline late, which exempts what earlier steps have broken.
       Number(!judge.hasFirstBaseline(node)),
       Number(needsCanary && this.isBroken(node)),
       hit.includes(node) && this.#changing.has(node) ? hit.indexOf(node) : hit.length,

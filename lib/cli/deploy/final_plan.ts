@@ -51,7 +51,7 @@ export function hasFilesToPurge({ draft, steps, state }: SchedulePreview): boole
 
 /**
  * The record of a deployed schedule, with what the final plan has found. Prints what still differs, except for the
- * `excused` steps, whose checks are listed as not passing.
+ * `exempt` steps, whose checks are listed as not passing.
  */
 export function withFinalPlan(
   { record, preview: before, members }: {
@@ -60,13 +60,13 @@ export function withFinalPlan(
     readonly members?: Pick<StepMembers, "isDismissed">;
   },
   after: SchedulePreview,
-  excused: SchedulePreview["steps"] = [],
+  exempt: SchedulePreview["steps"] = [],
 ): DeployedScheduleRecord {
   const { plan: { context, name }, draft, steps, unreached, silenced, state } = after;
   const leftovers = listRollbackLeftovers(after);
-  // If a service's file still differs, its member has undone the change, which -ignore cannot excuse.
+  // If a service's file still differs, its member has undone the change, which -ignore cannot exempt.
   const subscribed = new Set(draft?.checks.filter((it) => it.isFollowed).map((it) => it.name));
-  const old = new Set(excused.map(nameStep));
+  const old = new Set(exempt.map(nameStep));
   const open = steps.filter((step) =>
     !state && (isChange(step) || step.kind === "impossible") && !old.has(nameStep(step)) &&
     (!isIgnored(context.settings, name, step.check) || subscribed.has(step.check))
@@ -108,7 +108,7 @@ function nameStep({ node, check }: SchedulePreview["steps"][number]): string {
   return `${node}/${check}`;
 }
 
-/** The checks that the judge has excused, and those that could not run because of them. */
+/** The checks that the judge has exempted, and those that could not run because of them. */
 function listNotPassing({ results, draft }: SchedulePreview): StageFailureRecord[] {
   const own = new Set(draft?.checks.map(({ name }) => name));
   const found: StageFailureRecord[] = [];

@@ -107,7 +107,7 @@ export class DeploymentJudge {
   readonly baselines: Map<string, DeploymentReport> = new Map();
   /** By member: its report with the first baseline. Observers have one too. */
   readonly #starts = new Map<string, DeploymentReport | undefined>();
-  /** The members that have missed the first baseline. Theirs may excuse what earlier stages have broken. */
+  /** The members that have missed the first baseline. Theirs may exempt what earlier stages have broken. */
   readonly #late = new Set<string>();
   /** As `StepMembers.behind`, for all steps. */
   behind: ReadonlySet<string> = new Set();
@@ -208,7 +208,7 @@ export class DeploymentJudge {
 
   /**
    * Waits until the changed members are present, and judges them again if the last inspection is outdated.
-   * Resolves with those that an excuse keeps away. To be called before any further member gets a version.
+   * Resolves with those that are absent for a known reason. To be called before any further member gets a version.
    */
   async awaitChanged(step: number): Promise<readonly UnjudgedMember[]> {
     if (this.changed.size === 0 || this.#session.deployment.state === "committed") return [];
@@ -440,6 +440,6 @@ export class DeploymentJudge {
   }
 }
 
-function isAwaitedBack({ part, report, excuse, lost }: Participant): boolean {
-  return part !== "observer" && lost === undefined && (excuse !== undefined || !report);
+function isAwaitedBack({ part, report, absenceReason, lost }: Participant): boolean {
+  return part !== "observer" && lost === undefined && (absenceReason !== undefined || !report);
 }

@@ -200,17 +200,17 @@ class Patience {
       const absentMs = this.#session.absences.measure(answer, { answers: !!report, nowMs });
       const part = parts.get(node)!;
       const isNeeded = this.#order.needsChanged && part !== "observer";
-      // An excuse has a limit of its own, after which the member needs its time for the work.
-      const isExcused = isNeeded
-        ? !!answer.excuse
-        : this.#order.needsChanged && answer.excuse === "upkeep";
-      if (isExcused && activities.has(node)) this.#progressAtMs = nowMs;
+      // An absence with a reason has a limit of its own, after which the member needs its time for the work.
+      const hasAbsenceReason = isNeeded
+        ? !!answer.absenceReason
+        : this.#order.needsChanged && answer.absenceReason === "upkeep";
+      if (hasAbsenceReason && activities.has(node)) this.#progressAtMs = nowMs;
       if (isNeeded && absentMs !== undefined) {
         const graceMs = Math.max(LOSS_MS, this.#findGraceMs(answer, limitMs));
         return { ...answer, part, lost: describeLoss(answer, absentMs, graceMs) };
       }
       if (report === undefined) {
-        const lost = answer.excuse === "unsupported"
+        const lost = answer.absenceReason === "unsupported"
           ? describeAbsence(answer)
           : describeLoss({ node, isUp: answer.isUp }, absentMs, this.#findGraceMs(answer, limitMs));
         // An observer that returns runs its checks again.

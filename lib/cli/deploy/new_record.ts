@@ -33,7 +33,7 @@ export const OBSERVERS_MAX = 3;
 /** A step names this many of its changed checks. */
 const CHANGED_CHECKS_MAX = 50;
 
-/** Raises `UsageError` if a value of `-ignore` names nothing, since it would then excuse nothing. */
+/** Raises `UsageError` if a value of `-ignore` names nothing, since it would then exempt nothing. */
 export function checkIgnored(
   { settings }: ContextWith<"ignored">,
   { edits, facts }: FileComparison,

@@ -100,7 +100,7 @@ export class OpenFailureLog {
 
   /** Prints the failures and recoveries that observers see between two inspections. */
   noteSightings(members: readonly MemberAnswer[]): void {
-    const seen = members.filter(({ excuse }) => excuse !== "upkeep")
+    const seen = members.filter(({ absenceReason }) => absenceReason !== "upkeep")
       .flatMap(({ node, report }) => (report?.sightings ?? []).map((it) => ({ ...it, node })));
     const found = seen.flatMap(({ node, failures }) => failures.map((it) => ({ ...it, node })));
     const failing = Map.groupBy(found, nameCheck);

@@ -404,7 +404,7 @@ export class ScheduleStep {
     const awaited = { entry: this.#current.entry!.hash, runsBefore };
     const { untried, members } = await judge.awaitRepairs(stage, awaited, this.#reached);
     for (const member of members.filter(({ node }) => untried.includes(node))) {
-      const usual = member.excuse ? describeAbsence(member) : UNTARGETED;
+      const usual = member.absenceReason ? describeAbsence(member) : UNTARGETED;
       const { phase, failures: [{ reason = usual } = {}] } = findProgress(member, name)!;
       this.#leaveOut(member.node, reason, { mayReturn: phase === "absent" });
       for (const all of [this.#reached, this.#staged]) all.delete(member.node);
@@ -487,7 +487,7 @@ export class ScheduleStep {
       const missed = earlier.find((step) => step.#hasMissed(member));
       if (isTooOld(member)) {
         this.#tooOld.add(node);
-        this.#leaveOut(node, describeAbsence({ excuse: "unsupported", isUp: true }));
+        this.#leaveOut(node, describeAbsence({ absenceReason: "unsupported", isUp: true }));
       } else if (isSpared || waiting.has(node)) continue;
       else if (missed) this.#leaveOut(node, `it must first get schedule ${missed.plan.name}`);
       else able.push(node);

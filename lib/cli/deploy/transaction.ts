@@ -390,9 +390,9 @@ export class DeployTransaction {
 
   async #conclude(previews: readonly SchedulePreview[]): Promise<Result> {
     // An outage that the deployment has neither caused nor touched does not fail its changes.
-    const excusesDrift = this.deployment !== undefined && hasChanges(this.deployment);
+    const ignoresDrift = this.deployment !== undefined && hasChanges(this.deployment);
     const records = this.#steps.map((step, at) =>
-      withFinalPlan(step, previews[at]!, excusesDrift ? step.drift : [])
+      withFinalPlan(step, previews[at]!, ignoresDrift ? step.drift : [])
     );
     for (const [at, record] of records.entries()) {
       const line = describeRepairs(record, previews[at]!);

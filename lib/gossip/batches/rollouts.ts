@@ -184,13 +184,13 @@ export class Rollouts {
         `the stage that stopped roll-out ${batchId} is still running: resume it when that has ended`,
       );
     }
-    const excused = hasFailed && { excused: names.indexOf(skipped[0]!) };
+    const exempt = hasFailed && { exempt: names.indexOf(skipped[0]!) };
     // The operator has already waited, so the next stage starts without its delay.
     const active = this.#activeOf(collected);
     if (collected.unsettled === 0) active.dueStage = rolloutStanding(members, rollout).stage + 1;
     active.stopped = false;
     const { objection: _, marksQuotes: _mark, ...rest } = rollout;
-    this.#replace(collected, { ...rest, paused: false, ...excused });
+    this.#replace(collected, { ...rest, paused: false, ...exempt });
     this.#parts.results.reopen(collected, skipped);
   }
 

@@ -46,7 +46,7 @@ export function rolloutState(
   members: ReadonlyMap<string, MemberProgress>,
   rollout: Rollout,
 ): RolloutState {
-  const { maxFailures, excused = 0 } = rollout;
+  const { maxFailures, exempt = 0 } = rollout;
   const open: string[] = [];
   const waiting: string[] = [];
   let failures = 0;
@@ -63,7 +63,7 @@ export function rolloutState(
       }
       stageEnd += sizeOfStage(rollout, ++stage);
     }
-    if (position++ >= excused && countsAsFailure(progress)) failures++;
+    if (position++ >= exempt && countsAsFailure(progress)) failures++;
     else if (!isSettled(progress)) open.push(name);
   }
   return { open, waiting, failures, stopped: failures > maxFailures && waiting.length > 0 };
@@ -88,7 +88,7 @@ export function rolloutStanding(
   members: ReadonlyMap<string, MemberProgress>,
   rollout: Rollout,
 ): RolloutStanding {
-  const { maxFailures, excused = 0 } = rollout;
+  const { maxFailures, exempt = 0 } = rollout;
   const parts = [...members.values()].filter((part) => !isLeftOut(part));
   const stages = stageCount(rollout, parts.length);
   const firstSkipped = parts.findIndex(isResumable);
@@ -97,7 +97,7 @@ export function rolloutStanding(
   for (let stage = 1, start = 0;; stage++) {
     const end = start + sizeOfStage(rollout, stage);
     const ofStage = parts.slice(start, end);
-    failures += ofStage.slice(Math.max(0, excused - start)).filter(countsAsFailure).length;
+    failures += ofStage.slice(Math.max(0, exempt - start)).filter(countsAsFailure).length;
     start = end;
     const isLast = stage >= stages || failures > maxFailures ||
       (stopped && firstSkipped < end + sizeOfStage(rollout, stage + 1));

@@ -47,7 +47,7 @@ const REPEAT = 128;
  * so older clients read it as `ACCEPTED`.
  */
 const TOLERATED = ACCEPTED | 3 << LIMIT_SHIFT;
-const TOLERATED_OUTCOME = excusedOutcome("tolerated", `below -fail-when (${reason})`);
+const TOLERATED_OUTCOME = makeExemptOutcome("tolerated", `below -fail-when (${reason})`);
 
 /** A check that flaps, or whose outcome is not `pass`. */
 export interface Finding {
@@ -191,39 +191,39 @@ export function runOfCheck(run: RunState, info: ScheduleInfo, check: string): Ru
 }
 
 /** Why a failure does not count: an operator has accepted it, or it stays below `-fail-when`. */
-export type Excuse = "accepted" | "tolerated";
+export type Exemption = "accepted" | "tolerated";
 
 /**
  * Marks some failures of a run as accepted or tolerated. Returns the same object if there are none.
- * `whyExcused` returns the reason for a check, or undefined if its failure counts. `info` is needed only if
+ * `whyExempt` returns the reason for a check, or undefined if its failure counts. `info` is needed only if
  * the run omits details.
  */
-export function excuseFailures(
+export function exemptFailures(
   run: RunState,
-  { info, as }: { readonly info?: ScheduleInfo; readonly as: Excuse },
-  whyExcused: (check: string) => string | undefined,
+  { info, as }: { readonly info?: ScheduleInfo; readonly as: Exemption },
+  whyExempt: (check: string) => string | undefined,
 ): RunState {
   const counts = { ...run.counts };
   const reasons = new Map<string, string>();
   for (const { check, outcome } of findingsOf(run, info).findings) {
-    const why = isSuccess(outcome) ? undefined : whyExcused(check);
+    const why = isSuccess(outcome) ? undefined : whyExempt(check);
     if (why === undefined) continue;
     reasons.set(check, why);
     counts[outcome.status]--;
     counts.skipped++;
   }
   if (reasons.size === 0) return run;
-  const excused = as === "tolerated" ? TOLERATED : ACCEPTED;
+  const exempt = as === "tolerated" ? TOLERATED : ACCEPTED;
   const checks = run.checks.map((state) => {
     const why = reasons.get(state.result.check);
     if (why === undefined) return state;
     const { held: _held, critical: _critical, result, ...rest } = state;
-    return { ...rest, flapping: false, result: excuseResult(result, as, why) };
+    return { ...rest, flapping: false, result: exemptResult(result, as, why) };
   });
   const all = scheduleOfVersion(info, run.version)?.checks;
   const outcomes = all && run.outcomes && encodeCodes(
     decodeOutcomes(run.outcomes, all.length)
-      .map((code, index) => reasons.has(all[index]?.name ?? "") ? excused : code),
+      .map((code, index) => reasons.has(all[index]?.name ?? "") ? exempt : code),
   );
   return { ...run, counts, checks, ...(outcomes && { outcomes }) };
 }
@@ -266,17 +266,17 @@ export function lowerResult(result: CheckResult, why: string): CheckResult {
 }
 
 /** Turns a failure into a planned skip, which all releases count as a success. */
-export function excuseResult(
+export function exemptResult(
   { action: _, ...result }: CheckResult,
-  as: Excuse,
+  as: Exemption,
   why: string,
 ): CheckResult {
   const { text: reason } = truncateUtf8(`${why} (${result.outcome.reason})`, REASON_MAX_BYTES);
-  const outcome = { ...excusedOutcome(as, reason), ...deriveReason(result.outcome, reason) };
+  const outcome = { ...makeExemptOutcome(as, reason), ...deriveReason(result.outcome, reason) };
   return { ...result, outcome };
 }
 
-function excusedOutcome(as: Excuse, reason: string): Outcome {
+function makeExemptOutcome(as: Exemption, reason: string): Outcome {
   const outcome = { status: "skipped", reason, planned: true, accepted: true } as const;
   return as === "tolerated" ? { ...outcome, tolerated: true } : outcome;
 }

@@ -223,15 +223,15 @@ export function checkOf(
 
 /**
  * Describes the first result that makes a member unhealthy, or returns undefined if it is healthy. Warnings
- * do not count. Neither do checks with the severity `warning`, even if their outcome is `error`. `isExcused`
+ * do not count. Neither do checks with the severity `warning`, even if their outcome is `error`. `isExempt`
  * is as in `ScheduleView`.
  */
 export function healthProblem(
   results: Iterable<CheckResult>,
   checks: readonly { readonly name: string; readonly severity?: Severity }[],
-  isExcused: (check: string) => boolean = () => false,
+  isExempt: (check: string) => boolean = () => false,
 ): string | undefined {
-  const counted = Iterator.from(results).filter(({ check }) => !isExcused(check));
+  const counted = Iterator.from(results).filter(({ check }) => !isExempt(check));
   const bad = findUnhealthy(counted, checks);
   return bad && `${bad.check}: ${embedReason(bad.outcome)}`;
 }
@@ -359,7 +359,7 @@ export interface ScheduleView {
   /**
    * Whether a check's failure leaves this node healthy, because it is accepted or is only a pending change.
    */
-  isExcused(name: string, check: string): boolean;
+  isExempt(name: string, check: string): boolean;
   /**
    * Whether this node was healthy according to its last results, even if a rollback has since discarded them.
    */

@@ -15,8 +15,8 @@ import {
   judgeFleet,
 } from "../../model/views/fleet/fleet_verdict.ts";
 import {
-  excuseFailures,
-  excuseResult,
+  exemptFailures,
+  exemptResult,
   isCritical,
   lowerFailures,
   lowerResult,
@@ -69,7 +69,7 @@ function showRun(node: string, own: RunState, verdict: FleetVerdict): RunState {
   if (info?.failWhen === undefined) return run;
   const checks = verdict.checks(run.schedule);
   const graded = lowerFailures(run, info, (check) => checks.get(check)?.lowered);
-  return excuseFailures(graded, { info, as: "tolerated" }, (check) => checks.get(check)?.tolerated);
+  return exemptFailures(graded, { info, as: "tolerated" }, (check) => checks.get(check)?.tolerated);
 }
 
 function showMember(member: MemberStatus, verdict: FleetVerdict): MemberStatus {
@@ -77,7 +77,7 @@ function showMember(member: MemberStatus, verdict: FleetVerdict): MemberStatus {
   const repairing = member.repairing.map((repair) => {
     const { schedule, result } = repair;
     const { tolerated, lowered } = verdict.checks(schedule).get(result.check) ?? {};
-    if (tolerated) return { ...repair, result: excuseResult(result, "tolerated", tolerated) };
+    if (tolerated) return { ...repair, result: exemptResult(result, "tolerated", tolerated) };
     if (!lowered || !isCritical(result.outcome)) return repair;
     return { ...repair, result: lowerResult(result, lowered) };
   });

@@ -5,13 +5,13 @@
  */
 import { OLDEST_PEER } from "../../base/features.ts";
 import { formatDuration } from "../../base/duration.ts";
-import type { MemberAnswer, MemberExcuse, ScheduleProgress } from "./report.ts";
+import type { AbsenceReason, MemberAnswer, ScheduleProgress } from "./report.ts";
 
 /** A changed member that has not answered for this long fails the deployment. */
 export const LOSS_MS: number = 2 * 60_000;
 
-/** By excuse: how it is shown, and after what time the deployment goes on without the member. */
-const EXCUSES: Readonly<Record<MemberExcuse, { readonly text: string; readonly waitMs: number }>> =
+/** By reason: how it is shown, and after what time the deployment goes on without the member. */
+const REASONS: Readonly<Record<AbsenceReason, { readonly text: string; readonly waitMs: number }>> =
   {
     upkeep: { text: "a job, patch or reboot has taken it out of service", waitMs: 15 * 60_000 },
     maintenance: { text: "it is in maintenance", waitMs: LOSS_MS },
@@ -20,26 +20,26 @@ const EXCUSES: Readonly<Record<MemberExcuse, { readonly text: string; readonly w
   };
 
 /** Says why a member cannot be judged. */
-export function describeAbsence({ excuse, isUp }: Omit<MemberAnswer, "node">): string {
-  if (excuse !== undefined) return EXCUSES[excuse].text;
+export function describeAbsence({ absenceReason, isUp }: Omit<MemberAnswer, "node">): string {
+  if (absenceReason !== undefined) return REASONS[absenceReason].text;
   return isUp ? "it does not answer" : "it is down";
 }
 
-/** Measures for how long members have been excused, or have not answered. */
+/** Measures for how long members have been absent for a known reason, or have not answered. */
 export class AbsenceTimer {
-  readonly #starts = new Map<string, { excuse: MemberExcuse | undefined; atMs: number }>();
+  readonly #starts = new Map<string, { absenceReason: AbsenceReason | undefined; atMs: number }>();
   /** By schedule and member: since when it has been the last healthy server. */
   readonly #aloneSinceMs = new Map<string, number>();
 
   /** Notes the state of a member. Returns for how long it has been absent in this way, if it is. */
   measure(
-    { node, excuse }: MemberAnswer,
+    { node, absenceReason }: MemberAnswer,
     { answers, nowMs }: { readonly answers: boolean; readonly nowMs: number },
   ): number | undefined {
-    if (answers && excuse === undefined) return void this.#starts.delete(node);
+    if (answers && absenceReason === undefined) return void this.#starts.delete(node);
     const start = this.#starts.get(node);
-    if (start !== undefined && start.excuse === excuse) return nowMs - start.atMs;
-    this.#starts.set(node, { excuse, atMs: nowMs });
+    if (start !== undefined && start.absenceReason === absenceReason) return nowMs - start.atMs;
+    this.#starts.set(node, { absenceReason, atMs: nowMs });
     return 0;
   }
 
@@ -61,16 +61,16 @@ export class AbsenceTimer {
   }
 }
 
-/** Why the wait for an absent member is over; undefined if it is not. `limitMs` applies without an excuse. */
+/** Why the wait for an absent member is over; undefined if it is not. `limitMs` applies without a known reason. */
 export function describeLoss(
   member: MemberAnswer,
   absentMs: number | undefined,
   limitMs: number = LOSS_MS,
 ): string | undefined {
-  const { excuse, isUp } = member;
-  const waitMs = excuse === undefined ? limitMs : EXCUSES[excuse].waitMs;
+  const { absenceReason, isUp } = member;
+  const waitMs = absenceReason === undefined ? limitMs : REASONS[absenceReason].waitMs;
   if (absentMs === undefined || absentMs < waitMs) return undefined;
-  if (excuse !== undefined || waitMs === 0) return describeAbsence(member);
+  if (absenceReason !== undefined || waitMs === 0) return describeAbsence(member);
   const time = formatDuration(waitMs);
   return isUp ? `it has not answered for ${time}` : `it went down, and was not back within ${time}`;
 }

@@ -33,7 +33,7 @@ import { findWarnings } from "./warning.ts";
 import { findOrigin } from "./origins.ts";
 import { type HistoryReader, listEnds, listHistory } from "./history.ts";
 import type { DeploymentRecord } from "../../model/views/records/deployment_records.ts";
-import { findExcuse, UpkeepAnnouncer } from "./member/excuses.ts";
+import { findAbsenceReason, UpkeepAnnouncer } from "./member/absence_reasons.ts";
 import { RollbackRecorder } from "./member/rollback_recorder.ts";
 import { withRollbackMarks } from "./marked_repairs.ts";
 import type { FleetView } from "../../model/views/fleet_model.ts";
@@ -114,7 +114,7 @@ export class Deployments {
   /** To be called when a maintenance or a drain of this node may have begun. */
   holdsChanged(): void {
     if (this.#reporters.size === 0) return;
-    if (!this.#upkeep.isRunning && !findExcuse(this.#host, this.#host.members.self)) return;
+    if (!this.#upkeep.isRunning && !findAbsenceReason(this.#host, this.#host.members.self)) return;
     for (const reporter of this.#reporters.values()) reporter.forgetStarts();
   }
 
@@ -161,8 +161,8 @@ export class Deployments {
         const result = isUp ? await calls.call(node, ASK_REPORT, query) : undefined;
         const isOld = result?.ok === false && result.failure === "unsupported" &&
           members.member(node)?.version === undefined;
-        const excuse = isOld ? "unsupported" : findExcuse(this.#host, node);
-        answers[index] = { node, isUp, excuse, ...result?.ok && result.response };
+        const absenceReason = isOld ? "unsupported" : findAbsenceReason(this.#host, node);
+        answers[index] = { node, isUp, absenceReason, ...result?.ok && result.response };
       }
     }));
     return answers;

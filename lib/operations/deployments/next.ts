@@ -2,7 +2,7 @@
  * Decides the next step of a deployment from the reports of its members. The client uses it after each stage,
  * and the members use it once the client is gone. `docs/reference/deploys.md` states its guarantees.
  *
- * A member reports only the checks that its baseline does not excuse, and that consecutive runs have confirmed.
+ * A member reports only the checks that its baseline does not exempt, and that consecutive runs have confirmed.
  * The decision then has four parts, each with its file in `judge/`:
  * 1. Which reports can be judged (`member_states.ts`), and what they say (`findings.ts`).
  * 2. Which failures a later step may end (`open_failures.ts`).
@@ -108,7 +108,7 @@ export function next(recorded: Deployment, situation: Situation): DeployDecision
 
 /** Whether an abort for the `counting` failures must wait for the report of a member. */
 function mayChangeVerdict(
-  { node, report, excuse, isUp, part }: Participant,
+  { node, report, absenceReason, isUp, part }: Participant,
   counting: readonly ReportedFailure[],
   deployment: Deployment,
   situation: Situation,
@@ -125,7 +125,7 @@ function mayChangeVerdict(
   if (part === "stage" && report && broken?.has(node) && !isFailing) return true;
   if (counting.some(({ schedule }) => schedule === steps[step]?.schedule)) return false;
   // The others may fail because it is being changed, or is out of service.
-  if (round === undefined || (excuse !== undefined && part !== "observer")) return true;
+  if (round === undefined || (absenceReason !== undefined && part !== "observer")) return true;
   if (!isUp) return false;
   // It may report a failure that a later step can end.
   if (listPossibleFixes(deployment, situation).some((it) => it.repaired.has(node))) return true;

@@ -71,8 +71,8 @@ Deno.test("the last observer of a schedule is waited for, and its loss leaves th
   const rows = [
     [[down(119_000)], "wait"],
     [[down(120_000)], "unverified"],
-    [[down(120_000, { excuse: "upkeep" })], "wait"],
-    [[down(0, { excuse: "gone" })], "advance"],
+    [[down(120_000, { absenceReason: "upkeep" })], "wait"],
+    [[down(0, { absenceReason: "gone" })], "advance"],
     [[down(0), member("y", "observer")], "advance"],
   ];
   for (const [members, type] of rows) assertEquals(decide(members).type, type);
@@ -92,16 +92,16 @@ Deno.test("-fail-when tolerates only a check that did not pass before", () => {
   assertEquals([judge(true), judge(false)], ["advance", "abort"]);
 });
 
-Deno.test("an absent changed member is waited for, and its loss is a failure unless it has an excuse", () => {
+Deno.test("an absent changed member is waited for, and its loss is a failure unless it has a known reason", () => {
   const failing = member("a", "changed", ["lb"]);
   const down = { node: "a", part: "changed", isUp: false };
   const rows = [
     [down, "wait"],
     [{ ...down, lost: "down" }, "abort"],
-    [{ ...down, excuse: "upkeep" }, "wait"],
-    [{ ...down, excuse: "gone", lost: "gone" }, "advance"],
-    [{ ...failing, excuse: "maintenance" }, "wait"],
-    [{ ...failing, excuse: "maintenance", lost: "maintenance" }, "advance"],
+    [{ ...down, absenceReason: "upkeep" }, "wait"],
+    [{ ...down, absenceReason: "gone", lost: "gone" }, "advance"],
+    [{ ...failing, absenceReason: "maintenance" }, "wait"],
+    [{ ...failing, absenceReason: "maintenance", lost: "maintenance" }, "advance"],
   ];
   for (const [each, type] of rows) assertEquals(decide([each]).type, type, JSON.stringify(each));
   assertEquals(decide([{ ...down, lost: "down", lastStep: 0 }], { step: 1 }).from, 0);
@@ -109,8 +109,11 @@ Deno.test("an absent changed member is waited for, and its loss is a failure unl
 });
 
 Deno.test("the failures of other members wait for a changed member that is being patched, but not for a dead one", () => {
-  const judge = (excuse) =>
-    decide([{ node: "a", part: "stage", isUp: false, excuse }, member("x", "observer", ["lb"])])
+  const judge = (absenceReason) =>
+    decide([
+      { node: "a", part: "stage", isUp: false, absenceReason },
+      member("x", "observer", ["lb"]),
+    ])
       .type;
   assertEquals([judge("upkeep"), judge(undefined)], ["wait", "abort"]);
 });

@@ -249,7 +249,7 @@ export function mayFix(deployment: Deployment, step: number, schedule: string): 
   return index < 0 ? isJudged(deployment, schedule) : index >= step || !!deployment.isRollback;
 }
 
-/** Whether `-ignore` excuses a check. */
+/** Whether `-ignore` exempts a check. */
 export function isIgnored(
   { ignored = [] }: Partial<Pick<Deployment, "ignored">>,
   schedule: string,

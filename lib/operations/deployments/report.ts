@@ -44,7 +44,7 @@ export interface ReportQuery {
   readonly withLeases?: boolean | undefined;
 }
 
-/** A check that does not pass, and that the baseline does not excuse. */
+/** A check that does not pass, and that the baseline does not exempt. */
 export interface NewFailure {
   readonly schedule: string;
   readonly check: string;
@@ -138,7 +138,7 @@ export interface DeploymentReport {
   /** Why the member cannot write its state. */
   readonly storeError?: string | undefined;
   /** The number of checks that cannot detect a bad change, because they fail in the baseline. Absent in 0.8.0. */
-  readonly excusedChecks?: number | undefined;
+  readonly oldFailureCount?: number | undefined;
   /** In the answer to `prepares`: the first of those checks. Absent in 0.9.0. */
   readonly oldFailures?: readonly OldFailure[] | undefined;
   /** In a voter's answer to `withLeases`: the members to which it has leased a slot. Absent in 0.9.0. */
@@ -153,13 +153,13 @@ export interface DeploymentReport {
  * - `gone`: it is forgotten, or is ephemeral and has left.
  * - `unsupported`: it is older than `OLDEST_PEER`.
  */
-export type MemberExcuse = "upkeep" | "maintenance" | "gone" | "unsupported";
+export type AbsenceReason = "upkeep" | "maintenance" | "gone" | "unsupported";
 
 /** One member, as the daemon that has asked it sees it. */
 export interface MemberAnswer {
   readonly node: string;
   readonly isUp: boolean;
-  readonly excuse?: MemberExcuse | undefined;
+  readonly absenceReason?: AbsenceReason | undefined;
   /** Absent if the member has not answered, or does not know the deployment yet. */
   readonly report?: DeploymentReport | undefined;
 }
@@ -230,7 +230,7 @@ const REPORT = record<DeploymentReport>({
   regressions: REGRESSIONS,
   warnings: optional(REGRESSIONS),
   storeError: optional(TEXT),
-  excusedChecks: optional(count()),
+  oldFailureCount: encodedAs("excusedChecks", optional(count())),
   oldFailures: optional(
     list(record<OldFailure>({ schedule: SCHEDULE_NAME, check: TEXT, isOfService: boolean })),
   ),
@@ -257,7 +257,10 @@ export const REPORT_QUERY: Codec<ReportQuery> = record<ReportQuery>({
 export const MEMBER_ANSWER: Codec<MemberAnswer> = record<MemberAnswer>({
   node: MEMBER,
   isUp: boolean,
-  excuse: optional(oneOf(["upkeep", "maintenance", "gone", "unsupported"])),
+  absenceReason: encodedAs(
+    "excuse",
+    optional(oneOf(["upkeep", "maintenance", "gone", "unsupported"])),
+  ),
   report: optional(REPORT),
 });
 

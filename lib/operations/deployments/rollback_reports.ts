@@ -32,8 +32,8 @@ export function readRecovery(members: readonly Participant[], schedule: string):
 }
 
 function listUnrecovered(member: Participant, schedule: string): StageFailureRecord[] {
-  const { node, lost, excuse } = member;
-  if (excuse === "gone") return [];
+  const { node, lost, absenceReason } = member;
+  if (absenceReason === "gone") return [];
   if (lost !== undefined) return [{ node, reason: `${lost}; it rolls back as soon as it can` }];
   const { rollback, failures, repairs } = findProgress(member, schedule)!;
   const unrepaired = repairs > 0 ? failures : [];

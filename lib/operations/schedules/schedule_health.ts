@@ -17,7 +17,7 @@ import type { ProbedChecks } from "./probe_run.ts";
 /** What `ScheduleHealth` needs from the scheduler. */
 export interface ScheduleHealthHost {
   readonly catalog: Pick<Catalog, "get">;
-  readonly serving: Pick<ServingMemory, "isExcused" | "isNew">;
+  readonly serving: Pick<ServingMemory, "isExempt" | "isNew">;
   /** A schedule, if it targets this node. */
   readonly active: (name: string) => Schedule | undefined;
   /** As `Planner.runNow`. */
@@ -68,7 +68,7 @@ export class ScheduleHealth {
     if (!ran || schedule === undefined) return this.whyNotRun(name) ?? "no run has ended";
     const { checks } = schedule.definition;
     const findProblem = (results: readonly CheckResult[]) =>
-      healthProblem(results, checks, (check) => this.#host.serving.isExcused(name, check));
+      healthProblem(results, checks, (check) => this.#host.serving.isExempt(name, check));
     if (!repaired) {
       return findProblem(ran.results) ?? await this.#checkBehindChange(schedule, ran.results);
     }

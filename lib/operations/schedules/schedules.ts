@@ -374,8 +374,8 @@ export class Schedules implements ScheduleView {
   /**
    * Whether the failure of a check leaves this node healthy: it is accepted, or a change is about to fix it.
    */
-  isExcused(name: string, check: string): boolean {
-    return this.#host.serving.isExcused(name, check);
+  isExempt(name: string, check: string): boolean {
+    return this.#host.serving.isExempt(name, check);
   }
 
   /** Whether this node was healthy by its last results, even if a rollback has discarded them. */

@@ -3,12 +3,12 @@
  * being in the desired state.
  *
  * A failure is _excused_ if it does not count against the member's health:
- * - A check that is new here is excused while it waits for its repair or is being repaired.
- * - A file that a service subscribes to is excused, because the service has its own check.
- * - An accepted failure is always excused.
+ * - A check that is new here is exempt while it waits for its repair or is being repaired.
+ * - A file that a service subscribes to is exempt, because the service has its own check.
+ * - An accepted failure is always exempt.
  *
- * The first two apply only to a member that has been healthy, so a fresh host has no such excuses. The health
- * endpoints and the drains all call `healthProblem` with these excuses.
+ * The first two apply only to a member that has been healthy, so a fresh host has no such exemptions. The health
+ * endpoints and the drains all call `healthProblem` with these exemptions.
  * @module
  */
 import { CHECK_NAME_MAX_BYTES } from "../../base/limits.ts";
@@ -53,7 +53,7 @@ interface ServingRecord {
   readonly isHealthy: boolean;
   /** The checks that have passed here, each as it was when it last passed. */
   readonly passed: readonly CheckForm[];
-  readonly excused: readonly string[];
+  readonly exempt: readonly string[];
   /** The checks without a repair that have failed since, and were not waiting for a change. */
   readonly failed?: readonly CheckForm[] | undefined;
 }
@@ -65,7 +65,7 @@ const SERVING_RECORD = row<ServingRecord>({
   wasEverHealthy: boolean,
   isHealthy: boolean,
   passed: FORMS,
-  excused: list(CHECK_NAME),
+  exempt: list(CHECK_NAME),
   failed: optional(FORMS),
 });
 
@@ -73,7 +73,7 @@ const SERVING_RECORD = row<ServingRecord>({
 class ServingState {
   wasEverHealthy = false;
   isHealthy = false;
-  excused = new Set<string>();
+  exempt = new Set<string>();
   readonly passed = new Map<string, CheckForm>();
   readonly failed = new Map<string, CheckForm>();
   /** By check: its fingerprint in the newest run. */
@@ -122,9 +122,9 @@ export class ServingMemory {
     this.#records = records("schedules.serving");
     this.#isAccepted = isAccepted;
     for (const [name, bytes] of this.#records.list()) {
-      const { passed = [], failed = [], excused, ...flags } = tryDecode(SERVING_RECORD, bytes) ??
+      const { passed = [], failed = [], exempt, ...flags } = tryDecode(SERVING_RECORD, bytes) ??
         {};
-      const state = Object.assign(this.#stateOf(name), flags, { excused: new Set(excused) });
+      const state = Object.assign(this.#stateOf(name), flags, { exempt: new Set(exempt) });
       for (const form of passed) state.passed.set(form.check, form);
       for (const form of failed) state.failed.set(form.check, form);
     }
@@ -177,8 +177,8 @@ export class ServingMemory {
   }
 
   /** Whether the failure of a check does not count for the health of this member. */
-  isExcused(schedule: string, check: string): boolean {
-    return !!this.#states.get(schedule)?.excused.has(check) || this.#isAccepted(schedule, check);
+  isExempt(schedule: string, check: string): boolean {
+    return !!this.#states.get(schedule)?.exempt.has(check) || this.#isAccepted(schedule, check);
   }
 
   /** To be called for each check of a run before it starts. */
@@ -208,7 +208,7 @@ export class ServingMemory {
   noteRepair(schedule: Schedule, check: string): void {
     const state = this.#states.get(schedule.name);
     const isFollowed = schedule.definition.checks.some((it) => it.name === check && it.isFollowed);
-    if (state?.isHealthy && (isFollowed || this.isNew(schedule, check))) state.excused.add(check);
+    if (state?.isHealthy && (isFollowed || this.isNew(schedule, check))) state.exempt.add(check);
   }
 
   /** Updates the health from the results of a run. `lacking` are the checks that wait for a secret. */
@@ -227,26 +227,26 @@ export class ServingMemory {
     const counted = state.wasEverHealthy && failing.size > 0
       ? withoutFollowed(results, checks)
       : results;
-    // A pending check is not excused here: a service is not probed during its change, and may have been down
+    // A pending check is not exempt here: a service is not probed during its change, and may have been down
     // before it.
-    const excused = failing.union(skipped.difference(pending))
+    const exempt = failing.union(skipped.difference(pending))
       .difference(new Set(counted.map(({ check }) => check)));
     const onItsWay = [...failing].filter((check) =>
       state.isHealthy && unrepaired.has(check) &&
-      (excused.has(check) ? pending.has(check) : this.isNew(schedule, check))
+      (exempt.has(check) ? pending.has(check) : this.isNew(schedule, check))
     );
     const behind = findWaiting(checks, onItsWay).keys().filter((check) => skipped.has(check));
     // After a repair, its dependents stay pending until they have run again.
-    const unseen = state.isHealthy ? skipped.intersection(pending).intersection(state.excused) : [];
+    const unseen = state.isHealthy ? skipped.intersection(pending).intersection(state.exempt) : [];
     for (const check of [...onItsWay, ...behind, ...unseen, ...state.isHealthy ? lacking : []]) {
-      excused.add(check);
+      exempt.add(check);
     }
-    const { excused: excusedBefore, isHealthy: wasHealthy } = state;
-    state.excused = excused;
-    state.isHealthy = !healthProblem(results, checks, (check) => this.isExcused(name, check));
+    const { exempt: exemptBefore, isHealthy: wasHealthy } = state;
+    state.exempt = exempt;
+    state.isHealthy = !healthProblem(results, checks, (check) => this.isExempt(name, check));
     state.wasEverHealthy ||= state.isHealthy;
     const isSame = state.isHealthy === wasHealthy &&
-      excused.symmetricDifference(excusedBefore).size === 0;
+      exempt.symmetricDifference(exemptBefore).size === 0;
     this.#store(schedule, state, isSame);
   }
 
@@ -271,7 +271,7 @@ export class ServingMemory {
     state.isStored = true;
     const passed = [...state.passed.values()];
     const failed = [...state.failed.values()];
-    const record = { ...state, passed, failed, excused: [...state.excused] };
+    const record = { ...state, passed, failed, exempt: [...state.exempt] };
     void this.#records.put(name, encodeMessage(SERVING_RECORD, record), { lazy: true });
   }
 }

@@ -34,10 +34,8 @@ export function batches(lab: Lab): Feature {
   };
   const owing = ({ name, atMs, nodes, isRollOut }: Sent) => {
     const { actions, outages } = lab.evidence;
-    const excused = outages.filter((each) => overlaps(each, atMs, Infinity)).map(({ node }) =>
-      node
-    );
-    return nodes.filter((node) => isRollOut ? excused.length === 0 : !excused.includes(node))
+    const exempt = outages.filter((each) => overlaps(each, atMs, Infinity)).map(({ node }) => node);
+    return nodes.filter((node) => isRollOut ? exempt.length === 0 : !exempt.includes(node))
       .filter((node) => !actions.some((each) => each.node === node && each.name === name));
   };
   return {

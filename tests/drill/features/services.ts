@@ -78,8 +78,8 @@ export function services(lab: Lab): Feature {
         ...lab.evidence.outages.filter(({ node }) => node === name),
         ...truth.separations(name),
       ];
-      const isExcused = faults.some((fault) => overlaps(fault, failure.fromMs, Date.now()));
-      if (!isExcused || !member.isUp || !failure.check.endsWith("_page")) continue;
+      const isExempt = faults.some((fault) => overlaps(fault, failure.fromMs, Date.now()));
+      if (!isExempt || !member.isUp || !failure.check.endsWith("_page")) continue;
       const line = signed(lab, "schedule", "run", "site", "-retry", `-nodes=${name}`);
       member.gcheck(line, [0, 3]).catch(() => {});
     }

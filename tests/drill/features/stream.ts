@@ -53,10 +53,10 @@ export function stream(lab: Lab): Feature {
   };
   const listOwing = ({ name, atMs, origin, nodes }: StreamCommand) => {
     const { actions, outages } = lab.evidence;
-    const excused = outages.filter((it) => overlaps(it, atMs, Infinity)).map(({ node }) => node);
-    if (excused.includes(origin)) return [];
+    const exempt = outages.filter((it) => overlaps(it, atMs, Infinity)).map(({ node }) => node);
+    if (exempt.includes(origin)) return [];
     const ran = actions.filter((action) => action.name === name).map(({ node }) => node);
-    return nodes.filter((node) => !excused.includes(node) && !ran.includes(node));
+    return nodes.filter((node) => !exempt.includes(node) && !ran.includes(node));
   };
 
   return {

@@ -157,7 +157,7 @@ function untold(receiver: ReceiverRule, told: Beliefs, moment: Moment): string[]
     const isDrained = views.some((view) => shownIn(view, node)?.drain === "failed");
     return [
       absence === "down" && !isNamed(node, DOWN_KINDS) && "member down",
-      absence === "loop" && !isUnheard(node) && !isExcused(node, moment) && "member overdue",
+      absence === "loop" && !isUnheard(node) && !isExempt(node, moment) && "member overdue",
       isDrained && !isNamed(node, ["member_drained"]) && "member drained",
     ].filter(Boolean).map((text) => `${text} on ${node}`);
   });
@@ -166,7 +166,7 @@ function untold(receiver: ReceiverRule, told: Beliefs, moment: Moment): string[]
     const belief = told.get(failure);
     const absence = truth.absence(node, atMs);
     if (belief?.named.has(node) || (absence !== undefined && absence !== "narrow")) return true;
-    if (absence === "narrow" && (isUnheard(node) || isExcused(node, moment))) return true;
+    if (absence === "narrow" && (isUnheard(node) || isExempt(node, moment))) return true;
     return belief !== undefined && !receiver.perMember && mayHaveJoined(failure, belief, moment);
   };
   const ofChecks = failing.filter((each) => each.critical || !receiver.criticalOnly)
@@ -186,7 +186,7 @@ function mayHaveJoined(
 }
 
 /** Whether holds may cover all the schedules that a member is overdue with. */
-function isExcused(node: string, { truth, atMs, views, allowances }: Moment): boolean {
+function isExempt(node: string, { truth, atMs, views, allowances }: Moment): boolean {
   return allowances.includes("held_overdue") &&
     views.some((view) =>
       shownIn(view, node)?.schedules.every((about) =>

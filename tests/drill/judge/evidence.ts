@@ -37,7 +37,7 @@ export interface Outage extends Episode {
    * - `loop`: it dies in every run and restarts, and must be told as down or overdue.
    * - `cut`: it does not reach the others in time: a partition, loss, SIGSTOP, no processor time.
    * - `narrow`: its large packets are lost. Its failures must be told, or that it is down or overdue.
-   * - `full`: its disk is full. That excuses only its repairs.
+   * - `full`: its disk is full. That exempts only its repairs.
    */
   readonly kind: "down" | "restart" | "loop" | "cut" | "narrow" | "full";
   /** Of `cut`: the members that it still reaches. */

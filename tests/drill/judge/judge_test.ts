@@ -153,7 +153,7 @@ Deno.test("the judge finds alerts and repairs under a hold that all have confirm
   );
 });
 
-Deno.test("the judge takes only a run that passes as proof, and a full disk as no excuse", () => {
+Deno.test("the judge takes only a run that passes as proof, and a full disk as no exemption", () => {
   const notices = [notice(20, "firing", ["a"]), notice(50, "resolved", [], { isEnded: false })];
   const outages = [{ node: "a", kind: "full", fromMs: 0 }];
   const passedAt = (passedMs) => [{ ...FAILURE, untilMs: 30, passedMs }];

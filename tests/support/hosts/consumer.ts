@@ -16,7 +16,7 @@ const PORTS = { store: 7071, printer: 7072, linked: 7073 };
 const PARAMETERS = ["ip_forward", "conf.lo.forwarding", "conf.all.accept_redirects"];
 
 /** The failures that a repair may not fix, and must name. */
-const EXCUSED =
+const EXEMPT =
   /sshd refuses the home|cannot log in; add "locked|is currently used by process|printer.socket can start it again/;
 
 /** `store` is an alias, `linked` has its file elsewhere, and a socket starts `printer`. */
@@ -74,7 +74,7 @@ export async function judgeByConsumer(
     passed = [];
     for (const [name, wanted] of Object.entries(role)) {
       const hasPassed = /^(?:pass|repaired)/.test(lines[name]);
-      expect(hasPassed || EXCUSED.test(lines[name]), `${name} was not repaired`);
+      expect(hasPassed || EXEMPT.test(lines[name]), `${name} was not repaired`);
       if (hasPassed) passed.push(wanted);
       if ((wanted.locked === false && hasPassed) || (wanted.absent && hasPassed)) shut.delete(name);
       const wrong = wanted.type === "user"

@@ -75,7 +75,7 @@ export const DEPLOYMENT_SAMPLES: {
   answer: {
     node: "a",
     isUp: true,
-    excuse: "upkeep",
+    absenceReason: "upkeep",
     report: {
       isLive: true,
       round: 2,
@@ -83,7 +83,7 @@ export const DEPLOYMENT_SAMPLES: {
       unfinished: { round: 2, schedules: ["audit"] },
       warnings: FAILURES,
       storeError: "the disk is full",
-      excusedChecks: 2,
+      oldFailureCount: 2,
       sightings: [{ schedule: "lb", failures: [], passing: ["page"] }],
       oldFailures: [{ schedule: "app", check: "disk", isOfService: false }],
       schedules: [{

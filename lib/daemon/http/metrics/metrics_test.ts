@@ -38,7 +38,7 @@ function nodeWith(severities = { motd: "critical" }) {
     schedules: {
       list: () => node.infos,
       overdueAfterMs,
-      isExcused: () => false,
+      isExempt: () => false,
       wasHealthy: () => node.wasHealthy,
     },
     fleet: { own: () => own.state() },

@@ -96,7 +96,7 @@ export class OwnSchedules {
       !healthProblem(
         results.values(),
         info.checks,
-        (check) => schedules.isExcused(info.name, check),
+        (check) => schedules.isExempt(info.name, check),
       );
     return { info, state, run, checks, isHealthy };
   }

@@ -6,7 +6,7 @@
  */
 import { printable } from "../../../base/printable.ts";
 import type { RunState } from "../fleet_model.ts";
-import { excuseFailures } from "../outcomes.ts";
+import { exemptFailures } from "../outcomes.ts";
 import { covers, type SilenceInfo } from "../silence_model.ts";
 import { isoTime } from "../text/times.ts";
 
@@ -18,7 +18,7 @@ export function withAccepted(
 ): readonly RunState[] {
   if (silences.length === 0) return runs;
   return runs.map((run) =>
-    excuseFailures(run, { as: "accepted" }, (check) => {
+    exemptFailures(run, { as: "accepted" }, (check) => {
       const by = silences.findLast((each) => covers(each, { node, schedule: run.schedule, check }));
       return by && `accepted until ${isoTime(by.endsAtMs).slice(0, 10)}: ${printable(by.comment)}`;
     })

@@ -142,8 +142,8 @@ export function splitGroups(
 /** The outcome of a result in its colour. On a terminal, a planned change is no failure. */
 export function outcomeCell({ outcome, action }: CheckResult, terminal = true): Cell {
   if (terminal && action?.end.type === "would_run") return { text: "plan", style: "cyan" };
-  const excuse = isTolerated(outcome) ? "tolerated" : "accepted";
-  const text = isAccepted(outcome) ? excuse : isDue(outcome) ? "due" : outcome.status;
+  const exemption = isTolerated(outcome) ? "tolerated" : "accepted";
+  const text = isAccepted(outcome) ? exemption : isDue(outcome) ? "due" : outcome.status;
   return { text, style: STYLES[outcome.status] };
 }
 

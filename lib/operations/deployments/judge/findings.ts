@@ -57,8 +57,9 @@ export function weigh(
     certain.push(...changed.filter(({ isNew }) => !isNew || !isTolerated));
     const seen = same.filter(({ member }) => member.part === "observer");
     const named = observers.find((each) => each.schedule === schedule)?.nodes ?? [];
-    const asked = members.filter(({ node, part, excuse, lost }) =>
-      part === "observer" && named.includes(node) && excuse !== "upkeep" && lost === undefined
+    const asked = members.filter(({ node, part, absenceReason, lost }) =>
+      part === "observer" && named.includes(node) && absenceReason !== "upkeep" &&
+      lost === undefined
     );
     // A member of 0.9.0 reports a flaky check before its failure has lasted.
     const steady = seen.filter(({ isFlaky, isLasting }) => isLasting || !isFlaky).length;

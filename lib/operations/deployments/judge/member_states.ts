@@ -31,14 +31,15 @@ export function readState(
   situation: Situation,
 ): ReportState {
   const { awaited, round, ends } = situation;
-  const { part, report, lost, excuse } = member;
+  const { part, report, lost, absenceReason } = member;
   if (part === "stage" && awaited !== undefined) return readChange(member, schedule, awaited);
   if (part === "observer" || ends === "rollback") {
     // Like any silenced member, an observer in maintenance can still show what a change has broken.
-    const isOut = excuse !== undefined && (excuse !== "maintenance" || part !== "observer");
+    const isOut = absenceReason !== undefined &&
+      (absenceReason !== "maintenance" || part !== "observer");
     if (isOut) return { type: "outdated" };
     if (lost !== undefined) return { type: "done" };
-  } else if (excuse !== undefined || report === undefined) {
+  } else if (absenceReason !== undefined || report === undefined) {
     const state = readAbsence(member);
     // The inspection after the stage waits for it.
     return awaited ? { type: state.type } : state;
@@ -50,17 +51,17 @@ export function readState(
   return { type: "busy", activity: `it runs the checks${slowest}` };
 }
 
-/** The state of a member that is being changed. The result of its own repairs counts despite any excuse. */
+/** The state of a member that is being changed. The result of its own repairs counts even during an absence. */
 function readChange(
   member: Participant,
   schedule: string | undefined,
   { entry, runsBefore }: NonNullable<Situation["awaited"]>,
 ): ReportState {
-  const { node, report, lost, excuse } = member;
+  const { node, report, lost, absenceReason } = member;
   const progress = findProgress(member, schedule);
   if (report === undefined) return readAbsence(member);
   if (lost !== undefined) {
-    return excuse && progress?.repairs === 0 ? { type: "untried" } : readAbsence(member);
+    return absenceReason && progress?.repairs === 0 ? { type: "untried" } : readAbsence(member);
   }
   if (progress?.entry !== entry) {
     return { type: "outdated", activity: "it has not received the version" };
@@ -73,7 +74,7 @@ function readChange(
 
 function readAbsence(member: Participant): ReportState {
   if (member.lost === undefined) return { type: "outdated", activity: describeAbsence(member) };
-  return { type: member.excuse === undefined ? "lost" : "unjudged" };
+  return { type: member.absenceReason === undefined ? "lost" : "unjudged" };
 }
 
 /** The members of a stage that have left the target. They run none of its checks, so their silence proves nothing. */
@@ -95,7 +96,9 @@ export function findMissingEvidence(
   const losses: DeployFailure[] = [];
   if (round === undefined || ends === "rollback" || ends === "abandoned") return { waits, losses };
   for (const { schedule, nodes } of deployment.observers) {
-    const asked = members.filter(({ node, excuse }) => nodes.includes(node) && excuse !== "gone");
+    const asked = members.filter(({ node, absenceReason }) =>
+      nodes.includes(node) && absenceReason !== "gone"
+    );
     if (!isJudged(deployment, schedule) || !asked.every(isMissingObserver)) continue;
     const remark = `no other member runs the checks of ${schedule}`;
     for (const member of asked) {
@@ -109,6 +112,7 @@ export function findMissingEvidence(
   return { waits, losses };
 }
 
-function isMissingObserver({ part, report, excuse, lost }: Participant): boolean {
-  return part === "observer" && (report === undefined || excuse === "upkeep" || lost !== undefined);
+function isMissingObserver({ part, report, absenceReason, lost }: Participant): boolean {
+  return part === "observer" &&
+    (report === undefined || absenceReason === "upkeep" || lost !== undefined);
 }

@@ -13,7 +13,7 @@ export interface DeployFailure extends Partial<NewFailure> {
 
 /** A member that has the change, and cannot show whether it works. */
 export interface UnjudgedMember extends DeployFailure {
-  /** Whether it has left the target. Otherwise it has an excuse, and is no longer waited for. */
+  /** Whether it has left the target. Otherwise it is absent for a known reason, and is no longer waited for. */
   readonly isUntargeted?: boolean;
 }
 
@@ -25,7 +25,7 @@ export interface Participant extends MemberAnswer {
   readonly lost?: string | undefined;
   /** The index of the last step that has changed it, if that is not the step in progress. */
   readonly lastStep?: number | undefined;
-  /** For how long it has been excused, or has not answered. */
+  /** For how long it has been absent for a known reason, or has not answered. */
   readonly absentMs?: number | undefined;
 }
 

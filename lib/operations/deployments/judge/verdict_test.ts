@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { judgeFailure } from "./verdict.ts";
 
-Deno.test("a failure counts unless a whole reason excuses it", () => {
+Deno.test("a failure counts unless a whole reason exempts it", () => {
   const rows = [
     [[], "counts"],
     [["isOfOldVersion"], "old version"],

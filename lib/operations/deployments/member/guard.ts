@@ -14,7 +14,7 @@ import type { DeploymentHost } from "./host.ts";
 import type { Reporter } from "./reporter.ts";
 import { within } from "../../../base/platform/on_abort.ts";
 import { AbsenceTimer, describeLoss } from "../absences.ts";
-import { findExcuse } from "./excuses.ts";
+import { findAbsenceReason } from "./absence_reasons.ts";
 import { INSPECTION_INTERVAL_MS } from "./rounds.ts";
 import { describeCause, listFailing } from "../cause.ts";
 
@@ -94,7 +94,8 @@ export class UnattendedGuard {
     if (absent.some(({ lost }) => lost === undefined)) this.#round = undefined;
     const own = await this.#inspect(deployment, changed, round);
     const asked = own ? await this.#gather(deployment, changed, { own, round }) : [];
-    const isLoss = ({ lost, excuse }: Participant) => lost !== undefined && excuse === undefined;
+    const isLoss = ({ lost, absenceReason }: Participant) =>
+      lost !== undefined && absenceReason === undefined;
     const isWatcher = absent.some(isLoss) && await this.#isWatcher();
     const members = [
       ...asked.filter(({ node }) => !absent.some((each) => each.node === node)),
@@ -164,7 +165,7 @@ export class UnattendedGuard {
     return await reporter.report({});
   }
 
-  /** The members that run a stage, and are down or excused. */
+  /** The members that run a stage, and are down or absent for a known reason. */
   #listAbsent({ id, steps }: Deployment): Participant[] {
     const { catalog, members, clock } = this.#host;
     const lastSteps = new Map<string, number>();
@@ -177,7 +178,11 @@ export class UnattendedGuard {
       }
     }
     return [...lastSteps].flatMap(([node, lastStep]): Participant[] => {
-      const answer = { node, isUp: members.isUp(node), excuse: findExcuse(this.#host, node) };
+      const answer = {
+        node,
+        isUp: members.isUp(node),
+        absenceReason: findAbsenceReason(this.#host, node),
+      };
       const absentMs = this.#absences.measure(answer, {
         answers: answer.isUp,
         nowMs: clock.nowMs(),
@@ -232,7 +237,7 @@ export class UnattendedGuard {
     const mustWait = rolledBack.length > 0 || !changed.includes(self) || !isOwn;
     if (isCutOff || (isBusy && mustWait)) return [];
     const all = [
-      { node: self, isUp: true, excuse: findExcuse(this.#host, self), report: own },
+      { node: self, isUp: true, absenceReason: findAbsenceReason(this.#host, self), report: own },
       ...others,
     ];
     return all.map(({ report, ...answer }) => ({

@@ -194,7 +194,7 @@ export class Inspector {
 
   /**
    * The failures that count. If the schedule `hasRepaired`, a check that had only drifted is no longer
-   * excused.
+   * exempt.
    */
   judge(
     schedule: Schedule,
@@ -206,7 +206,7 @@ export class Inspector {
     const failed = results.filter(({ outcome }) => !isAtMostWarning(outcome));
     // A failed repair of old drift must not keep back the change of another schedule.
     const isBystander = !this.isStaged(schedule) && hasChanges(this.#deployment);
-    const excused = hasRepaired && !isBystander ? lasting : failing;
+    const exempt = hasRepaired && !isBystander ? lasting : failing;
     if (failed.length === 0) return [];
     const { checks } = schedule.definition;
     const services = checks.filter(wantsRunningService).map((check) => check.name);
@@ -222,7 +222,7 @@ export class Inspector {
         const hasRelapsed = hasRepaired && fixed.some((each) => each.check === check);
         // A check is skipped because another one fails, and that one decides.
         const isOld = outcome.status === "skipped" ||
-          (!isOpen && !hasRelapsed && excused.includes(check));
+          (!isOpen && !hasRelapsed && exempt.includes(check));
         if (change === "same" && isOld) return [];
         return [{
           schedule: name,
@@ -242,7 +242,7 @@ export class Inspector {
     return found.slice(0, FAILURES_MAX);
   }
 
-  /** Finds the steady checks that fail in a single run, and that the baseline does not excuse. */
+  /** Finds the steady checks that fail in a single run, and that the baseline does not exempt. */
   async runOnce(schedule: Schedule, query: ReportQuery): Promise<InspectionFindings> {
     const { checks } = this.#selectChecks(schedule, query);
     const { results } = await this.#host.schedules.probe(schedule, checks);
@@ -263,7 +263,7 @@ export class Inspector {
     };
   }
 
-  /** Finds the checks that fail or warn now and after a pause, and that the baseline does not excuse. */
+  /** Finds the checks that fail or warn now and after a pause, and that the baseline does not exempt. */
   async inspect(schedule: Schedule, query: ReportQuery): Promise<InspectionFindings> {
     const { name } = schedule;
     const hasRepaired = this.isStaged(schedule);
@@ -422,7 +422,7 @@ export class Inspector {
     const { results } = await this.#host.schedules.probe(schedule, checks);
     this.#notePasses(name, results);
     const warning = listWarned(results);
-    // An old failure that has become a warning no longer excuses a failure.
+    // An old failure that has become a warning no longer exempts a failure.
     const moved = withPasses(known, new Set([...this.#passes.get(name)!, ...warning]));
     this.#passes.delete(name);
     this.#baselines.set(name, {

@@ -29,7 +29,7 @@ import { ServiceWatch } from "./service_watch.ts";
 import type { StageUndo } from "../undo/stage_undo.ts";
 import { isUnderWay } from "../../drains/states.ts";
 import { isIrreversible } from "../undo/scope.ts";
-import { findExcuse } from "./excuses.ts";
+import { findAbsenceReason } from "./absence_reasons.ts";
 import { findLostPorts } from "./listeners.ts";
 import { InspectionRounds } from "./rounds.ts";
 import { Sightings } from "./sightings.ts";
@@ -100,7 +100,7 @@ export class Reporter {
       ...this.#rounds.state,
       schedules: await Promise.all(names.map((name) => this.#readProgress(name))),
       storeError: this.#inspector.storeError,
-      excusedChecks: oldFailures.length,
+      oldFailureCount: oldFailures.length,
       ...query.prepares && { oldFailures: breaking.slice(0, OLD_FAILURES_MAX) },
     };
   }
@@ -128,7 +128,7 @@ export class Reporter {
   /** To be called for each start and end of a repair. */
   noteRepair({ type, schedule, result }: RepairEvent): void {
     if (isUnderWay(this.#host.schedules.findDrain(schedule))) this.#drained.add(schedule);
-    if (this.#isExcused) return this.forgetStarts();
+    if (this.#hasAbsenceReason) return this.forgetStarts();
     for (const [name, { watch }] of this.#passed) {
       watch.noteRepair(name === schedule && type === "repair_started" ? result : undefined);
     }
@@ -139,14 +139,14 @@ export class Reporter {
     for (const { watch } of this.#passed.values()) watch.noteRepair();
   }
 
-  get #isExcused(): boolean {
-    return findExcuse(this.#host, this.#host.members.self) !== undefined;
+  get #hasAbsenceReason(): boolean {
+    return findAbsenceReason(this.#host, this.#host.members.self) !== undefined;
   }
 
   async #inspect(schedule: Schedule, query: ReportQuery): Promise<InspectionFindings> {
     if (query.runsOnce) return await this.#inspector.runOnce(schedule, query);
     const found = await this.#inspector.inspect(schedule, query);
-    if (this.#isExcused) this.forgetStarts();
+    if (this.#hasAbsenceReason) this.forgetStarts();
     else await this.#passed.get(schedule.name)?.watch.poll();
     if (found.failures.length > 0) {
       return { ...found, failures: await this.#explain(schedule.name, found.failures) };

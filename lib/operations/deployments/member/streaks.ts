@@ -21,7 +21,7 @@ export class FailureStreaks {
   /** Whether the last run has shown the first hiccup of a check, so that one more run is needed. */
   hasNewHiccup = false;
 
-  /** Notes one run. `failures` are those of its `results` that the baseline does not excuse. */
+  /** Notes one run. `failures` are those of its `results` that the baseline does not exempt. */
   note(results: readonly CheckResult[], failures: readonly NewFailure[], nowMs: number): void {
     const before = this.#streaks;
     this.#nowMs = nowMs;

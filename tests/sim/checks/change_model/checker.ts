@@ -51,7 +51,7 @@ export interface Violation {
 export interface Findings {
   /** In the order of their times. */
   readonly violations: readonly Violation[];
-  /** How often each allowance has excused what would otherwise be a violation. */
+  /** How often each allowance has exempted what would otherwise be a violation. */
   readonly allowances: ReadonlyMap<Allowance, number>;
 }
 

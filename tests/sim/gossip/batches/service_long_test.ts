@@ -66,7 +66,7 @@ Deno.test("a canary that breaks or dies after it has passed stops the roll-out",
     const id = await send(n0, `${GUARD} -nodes n1,n2,n3 -stage-delay 1m -file c.json check`);
     await world.pass(50_000);
     const canary = named(world, changed(world)[0]);
-    // A maintenance that has not begun excuses nothing.
+    // A maintenance that has not begun exempts nothing.
     await n0.gcheck(`maintenance start -nodes ${canary.name} -from 22:00`);
     canary[harm]("nginx");
     await world.pass(3 * MINUTE);

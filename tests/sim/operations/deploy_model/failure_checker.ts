@@ -34,7 +34,9 @@ export function* checkGoodCommand(trace: Trace, command: Command): Generator<Vio
     ...listStruck(trace, command, [...MEMBER_FAULTS, "balancer lost"]),
     ...listLatecomers(trace, command),
   ];
-  const allowance = code === 3 ? absent.length > 0 && "left out" : excuseCommand(trace, command);
+  const allowance = code === 3
+    ? absent.length > 0 && "left out"
+    : findCommandAllowance(trace, command);
   const detail = `${line}: exit code ${code}`;
   yield {
     guarantee: chooseGuarantee(trace, command),
@@ -51,7 +53,7 @@ function chooseGuarantee(trace: Trace, command: Command): Violation["guarantee"]
 }
 
 /** Each of the failures in its JSON needs a reason. */
-function excuseCommand(trace: Trace, command: Command): Allowance | undefined {
+function findCommandAllowance(trace: Trace, command: Command): Allowance | undefined {
   const { record, source, end } = command;
   if (listApplied(trace).length > 0) return "overtaken by apply";
   const isOutdated = source !== trace.wanted &&
@@ -64,11 +66,11 @@ function excuseCommand(trace: Trace, command: Command): Allowance | undefined {
       ? "struck during its change"
       : undefined;
   }
-  const excuses = failures.map((failure) => excuseFailure(trace, command, failure));
-  return excuses.includes(undefined) ? undefined : excuses[0];
+  const allowances = failures.map((failure) => findFailureAllowance(trace, command, failure));
+  return allowances.includes(undefined) ? undefined : allowances[0];
 }
 
-function excuseFailure(
+function findFailureAllowance(
   trace: Trace,
   command: Command,
   { node, check, reason }: StageFailureRecord,

@@ -20,7 +20,7 @@ export const GUARANTEE_STORIES: Record<string, Omit<Story, "seed" | "size">> = {
     rounds: [{ ...RELEASE, disturbances: [{ kind: "balancer lost", at: "restart" }] }],
   },
   "1: a retry hides every second failure": { rounds: [{ edits: ["wobble"] }] },
-  "2: a later step without repairs excuses nothing": {
+  "2: a later step without repairs exempts nothing": {
     rounds: [{ edits: ["interval"], flaw: "port alone" }],
   },
   "2: any action of a file is watched": {

@@ -37,7 +37,7 @@ export function* checkPlan(
         .map((name) => `${node} ${schedule}/${nameCheck(name)}`);
     }),
   ]);
-  const excuse = (detail: string) => {
+  const findAllowance = (detail: string) => {
     const [node, subject] = detail.split(" ");
     if (facts.some((it) => it.type === "disturbance" && it.node === node)) {
       return "plan of a struck member";
@@ -59,10 +59,20 @@ export function* checkPlan(
     return isOverlapped && "changed by a colleague";
   };
   for (const detail of done.difference(certain.union(possible))) {
-    yield { guarantee: 1, rule: "does what it has not planned", detail, allowance: excuse(detail) };
+    yield {
+      guarantee: 1,
+      rule: "does what it has not planned",
+      detail,
+      allowance: findAllowance(detail),
+    };
   }
   for (const detail of end.code === 0 ? certain.difference(done) : []) {
-    yield { guarantee: 1, rule: "plans what it does not do", detail, allowance: excuse(detail) };
+    yield {
+      guarantee: 1,
+      rule: "plans what it does not do",
+      detail,
+      allowance: findAllowance(detail),
+    };
   }
 }
 

@@ -98,7 +98,7 @@ export interface Round {
   readonly retries?: number;
   readonly edits: readonly Edit[];
   readonly flaw?: keyof typeof FLAWS | undefined;
-  /** Whether `-ignore` excuses the checks that `port alone` or `no answer` break. */
+  /** Whether `-ignore` exempts the checks that `port alone` or `no answer` break. */
   readonly ignores?: boolean;
   /** Whether the canary is watched for the default minute. That costs much time. */
   readonly watches?: boolean;

@@ -95,7 +95,7 @@ Deno.test("a deploy waits for a reboot of its canary that takes more than two mi
 });
 
 for (
-  const [what, flag, code] of [["a job excuses", "-job", 0], ["a repair does not excuse", "", 1]]
+  const [what, flag, code] of [["a job exempts", "-job", 0], ["a repair does not exempt", "", 1]]
 ) {
   Deno.test(`the drain of ${what} the failures of a canary`, async () => {
     using site = await watchCanary();

@@ -157,7 +157,7 @@ Deno.test("a stopped fix is not rolled back unasked, and a bad correction begins
   assertEquals(site.running(), "fix one");
 });
 
-Deno.test("a failure outside the file neither excuses a member, nor proves a fix", async () => {
+Deno.test("a failure outside the file neither exempts a member, nor proves a fix", async () => {
   using site = await startOutage(3, ["one", "two"]);
   site.programs.backup = (member) => site.read(member) === "three";
   site.files["backup.json"] = { fresh: ask("backup") };

@@ -25,7 +25,7 @@ function serves({ member: { daemon, name } }) {
   const { checks } = daemon.fleet.own().runs[0];
   return !daemon.drains.of(name) &&
     checks.every(({ result: { check, outcome } }) =>
-      ["pass", "repaired"].includes(outcome.status) || daemon.schedules.isExcused("shop", check)
+      ["pass", "repaired"].includes(outcome.status) || daemon.schedules.isExempt("shop", check)
     );
 }
 

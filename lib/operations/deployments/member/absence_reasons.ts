@@ -1,18 +1,18 @@
 /**
  * Finds out why a member is out of service, from replicated state, so that the answer is known while it is down.
- * Only an operator, a batch or a job can excuse a member. The drain or reboot of any other schedule may be an
+ * Only an operator, a batch or a job is a reason for an absence. The drain or reboot of any other schedule may be an
  * effect of the deployment.
  * @module
  */
-import type { MemberExcuse } from "../report.ts";
+import type { AbsenceReason } from "../report.ts";
 import type { DeploymentHost } from "./host.ts";
 import { isTooOld } from "../../../base/features.ts";
 
 /** After a patch or a boot, the services get this long to start. */
 const SETTLE_MS = 15_000;
 
-/** The excuse of a member, which may be this one. */
-export function findExcuse(host: DeploymentHost, node: string): MemberExcuse | undefined {
+/** Why a member, which may be this one, is out of service; undefined if no reason is known. */
+export function findAbsenceReason(host: DeploymentHost, node: string): AbsenceReason | undefined {
   const member = host.members.member(node);
   if (member === undefined || (member.ephemeral && member.state === "left")) return "gone";
   if (isTooOld(member)) return "unsupported";
