@@ -198,7 +198,7 @@ export class TaskLocks implements Disposable {
   /**
    * Returns why the repair must not start although it has its locks: a later batch has already set its path.
    */
-  async findObjection(): Promise<string | undefined> {
+  async findRefusal(): Promise<string | undefined> {
     const later = await this.#path?.findLater();
     return later && `the batch ${later}, which was sent later, has set this path`;
   }

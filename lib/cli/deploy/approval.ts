@@ -64,10 +64,10 @@ async function approve(
     return false;
   }
   if (refusal !== undefined) warn(context, `${refusal.problem}: it keeps the old version`);
-  const objection = forces ? undefined : findRefusal(previews, compared.facts.members);
-  if (objection !== undefined) {
+  const problem = forces ? undefined : findRefusal(previews, compared.facts.members);
+  if (problem !== undefined) {
     context.printError(
-      `gcheck: ${printable(objection)}, so nothing was sent: correct it, or give -force\n`,
+      `gcheck: ${printable(problem)}, so nothing was sent: correct it, or give -force\n`,
     );
     return false;
   }

@@ -255,12 +255,12 @@ export class DeploymentJudge {
 
   /**
    * Asks the operator, and goes on judging. A failure withdraws the question. If the answer is no, the deployment
-   * fails with `objections`.
+   * fails with `failures`.
    */
   async confirm(
     question: string,
     stage: JudgedStage,
-    objections: readonly DeployFailure[],
+    failures: readonly DeployFailure[],
   ): Promise<PassedStage> {
     const { context } = this.#session;
     const asking = new AbortController();
@@ -277,7 +277,7 @@ export class DeploymentJudge {
     this.#session.explainedAtMs = context.clock.nowMs();
     if (await answer) return await this.inspect(stage);
     if (context.interrupted.aborted) throw new Interrupted();
-    throw new DeploymentFailed({ failures: objections, from: stage.step });
+    throw new DeploymentFailed({ failures, from: stage.step });
   }
 
   /** Raises an error unless the deployment is still this client's to continue. */

@@ -62,8 +62,8 @@ export class StepWatch {
     const question =
       `Schedule ${name} has passed on ${names}. Continue? Otherwise it is rolled back.`;
     const reason = "the operator has rejected it";
-    const objections = judged.map((node) => ({ node, reason, summary: reason }));
-    return await judge.confirm(question, stage, objections);
+    const failures = judged.map((node) => ({ node, reason, summary: reason }));
+    return await judge.confirm(question, stage, failures);
   }
 
   /** Makes up for what is left of a watch. Resolves with false if none of its members could be judged to the end. */

@@ -87,8 +87,8 @@ export class GuardedRuns {
     work: (beforeAction: () => Promise<string | undefined>) => Ending,
   ): Ending {
     const { runner, schedules, service } = this.#options;
-    const objection = schedules.whyNotRun(run.guard.schedule);
-    if (objection !== undefined) return notChanged(run.checks, objection);
+    const refusal = schedules.whyNotRun(run.guard.schedule);
+    if (refusal !== undefined) return notChanged(run.checks, refusal);
     using stopping = new LinkedAbort([this.#closing.signal, run.signal]);
     if (service.holder !== undefined) run.enter("waiting");
     if (!await service.waitForLock(holderOf(run), stopping.signal)) {
@@ -176,12 +176,12 @@ export class GuardedRuns {
     const { schedules, service } = this.#options;
     if (signal.aborted) return undefined;
     enter("waiting");
-    const objection = await service.waitToTakeOut(
+    const refusal = await service.waitToTakeOut(
       target,
       schedules.health(guard.schedule),
       stopping,
     );
-    if (objection !== undefined || guard.drainMs === undefined) return objection;
+    if (refusal !== undefined || guard.drainMs === undefined) return refusal;
     const change = this.#change(run, stopping);
     const failure = await change.drain();
     if (failure !== undefined) return failure;

@@ -40,9 +40,9 @@ export interface HealthSource {
 }
 
 /** Why a member must not go out of service. */
-export interface Objection {
+export interface GuardRefusal {
   readonly reason: string;
-  /** Whether the objection may end when the change of another member ends. */
+  /** Whether the refusal may end when the change of another member ends. */
   readonly isTemporary: boolean;
   /** Whether a member with a higher name is asking too, and so is about to step back. */
   readonly isContested?: boolean;
@@ -61,10 +61,10 @@ export interface ServiceLock {
    */
   lock(holder: string, options?: { readonly isChanging?: boolean }): boolean;
   unlock(holder: string): void;
-  /** Resolves with an objection if the other members of `target` cannot do without this member. */
-  objection(target: Target, health: HealthSource): Promise<Objection | undefined>;
-  /** Like `objection`. If there is no objection, this member counts as changing until `unlock`. */
-  takeOut(target: Target, health: HealthSource): Promise<Objection | undefined>;
+  /** Resolves with a refusal if the other members of `target` cannot do without this member. */
+  findRefusal(target: Target, health: HealthSource): Promise<GuardRefusal | undefined>;
+  /** Like `findRefusal`. If there is no refusal, this member counts as changing until `unlock`. */
+  takeOut(target: Target, health: HealthSource): Promise<GuardRefusal | undefined>;
   /** Replaces or ends the drain. Resolves with the reason if it could not be stored. */
   setDrain(drain: StoredDrain | undefined): Promise<string | undefined>;
 }
@@ -148,18 +148,18 @@ export class ServiceGuard implements ServiceLock {
     return true;
   }
 
-  async takeOut(target: Target, health: HealthSource): Promise<Objection | undefined> {
+  async takeOut(target: Target, health: HealthSource): Promise<GuardRefusal | undefined> {
     if (this.#isChanging) return undefined;
     this.#isChanging = true;
     this.#isAsking = true;
-    let objection = await this.objection(target, health);
-    for (let round = 0; objection?.isContested && round < CONTEST_ROUNDS; round++) {
+    let refusal = await this.findRefusal(target, health);
+    for (let round = 0; refusal?.isContested && round < CONTEST_ROUNDS; round++) {
       await new Promise<void>((resolve) => this.#options.timers.after(CONTEST_PAUSE_MS, resolve));
-      objection = await this.objection(target, health);
+      refusal = await this.findRefusal(target, health);
     }
     this.#isAsking = false;
-    this.#isChanging = objection === undefined;
-    return objection;
+    this.#isChanging = refusal === undefined;
+    return refusal;
   }
 
   /** Repeats `takeOut` while other members are changing. Resolves with the reason if it does not succeed. */
@@ -171,30 +171,30 @@ export class ServiceGuard implements ServiceLock {
     const { clock, random, timers } = this.#options;
     const untilMs = clock.nowMs() + CHANGE_WAIT_MS;
     for (let attempt = 0;; attempt++) {
-      const standing = attempt === 0 ? undefined : await this.objection(target, health);
-      const objection = standing ?? await this.takeOut(target, health);
-      if (!objection?.isTemporary || clock.nowMs() >= untilMs) return objection?.reason;
+      const standing = attempt === 0 ? undefined : await this.findRefusal(target, health);
+      const refusal = standing ?? await this.takeOut(target, health);
+      if (!refusal?.isTemporary || clock.nowMs() >= untilMs) return refusal?.reason;
       const delayMs = backoffMs({ attempt, firstMs: 1_000, maxMs: 10_000, random });
       if (!signal.aborted) await pause(delayMs, timers, signal);
-      if (signal.aborted) return objection.reason;
+      if (signal.aborted) return refusal.reason;
     }
   }
 
-  async objection(target: Target, health: HealthSource): Promise<Objection | undefined> {
+  async findRefusal(target: Target, health: HealthSource): Promise<GuardRefusal | undefined> {
     // Each service needs a serving member of its own.
     for (const part of health.parts ?? [health]) {
-      const objection = await this.#objection(target, part, health.parts && part.target);
-      if (objection !== undefined) return objection;
+      const refusal = await this.#findPartRefusal(target, part, health.parts && part.target);
+      if (refusal !== undefined) return refusal;
     }
     return undefined;
   }
 
   /** `within` narrows the members of `target` that count. */
-  async #objection(
+  async #findPartRefusal(
     target: Target,
     health: HealthSource,
     within: Target = {},
-  ): Promise<Objection | undefined> {
+  ): Promise<GuardRefusal | undefined> {
     const { isDrained, isInMaintenance, peers, random } = this.#options;
     const others = (of: Target | undefined) =>
       [...peers.peers()].filter((peer) => of && peer.runsGossipcheck && matchesTarget(of, peer));

@@ -126,8 +126,8 @@ export class RepairDrain {
     if (guard === undefined) return undefined;
     if ((service.holder ?? this.#holder) !== this.#holder) return { isQueued: true };
     if (whyNotRun(guard.schedule) !== undefined) return {};
-    const objection = await service.objection(target, health(guard.schedule));
-    return objection && { isQueued: objection.isTemporary, isLastServer: !objection.isTemporary };
+    const refusal = await service.findRefusal(target, health(guard.schedule));
+    return refusal && { isQueued: refusal.isTemporary, isLastServer: !refusal.isTemporary };
   }
 
   /** Drains this node, and waits for the `-drain` period. Resolves with a reason if no action may start. */
@@ -192,9 +192,9 @@ export class RepairDrain {
     }
     const notRun = guard.schedule === this.#name ? undefined : whyNotRun(guard.schedule);
     if (notRun !== undefined) return refuse(notRun);
-    const objection = await service.takeOut(target, health(guard.schedule));
-    if (objection !== undefined) {
-      const { reason, isTemporary, awaitsMaintenance } = objection;
+    const refusal = await service.takeOut(target, health(guard.schedule));
+    if (refusal !== undefined) {
+      const { reason, isTemporary, awaitsMaintenance } = refusal;
       return { ...refuse(reason, isTemporary || awaitsMaintenance), isLastServer: !isTemporary };
     }
     this.#guard = guard;
@@ -273,8 +273,8 @@ export class RepairDrain {
     const kept = this.#kept;
     const guard = schedule?.definition.guard;
     if (!guard || kept?.lease.slot === undefined || schedule.recovering.length === 0) return;
-    const objection = await service.objection(schedule.definition.target, health(guard.schedule));
-    if (objection !== undefined && this.#kept === kept) this.#releaseLease();
+    const refusal = await service.findRefusal(schedule.definition.target, health(guard.schedule));
+    if (refusal !== undefined && this.#kept === kept) this.#releaseLease();
   }
 
   /**

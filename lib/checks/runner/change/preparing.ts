@@ -59,10 +59,10 @@ export async function prepare(
   const found = probesAgain ? await probeAfterStart(task, probe) : first;
   if (found.outcome.status === "skipped") return stopped();
   if (!hasFailed(found)) return { result: found };
-  const objection = task.isStarting
+  const refusal = task.isStarting
     ? "not started: the service is still starting"
-    : await locks.findObjection();
-  if (objection !== undefined) return { result: endBlocked(task, found, objection) };
+    : await locks.findRefusal();
+  if (refusal !== undefined) return { result: endBlocked(task, found, refusal) };
   const prepared = await planRepair(task, probe, { found });
   if (prepared.result) return prepared;
   const why = await fetchArtifacts(task, prepared.plan);
