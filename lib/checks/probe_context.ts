@@ -110,7 +110,7 @@ export interface PackageRequirement {
 export interface RequiredPackages {
   readonly found: readonly PackageRequirement[];
   /** Why the list may be incomplete. */
-  readonly doubt: string | undefined;
+  readonly uncertainty: string | undefined;
   /** Whether the cause is that this member has not caught up with its cluster. */
   readonly isUnsynced?: boolean;
 }

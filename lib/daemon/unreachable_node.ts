@@ -11,7 +11,7 @@ import { pause } from "../base/platform/on_abort.ts";
 import type { Core } from "./core.ts";
 
 /** The longest time that a request waits for a node that has just joined to learn whether it is reachable. */
-const DOUBT_MAX_MS = 15_000;
+const UNCERTAIN_MAX_MS = 15_000;
 const POLL_MS = 50;
 
 /** Resolves with the reason if a request must be refused; otherwise with undefined. */
@@ -22,11 +22,11 @@ export async function findUnreachable(
 ): Promise<string | undefined> {
   const { node: { membership }, common: { replication, timers } } = core;
   if (membership.ownReachability === "reachable" || !needsMembers(request, core)) return undefined;
-  const isInDoubt = () => membership.ownReachability === "unknown" && !replication.synced;
-  for (let ms = 0; ms < DOUBT_MAX_MS && isInDoubt() && !signal.aborted; ms += POLL_MS) {
+  const isUncertain = () => membership.ownReachability === "unknown" && !replication.synced;
+  for (let ms = 0; ms < UNCERTAIN_MAX_MS && isUncertain() && !signal.aborted; ms += POLL_MS) {
     await pause(POLL_MS, timers, signal);
   }
-  const isUnreachable = membership.ownReachability === "unreachable" || isInDoubt();
+  const isUnreachable = membership.ownReachability === "unreachable" || isUncertain();
   return isUnreachable ? unreachableText("this node", membership.self().address) : undefined;
 }
 

@@ -55,7 +55,7 @@ export type CodeData =
   | { readonly type: "unaudited" }
   /** The repair waits until its schedule is sent again; see `lib/checks/corrections.ts`. */
   | { readonly type: "awaits_resend" }
-  /** A doubt that does not change the status, as of a name that also matches another program. `gcheck` warns of it. */
+  /** A warning for `gcheck` that leaves the status unchanged, for example that a name matches another program too. */
   | { readonly type: "broad_match" }
   /** The check passed while its action ran, and the action was then killed for its timeout. */
   | { readonly type: "foreground" }

@@ -14,7 +14,7 @@ export interface KnownUpdates {
   /** The version that an upgrade would install; empty if the manager does not name it. */
   find(installed: InstalledPackage): string | undefined;
   /** Set if the index is missing or old, so that it may lack an update. */
-  readonly doubt: string | undefined;
+  readonly uncertainty: string | undefined;
 }
 
 /** The pending updates as `updates` counts them, so without held packages. Rejects with `HostError`. */
@@ -32,7 +32,7 @@ export async function findUpdates(context: ProbeContext): Promise<KnownUpdates> 
   return {
     find: ({ name, architecture }) =>
       (versions.get(`${name}:${architecture}`) ?? versions.get(name))?.replace(/.*-> /, ""),
-    doubt: stale &&
+    uncertainty: stale &&
       (stale.ageMs === undefined
         ? `${manager.name} has no index of the repository ${stale.name}; refresh it or remove it`
         : `${manager.name} last refreshed the repository ${stale.name} ${

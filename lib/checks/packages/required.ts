@@ -26,9 +26,9 @@ export async function listKeptPackages(
   { autoremoves }: { readonly autoremoves: boolean },
   context: ProbeContext,
 ): Promise<string[]> {
-  const { found = [], doubt, isUnsynced } = context.findRequiredPackages?.() ?? {};
-  if (autoremoves && doubt !== undefined) {
-    const reason = `cannot tell which packages are unneeded: ${doubt}`;
+  const { found = [], uncertainty, isUnsynced } = context.findRequiredPackages?.() ?? {};
+  if (autoremoves && uncertainty !== undefined) {
+    const reason = `cannot tell which packages are unneeded: ${uncertainty}`;
     throw isUnsynced ? new UnsyncedError(reason) : new HostError(reason);
   }
   const kept = new Set<string>();

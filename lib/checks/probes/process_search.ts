@@ -24,7 +24,7 @@ export interface WantedProcess extends SoughtTexts {
   readonly scope: "all" | "host";
   /**
    * Searches as the releases before this one did (see `corrections.ts`). Before 0.12.0, fewer interpreters were
-   * known, only their scripts counted, and any process with the name was in doubt. Before 0.11.0, a name was also
+   * known, only their scripts counted, and any process with the name was uncertain. Before 0.11.0, a name was also
    * cut at a letter, a process ended with its main thread, and none was identified. Before 0.9.0, the trailing
    * blanks of a name also counted.
    */
@@ -43,7 +43,7 @@ export interface ProcessFindings {
 }
 
 /** Why more processes may match than were found. */
-export interface Doubt {
+export interface Uncertainty {
   /** How many more. */
   readonly processes: number;
   readonly reason: string;
@@ -120,7 +120,9 @@ export class ProcessSearch {
   }
 
   /** Why more processes may match; `undefined` if none can. */
-  findDoubt({ found, unidentified, ambiguous = [] }: ProcessFindings): Doubt | undefined {
+  findUncertainty(
+    { found, unidentified, ambiguous = [] }: ProcessFindings,
+  ): Uncertainty | undefined {
     const { list } = this.#snapshot;
     const wanted = this.#description();
     const callers = list.processes.filter((process) =>
@@ -136,7 +138,7 @@ export class ProcessSearch {
     const unclear = unidentified.filter(({ executable }) => executable !== undefined);
     const lacksNamespaces = this.#wanted.scope === "host" &&
       list.processes.some(({ inContainer }) => inContainer === undefined);
-    const doubts: Doubt[] = [
+    const uncertainties: Uncertainty[] = [
       {
         processes: callers.length,
         reason: `pid ${pidsOf(callers)} has ${wanted}, but it called gcheck; ` +
@@ -169,8 +171,8 @@ export class ProcessSearch {
         reason: "scope host needs the NSpid of Linux 4.1 or later in /proc",
       },
     ];
-    const processes = doubts.reduce((sum, doubt) => sum + doubt.processes, 0);
-    const first = doubts.find((doubt) => doubt.processes > 0);
+    const processes = uncertainties.reduce((sum, uncertainty) => sum + uncertainty.processes, 0);
+    const first = uncertainties.find((uncertainty) => uncertainty.processes > 0);
     return first && { processes, reason: first.reason };
   }
 

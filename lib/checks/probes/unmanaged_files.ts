@@ -1,6 +1,6 @@
 /**
  * Finds the files of a directory that `purge` removes: those that match its patterns, and that belong to no
- * check, no package and not to the daemon. If in doubt, it finds none.
+ * check, no package and not to the daemon. If unsure, it finds none.
  * @module
  */
 import { basename, dirname, join } from "@std/path";
@@ -26,7 +26,7 @@ export interface UnmanagedFiles {
   /** Sorted by name. */
   readonly files: readonly UnmanagedFile[];
   /** Why these are not to be removed. */
-  readonly doubt?: string | undefined;
+  readonly uncertainty?: string | undefined;
 }
 
 /** The value of `purge`. */
@@ -126,12 +126,12 @@ export async function findUnmanagedFiles(
   const hasMatch = own.some(({ path, isAbsent }) =>
     !isAbsent && places.includes(dirname(path)) && matches(basename(path))
   );
-  const doubt = folder
+  const uncertainty = folder
     ? `a check manages all of ${folder.path}; use its "delete" in place of purge`
     : hasMatch
     ? undefined
     : "the check file names no matching file there, so nothing is removed";
-  return { files: left, doubt };
+  return { files: left, uncertainty };
 }
 
 /** The files and links among these names that belong neither to a package nor to the daemon. */

@@ -17,7 +17,7 @@ export function findRequiredPackages(
 ): RequiredPackages {
   const schedules = listSchedules()?.filter(({ isTargeted }) => isTargeted);
   if (schedules === undefined) {
-    return { found: [], doubt: UNSYNCED_SCHEDULES, isUnsynced: true };
+    return { found: [], uncertainty: UNSYNCED_SCHEDULES, isUnsynced: true };
   }
   const found: PackageRequirement[] = [];
   for (const { name: schedule, checks } of schedules) {
@@ -35,7 +35,10 @@ export function findRequiredPackages(
     }
   }
   const unreadable = schedules.find(({ isUnreadable }) => isUnreadable);
-  return { found, doubt: unreadable && `this member cannot read schedule ${unreadable.name}` };
+  return {
+    found,
+    uncertainty: unreadable && `this member cannot read schedule ${unreadable.name}`,
+  };
 }
 
 /** A check, and all checks whose skip would skip it too. */

@@ -144,12 +144,12 @@ async function judge(
   const search = new ProcessSearch(wanted, await view.resolve());
   const findings = await search.findAll(context);
   const { found, otherRelease } = findings;
-  const doubt = search.findDoubt(findings);
-  const range = { least: found.length, most: found.length + (doubt?.processes ?? 0) };
+  const uncertainty = search.findUncertainty(findings);
+  const range = { least: found.length, most: found.length + (uncertainty?.processes ?? 0) };
   for (const [status, count] of open) {
     const isExpected = isCountExpected(count!, range);
     if (isExpected) continue;
-    if (isExpected === undefined) throw new HostError(`cannot tell: ${doubt?.reason}`);
+    if (isExpected === undefined) throw new HostError(`cannot tell: ${uncertainty?.reason}`);
     const expected = count === SOME ? undefined : `expected ${count!.expected}`;
     const reason = [search.describe(findings), expected, otherRelease].filter(Boolean).join("; ");
     return { outcome: { status, reason }, found };

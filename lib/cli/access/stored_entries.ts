@@ -78,9 +78,10 @@ export async function verifyStored(
 
 async function reviewEntry(context: Context, entry: Entry, asked: AskedEntry): Promise<void> {
   const trusted = await readTrustedKeys(context);
-  const doubt = findDoubt(entry, trusted);
-  if (doubt === undefined || await isCountersigned(context, entry, trusted)) return;
-  const problem = `the stored ${asked.subject} ${doubt}, and this command would sign parts of it`;
+  const distrust = explainDistrust(entry, trusted);
+  if (distrust === undefined || await isCountersigned(context, entry, trusted)) return;
+  const problem =
+    `the stored ${asked.subject} ${distrust}, and this command would sign parts of it`;
   if (!context.interactive) {
     const naming = readBatchSignature(entry.signature)
       ? "name the key with -trusted-keys, or "
@@ -114,7 +115,7 @@ async function isCountersigned(
 }
 
 /** Why an entry is not known to come from an operator; undefined if it is. */
-function findDoubt(entry: Entry, trusted: readonly Uint8Array[]): string | undefined {
+function explainDistrust(entry: Entry, trusted: readonly Uint8Array[]): string | undefined {
   const signed = readBatchSignature(entry.signature);
   if (signed === undefined) return "is not signed";
   if (!verifySignature(entry.content, signed)) return "has an invalid signature";

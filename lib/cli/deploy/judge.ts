@@ -366,7 +366,7 @@ export class DeploymentJudge {
       // Between its stages, a partial inspection misses the members that still fail.
       const isConclusive = !this.#isPartial || stage.ends === "step";
       if (isConclusive) this.openFailures.note({ members: passed.members, round, schedule });
-      this.openFailures.noteTolerated([...passed.outside, ...passed.doubtful]);
+      this.openFailures.noteTolerated([...passed.outside, ...passed.unconfirmed]);
       if (this.#isPartial) await this.#findLockOuts(until);
       this.unfixed = unfixed;
       const progress = passed.members.flatMap(({ report }) => report?.schedules ?? []);

@@ -10,7 +10,7 @@ import { listNames } from "./plan_output.ts";
 /** The most new warnings of one schedule that are named at once. */
 const WARNINGS_MAX = 5;
 
-type Findings = Readonly<Record<"doubtful" | "outside" | "warnings", readonly DeployFailure[]>>;
+type Findings = Readonly<Record<"unconfirmed" | "outside" | "warnings", readonly DeployFailure[]>>;
 
 /** The notices of one deployment. Each check is named once. */
 export class DeployNotices {
@@ -23,7 +23,7 @@ export class DeployNotices {
 
   /** Prints the new findings. Returns those about which an operator should be asked. */
   print(findings: Findings): DeployFailure[] {
-    for (const same of this.#takeNew(findings, "doubtful")) {
+    for (const same of this.#takeNew(findings, "unconfirmed")) {
       this.#warn(same, "has begun to fail", "; it may have another cause");
     }
     const outside = this.#takeNew(findings, "outside");

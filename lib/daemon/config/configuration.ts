@@ -17,8 +17,8 @@ import { isIp } from "../../base/address.ts";
 import { UsageError } from "../../base/errors.ts";
 import { withSource } from "../../base/flag_errors.ts";
 import { printable } from "../../base/printable.ts";
-import { describeDoubtfulPort } from "../../monitoring/alerts/receiver_settings.ts";
-import { describeDoubtfulMatch } from "../../monitoring/alerts/select/match.ts";
+import { warnOfPort } from "../../monitoring/alerts/receiver_settings.ts";
+import { warnOfMatch } from "../../monitoring/alerts/select/match.ts";
 import { type DaemonSettings, readDaemonFlags, resolveDaemonSettings } from "./daemon_settings.ts";
 import type { Flag } from "../../base/flags/flag_table.ts";
 import type { HelpRequest } from "../../base/flags/help.ts";
@@ -79,7 +79,7 @@ export async function loadConfiguration(
     if (receiver.kind !== "webhook" || receiver.body === undefined) continue;
     warnings.push(...(await import("../../monitoring/alerts/receivers/body.ts")).tryBody(receiver));
   }
-  return { settings, given, files: paths, warnings: [...warnings, ...doubtsOf(settings)] };
+  return { settings, given, files: paths, warnings: [...warnings, ...listWarnings(settings)] };
 }
 
 /** The files to read, in order. For a directory, these are `config.yaml` and then `config.d/*` by name. */
@@ -168,29 +168,31 @@ const NUMERIC_HOST = /^[\d.]+$/;
 const LIKE_NONE = /(?:^|\/)(?:none|false|off|no|null)$/i;
 
 /** A warning for each value that is valid, but is probably a mistake. */
-function doubtsOf(settings: DaemonSettings): string[] {
+function listWarnings(settings: DaemonSettings): string[] {
   const { tags, peers, bind, advertise, clientBind, http, agentCheck, stateDirectory = "" } =
     settings;
-  const doubts: string[] = [];
+  const warnings: string[] = [];
   for (const [key, value] of tags) {
     const has = `tag ${key} has the value ${JSON.stringify(value)}`;
-    if (/[\s;][\w.-]+=/.test(value)) doubts.push(`${has}: put a comma between tags`);
-    else if (/^(["']).*\1$/.test(value)) doubts.push(`${has}: its quotes are a part of it`);
+    if (/[\s;][\w.-]+=/.test(value)) warnings.push(`${has}: put a comma between tags`);
+    else if (/^(["']).*\1$/.test(value)) warnings.push(`${has}: its quotes are a part of it`);
   }
   for (const address of [...peers, bind, advertise, clientBind, http, agentCheck]) {
     const host = address && "hostname" in address ? address.hostname : "";
     if (!NUMERIC_HOST.test(host) || isIp(host)) continue;
-    doubts.push(`host ${host} may name another address: write four numbers without leading zeros`);
+    warnings.push(
+      `host ${host} may name another address: write four numbers without leading zeros`,
+    );
   }
   if (stateDirectory !== "none" && LIKE_NONE.test(stateDirectory)) {
-    doubts.push(`state-dir is the directory ${stateDirectory}: write none to keep no state`);
+    warnings.push(`state-dir is the directory ${stateDirectory}: write none to keep no state`);
   }
   const { receivers = [], checkConfig } = settings;
-  doubts.push(...receivers.flatMap(({ name, match }) => describeDoubtfulMatch(name, match)));
-  doubts.push(...receivers.flatMap(describeDoubtfulPort));
+  warnings.push(...receivers.flatMap(({ name, match }) => warnOfMatch(name, match)));
+  warnings.push(...receivers.flatMap(warnOfPort));
   // Only a running daemon can tell which checks and members no receiver matches, so this warning is general.
   if (checkConfig && receivers.length > 0 && receivers.every(({ match }) => match)) {
-    doubts.push(
+    warnings.push(
       "every receiver has a match, so other checks and members may alert nobody: " +
         '"gcheck notify test" and "gcheck status" name them',
     );
@@ -198,10 +200,10 @@ function doubtsOf(settings: DaemonSettings): string[] {
   for (const receiver of receivers) {
     if (receiver.kind !== "command") continue;
     if (!receiver.command.split("\n").every((line) => /^\s*(#|$)/.test(line))) continue;
-    doubts.push(
+    warnings.push(
       `the command of the receiver ${receiver.name} is blank or only a comment, so nobody is notified: ` +
         "write a command, or remove the receiver",
     );
   }
-  return doubts;
+  return warnings;
 }

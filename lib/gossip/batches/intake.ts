@@ -146,20 +146,23 @@ export class Intake {
   takeBatches(message: BatchMessage, bytes: number): void {
     const copyBytes = Math.floor(bytes / message.copies.length);
     const pauseMs = this.#context.ages.waitedMs();
-    const doubted: BatchId[] = [];
+    const mayHaveExpired: BatchId[] = [];
     for (const sent of message.copies) {
       const { batch, cancelled } = sent;
       if (cancelled) this.#learnOfCancellation(batch.id);
       const copy = this.#correctAge(sent, message.asked, pauseMs);
       // Only the correction makes it expired, and the correction may be too large.
       const mayBeFresh = !message.asked && !isExpired(sent) && !this.knows(batch.id);
-      if (mayBeFresh && isExpired(copy)) doubted.push(batch.id);
+      if (mayBeFresh && isExpired(copy)) mayHaveExpired.push(batch.id);
       else if (this.#isAcceptable(copy, message.from, copyBytes)) this.#takeNew(copy, message);
       else this.#passOn(batch.id, message);
     }
-    if (doubted.length === 0) return;
+    if (mayHaveExpired.length === 0) return;
     // The sender answers with the present age, or not at all if the batch has expired.
-    this.#parts.antiEntropy.ask(currentReference(this.#context.peers, message.from), doubted);
+    this.#parts.antiEntropy.ask(
+      currentReference(this.#context.peers, message.from),
+      mayHaveExpired,
+    );
   }
 
   /** Handles `offer`: downloads the batch, or else pushes it on as if it had come whole. */

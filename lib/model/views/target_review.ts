@@ -44,7 +44,7 @@ export interface TargetReview {
 }
 
 /** One part of a target that matches no member. */
-interface Doubt {
+interface TargetWarning {
   readonly message: string;
   /** For a name or pattern of members: the known one that resembles it. */
   readonly nearest?: string | undefined;
@@ -66,26 +66,26 @@ export function reviewTarget(
   members: readonly MemberInfo[],
   { where, nodes = [] }: Target = target,
 ): TargetReview {
-  const withFlag = (flag: string) => (doubt: Doubt) => (
-    { ...doubt, message: `flag ${flag}: ${doubt.message}` }
+  const withFlag = (flag: string) => (warning: TargetWarning) => (
+    { ...warning, message: `flag ${flag}: ${warning.message}` }
   );
-  const doubts = [
+  const found = [
     ...where === undefined ? [] : reviewConditions(where, members).map(withFlag("-target")),
     ...reviewNames(nodes, members.map(({ name }) => name)).map(withFlag("-nodes")),
   ];
   const isEmpty = !members.some((member) => isTargeted(member, target));
-  const isTypo = ({ isMistake, isNearMiss, isNumbered, isBlank }: Doubt) =>
+  const isTypo = ({ isMistake, isNearMiss, isNumbered, isBlank }: TargetWarning) =>
     !isNumbered && (isMistake || (isEmpty && (isNearMiss || isBlank)));
   // The limit must not hide a typo behind a range of names that have not joined yet.
-  const rank = ({ isMistake, isNearMiss }: Doubt) => isMistake ? 0 : isNearMiss ? 1 : 2;
+  const rank = ({ isMistake, isNearMiss }: TargetWarning) => isMistake ? 0 : isNearMiss ? 1 : 2;
   const messages = [
-    ...new Set(doubts.toSorted((a, b) => rank(a) - rank(b)).map((it) => it.message)),
+    ...new Set(found.toSorted((a, b) => rank(a) - rank(b)).map((it) => it.message)),
   ];
   const more = messages.splice(WARNINGS_MAX).length;
   return {
     isEmpty,
-    mistake: doubts.find(({ isMistake }) => isMistake)?.message,
-    typo: doubts.find(isTypo)?.message,
+    mistake: found.find(({ isMistake }) => isMistake)?.message,
+    typo: found.find(isTypo)?.message,
     warnings: more > 0 ? [...messages, `the target has ${more} more that no member has`] : messages,
   };
 }
@@ -111,8 +111,8 @@ export function findMistypedName(
   for (const { typed, isNearMiss } of reviewNames(nodes, names)) {
     const spelled = meant.find((name) => isOtherSpelling(typed, name));
     if (spelled !== undefined) return { typed, nearest: spelled };
-    const [doubt] = isNearMiss ? reviewNames([typed], meant) : [];
-    if (doubt?.isNearMiss) return { typed, nearest: doubt.nearest! };
+    const [warning] = isNearMiss ? reviewNames([typed], meant) : [];
+    if (warning?.isNearMiss) return { typed, nearest: warning.nearest! };
   }
   return undefined;
 }
@@ -140,21 +140,21 @@ export function findNearMiss(where: string, members: readonly Tagged[]): string 
   return reviewConditions(where, members).find(({ isNearMiss }) => isNearMiss)?.message;
 }
 
-function reviewConditions(where: string, members: readonly Tagged[]): Doubt[] {
+function reviewConditions(where: string, members: readonly Tagged[]): TargetWarning[] {
   const expression = parseExpression(where);
   const known = valuesByName(members);
-  const doubts = listConditions(expression).flatMap(([condition, isNegated]) =>
+  const found = listConditions(expression).flatMap(([condition, isNegated]) =>
     reviewFact(condition, known) ?? reviewTag(condition, known) ??
       reviewValue(condition, known, isNegated) ?? []
   );
   const contradiction = findContradiction(expression);
-  return contradiction ? [{ message: contradiction, isMistake: true }, ...doubts] : doubts;
+  return contradiction ? [{ message: contradiction, isMistake: true }, ...found] : found;
 }
 
 function reviewFact(
   { name, operator, value }: TargetCondition,
   known: KnownValues,
-): Doubt | undefined {
+): TargetWarning | undefined {
   const misread = { isMistake: true, misreadsFact: true };
   if (!known.has(name) && known.has(`facts.${name}`)) {
     const unknown = `no member has a tag or fact ${JSON.stringify(name)}`;
@@ -167,7 +167,7 @@ function reviewFact(
   return { ...misread, message };
 }
 
-function reviewTag({ name }: TargetCondition, known: KnownValues): Doubt | undefined {
+function reviewTag({ name }: TargetCondition, known: KnownValues): TargetWarning | undefined {
   if (known.has(name)) return undefined;
   const { nearest, ...likeness } = compareWord(name, [...known.keys()]);
   const unknown = `no member has a tag or fact ${JSON.stringify(name)}`;
@@ -181,7 +181,7 @@ function reviewValue(
   { name, operator, value }: TargetCondition,
   known: KnownValues,
   isNegated: boolean,
-): Doubt | undefined {
+): TargetWarning | undefined {
   const values = known.get(name)!;
   const testsEquality = operator === "=" || operator === "!=";
   if (!testsEquality || values.has(value)) return undefined;
@@ -210,10 +210,10 @@ function reviewValue(
 function reviewNames(
   nodes: readonly string[],
   names: readonly string[],
-): (Doubt & { readonly typed: string })[] {
+): (TargetWarning & { readonly typed: string })[] {
   const exact = new Set(names);
   const stems = new Set(names.map(withoutDigits));
-  const review = (node: string, index: number): Doubt | undefined => {
+  const review = (node: string, index: number): TargetWarning | undefined => {
     if (isPattern(node)) return reviewPattern(node, names);
     if (exact.has(node)) return undefined;
     // A range may have thousands of names, and comparing each with all members would take seconds.
@@ -225,13 +225,13 @@ function reviewNames(
     return { ...likeness, nearest, message: withNearest(unknown, nearest) };
   };
   return nodes.flatMap((typed, index) => {
-    const doubt = review(typed, index);
-    return doubt === undefined ? [] : { ...doubt, typed };
+    const warning = review(typed, index);
+    return warning === undefined ? [] : { ...warning, typed };
   });
 }
 
 /** Compares the part before the first wildcard with the beginnings of the names. */
-function reviewPattern(pattern: string, names: readonly string[]): Doubt | undefined {
+function reviewPattern(pattern: string, names: readonly string[]): TargetWarning | undefined {
   if (names.some((name) => matchesPattern(pattern, name))) return undefined;
   const start = pattern.slice(0, pattern.search(/[*?]/));
   const rest = pattern.slice(start.length);
@@ -247,7 +247,7 @@ function reviewPattern(pattern: string, names: readonly string[]): Doubt | undef
 function compareWord(
   word: string,
   known: readonly string[],
-): Pick<Doubt, "isNearMiss" | "isNumbered"> & { readonly nearest: string | undefined } {
+): Pick<TargetWarning, "isNearMiss" | "isNumbered"> & { readonly nearest: string | undefined } {
   const numbered = known.filter((each) => continuesSeries(word, each));
   if (numbered.length > 0) return { nearest: nearWord(word, numbered), isNumbered: true };
   const nearest = nearWord(word, known);

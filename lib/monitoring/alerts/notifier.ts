@@ -55,7 +55,7 @@ import {
   type ObserverOptions,
   type ObserverSettings,
 } from "./observe/observer.ts";
-import { describeDoubtfulPort, type Receiver } from "./receiver_settings.ts";
+import { type Receiver, warnOfPort } from "./receiver_settings.ts";
 import { ERROR_MAX_BYTES } from "./receivers/attempt.ts";
 import { receiverClient } from "./receivers/deliver.ts";
 import { openMap } from "../../gossip/replication/open_map.ts";
@@ -235,7 +235,7 @@ export class Notifier {
   listWarnings(): string[] {
     const schedules = this.#options.schedules.list();
     return [
-      ...this.#settings.receivers?.flatMap(describeDoubtfulPort) ?? [],
+      ...this.#settings.receivers?.flatMap(warnOfPort) ?? [],
       ...[...this.#findIdle(schedules)].flatMap(([name, idle]) => receiverProblems({ name, idle })),
       ...schedules.flatMap((info) => describeUnmatched({ ...info, ...this.findUnmatched(info) })),
     ];

@@ -156,7 +156,7 @@ export function parseUrl(text: string, schemes: readonly string[] = ["https", "h
 }
 
 /** A warning if the URL of a mail server has the usual port of the other scheme. */
-export function describeDoubtfulPort(receiver: Receiver): string[] {
+export function warnOfPort(receiver: Receiver): string[] {
   if (receiver.kind !== "email") return [];
   const { protocol, port } = new URL(receiver.smtp);
   const has = `the receiver ${receiver.name} has ${protocol}// with port ${port}`;

@@ -48,7 +48,7 @@ export function next(recorded: Deployment, situation: Situation): DeployDecision
   const deployment = { ...recorded, open: trackOpenFailures(recorded, situation, found) };
   const classify = readFacts(deployment, situation);
   const verdicts = Object.groupBy(found, (failure) => judgeFailure(classify(failure)));
-  const { certain, doubtful } = weigh(verdicts.counts ?? [], deployment, situation);
+  const { certain, unconfirmed } = weigh(verdicts.counts ?? [], deployment, situation);
   const isInFile = (failure: ReportedFailure) => isJudged(deployment, failure.schedule);
   const counting = certain.filter(isInFile);
 
@@ -100,7 +100,7 @@ export function next(recorded: Deployment, situation: Situation): DeployDecision
     deferred: finishesFirst(deployment, step) ? [] : deferred.map(withoutMember),
     warnings: warnings.map(withoutMember),
     outside: certain.map(withoutMember),
-    doubtful: doubtful.map(withoutMember),
+    unconfirmed: unconfirmed.map(withoutMember),
     unfixed: (verdicts.unfixed ?? []).filter(isInFile).map(withoutMember),
     open: deployment.open,
   };

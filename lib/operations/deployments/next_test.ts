@@ -45,8 +45,8 @@ Deno.test("on unchanged members, a check counts if it fails on half of them, and
     decide(
       ["x", "y", "z"].map((node, at) => member(node, "observer", at < count ? ["lb"] : [], more)),
     );
-  assertEquals([observe(1).doubtful.length, observe(2).type], [1, "abort"]);
-  assertEquals(observe(3, { isFlaky: true }).doubtful.length, 3);
+  assertEquals([observe(1).unconfirmed.length, observe(2).type], [1, "abort"]);
+  assertEquals(observe(3, { isFlaky: true }).unconfirmed.length, 3);
   assertEquals(observe(2, { isFlaky: true, isLasting: true }).type, "abort");
 });
 

@@ -361,12 +361,12 @@ export class Arbiter {
   async #dropReleased(schedule: Schedule | undefined): Promise<void> {
     const { calls, isUp, rosters } = this.#options;
     if (schedule === undefined || this.#asking.has(schedule.name)) return;
-    const doubted = this.#listLeases(schedule.name).filter(({ holder }) => !isUp(holder))
+    const ofDownHolders = this.#listLeases(schedule.name).filter(({ holder }) => !isUp(holder))
       .slice(0, ASKED_LEASES_MAX);
-    if (doubted.length === 0) return;
+    if (ofDownHolders.length === 0) return;
     const roster = rosters.current(schedule);
     const asked = roster.seats.map(({ name }) => name).filter(isUp);
-    const leases = doubted.map(({ holder, request: { id } }) => ({ holder, id }));
+    const leases = ofDownHolders.map(({ holder, request: { id } }) => ({ holder, id }));
     this.#asking.add(schedule.name);
     const answers = await callAll(calls, asked, FIND_RELEASED, {
       ...callScope(schedule, roster),
@@ -375,7 +375,7 @@ export class Arbiter {
     this.#asking.delete(schedule.name);
     for (const { released, failed } of answers.values()) {
       const keys = new Set(released.map(leaseKey));
-      const ended = doubted.filter(({ key }) => keys.has(key));
+      const ended = ofDownHolders.filter(({ key }) => keys.has(key));
       if (ended.length > 0) await this.#applyMergedTable(schedule, { leases: [], failed }, ended);
     }
   }

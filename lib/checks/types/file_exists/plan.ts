@@ -118,7 +118,7 @@ export const FILE_EXISTS_REPAIR: RepairType<SeenPath> = {
     const found = "purge" in fields && file?.type === "directory"
       ? await findUnmanagedFiles(path, PURGE_PATTERNS.read(fields.purge!), context)
       : undefined;
-    const purged = found && found.doubt === undefined &&
+    const purged = found && found.uncertainty === undefined &&
       { unmanaged: found.files, archive: context.findPurgeScope?.().archive };
     return { path, own, file, owner, group, mixedFolder, hasOwnFiles, ...purged };
   },

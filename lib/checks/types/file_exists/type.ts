@@ -300,12 +300,12 @@ async function judgePath(
     ));
 }
 
-function describeUnmanaged(directory: string, { files, doubt }: UnmanagedFiles): Outcome {
+function describeUnmanaged(directory: string, { files, uncertainty }: UnmanagedFiles): Outcome {
   const names = listSome(files.map(({ name }) => quote(name)), NAMED_FILES_MAX);
   const reason = `${directory} has ${names}, which no check manages`;
-  return doubt === undefined
+  return uncertainty === undefined
     ? { status: "fail", reason }
-    : { status: "warning", reason: `${reason}; ${doubt}`, noAction: true };
+    : { status: "warning", reason: `${reason}; ${uncertainty}`, noAction: true };
 }
 
 /** The path of the newest match of a pattern; `undefined` if there is none, or no such directory. */

@@ -43,8 +43,8 @@ export function edit(
     refuseIf(describeWrittenReference(edited.changes, options.references ?? []));
     refuseIf(describeUnreadable(draft, edited));
     const isOpenssh = isOpensshPath(options.path ?? "");
-    const doubt = (isOpenssh ? describeOptionInBlock(draft, rules) : undefined) ?? edited.doubt;
-    return { ...edited, doubt, ...judgeSections(draft, rules, options) };
+    const warning = (isOpenssh ? describeOptionInBlock(draft, rules) : undefined) ?? edited.warning;
+    return { ...edited, warning, ...judgeSections(draft, rules, options) };
   } catch (error) {
     if (!(error instanceof EditObstacle)) throw error;
     return { bytes: seen.bytes, changes: [], obstacle: error.message };
@@ -112,16 +112,16 @@ function judgeSections(
   { original, lines, changes }: LineDraft,
   rules: readonly LineRule[],
   { format, path = "" }: EditOptions,
-): Pick<EditedText, "doubt" | "allowedSince"> {
+): Pick<EditedText, "warning" | "allowedSince"> {
   if (format === "braces") return {};
   const wanted = new Set(rules.flatMap(listWritten).map((text) => text.trimStart()));
   const stray = findStrayLine({ path, before: original, after: lines, changes, wanted });
   if (stray === undefined) return {};
-  const doubt = describeStrayLine(stray);
+  const warning = describeStrayLine(stray);
   // For OpenSSH, `plain` is the usual format, and so does not show that the author means a single line.
-  if (format === "plain" && stray.syntax !== "openssh") return { doubt };
-  if (stray.isGuess) return { doubt, allowedSince: "0.12.0" };
-  throw new EditObstacle(doubt);
+  if (format === "plain" && stray.syntax !== "openssh") return { warning };
+  if (stray.isGuess) return { warning, allowedSince: "0.12.0" };
+  throw new EditObstacle(warning);
 }
 
 function refuseIf(obstacle: string | undefined): void {

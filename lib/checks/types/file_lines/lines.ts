@@ -51,7 +51,7 @@ export interface EditedText {
   /** Whether an expression matches a line that stays, as a part of another value or section. */
   readonly hasSparedLines?: boolean;
   /** Why the edit may do more than its author meant. */
-  readonly doubt?: string | undefined;
+  readonly warning?: string | undefined;
   /** Set if earlier releases refused this edit: the first one that makes it. */
   readonly allowedSince?: Release | undefined;
 }

@@ -125,13 +125,13 @@ export const FILE_LINES: CheckType = defineRepairedType({
     const { path } = wanted;
     const { file, edited, awaitedRelease } = seen;
     if (file?.type !== "file") return { status: "fail", reason: describeNonFile(path, seen) };
-    const { changes, obstacle, doubt, before11 } = edited;
+    const { changes, obstacle, warning, before11 } = edited;
     const all = obstacle === undefined ? describeChanges(changes, secret) : [obstacle];
     const named = all.slice(0, NAMED_MAX);
     const more = all.length > NAMED_MAX ? `${all.length - NAMED_MAX} more differ` : undefined;
     const attributes = describeAttributes(wanted, file, seen.otherAccounts);
     const plainOutcome = outcomeOf(path, [...named, more, ...attributes]);
-    const warnings = [describeOtherKeys(changes), doubt].filter(Boolean).join("; ");
+    const warnings = [describeOtherKeys(changes), warning].filter(Boolean).join("; ");
     const outcome = withBroadMatch(plainOutcome, warnings || undefined);
 
     // An upgrade alone must start no repair, so mark a verdict that older releases did not give

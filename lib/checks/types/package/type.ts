@@ -200,14 +200,14 @@ export const PACKAGE: CheckType = defineCheckType({
       : await compareHolds(names, { hold, absent: wanted.absent, host }, context);
     if (!holds?.areNew) reasons.push(...holds?.reasons ?? []);
     if (latest && reasons.length === 0 && names.length > 0) {
-      const { find, doubt } = await findUpdates(context);
+      const { find, uncertainty } = await findUpdates(context);
       for (const each of names.flatMap(findNamed)) {
         const next = find(each);
         if (next === undefined) continue;
         const expected = `expected the latest${next && `, ${next}`}`;
         reasons.push(`package ${quote(each.name)}: version is ${each.version}, ${expected}`);
       }
-      if (reasons.length === 0 && doubt !== undefined) throw new HostError(doubt);
+      if (reasons.length === 0 && uncertainty !== undefined) throw new HostError(uncertainty);
     }
     const isCorrection = reasons.length === 0;
     const reason = [...new Set([...reasons, ...holds?.reasons ?? []])].join("; ");

@@ -43,8 +43,8 @@ export function judgeSecrecy(
   const lines = listPasswordLines(searched);
   if (lines.length > 0) {
     const reason = `it seems to have a password or a key in line ${listSome(lines, NAMED_MAX)}`;
-    const doubtful = isPrivateMode(mode) ? listRandomLines(searched) : [];
-    return { isSecret: true, reason, lines: [...new Set([...lines, ...doubtful])] };
+    const suspected = isPrivateMode(mode) ? listRandomLines(searched) : [];
+    return { isSecret: true, reason, lines: [...new Set([...lines, ...suspected])] };
   }
   const settings = searched.split("\n").filter((line) =>
     line.trim() !== "" && !isCommentLine(line)

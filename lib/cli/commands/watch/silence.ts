@@ -126,8 +126,8 @@ async function planOrder(
   const times = { for: silenceMs, from, cron, time_zone: timeZone };
   const order = { ...given, nodes, target, hold, comment, ...times };
   checkOrder(order, (field) => `-${field.replace("_", "-")}`);
-  const doubt = timeZone && timeZoneWarning(timeZone);
-  if (doubt) warn(context, doubt);
+  const warning = timeZone && timeZoneWarning(timeZone);
+  if (warning) warn(context, warning);
   // A target for several clusters is compared with the members of all of them.
   if (mayBeMistyped(context.settings.target) && !context.collector) {
     await reviewTargetFlags(context);

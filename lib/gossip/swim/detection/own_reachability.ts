@@ -16,7 +16,7 @@ const FIRST_PULLS = [3, 5, 7, 10];
 /** The same for a node that was pinged before: such gaps are rare by chance. */
 const LATER_PULLS = [8, 16];
 /** A node that was never pinged is in doubt for at most this many rounds. */
-const DOUBT_ROUNDS = 12;
+const UNCERTAIN_ROUNDS = 12;
 /** After this many probe intervals without a member, a node no longer counts as unreachable. */
 const ALONE_INTERVALS = 60;
 
@@ -52,7 +52,7 @@ export class OwnReachability {
   /** `unknown` while this node has just joined, and no member has pinged it yet. */
   get state(): "reachable" | "unreachable" | "unknown" {
     if (this.#isUnreachable) return "unreachable";
-    const isNew = !this.#wasPinged && this.#silentRounds < DOUBT_ROUNDS;
+    const isNew = !this.#wasPinged && this.#silentRounds < UNCERTAIN_ROUNDS;
     return isNew && this.#node.table.activeCount > 0 ? "unknown" : "reachable";
   }
 

@@ -53,8 +53,8 @@ export class Reachability {
     const left = this.#untilCheck.get(record) ?? below(this.#node.options.random, tcpCheckEvery);
     this.#untilCheck.set(record, left === 0 ? tcpCheckEvery - 1 : left - 1);
     const { streamFailures = 0, indirectAcks = 0 } = this.#failures.get(record) ?? {};
-    const isDoubtful = streamFailures > 0 || indirectAcks >= FAILURES_TO_DEGRADE;
-    if (isDoubtful || left === 0) this.#options.checkStream(record);
+    const isUncertain = streamFailures > 0 || indirectAcks >= FAILURES_TO_DEGRADE;
+    if (isUncertain || left === 0) this.#options.checkStream(record);
   }
 
   /** Notes that a member answered over UDP, directly. */

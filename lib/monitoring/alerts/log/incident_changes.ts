@@ -326,7 +326,7 @@ function closeIncidents(
 ): RecordEdits {
   // A sender that reaches the receiver may still be partitioned from the members. Only a restart proves that
   // a member was really down.
-  const isInDoubt = ({ isTentative, node, stamp }: IncidentRecord) => {
+  const isUncertain = ({ isTentative, node, stamp }: IncidentRecord) => {
     // In a cluster of two, no other member can have seen what happened.
     if (
       isTentative === undefined || (isTentative && context.observation.status.members.length > 2)
@@ -348,7 +348,7 @@ function closeIncidents(
     const owesLines = context.getsWarnings && isOwed(record.delivery) && record.hasLines;
     if (isHeld && owesLines && resolution === "passed") continue;
     // A receiver that no longer selects a problem does not get it in the past tense either.
-    const isWithdrawn = isInDoubt(record) || isHeld || resolution === "not_matched";
+    const isWithdrawn = isUncertain(record) || isHeld || resolution === "not_matched";
     const delivery = isWithdrawn ? advance(record.delivery, "withdraw") : record.delivery;
     if (isWithdrawn && delivery === "waiting") drop.push(record);
     else {
@@ -393,7 +393,7 @@ function tidyIncidents(
   };
   const keepsFiring = message?.state === "firing" && groups.some(isKnownOpen);
   const needsNoEnd = !sendsEachIncident && (isEvent(subject) || isQuiet(message) || keepsFiring);
-  const isDoubtful = isIsolated && findRules(subject).isAbsence;
+  const isUncertain = isIsolated && findRules(subject).isAbsence;
   const put = [] as IncidentRecord[];
   const drop = [] as IncidentRecord[];
   for (const group of groups) {
@@ -403,7 +403,7 @@ function tidyIncidents(
     const next = findNews(record, first, sendsEachIncident) ??
       (sendsEachIncident ? undefined : reviewFlapping(compared, group));
     if (next !== undefined) put.push(next);
-    else if (isDoubtful && isOwed(record.delivery) && record.isTentative === undefined) {
+    else if (isUncertain && isOwed(record.delivery) && record.isTentative === undefined) {
       put.push({ ...record, isTentative: true });
     }
   }

@@ -308,13 +308,13 @@ class AlertFinder {
   #group(subject: AlertSubject, found: readonly Incident[], held: Incident[] = []): Alert {
     const { kind, schedule, check } = subject;
     const { isReturning, silences } = this.#context;
-    const isDoubtful = isReturning && findRules(subject).isAbsence;
+    const isUncertain = isReturning && findRules(subject).isAbsence;
     // A change cannot explain why a live member sends no results, so a drain does not suppress this alert.
     const late = new Set(
       kind === "member_overdue" ? listBySchedule(this.#context.late, schedule!) : [],
     );
     const mayHold = silences.length > 0 || this.#hasDrain;
-    if (!mayHold && !isDoubtful) return { ...subject, incidents: found, held };
+    if (!mayHold && !isUncertain) return { ...subject, incidents: found, held };
     const about = { schedule, check, isEvent: isEvent(subject) };
     const { alertWhen, failWhen } =
       this.#verdict.status.schedules.find(({ name }) => name === schedule) ?? {};
@@ -331,7 +331,7 @@ class AlertFinder {
       const isOwed = (keepsLines && incident.hasLines) || isEndedRepair;
       if (hold === "alerts" && isOwed) {
         held.push({ ...incident, severity: "warning", isSilenced: true });
-      } else if (isDoubtful || hold === "alerts") held.push(incident);
+      } else if (isUncertain || hold === "alerts") held.push(incident);
       else incidents.push(hold === "reminders" ? { ...incident, isAcknowledged: true } : incident);
     }
     // An update waits for rising incidents, but a suppressed one would not join it.

@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { check, DaemonWorld } from "../../../../tests/sim/simulator/daemons.ts";
 import { findUnmatched } from "./coverage.ts";
-import { describeDoubtfulMatch } from "./match.ts";
+import { warnOfMatch } from "./match.ts";
 import { parseReceivers } from "../receiver_settings.ts";
 import { tryBody } from "../receivers/body.ts";
 
@@ -52,7 +52,7 @@ Deno.test("status and notify test name idle matches, and what no receiver matche
 
 Deno.test("a wildcard in a match, and a template that a name can break, get a warning", () => {
   assertMatch(
-    describeDoubtfulMatch("ops", zone("a* or zone=b")).join("|"),
+    warnOfMatch("ops", zone("a* or zone=b")).join("|"),
     /^[^|]*zone=a\* has no[^|]*$/,
   );
   const [quoted, bare] = receivers(

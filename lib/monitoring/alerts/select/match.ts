@@ -38,7 +38,7 @@ export const MATCH_FIELDS: Fields<Match> = {
  * Warns about `*` or `?` in a condition of a receiver's match, where they are literal characters and not
  * wildcards.
  */
-export function describeDoubtfulMatch(receiver: string, match: Match | undefined): string[] {
+export function warnOfMatch(receiver: string, match: Match | undefined): string[] {
   const describe = (part: TargetExpression): string[] => {
     if (part.type !== "condition") return [part.of].flat().flatMap(describe);
     const { name, operator, value } = part;

@@ -156,16 +156,16 @@ export class AlertPoster {
     // Another sender may have newer data, for example across a partition. Do not overwrite what it has
     // posted.
     const isNew = clock.nowMs() - this.#startMs < REPOST_MS;
-    const isInDoubt = isNew || this.#ended.size > 0 ||
-      this.#firing.values().some((it) => it.isInDoubt);
-    const listed = isInDoubt ? await this.#ask(receiver, this.#host.cluster.id) : undefined;
+    const isUncertain = isNew || this.#ended.size > 0 ||
+      this.#firing.values().some((it) => it.isUncertain);
+    const listed = isUncertain ? await this.#ask(receiver, this.#host.cluster.id) : undefined;
     const fires = listed && new Map(listed.map((set) => [labelKey(set), set]));
     const present = view();
     if (present) this.track(present);
     const isMissing = ({ set }: FiringSet) => fires?.has(labelKey(set)) === false;
     // Right after a start, the stored log may contain alerts that other senders have since ended.
     const hasForgotten = !isNew && (this.#hasFailed ||
-      this.#firing.values().some((each) => !each.isInDoubt && isMissing(each)));
+      this.#firing.values().some((each) => !each.isUncertain && isMissing(each)));
     const before = this.#waning;
     this.#waning = new Set();
     const sets = [...this.#firing].filter(([id, each]) => {

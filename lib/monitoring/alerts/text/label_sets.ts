@@ -34,7 +34,7 @@ export interface FiringSet {
   /** Whether a message that is due has it. */
   readonly isNews?: boolean;
   /** Set if another sender may know that it is over. */
-  readonly isInDoubt?: boolean;
+  readonly isUncertain?: boolean;
 }
 
 /** By an id that stays the same when labels change. */
@@ -165,7 +165,7 @@ class FiringSetBuilder {
         : memberAlert(about, { ...incident, severity }, this.#readTagLabels(node), cluster);
       const lacksSummary = this.#members.get(node)?.stale !== false;
       const isUnheard = subject.schedule !== undefined && lacksSummary;
-      this.sets.set(id, { key, set, group, isNews, isInDoubt: posted.hasEnded || isUnheard });
+      this.sets.set(id, { key, set, group, isNews, isUncertain: posted.hasEnded || isUnheard });
     }
     return withoutSlot;
   }

@@ -48,8 +48,8 @@ export function weigh(
   failures: readonly ReportedFailure[],
   { observers }: Deployment,
   { members, thresholds }: Situation,
-): { certain: ReportedFailure[]; doubtful: ReportedFailure[] } {
-  const [certain, doubtful]: [ReportedFailure[], ReportedFailure[]] = [[], []];
+): { certain: ReportedFailure[]; unconfirmed: ReportedFailure[] } {
+  const [certain, unconfirmed]: [ReportedFailure[], ReportedFailure[]] = [[], []];
   for (const same of Map.groupBy(failures, nameCheck).values()) {
     const { schedule } = same[0]!;
     const changed = same.filter(({ member }) => member.part !== "observer");
@@ -63,9 +63,9 @@ export function weigh(
     );
     // A member of 0.9.0 reports a flaky check before its failure has lasted.
     const steady = seen.filter(({ isFlaky, isLasting }) => isLasting || !isFlaky).length;
-    (steady > 0 && 2 * steady >= asked.length ? certain : doubtful).push(...seen);
+    (steady > 0 && 2 * steady >= asked.length ? certain : unconfirmed).push(...seen);
   }
-  return { certain, doubtful };
+  return { certain, unconfirmed };
 }
 
 /** Whether a member runs the deployment's version of a schedule. */

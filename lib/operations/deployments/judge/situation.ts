@@ -123,7 +123,7 @@ export type DeployDecision =
     /** New failures in schedules outside the file. */
     readonly outside: readonly DeployFailure[];
     /** New failures on unchanged members that may have another cause. */
-    readonly doubtful: readonly DeployFailure[];
+    readonly unconfirmed: readonly DeployFailure[];
     /** The failures of broken members that the change has not fixed. */
     readonly unfixed: readonly DeployFailure[];
     /** The new value of the record's `open`. */

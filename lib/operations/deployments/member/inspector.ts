@@ -237,8 +237,8 @@ export class Inspector {
         }];
       },
     );
-    const doubt = ({ isNew, isFlaky }: NewFailure) => 2 * Number(isNew) + Number(isFlaky);
-    if (found.length > FAILURES_MAX) found.sort((a, b) => doubt(a) - doubt(b));
+    const rankUncertainty = ({ isNew, isFlaky }: NewFailure) => 2 * Number(isNew) + Number(isFlaky);
+    if (found.length > FAILURES_MAX) found.sort((a, b) => rankUncertainty(a) - rankUncertainty(b));
     return found.slice(0, FAILURES_MAX);
   }
 

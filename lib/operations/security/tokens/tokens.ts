@@ -76,7 +76,7 @@ export class Tokens {
   readonly #options: TokensOptions;
   readonly #map: ReplicatedMap;
   /** Until this time, the stored tokens may include revoked ones. */
-  readonly #doubtfulUntilMs: number;
+  readonly #uncertainUntilMs: number;
   /** The tokens that have been looked up and are still valid, by name. */
   readonly #inUse = new Map<string, ValidToken & { readonly revoke: () => void }>();
 
@@ -90,7 +90,7 @@ export class Tokens {
       refusal: (entry) => options.refusal ?? problemOf(entry),
     });
     const holdsAny = this.#map.entries().some(({ value }) => value !== undefined);
-    this.#doubtfulUntilMs = holdsAny ? options.clock.nowMs() + CATCH_UP_MS : -Infinity;
+    this.#uncertainUntilMs = holdsAny ? options.clock.nowMs() + CATCH_UP_MS : -Infinity;
     this.#map.onChange((entry) => {
       const { key: name, value, writer: origin } = entry;
       this.#revoke(name);
@@ -105,7 +105,7 @@ export class Tokens {
   /** Whether the daemon accepts no named token yet, because it may have missed a revocation. */
   get isCatchingUp(): boolean {
     const { replication, isAlone, clock } = this.#options;
-    return !replication.synced && clock.nowMs() < this.#doubtfulUntilMs && !isAlone();
+    return !replication.synced && clock.nowMs() < this.#uncertainUntilMs && !isAlone();
   }
 
   /** The token with a name; undefined if the daemon does not accept one now. */

@@ -1,6 +1,6 @@
 /**
  * Applies the items of a `file_lines` check that has no `format`. It guesses the syntax, and refuses only
- * clear harm. Existing roles depend on what it accepts, so a new suspicion belongs in `doubts.ts`.
+ * clear harm. Existing roles depend on what it accepts, so a new suspicion belongs in `warnings.ts`.
  * @module
  */
 import type { LineDraft } from "../draft.ts";
@@ -22,7 +22,7 @@ import {
   guessBlockHeads,
   readFileEnd,
   SET_FORMAT,
-} from "./doubts.ts";
+} from "./warnings.ts";
 import { findPostfixRest, listHalfValues, listQuotedLines } from "./half_values.ts";
 import { keepsLayout, type LineSplice } from "./layout_changes.ts";
 import { findUnsureHeaders, readSections } from "./scopes.ts";
@@ -53,7 +53,7 @@ export class GuessingEditor {
   /** Whether the present item changes the layout of other lines, so that the next item needs a commit. */
   #changesLayout = false;
   #hasSparedLines = false;
-  #doubt: string | undefined;
+  #warning: string | undefined;
 
   constructor(draft: LineDraft, rules: readonly LineRule[], path: string) {
     this.#draft = draft;
@@ -83,19 +83,19 @@ export class GuessingEditor {
       if (old !== undefined && block === undefined) changed.set(old, line);
     }
     const hasSparedLines = this.#hasSparedLines;
-    this.#doubt ??= describeLongerValue(this.#draft.lines, this.#rules);
-    if (changed.size === 0) return { hasSparedLines, doubt: this.#doubt };
+    this.#warning ??= describeLongerValue(this.#draft.lines, this.#rules);
+    if (changed.size === 0) return { hasSparedLines, warning: this.#warning };
     const wanted = new Set(this.#rules.flatMap(listWritten));
     const edit = { before: this.#draft.original, after: this.#draft.lines, changed, wanted };
     const halves = listHalfValues(edit, this.#path);
     const left = halves.find(({ allowedSince }) => allowedSince === undefined)?.line ??
       findPostfixRest(edit, this.#path);
     if (left !== undefined) refuse(`the edit would leave half of a value in ${nameLine(left)}`);
-    const doubtful = halves.find(({ isDoubtful }) => isDoubtful)?.line;
-    const doubt = this.#doubt ?? describeOrphans(edit) ??
-      (doubtful && `the edit may change the value in ${nameLine(doubtful)}; ${SET_FORMAT}`);
+    const suspected = halves.find(({ isSuspected }) => isSuspected)?.line;
+    const warning = this.#warning ?? describeOrphans(edit) ??
+      (suspected && `the edit may change the value in ${nameLine(suspected)}; ${SET_FORMAT}`);
     const newest = halves.find(({ allowedSince }) => allowedSince === "0.12.0") ?? halves[0];
-    return { hasSparedLines, doubt, allowedSince: newest?.allowedSince };
+    return { hasSparedLines, warning, allowedSince: newest?.allowedSince };
   }
 
   #applyBlock(rule: LineRule): void {
@@ -176,12 +176,12 @@ export class GuessingEditor {
     this.#changesLayout = !keepsLayout(draft.lines, draft.derive(readIniLayout<Line>), splice);
   }
 
-  /** Keeps the first doubt. A pending change could dispel it. */
+  /** Keeps the first warning. A pending change could make it wrong. */
   #warn(describe: () => string | undefined): void {
-    if (this.#doubt !== undefined) return;
-    const doubt = describe();
-    if (doubt !== undefined) this.#draft.requireCommitted();
-    this.#doubt = doubt;
+    if (this.#warning !== undefined) return;
+    const warning = describe();
+    if (warning !== undefined) this.#draft.requireCommitted();
+    this.#warning = warning;
   }
 
   #warnOfAppended(rule: LineRule): void {

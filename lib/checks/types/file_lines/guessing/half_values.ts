@@ -40,7 +40,7 @@ export interface HalfValue<T> {
   /** Set if the context shows no clear harm: the first release that makes such an edit. */
   readonly allowedSince?: "0.10.0" | "0.12.0" | undefined;
   /** Whether some syntaxes are harmed all the same. */
-  readonly isDoubtful?: boolean;
+  readonly isSuspected?: boolean;
 }
 
 /** Lists the values of which an edit seems to change only a part. */
@@ -190,7 +190,7 @@ function listLeftStarts<T extends TextLine>({ before, after }: LineEdit<T>): Hal
       next.text.trim() !== "";
   });
   return left.map((line) =>
-    aboveComment.has(line) ? { line, allowedSince: "0.12.0", isDoubtful: true } : { line }
+    aboveComment.has(line) ? { line, allowedSince: "0.12.0", isSuspected: true } : { line }
   );
 }
 
