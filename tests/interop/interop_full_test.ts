@@ -43,12 +43,12 @@ for (const kind of INTEROP_KINDS) {
   const name = `a push/pull of ${CROWD} members, both ways: ${kind.name}${because}`;
   Deno.test({ name, ignore }, async () => {
     const starters = startersOf(kind, await foreignPrograms());
-    await using crowd = await starters.startWitness({ name: "crowd", count: CROWD });
+    await using crowd = await starters.startObserver({ name: "crowd", count: CROWD });
     await using theirs = await starters.startTheirs({ name: "theirs", join: [crowd.address] });
     await using ours = await starters.startOurs({ name: "ours", join: [theirs.address] });
     await untilSees(ours, CROWD + 2);
 
-    await using newcomer = await starters.startWitness({ name: "newcomer", join: [ours.address] });
+    await using newcomer = await starters.startObserver({ name: "newcomer", join: [ours.address] });
     await untilSees(newcomer, CROWD + 3);
     await untilSees(ours, CROWD + 3);
     assertEquals(ours.events.all.filter(({ event }) => event === "failed"), []);

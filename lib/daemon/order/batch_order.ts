@@ -114,7 +114,7 @@ export class BatchOrder {
       batches,
       own,
       knowsEarlierEnds: options.hasState && !hasUnsettled(batches),
-      listWitnessed: () => this.queue.listWitnessed(),
+      listKnownUnderway: () => this.queue.listKnownUnderway(),
       listUnreachable: () => contact.listUnreachable(),
     });
     this.predecessors = predecessors;

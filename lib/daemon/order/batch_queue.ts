@@ -168,9 +168,9 @@ export class BatchQueue {
   }
 
   /** The unfinished batches of which this member knows by itself that they are underway. */
-  listWitnessed(): Batch[] {
+  listKnownUnderway(): Batch[] {
     return [...this.#active, ...this.#waiting]
-      .filter((place) => this.#options.overlaps.isWitness(place)).map(({ batch }) => batch);
+      .filter((place) => this.#options.overlaps.knowsUnderway(place)).map(({ batch }) => batch);
   }
 
   /**

@@ -143,7 +143,7 @@ Deno.test("a member in contact needs no origin to start a batch beside a running
   await send(1);
   contact.memberChanged("a", "dead");
   await time.pass(30_000);
-  assertEquals(queue.listWitnessed().map(({ id }) => id), [testId(1)]);
+  assertEquals(queue.listKnownUnderway().map(({ id }) => id), [testId(1)]);
   await send(2, { origin: "b" });
   assertEquals([state.started, state.questions], [[1, 2], 0]);
 });

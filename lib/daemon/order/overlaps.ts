@@ -3,13 +3,13 @@
  * earlier batch was underway when the later one was sent (`own_batches.ts`). There are three proofs of that:
  *
  * 1. The later batch states it, as its origin knew it (`predecessors.ts`).
- * 2. This member is a _witness_: it has been in contact since the issue of the earlier batch, which therefore
- *    is still underway (`contact.ts`).
+ * 2. This member has been in contact since the issue of the earlier batch, which therefore is still
+ *    underway (`contact.ts`).
  * 3. The origin of the earlier batch says so.
  *
- * Only the origin of a batch knows its end. A witness infers it, and so does another origin that states it. Their
- * proofs do not count if the origin has stated the end, or has returned from an absence and can be asked.
- * Without a proof, the later batch waits.
+ * Only the origin of a batch knows its end. A member in contact infers it, and so does another origin that
+ * states it. Their proofs do not count if the origin has stated the end, or has returned from an absence and can
+ * be asked. Without a proof, the later batch waits.
  * @module
  */
 import type { Batch } from "../../model/batch.ts";
@@ -51,7 +51,7 @@ export class Overlaps {
     this.#options = options;
   }
 
-  /** Notes the circumstances of a batch that is to run here. An age of `Infinity` makes this node no witness. */
+  /** Notes the circumstances of a batch that is to run here. With an age of `Infinity`, contact proves nothing. */
   admit(batch: Batch, ageMs: number): LocalBatch {
     const { self, clock, contact } = this.#options;
     const issuedAtMs = clock.nowMs() - ageMs;
@@ -61,7 +61,7 @@ export class Overlaps {
   }
 
   /** Whether this member knows by itself that a batch is underway. */
-  isWitness(local: LocalBatch): boolean {
+  knowsUnderway(local: LocalBatch): boolean {
     const isInContact = local.wasAwaited && this.#options.contact.isUnbroken(local.issuedAtMs);
     return isInContact && !this.#hasOriginReturned(local);
   }
@@ -78,7 +78,7 @@ export class Overlaps {
     const statement = readStatement(later, running.batch);
     if (statement !== undefined) return statement === "underway";
     if (this.#hasOriginReturned(running)) return false;
-    return namesAsUnderway(later, running.batch) || this.isWitness(running);
+    return namesAsUnderway(later, running.batch) || this.knowsUnderway(running);
   }
 
   /**

@@ -36,7 +36,7 @@ export interface PredecessorsOptions {
   /** Whether all batches of this node's earlier sessions are known to have ended. */
   readonly knowsEarlierEnds: boolean;
   /** The batches of which this node knows as a member that they are underway (`overlaps.ts`). */
-  readonly listWitnessed: () => readonly Batch[];
+  readonly listKnownUnderway: () => readonly Batch[];
   readonly listUnreachable: () => readonly string[];
 }
 
@@ -76,7 +76,8 @@ export class Predecessors {
 
   /** The precedence of a batch that is issued now. */
   next(): Precedence {
-    const { self, clock, own, knowsEarlierEnds, listWitnessed, listUnreachable } = this.#options;
+    const { self, clock, own, knowsEarlierEnds, listKnownUnderway, listUnreachable } =
+      this.#options;
     const rank = Math.min(RANK_MAX, Math.max(Math.floor(clock.wallMs()), this.#highestRank + 1));
     // A batch is added only once it is durable. One that is issued meanwhile must not get the same rank.
     this.#highestRank = rank;
@@ -86,7 +87,7 @@ export class Predecessors {
     const endedRank = Math.max(own.endedRank, this.#earlierRank, Math.min(oldest - 1, rank));
     const underway = [
       ...ownUnderway.filter((batch) => batch.rank <= endedRank),
-      ...listWitnessed().filter(({ origin }) => origin.name !== self),
+      ...listKnownUnderway().filter(({ origin }) => origin.name !== self),
     ];
     return {
       rank,

@@ -9,7 +9,7 @@ import { Predecessors } from "./predecessors.ts";
 function bench() {
   const [awaited, cancelled] = [new Set<string>(), new Set<string>()];
   const known = new Map<string, Batch>();
-  const witnessed: Batch[] = [];
+  const knownUnderway: Batch[] = [];
   const own = new OwnBatches({ isAwaited: (id) => awaited.has(id), listMembers: () => ["m"] });
   const predecessors = new Predecessors({
     self: "self",
@@ -22,7 +22,7 @@ function bench() {
     },
     own,
     knowsEarlierEnds: true,
-    listWitnessed: () => witnessed,
+    listKnownUnderway: () => knownUnderway,
     listUnreachable: () => [],
   });
   const issue = (number: number) => {
@@ -38,15 +38,15 @@ function bench() {
     awaited.delete(id);
     own.review(id);
   };
-  return { own, predecessors, awaited, cancelled, witnessed, issue, end };
+  return { own, predecessors, awaited, cancelled, knownUnderway, issue, end };
 }
 
-Deno.test("a batch states which own and witnessed batches are underway", () => {
-  const { predecessors, witnessed, issue, end } = bench();
+Deno.test("a batch states which own and other batches are underway", () => {
+  const { predecessors, knownUnderway, issue, end } = bench();
   const [long, short, last] = [issue(1), issue(2), issue(3)];
   assertEquals(last.precedence!.endedRank < long.precedence!.rank, true);
   end(short);
-  witnessed.push(checkBatch({ id: testId(9) }));
+  knownUnderway.push(checkBatch({ id: testId(9) }));
   const { endedRank, underway } = predecessors.next();
   assertEquals([endedRank, underway], [short.precedence!.rank, [long.id, testId(9)]]);
 });

@@ -149,7 +149,7 @@ export class ClusterIdentity {
 
   #decide(): void {
     const { node, replication, hasRetired } = this.#options;
-    const members = node.peers.peers().filter((each) => this.#own.isWitness(each));
+    const members = node.peers.peers().filter((each) => this.#own.hasCurrentClaim(each));
     if (this.#own.isConfigured) return this.#logForeign(members);
     const before = this.#own.stored;
     const { isMoved, claim } = decideClaim(

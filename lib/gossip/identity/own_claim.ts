@@ -169,7 +169,7 @@ export class OwnClaim {
    * Whether the claim of a member counts as evidence: the member is up, and its claim is not from before a
    * reload.
    */
-  isWitness(member: ClusterMember): boolean {
+  hasCurrentClaim(member: ClusterMember): boolean {
     return isUpMember(member) && !this.#stale.has(member.name);
   }
 

@@ -83,19 +83,19 @@ export interface InteropStarters {
   /** Starts a node of the foreign program. */
   readonly startTheirs: NodeStarter<ForeignNode>;
   /** Starts a bare memberlist node, or `count` of them in one process. */
-  readonly startWitness: (start: NodeStart & { readonly count?: number }) => Promise<GoPeer>;
+  readonly startObserver: (start: NodeStart & { readonly count?: number }) => Promise<GoPeer>;
 }
 
 /** Returns the starters of one kind. */
 export function startersOf(kind: InteropKind, programs: ForeignPrograms): InteropStarters {
   const { serf } = kind;
-  const startWitness: InteropStarters["startWitness"] = (start) =>
+  const startObserver: InteropStarters["startObserver"] = (start) =>
     GoPeer.start({ program: programs.peer, ...kind.memberlist, ...start });
   return {
     startOurs: (start) => GossipcheckNode.start({ ...start, flags: kind.ourFlags }),
     startTheirs: serf === undefined
-      ? startWitness
+      ? startObserver
       : (start) => SerfAgent.start({ program: programs.serf, ...serf, ...start }),
-    startWitness,
+    startObserver,
   };
 }

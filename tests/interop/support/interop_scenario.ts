@@ -24,7 +24,7 @@ export interface InteropOptions {
   /** Starts a foreign node. */
   readonly startTheirs: NodeStarter<ForeignNode>;
   /** Starts a bare memberlist node that their cluster accepts and that reports incarnations. */
-  readonly startWitness: NodeStarter<ForeignNode>;
+  readonly startObserver: NodeStarter<ForeignNode>;
   /** Runs `body` as a step of the test. */
   readonly step: (name: string, body: () => Promise<void>) => Promise<unknown>;
 }
@@ -34,10 +34,10 @@ export async function playInterop(options: InteropOptions): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const elder = stack.use(await options.startTheirs({ name: "elder", tags: { role: "db" } }));
   const join = [elder.address];
-  const witness = stack.use(await options.startWitness({ name: "witness", join }));
+  const observer = stack.use(await options.startObserver({ name: "observer", join }));
   const tags = { role: "web", zone: "b" };
   const ours = stack.use(await options.startOurs({ name: "ours", join, tags }));
-  const cast = { ...options, elder, witness, ours, stack };
+  const cast = { ...options, elder, observer, ours, stack };
   await playJoins(cast);
   await playTheirs(cast);
   await playOurs(cast);
@@ -45,7 +45,7 @@ export async function playInterop(options: InteropOptions): Promise<void> {
 
 interface Cast extends InteropOptions {
   readonly elder: ForeignNode;
-  readonly witness: ForeignNode;
+  readonly observer: ForeignNode;
   readonly ours: ClusterNode;
   readonly stack: AsyncDisposableStack;
 }
@@ -57,16 +57,16 @@ function lastingTags({ tags }: NodeView): Record<string, string> {
   return { ...tags, ...(mark === undefined ? {} : { gossipcheck: mark }) };
 }
 
-async function playJoins({ step, elder, witness, ours }: Cast): Promise<void> {
+async function playJoins({ step, elder, observer, ours }: Cast): Promise<void> {
   await step("ours joins theirs, and each sees the other's tags", async () => {
-    await new Watch([elder, witness], { fromStart: true }).all("join", { name: "ours" });
-    for (const node of [elder, witness]) {
+    await new Watch([elder, observer], { fromStart: true }).all("join", { name: "ours" });
+    for (const node of [elder, observer]) {
       const expected = { role: "web", zone: "b", gossipcheck: LASTING_MARK };
       assertEquals(lastingTags(await view(node, "ours")), expected);
     }
     const own = new Watch([ours], { fromStart: true });
     await own.all("join", { name: "elder" });
-    await own.all("join", { name: "witness" });
+    await own.all("join", { name: "observer" });
     const seen = await view(ours, "elder");
     assertEquals([seen.state, seen.address], ["alive", elder.address]);
     assertEquals(seen.tags, { role: "db" });
@@ -74,8 +74,10 @@ async function playJoins({ step, elder, witness, ours }: Cast): Promise<void> {
   });
 }
 
-async function playTheirs({ step, startTheirs, elder, witness, ours, stack }: Cast): Promise<void> {
-  const everyone = [elder, witness, ours];
+async function playTheirs(
+  { step, startTheirs, elder, observer, ours, stack }: Cast,
+): Promise<void> {
+  const everyone = [elder, observer, ours];
   const start = async (bind?: string) =>
     stack.use(
       await startTheirs({
@@ -124,14 +126,14 @@ async function playTheirs({ step, startTheirs, elder, witness, ours, stack }: Ca
 }
 
 async function playOurs(cast: Cast): Promise<void> {
-  const { step, startOurs, elder, witness, ours, stack } = cast;
-  const theirs = [elder, witness];
+  const { step, startOurs, elder, observer, ours, stack } = cast;
+  const theirs = [elder, observer];
   await step("ours is killed and held failed", async () => {
     const watch = new Watch(theirs);
     await ours.kill();
     await watch.all("failed", { name: "ours" });
   });
-  const before = await view(witness, "ours");
+  const before = await view(observer, "ours");
   let returned = ours;
   await step("ours comes back with other tags and a higher incarnation", async () => {
     const watch = new Watch(theirs);
@@ -150,7 +152,7 @@ async function playOurs(cast: Cast): Promise<void> {
         assertEquals(lastingTags(after), { role: "db", gossipcheck: LASTING_MARK });
         assertEquals(after.state, "alive");
       }
-      const { incarnation } = await view(witness, "ours");
+      const { incarnation } = await view(observer, "ours");
       assertGreater(incarnation ?? 0, before.incarnation ?? 0);
     });
   });

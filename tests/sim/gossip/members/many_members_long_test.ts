@@ -236,12 +236,12 @@ Deno.test("the history of 10,000 members takes few calls, and has each failure",
   const waiting: (() => void)[] = [];
   let collectors = 0;
   let calls = 0;
-  const call = async (to: string, _: unknown, { all: isWitness, members }) => {
+  const call = async (to: string, _: unknown, { all: isObserver, members }) => {
     calls++;
     await new Promise<void>((resolve) => waiting.push(resolve));
     const responses = [encodeMessage(EVENTS.response, { events: [] })];
     if (members) return { ok: true, response: { responses, numbers: members.map(() => 1) } };
-    const events = (isWitness && collectors++ < 3 ? failed : []).map(({ name: node }) => (
+    const events = (isObserver && collectors++ < 3 ? failed : []).map(({ name: node }) => (
       { type: "member", atMs: 1_000 + collectors, node, change: "failed", seenBy: [to] }
     ));
     return { ok: true, response: { events } };

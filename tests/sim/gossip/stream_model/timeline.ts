@@ -109,14 +109,14 @@ export class Timeline {
     // The origin may not have awaited the members that ran it.
     if (isRollout(earlier) || hasSlotTarget(earlier)) return false;
     if (this.listFaults(origin, sentMs, askMs).some(({ kind }) => kind === "cut")) return false;
-    const isWitness = (name: string, atMs: number) =>
+    const knowsUnderway = (name: string, atMs: number) =>
       this.isCalm(name, sentMs, atMs) && (runOn(earlier, name)?.endMs ?? 0) > atMs;
     if (this.isCalm(member, sentMs, askMs)) return true;
     const hasArrived = (earlier.arrivals.get(later.origin) ?? Infinity) < later.sentMs;
-    if (hasArrived && isWitness(later.origin, later.sentMs)) return true;
+    if (hasArrived && knowsUnderway(later.origin, later.sentMs)) return true;
     const toldMs = later.arrivals.get(origin) ?? Infinity;
     return this.isCalm(origin, sentMs, askMs) && this.isCalm(member, askMs, askMs) &&
-      targets.some((name) => isWitness(name, toldMs));
+      targets.some((name) => knowsUnderway(name, toldMs));
   }
 
   #isUnreachable(member: string, atMs: number): boolean {

@@ -99,8 +99,8 @@ for (const [why, end] of Object.entries(ENDS)) {
 
 Deno.test("an alert that both sides of a partition have sent waits for the members of both", async () => {
   using world = await watched(4);
-  const [witness, away, other, fixed] = world.daemons;
-  world.partition([witness, away]);
+  const [observer, away, other, fixed] = world.daemons;
+  world.partition([observer, away]);
   for (const member of [away, fixed]) member.break("disk");
   await world.pass(2 * MINUTE);
   // The ledger of the other side changes more often, and so wins.
@@ -112,7 +112,7 @@ Deno.test("an alert that both sides of a partition have sent waits for the membe
   away.kill();
   for (const node of world.running) {
     node.callsPass = ({ to, method }) =>
-      !method.startsWith("fleet.") || (node === witness) === (to === witness.name);
+      !method.startsWith("fleet.") || (node === observer) === (to === observer.name);
   }
   world.heal();
   await world.after(2 * MINUTE);
