@@ -85,7 +85,7 @@ export interface FileEntry {
   /** The digest of each `CHUNK_BYTES` of the file; none if the file is empty. */
   readonly digests: readonly string[];
   /** Set if the file shares a chunk with other files. Otherwise its digests name its chunks. */
-  readonly pack?: { readonly piece: string; readonly offset: number } | undefined;
+  readonly pack?: { readonly chunk: string; readonly offset: number } | undefined;
 }
 
 /** An entry of a list. The first has the path "", and a folder comes before what is in it. */
@@ -140,7 +140,7 @@ const LIST_ENTRY = taggedRow<ListEntry, "type">("type", {
     mode: count(FILE_MODE_MAX),
     size: count(ARTIFACT_MAX_BYTES),
     digests: list(CHUNK_DIGEST),
-    pack: optional(row({ piece: CHUNK_DIGEST, offset: count(CHUNK_BYTES) })),
+    pack: optional(row({ chunk: CHUNK_DIGEST, offset: count(CHUNK_BYTES) })),
   },
   directory: { path: ENTRY_PATH, mode: count(0o7777) },
   symlink: {
@@ -194,7 +194,7 @@ export function readTemplateText(value: FieldValue | undefined): ArtifactName | 
 
 /** The chunks that contain the bytes of a file, in order. */
 export function listFileChunks({ pack, digests }: FileEntry): readonly string[] {
-  return pack === undefined ? digests : [pack.piece];
+  return pack === undefined ? digests : [pack.chunk];
 }
 
 /** Encodes a root chunk. */

@@ -12,7 +12,7 @@ const FILE = {
   mode: 0o644,
   size: 200,
   digests: ["ab".repeat(32)],
-  pack: { piece: "cd".repeat(32), offset: 70_000 },
+  pack: { chunk: "cd".repeat(32), offset: 70_000 },
 };
 
 Deno.test("the short way reads what MessagePack reads, or nothing", () => {
@@ -27,7 +27,7 @@ Deno.test("the short way reads what MessagePack reads, or nothing", () => {
         const read = readPackedEntry(changed);
         if (read === undefined) continue;
         const [type, path, mode, size, [digest], [chunk, offset]] = decode(changed);
-        const pack = { piece: chunk.toHex(), offset };
+        const pack = { chunk: chunk.toHex(), offset };
         assertEquals(read, { type, path, mode, size, digests: [digest.toHex()], pack });
       }
     }
@@ -35,7 +35,7 @@ Deno.test("the short way reads what MessagePack reads, or nothing", () => {
 });
 
 Deno.test("the short way writes what MessagePack writes, so a folder keeps its digest", () => {
-  const [digest, chunk] = [FILE.digests[0], FILE.pack.piece].map((hex) => Uint8Array.fromHex(hex));
+  const [digest, chunk] = [FILE.digests[0], FILE.pack.chunk].map((hex) => Uint8Array.fromHex(hex));
   for (const path of ["café", ...[1, 31, 32, 255, 256].map((length) => "p".repeat(length))]) {
     for (const size of [1, 127, 128, 255, 256, 65_535, 65_536, 262_143]) {
       const entry = { ...FILE, path, size, pack: { ...FILE.pack, offset: size - 1 } };

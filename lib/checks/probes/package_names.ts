@@ -63,8 +63,8 @@ function isRpmLabel(text: string, { name, version, architecture }: InstalledPack
 /** Matches like fnmatch(3). It takes the first match of each part between stars, so it never backtracks. */
 function wildcardMatcher(pattern: string, whole: string): (text: string) => boolean {
   if (!hasWildcards(pattern)) return (text) => text === pattern;
-  const pieces = pattern.split("*").map((piece, index, { length }) => {
-    const source = piece.replaceAll(/\[([!^]?)([\w.+-]+)\]|[^\w-]/g, (token, not, set) => {
+  const segments = pattern.split("*").map((segment, index, { length }) => {
+    const source = segment.replaceAll(/\[([!^]?)([\w.+-]+)\]|[^\w-]/g, (token, not, set) => {
       if (set !== undefined) return `[${not === "" ? "" : "^"}${set}]`;
       // A bracket that starts no set is left open, so that the expression is invalid.
       return token === "?" ? "." : token === "[" ? "(" : `\\${token}`;
@@ -76,8 +76,8 @@ function wildcardMatcher(pattern: string, whole: string): (text: string) => bool
     }
   });
   return (text) =>
-    pieces.every((piece) => {
-      const found = piece.exec(text);
+    segments.every((segment) => {
+      const found = segment.exec(text);
       if (found !== null) text = text.slice(found.index + found[0].length);
       return found !== null;
     });

@@ -69,19 +69,20 @@ export function findSettingValues(text: string): PasswordParts {
     }
   }
   const isOnePassword = !text.trim().includes("\n");
-  const pieces = [...parts, ...isOnePassword ? [text] : []].flatMap(listPieces);
-  return { parts: [...parts, ...pieces], words };
+  const fragments = [...parts, ...isOnePassword ? [text] : []].flatMap(listFragments);
+  return { parts: [...parts, ...fragments], words };
 }
 
 /**
- * The random pieces of a password that a program may split off, and quote in an error such as `a7Xk: not found`.
- * The host and the path of a URL are no such pieces.
+ * The random fragments of a password that a program may split off, and quote in an error such as `a7Xk: not found`.
+ * The host and the path of a URL are no such fragments.
  */
-export function listPieces(password: string): string[] {
-  const pieces = password.split(SYNTAX);
-  if (pieces.length === 1 || password.includes("://")) return [];
-  const isMixed = (piece: string) => [/[a-z]/, /[A-Z]/, /\d/].every((kind) => kind.test(piece));
-  return pieces.filter((piece) => isUnusual(piece) || isMixed(piece));
+export function listFragments(password: string): string[] {
+  const fragments = password.split(SYNTAX);
+  if (fragments.length === 1 || password.includes("://")) return [];
+  const isMixed = (fragment: string) =>
+    [/[a-z]/, /[A-Z]/, /\d/].every((kind) => kind.test(fragment));
+  return fragments.filter((fragment) => isUnusual(fragment) || isMixed(fragment));
 }
 
 /** A value as it is written, and without its quotes and escapes, or without a comment after it. */

@@ -39,7 +39,7 @@ import type { NamedValue, ReadSecrets, SecretFiles } from "../../base/platform/h
 import { expressionIn } from "../probes/text/line_patterns.ts";
 import { fillChecks } from "../variables/node.ts";
 import { grouped } from "../variables/secret_text.ts";
-import { findSettingValues, listPieces, listPrintableParts } from "./parts.ts";
+import { findSettingValues, listFragments, listPrintableParts } from "./parts.ts";
 import { type KnownValues, redactText, selectValues } from "./redact_text.ts";
 import { Redacted, type RedactedOptions, RedactedStream } from "./redactor.ts";
 import { withoutStaleCodes } from "../../model/outcome_code.ts";
@@ -509,7 +509,7 @@ function listOwnValues(check: Check): Redacted[] {
 
 /** What a program may print of a password, or of a URL that has one. */
 function listPasswordParts(text: string): string[] {
-  return [text, ...listUrlPasswords(text)].flatMap((each) => [each, ...listPieces(each)]);
+  return [text, ...listUrlPasswords(text)].flatMap((each) => [each, ...listFragments(each)]);
 }
 
 function listVariables({ source }: Check): { text: string; placeholder: string }[] {

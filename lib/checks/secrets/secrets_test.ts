@@ -351,7 +351,7 @@ Deno.test("the last 8 values of a secret are redacted, and no more are kept", ()
   }
 });
 
-Deno.test("the random pieces of a password that a shell or a URL parser has split are redacted", () => {
+Deno.test("the random fragments of a password that a shell or a URL parser has split are redacted", () => {
   for (
     const value of [
       "pg://me:Zq02S33+tb/e4=@db01.example/shop",

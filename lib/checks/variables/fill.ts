@@ -21,7 +21,7 @@ import { describe } from "../../base/data_formats/json_values.ts";
 import type { Kind, Syntax } from "../fields/kinds.ts";
 import { BOUND_NAMES, numberIn, trailingZeroWarning } from "../../base/data_formats/numbers.ts";
 import { checkedBody } from "./body_text.ts";
-import type { Piece, Quote } from "./pieces.ts";
+import type { Quote, Segment } from "./segments.ts";
 import { listReferences, readReference } from "./secret_reference.ts";
 import { MATCHER_SYNTAX, withSecretsAsText } from "./secret_text.ts";
 import { quoteForShell } from "./shell_text.ts";
@@ -116,7 +116,7 @@ export function fillIn(value: FieldValue, options: FillOptions): Filled {
     quote: isShell
       ? quoteForShell
       : kind?.isBody
-      ? (pieces) => checkedBody(pieces, contentType)
+      ? (segments) => checkedBody(segments, contentType)
       : kind?.name === "URL"
       ? quoteForUrl
       : undefined,
@@ -227,27 +227,29 @@ class Filler {
     }
     if (omitting && this.#reduce(omitting) === undefined) return undefined;
     if (isWhole && this.#quote !== quoteForShell) return this.#whole(first, mode, place);
-    const reduced = joined(parts).map((part) => this.#piece(part));
-    const pieces = reduced.map(({ piece }) => piece);
+    const reduced = joined(parts).map((part) => this.#segment(part));
+    const segments = reduced.map(({ segment }) => segment);
     const quote = place.key === this.#urlKey ? quoteForUrl : this.#quote;
-    const texts = quote?.(pieces, (message) => {
+    const texts = quote?.(segments, (message) => {
       this.warning ??= message;
     });
-    if (mode !== "template") return texts?.join("") ?? withSecretsAsText(pieces, place.syntax);
-    return writeTemplate(reduced.map(({ piece, later }, at) => later ?? texts?.[at] ?? piece.text));
+    if (mode !== "template") return texts?.join("") ?? withSecretsAsText(segments, place.syntax);
+    return writeTemplate(
+      reduced.map(({ segment, later }, at) => later ?? texts?.[at] ?? segment.text),
+    );
   }
 
   /** A part of a text; `later` is what a node fills in there. */
-  #piece(part: Part): { readonly piece: Piece; readonly later?: Expression } {
-    if (typeof part === "string") return { piece: { type: "text", text: part } };
+  #segment(part: Part): { readonly segment: Segment; readonly later?: Expression } {
+    if (typeof part === "string") return { segment: { type: "text", text: part } };
     const reduced = this.#reduce(part)!;
     if ("terms" in reduced) {
-      return { piece: { type: "later", text: "", label: shown(part) }, later: reduced };
+      return { segment: { type: "later", text: "", label: shown(part) }, later: reduced };
     }
     const isVariable = part.terms.some((term) =>
       "name" in term && /^(?:vars|item)\b/.test(term.name)
     );
-    return { piece: { ...valuePiece(part, reduced), ...isVariable && { isVariable } } };
+    return { segment: { ...valueSegment(part, reduced), ...isVariable && { isVariable } } };
   }
 
   /** Fills in a string that consists of one expression. The value keeps its type. */
@@ -255,7 +257,7 @@ class Filler {
     const reduced = this.#reduce(expression)!;
     if ("terms" in reduced) return written(reduced);
     if (reduced.isSecret && syntax !== undefined) {
-      return withSecretsAsText([valuePiece(expression, reduced)], syntax);
+      return withSecretsAsText([valueSegment(expression, reduced)], syntax);
     }
     const { value, written: text = value } = reduced;
     const [secret] = this.#keepsReferences ? [] : listReferences(value);
@@ -327,7 +329,10 @@ class Filler {
   }
 }
 
-function valuePiece(expression: Expression, { value, written = value, isSecret }: Known): Piece {
+function valueSegment(
+  expression: Expression,
+  { value, written = value, isSecret }: Known,
+): Segment {
   const { encoding } = expression;
   const plain = String(scalar(expression, written));
   const text = encoding === undefined ? plain : ENCODINGS[encoding](plain);

@@ -25,7 +25,7 @@ import { messageOf } from "../outcomes.ts";
 import { checkType } from "../registry.ts";
 import { fillIn, type Names } from "./fill.ts";
 import { type NodeSource, splitName } from "./names.ts";
-import { UnfitValue } from "./pieces.ts";
+import { UnfitValue } from "./segments.ts";
 import { pickValue } from "./sections.ts";
 
 /** What a node knows of itself, by what a name begins with; only a daemon knows all. */

@@ -6,7 +6,7 @@ import { escapedPath } from "../../base/paths.ts";
 import { tokensOf } from "../../base/regular_expression.ts";
 import { expressionIn, soughtBy, withInlineFlags } from "../probes/text/line_patterns.ts";
 import type { Syntax } from "../fields/kinds.ts";
-import { type Piece, UnfitValue } from "./pieces.ts";
+import { type Segment, UnfitValue } from "./segments.ts";
 
 /**
  * The syntax of the operands of those matchers, and those keys of `file_lines`, that are not compared as a
@@ -25,15 +25,18 @@ export const MATCHER_SYNTAX: ReadonlyMap<string, Syntax> = new Map([
 const MARK = "\0";
 
 /** A value in a text. */
-type Secret = Piece & { readonly type: "value" };
+type Secret = Segment & { readonly type: "value" };
 
 /**
- * Joins pieces, and escapes the secrets for the syntax. Raises `UnfitValue` if a secret cannot be escaped.
+ * Joins segments, and escapes the secrets for the syntax. Raises `UnfitValue` if a secret cannot be escaped.
  */
-export function withSecretsAsText(pieces: readonly Piece[], syntax: Syntax | undefined): string {
-  const secrets = pieces.filter(isSecret);
+export function withSecretsAsText(
+  segments: readonly Segment[],
+  syntax: Syntax | undefined,
+): string {
+  const secrets = segments.filter(isSecret);
   const joined = (write: (secret: string) => string) =>
-    pieces.map((piece) => isSecret(piece) ? write(piece.text) : piece.text).join("");
+    segments.map((segment) => isSecret(segment) ? write(segment.text) : segment.text).join("");
   const refuse = (pattern: RegExp, why: string) => {
     const unfit = secrets.find(({ text }) => pattern.test(text));
     if (unfit !== undefined) throw new UnfitValue(`has ${unfit.label}, ${why}`);
@@ -57,7 +60,7 @@ export function withSecretsAsText(pieces: readonly Piece[], syntax: Syntax | und
     case "part":
       return joined(String);
     case "path":
-      if (hasDotsOfSecret(pieces)) {
+      if (hasDotsOfSecret(segments)) {
         refuse(/(?:^|\/)\.\.?(?:\/|$)/, "whose value would change the path before it");
       }
       return joined(escapedPath);
@@ -75,18 +78,18 @@ export function withSecretsAsText(pieces: readonly Piece[], syntax: Syntax | und
   }
 }
 
-function isSecret(piece: Piece): piece is Secret {
-  return piece.type === "value" && piece.isSecret === true;
+function isSecret(segment: Segment): segment is Secret {
+  return segment.type === "value" && segment.isSecret === true;
 }
 
 /**
  * Whether a secret forms a path component `.` or `..`. That is allowed if the secret begins an absolute path.
  */
-function hasDotsOfSecret(pieces: readonly Piece[]): boolean {
-  const marked = pieces.map((piece, index) =>
-    isSecret(piece) && !(index === 0 && piece.text.startsWith("/"))
-      ? piece.text.replaceAll(".", MARK)
-      : piece.text
+function hasDotsOfSecret(segments: readonly Segment[]): boolean {
+  const marked = segments.map((segment, index) =>
+    isSecret(segment) && !(index === 0 && segment.text.startsWith("/"))
+      ? segment.text.replaceAll(".", MARK)
+      : segment.text
   );
   return marked.join("").split("/")
     .some((name) => name.includes(MARK) && [".", ".."].includes(name.replaceAll(MARK, ".")));

@@ -6,7 +6,7 @@
  */
 import { UsageError } from "../../base/errors.ts";
 import { quote, quoteWord } from "../../base/quote.ts";
-import type { Piece } from "./pieces.ts";
+import type { Segment } from "./segments.ts";
 
 /** Words that have a meaning at the start of a command. */
 const RESERVED = /^(?:case|do|done|elif|else|esac|fi|for|function|if|in|select|then|until|while)$/;
@@ -16,22 +16,22 @@ const BEFORE_LENGTH = 100;
 /** The operator of a here-document, and its delimiter with any quotes. */
 const HERE_DOCUMENT = /<<-?[ \t]*((?:[^\s;&|<>()'"]|'[^'\n]*'|"[^"\n]*")+)/g;
 
-/** The pieces of a shell command, with its values quoted. A `Quote`. */
-export function quoteForShell(pieces: readonly Piece[]): string[] {
+/** The segments of a shell command, with its values quoted. A `Quote`. */
+export function quoteForShell(segments: readonly Segment[]): string[] {
   const reader = new ShellReader();
   const texts: string[] = [];
   let before = "";
-  for (const [index, piece] of pieces.entries()) {
-    let { text } = piece;
-    if (piece.type === "text") reader.read(text);
+  for (const [index, segment] of segments.entries()) {
+    let { text } = segment;
+    if (segment.type === "text") reader.read(text);
     else {
       if (reader.special !== undefined) {
         throw new UsageError(
-          `has ${piece.label} after ${reader.special}, which changes its meaning; put a word between them`,
+          `has ${segment.label} after ${reader.special}, which changes its meaning; put a word between them`,
         );
       }
-      if (piece.type === "value") {
-        text = quoted(piece, { reader, before, after: pieces[index + 1]?.text ?? "" });
+      if (segment.type === "value") {
+        text = quoted(segment, { reader, before, after: segments[index + 1]?.text ?? "" });
         if (reader.endsWithVariable && /^(?:\w|$)/.test(text)) {
           texts[index - 1] = texts[index - 1]!.replace(/\$(\w+)$/, "$${$1}");
         }
@@ -39,9 +39,9 @@ export function quoteForShell(pieces: readonly Piece[]): string[] {
       reader.skipValue(text);
     }
     texts.push(text);
-    before = (before + (piece.type === "later" ? "x" : text)).slice(-BEFORE_LENGTH);
+    before = (before + (segment.type === "later" ? "x" : text)).slice(-BEFORE_LENGTH);
   }
-  mustNotEndHereDocument(pieces, texts);
+  mustNotEndHereDocument(segments, texts);
   return texts;
 }
 
@@ -111,8 +111,8 @@ function isDescriptor(text: string, { before, after }: Around): boolean {
  * Raises `UsageError` if a value would end a here-document early, so that the following lines run as
  * commands. It examines every `<<`, even where `ShellReader` has given up.
  */
-function mustNotEndHereDocument(pieces: readonly Piece[], texts: readonly string[]): void {
-  const own = pieces.map(({ type, text }) => type === "text" ? text : "\0").join("");
+function mustNotEndHereDocument(segments: readonly Segment[], texts: readonly string[]): void {
+  const own = segments.map(({ type, text }) => type === "text" ? text : "\0").join("");
   const delimiters = new Set(
     own.matchAll(HERE_DOCUMENT).map(([, word]) => word!.replace(/['"\\]/g, "")),
   );
@@ -127,9 +127,9 @@ function mustNotEndHereDocument(pieces: readonly Piece[], texts: readonly string
         "choose another word after <<",
     );
   };
-  for (const [index, piece] of pieces.entries()) {
-    const own = piece.type === "value" ? piece.label : undefined;
-    const [first = "", ...lines] = (piece.type === "later" ? "\0" : texts[index]!).split("\n");
+  for (const [index, segment] of segments.entries()) {
+    const own = segment.type === "value" ? segment.label : undefined;
+    const [first = "", ...lines] = (segment.type === "later" ? "\0" : texts[index]!).split("\n");
     line += first;
     label ??= own;
     for (const next of lines) {
@@ -193,22 +193,22 @@ class ShellReader {
   readonly #places: ShellContext[] = [{ type: "command", parentheses: 0 }];
   /** Here-documents whose bodies begin with the next line. */
   readonly #pending: HereDocument[] = [];
-  /** The character before the next piece. */
+  /** The character before the next segment. */
   #last = "";
   /** The token at the very end of what was read. */
   #lastToken = "";
 
-  /** Where the next piece stands. */
+  /** Where the next segment stands. */
   get place(): ShellContext {
     return this.#places.at(-1)!;
   }
 
-  /** Whether the next piece is in a here-document, also in a `$()` there. */
+  /** Whether the next segment is in a here-document, also in a `$()` there. */
   get isInDocument(): boolean {
     return this.#places[1]?.type === "document";
   }
 
-  /** The preceding token, if it would change the meaning of the next piece's first character. */
+  /** The preceding token, if it would change the meaning of the next segment's first character. */
   get special(): string | undefined {
     return ["\\", "$", "<<"].find((token) => token === this.#lastToken);
   }
@@ -218,9 +218,9 @@ class ShellReader {
     return /^\$[A-Za-z_]/.test(this.#lastToken);
   }
 
-  /** Reads a piece of the command as it is. */
-  read(piece: string): void {
-    const text = this.#last + piece;
+  /** Reads a segment of the command as it is. */
+  read(segment: string): void {
+    const text = this.#last + segment;
     this.#lastToken = "";
     for (let at = this.#last.length; at < text.length;) at = this.#step(text, at);
     this.#last = text.slice(-1);

@@ -5,7 +5,7 @@
  */
 import { UsageError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
-import type { Piece } from "./pieces.ts";
+import type { Segment } from "./segments.ts";
 import { percentEncoded } from "./template.ts";
 
 /** The part of a URL that a value is in. `start`: its scheme, host and port. */
@@ -19,29 +19,32 @@ const ENCODED = {
   value: /[^\w.~!$'()*,:@/=-]/gu,
 } as const;
 
-/** The pieces of a URL, with its values encoded. A `Quote`. */
-export function quoteForUrl(pieces: readonly Piece[], warn: (message: string) => void): string[] {
+/** The segments of a URL, with its values encoded. A `Quote`. */
+export function quoteForUrl(
+  segments: readonly Segment[],
+  warn: (message: string) => void,
+): string[] {
   let before = "";
-  return pieces.map((piece, index) => {
-    let { text } = piece;
-    if (piece.type === "value") {
-      const next = pieces[index + 1];
+  return segments.map((segment, index) => {
+    let { text } = segment;
+    if (segment.type === "value") {
+      const next = segments[index + 1];
       const part = partAfter(before, next?.type === "text" ? next.text : "");
-      const has = `has ${piece.label}, whose value`;
+      const has = `has ${segment.label}, whose value`;
       if (part === "path" && /(?:^|\/)(?:\.|%2e){2}(?:\/|$)/i.test(text)) {
         throw new UsageError(`${has} ${quote(text)} would change the path before it`);
       }
-      if (part !== "start" && piece.encoding !== "url") {
+      if (part !== "start" && segment.encoding !== "url") {
         const isLogin = part === "user" && before.endsWith("//") && next!.text.startsWith("@");
         // What a member fills in stays one value: its upgrade must not change a request.
-        const values = isLogin && piece.isVariable ? splitLogin(text) : [text];
+        const values = isLogin && segment.isVariable ? splitLogin(text) : [text];
         const place = { part, isLast: next === undefined, isSplit: values.length > 1 };
         text = values.map((each) => encode(each, place, (what) => warn(`${has} ${what}`))).join(
           ":",
         );
       }
     }
-    before = shortened(before + (piece.type === "later" ? "x" : text));
+    before = shortened(before + (segment.type === "later" ? "x" : text));
     return text;
   });
 }

@@ -158,14 +158,14 @@ export class LineSender implements OutputFollower {
   #add(line: string): void {
     if (this.#skipped.after > 0) return void this.#skipped.after++;
     for (let start = 0; start === 0 || start < line.length; start += LINE_MAX_LENGTH) {
-      const piece = line.slice(start, start + LINE_MAX_LENGTH).toWellFormed();
-      this.#size += sizeOf(piece);
+      const part = line.slice(start, start + LINE_MAX_LENGTH).toWellFormed();
+      this.#size += sizeOf(part);
       if (this.#size > MESSAGE_MAX_SIZE) {
         this.#skipped.after++;
         this.#isComplete = false;
         return;
       }
-      this.#lines.push(piece);
+      this.#lines.push(part);
     }
   }
 

@@ -8,7 +8,7 @@ import { gzip } from "node:zlib";
 import { jsonText } from "../../base/printable.ts";
 import type { Context } from "../../base/npm/hono.ts";
 import type { AppEnvironment } from "./context.ts";
-import { PIECE_BYTES } from "./unsent.ts";
+import { CHUNK_BYTES } from "./unsent.ts";
 
 /** The media type of the API. */
 export const JSON_TYPE = "application/json";
@@ -60,7 +60,7 @@ export async function send(
     vary: "accept-encoding",
     ...(isGzipped && { "content-encoding": "gzip" }),
   };
-  return c.newResponse(bytes.length > PIECE_BYTES ? c.env.unsent.stream(bytes) : bytes, {
+  return c.newResponse(bytes.length > CHUNK_BYTES ? c.env.unsent.stream(bytes) : bytes, {
     headers,
   });
 }

@@ -5,8 +5,8 @@
 import { HttpError } from "./errors.ts";
 import { UNSENT_MAX_BYTES } from "./limits.ts";
 
-/** A smaller body is sent in one piece. */
-export const PIECE_BYTES: number = 64 * 1024;
+/** A smaller body is sent in one chunk. */
+export const CHUNK_BYTES: number = 64 * 1024;
 
 /** Counts the large bodies that clients are reading. */
 export class Unsent {
@@ -26,9 +26,9 @@ export class Unsent {
     return new ReadableStream({
       pull: (controller) => {
         if (offset === 0) this.#count(bytes, 1);
-        const piece = bytes.subarray(offset, offset + PIECE_BYTES);
-        offset += PIECE_BYTES;
-        controller.enqueue(piece);
+        const chunk = bytes.subarray(offset, offset + CHUNK_BYTES);
+        offset += CHUNK_BYTES;
+        controller.enqueue(chunk);
         if (offset < bytes.length) return;
         this.#count(bytes, -1);
         controller.close();

@@ -34,7 +34,7 @@ function streamOf(bytes: Uint8Array, options: { mostPerRead?: number } = {}) {
   return { stream, sizes, state };
 }
 
-Deno.test("a message is read in pieces of 1 KiB, and of 64 KiB once one of them was filled", async () => {
+Deno.test("a message is read in chunks of 1 KiB, and of 64 KiB once one of them was filled", async () => {
   const message: StreamMessage = { type: "user", payload: new Uint8Array(100_000) };
   const bytes = envelope.sealStream(message);
   const counts: number[] = [];

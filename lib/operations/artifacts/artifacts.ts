@@ -140,7 +140,7 @@ export class Artifacts {
       const read = (digest: string, buffer: Uint8Array) => store.read(digest, buffer);
       return (channel) => serveChunks(channel, { obtain, read }, timers);
     });
-    calls.serve(HOLDS_CHUNK, async ({ list, piece: chunk }) => {
+    calls.serve(HOLDS_CHUNK, async ({ list, chunk }) => {
       const known = this.#known.get(list);
       return known !== undefined && await this.#obtain(known, chunk, false);
     });
@@ -223,7 +223,7 @@ export class Artifacts {
       if (answer.ok || answer.failure !== "unsupported") return answer;
       // A holder pulls the chunks in order, so it is complete if it has the last chunk.
       const chunk = [...(await this.index({ list }, signal)).sizes.keys()].at(-1)!;
-      return await calls.call(name, HOLDS_CHUNK, { list, piece: chunk });
+      return await calls.call(name, HOLDS_CHUNK, { list, chunk });
     }));
     const complete = holders.filter((_, index) => answers[index]!.ok && answers[index]!.response);
     return { holders, complete, isHere: await this.#isComplete(this.#use(list)) };

@@ -147,7 +147,7 @@ export class ChunkPuller {
 
   async #holds(name: string, chunk: string): Promise<boolean> {
     const { calls, list } = this.#options;
-    const result = await calls.call(name, HOLDS_CHUNK, { list, piece: chunk });
+    const result = await calls.call(name, HOLDS_CHUNK, { list, chunk });
     return result.ok && result.response;
   }
 

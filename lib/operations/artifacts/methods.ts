@@ -40,13 +40,13 @@ export const ASKED_MAX = 32;
 /** A chunk of an artifact. */
 export interface ChunkOfArtifact {
   readonly list: string;
-  readonly piece: string;
+  readonly chunk: string;
 }
 
 /** Asks whether a member holds a chunk. */
 export const HOLDS_CHUNK: Method<ChunkOfArtifact, boolean> = {
   name: "content.holds",
-  request: row<ChunkOfArtifact>({ list: CHUNK_DIGEST, piece: CHUNK_DIGEST }),
+  request: row<ChunkOfArtifact>({ list: CHUNK_DIGEST, chunk: CHUNK_DIGEST }),
   response: boolean,
 };
 

@@ -253,7 +253,7 @@ export class SourceListing {
   }
 
   #readEntries(found: readonly Found[], options: SourceOptions, known: Fingerprints): ListEntry[] {
-    let packed: { readonly place: { piece: string }; readonly range: FileRange }[] = [];
+    let packed: { readonly place: { chunk: string }; readonly range: FileRange }[] = [];
     let filled = 0;
     const endPack = () => {
       if (packed.length === 0) return;
@@ -262,7 +262,7 @@ export class SourceListing {
       this.#keptBytes += filled;
       const isKept = this.#keptBytes <= KEPT_PACKS_BYTES;
       this.#note(digest, isKept ? bytes.slice() : packed.map(({ range }) => range), filled);
-      for (const { place } of packed) place.piece = digest;
+      for (const { place } of packed) place.chunk = digest;
       [packed, filled] = [[], 0];
     };
     const entries = found.map((each): ListEntry => {
@@ -289,7 +289,7 @@ export class SourceListing {
         ranges.forEach((range, index) => this.#note(digests[index]!, [range], range.length));
         return { type: "file", path, mode, size, digests };
       }
-      const place = { piece: "", offset: filled };
+      const place = { chunk: "", offset: filled };
       packed.push({ place, range: ranges[0]! });
       filled += size;
       return { type: "file", path, mode, size, digests, pack: place };

@@ -1,5 +1,5 @@
 /**
- * Reads a file in pieces: from a helper process, from a descriptor of this process, or from memory.
+ * Reads a file in chunks: from a helper process, from a descriptor of this process, or from memory.
  * @module
  */
 import { constants } from "node:fs";

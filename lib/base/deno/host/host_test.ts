@@ -15,7 +15,7 @@ import { SMALL_FILE_MAX_BYTES } from "./files.ts";
 
 const HOST = new DenoHost({ environment: {} });
 
-/** Reads to the end in pieces of at most `size` bytes. */
+/** Reads to the end in chunks of at most `size` bytes. */
 async function readAll(file: OpenFile | undefined, size: number): Promise<string> {
   assert(file !== undefined, "there is no such file");
   const buffer = new Uint8Array(size);
@@ -58,7 +58,7 @@ Deno.test("the type of a file, links followed; what does not exist has none", ()
     }
   }));
 
-Deno.test("a file is read to its end, whatever the size of the pieces", () =>
+Deno.test("a file is read to its end, whatever the size of the chunks", () =>
   inTemporaryFolder(async (folder) => {
     const path = join(folder, "file");
     Deno.writeTextFileSync(path, "0123456789");
@@ -72,7 +72,7 @@ Deno.test("a file is read to its end, whatever the size of the pieces", () =>
     assertEquals(await HOST.openFile("/proc/no/such/file"), undefined);
   }));
 
-Deno.test("the pieces of a file are its content, also of a large one; it can be left at any piece", () =>
+Deno.test("the chunks of a file are its content, also of a large one; it can be left at any chunk", () =>
   inTemporaryFolder(async (folder) => {
     const path = join(folder, "file");
     for (const length of [100_000, 9 * 2 ** 20 + 1]) {
@@ -80,14 +80,14 @@ Deno.test("the pieces of a file are its content, also of a large one; it can be 
         index ^ (index >> 8) ^ (index >> 16)
       );
       Deno.writeFileSync(path, content);
-      const read = async (pieces: number) => {
+      const read = async (chunks: number) => {
         const file = await HOST.openFile(path);
         assert(file !== undefined);
         let bytes = 0;
-        for await (const piece of streamChunks(file, new AbortController())) {
-          assert(equals(piece, content.subarray(bytes, bytes + piece.length)), `at ${bytes}`);
-          bytes += piece.length;
-          if (--pieces === 0) break;
+        for await (const chunk of streamChunks(file, new AbortController())) {
+          assert(equals(chunk, content.subarray(bytes, bytes + chunk.length)), `at ${bytes}`);
+          bytes += chunk.length;
+          if (--chunks === 0) break;
         }
         return bytes;
       };

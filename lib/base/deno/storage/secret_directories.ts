@@ -101,16 +101,16 @@ class SecretsReader {
 
 /** The content of a file, or its beginning if it is too long for a secret. Closes the file. */
 async function contentOf(file: OpenFile): Promise<Uint8Array> {
-  const pieces: Uint8Array[] = [];
+  const chunks: Uint8Array[] = [];
   try {
     for (let length = 0; length <= SECRET_MAX_BYTES;) {
       const buffer = new Uint8Array(SECRET_MAX_BYTES);
       const count = await file.read(buffer);
       if (count === undefined) break;
-      pieces.push(buffer.subarray(0, count));
+      chunks.push(buffer.subarray(0, count));
       length += count;
     }
-    return concat(pieces);
+    return concat(chunks);
   } finally {
     file.close();
   }

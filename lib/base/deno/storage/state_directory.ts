@@ -24,7 +24,7 @@ const IDENTITY_MAX_BYTES = 64 * 1024;
  * Maximum length of one directory name, below the 255 bytes of usual file systems; a longer one is
  * nested.
  */
-const PIECE_LENGTH = 250;
+const SEGMENT_LENGTH = 250;
 
 /** The user who runs the daemon. */
 export interface StateOwner {
@@ -209,6 +209,6 @@ export function directoryNames(name: string): string[] {
     const safe = /[\w-]/.test(character) || (character === "." && index > 0);
     return safe ? character : `%${byte.toString(16).toUpperCase().padStart(2, "0")}`;
   }).join("");
-  const pieces = encoded.match(new RegExp(`.{1,${PIECE_LENGTH}}`, "g")) ?? [];
-  return pieces.map((piece, index) => index < pieces.length - 1 ? `${piece}%` : piece);
+  const segments = encoded.match(new RegExp(`.{1,${SEGMENT_LENGTH}}`, "g")) ?? [];
+  return segments.map((segment, index) => index < segments.length - 1 ? `${segment}%` : segment);
 }

@@ -61,8 +61,8 @@ Deno.test("every node name has its own directory below the root, and the encodin
   assertEquals(directoryNames("ada:2000"), ["ada%3A2000"]);
   assertEquals(directoryNames(".a."), ["%2Ea."]);
   assertEquals(directoryNames("\t\x7f\xff"), ["%09%7F%C3%BF"]);
-  const pieces = (length: number) => directoryNames("x".repeat(length)).map((one) => one.length);
-  assertEquals([pieces(250), pieces(251), pieces(501)], [[250], [251, 1], [251, 251, 1]]);
+  const segments = (length: number) => directoryNames("x".repeat(length)).map((one) => one.length);
+  assertEquals([segments(250), segments(251), segments(501)], [[250], [251, 1], [251, 251, 1]]);
   // The nested directory of a longer name is never the directory of a shorter name.
   assertEquals(directoryNames("x".repeat(255))[0], `${"x".repeat(250)}%`);
 });

@@ -188,7 +188,7 @@ Deno.test("log searches old lines outside a schedule, and replaces secrets befor
   assertEquals((await disk.run({ path: "/log/typo" })).reason, "/log/typo does not exist");
 });
 
-Deno.test("log reads UTF-16, in pieces of any length and after a truncation", async () => {
+Deno.test("log reads UTF-16, in chunks of any length and after a truncation", async () => {
   for (const isSwapped of [false, true]) {
     const encode = (text) => {
       const bytes = Buffer.from(text, "utf16le");

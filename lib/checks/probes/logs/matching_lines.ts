@@ -11,7 +11,7 @@ import { extractWording, Wordings } from "./wordings.ts";
 
 const LINE_FEED = 0x0a;
 /** Bytes that are decoded at a time. Larger strings would cause more full garbage collections. */
-const PIECE_BYTES = 32 * 1024;
+const CHUNK_BYTES = 32 * 1024;
 /** The maximum number of wordings in one run. It exceeds what a check remembers, so some are always new. */
 const WORDINGS_MAX = 1_000;
 /** Number of lines whose wordings are compared without a pause. */
@@ -68,7 +68,7 @@ export const COUNT_LINES: Computation<
     const pairs = new Map<string, { first: string; last: string }>();
     let count = 0;
     for (let start = 0, end; start < block.length; start = end) {
-      end = block.indexOf(LINE_FEED, start + PIECE_BYTES) + 1 || block.length;
+      end = block.indexOf(LINE_FEED, start + CHUNK_BYTES) + 1 || block.length;
       const text = decodeUtf8OrLatin1(block.subarray(start, end));
       for (const whole of find(removeNonText(text, keepsColours), finders, exceptions)) {
         const line = whole.slice(0, LINE_MAX_LENGTH);

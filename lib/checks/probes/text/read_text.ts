@@ -19,14 +19,14 @@ export async function readText(
 ): Promise<string | undefined> {
   const file = await context.host.openFile(path, context);
   if (file === undefined) return undefined;
-  const pieces: Uint8Array<ArrayBuffer>[] = [];
+  const chunks: Uint8Array<ArrayBuffer>[] = [];
   let length = 0;
-  for await (const piece of streamChunks(file, context)) {
-    length += piece.length;
+  for await (const chunk of streamChunks(file, context)) {
+    length += chunk.length;
     if (length > maxBytes) throw new HostError(`${path} is larger than ${maxBytes} bytes`);
-    pieces.push(piece.slice());
+    chunks.push(chunk.slice());
   }
-  const bytes = concat(pieces);
+  const bytes = concat(chunks);
   return await context.host.pace(() =>
     wideEncodingOf(bytes) === undefined
       ? decodeUtf8OrLatin1(bytes).replace(/^\ufeff/, "")

@@ -75,14 +75,14 @@ async function searchOnce(
   const cleaner = texts.some(({ search }) => search.needsCleaning) ? new TextCleaner() : undefined;
   const blocks = new LineBlocks();
   const content = streamChunks(file, { signal, isQuick: cleaner === undefined });
-  for await (const piece of narrowed(content, path, { isBinary })) {
-    detector.push(piece);
-    const cleaned = cleaner && await host.pace(() => cleaner.push(piece));
+  for await (const chunk of narrowed(content, path, { isBinary })) {
+    detector.push(chunk);
+    const cleaned = cleaner && await host.pace(() => cleaner.push(chunk));
     for (const { each, search } of texts) {
-      if (!found.has(each) && await host.pace(() => search.push(piece, cleaned))) found.add(each);
+      if (!found.has(each) && await host.pace(() => search.push(chunk, cleaned))) found.add(each);
     }
     if (isDecided(found)) break;
-    const block = lines.length === 0 ? undefined : blocks.push(piece);
+    const block = lines.length === 0 ? undefined : blocks.push(chunk);
     if (!block?.length) continue;
     const steps = lines.reduce((sum, line) => sum + stepsOf(line, block.length), 0);
     const hits = await host.compute(FIND_LINES, { lines, block }, steps, context);

@@ -1,5 +1,5 @@
 /**
- * Decodes text that is read in pieces, and divides it into blocks of whole lines.
+ * Decodes text that is read in chunks, and divides it into blocks of whole lines.
  * @module
  */
 import { Buffer, isUtf8 } from "node:buffer";
@@ -35,7 +35,7 @@ export function decodeUtf8OrLatin1(bytes: Uint8Array): string {
   );
 }
 
-/** A piece of a file. */
+/** A chunk of a file. */
 export interface TextChunk {
   /** As it is in the file. */
   readonly raw: Uint8Array;
@@ -46,7 +46,7 @@ export interface TextChunk {
 }
 
 /**
- * The pieces of the file at `path`; the last one may be empty. Raises `HostError` for UTF-32. With `isBinary`,
+ * The chunks of the file at `path`; the last one may be empty. Raises `HostError` for UTF-32. With `isBinary`,
  * nothing is decoded.
  */
 export async function* narrowed(
@@ -56,7 +56,7 @@ export async function* narrowed(
 ): AsyncGenerator<TextChunk, void> {
   let head: Uint8Array | undefined = new Uint8Array();
   let decoder: TextDecoder | undefined;
-  const pieceOf = (raw: Uint8Array, isLast: boolean): TextChunk => {
+  const makeChunk = (raw: Uint8Array, isLast: boolean): TextChunk => {
     if (head !== undefined && !isBinary) decoder = wideDecoder(raw, path);
     head = undefined;
     const narrow = decoder ? encodeUtf8(decoder.decode(raw, { stream: !isLast })) : raw;
@@ -65,9 +65,9 @@ export async function* narrowed(
   for await (const read of content) {
     const raw: Uint8Array = head?.length ? concat([head, read]) : read;
     if (head !== undefined && raw.length < HEAD_BYTES) head = raw.slice();
-    else yield pieceOf(raw, false);
+    else yield makeChunk(raw, false);
   }
-  yield pieceOf(head ?? new Uint8Array(), true);
+  yield makeChunk(head ?? new Uint8Array(), true);
 }
 
 function wideDecoder(head: Uint8Array, path: string): TextDecoder | undefined {
@@ -89,7 +89,7 @@ export class BinaryDetector {
     return this.#isBroken || (this.#hasText && !this.#hasAscii);
   }
 
-  /** Examines the next piece. */
+  /** Examines the next chunk. */
   push({ raw, narrow }: TextChunk): void {
     if (narrow === raw || narrow.length === 0) return;
     const text = Buffer.from(narrow.buffer, narrow.byteOffset, narrow.length).toString();
@@ -99,12 +99,12 @@ export class BinaryDetector {
   }
 }
 
-/** Converts pieces of UTF-8 or Latin-1 with any line ends to UTF-8 with LF. */
+/** Converts chunks of UTF-8 or Latin-1 with any line ends to UTF-8 with LF. */
 export class TextCleaner {
-  /** A CR or the start of a character, which the next piece may continue. */
+  /** A CR or the start of a character, which the next chunk may continue. */
   #held: Uint8Array = new Uint8Array();
 
-  /** Converts the next piece. */
+  /** Converts the next chunk. */
   push({ narrow, isLast }: TextChunk): Uint8Array {
     const bytes = concat([this.#held, narrow]);
     const tail = bytes.subarray(-3);
@@ -115,7 +115,7 @@ export class TextCleaner {
   }
 }
 
-/** Joins and divides pieces so that each block ends with a line. */
+/** Joins and divides chunks so that each block ends with a line. */
 export class LineBlocks {
   /** Shared memory, which a worker thread reads without a copy; copying costs more than searching. */
   #buffer = new Uint8Array(new SharedArrayBuffer(0));
@@ -123,7 +123,7 @@ export class LineBlocks {
   #held: Uint8Array = new Uint8Array();
 
   /**
-   * The lines that end in the next piece, valid until the next call. Raises `HostError` if a line is too
+   * The lines that end in the next chunk, valid until the next call. Raises `HostError` if a line is too
    * long.
    */
   push({ narrow, isLast }: TextChunk): Uint8Array {

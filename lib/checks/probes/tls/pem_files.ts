@@ -80,10 +80,10 @@ export async function clientFiles(
 async function readDer(path: string, context: ProbeContext): Promise<Certificate | undefined> {
   const file = await context.host.openFile(path, context);
   if (file === undefined) return undefined;
-  // The first piece is larger than any certificate.
-  for await (const piece of streamChunks(file, context)) {
+  // The first chunk is larger than any certificate.
+  for await (const chunk of streamChunks(file, context)) {
     try {
-      return decodeCertificate(piece.slice());
+      return decodeCertificate(chunk.slice());
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       break;

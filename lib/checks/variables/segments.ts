@@ -1,5 +1,5 @@
 /**
- * The pieces of a string while its variables are filled in. Literal text and values are kept apart, so that
+ * The segments of a string while its variables are filled in. Literal text and values are kept apart, so that
  * the values can be quoted for a language such as the shell.
  * @module
  */
@@ -12,7 +12,7 @@ import type { Encoding } from "./template.ts";
 export class UnfitValue extends UsageError {}
 
 /** Text of the template itself, a value, or the place of a value that only each node knows. */
-export type Piece =
+export type Segment =
   | { readonly type: "text"; readonly text: string }
   | {
     readonly type: "value";
@@ -28,7 +28,7 @@ export type Piece =
   | { readonly type: "later"; readonly text: ""; readonly label: string };
 
 /**
- * Gives the final text of each piece. Raises `UsageError`; its message and those for `warn` follow the
+ * Gives the final text of each segment. Raises `UsageError`; its message and those for `warn` follow the
  * name of a field.
  */
-export type Quote = (pieces: readonly Piece[], warn: (message: string) => void) => string[];
+export type Quote = (segments: readonly Segment[], warn: (message: string) => void) => string[];
