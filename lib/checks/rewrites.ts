@@ -3,7 +3,7 @@
  * know the fields of any check type.
  * @module
  */
-import { isFollower, listPatterns, VERBS } from "../model/change_groups.ts";
+import { isSubscriber, listPatterns, VERBS } from "../model/change_groups.ts";
 import type { Check } from "../model/check.ts";
 import { fillChecks } from "./variables/node.ts";
 
@@ -40,14 +40,14 @@ export function withSecretContent({ templates, ...check }: Check, content: strin
 
 /** Renames a check, and the checks that it refers to. */
 export function renameCheck(check: Check, rename: (name: string) => string): Check {
-  const followed = VERBS.filter((verb) => `${verb}_after` in check.fields)
+  const subscribed = VERBS.filter((verb) => `${verb}_after` in check.fields)
     .map((verb) => [`${verb}_after`, listPatterns(check, verb).map(rename)]);
   return {
     ...check,
     name: rename(check.name),
     dependsOn: check.dependsOn?.map(rename) ?? [],
     after: check.after?.map(rename) ?? [],
-    ...isFollower(check) && { fields: { ...check.fields, ...Object.fromEntries(followed) } },
+    ...isSubscriber(check) && { fields: { ...check.fields, ...Object.fromEntries(subscribed) } },
   };
 }
 

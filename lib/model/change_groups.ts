@@ -30,7 +30,7 @@ export function listPatterns({ fields }: Pick<Check, "fields">, verb: Verb): str
 }
 
 /** Whether a check has `reload_after` or `restart_after`. */
-export function isFollower(check: Pick<Check, "fields">): boolean {
+export function isSubscriber(check: Pick<Check, "fields">): boolean {
   return VERBS.some((verb) => `${verb}_after` in check.fields);
 }
 
@@ -56,7 +56,7 @@ function makeGroups(checks: readonly Check[]): ChangeGroup[] {
   if (candidates.length === 0) return [];
   const names = new Set(checks.map(({ name }) => name));
   let groups: ChangeGroup[] = [];
-  for (const service of checks.filter(isFollower)) {
+  for (const service of checks.filter(isSubscriber)) {
     const followed = new Map(candidates.flatMap(({ name }) => {
       const verb = VERBS.find((verb) =>
         listPatterns(service, verb).some((pattern) => namesCheck(pattern, name, names))

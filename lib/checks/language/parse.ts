@@ -26,7 +26,7 @@ import { mistakesIn } from "./files/mistakes.ts";
 import { adviseOnPlaybook } from "./files/ansible_habits.ts";
 import { findUnindentedCheck } from "./files/yaml_layout.ts";
 import { propertyNamed, type SourceNode as Node } from "../../base/data_formats/source.ts";
-import { findFollowingProblems, markFollowed } from "./files/followed.ts";
+import { findSubscriptionProblems, markSubscribed } from "./files/subscriptions.ts";
 import { ProblemList } from "./problems.ts";
 import { Expansion, type Items } from "./variables/expansion.ts";
 import { clientNames, NO_VARIABLES } from "../variables/names.ts";
@@ -91,7 +91,7 @@ class CheckFileReader {
     this.#checkDependencies(unmade);
     this.#problems.throwIfAny();
     const { names } = this.#reader;
-    const marked = markFollowed(
+    const marked = markSubscribed(
       Array.from(read.values(), ({ check }) => withDependencies(check, names, unmade)),
     );
     const included = Array.from(read.values(), ({ instances, ...made }, index) => ({
@@ -189,7 +189,7 @@ class CheckFileReader {
   }
 
   #checkFollowing(checks: readonly Check[], unmade: readonly string[]): void {
-    for (const { check, ...problem } of findFollowingProblems(checks, unmade)) {
+    for (const { check, ...problem } of findSubscriptionProblems(checks, unmade)) {
       const found = this.#reader.found.find(({ name }) => name === check)!;
       this.#problems.addAtField(found, problem);
     }

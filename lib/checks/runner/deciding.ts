@@ -32,7 +32,7 @@ import { awaitReplacements } from "./purge_wait.ts";
 import type { SharedCalls } from "./shared_calls.ts";
 import { hasFailed, makeProbe, type Task } from "./task.ts";
 import type { Run } from "./types.ts";
-import { isFollower } from "../../model/change_groups.ts";
+import { isSubscriber } from "../../model/change_groups.ts";
 import { deriveReason } from "../../model/private_span.ts";
 
 /** What the checks of one run share. */
@@ -222,7 +222,7 @@ async function preview(
   }
   if (!hasFailed(found)) return found;
   task.projection = before.projection;
-  task.followsChange = isFollower(check) && dependencies.followsChange(check);
+  task.followsChange = isSubscriber(check) && dependencies.followsChange(check);
   const { plan: own, result } = await makePlan(task, probe, { found });
   if (result !== undefined) return result;
   const plan = own && await resolvePlan(task, probe, { plan: own, before: before.projection });

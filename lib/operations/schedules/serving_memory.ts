@@ -88,10 +88,10 @@ export function withoutFollowed(
   results: readonly CheckResult[],
   checks: readonly Check[],
 ): CheckResult[] {
-  const followed = checks.flatMap(({ name, isFollowed }) => isFollowed ? name : []);
-  const behind = findWaiting(checks, followed);
+  const subscribed = checks.flatMap(({ name, isFollowed }) => isFollowed ? name : []);
+  const behind = findWaiting(checks, subscribed);
   return results.filter(({ check, outcome }) =>
-    !followed.includes(check) && !(outcome.status === "skipped" && behind.has(check))
+    !subscribed.includes(check) && !(outcome.status === "skipped" && behind.has(check))
   );
 }
 

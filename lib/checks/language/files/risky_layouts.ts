@@ -64,14 +64,14 @@ function warnOfServices(restarts: readonly Restart[], checks: readonly Check[]):
     const services = checks.filter(({ type, fields, skip }) =>
       type === "service" && !skip && plainUnit(String(fields.name)) === unit
     );
-    const follows = (service: Check, { name }: Check) =>
+    const subscribes = (service: Check, { name }: Check) =>
       findChangeGroups(checks).some((group) => group.services.get(service.name)?.has(name));
-    const followed = files.find((file) => services.some((service) => follows(service, file)));
-    if (followed !== undefined) {
+    const subscribed = files.find((file) => services.some((service) => subscribes(service, file)));
+    if (subscribed !== undefined) {
       const message =
         `makes ${quote(unit)} read this file before "validate" has accepted it, and ` +
         "the service already subscribes to the file: remove this action";
-      return { check: followed.name, message };
+      return { check: subscribed.name, message };
     }
     const dependents = findWaiting(checks, files.map(({ name }) => name), { inGroups: false });
     const skipped = services.find(({ name }) => dependents.has(name));

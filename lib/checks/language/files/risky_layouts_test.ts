@@ -39,7 +39,7 @@ Deno.test("a service that is skipped while a file that restarts it differs gets 
   assertEquals(warnings(conf(), runs({ after: "conf" })), "");
 });
 
-Deno.test("a followed file that restarts its service itself would defeat validate", () => {
+Deno.test("a subscribed file that restarts its service itself would defeat validate", () => {
   const found = warnings(file("conf", "systemctl restart shop"), runs({ restart_after: "conf" }));
   assertMatch(found, /^conf: .* before "validate" .* remove this action$/);
 });

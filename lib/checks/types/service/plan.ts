@@ -3,7 +3,7 @@
  * @module
  */
 import { HostError } from "../../../base/errors.ts";
-import { isFollower } from "../../../model/change_groups.ts";
+import { isSubscriber } from "../../../model/change_groups.ts";
 import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import type { FieldValues } from "../../check_type.ts";
 import {
@@ -214,7 +214,7 @@ function planLoad({ unit, status }: SeenUnit): RepairPlan {
 
 /** Whether a service is a oneshot that runs after each change of its files, and has not failed. */
 export function isHealthyOneshot(fields: FieldValues, status: ServiceStatus | undefined): boolean {
-  return isFollower({ fields }) && readRunning(fields) === true && isPlainOneshot(status) &&
+  return isSubscriber({ fields }) && readRunning(fields) === true && isPlainOneshot(status) &&
     status?.unit?.Result === "success";
 }
 

@@ -3,7 +3,7 @@
  * @module
  */
 import { HostError } from "../../../base/errors.ts";
-import { isFollower } from "../../../model/change_groups.ts";
+import { isSubscriber } from "../../../model/change_groups.ts";
 import {
   type CheckType,
   defineCheckType,
@@ -320,7 +320,7 @@ async function findBehindMask(
 /** The conflict of `reload_after`, `restart_after` and `validate` with the other fields of a service. */
 function findFollowerConflict(fields: FieldValues): Required<FieldProblem> | undefined {
   const field = "restart_after" in fields ? "restart_after" : "reload_after";
-  if (isFollower({ fields })) {
+  if (isSubscriber({ fields })) {
     return fields.repair === true ? undefined : { field, message: 'needs "repair: true"' };
   }
   if (!("validate" in fields)) return undefined;

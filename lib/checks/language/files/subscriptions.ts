@@ -1,6 +1,5 @@
 /**
- * Validates `reload_after` and `restart_after`, and marks the checks that they name. In the code, a service
- * _follows_ the checks that it subscribes to with these fields.
+ * Validates `reload_after` and `restart_after`, and marks the checks that a service subscribes to with them.
  * @module
  */
 import { nearWord } from "../../../base/near_word.ts";
@@ -8,7 +7,7 @@ import { quote } from "../../../base/quote.ts";
 import {
   findChangeGroups,
   findGroupCycle,
-  isFollower,
+  isSubscriber,
   listPatterns,
   namesCheck,
   VERBS,
@@ -20,14 +19,14 @@ import type { FieldProblem } from "../../fields/fields.ts";
 import { findType } from "../../registry.ts";
 
 /** An error in a field of a check. */
-export interface FollowingProblem extends FieldProblem {
+export interface SubscriptionProblem extends FieldProblem {
   readonly check: string;
 }
 
 /**
- * Sets `isFollowed` on the checks that a service subscribes to. Patterns skip checks that cannot be followed.
+ * Sets `isFollowed` on the checks that a service subscribes to. Patterns skip checks that allow no subscription.
  */
-export function markFollowed(checks: readonly Check[]): readonly Check[] {
+export function markSubscribed(checks: readonly Check[]): readonly Check[] {
   const patterns = checks.flatMap((check) => VERBS.flatMap((verb) => listPatterns(check, verb)));
   if (patterns.length === 0) return checks;
   const names = new Set(checks.map(({ name }) => name));
@@ -38,11 +37,11 @@ export function markFollowed(checks: readonly Check[]): readonly Check[] {
   );
 }
 
-/** Validates the checks that `markFollowed` has returned. See `expandDependencies` for `unmade`. */
-export function findFollowingProblems(
+/** Validates the checks that `markSubscribed` has returned. See `expandDependencies` for `unmade`. */
+export function findSubscriptionProblems(
   checks: readonly Check[],
   unmade: readonly string[],
-): FollowingProblem[] {
+): SubscriptionProblem[] {
   const byName = new Map(checks.map((check) => [check.name, check]));
   const names = new Set(byName.keys());
   const explain = (pattern: string): string | undefined => {
@@ -61,7 +60,7 @@ export function findFollowingProblems(
     if (matches || unmade.some((other) => canMatch(pattern, other))) return undefined;
     return `has the pattern ${quote(pattern)}, which matches no check with a repair or an action`;
   };
-  const unknown = checks.filter(isFollower).flatMap((check) =>
+  const unknown = checks.filter(isSubscriber).flatMap((check) =>
     VERBS.flatMap((verb) =>
       listPatterns(check, verb).flatMap((pattern) => explain(pattern) ?? [])
         .map((message) => ({ check: check.name, field: `${verb}_after`, message }))
@@ -80,16 +79,16 @@ export function findFollowingProblems(
 
 /** Returns why a service cannot subscribe to a check, or undefined if it can. */
 function findObstacle(check: Check): string | undefined {
-  if (isFollower(check)) {
+  if (isSubscriber(check)) {
     return "itself has reload_after or restart_after; name the checks that it lists";
   }
   if (findType(check)?.reboots?.(check.fields)) return "reboots the host";
   return check.action === undefined ? 'changes nothing; give it "repair: true"' : undefined;
 }
 
-function findCycleProblem(checks: readonly Check[]): [FollowingProblem] | undefined {
+function findCycleProblem(checks: readonly Check[]): [SubscriptionProblem] | undefined {
   const cycle = findGroupCycle(checks);
-  const service = checks.find((check) => cycle?.includes(check.name) && isFollower(check));
+  const service = checks.find((check) => cycle?.includes(check.name) && isSubscriber(check));
   if (cycle === undefined || service === undefined) return undefined;
   const between = [...new Set(cycle)].filter((name) => name !== service.name).map(quote).join(", ");
   return [{
