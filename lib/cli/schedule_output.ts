@@ -169,7 +169,7 @@ export function showOutput(
         `"gcheck schedule resume ${name}"`,
       ]
       : []),
-    ...[...arbiterNotes(schedule), ...stageNotes(schedule)].map((note) => `  ${note}`),
+    ...[...voterNotes(schedule), ...stageNotes(schedule)].map((note) => `  ${note}`),
     ...(nextRunAtMs ? [nextRun(nextRunAtMs, options)] : []),
   ];
   const lines = [
@@ -196,7 +196,7 @@ function authorLine(what: string, author: Author | undefined): string[] {
   return [`  ${what} at ${timeText(author.atMs)}${who}${why}`];
 }
 
-function arbiterNotes(schedule: ScheduleInfo): string[] {
+function voterNotes(schedule: ScheduleInfo): string[] {
   const { arbitersNamed, missingArbiters } = schedule;
   if (lacksMajority(schedule)) return [blockedText(schedule)];
   const origin = arbitersNamed

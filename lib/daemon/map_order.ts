@@ -23,7 +23,7 @@ export const MAP_ORDER: readonly string[] = [
   "schedule_runs",
   // A member's return comes before `forgotten`, which would make the node remove that member.
   "returned",
-  // The arbiters come before the definition. Otherwise a node without state would vote in generation 0.
+  // The voters come before the definition. Otherwise a node without state would vote in generation 0.
   "schedule_arbiters",
   // Halts, rolled-back changes and pauses come before the checks that they stop.
   "schedule_halts",

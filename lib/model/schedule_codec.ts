@@ -37,8 +37,8 @@ export interface RepairLimits {
   readonly arbiters: readonly string[];
 }
 
-/** Maximum arbiters of a schedule. */
-export const ARBITERS_MAX = 5;
+/** Maximum voters of a schedule. */
+export const VOTERS_MAX = 5;
 /** Maximum length of a cron expression, and of the name of a time zone. */
 export const CRON_MAX_BYTES = 255;
 
@@ -86,12 +86,12 @@ export const REPAIR_LIMITS: Codec<RepairLimits> = checked(
     maxRepairs: between(1, SCHEDULE_COUNT_MAX),
     repairWindowMs: between(EVERY_MIN_MS, EVERY_MAX_MS),
     maxFailures: optional(between(1, SCHEDULE_COUNT_MAX)),
-    arbiters: list(MEMBER, ARBITERS_MAX),
+    arbiters: list(MEMBER, VOTERS_MAX),
   }),
   (limits, at) => {
     const { arbiters } = limits;
     const isValid = new Set(arbiters).size === arbiters.length &&
-      needsArbiters(limits) === arbiters.length > 0;
+      needsVoters(limits) === arbiters.length > 0;
     if (isValid) return limits;
     throw malformed(
       `${at}.arbiters`,
@@ -109,8 +109,8 @@ export const TIMING: Codec<Timing> = taggedRow<Timing, "type">("type", {
   },
 });
 
-/** Whether members must ask arbiters before they repair. */
-export function needsArbiters(
+/** Whether members must ask voters before they repair. */
+export function needsVoters(
   { maxRepairing, maxFailures }: Omit<RepairLimits, "arbiters">,
 ): boolean {
   return maxRepairing !== undefined || maxFailures !== undefined;

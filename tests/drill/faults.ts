@@ -33,7 +33,7 @@ export interface Fault {
 
 const SIGNALS = ["SIGTERM", "SIGKILL"] as const;
 
-/** All faults. Only one outlasts a calm, so that a majority of the arbiters is up then. */
+/** All faults. Only one outlasts a calm, so that a majority of the voters is up then. */
 export const FAULTS: readonly Fault[] = [
   { inject: (target) => switchOff(target, target.random.pick(SIGNALS)), lasts: true },
   { inject: (target) => switchOff(target, "SIGKILL") },
@@ -184,7 +184,7 @@ function stopNameServer({ lab }: Target): Lift {
   };
 }
 
-/** The oldest members are the first arbiters, so these are replaced over time. */
+/** The oldest members are the first voters, so these are replaced over time. */
 async function replace({ lab, member, random }: Target): Promise<Lift> {
   const signal = random.pick(SIGNALS);
   lab.note(`${member.name} is retired with ${signal}`);

@@ -5,7 +5,7 @@
  *
  * Three cases are left out, since the cluster cannot know what only a lost disk has held:
  *
- * - A host is retired, wiped or restored only when `schedule list` has shown no missing arbiter.
+ * - A host is retired, wiped or restored only when `schedule list` has shown no missing voter.
  * - A restore takes longer than a lease lasts.
  * - A host that is about to lose its state does not reach the receiver. If it is cut off, no other
  *   member learns of its notifications, and none sends their recoveries.
@@ -23,7 +23,7 @@ const SIZES = [3, 3, 4, 3, 5, 3, 4];
 const MINUTE_MS = 60_000;
 /** How wrong a clock may be, in either direction. */
 const CLOCK_ERRORS_MS = [MINUTE_MS, 3 * 60 * MINUTE_MS, 200 * 24 * 60 * MINUTE_MS];
-/** The longest that an arbiter holds a lease for the repair of `motd`. */
+/** The longest that a voter holds a lease for the repair of `motd`. */
 const LEASE_MS = MINUTE_MS;
 const CHECKS = { ...check("disk"), ...check("cert"), ...repaired("motd") };
 
@@ -79,7 +79,7 @@ class Churn {
     await world.daemons[0]!.addSchedule("base", flags, CHECKS);
     const windowMs = 0.95 * MINUTE_MS;
     trial.evidence.bounds.push({ schedule: "base", maxRepairing, maxRepairs: 5, windowMs });
-    // To wait for the replacement of an arbiter that nobody forgets takes ten minutes.
+    // To wait for the replacement of a voter that nobody forgets takes ten minutes.
     const lingersIn = random.below(8 * GENERATIONS);
     const wakesAfter = random.below(GENERATIONS);
     const retired: WorldDaemon[][] = [];
@@ -137,7 +137,7 @@ class Churn {
     await this.#awaitArbiters();
     const ledgers = () =>
       world.running.map(({ daemon }) => daemon.replication.find("notify_logs")!.get("ops")?.hash);
-    // In this time a sender joins two ledgers, and an arbiter notices that it has lost its state.
+    // In this time a sender joins two ledgers, and a voter notices that it has lost its state.
     await world.passUntil(async () => {
       const before = ledgers();
       await world.pass(3_000);
@@ -244,7 +244,7 @@ class Churn {
     }
   }
 
-  /** Waits until all members name the same arbiters, and miss none of them. */
+  /** Waits until all members name the same voters, and miss none of them. */
   async #awaitArbiters(retired?: WorldDaemon): Promise<void> {
     const world = this.#world;
     await this.#recover(retired);
@@ -266,7 +266,7 @@ class Churn {
       const { arbiters = [] } = base?.brakes ?? {};
       const isRight = arbiters.length >= 3 && base?.missingArbiters === undefined &&
         `${arbiters}` === `${seen[0]?.brakes.arbiters}` &&
-        arbiters.every((arbiter) => running.some(({ name }) => name === arbiter));
+        arbiters.every((voter) => running.some(({ name }) => name === voter));
       const text = `has the arbiters [${arbiters}], and misses [${base?.missingArbiters ?? ""}]`;
       return isRight ? [] : [`${running[index]!.name} ${text}`];
     });

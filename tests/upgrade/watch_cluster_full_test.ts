@@ -147,7 +147,7 @@ async function token(fleet: Fleet, node: string, other: string): Promise<void> {
   assertEquals(await tried(), [4, 401]);
 }
 
-/** All members need the repair at once. Most arbiters are of the version of `node`. */
+/** All members need the repair at once. Most voters are of the version of `node`. */
 async function bound(fleet: Fleet, node: string): Promise<void> {
   const [log, mended] = [fleet.path(`${node}.log`), fleet.path(`${node}-mended-{{node.name}}`)];
   const action = `echo start >> ${log}; sleep 0.3; echo end >> ${log}; touch ${mended}`;

@@ -17,7 +17,7 @@ import type { CommandContext, ContextOf } from "../commands/context.ts";
 import { deriveContext } from "../commands/derived_context.ts";
 import type { Wanted } from "../commands/schedules/fleet_reader.ts";
 import { type ClusterFacts, readStored, type Stored } from "../commands/schedules/schedule_plan.ts";
-import { chooseArbiters, warnOfChangedSecrets } from "../commands/schedules/schedule_rollback.ts";
+import { chooseVoters, warnOfChangedSecrets } from "../commands/schedules/schedule_rollback.ts";
 import { printProgress } from "./deploy_output.ts";
 import { findKey, readVersion, requireVersion } from "./stored_versions.ts";
 import { planRestoration } from "./restored_files.ts";
@@ -45,7 +45,7 @@ export async function restoreSchedule(
     ...context.settings,
     ...chooseStages(context.settings, goal),
     target,
-    arbiters: chooseArbiters(definition, present),
+    arbiters: chooseVoters(definition, present),
   };
   const files = await planRestoration(context, stored, { key: version.key, old: definition, all });
   const { secrets: _, ...draft } = definition;

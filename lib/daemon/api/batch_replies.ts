@@ -21,7 +21,7 @@ export function addReply(
   const reply = nodes ? replyAbout(nodes, whole) : whole;
   if (nodes && builder.isCompared && whole.type === "progress") {
     const others = whole.members.filter(({ node }) => !matchesNames(nodes, node));
-    for (const each of others) builder.addVoter(nodeResults(each));
+    for (const each of others) builder.addForComparison(nodeResults(each));
   }
   if (reply.type === "accepted") {
     builder.batchId = reply.batchId;

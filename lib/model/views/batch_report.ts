@@ -80,7 +80,7 @@ export class ReportBuilder {
   readonly #checks: readonly string[];
   readonly #nodes = new Map<string, NodeResults>();
   /** Members that the report omits, but whose outputs count toward the majority in a comparison. */
-  readonly #voters = new Map<string, NodeResults>();
+  readonly #comparedOnly = new Map<string, NodeResults>();
   readonly #strict: boolean;
   readonly #isCompared: boolean;
   readonly #sums = {
@@ -143,8 +143,8 @@ export class ReportBuilder {
   }
 
   /** Adds a member that the report leaves out, but whose output the others are compared with. */
-  addVoter(progress: NodeResults): void {
-    this.#voters.set(progress.node, progress);
+  addForComparison(progress: NodeResults): void {
+    this.#comparedOnly.set(progress.node, progress);
   }
 
   /** Whether the outputs are compared. If so, no outcome is final until all members have reported. */
@@ -178,7 +178,7 @@ export class ReportBuilder {
     if (!this.isCompared) return report;
     const compared = withResults(
       report,
-      compareOutputs([...report.nodes, ...this.#voters.values()]),
+      compareOutputs([...report.nodes, ...this.#comparedOnly.values()]),
     );
     return { ...compared, owed: report.owed, isCompared: true };
   }

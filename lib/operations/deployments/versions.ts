@@ -22,7 +22,7 @@ import {
   decodeDefinition,
   type Definition,
   encodeDefinition,
-  hasNamedArbiters,
+  hasNamedVoters,
 } from "../schedules/definition.ts";
 import { pack } from "../schedules/packing.ts";
 import { type Deployment, isDeployed, VERSIONS_STORED } from "./record.ts";
@@ -51,7 +51,7 @@ const STORED = row<StoredVersion>({
 export function makeVersionKey(name: string, removals: number, definition: Definition): string {
   const { mark: _mark, secrets: _secrets, choice: _choice, brakes: limits, ...written } =
     definition;
-  const arbiters = hasNamedArbiters(definition) ? limits.arbiters : [];
+  const arbiters = hasNamedVoters(definition) ? limits.arbiters : [];
   const encoded = encodeDefinition({
     ...written,
     restoration: undefined,

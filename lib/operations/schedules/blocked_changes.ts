@@ -3,7 +3,7 @@
  *
  * A member remembers its own failures. If the change had new content, the member also publishes the failure
  * in a replicated map, so that the other members do not try it. An entry can only block changes, so it needs
- * no signature. The writer sends it to the arbiters before it releases its lease, and the next holder of the
+ * no signature. The writer sends it to the voters before it releases its lease, and the next holder of the
  * lease asks them for it.
  *
  * Whether the change or the host was at fault is known only after the rollback, and the daemon may go down
@@ -67,8 +67,8 @@ import { markQuotes, type QuoteMark } from "../../model/reason_patterns.ts";
 
 /** The collection of the changes that were rolled back. */
 export const FAILED_CHANGES = "schedule_undone";
-/** How long a member waits for the arbiters to store an entry, or to send one. */
-const ARBITERS_WAIT_MS = 3_000;
+/** How long a member waits for the voters to store an entry, or to send one. */
+const VOTERS_WAIT_MS = 3_000;
 /** Maximum attempts of a change whose failures were all inconclusive, and the first delay, which doubles. */
 const INCONCLUSIVE_TRIES_MAX = 4;
 const INCONCLUSIVE_PAUSE_MS = 60_000;
@@ -169,8 +169,8 @@ export interface BlockedChangesOptions {
   /** The name of this node. */
   readonly self: string;
   readonly replication: Pick<Replication, "map" | "pull" | "confirm">;
-  /** The names of the other arbiters of a schedule that are up. */
-  readonly listArbiters: (schedule: Schedule) => readonly string[];
+  /** The names of the other voters of a schedule that are up. */
+  readonly listVoters: (schedule: Schedule) => readonly string[];
   readonly records: OpenRecords;
   readonly serving: Pick<ServingMemory, "isNew" | "hasPassed">;
   readonly runner: Pick<Runner, "readUnit">;
@@ -311,7 +311,7 @@ export class BlockedChanges {
 
   async refresh(schedule: Schedule, change: ChangeSubject): Promise<void> {
     const wanted = { name: FAILED_CHANGES, key: makeKey(schedule, change) };
-    await this.#askArbiters(schedule, (name) => this.#options.replication.pull(name, wanted));
+    await this.#askVoters(schedule, (name) => this.#options.replication.pull(name, wanted));
     this.#foundWithLease.set(wanted.key, this.#map.get(wanted.key)?.hash);
   }
 
@@ -406,7 +406,7 @@ export class BlockedChanges {
     ]);
     const entry = isNew && this.#map.get(key);
     const { replication } = this.#options;
-    if (entry) await this.#askArbiters(schedule, (name) => replication.confirm(name, entry));
+    if (entry) await this.#askVoters(schedule, (name) => replication.confirm(name, entry));
   }
 
   /** Lets this member try each blocked change of a schedule once more. */
@@ -490,9 +490,9 @@ export class BlockedChanges {
     this.#versions.set(name, { first: known?.first ?? present, previous: known?.present, present });
   }
 
-  async #askArbiters(schedule: Schedule, ask: (name: string) => Promise<unknown>): Promise<void> {
-    const { listArbiters, timers } = this.#options;
-    await within(Promise.allSettled(listArbiters(schedule).map(ask)), ARBITERS_WAIT_MS, timers);
+  async #askVoters(schedule: Schedule, ask: (name: string) => Promise<unknown>): Promise<void> {
+    const { listVoters, timers } = this.#options;
+    await within(Promise.allSettled(listVoters(schedule).map(ask)), VOTERS_WAIT_MS, timers);
   }
 
   #isNew(schedule: Schedule, change: ChangeSubject): boolean {

@@ -242,7 +242,7 @@ export class Catalog {
     if (schedule?.epoch !== epoch || failed.size < maxFailures) return false;
     if (schedule.haltedBy !== undefined) return true;
     const members = [...failed].sort().slice(0, SCHEDULE_COUNT_MAX);
-    // If this write fails, the arbiters still refuse leases, and the next member that asks writes the halt.
+    // If this write fails, the voters still refuse leases, and the next member that asks writes the halt.
     this.#halts.write(name, encodeHalt({ epoch, members })).catch((error: Error) =>
       this.#log.write("error", "store_failed", error.message, { schedule: name })
     );

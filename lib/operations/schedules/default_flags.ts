@@ -5,7 +5,7 @@
 import { formatDuration } from "../../base/duration.ts";
 import { HEALTHY_TIMEOUT_MS } from "../../model/guard.ts";
 import { SCHEDULE_DEFAULTS } from "../../model/schedule_defaults.ts";
-import { type Definition, hasNamedArbiters } from "./definition.ts";
+import { type Definition, hasNamedVoters } from "./definition.ts";
 import { settingValues } from "./difference.ts";
 import { defaultAlertAfter } from "./timing.ts";
 
@@ -20,7 +20,7 @@ export function listDefaultFlags(name: string, definition: Definition): Set<stri
     healthy: name,
     "healthy-timeout": formatDuration(HEALTHY_TIMEOUT_MS),
     ...!isAlertAfterGiven && { "alert-after": String(defaultAlertAfter(timing, job)) },
-    ...!hasNamedArbiters(definition) && { arbiters: values.get("arbiters") },
+    ...!hasNamedVoters(definition) && { arbiters: values.get("arbiters") },
   };
   const unchanged = Object.entries(defaults).filter(([flag, text]) => values.get(flag) === text);
   return new Set(unchanged.map(([flag]) => flag));

@@ -43,19 +43,19 @@ export const HALTS = "schedule_halts";
 export const SCHEDULES_MAX = 100;
 /** Maximum size of an entry in the plain form, which all releases read (`packing.ts`). */
 export const SCHEDULE_MAX_BYTES: number = 256 * 1024;
-/** How the arbiters of a definition were chosen. */
-export interface ArbiterChoice {
-  /** Whether an operator has named the arbiters. */
+/** How the voters of a definition were chosen. */
+export interface VoterChoice {
+  /** Whether an operator has named the voters. */
   readonly named: boolean;
-  /** The counter of the version that last replaced the arbiters; 0 if none did. */
+  /** The counter of the version that last replaced the voters; 0 if none did. */
   readonly since: number;
 }
 
-/** The checks and settings of a schedule. `brakes.arbiters` are the first arbiters (`rosters.ts`). */
+/** The checks and settings of a schedule. `brakes.arbiters` are the first voters (`rosters.ts`). */
 export interface Definition extends ScheduleSettings {
   readonly checks: readonly Check[];
-  /** How the arbiters were chosen; absent without arbiters, and if release 0.2.0 wrote it. */
-  readonly choice?: ArbiterChoice;
+  /** How the voters were chosen; absent without voters, and if release 0.2.0 wrote it. */
+  readonly choice?: VoterChoice;
   /**
    * Set if the schedule has a `log` check, and an operator has explicitly given an `-alert-after` that equals
    * the default. The default does not delay the alert about a log line, but an explicit number does.
@@ -112,7 +112,7 @@ const SETTINGS_AND_CHECKS = exactRow<
   ),
 );
 
-const CHOICE = optional(row<ArbiterChoice>({ named: boolean, since: count() }));
+const CHOICE = optional(row<VoterChoice>({ named: boolean, since: count() }));
 /** The index of the choice in the row of the timing. */
 const CHOICE_AT = 3;
 const GIVEN = optional(boolean);
@@ -180,10 +180,10 @@ const CONTROL = exactRow<Control>({
 const HALT = row<Halt>({ epoch: TOKEN, members: list(MEMBER, SCHEDULE_COUNT_MAX) });
 
 /**
- * Whether an operator has named the arbiters. Release 0.2.0 did not record that, but it never chose two or
- * four arbiters by itself.
+ * Whether an operator has named the voters. Release 0.2.0 did not record that, but it never chose two or
+ * four voters by itself.
  */
-export function hasNamedArbiters({ brakes: limits, choice }: Definition): boolean {
+export function hasNamedVoters({ brakes: limits, choice }: Definition): boolean {
   return choice?.named ?? [2, 4].includes(limits.arbiters.length);
 }
 

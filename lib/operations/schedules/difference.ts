@@ -6,7 +6,7 @@ import type { Check, FieldName } from "../../model/check.ts";
 import { checkForViewers, hiddenCheck } from "../../checks/fields/private_fields.ts";
 import { formatDuration } from "../../base/duration.ts";
 import { describeSettings, type ScheduleSettings } from "../../model/schedule_settings.ts";
-import { type Definition, hasNamedArbiters } from "./definition.ts";
+import { type Definition, hasNamedVoters } from "./definition.ts";
 import { writtenCondition, writtenRetry } from "../../checks/language/files/written.ts";
 import { NO_COMMAND } from "../../checks/repairs/repair.ts";
 
@@ -120,7 +120,7 @@ export function diffHiddenValues(
 
 function choiceValues(definition: Definition): NamedValues {
   return formatValues({
-    "arbiters named": hasNamedArbiters(definition) || undefined,
+    "arbiters named": hasNamedVoters(definition) || undefined,
     "arbiters since version": definition.choice?.since || undefined,
   });
 }

@@ -1,18 +1,18 @@
 /**
- * The calls between a member that wants to repair and the voters (arbiters) of its schedule.
+ * The calls between a member that wants to repair and the voters of its schedule.
  *
- * `-max-repairing N` creates N slots. A member repairs only while a majority of the arbiters lease it the
- * same slot. Any two majorities share an arbiter, and an arbiter leases a slot only once. So each slot has at
- * most one holder, even in a network partition. The shared arbiter also knows how the previous lease ended,
+ * `-max-repairing N` creates N slots. A member repairs only while a majority of the voters lease it the
+ * same slot. Any two majorities share a voter, and a voter leases a slot only once. So each slot has at
+ * most one holder, even in a network partition. The shared voter also knows how the previous lease ended,
  * so failed repairs are counted before the next repair starts.
  *
- * If a lease expires without a release, either the repair has taken its holder down, or the arbiter has
+ * If a lease expires without a release, either the repair has taken its holder down, or the voter has
  * missed the release. Such a lease keeps its slot, and blocks further repairs as a failed repair does. It
- * halts the schedule only if a majority still has it (`arbiter.ts`). `succession.ts` explains how the
- * arbiters change.
+ * halts the schedule only if a majority still has it (`voter.ts`). `succession.ts` explains how the
+ * voters change.
  *
  * A member that stays out of service after a failed repair keeps its lease, so that the failure does not spread.
- * A member that is getting a fix may _borrow_ that slot: each arbiter first asks the holder, which promises to
+ * A member that is getting a fix may _borrow_ that slot: each voter first asks the holder, which promises to
  * start no repair without a new grant. A holder that does not answer may be repairing, and lends nothing.
  * @module
  */
@@ -33,7 +33,7 @@ import { MEMBER, SCHEDULE_NAME, TOKEN } from "../../model/schedule_codec.ts";
 
 /** Maximum slots of a schedule. */
 export const SLOTS_MAX = 10_000;
-/** Maximum leases of all schedules at one arbiter. */
+/** Maximum leases of all schedules at one voter. */
 export const LEASES_MAX: number = 2 * SLOTS_MAX;
 /** Maximum duration of a lease; timers cannot wait much longer. */
 export const LEASE_MAX_MS: number = 20 * 24 * 3_600_000;
@@ -41,7 +41,7 @@ export const LEASE_MAX_MS: number = 20 * 24 * 3_600_000;
 /** Asks for a lease, or extends the lease with this id. */
 export interface LeaseRequest {
   readonly schedule: string;
-  /** The hash of the definition. An arbiter with another version or epoch refuses. */
+  /** The hash of the definition. A voter with another version or epoch refuses. */
   readonly version: string;
   readonly epoch: string;
   /** A random id, which is not used again after its release. */
@@ -53,9 +53,9 @@ export interface LeaseRequest {
   readonly roster?: string;
 }
 
-/** An arbiter's answer. */
+/** A voter's answer. */
 export interface LeaseResponse {
-  /** Whether the lease is durable at the arbiter. */
+  /** Whether the lease is durable at the voter. */
   readonly granted: boolean;
   /** The slots of other leases. */
   readonly taken: readonly number[];
@@ -65,9 +65,9 @@ export interface LeaseResponse {
   readonly reported?: readonly string[];
   /** The holders of other leases that have not expired. */
   readonly holders?: readonly string[];
-  /** Whether the arbiter refuses because the arbiters are changing, or it knows another roster. */
+  /** Whether the voter refuses because the voters are changing, or it knows another roster. */
   readonly changing?: boolean;
-  /** Why the arbiter could not store the lease. */
+  /** Why the voter could not store the lease. */
   readonly problem?: string;
   /** The holders of expired leases that keep their slots. */
   readonly late?: readonly string[];
@@ -84,18 +84,18 @@ export interface LeaseRelease {
   readonly failed: boolean;
 }
 
-/** An arbiter's answer to a release. */
+/** A voter's answer to a release. */
 export interface ReleaseResponse {
   /** The members that have reported a failed repair in the epoch. */
   readonly failed: readonly string[];
-  /** Whether the arbiter may have handed the lease over to new arbiters that the holder does not know yet. */
+  /** Whether the voter may have handed the lease over to new voters that the holder does not know yet. */
   readonly changing: boolean;
 }
 
 const RELEASE_FIELDS = { schedule: SCHEDULE_NAME, epoch: TOKEN, id: TOKEN, failed: boolean };
 const FAILED = list(MEMBER, SCHEDULE_COUNT_MAX);
 
-/** A request for a lease, in a call and on an arbiter's disk. */
+/** A request for a lease, in a call and on a voter's disk. */
 export const LEASE_REQUEST: Codec<LeaseRequest> = row<LeaseRequest>({
   schedule: SCHEDULE_NAME,
   version: TOKEN,
@@ -106,7 +106,7 @@ export const LEASE_REQUEST: Codec<LeaseRequest> = row<LeaseRequest>({
   roster: optional(TOKEN),
 });
 
-/** Asks an arbiter for a lease. */
+/** Asks a voter for a lease. */
 export const LEASE: Method<LeaseRequest, LeaseResponse> = {
   name: "repair.lease",
   request: LEASE_REQUEST,

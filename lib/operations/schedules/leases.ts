@@ -19,7 +19,7 @@ import {
 import type { OpenRecords, Records } from "../../base/platform/records.ts";
 import type { Runtime } from "../../base/platform/runtime.ts";
 import type { Catalog, Schedule } from "./catalog.ts";
-import { ARBITERS_MAX, MEMBER, SCHEDULE_NAME, TOKEN } from "../../model/schedule_codec.ts";
+import { MEMBER, SCHEDULE_NAME, TOKEN, VOTERS_MAX } from "../../model/schedule_codec.ts";
 import {
   countSlots,
   END,
@@ -39,15 +39,15 @@ import { quorumSize, type Roster, type Rosters } from "./rosters.ts";
 const START_MS = 20_000;
 /** Maximum number of slots that one request tries, one after another. */
 const SLOT_ATTEMPTS = 3;
-/** How long, and how often, a request is repeated while the arbiters change. */
+/** How long, and how often, a request is repeated while the voters change. */
 const CHANGE_WAIT_MS = 3_000;
 const CHANGE_POLL_MS = 200;
 /**
- * Maximum number of releases that are being retried. Beyond it, an arbiter that missed one lets the lease
+ * Maximum number of releases that are being retried. Beyond it, a voter that missed one lets the lease
  * expire.
  */
 const RETRIED_MAX = 100;
-/** An arbiter that leaves this many releases unanswered does not count toward the quorum for a new lease. */
+/** A voter that leaves this many releases unanswered does not count toward the quorum for a new lease. */
 const BACKLOG_MAX = 8;
 
 /**
@@ -56,7 +56,7 @@ const BACKLOG_MAX = 8;
  */
 const SLOW_BACKOFF = { factor: 10, maxMs: 30_000 };
 
-/** The releases that a slow arbiter has not answered. */
+/** The releases that a slow voter has not answered. */
 interface ReleaseBacklog {
   /** The ids of up to `BACKLOG_MAX` of their leases. */
   readonly ids: Set<string>;
@@ -66,7 +66,7 @@ interface ReleaseBacklog {
 
 /** The durable part of a lease, with which a later session releases it. */
 export interface StoredLease extends LeaseRelease {
-  /** The arbiters that may have granted the lease. */
+  /** The voters that may have granted the lease. */
   readonly arbiters: readonly string[];
   /** The leased slot; absent without `-max-repairing`, and once the release has begun. */
   slot?: number;
@@ -92,7 +92,7 @@ const STORED_LEASE = row<StoredLease>({
   epoch: TOKEN,
   id: TOKEN,
   failed: boolean,
-  arbiters: list(MEMBER, ARBITERS_MAX),
+  arbiters: list(MEMBER, VOTERS_MAX),
   slot: optional(count(SLOTS_MAX)),
   rebootedBy: optional(text({ max: CHECK_NAME_MAX_BYTES })),
 });
@@ -110,7 +110,7 @@ export interface LeasesOptions extends Runtime {
   readonly records: OpenRecords;
 }
 
-/** The arbiters' responses to one request, added up. */
+/** The voters' responses to one request, added up. */
 interface Votes {
   granted: number;
   readonly taken: Set<number>;
@@ -131,7 +131,7 @@ export class Leases {
   readonly #held = new Map<string, Lease>();
   /** The ids of the leases that have a slot according to the disk. */
   readonly #storedWithSlot = new Set<string>();
-  /** By arbiter, from an unanswered release until the next answer. */
+  /** By voter, from an unanswered release until the next answer. */
   readonly #backlogs = new Map<string, ReleaseBacklog>();
   /** By schedule: the refusal that a slow node repeats without asking. */
   readonly #refusals = new Map<string, RepairBlock>();
@@ -159,7 +159,7 @@ export class Leases {
   #lend(id: string): boolean {
     const lease = this.#held.get(id);
     if (!lease?.isIdle?.()) return false;
-    // The next repair must ask the arbiters, which refuse while the borrower repairs.
+    // The next repair must ask the voters, which refuse while the borrower repairs.
     lease.untilMs = -Infinity;
     return true;
   }
@@ -261,7 +261,7 @@ export class Leases {
     this.#store(lease);
   }
 
-  /** Ends a lease. Resolves after the first attempt; arbiters that did not answer are asked again. */
+  /** Ends a lease. Resolves after the first attempt; voters that did not answer are asked again. */
   async release(lease: Lease, attempt = 0): Promise<void> {
     const { catalog, isUp, random, rosters, timers } = this.#options;
     const failed = new Set<string>();
@@ -271,17 +271,17 @@ export class Leases {
     const schedule = catalog.get(lease.schedule);
     const roster = schedule && rosters.current(schedule);
     if (roster !== undefined && roster.id !== lease.roster) {
-      // Ask the former arbiters once too. They have handed the lease over only if they chose their
-      // successors, not if an operator changed the arbiters.
+      // Ask the former voters once too. They have handed the lease over only if they chose their
+      // successors, not if an operator changed the voters.
       const former = attempt === 0 ? lease.arbiters.filter(isUp) : [];
       lease.arbiters = [...new Set([...roster.seats.map(({ name }) => name), ...former])];
       lease.roster = roster.id;
     }
     await Promise.all(
-      lease.arbiters.filter(isUp).map(async (arbiter) => {
-        const response = await this.#endPaced(arbiter, lease);
+      lease.arbiters.filter(isUp).map(async (voter) => {
+        const response = await this.#endPaced(voter, lease);
         if (response === undefined) return;
-        if (!response.changing) lease.arbiters = lease.arbiters.filter((name) => name !== arbiter);
+        if (!response.changing) lease.arbiters = lease.arbiters.filter((name) => name !== voter);
         for (const member of response.failed) failed.add(member);
         catalog.haltIfFailed(lease.schedule, lease.epoch, failed);
       }),
@@ -297,29 +297,29 @@ export class Leases {
     });
   }
 
-  /** Like `#end`, but a slow arbiter gets one call at a time. If that call fails, the waiting ones fail too. */
-  async #endPaced(arbiter: string, lease: Lease): Promise<ReleaseResponse | undefined> {
-    const slow = this.#backlogs.get(arbiter);
+  /** Like `#end`, but a slow voter gets one call at a time. If that call fails, the waiting ones fail too. */
+  async #endPaced(voter: string, lease: Lease): Promise<ReleaseResponse | undefined> {
+    const slow = this.#backlogs.get(voter);
     let response;
-    if (slow === undefined) response = await this.#end(arbiter, lease);
-    else if (slow.pending) response = await slow.pending && await this.#end(arbiter, lease);
+    if (slow === undefined) response = await this.#end(voter, lease);
+    else if (slow.pending) response = await slow.pending && await this.#end(voter, lease);
     else {
-      slow.pending = this.#end(arbiter, lease);
+      slow.pending = this.#end(voter, lease);
       response = await slow.pending;
       slow.pending = undefined;
     }
-    if (response !== undefined) this.#backlogs.delete(arbiter);
+    if (response !== undefined) this.#backlogs.delete(voter);
     else {
-      const backlog = this.#backlogs.get(arbiter) ?? { ids: new Set<string>() };
+      const backlog = this.#backlogs.get(voter) ?? { ids: new Set<string>() };
       if (backlog.ids.size < BACKLOG_MAX) backlog.ids.add(lease.id);
-      this.#backlogs.set(arbiter, backlog);
+      this.#backlogs.set(voter, backlog);
     }
     return response;
   }
 
-  async #end(arbiter: string, lease: Lease): Promise<ReleaseResponse | undefined> {
+  async #end(voter: string, lease: Lease): Promise<ReleaseResponse | undefined> {
     const { calls } = this.#options;
-    const ended = await calls.call(arbiter, END, lease);
+    const ended = await calls.call(voter, END, lease);
     return ended.ok ? ended.response : undefined;
   }
 
@@ -334,7 +334,7 @@ export class Leases {
 
   /** Stores a lease lazily. It becomes durable together with the record of the action, which follows. */
   #store(lease: Lease): void {
-    const stored = { ...lease, arbiters: lease.arbiters.slice(0, ARBITERS_MAX) };
+    const stored = { ...lease, arbiters: lease.arbiters.slice(0, VOTERS_MAX) };
     void this.#write(lease.id, stored);
   }
 
@@ -346,7 +346,7 @@ export class Leases {
     else this.#storedWithSlot.add(id);
   }
 
-  /** Requests a lease. Retries for `CHANGE_WAIT_MS` while the arbiters are changing. */
+  /** Requests a lease. Retries for `CHANGE_WAIT_MS` while the voters are changing. */
   async #request(
     schedule: Schedule,
     lease: Lease,
@@ -405,7 +405,7 @@ export class Leases {
       return haltedBlock(schedule, [...reported].sort());
     }
     if (failed.size >= maxFailures) return unreportedBlock(schedule, failed.difference(reported));
-    // One arbiter may still count a lease as running although the others have leased its slot again.
+    // One voter may still count a lease as running although the others have leased its slot again.
     const slots = maxRepairing ? countSlots(maxRepairing, () => targeted(schedule)) : Infinity;
     const reached = failed.union(holders).add(self).size;
     return reached >= maxFailures + slots ? this.#explainTaken(schedule, votes) : undefined;
@@ -420,7 +420,7 @@ export class Leases {
   ): Promise<Votes> {
     const asked = roster.seats.map(({ name }) => name).filter(this.#options.isUp);
     if (lease.roster !== roster.id) {
-      // The lease may have been copied to all arbiters of the new roster.
+      // The lease may have been copied to all voters of the new roster.
       if (lease.roster !== undefined) lease.arbiters = roster.seats.map(({ name }) => name);
       lease.roster = roster.id;
     }
@@ -439,22 +439,22 @@ export class Leases {
     const decided = Promise.withResolvers<Votes>();
     let open = asked.length;
     if (open === 0) decided.resolve(votes);
-    asked.forEach(async (arbiter) => {
-      const answer = await this.#options.calls.call(arbiter, LEASE, request);
+    asked.forEach(async (voter) => {
+      const answer = await this.#options.calls.call(voter, LEASE, request);
       open--;
-      if (answer.ok) addVote(votes, arbiter, answer.response);
+      if (answer.ok) addVote(votes, voter, answer.response);
       if (votes.granted >= majority || votes.granted + open < majority) decided.resolve(votes);
     });
     return decided.promise;
   }
 }
 
-function addVote(votes: Votes, arbiter: string, response: LeaseResponse): void {
+function addVote(votes: Votes, voter: string, response: LeaseResponse): void {
   const { granted, taken, failed, reported = failed, holders = [], changing, problem } = response;
   if (granted) votes.granted++;
   if (changing) votes.changing = true;
   if (response.isReleased) votes.isReleased = true;
-  if (problem) votes.problem = `${arbiter} cannot store it: ${problem}`;
+  if (problem) votes.problem = `${voter} cannot store it: ${problem}`;
   for (const slot of taken) votes.taken.add(slot);
   for (const member of failed) votes.failed.add(member);
   for (const member of reported) votes.reported.add(member);

@@ -1,12 +1,12 @@
 /**
- * The leases that were recently released at this arbiter.
+ * The leases that were recently released at this voter.
  * @module
  */
 import { BoundedMap } from "../../base/bounded_map.ts";
 import { decodeMessage, encodeMessage, list } from "../../base/msgpack_codec.ts";
 import { TOKEN } from "../../model/schedule_codec.ts";
 import type { Records } from "../../base/platform/records.ts";
-import { leaseKey, type LeaseName } from "./arbiter_calls.ts";
+import { leaseKey, type LeaseName } from "./voter_calls.ts";
 
 /** Maximum number of releases in memory, and of holders on the disk. */
 const REMEMBERED_MAX = 1_000;

@@ -1,10 +1,10 @@
 /**
- * The _roster_, which is the current set of voters (arbiters) of each schedule. Rosters are in a replicated
+ * The _roster_, which is the current set of voters of each schedule. Rosters are in a replicated
  * map that the nodes write, separate from the signed definitions.
  *
- * A definition names the first arbiters, which are generation 0 of a _lineage_ of rosters. Each generation
+ * A definition names the first voters, which are generation 0 of a _lineage_ of rosters. Each generation
  * agrees on the next (`succession.ts`), and the counter of the lineage's entry is the generation. If an
- * operator changes the arbiters, a new lineage starts. An arbiter that has lost its state announces that in a
+ * operator changes the voters, a new lineage starts. A voter that has lost its state announces that in a
  * separate entry without seats.
  * @module
  */
@@ -23,24 +23,24 @@ import { encodeContent, type Entry, entryOf } from "../../gossip/replication/ent
 import { KEYS_MAX, type ReplicatedMap } from "../../gossip/replication/replicated_map.ts";
 import type { Replication } from "../../gossip/replication/replication.ts";
 import type { Catalog, Schedule } from "./catalog.ts";
-import { ARBITERS_MAX, MEMBER, TOKEN } from "../../model/schedule_codec.ts";
+import { MEMBER, TOKEN, VOTERS_MAX } from "../../model/schedule_codec.ts";
 
 const ROSTERS = "schedule_arbiters";
 
-/** One arbiter in a roster. */
+/** One voter in a roster. */
 export interface Seat {
   readonly name: string;
   /** The id of the member's state; absent in generation 0, and if the member has not answered yet. */
   readonly stateId?: string | undefined;
 }
 
-/** One generation of the arbiters of a schedule. */
+/** One generation of the voters of a schedule. */
 export interface Roster {
   /** `LINEAGE/GENERATION`. */
   readonly id: string;
   readonly lineage: string;
   readonly generation: number;
-  /** The arbiters, sorted by name. */
+  /** The voters, sorted by name. */
   readonly seats: readonly Seat[];
 }
 
@@ -49,8 +49,8 @@ export interface StoredRoster extends Pick<Entry, "removals" | "counter"> {
   readonly seats: readonly Seat[];
 }
 
-/** A member that can be an arbiter. */
-export interface ArbiterCandidate {
+/** A member that can be a voter. */
+export interface VoterCandidate {
   readonly name: string;
   readonly ephemeral?: boolean | undefined;
 }
@@ -58,7 +58,7 @@ export interface ArbiterCandidate {
 /** The encoding of the seats of a roster. */
 export const SEATS: Codec<readonly Seat[]> = list(
   row<Seat>({ name: MEMBER, stateId: optional(TOKEN) }),
-  ARBITERS_MAX,
+  VOTERS_MAX,
 );
 
 /** The encoding of a `StoredRoster`. */
@@ -74,19 +74,19 @@ export function quorumSize(seats: readonly unknown[]): number {
 }
 
 /**
- * Chooses five, three or one arbiter. It prefers `kept`, in their order, and fills up from `others` by
+ * Chooses five, three or one voter. It prefers `kept`, in their order, and fills up from `others` by
  * rendezvous hashing. Ephemeral members are chosen only if there are no permanent ones. The result is sorted.
  */
-export function chooseArbiters(
+export function chooseVoters(
   schedule: string,
-  others: readonly ArbiterCandidate[],
-  kept: readonly ArbiterCandidate[] = [],
+  others: readonly VoterCandidate[],
+  kept: readonly VoterCandidate[] = [],
 ): string[] {
   const hasPermanent = [...kept, ...others].some(({ ephemeral }) => !ephemeral);
-  const names = (members: readonly ArbiterCandidate[]) =>
+  const names = (members: readonly VoterCandidate[]) =>
     members.filter(({ ephemeral }) => !(ephemeral && hasPermanent)).map(({ name }) => name);
   const ranked = [...new Set([...names(kept), ...rendezvous(schedule, names(others))])];
-  return ranked.slice(0, [ARBITERS_MAX, 3].find((size) => size <= ranked.length) ?? 1).sort();
+  return ranked.slice(0, [VOTERS_MAX, 3].find((size) => size <= ranked.length) ?? 1).sort();
 }
 
 export interface RostersOptions {
@@ -119,7 +119,7 @@ export class Rosters {
     this.#map.onChange(({ key }) => listener(key.split("/")[0]!));
   }
 
-  /** The newest roster of a schedule. It has no seats if no repair limit needs arbiters. */
+  /** The newest roster of a schedule. It has no seats if no repair limit needs voters. */
   current(schedule: Schedule): Roster {
     const lineage = this.#lineageId(schedule);
     const entry = this.#map.get(`${schedule.name}/${lineage}`);
@@ -130,7 +130,7 @@ export class Rosters {
   }
 
   /**
-   * Lists the arbiters that cannot vote even if they are up, because they lack the state that their seat
+   * Lists the voters that cannot vote even if they are up, because they lack the state that their seat
    * names.
    */
   stateless(schedule: Schedule): string[] {

@@ -174,7 +174,7 @@ export class RunProgress {
   deferOpenChecks(): boolean {
     const waiting = withDependents(this.checks, this.#inRepair);
     if (!this.#open.isSubsetOf(waiting)) return false;
-    // Keep showing a block while the arbiters are asked again.
+    // Keep showing a block while the voters are asked again.
     for (const name of this.#open) {
       this.markPending(waiting.get(name)!, this.#latest.get(name));
     }

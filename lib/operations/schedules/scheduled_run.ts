@@ -310,7 +310,7 @@ export class ScheduledRun {
     }
     this.#noteFilled(check);
     const { drain, lease } = this.#plan;
-    // A halt or a silence may arrive while the arbiters are asked, and during the drain.
+    // A halt or a silence may arrive while the voters are asked, and during the drain.
     const block = this.#localBlock(check) ?? await this.#leaseBlock(check) ??
       this.#localBlock(check) ??
       await drain.begin(this.#schedule, lease) ?? this.#localBlock(check);

@@ -1,13 +1,13 @@
 /**
  * The schedules of one node. The node stores all schedules, runs those that target it, and is a voter
- * (arbiter) for some.
+ * for some.
  *
  * Invariants:
  * - A node runs its checks without any other member, even during a partition. Only repairs, and checks that
  *   need a secret or an artifact that the node lacks, may have to wait or fail.
  * - Runs may overlap, but each check is repaired by at most one run at a time (`runs.ts`).
  * - With `-max-repairing` or `-max-failures`, a repair starts only under a lease from a majority of the
- *   arbiters, and that lease covers the repair's timeouts (`lease_calls.ts`).
+ *   voters, and that lease covers the repair's timeouts (`lease_calls.ts`).
  * - A repair is recorded durably before it starts, so a restart resets no repair limit (`repair_log.ts`).
  * - No repair starts if its schedule was changed, paused or removed since its run began.
  * - An upgrade alone changes no host (`release_marks.ts`).
@@ -41,12 +41,12 @@ import type { PublishedEdit } from "../../model/views/author.ts";
 import { TimerSet } from "../../base/platform/timer_set.ts";
 import type { AuditedBatch } from "../security/audit.ts";
 import type { Trust } from "../security/trust.ts";
-import { Arbiter } from "./arbiter.ts";
+import { Voter } from "./voter.ts";
 import { AuditedCommands } from "./audited_commands.ts";
 import { BlockedChanges } from "./blocked_changes.ts";
 import type { Boot, BootOptions } from "./boot.ts";
 import type { Catalog, CatalogChange, Schedule } from "./catalog.ts";
-import { DEFINITIONS, hasNamedArbiters } from "./definition.ts";
+import { DEFINITIONS, hasNamedVoters } from "./definition.ts";
 import { classifyChange, EditReporter, type ScheduleEditKind } from "./edit_reporter.ts";
 import { Jobs, type JobsOptions } from "./jobs.ts";
 import type { RunRequest } from "./run_request.ts";
@@ -58,7 +58,7 @@ import { ScheduleHealth } from "./schedule_health.ts";
 import type { DeploymentHooks, RunHost, RunSubject } from "./scheduled_run.ts";
 import { Seats } from "./seats.ts";
 import { ServingMemory } from "./serving_memory.ts";
-import { type ArbiterMembers, Succession } from "./succession.ts";
+import { Succession, type VoterMembers } from "./succession.ts";
 import { defaultAlertAfter, runMs, runsAtOnce } from "./timing.ts";
 import {
   type AssignedVersion,
@@ -84,7 +84,7 @@ const FINAL_ENTRY_MS = 2_000;
 const SMALL_CLUSTER = 10;
 
 /** The membership, as schedules need it. */
-export interface SchedulerMembership extends ArbiterMembers {
+export interface SchedulerMembership extends VoterMembers {
   /** The name of this node. */
   readonly self: string;
   /** This node as targets see it. */
@@ -129,7 +129,7 @@ export class Schedules implements ScheduleView {
   readonly #catalog: Catalog;
   readonly #rosters: Rosters;
   readonly #seats: Seats;
-  readonly #arbiter: Arbiter;
+  readonly #voter: Voter;
   readonly #succession: Succession;
   readonly #boot: Boot;
   readonly #audited: AuditedCommands;
@@ -169,9 +169,9 @@ export class Schedules implements ScheduleView {
     const shared = { ...options, self, rosters, timers, targeted, isUp };
     const seats = new Seats(shared);
     this.#seats = seats;
-    const arbiter = new Arbiter({ ...shared, seats });
-    this.#arbiter = arbiter;
-    this.#succession = new Succession({ ...shared, seats, arbiter });
+    const voter = new Voter({ ...shared, seats });
+    this.#voter = voter;
+    this.#succession = new Succession({ ...shared, seats, voter });
     const leases = new Leases(shared);
     const repairs = new RepairLog(records, clock, options.bootId);
     const serving = new ServingMemory(records, options.isAccepted);
@@ -202,7 +202,7 @@ export class Schedules implements ScheduleView {
       blocked: new BlockedChanges({
         ...shared,
         serving,
-        listArbiters: (schedule) =>
+        listVoters: (schedule) =>
           rosters.current(schedule).seats.flatMap(({ name }) =>
             name !== self && isUp(name) ? name : []
           ),
@@ -275,7 +275,7 @@ export class Schedules implements ScheduleView {
         ...definition,
         name,
         brakes: { ...definition.brakes, arbiters },
-        ...(arbiters.length > 0 && { arbitersNamed: hasNamedArbiters(definition) }),
+        ...(arbiters.length > 0 && { arbitersNamed: hasNamedVoters(definition) }),
         ...(missingArbiters.length > 0 && { missingArbiters }),
         version: schedule.isCommitted
           ? schedule.version
@@ -301,7 +301,7 @@ export class Schedules implements ScheduleView {
   listLeaseHolders(name: string): string[] | undefined {
     const schedule = this.#catalog.get(name);
     if (schedule === undefined || !this.#seats.isVoter(schedule)) return undefined;
-    const { leases } = this.#arbiter.leaseTable(schedule);
+    const { leases } = this.#voter.leaseTable(schedule);
     return leases.filter(({ slot }) => slot !== undefined).map(({ holder }) => holder);
   }
 
@@ -546,7 +546,7 @@ export class Schedules implements ScheduleView {
     const step = classifyChange(change);
     this.#edits.reportChange(change, step);
     this.#edits.reportLoss(change);
-    this.#arbiter.prune();
+    this.#voter.prune();
     this.#seats.prune();
     if (entry.collection === DEFINITIONS) this.#rosters.reconsider();
     this.#succession.update(name);

@@ -159,7 +159,7 @@ Deno.test("members take turns, without waiting for the next interval", async () 
   assertEquals([mostAtOnce(world.repairs), world.repairs.length], [1, 8]);
 });
 
-Deno.test("the side of a partition without a majority of the arbiters only checks", async () => {
+Deno.test("the side of a partition without a majority of the voters only checks", async () => {
   using world = await worldWith(5, `-every 10s ${ONE_AT_A_TIME}`);
   const minority = world.daemons.slice(2);
   world.partition(minority);

@@ -1,12 +1,12 @@
 /**
- * Decides whether this node votes as an arbiter, and stores its votes in the choice of the next arbiters.
+ * Decides whether this node votes as a voter, and stores its votes in the choice of the next voters.
  * This is the acceptor of Paxos (`succession.ts`).
  * @module
  */
 import { count, decodeMessage, encodeMessage, optional, row } from "../../base/msgpack_codec.ts";
 import type { OpenRecords, Records } from "../../base/platform/records.ts";
 import type { Random } from "../../base/platform/runtime.ts";
-import { type CallScope, PROPOSAL, type Proposal, type SealRequest } from "./arbiter_calls.ts";
+import { type CallScope, PROPOSAL, type Proposal, type SealRequest } from "./voter_calls.ts";
 import type { Catalog, Schedule } from "./catalog.ts";
 import { TOKEN } from "../../model/schedule_codec.ts";
 import type { Roster, Rosters } from "./rosters.ts";
@@ -71,7 +71,7 @@ export class Seats {
     return this.#options.rosters.current(schedule).id === roster ? schedule : undefined;
   }
 
-  /** Whether this node is an arbiter of a schedule, and still has the state that its seat names. */
+  /** Whether this node is a voter of a schedule, and still has the state that its seat names. */
   isVoter(schedule: Schedule): boolean {
     const { generation, seats } = this.#options.rosters.current(schedule);
     const seat = seats.find(({ name }) => name === this.#options.self);
@@ -99,7 +99,7 @@ export class Seats {
     return seal?.ballot === accepted.ballot && await this.#store(schedule, { ...seal, accepted });
   }
 
-  /** Deletes the seals of schedules that were removed, or got other arbiters from an operator. */
+  /** Deletes the seals of schedules that were removed, or got other voters from an operator. */
   prune(): void {
     const { catalog, rosters } = this.#options;
     for (const [name, { lineage }] of this.#seals) {

@@ -77,7 +77,7 @@ export interface RetainedLease {
 export interface LeaseUser {
   /**
    * Acquires or extends the lease for a repair that starts now. Resolves with the reason if that fails, and
-   * then repeats that reason without asking the arbiters again.
+   * then repeats that reason without asking the voters again.
    */
   cover(repairMs: number): Promise<RepairBlock | undefined>;
   /** The lease, once a user has got it. */

@@ -1,6 +1,6 @@
 /**
- * Replaces the voters (arbiters) of a schedule that retire or have been missing for long. It also gives a
- * seat back to an arbiter that has lost its state. Any arbiter may start such a change at any time. It has
+ * Replaces the voters of a schedule that retire or have been missing for long. It also gives a
+ * seat back to a voter that has lost its state. Any voter may start such a change at any time. It has
  * four steps:
  *
  * 1. _Seal._ A majority of the roster durably stops granting leases, and returns its lease tables.
@@ -9,8 +9,8 @@
  * 4. _Publish._ The next roster is written to the replicated map, and grants leases from then on.
  *
  * Invariants:
- * - A roster has only one successor, however many arbiters propose one: steps 1 and 3 are single-decree Paxos
- *   (Lamport, "Paxos Made Simple"). If a proposer dies, the sealed arbiters propose again. A proposal that
+ * - A roster has only one successor, however many voters propose one: steps 1 and 3 are single-decree Paxos
+ *   (Lamport, "Paxos Made Simple"). If a proposer dies, the sealed voters propose again. A proposal that
  *   one of them has accepted was already copied, and needs only steps 3 and 4.
  * - No lease or failure is lost, so any number of seats may change at once. A lease needs the votes of a
  *   majority of one roster, and that majority overlaps the sealed majority. So after step 1, the old roster
@@ -35,7 +35,7 @@ import type { PeerCalls } from "../../gossip/transport/peer_calls.ts";
 import type { TargetedMember } from "../../model/target.ts";
 import { backoffMs } from "../../base/platform/backoff.ts";
 import type { Runtime } from "../../base/platform/runtime.ts";
-import type { Arbiter } from "./arbiter.ts";
+import type { Voter } from "./voter.ts";
 import {
   ACCEPT,
   callAll,
@@ -45,39 +45,39 @@ import {
   mergeLeaseTables,
   type Proposal,
   SEAL,
-} from "./arbiter_calls.ts";
+} from "./voter_calls.ts";
 import type { Catalog, Schedule } from "./catalog.ts";
-import { ARBITERS_MAX } from "../../model/schedule_codec.ts";
-import { hasNamedArbiters } from "./definition.ts";
+import { VOTERS_MAX } from "../../model/schedule_codec.ts";
+import { hasNamedVoters } from "./definition.ts";
 import {
-  type ArbiterCandidate,
-  chooseArbiters,
+  chooseVoters,
   quorumSize,
   type Roster,
   type Rosters,
   type Seat,
+  type VoterCandidate,
 } from "./rosters.ts";
 import type { Seats } from "./seats.ts";
 
-/** An automatically chosen arbiter is replaced when it has been missing for this long. */
+/** An automatically chosen voter is replaced when it has been missing for this long. */
 export const REPLACE_AFTER_MS: number = 10 * 60_000;
-/** How often an arbiter checks whether the roster must change. */
+/** How often a voter checks whether the roster must change. */
 const WATCH_MS = 5_000;
-/** The arbiters' first checks are staggered by this delay, so that their proposals rarely collide. */
+/** The voters' first checks are staggered by this delay, so that their proposals rarely collide. */
 const STAGGER_MS = 500;
 /** Longest delay between two attempts. */
 const RETRY_MAX_MS = 30_000;
-/** Attempts in which generation 0 waits for all arbiters that are up. */
+/** Attempts in which generation 0 waits for all voters that are up. */
 const FIRST_ATTEMPTS = 3;
 /** Maximum number of members without a seat that one attempt asks. */
-const CANDIDATES_MAX = 2 * ARBITERS_MAX;
+const CANDIDATES_MAX = 2 * VOTERS_MAX;
 
-/** The membership, as the choice of arbiters needs it. */
-export interface ArbiterMembers {
+/** The membership, as the choice of voters needs it. */
+export interface VoterMembers {
   /** The members that are alive or suspect and run schedules, this node included. */
   scheduling(): readonly TargetedMember[];
   /** A member in any state, this node included; `undefined` if it is unknown or forgotten. */
-  member(name: string): (ArbiterCandidate & { readonly version?: string }) | undefined;
+  member(name: string): (VoterCandidate & { readonly version?: string }) | undefined;
 }
 
 export interface SuccessionOptions extends Runtime {
@@ -86,8 +86,8 @@ export interface SuccessionOptions extends Runtime {
   readonly catalog: Pick<Catalog, "get">;
   readonly rosters: Rosters;
   readonly seats: Seats;
-  readonly arbiter: Pick<Arbiter, "leaseTable" | "adopt">;
-  readonly members: ArbiterMembers;
+  readonly voter: Pick<Voter, "leaseTable" | "adopt">;
+  readonly members: VoterMembers;
   /** Whether a member is alive or suspect. */
   readonly isUp: (name: string) => boolean;
   /** Whether a member is forgotten. A retiring member is forgotten before it stops, and still votes. */
@@ -95,9 +95,9 @@ export interface SuccessionOptions extends Runtime {
   readonly calls: PeerCalls;
 }
 
-/** An arbiter's volatile state for one schedule. */
+/** A voter's volatile state for one schedule. */
 interface Watch {
-  /** Since when each arbiter is missing, by name. */
+  /** Since when each voter is missing, by name. */
   missingSinceMs: ReadonlyMap<string, number>;
   /** Attempts since the roster last needed no change. */
   attempts: number;
@@ -107,10 +107,10 @@ interface Watch {
 
 /** One attempt to change a roster. */
 interface Plan {
-  /** The present arbiters that can vote, and how many of them must. */
-  readonly voters: string[];
+  /** The present voters that can vote, and how many of them must. */
+  readonly participants: string[];
   readonly quorum: number;
-  /** The next arbiters, and those of them that can take the lease table. */
+  /** The next voters, and those of them that can take the lease table. */
   readonly names: string[];
   readonly copied: string[];
 }
@@ -131,26 +131,26 @@ interface Sealed {
   readonly acceptedSeats: readonly Seat[] | undefined;
 }
 
-/** Takes part in the changes of the arbiters of all schedules. */
+/** Takes part in the changes of the voters of all schedules. */
 export class Succession {
   readonly #options: SuccessionOptions;
-  /** The schedules of which this node is an arbiter, by name. */
+  /** The schedules of which this node is a voter, by name. */
   readonly #watches = new Map<string, Watch>();
 
   constructor(options: SuccessionOptions) {
     this.#options = options;
-    const { arbiter, calls, seats } = options;
+    const { voter, calls, seats } = options;
     calls.serve(SEAL, async (request) => {
       const schedule = seats.matchingSchedule(request);
       if (schedule === undefined) return undefined;
       const promised = seats.promise(schedule, request);
       const seal = seats.currentSeal(schedule);
-      const table = arbiter.leaseTable(schedule);
+      const table = voter.leaseTable(schedule);
       return await promised ? { ...seal!, table } : seal && { ballot: seal.ballot };
     });
     calls.serve(COPY, async ({ table, ...scope }) => {
       const schedule = seats.matchingSchedule(scope);
-      if (schedule === undefined || (table && !await arbiter.adopt(schedule, table))) {
+      if (schedule === undefined || (table && !await voter.adopt(schedule, table))) {
         return undefined;
       }
       return await seats.stateId();
@@ -161,7 +161,7 @@ export class Succession {
     });
   }
 
-  /** The arbiters of a schedule that are down or have lost their state. */
+  /** The voters of a schedule that are down or have lost their state. */
   missing(schedule: Schedule): string[] {
     const { isUp, rosters } = this.#options;
     const stateless = rosters.stateless(schedule);
@@ -219,23 +219,23 @@ export class Succession {
   #choose(schedule: Schedule, watch: Watch, canVote: (name: string) => boolean): string[] {
     const { clock, isForgotten, members, rosters } = this.#options;
     const names = seatNames(rosters.current(schedule).seats);
-    if (hasNamedArbiters(schedule.definition)) return names;
+    if (hasNamedVoters(schedule.definition)) return names;
     const known = names.filter((name) => !isForgotten(name))
       .flatMap((name) => members.member(name) ?? []);
     const kept = known.filter(({ name }) =>
       clock.nowMs() - (watch.missingSinceMs.get(name) ?? Infinity) < REPLACE_AFTER_MS
     ).sort((a, b) => Number(canVote(b.name)) - Number(canVote(a.name)));
     // A full roster needs no list of all members.
-    if (kept.length === ARBITERS_MAX && !kept.some(({ ephemeral }) => ephemeral)) return names;
+    if (kept.length === VOTERS_MAX && !kept.some(({ ephemeral }) => ephemeral)) return names;
     const others = this.#candidates().filter(({ name }) => canVote(name) && !isForgotten(name));
-    const chosen = chooseArbiters(schedule.name, others, kept);
-    // Do not shrink to one arbiter: two arbiters and a third that may return are safer.
+    const chosen = chooseVoters(schedule.name, others, kept);
+    // Do not shrink to one voter: two voters and a third that may return are safer.
     const isWorse = chosen.length === 1 &&
       known.filter(({ ephemeral }) => !ephemeral).length >= 3;
     return isWorse || chosen.length === 0 ? names : chosen;
   }
 
-  #candidates(): ArbiterCandidate[] {
+  #candidates(): VoterCandidate[] {
     const { members } = this.#options;
     return members.scheduling().flatMap(({ name }) => members.member(name) ?? [])
       .filter((member) => !isTooOld(member));
@@ -249,7 +249,7 @@ export class Succession {
     const change = { schedule, roster, plan };
     const sealed = await this.#seal(change, watch);
     if (sealed === undefined) return false;
-    // A proposal that an arbiter has accepted may already be chosen, so it must be proposed again.
+    // A proposal that a voter has accepted may already be chosen, so it must be proposed again.
     const next = sealed.acceptedSeats ?? await this.#copy(change, sealed.tables);
     if (next === undefined) return false;
     if (!await this.#accept(change, { ballot: sealed.ballot, seats: next })) return false;
@@ -262,7 +262,7 @@ export class Succession {
     const ballot = Math.max(watch.ballot, seats.currentSeal(schedule)?.ballot ?? 0) + 1;
     watch.ballot = ballot;
     const request = { ...callScope(schedule, roster), ballot, attempt: random.bytes(8).toHex() };
-    const replies = await callAll(calls, plan.voters, SEAL, request);
+    const replies = await callAll(calls, plan.participants, SEAL, request);
     const seals = [...replies.values()];
     watch.ballot = Math.max(ballot, ...seals.map((seal) => seal.ballot));
     const tables = seals.flatMap(({ table }) => table ?? []);
@@ -289,7 +289,7 @@ export class Succession {
   /** Step 3. Resolves with whether enough voters have accepted. */
   async #accept({ schedule, roster, plan }: RosterChange, proposal: Proposal): Promise<boolean> {
     const request = { ...callScope(schedule, roster), proposal };
-    const accepted = await callAll(this.#options.calls, plan.voters, ACCEPT, request);
+    const accepted = await callAll(this.#options.calls, plan.participants, ACCEPT, request);
     return accepted.size >= plan.quorum;
   }
 
@@ -306,8 +306,8 @@ export class Succession {
   }
 
   /**
-   * Asks the arbiters and some other members whether they can take part in a change. Resolves with
-   * `undefined` if the change is impossible or would change nothing, so that no arbiter is sealed in vain.
+   * Asks the voters and some other members whether they can take part in a change. Resolves with
+   * `undefined` if the change is impossible or would change nothing, so that no voter is sealed in vain.
    */
   async #plan(
     schedule: Schedule,
@@ -327,23 +327,26 @@ export class Succession {
       );
     const asked = [...new Set([...present, ...wanted, ...spare])].filter(isUp);
     const ids = await callAll(calls, asked, COPY, callScope(schedule, roster));
-    const voters = seatNames(
+    const participants = seatNames(
       roster.seats.filter(({ name, stateId }) =>
         ids.has(name) && (roster.generation === 0 || ids.get(name) === stateId)
       ),
     );
     const stateless = rosters.stateless(schedule);
-    const quorum = successionQuorum(roster.seats, stateless.filter((it) => !voters.includes(it)));
+    const quorum = successionQuorum(
+      roster.seats,
+      stateless.filter((it) => !participants.includes(it)),
+    );
     const names = this.#choose(schedule, watch, (name) => ids.has(name));
     const isNeeded = roster.generation === 0
-      // An arbiter that is up may get the definition late.
+      // A voter that is up may get the definition late.
       ? present.every((name) => ids.has(name) || !isUp(name)) ||
         watch.attempts >= FIRST_ATTEMPTS
       : !hasSameNames(names, present) || stateless.some((name) => ids.has(name));
     const copied = names.filter((name) => ids.has(name));
-    const isPossible = voters.length >= quorum && copied.length >= quorumSize(names);
+    const isPossible = participants.length >= quorum && copied.length >= quorumSize(names);
     if (!isPossible || !(isNeeded || seats.currentSeal(schedule))) return undefined;
-    return { voters, quorum, names, copied };
+    return { participants, quorum, names, copied };
   }
 
   /** Resolves with false if another node was first or the disk is full; the next review retries. */
@@ -358,7 +361,7 @@ export class Succession {
   }
 }
 
-/** The number of votes needed to replace a roster, given that the `stateless` arbiters cannot vote. */
+/** The number of votes needed to replace a roster, given that the `stateless` voters cannot vote. */
 function successionQuorum(seats: readonly Seat[], stateless: readonly string[]): number {
   const majority = quorumSize(seats);
   const lost = seats.filter(({ name, stateId }) => stateId && stateless.includes(name));

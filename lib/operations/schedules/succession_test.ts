@@ -8,7 +8,7 @@ import { VERSION } from "../../base/version.ts";
 import { Seats } from "./seats.ts";
 import { REPLACE_AFTER_MS, Succession } from "./succession.ts";
 
-/** Members with names of one letter, of which a, b and c are the first arbiters. */
+/** Members with names of one letter, of which a, b and c are the first voters. */
 async function cluster(names, { named = false } = {}) {
   const settle = async () => {
     for (let turn = 0; turn < 30; turn++) await undefined;
@@ -49,7 +49,7 @@ async function cluster(names, { named = false } = {}) {
       ...shared,
       isForgotten: (name) => world.retiring.includes(name),
       seats: new Seats({ ...shared, records: new MemoryRecords().open }),
-      arbiter: {
+      voter: {
         leaseTable: () => ({ leases: [], failed: world.failed[self] ?? [] }),
         adopt: (_, { failed }) => {
           world.failed[self] = failed;
@@ -67,7 +67,7 @@ async function cluster(names, { named = false } = {}) {
   return world;
 }
 
-Deno.test("the arbiters follow the fleet, and their successors know the failed repairs", async () => {
+Deno.test("the voters follow the fleet, and their successors know the failed repairs", async () => {
   const LONG = REPLACE_AFTER_MS + 30_000;
   for (
     const { names, named, down = "", retiring = "", forgotten, ms = 30_000, arbiters } of [

@@ -72,7 +72,7 @@ export interface DefinitionVersions {
 interface Extension extends Omit<DefinitionVersions, "present"> {
   /** Whether there is no present version. */
   readonly isFirst?: boolean | undefined;
-  /** Whether the present version has no arbiters, and the definition has those of the stage. */
+  /** Whether the present version has no voters, and the definition has those of the stage. */
   readonly hasStagedBrakes?: boolean | undefined;
 }
 
@@ -114,19 +114,19 @@ const VERSIONS: Codec<DefinitionVersions> = {
       EXTENSION.decode((value as [unknown[]])[0][EXTENSION_AT], `${at}.versions`) ?? {};
     const versions: DefinitionVersions = rest;
     if (isFirst && versions.stage) return versions;
-    const hasArbiters = !hasStagedBrakes && definition.brakes.arbiters.length > 0;
-    return { ...versions, present: hasArbiters ? definition : withoutArbiters(definition) };
+    const hasVoters = !hasStagedBrakes && definition.brakes.arbiters.length > 0;
+    return { ...versions, present: hasVoters ? definition : withoutVoters(definition) };
   },
 };
 
-function withoutArbiters({ choice: _, brakes: limits, ...definition }: Definition): Definition {
+function withoutVoters({ choice: _, brakes: limits, ...definition }: Definition): Definition {
   const { maxRepairs, repairWindowMs } = limits;
   return { ...definition, brakes: { maxRepairs, repairWindowMs, arbiters: [] } };
 }
 
 /**
  * Returns the definition whose repair limits and alert settings apply to all members, which is the current
- * version. If that version has no arbiters, it gets the arbiters of the stage, and the limits that need them.
+ * version. If that version has no voters, it gets the voters of the stage, and the limits that need them.
  */
 export function sharedDefinition({ present, stage }: DefinitionVersions): Definition {
   if (present === undefined) return stage!.definition;

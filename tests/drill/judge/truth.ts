@@ -127,7 +127,7 @@ export class Truth {
       )
         .map(({ fromMs, untilMs = Infinity }) => ({ fromMs, untilMs: untilMs + DEGRADED_MS }));
     }
-    // An arbiter without room cannot vote.
+    // A voter without room cannot vote.
     if (kind === "no_majority") return outages.filter((each) => each.node === node);
     if (kind === "repair") {
       const ran = actions.filter((each) => each.node === node && each.name === about);

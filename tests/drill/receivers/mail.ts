@@ -87,7 +87,7 @@ function noticesIn(line: string, sender: string | undefined): Notice[] {
   const state = isOver
     ? "resolved"
     : STATES.find((each) => label.endsWith(each.toUpperCase())) ?? "firing";
-  // The reason of a blocked repair lists the arbiters, but the alert is not about them.
+  // The reason of a blocked repair lists the voters, but the alert is not about them.
   const nodes = isOver ? [] : namesIn(line.replaceAll(/no majority of the arbiters \([^)]*/g, ""));
   const isEnded = label === "ENDED";
   const marks = { isEnded, namesFlapping: rest.includes("is flapping") };

@@ -43,7 +43,7 @@ import {
   FIND_RELEASED,
   INSPECT,
   SEAL,
-} from "../../../lib/operations/schedules/arbiter_calls.ts";
+} from "../../../lib/operations/schedules/voter_calls.ts";
 import { END, HAS_LEASE, LEASE, LEND } from "../../../lib/operations/schedules/lease_calls.ts";
 import { FAILED_CHANGE } from "../../../lib/operations/schedules/blocked_changes.ts";
 import { STORED_ROSTER } from "../../../lib/operations/schedules/rosters.ts";

@@ -85,7 +85,7 @@ export async function forget(context: ContextOf<"forget">): Promise<number> {
       });
     }
   }
-  for (const each of schedules) warnOfArbiters(context, each, names);
+  for (const each of schedules) warnOfVoters(context, each, names);
   return receiptsStatus(lines.flatMap(({ members }) => members));
 }
 
@@ -113,16 +113,16 @@ function unknownMember(name: string, members: readonly MemberInfo[]): UsageError
 }
 
 /**
- * Warns if a forgotten member is a voter (arbiter) of the schedule, and will not be replaced
+ * Warns if a forgotten member is a voter of the schedule, and will not be replaced
  * automatically.
  */
-export function warnOfArbiters(
+export function warnOfVoters(
   context: CommandContext,
   schedule: ScheduleInfo,
   forgotten: readonly string[],
 ): void {
   const { name, arbitersNamed, brakes: { arbiters } } = schedule;
-  const lost = arbiters.filter((arbiter) => forgotten.includes(arbiter));
+  const lost = arbiters.filter((voter) => forgotten.includes(voter));
   if (lost.length === 0) return;
   const info = { missingArbiters: lost, ...schedule };
   if (lacksMajority(info)) return warn(context, blockedText(info));

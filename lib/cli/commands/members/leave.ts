@@ -15,7 +15,7 @@ import { warn } from "../../safety_checks.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { writerOf } from "../entries.ts";
-import { warnOfArbiters } from "./forget.ts";
+import { warnOfVoters } from "./forget.ts";
 import {
   clusterSource,
   configuration,
@@ -126,7 +126,7 @@ async function announce(context: CommandContext): Promise<Announcement> {
   context.print(receiptsText(`${printable(key)} forgotten`, others, context));
   for (const schedule of await handOverSeats(context, own)) {
     const missingArbiters = [...schedule.missingArbiters ?? [], key];
-    warnOfArbiters(context, { ...schedule, missingArbiters }, [key]);
+    warnOfVoters(context, { ...schedule, missingArbiters }, [key]);
   }
   if (others.some(({ state }) => state === "held")) return "told";
   return signer === undefined && members.some((it) => it.requiresSignatures)

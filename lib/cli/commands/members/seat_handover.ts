@@ -1,5 +1,5 @@
 /**
- * Makes `leave` wait until other members have replaced this one as a voter (arbiter). Otherwise, several
+ * Makes `leave` wait until other members have replaced this one as a voter. Otherwise, several
  * hosts that leave together could destroy the quorum that has to agree on their successors.
  * @module
  */

@@ -112,7 +112,7 @@ export async function draftOf(
   return checks && { ...settings, name, checks, ...(isAlertAfterGiven && { isAlertAfterGiven }) };
 }
 
-/** The settings of the flags, without arbiters. Raises `UsageError`. */
+/** The settings of the flags, without voters. Raises `UsageError`. */
 function settingsOf(
   context: ContextWith<CommandField<"schedule">>,
   name: string,

@@ -8,7 +8,7 @@
  *   version if that fits. Each step of a roll-out is a single write of that entry.
  * - Sending an identical schedule creates no new version, unless something else in its entry must change,
  *   such as its signature or the versions of its secrets.
- * - Without `-arbiters`, a change keeps the schedule's voters (`schedule_arbiters.ts`).
+ * - Without `-arbiters`, a change keeps the schedule's voters (`schedule_voters.ts`).
  * - Removing a check or shrinking a target reverts nothing on the hosts, so the user is shown what is left
  *   behind.
  * @module
@@ -39,7 +39,7 @@ import {
   withStageAsPresent,
 } from "../../../operations/schedules/versions.ts";
 import type { MemberInfo } from "../../../model/views/read_model.ts";
-import { needsArbiters } from "../../../model/schedule_codec.ts";
+import { needsVoters } from "../../../model/schedule_codec.ts";
 import type { ScheduleSettings } from "../../../model/schedule_settings.ts";
 import { isCommittedVersion, type ScheduleInfo } from "../../../model/views/schedule_model.ts";
 import { readBatchSignature } from "../../../operations/security/batch_signature.ts";
@@ -60,7 +60,7 @@ import {
   type WantedMark,
   warnOfWaitingRepairs,
 } from "./mark_renewal.ts";
-import { arbitersOf } from "./schedule_arbiters.ts";
+import { chooseFirstVoters } from "./schedule_voters.ts";
 import {
   describeLeftBehind,
   listLeftBehind,
@@ -72,7 +72,7 @@ import { isTargeted } from "../../../model/views/member_selection.ts";
 import { listUnableToRead, requireRoom } from "./schedule_size.ts";
 import type { EntryWriter, WrittenEntry } from "../../../daemon/api/entry_changes.ts";
 
-/** A schedule as an operator wants it; its arbiters are not chosen yet. */
+/** A schedule as an operator wants it; its voters are not chosen yet. */
 export interface Draft extends ScheduleSettings {
   readonly name: string;
   readonly checks: readonly Check[];
@@ -248,8 +248,8 @@ export function planOf(
   const info = facts.schedules.find((each) => each.name === name);
   const before = present || stage ? sharedDefinition(versions) : undefined;
   const version = (current.entry?.counter ?? 0) + 1;
-  const { arbiters, ...choice } = needsArbiters(draft.brakes)
-    ? arbitersOf(context, { name, version, members, before, info })
+  const { arbiters, ...choice } = needsVoters(draft.brakes)
+    ? chooseFirstVoters(context, { name, version, members, before, info })
     : { arbiters: [] };
   const limits = { ...draft.brakes, arbiters };
   // A token from which values are hidden cannot write, so redact the draft in the same way to compare it.

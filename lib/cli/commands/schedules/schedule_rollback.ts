@@ -8,7 +8,7 @@ import { findVersion } from "../../../model/secret_versions.ts";
 import {
   decodeDefinition,
   type Definition,
-  hasNamedArbiters,
+  hasNamedVoters,
 } from "../../../operations/schedules/definition.ts";
 import { printChange } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
@@ -16,7 +16,7 @@ import type { CommandContext, ContextOf } from "../context.ts";
 import { readCurrentVersions } from "../secrets/secret_requests.ts";
 import { unknownSchedule } from "../../../monitoring/collectors/selection.ts";
 import { resumeAfterRollback } from "./rollback_halt.ts";
-import { AUTO } from "./schedule_arbiters.ts";
+import { AUTO } from "./schedule_voters.ts";
 import {
   type ClusterFacts,
   type Plan,
@@ -121,7 +121,7 @@ function restoring(context: CommandContext, facts: ClusterFacts & Stored): Plan 
     );
   }
   const definition = decodeDefinition(previous);
-  const arbiters = chooseArbiters(definition, present);
+  const arbiters = chooseVoters(definition, present);
   const settings = { ...context.settings, arbiters };
   const plan = planOf(
     { ...context, settings },
@@ -134,10 +134,10 @@ function restoring(context: CommandContext, facts: ClusterFacts & Stored): Plan 
 }
 
 /** The value of `-arbiters` for a restored version. Automatic voters stay, since the old ones may be gone. */
-export function chooseArbiters(
+export function chooseVoters(
   restored: Definition,
   present: Definition,
 ): readonly string[] | undefined {
-  if (hasNamedArbiters(restored)) return restored.brakes.arbiters;
-  return hasNamedArbiters(present) ? [AUTO] : undefined;
+  if (hasNamedVoters(restored)) return restored.brakes.arbiters;
+  return hasNamedVoters(present) ? [AUTO] : undefined;
 }

@@ -207,7 +207,7 @@ function drawDisturbances(random: SeededRandom, size: number, effect: Effect): D
     const excluded = [[kind], DAEMON_ENDS, DISK_FAULTS].filter((each) => each.includes(kind))
       .flat();
     if (disturbances.some((each) => excluded.includes(each.kind))) continue;
-    // The two arbiters of two members have no quorum without one of them.
+    // The two voters of two members have no quorum without one of them.
     if (kind === "rename" && size === 2) continue;
     disturbances.push({
       kind,

@@ -150,7 +150,7 @@ Deno.test("two members that reach each other only through a third are named as t
   }
 });
 
-Deno.test("the page about a cut link advises new arbiters only for hosts that are lost for good", async () => {
+Deno.test("the page about a cut link advises new voters only for hosts that are lost for good", async () => {
   using world = await DaemonWorld.of(3, { settings: { ...KEYED, ...notifying() } });
   const far = world.daemons[2]!;
   await world.daemons[0]!.addSchedule("base", "-every 10s -max-repairing 1");

@@ -188,7 +188,7 @@ Deno.test("a new member lists those that are down, also if all others have resta
   assertEquals(members.map(({ standing }) => standing), ["ok", "ok", "failed", "left", "ok"]);
 });
 
-Deno.test("a schedule without a majority of its arbiters alerts before a repair", async () => {
+Deno.test("a schedule without a majority of its voters alerts before a repair", async () => {
   const flags = "-max-repairing 1 -arbiters n2";
   using world = await watched(3, { flags, file: repaired("disk") });
   const n2 = world.daemons[2];

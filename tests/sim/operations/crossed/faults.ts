@@ -22,7 +22,7 @@ export interface Fault {
   readonly of: "member" | "receivers" | "network";
   /** Whether it may outlast the calm, so that the cluster must be right in spite of it. */
   readonly mayLast?: true;
-  /** Whether it needs the other arbiters to recover, so that no fault of its round may last. */
+  /** Whether it needs the other voters to recover, so that no fault of its round may last. */
   readonly losesState?: true;
   inject(target: Target): Lift | Promise<Lift>;
 }
@@ -30,7 +30,7 @@ export interface Fault {
 /** The least that IPv4 and IPv6 must carry, without the headers. */
 const PACKET_LIMITS = [548, 1_232];
 const CLOCK_ERRORS_MS = [60_000, 3 * 3_600_000, 200 * 24 * 3_600_000];
-/** A restore outlasts the repairs that the member has granted as an arbiter. */
+/** A restore outlasts the repairs that the member has granted as a voter. */
 const RESTORE_MS = 5_000;
 
 /** All faults by name. */

@@ -9,7 +9,7 @@ import { SeededRandom } from "../../simulator/time.ts";
 import { WEBHOOK } from "../../simulator/web_server.ts";
 import { Trial } from "../../trial.ts";
 
-/** Three can have a fault. Of seven, some are neither sender nor collector nor arbiter. */
+/** Three can have a fault. Of seven, some are neither sender nor collector nor voter. */
 const MEMBERS = 7;
 const BOOT_MS = 5_000;
 

@@ -1,13 +1,13 @@
 /**
- * The voter's side of repair leases (`lease_calls.ts`). A voter, called an arbiter in code and flags, leases
+ * The voter's side of repair leases (`lease_calls.ts`). A voter, called an arbiter in flags and JSON, leases
  * slots to members and counts failed repairs.
  *
- * An arbiter may miss a release, and the holder may go down before it has repeated the release. So if the
- * holder of a lease is down, the arbiter asks the other arbiters whether any of them has received it.
+ * A voter may miss a release, and the holder may go down before it has repeated the release. So if the
+ * holder of a lease is down, the voter asks the other voters whether any of them has received it.
  *
- * An arbiter that has an expired lease reads the lease tables of the other arbiters:
+ * A voter that has an expired lease reads the lease tables of the other voters:
  *
- * - If a majority lacks the lease, this arbiter has only missed the release, and drops the lease.
+ * - If a majority lacks the lease, this voter has only missed the release, and drops the lease.
  * - If the lease is overdue at a majority, it counts as a failed repair towards a halt.
  * - Otherwise the lease delays further repairs, but does not halt them.
  *
@@ -34,7 +34,7 @@ import {
   leaseKey,
   type LeaseTable,
   mergeLeaseTables,
-} from "./arbiter_calls.ts";
+} from "./voter_calls.ts";
 import type { Catalog, Schedule } from "./catalog.ts";
 import { MEMBER, SCHEDULE_NAME, TOKEN } from "../../model/schedule_codec.ts";
 import {
@@ -55,13 +55,13 @@ import type { Seats } from "./seats.ts";
 import { ReleasedLeases } from "./released_leases.ts";
 
 /**
- * A lease lasts longer at the arbiter than at its holder by this factor, because the holder's clock may be
+ * A lease lasts longer at the voter than at its holder by this factor, because the holder's clock may be
  * slower.
  */
 const CLOCK_RATE_MARGIN = 1.1;
 /** A holder that is up repeats its release within this time. */
 const OVERDUE_MS = 45_000;
-/** How often expired leases are compared with the other arbiters. */
+/** How often expired leases are compared with the other voters. */
 const REVIEW_MS = 15_000;
 /** How long a request for a lease waits for the holders that may lend their slots. */
 const LEND_MS = 1_000;
@@ -95,7 +95,7 @@ const STORED_LEASE = row<GrantedLease>({
 });
 const FAILURE = row<Failure>({ schedule: SCHEDULE_NAME, epoch: TOKEN, member: MEMBER });
 
-export interface ArbiterOptions {
+export interface VoterOptions {
   readonly catalog: Pick<Catalog, "get" | "haltIfFailed">;
   readonly rosters: Pick<Rosters, "current">;
   readonly seats: Pick<Seats, "matchingSchedule" | "isVoter" | "currentSeal">;
@@ -111,9 +111,9 @@ export interface ArbiterOptions {
   readonly timers: Timers;
 }
 
-/** Serves leases for the schedules of which this node is an arbiter. */
-export class Arbiter {
-  readonly #options: ArbiterOptions;
+/** Serves leases for the schedules of which this node is a voter. */
+export class Voter {
+  readonly #options: VoterOptions;
   readonly #leaseRecords: Records;
   readonly #failureRecords: Records;
   /** The granted leases, by holder and id. */
@@ -121,7 +121,7 @@ export class Arbiter {
   /** The reported failures, by schedule and member. */
   readonly #failures = new Map<string, Failure>();
   /**
-   * Recent releases. A request may arrive after its own release, and another arbiter may ask about a release
+   * Recent releases. A request may arrive after its own release, and another voter may ask about a release
    * that it has missed.
    */
   readonly #released: ReleasedLeases;
@@ -131,7 +131,7 @@ export class Arbiter {
   readonly #reviewed = new Set<string>();
 
   /** Restores the stored leases, each with its full duration. Raises `StoreError` and `WireError`. */
-  constructor(options: ArbiterOptions) {
+  constructor(options: VoterOptions) {
     this.#options = options;
     this.#leaseRecords = options.records("schedules.granted");
     this.#failureRecords = options.records("schedules.failures");
@@ -176,7 +176,7 @@ export class Arbiter {
     }
   }
 
-  /** Returns this arbiter's leases and reported failures for a schedule. */
+  /** Returns this voter's leases and reported failures for a schedule. */
   leaseTable({ name, epoch }: Schedule): LeaseTable {
     const nowMs = this.#options.clock.nowMs();
     return {
@@ -191,7 +191,7 @@ export class Arbiter {
   }
 
   /**
-   * Stores the lease table that a sealed majority of the former arbiters has handed over. Each lease gets its
+   * Stores the lease table that a sealed majority of the former voters has handed over. Each lease gets its
    * full duration again. Resolves with whether the whole table is durable.
    */
   async adopt(schedule: Schedule, table: LeaseTable): Promise<boolean> {
@@ -268,7 +268,7 @@ export class Arbiter {
     return { ...known, problem: truncateUtf8(error.message, REASON_MAX_BYTES).text };
   }
 
-  /** Whether the arbiters are changing, or differ from those that the caller knows. */
+  /** Whether the voters are changing, or differ from those that the caller knows. */
   #isChanging(schedule: Schedule, roster: string | undefined): boolean {
     const { rosters, seats } = this.#options;
     const isSame = roster === rosters.current(schedule).id;
@@ -357,7 +357,7 @@ export class Arbiter {
     }
   }
 
-  /** Drops the leases of holders that are down, if another arbiter has received their release. */
+  /** Drops the leases of holders that are down, if another voter has received their release. */
   async #dropReleased(schedule: Schedule | undefined): Promise<void> {
     const { calls, isUp, rosters } = this.#options;
     if (schedule === undefined || this.#asking.has(schedule.name)) return;
@@ -428,7 +428,7 @@ export class Arbiter {
     timers.after(0, () => void this.#review(request.schedule));
   }
 
-  /** Compares the expired leases of a schedule with the other arbiters, for as long as it has any. */
+  /** Compares the expired leases of a schedule with the other voters, for as long as it has any. */
   async #review(name: string): Promise<void> {
     const { calls, catalog, isUp, rosters, seats, timers } = this.#options;
     this.#expireForgotten(name);

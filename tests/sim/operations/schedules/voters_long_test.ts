@@ -1,4 +1,4 @@
-/** The arbiters of a schedule follow the fleet, and keep the bounds on repairs meanwhile. */
+/** The voters of a schedule follow the fleet, and keep the bounds on repairs meanwhile. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { REPLACE_AFTER_MS } from "../../../../lib/operations/schedules/succession.ts";
 import { DaemonWorld, mostAtOnce, repaired } from "../../simulator/daemons.ts";
@@ -19,7 +19,7 @@ async function shown(daemon) {
   return JSON.parse(stdout).schedules[0];
 }
 
-/** The daemons that are arbiters, and the others that run. */
+/** The daemons that are voters, and the others that run. */
 async function roles(world) {
   const { arbiters } = await shown(world.running[0]);
   const others = world.running.filter(({ name }) => !arbiters.includes(name));
@@ -42,7 +42,7 @@ async function assertRepairs(world, daemon) {
   await world.passUntil(() => daemon.machine.broken.size === 0, 2 * MINUTE, 1_000);
 }
 
-Deno.test("forgotten arbiters are replaced, and a repair that runs meanwhile keeps its slot", async () => {
+Deno.test("forgotten voters are replaced, and a repair that runs meanwhile keeps its slot", async () => {
   using world = await worldWith(3, `${ONE_AT_A_TIME} -target role=web`, SLOW);
   const first = [...world.daemons];
   const web = { tags: new Map([["role", "web"]]) };
@@ -65,7 +65,7 @@ Deno.test("forgotten arbiters are replaced, and a repair that runs meanwhile kee
   assertEquals(mostAtOnce(world.repairs), 1);
 });
 
-Deno.test("a chosen arbiter is replaced after ten minutes, and a named one stays", async () => {
+Deno.test("a chosen voter is replaced after ten minutes, and a named one stays", async () => {
   using world = await worldWith(4);
   const [[gone, ...rest], [spare]] = await roles(world);
   const names = (daemons) => daemons.map(({ name }) => name).sort();
@@ -91,7 +91,7 @@ Deno.test("a chosen arbiter is replaced after ten minutes, and a named one stays
   );
 });
 
-Deno.test("the arbiters grow with the cluster, and the same add changes nothing", async () => {
+Deno.test("the voters grow with the cluster, and the same add changes nothing", async () => {
   using world = await worldWith(1);
   for (const size of [1, 3, 3, 5, 5]) {
     await join(world);
@@ -104,7 +104,7 @@ Deno.test("the arbiters grow with the cluster, and the same add changes nothing"
   }
 });
 
-Deno.test("an arbiter that has lost its state votes only when it has the leases again", async () => {
+Deno.test("a voter that has lost its state votes only when it has the leases again", async () => {
   using world = await worldWith(3, `${ONE_AT_A_TIME} -arbiters n0,n1,n2`, SLOW);
   const [holder, wiped, unaware] = world.daemons;
   holder.machine.repairMs = () => 170_000;
@@ -131,7 +131,7 @@ Deno.test("an arbiter that has lost its state votes only when it has the leases 
   assertEquals(mostAtOnce(world.repairs), 1);
 });
 
-Deno.test("an arbiter that was away from the beginning does not count as one that has lost its state", async () => {
+Deno.test("a voter that was away from the beginning does not count as one that has lost its state", async () => {
   using world = await DaemonWorld.of(3);
   const [holder, wiped, away] = world.daemons;
   world.partition([away]);
@@ -175,7 +175,7 @@ Deno.test("a lost majority is shown before a repair is needed, and -arbiters end
   }
 });
 
-Deno.test("an arbiter that has missed a release halts nothing", async () => {
+Deno.test("a voter that has missed a release halts nothing", async () => {
   using world = await worldWith(4, `${ONE_AT_A_TIME} -max-failures 1 -arbiters n0,n1,n2`);
   const [n0, n1, deaf, worker] = world.daemons;
   worker.machine.repairMs = () => 5_000;
@@ -193,7 +193,7 @@ Deno.test("an arbiter that has missed a release halts nothing", async () => {
   assertEquals((await shown(deaf)).state, "active");
 });
 
-Deno.test("failed repairs count on under other arbiters, also one that took its member down", async () => {
+Deno.test("failed repairs count on under other voters, also one that took its member down", async () => {
   // The member that stays down keeps one slot.
   using world = await worldWith(3, "-every 20s -max-repairing 2 -max-failures 3");
   const first = [...world.daemons];
@@ -238,7 +238,7 @@ Deno.test("a repair that took its member down counts as failed when that is forg
   await assertRepairs(world, world.daemons[1]);
 });
 
-Deno.test("a change is finished by others, wherever the arbiter that began it is killed", async () => {
+Deno.test("a change is finished by others, wherever the voter that began it is killed", async () => {
   for (const step of ["seal", "copy", "accept"]) {
     using world = await worldWith(6, ONE_AT_A_TIME, SLOW);
     const [[gone, ...rest], [spare]] = await roles(world);
@@ -266,7 +266,7 @@ Deno.test("a change is finished by others, wherever the arbiter that began it is
   }
 });
 
-Deno.test("an ephemeral member is an arbiter only while no other can be", async () => {
+Deno.test("an ephemeral member is a voter only while no other can be", async () => {
   using world = await DaemonWorld.of(3, { settings: { ephemeral: true } });
   const [n0] = world.daemons;
   await n0.addSchedule("base", ONE_AT_A_TIME);
@@ -278,7 +278,7 @@ Deno.test("an ephemeral member is an arbiter only while no other can be", async 
   assertEquals((await shown(n0)).arbiters, ["n3"]);
 });
 
-Deno.test("a member with a full disk gets no seat, and an arbiter with one says so", async () => {
+Deno.test("a member with a full disk gets no seat, and a voter with one says so", async () => {
   using world = await worldWith(5, ONE_AT_A_TIME);
   const [gone, worker, ...rest] = world.daemons;
   const [full, good] = [await join(world), await join(world)];
@@ -292,7 +292,7 @@ Deno.test("a member with a full disk gets no seat, and an arbiter with one says 
   assertMatch((await worker.gcheck("status")).stdout, /grants a lease; n\d cannot store it: /);
 });
 
-Deno.test("an arbiter that has missed a release learns of it from another, if the holder is down", async () => {
+Deno.test("a voter that has missed a release learns of it from another, if the holder is down", async () => {
   using world = await worldWith(3, ONE_AT_A_TIME, repaired("motd", { action_timeout: "1h" }));
   const [n0, n1, n2] = world.daemons;
   n2.machine.repairMs = () => 10_000;

@@ -1,5 +1,5 @@
 /**
- * The calls between the arbiters of a schedule: they compare their leases (`arbiter.ts`), and agree
+ * The calls between the voters of a schedule: they compare their leases (`voter.ts`), and agree
  * on their successors (`succession.ts`).
  * @module
  */
@@ -28,7 +28,7 @@ export interface CallScope extends Pick<LeaseRequest, "schedule" | "version" | "
   readonly roster: string;
 }
 
-/** A lease that an arbiter has granted. */
+/** A lease that a voter has granted. */
 export interface LeaseTableEntry
   extends Pick<LeaseRequest, "id" | "epoch" | "slot" | "durationMs"> {
   readonly holder: string;
@@ -37,7 +37,7 @@ export interface LeaseTableEntry
   readonly overdue: boolean;
 }
 
-/** An arbiter's leases and reported failures for one schedule. */
+/** A voter's leases and reported failures for one schedule. */
 export interface LeaseTable {
   readonly leases: readonly LeaseTableEntry[];
   /** The members that have reported a failed repair in this epoch. */
@@ -50,20 +50,20 @@ export interface Proposal {
   readonly seats: readonly Seat[];
 }
 
-/** Asks an arbiter to grant no more leases, and to accept no proposal with a lower ballot. */
+/** Asks a voter to grant no more leases, and to accept no proposal with a lower ballot. */
 export interface SealRequest extends CallScope {
   readonly ballot: number;
-  /** A random id. Of two attempts with the same ballot, an arbiter follows only the first. */
+  /** A random id. Of two attempts with the same ballot, a voter follows only the first. */
   readonly attempt: string;
 }
 
-/** An arbiter's answer to a `SealRequest`. */
+/** A voter's answer to a `SealRequest`. */
 export interface SealResponse {
-  /** The highest ballot that the arbiter has seen. */
+  /** The highest ballot that the voter has seen. */
   readonly ballot: number;
-  /** The arbiter's lease table; present if the seal with the caller's ballot is durable. */
+  /** The voter's lease table; present if the seal with the caller's ballot is durable. */
   readonly table?: LeaseTable | undefined;
-  /** The last proposal that the arbiter has accepted. */
+  /** The last proposal that the voter has accepted. */
   readonly accepted?: Proposal | undefined;
 }
 
@@ -90,10 +90,10 @@ const LEASE_TABLE = row<LeaseTable>({
   failed: list(MEMBER, SCHEDULE_COUNT_MAX),
 });
 
-/** A proposal, in a call and on an arbiter's disk. */
+/** A proposal, in a call and on a voter's disk. */
 export const PROPOSAL: Codec<Proposal> = row<Proposal>({ ballot: count(), seats: SEATS });
 
-/** Reads the lease table of an arbiter. */
+/** Reads the lease table of a voter. */
 export const INSPECT: Method<CallScope, LeaseTable | undefined> = {
   name: "arbiters.inspect",
   request: row<CallScope>(SCOPE),
@@ -108,7 +108,7 @@ export type LeaseName = Pick<LeaseTableEntry, "holder" | "id">;
 
 const LEASE_NAMES = list(row<LeaseName>({ holder: MEMBER, id: TOKEN }), ASKED_LEASES_MAX);
 
-/** Asks an arbiter which of the given leases were released, and which failures were reported. */
+/** Asks a voter which of the given leases were released, and which failures were reported. */
 export const FIND_RELEASED: Method<
   CallScope & { readonly leases: readonly LeaseName[] },
   { readonly released: readonly LeaseName[]; readonly failed: readonly string[] } | undefined
@@ -118,7 +118,7 @@ export const FIND_RELEASED: Method<
   response: optional(row({ released: LEASE_NAMES, failed: list(MEMBER, SCHEDULE_COUNT_MAX) })),
 };
 
-/** Seals an arbiter: the first phase of Paxos. */
+/** Seals a voter: the first phase of Paxos. */
 export const SEAL: Method<SealRequest, SealResponse | undefined> = {
   name: "arbiters.seal",
   request: row<SealRequest>({ ...SCOPE, ballot: count(), attempt: TOKEN }),
@@ -132,8 +132,8 @@ export const SEAL: Method<SealRequest, SealResponse | undefined> = {
 };
 
 /**
- * Sends a lease table to a future arbiter. It answers with its state id, once the table and the id are
- * durable. Without a table, the call only tests whether the member can be an arbiter.
+ * Sends a lease table to a future voter. It answers with its state id, once the table and the id are
+ * durable. Without a table, the call only tests whether the member can be a voter.
  */
 export const COPY: Method<
   CallScope & { readonly table?: LeaseTable | undefined },
@@ -177,7 +177,7 @@ export function leaseKey({ holder, id }: LeaseName): string {
 }
 
 /**
- * Merges the lease tables of some arbiters of a roster. A lease that a majority lacks is left
+ * Merges the lease tables of some voters of a roster. A lease that a majority lacks is left
  * out: it was released, or never granted. A lease is overdue if it is overdue at a majority.
  */
 export function mergeLeaseTables(tables: readonly LeaseTable[], { seats }: Roster): LeaseTable {

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { mergeLeaseTables } from "./arbiter_calls.ts";
+import { mergeLeaseTables } from "./voter_calls.ts";
 import { countSlots } from "./lease_calls.ts";
 
 const RUNNING = { holder: "h", id: "1", durationMs: 10, expired: false, overdue: false };
@@ -9,7 +9,7 @@ const LONGER = { ...RUNNING, durationMs: 20 };
 const roster = (length) => ({ seats: Array.from({ length }) });
 
 Deno.test("merged lease tables keep each lease that a majority may have granted", () => {
-  // The seats, each answering arbiter's copy of one lease, and the merged lease.
+  // The seats, each answering voter's copy of one lease, and the merged lease.
   for (
     const [seats, copies, merged] of [
       [3, [RUNNING, null], RUNNING],
@@ -33,7 +33,7 @@ Deno.test("merged lease tables keep each lease that a majority may have granted"
   }
 });
 
-Deno.test("merged lease tables have each failure that one arbiter knows, once", () => {
+Deno.test("merged lease tables have each failure that one voter knows, once", () => {
   const tables = [["a"], ["a", "b"], []].map((failed) => ({ leases: [], failed }));
   assertEquals(mergeLeaseTables(tables, roster(3)).failed, ["a", "b"]);
 });

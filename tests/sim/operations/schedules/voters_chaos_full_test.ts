@@ -1,8 +1,8 @@
-/** Arbiters change while calls are lost, proposers die, the network splits and state is wiped. */
+/** Voters change while calls are lost, proposers die, the network splits and state is wiped. */
 import { assert } from "@std/assert";
 import { DaemonWorld, mostAtOnce } from "../../simulator/daemons.ts";
 
-/** Runs one seed. Returns how often arbiters were replaced, and the last state of the schedule. */
+/** Runs one seed. Returns how often voters were replaced, and the last state of the schedule. */
 export async function arbiterChaos(seed) {
   using world = await DaemonWorld.of(4 + seed % 3, { seed });
   const { random } = world;
@@ -92,9 +92,9 @@ export async function arbiterChaos(seed) {
   return { replaced, state: await stateOf() };
 }
 
-Deno.test("the repair limits hold while the arbiters change amid faults", async () => {
+Deno.test("the repair limits hold while the voters change amid faults", async () => {
   let replaced = 0;
-  // Not a share of the seeds: some replace no arbiter.
+  // Not a share of the seeds: some replace no voter.
   for (const seed of [1, 2, 3]) replaced += (await arbiterChaos(seed)).replaced;
   assert(replaced > 0, "no arbiter was replaced, so the seeds have tried nothing");
 });

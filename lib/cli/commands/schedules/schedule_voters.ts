@@ -1,16 +1,16 @@
 /**
- * Chooses the voters (arbiters) that `schedule add` writes into a definition.
+ * Chooses the voters that `schedule add` writes into a definition.
  * @module
  */
 import { UsageError } from "../../../base/errors.ts";
 import { isTooOld } from "../../../base/features.ts";
-import { ARBITERS_MAX } from "../../../model/schedule_codec.ts";
+import { VOTERS_MAX } from "../../../model/schedule_codec.ts";
 import {
-  type ArbiterChoice,
   type Definition,
-  hasNamedArbiters,
+  hasNamedVoters,
+  type VoterChoice,
 } from "../../../operations/schedules/definition.ts";
-import { chooseArbiters, quorumSize } from "../../../operations/schedules/rosters.ts";
+import { chooseVoters, quorumSize } from "../../../operations/schedules/rosters.ts";
 import type { MemberInfo } from "../../../model/views/read_model.ts";
 import { lacksMajority, type ScheduleInfo } from "../../../model/views/schedule_model.ts";
 import { warn } from "../../safety_checks.ts";
@@ -20,7 +20,7 @@ import type { ContextWith } from "../context.ts";
 export const AUTO = "auto";
 
 /** What `add` knows of a schedule and the cluster. */
-export interface ArbiterFacts {
+export interface VoterFacts {
   readonly name: string;
   /** The counter of the new version. */
   readonly version: number;
@@ -31,9 +31,9 @@ export interface ArbiterFacts {
 }
 
 /** The initial voters of a definition, and whether they were named or chosen automatically. */
-export interface FirstArbiters {
+export interface FirstVoters {
   readonly arbiters: readonly string[];
-  readonly choice: ArbiterChoice;
+  readonly choice: VoterChoice;
 }
 
 /**
@@ -41,11 +41,14 @@ export interface FirstArbiters {
  * Choosing again from the members that seem alive would give each side of a partition its own voters.
  * Raises `UsageError`.
  */
-export function arbitersOf(context: ContextWith<"arbiters">, facts: ArbiterFacts): FirstArbiters {
+export function chooseFirstVoters(
+  context: ContextWith<"arbiters">,
+  facts: VoterFacts,
+): FirstVoters {
   const { name, version, before, info } = facts;
   const able = facts.members.filter((each) => each.runsGossipcheck && !isTooOld(each));
   const alive = able.filter(({ state }) => state === "alive");
-  const isAlive = (arbiter: string) => alive.some((member) => member.name === arbiter);
+  const isAlive = (voter: string) => alive.some((member) => member.name === voter);
   const given = [...new Set(context.settings.arbiters)].sort();
   const isAuto = given.join() === AUTO && !able.some((member) => member.name === AUTO);
   const named = isAuto ? [] : requireMembers(given, able);
@@ -58,11 +61,11 @@ export function arbitersOf(context: ContextWith<"arbiters">, facts: ArbiterFacts
     ? [first, present].every((names) => names.join() === named.join()) &&
       !(isBlocked && named.filter(isAlive).length >= quorumSize(named))
     : first.length > 0 && !(isAuto && isBlocked);
-  const isNamed = given.length > 0 ? !isAuto : isKept && hasNamedArbiters(before!);
+  const isNamed = given.length > 0 ? !isAuto : isKept && hasNamedVoters(before!);
   const survivors = alive.filter((member) => present.includes(member.name));
-  const next = isKept ? present : isNamed ? named : chooseArbiters(name, alive, survivors);
+  const next = isKept ? present : isNamed ? named : chooseVoters(name, alive, survivors);
 
-  const down = next.filter((arbiter) => !isAlive(arbiter));
+  const down = next.filter((voter) => !isAlive(voter));
   const isLost = next.length - down.length < quorumSize(next);
   if (down.length > 0) {
     const remedy = isLost || isNamed
@@ -87,6 +90,6 @@ function requireMembers(names: string[], able: readonly MemberInfo[]): string[] 
     const shown = JSON.stringify(unknown);
     throw new UsageError(`flag -arbiters: no member that runs schedules is named ${shown}`);
   }
-  if (names.length <= ARBITERS_MAX) return names;
-  throw new UsageError(`flag -arbiters has ${names.length} names; maximum ${ARBITERS_MAX}`);
+  if (names.length <= VOTERS_MAX) return names;
+  throw new UsageError(`flag -arbiters has ${names.length} names; maximum ${VOTERS_MAX}`);
 }

@@ -1,4 +1,4 @@
-/** The arbiters of a signed schedule that 0.2.0 has stored follow the fleet after the upgrade. */
+/** The voters of a signed schedule that 0.2.0 has stored follow the fleet after the upgrade. */
 import { assert, assertEquals } from "@std/assert";
 import { eventually } from "../support/process.ts";
 import { Fleet } from "./fleet.ts";
