@@ -3,13 +3,13 @@
  * service would fail its check.
  * @module
  */
-import { type Segment, UnfitValue } from "./segments.ts";
+import { type TextSegment, UnfitValue } from "./segments.ts";
 import { ENCODINGS } from "./template.ts";
 
 const FORM = /^application\/x-www-form-urlencoded\b/i;
 
 /** The segments of a body, unchanged. Raises `UnfitValue` if a value breaks its JSON or its form. */
-export function checkedBody(segments: readonly Segment[], contentType: string): string[] {
+export function checkedBody(segments: readonly TextSegment[], contentType: string): string[] {
   const texts = segments.map(({ text }) => text);
   const values = segments.filter((segment) => segment.type === "value");
   const refuse = ({ label }: { readonly label: string }, what: string, remedy: string) => {
@@ -23,7 +23,7 @@ export function checkedBody(segments: readonly Segment[], contentType: string): 
     if (unfit !== undefined) refuse(unfit, "form", encoded(unfit.label, "url"));
   }
   // Test the JSON with `1` in place of the values, since a digit is valid both inside and outside a string.
-  const filledWith = (value?: Segment) =>
+  const filledWith = (value?: TextSegment) =>
     segments.map((segment) => segment.type === "text" || segment === value ? segment.text : "1")
       .join("");
   if (!isJson(filledWith())) return texts;

@@ -21,7 +21,7 @@ import { describe } from "../../base/data_formats/json_values.ts";
 import type { Kind, Syntax } from "../fields/kinds.ts";
 import { BOUND_NAMES, numberIn, trailingZeroWarning } from "../../base/data_formats/numbers.ts";
 import { checkedBody } from "./body_text.ts";
-import type { Quote, Segment } from "./segments.ts";
+import type { Quote, TextSegment } from "./segments.ts";
 import { listReferences, readReference } from "./secret_reference.ts";
 import { MATCHER_SYNTAX, withSecretsAsText } from "./secret_text.ts";
 import { quoteForShell } from "./shell_text.ts";
@@ -240,7 +240,7 @@ class Filler {
   }
 
   /** A part of a text; `later` is what a node fills in there. */
-  #segment(part: Part): { readonly segment: Segment; readonly later?: Expression } {
+  #segment(part: Part): { readonly segment: TextSegment; readonly later?: Expression } {
     if (typeof part === "string") return { segment: { type: "text", text: part } };
     const reduced = this.#reduce(part)!;
     if ("terms" in reduced) {
@@ -332,7 +332,7 @@ class Filler {
 function valueSegment(
   expression: Expression,
   { value, written = value, isSecret }: Known,
-): Segment {
+): TextSegment {
   const { encoding } = expression;
   const plain = String(scalar(expression, written));
   const text = encoding === undefined ? plain : ENCODINGS[encoding](plain);

@@ -6,7 +6,7 @@ import { escapedPath } from "../../base/paths.ts";
 import { tokensOf } from "../../base/regular_expression.ts";
 import { expressionIn, soughtBy, withInlineFlags } from "../probes/text/line_patterns.ts";
 import type { Syntax } from "../fields/kinds.ts";
-import { type Segment, UnfitValue } from "./segments.ts";
+import { type TextSegment, UnfitValue } from "./segments.ts";
 
 /**
  * The syntax of the operands of those matchers, and those keys of `file_lines`, that are not compared as a
@@ -25,13 +25,13 @@ export const MATCHER_SYNTAX: ReadonlyMap<string, Syntax> = new Map([
 const MARK = "\0";
 
 /** A value in a text. */
-type Secret = Segment & { readonly type: "value" };
+type Secret = TextSegment & { readonly type: "value" };
 
 /**
  * Joins segments, and escapes the secrets for the syntax. Raises `UnfitValue` if a secret cannot be escaped.
  */
 export function withSecretsAsText(
-  segments: readonly Segment[],
+  segments: readonly TextSegment[],
   syntax: Syntax | undefined,
 ): string {
   const secrets = segments.filter(isSecret);
@@ -78,14 +78,14 @@ export function withSecretsAsText(
   }
 }
 
-function isSecret(segment: Segment): segment is Secret {
+function isSecret(segment: TextSegment): segment is Secret {
   return segment.type === "value" && segment.isSecret === true;
 }
 
 /**
  * Whether a secret forms a path component `.` or `..`. That is allowed if the secret begins an absolute path.
  */
-function hasDotsOfSecret(segments: readonly Segment[]): boolean {
+function hasDotsOfSecret(segments: readonly TextSegment[]): boolean {
   const marked = segments.map((segment, index) =>
     isSecret(segment) && !(index === 0 && segment.text.startsWith("/"))
       ? segment.text.replaceAll(".", MARK)

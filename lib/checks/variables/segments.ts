@@ -12,7 +12,7 @@ import type { Encoding } from "./template.ts";
 export class UnfitValue extends UsageError {}
 
 /** Text of the template itself, a value, or the place of a value that only each node knows. */
-export type Segment =
+export type TextSegment =
   | { readonly type: "text"; readonly text: string }
   | {
     readonly type: "value";
@@ -31,4 +31,4 @@ export type Segment =
  * Gives the final text of each segment. Raises `UsageError`; its message and those for `warn` follow the
  * name of a field.
  */
-export type Quote = (segments: readonly Segment[], warn: (message: string) => void) => string[];
+export type Quote = (segments: readonly TextSegment[], warn: (message: string) => void) => string[];

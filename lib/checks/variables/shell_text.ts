@@ -6,7 +6,7 @@
  */
 import { UsageError } from "../../base/errors.ts";
 import { quote, quoteWord } from "../../base/quote.ts";
-import type { Segment } from "./segments.ts";
+import type { TextSegment } from "./segments.ts";
 
 /** Words that have a meaning at the start of a command. */
 const RESERVED = /^(?:case|do|done|elif|else|esac|fi|for|function|if|in|select|then|until|while)$/;
@@ -17,7 +17,7 @@ const BEFORE_LENGTH = 100;
 const HERE_DOCUMENT = /<<-?[ \t]*((?:[^\s;&|<>()'"]|'[^'\n]*'|"[^"\n]*")+)/g;
 
 /** The segments of a shell command, with its values quoted. A `Quote`. */
-export function quoteForShell(segments: readonly Segment[]): string[] {
+export function quoteForShell(segments: readonly TextSegment[]): string[] {
   const reader = new ShellReader();
   const texts: string[] = [];
   let before = "";
@@ -111,7 +111,7 @@ function isDescriptor(text: string, { before, after }: Around): boolean {
  * Raises `UsageError` if a value would end a here-document early, so that the following lines run as
  * commands. It examines every `<<`, even where `ShellReader` has given up.
  */
-function mustNotEndHereDocument(segments: readonly Segment[], texts: readonly string[]): void {
+function mustNotEndHereDocument(segments: readonly TextSegment[], texts: readonly string[]): void {
   const own = segments.map(({ type, text }) => type === "text" ? text : "\0").join("");
   const delimiters = new Set(
     own.matchAll(HERE_DOCUMENT).map(([, word]) => word!.replace(/['"\\]/g, "")),

@@ -5,7 +5,7 @@
  */
 import { UsageError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
-import type { Segment } from "./segments.ts";
+import type { TextSegment } from "./segments.ts";
 import { percentEncoded } from "./template.ts";
 
 /** The part of a URL that a value is in. `start`: its scheme, host and port. */
@@ -21,7 +21,7 @@ const ENCODED = {
 
 /** The segments of a URL, with its values encoded. A `Quote`. */
 export function quoteForUrl(
-  segments: readonly Segment[],
+  segments: readonly TextSegment[],
   warn: (message: string) => void,
 ): string[] {
   let before = "";

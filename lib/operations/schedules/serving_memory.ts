@@ -2,7 +2,7 @@
  * Remembers whether this member is healthy, and which checks are new to it. Being healthy is not the same as
  * being in the desired state.
  *
- * A failure is _excused_ if it does not count against the member's health:
+ * A failure is _exempt_ if it does not count against the member's health:
  * - A check that is new here is exempt while it waits for its repair or is being repaired.
  * - A file that a service subscribes to is exempt, because the service has its own check.
  * - An accepted failure is always exempt.
