@@ -1,5 +1,5 @@
 /**
- * The first steps of the pipeline: authorize a check, and run its probe. What follows is the result
+ * The first step of the pipeline: authorize a check, and run its probe. What follows is the result
  * of the check, the preview of its repair in a dry run, or the repair itself.
  * @module
  */
@@ -21,7 +21,6 @@ import { abortReason } from "../../base/platform/on_abort.ts";
 import { endAction, runDetachedCommand } from "./actions/acting.ts";
 import { runRecordedCommand } from "./actions/recorded_command.ts";
 import { actionRefusal, checkProblem } from "./authorize.ts";
-import { changeAlone } from "./change/single.ts";
 import { findUnfinished, withUnfinished } from "./change/unfinished.ts";
 import { withDifferences } from "./file_texts.ts";
 import { hasRecentLists, renewSharedLists } from "./package_lists.ts";
@@ -30,7 +29,7 @@ import { makePlan, previewAction } from "./planning.ts";
 import { type Dependencies, unmetCondition } from "./preconditions.ts";
 import { awaitReplacements } from "./purge_wait.ts";
 import type { SharedCalls } from "./shared_calls.ts";
-import { hasFailed, makeProbe, type Task } from "./task.ts";
+import { type FailedResult, hasFailed, makeProbe, type Task } from "./task.ts";
 import type { Run } from "./types.ts";
 import { isSubscriber } from "../../model/change_groups.ts";
 import { deriveReason } from "../../model/private_span.ts";
@@ -43,32 +42,32 @@ export interface SharedByRun {
   readonly calls: SharedCalls;
 }
 
-/**
- * Runs a check and, if needed, its repair. Resolves with the result; with `undefined` if the next session
- * must decide it. Never rejects.
- */
-export async function decide(task: Task, parts: SharedByRun): Promise<CheckResult | undefined> {
+/** A failure to repair, or else the final result. That is `undefined` if the next session must decide the check. */
+export type ProbeDecision =
+  | { readonly failure: FailedResult; readonly result?: undefined }
+  | { readonly failure?: undefined; readonly result: CheckResult | undefined };
+
+/** Runs the probe of a check, and decides whether its repair follows. Never rejects. */
+export async function decide(task: Task, parts: SharedByRun): Promise<ProbeDecision> {
   const { mode, dependencies } = parts;
   const { found, hasProbed } = await examine(task, parts);
-  if (!hasProbed) return found;
+  if (!hasProbed) return { result: found };
   const waiting = withAwaited(task, found);
-  if (waiting !== found) return waiting;
-  if (mode === "probe" || !mayAct(task)) return withUnfinished(task, found);
+  if (waiting !== found) return { result: waiting };
+  if (mode === "probe" || !mayAct(task)) return { result: withUnfinished(task, found) };
   const refused = findRefusal(task);
   if (mode === "dry_run") {
-    if (refused !== undefined) return { ...found, action: refusedAction(refused) };
+    if (refused !== undefined) return { result: { ...found, action: refusedAction(refused) } };
     using slot = task.pipeline.checkSlots.slot(task.run);
-    return withUnfinished(
-      task,
-      await preview(task, makeProbe(task, slot), { found, dependencies }),
-    );
+    const previewed = await preview(task, makeProbe(task, slot), { found, dependencies });
+    return { result: withUnfinished(task, previewed) };
   }
-  if (!hasFailed(found)) return found;
-  if (refused !== undefined) return endAction(task, found, refusedAction(refused));
+  if (!hasFailed(found)) return { result: found };
+  if (refused !== undefined) return { result: endAction(task, found, refusedAction(refused)) };
   task.run.onRepair?.(found);
   const missing = await awaitReplacements(task, found, parts);
-  if (missing !== undefined) return { ...found, action: refusedAction(missing) };
-  return await changeAlone(task, found);
+  if (missing !== undefined) return { result: { ...found, action: refusedAction(missing) } };
+  return { failure: found };
 }
 
 /** Authorizes a check, waits for the dependencies of `order`, and runs the probe. Never rejects. */

@@ -87,7 +87,9 @@ export class Deployments {
       retain: async (schedule, repair) => {
         const id = await this.#undo.retain(schedule, repair);
         const deployment = host.store.get(findDeployment(schedule) ?? "");
-        if (deployment) await this.#reporter(deployment).beforeRepair(schedule, repair.check);
+        if (deployment) {
+          await this.#reporter(deployment).watches.beforeRepair(schedule, repair.check);
+        }
         return id;
       },
     });
@@ -115,7 +117,7 @@ export class Deployments {
   holdsChanged(): void {
     if (this.#reporters.size === 0) return;
     if (!this.#upkeep.isRunning && !findAbsenceReason(this.#host, this.#host.members.self)) return;
-    for (const reporter of this.#reporters.values()) reporter.forgetStarts();
+    for (const reporter of this.#reporters.values()) reporter.watches.forgetStarts();
   }
 
   /** The deployments that have a client or a stage, and the newest one; or `all`. The newest comes first. */
@@ -196,6 +198,7 @@ export class Deployments {
     if (deployment === undefined) return undefined;
     const reporter = this.#reporter(deployment);
     await within(reporter.inspect(query), ANSWER_WAIT_MS, this.#timers);
+    reporter.advance(query);
     const report = await reporter.report(query);
     // A daemon that stops skips its checks, and would report its schedules as absent.
     if (schedules.isStopping) return undefined;

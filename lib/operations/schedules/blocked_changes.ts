@@ -173,7 +173,7 @@ export interface BlockedChangesOptions {
   readonly listVoters: (schedule: Schedule) => readonly string[];
   readonly records: OpenRecords;
   readonly serving: Pick<ServingMemory, "isNew" | "hasPassed">;
-  readonly runner: Pick<Runner, "readUnit">;
+  readonly runner: Pick<Runner, "services">;
   /** By name: the versions of the secrets that a schedule uses here. */
   readonly secretVersions: (schedule: Schedule) => ReadonlyMap<string, number>;
   /** Called with the name of a schedule when one of its blocks begins or ends outside of a run. */

@@ -70,7 +70,7 @@ export interface WatchedUnits {
 export function watchUnits(
   { units, atMs, hasFailed }: WatchedUnits,
   host: {
-    readonly runner: Pick<Runner, "readUnit">;
+    readonly runner: Pick<Runner, "services">;
     readonly clock: Clock;
     readonly timers: Timers;
   },
@@ -86,7 +86,7 @@ export function watchUnits(
   let isEnded = false;
   const poll = async () => {
     for (const [unit, before] of all) {
-      const now = await runner.readUnit(unit).catch((error) => {
+      const now = await runner.services.readUnit(unit).catch((error) => {
         if (!(error instanceof HostError)) throw error;
       });
       const nowMs = clock.nowMs();

@@ -87,7 +87,7 @@ export interface RunHost {
   readonly deployments: () => DeploymentHooks | undefined;
   readonly serving: ServingMemory;
   readonly blocked: BlockedChanges;
-  readonly runner: Pick<Runner, "run" | "resume" | "readUnit">;
+  readonly runner: Pick<Runner, "run" | "resume" | "services">;
   readonly detached?: Pick<DetachedActions, "remove"> | undefined;
   /** Kills the remaining processes of an earlier session's actions. Returns the survivors, by action id. */
   readonly endActions?: ((ids: readonly string[]) => ReadonlyMap<string, string>) | undefined;

@@ -23,7 +23,7 @@ import {
 import { dependencyOrder } from "../../../model/dependencies.ts";
 import { within } from "../../../base/platform/on_abort.ts";
 import { endAction } from "../actions/acting.ts";
-import { decide, examine, findRefusal, type SharedByRun } from "../deciding.ts";
+import { examine, findRefusal, type SharedByRun } from "../deciding.ts";
 import { hashSubject } from "../actions/owed.ts";
 import { awaitReplacements } from "../purge_wait.ts";
 import { hasFailed, hashFingerprint, type Task } from "../task.ts";
@@ -52,23 +52,29 @@ const VERIFY_MARGIN_MS = 60_000;
 
 /** The changes of the groups of one run. */
 export class GroupChanges {
-  readonly #run: RunChecks & SharedByRun;
   readonly #changes: readonly GroupChange[];
 
   constructor(run: RunChecks & SharedByRun) {
-    this.#run = run;
     const groups = run.mode === "repair" ? findChangeGroups(run.checks) : [];
     this.#changes = groups.map((group) => new GroupChange(group, run));
   }
 
-  /** Like `decide` in `deciding.ts`, but lets the group decide if the check belongs to one. */
-  async decide(task: Task): Promise<CheckResult | undefined> {
-    const { name } = task.check;
-    task.findAwaited = () => this.#changes.values().map((it) => it.findAwaited(task)).find(Boolean);
-    const own = this.#changes.find(({ group }) => group.members.has(name));
-    const result = await own?.findResult(name) ?? await decide(task, this.#run);
-    if (this.#changes.some((it) => it.isUnendedFor(task))) task.run.limits?.noteTentative(name);
-    return result;
+  /**
+   * Resolves with the result of a check that belongs to a group; with `undefined` if the check takes the pipeline
+   * by itself.
+   */
+  findResult({ check: { name } }: Task): Promise<CheckResult | undefined> | undefined {
+    return this.#changes.find(({ group }) => group.members.has(name))?.findResult(name);
+  }
+
+  /** As `Task.findAwaited`. */
+  findAwaited(task: Task): string | undefined {
+    return this.#changes.values().map((it) => it.findAwaited(task)).find(Boolean);
+  }
+
+  /** Whether a check depends on the files of a group while their change or its rollback is unfinished. */
+  isUnendedFor(task: Task): boolean {
+    return this.#changes.some((it) => it.isUnendedFor(task));
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Repairs a check that no service subscribes to, as a change with a single part. The steps are: take the
- * locks, plan, fetch, ask the repair limits, act, and run the check again.
+ * Repairs a check that no service subscribes to, as a change with a single part. These are steps 2 to 4 of
+ * `pipeline.ts`.
  *
  * The check's action serves as the verification. It may restart the daemon, so the new files stay after a
  * crash. If the action fails, the writer process makes the first attempt of the rollback. If that attempt
@@ -8,12 +8,12 @@
  * @module
  */
 import { refusedAction } from "../../outcomes.ts";
-import { isProgram } from "../../repairs/repair.ts";
+import type { Probe } from "../../probe.ts";
+import { isProgram, type RepairPlan } from "../../repairs/repair.ts";
 import { findRepair } from "../../repairs/traits.ts";
 import type { CheckResult } from "../../../model/check.ts";
 import { act, endAction, sweep } from "../actions/acting.ts";
 import { type EndedAction, hasSucceeded } from "../actions/ended_action.ts";
-import { judge } from "../judging.ts";
 import { hashSubject } from "../actions/owed.ts";
 import { rebootOptions, staysUpFor } from "../actions/reboots.ts";
 import { type FailedResult, makeProbe, type Task } from "../task.ts";
@@ -23,41 +23,71 @@ import { endBlocked, planWithNewLists, prepare } from "./preparing.ts";
 /** A plan that changes files is made again if it is older than this, as after a long fetch or a drain. */
 const PLAN_MAX_AGE_MS = 5_000;
 
-/**
- * Repairs a check, and resolves with its result; with `undefined` if the next session must decide it. Never
- * rejects.
- */
-export async function changeAlone(
+/** A failure with the plan of its repair. */
+interface PlannedRepair {
+  readonly found: FailedResult;
+  readonly plan?: RepairPlan | undefined;
+  readonly probe: Probe;
+  readonly plannedAtMs: number;
+  readonly result?: undefined;
+}
+
+/** The final result of a check whose repair does not start. */
+interface NoRepair {
+  readonly result: CheckResult;
+}
+
+/** Takes the locks of a failed check, plans its repair, and fetches the artifacts. Never rejects. */
+export async function planAlone(
   task: Task,
   first: FailedResult,
-): Promise<CheckResult | undefined> {
-  const { pipeline: { clock, host }, run, check, locks, stopping } = task;
+): Promise<PlannedRepair | NoRepair> {
+  const { pipeline: { clock }, locks } = task;
   const refusal = await locks.take(first);
-  if (refusal !== undefined) return endAction(task, first, refusedAction(refusal));
+  if (refusal !== undefined) return { result: endAction(task, first, refusedAction(refusal)) };
   const probe = makeProbe(task, locks.slot);
   const plannedAtMs = clock.nowMs();
-  let prepared = await prepare(task, probe, first, locks.hasWaited || !!task.isStarting);
-  if (prepared.result) return prepared.result;
+  const prepared = await prepare(task, probe, first, locks.hasWaited || !!task.isStarting);
+  return prepared.result ? prepared : { ...prepared, probe, plannedAtMs };
+}
 
+/** Waits for the repair limits and the drain. Plans again if the plan is outdated by then. Never rejects. */
+export async function prepareAlone(
+  task: Task,
+  planned: PlannedRepair,
+): Promise<PlannedRepair | NoRepair> {
+  const { pipeline: { clock }, run, check, locks } = task;
+  const { found, plan, probe, plannedAtMs } = planned;
   const beforeAction = () => run.beforeAction?.(check);
-  let held = await locks.begin(beforeAction);
-  const { plan, found: planned } = prepared;
+  const blocked = await locks.begin(beforeAction);
+  if (blocked !== undefined) return { result: endBlocked(task, found, blocked) };
   const isOld = clock.nowMs() - plannedAtMs > PLAN_MAX_AGE_MS &&
     plan?.operations.some((each) => !isProgram(each));
-  if (held === undefined && (isOld || plan?.needsNewLists)) {
-    prepared = plan?.needsNewLists
-      ? await planWithNewLists(task, probe, planned)
-      : await prepare(task, probe, planned, true);
-    if (prepared.result) return prepared.result;
-    // Planning again took time, so extend the lease.
-    held = await beforeAction();
-  }
-  if (held !== undefined) return endBlocked(task, prepared.found, held);
+  if (!isOld && !plan?.needsNewLists) return planned;
 
+  const again = plan?.needsNewLists
+    ? await planWithNewLists(task, probe, found)
+    : await prepare(task, probe, found, true);
+  if (again.result) return again;
+  // Planning again took time, so extend the lease.
+  const blockedNow = await beforeAction();
+  if (blockedNow !== undefined) return { result: endBlocked(task, again.found, blockedNow) };
+  return { ...again, probe, plannedAtMs: clock.nowMs() };
+}
+
+/**
+ * Runs the plan and the action. Resolves with the failure and the end of its action; with `undefined` if the next
+ * session must wait for that end. Never rejects.
+ */
+export async function actAlone(
+  task: Task,
+  { found, plan, probe }: PlannedRepair,
+): Promise<CheckResult | undefined> {
+  const { pipeline: { host }, check, locks, stopping } = task;
   // The probe may have released the slot while a file system was not responding.
   await locks.slot.take(stopping);
   const change = await beginAlone(task);
-  const action = await act(task, probe, prepared);
+  const action = await act(task, probe, { found, plan });
   if (action !== undefined) await endAlone(task, change, action);
   task.share?.[Symbol.dispose]();
   locks.endAction();
@@ -65,7 +95,7 @@ export async function changeAlone(
   if (rebootOptions(check) && await staysUpFor(host, check.actionTimeoutMs)) {
     locks.releaseHost();
   }
-  return action && await judge(task, probe, endAction(task, prepared.found, action));
+  return action && endAction(task, found, action);
 }
 
 /** Ends the change of a detached action that an earlier session has started. Never rejects. */

@@ -7,11 +7,11 @@ import { ignoreHostError } from "../../../base/errors.ts";
 import { findRepair } from "../../../checks/repairs/traits.ts";
 import type { Check, CheckResult } from "../../../model/check.ts";
 import type { ServiceStarts } from "../../../checks/probes/service_starts.ts";
-import type { Runner } from "../../../checks/runner/runner.ts";
+import type { ServiceReader } from "../../../checks/runner/service_reader.ts";
 
 /** The watch over the actions of one schedule. It reads the services at once, so create it before the first action. */
 export class ActionWatch {
-  readonly #runner: Pick<Runner, "listServiceStarts">;
+  readonly #services: Pick<ServiceReader, "listServiceStarts">;
   #restarted: Promise<string[]> | undefined;
   /** The checks whose only repair is their action, and that have run it. */
   readonly #acted = new Set<string>();
@@ -21,8 +21,8 @@ export class ActionWatch {
   /** The services before that action. */
   readonly before: Promise<ServiceStarts>;
 
-  constructor(runner: Pick<Runner, "listServiceStarts">, check: string) {
-    this.#runner = runner;
+  constructor(services: Pick<ServiceReader, "listServiceStarts">, check: string) {
+    this.#services = services;
     this.check = check;
     this.before = this.#read();
   }
@@ -69,6 +69,6 @@ export class ActionWatch {
   }
 
   async #read(units?: readonly string[]): Promise<ServiceStarts> {
-    return await ignoreHostError(this.#runner.listServiceStarts(units)) ?? new Map();
+    return await ignoreHostError(this.#services.listServiceStarts(units)) ?? new Map();
   }
 }

@@ -154,6 +154,7 @@ export class UnattendedGuard {
     const isObserver = observers.some(({ nodes }) => nodes.includes(self));
     const reporter = this.#parts.reporter();
     if (!isChanged && !isObserver && !reporter.hasOldSecret) return undefined;
+    reporter.advance({});
     const before = await reporter.report({});
     if (isChanging(before)) {
       if (!this.#hasFinished) this.#changingAtMs = clock.nowMs();
@@ -162,6 +163,7 @@ export class UnattendedGuard {
     }
     this.#hasFinished = true;
     await within(reporter.inspect({ id, isChanged, round }), INSPECTION_INTERVAL_MS, timers);
+    reporter.advance({});
     return await reporter.report({});
   }
 

@@ -43,7 +43,7 @@ export interface DeploymentHost extends Pick<Runtime, "clock" | "timers" | "rand
   >;
   readonly runner: Pick<
     Runner,
-    "run" | "readUnit" | "listServiceStarts" | "readPorts" | "readCrashLog" | "retained" | "upkeep"
+    "run" | "services" | "retained" | "upkeep"
   >;
   readonly members: Pick<SchedulerMembership, "self" | "isUp" | "asTarget" | "scheduling"> & {
     /** A member in any state. */

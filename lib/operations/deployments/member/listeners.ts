@@ -6,7 +6,7 @@ import { ignoreHostError } from "../../../base/errors.ts";
 import { unitName } from "../../../checks/probes/service_managers.ts";
 import type { UnitPorts } from "../../../checks/probes/sockets.ts";
 import { followingAction } from "../../../checks/repairs/traits.ts";
-import type { Runner } from "../../../checks/runner/runner.ts";
+import type { ServiceReader } from "../../../checks/runner/service_reader.ts";
 import type { StartingRepair } from "../../../checks/runner/types.ts";
 import type { ServicePorts } from "../undo/staged_changes.ts";
 
@@ -46,12 +46,12 @@ export function describeLostPorts(
 
 /** Compares services with their ports before the change. Each loss has its unit in place of a check. */
 export async function findLostPorts(
-  runner: Pick<Runner, "readPorts">,
+  reader: Pick<ServiceReader, "readPorts">,
   services: readonly ServicePorts[],
 ): Promise<{ check: string; reason: string }[]> {
   const found = [];
   for (const service of services) {
-    const now = await ignoreHostError(runner.readPorts(service.unit));
+    const now = await ignoreHostError(reader.readPorts(service.unit));
     const reason = now && describeLostPorts(service, now);
     if (reason !== undefined) found.push({ check: service.unit, reason });
   }

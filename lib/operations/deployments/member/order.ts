@@ -87,6 +87,7 @@ export class StepOrder {
   }
 
   #hasHadTurn(schedule: Schedule): boolean {
+    this.#runs.ensureRun(schedule.name);
     const state = this.#runs.readPhase(schedule);
     if (state.phase !== "finished") return false;
     const { held, results } = state.ran;
@@ -161,6 +162,7 @@ export class StepOrder {
       (catalog.get(name)?.versions.stage?.deployment === id && !schedule?.isStaged);
     if (isInTransit) return this.#host.store.silentForMs(id) < TRANSIT_MS;
     if (!schedule || !runsAtOnce(schedule.definition) || schedule.control.paused) return false;
+    this.#runs.ensureRun(schedule.name);
     const state = this.#runs.readPhase(schedule);
     if (state.phase !== "finished") return true;
     // A repair that has failed all along must not keep the member from its other schedules.

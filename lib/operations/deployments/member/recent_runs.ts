@@ -145,12 +145,16 @@ export class RecentRuns {
     this.of(name).forgetRepairs();
   }
 
-  /** How far a schedule is. After a restart of the daemon, this starts the run that answers that. */
-  readPhase({ name, version }: Schedule): RunPhase {
+  /** Starts a run of a schedule unless one has been due since the daemon's start. Its phase depends on that. */
+  ensureRun(name: string): void {
     const memory = this.of(name);
-    const { last: ran, repairing: [repairing] } = memory;
     if (!memory.isStarted) this.#host.schedules.runSoon(name);
     memory.isStarted = true;
+  }
+
+  /** How far a schedule is. After a restart of the daemon, that is `running` until `ensureRun` has had its effect. */
+  readPhase({ name, version }: Schedule): RunPhase {
+    const { last: ran, repairing: [repairing] } = this.of(name);
     if (repairing !== undefined) {
       return { phase: "running", activity: `it repairs check ${repairing}` };
     }

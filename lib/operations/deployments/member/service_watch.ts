@@ -110,7 +110,7 @@ export class ServiceWatch {
         checks: fill(checks),
         secretVersions: secrets,
       };
-      return await runner.readCrashLog(run, {
+      return await runner.services.readCrashLog(run, {
         check: check.name,
         unit: state.unit,
         sinceMs: this.#sinceMs,
@@ -121,7 +121,9 @@ export class ServiceWatch {
 
   async #readUnit(check: Check): Promise<UnitState | undefined> {
     const { name, mustRun } = findServiceTraits(check) ?? {};
-    const unit = mustRun ? await ignoreHostError(this.#host.runner.readUnit(name!)) : undefined;
+    const unit = mustRun
+      ? await ignoreHostError(this.#host.runner.services.readUnit(name!))
+      : undefined;
     return unit?.isOneshot ? undefined : unit;
   }
 

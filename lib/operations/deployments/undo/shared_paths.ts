@@ -54,6 +54,7 @@ export async function awaitSharers(
       if (schedule === undefined) return undefined;
       if (schedule.control.paused) return "it is paused";
       if (!runsAtOnce(schedule.definition)) return "it runs only at its own times";
+      runs.ensureRun(schedule.name);
       const state = runs.readPhase(schedule);
       if (state.phase === "finished" && state.ran.atMs >= atMs) {
         const { held, results } = state.ran;

@@ -158,7 +158,7 @@ export class StageUndo {
   async #savePorts(log: UndoLog, unit: string): Promise<void> {
     const isKnown = () => log.head.listeners?.some((each) => each.unit === unit);
     if (isKnown()) return;
-    const found = await ignoreHostError(this.#host.runner.readPorts(unit));
+    const found = await ignoreHostError(this.#host.runner.services.readPorts(unit));
     if (found === undefined || isKnown()) return;
     await log.move({ listeners: [...log.head.listeners ?? [], { unit, ports: found.own }] });
   }
@@ -290,7 +290,9 @@ export class StageUndo {
       const schedule = schedules.findActive(name);
       if (!runsOld || schedule === undefined) return false;
       const hasRun = this.#runs.of(name).count > count;
-      return !hasRun || this.#runs.readPhase(schedule).phase !== "finished";
+      if (!hasRun) return true;
+      this.#runs.ensureRun(schedule.name);
+      return this.#runs.readPhase(schedule).phase !== "finished";
     };
     while (isRunning() && clock.nowMs() < deadlineMs) await sleep(this.#host, POLL_MS);
   }

@@ -1,6 +1,6 @@
 /** What `deploy` does about checks and members that cannot verify a change. */
 import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
-import { Inspector } from "../../../../lib/operations/deployments/member/inspector.ts";
+import { Reporter } from "../../../../lib/operations/deployments/member/reporter.ts";
 import { check, repaired } from "../../simulator/daemons.ts";
 import { managed, startLab } from "./deploy_lab.ts";
 
@@ -42,12 +42,12 @@ Deno.test("a member that does not count its old failures is not taken for a heal
   await lab.world.pass(5_000);
 
   // The member with both failures reports no number.
-  const { countExcused } = Inspector.prototype;
+  const { report } = Reporter.prototype;
   using cleanup = new DisposableStack();
-  cleanup.defer(() => Object.assign(Inspector.prototype, { countExcused }));
-  Inspector.prototype.countExcused = function () {
-    const count = countExcused.call(this);
-    return count === 2 ? undefined : count;
+  cleanup.defer(() => Object.assign(Reporter.prototype, { report }));
+  Reporter.prototype.report = async function (query) {
+    const whole = await report.call(this, query);
+    return whole.oldFailureCount === 2 ? { ...whole, oldFailureCount: undefined } : whole;
   };
   assertEquals(listStages(await deploy(lab, "two")), [first, last, second]);
 });

@@ -1,0 +1,170 @@
+/**
+ * Reads how far a member is with one schedule: collects the facts for `judgeProgress`, and words its state for a
+ * report. It changes nothing.
+ * @module
+ */
+import { formatDuration } from "../../../base/duration.ts";
+import { countsLines, type ScheduleRan } from "../../../model/views/schedule_model.ts";
+import { describeStageFailure } from "../../../model/views/stage_failure.ts";
+import { isUnderWay, type StoredDrain } from "../../drains/states.ts";
+import type { Schedule } from "../../schedules/catalog.ts";
+import { explainRepair } from "../cause.ts";
+import type { NewFailure, ScheduleProgress } from "../report.ts";
+import type { Inspector } from "./inspector.ts";
+import { judgeProgress, type ProgressFacts, type ProgressState } from "./progress_state.ts";
+import type { RunMemory, RunPhase } from "./recent_runs.ts";
+
+const DRAINING = "it is drained, and lets the load balancer notice that (-drain)";
+const STAYS_DRAINED = "the member stays drained";
+
+/** The part of a `ScheduleProgress` that follows from the state. */
+export type RunOutcome = Pick<ScheduleProgress, "phase" | "activity" | "isLastServer" | "failures">;
+
+/** What a member has seen of one schedule. */
+export interface RunEvidence {
+  readonly schedule: Schedule;
+  readonly run: RunPhase;
+  readonly repairs: RunMemory["repairs"];
+  readonly drain: StoredDrain | undefined;
+  /** As in `ServiceWatch`. Absent until the version has passed. */
+  readonly relapses: ReadonlyMap<string, string> | undefined;
+  /** Leaves out the failures that do not count, such as old and ignored ones. */
+  readonly baseline: Pick<Inspector, "judge" | "hasFailedBefore" | "listFixed">;
+}
+
+/** The failures that count in a finished run. */
+interface RunFailures {
+  /** All of them, if one is of a kind that no further run can end. */
+  readonly final: readonly NewFailure[];
+  /** Those that an inspection must confirm. */
+  readonly unconfirmed: readonly NewFailure[];
+  readonly isSilenced: boolean;
+}
+
+const NO_FAILURES: RunFailures = { final: [], unconfirmed: [], isSilenced: false };
+
+/** The state of a member's work on a schedule, and what its report says of that. */
+export function readOutcome(evidence: RunEvidence): { state: ProgressState; outcome: RunOutcome } {
+  const { run } = evidence;
+  const failures = run.phase === "finished" ? divideFailures(evidence, run.ran) : NO_FAILURES;
+  const relapses = listRelapses(evidence);
+  const state = judgeProgress(readFacts(evidence, failures, relapses));
+  return { state, outcome: describeState(state, evidence, failures, relapses) };
+}
+
+function readFacts(
+  { schedule, run, repairs, drain, relapses: watched }: RunEvidence,
+  { final, unconfirmed, isSilenced }: RunFailures,
+  relapses: readonly NewFailure[],
+): ProgressFacts {
+  return {
+    run: classifyRun(run),
+    isRolledBack: !!schedule.isWithdrawn,
+    isPaused: !!schedule.control.paused,
+    isDraining: drain?.state === "draining",
+    awaitsHealth: schedule.definition.guard !== undefined && isUnderWay(drain),
+    hasFailedDrain: drain?.state === "failed" && repairs.size > 0,
+    hasPassed: watched !== undefined,
+    hasRelapse: relapses.length > 0,
+    hasFinalFailure: final.length > 0,
+    isSilenced,
+    hasUnconfirmedFailure: unconfirmed.length > 0,
+    hasBrokenService: unconfirmed.some((it) => it.isOfOwnService && !it.isNew && !it.isFlaky),
+  };
+}
+
+function classifyRun(run: RunPhase): ProgressFacts["run"] {
+  if (run.phase === "finished") return "finished";
+  if (run.phase === "waiting") return run.isLastServer ? "busy" : "queued";
+  return run.activity === undefined ? "idle" : "busy";
+}
+
+function describeState(
+  state: ProgressState,
+  evidence: RunEvidence,
+  { final, unconfirmed }: RunFailures,
+  relapses: readonly NewFailure[],
+): RunOutcome {
+  switch (state) {
+    case "paused":
+      return { phase: "blocked", failures: relapses };
+    case "draining":
+      return { phase: evidence.run.phase, activity: DRAINING, failures: relapses };
+    case "unfinished":
+      return { ...evidence.run, failures: relapses };
+    case "silenced":
+      return { phase: "blocked", failures: final };
+    case "failed":
+      return { phase: "finished", failures: final };
+    case "relapsed":
+      return { phase: "finished", failures: relapses };
+    case "recovering":
+      return { phase: "running", activity: describeRecovery(evidence, unconfirmed), failures: [] };
+    case "stays drained":
+      return { phase: "finished", failures: [describeFailedDrain(evidence)] };
+    case "passed":
+      return { phase: "finished", failures: [] };
+  }
+}
+
+function listRelapses({ schedule, relapses, baseline }: RunEvidence): NewFailure[] {
+  const results = Array.from(
+    relapses ?? [],
+    ([check, reason]) => ({ check, outcome: { status: "fail", reason } as const }),
+  );
+  return baseline.judge(schedule, results, { hasRepaired: true });
+}
+
+function divideFailures(
+  { schedule, repairs, baseline }: RunEvidence,
+  { results, held }: ScheduleRan,
+): RunFailures {
+  const blocks = new Map(held.map(({ check, why }) => [check, why]));
+  const checks = new Map(schedule.definition.checks.map((check) => [check.name, check]));
+  const isSilenced = ({ check }: { check: string }) => blocks.get(check) === "silence";
+  const tried = results.filter((it) =>
+    !isSilenced(it) || !baseline.hasFailedBefore(schedule, it.check)
+  );
+  const described = tried.map((result) => {
+    const { check, outcome } = result;
+    return {
+      check,
+      outcome,
+      details: describeStageFailure(result, blocks.has(check), repairs.get(check)),
+      evidence: explainRepair(result, repairs.get(check)),
+      isRejected: result.isUndone || (checks.get(check)?.isFollowed && !blocks.has(check)),
+    };
+  });
+  const judge = (some: typeof described) =>
+    baseline.judge(schedule, some, { hasRepaired: !schedule.isWithdrawn });
+  // A repair that was skipped will not come, and a log check has consumed its lines.
+  const isFinal = ({ check }: { check: string }) =>
+    checks.get(check)?.action !== undefined || countsLines(checks.get(check));
+  const final = judge(described.filter(isFinal));
+  return {
+    final: final.length > 0 ? judge(described) : [],
+    unconfirmed: judge(described.filter((it) => !isFinal(it))),
+    isSilenced: final.some(isSilenced),
+  };
+}
+
+function describeRecovery({ schedule }: RunEvidence, [failure]: readonly NewFailure[]): string {
+  const guard = schedule.definition.guard!;
+  const timeout = formatDuration(guard.timeoutMs);
+  const why = failure
+    ? `while check ${failure.check} fails: ${failure.reason}`
+    : `until schedule ${guard.schedule} passes`;
+  return `it stays drained for up to ${timeout} (-healthy-timeout) ${why}`;
+}
+
+/** The failure is that of the last repair, whichever schedule `-healthy` names. */
+function describeFailedDrain({ schedule, repairs, drain, baseline }: RunEvidence): NewFailure {
+  return {
+    schedule: schedule.name,
+    check: [...repairs.keys()].at(-1)!,
+    reason: `${STAYS_DRAINED}: ${drain?.failure}`,
+    summary: STAYS_DRAINED,
+    // The old version would not return a fixed member to service either.
+    isNew: baseline.listFixed(schedule.name).length > 0,
+  };
+}
