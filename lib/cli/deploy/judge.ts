@@ -29,7 +29,7 @@ import { INSPECTION_INTERVAL_MS } from "../../operations/deployments/member/roun
 import { pause, within } from "../../base/platform/on_abort.ts";
 import type { ChecksByMember } from "./canary.ts";
 import { DeployNotices } from "./notices.ts";
-import { findSecretSpan } from "../../operations/deployments/judge/open_failures.ts";
+import { findSecretSpan } from "../../operations/deployments/judge/failure_spans.ts";
 import { hasPartialOutage } from "../../operations/deployments/judge/outage.ts";
 import { type OpenFailure, spansStep } from "../../operations/deployments/open_failure.ts";
 import { isStopped, mayBreakAbsent } from "../../operations/deployments/record.ts";

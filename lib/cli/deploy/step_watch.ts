@@ -5,7 +5,7 @@
  * @module
  */
 import { printable } from "../../base/printable.ts";
-import { findSecretSpan } from "../../operations/deployments/judge/open_failures.ts";
+import { findSecretSpan } from "../../operations/deployments/judge/failure_spans.ts";
 import type { Plan } from "../commands/schedules/schedule_plan.ts";
 import type { FailingMembers, StepFacts } from "./failing_members.ts";
 import type { JudgedStage, PassedStage } from "./judge.ts";

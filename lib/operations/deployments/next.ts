@@ -6,11 +6,12 @@
  * The decision then has four parts, each with its file in `judge/`:
  * 1. Which reports can be judged (`member_states.ts`), and what they say (`findings.ts`).
  * 2. Which failures a later step may end (`open_failures.ts`).
- * 3. Which failures count (`verdict.ts`).
+ * 3. Which failures count (`verdict.ts`), and which reports an abort must wait for (`abort_delay.ts`).
  * 4. If one does, which members must keep their version (`fixed_members.ts`).
  * @module
  */
 import { describeAbsence } from "./absences.ts";
+import { findAbortDelay } from "./judge/abort_delay.ts";
 import { hasVersion, listFailures, listWarnings, weigh } from "./judge/findings.ts";
 import {
   findMissingEvidence,
@@ -19,7 +20,7 @@ import {
   type ReportState,
 } from "./judge/member_states.ts";
 import { findFixedMembers } from "./judge/fixed_members.ts";
-import { finishesFirst, listPossibleFixes, trackOpenFailures } from "./judge/open_failures.ts";
+import { finishesFirst, trackOpenFailures } from "./judge/open_failures.ts";
 import type {
   DeployDecision,
   DeployFailure,
@@ -57,7 +58,7 @@ export function next(recorded: Deployment, situation: Situation): DeployDecision
   const mayRecover = round !== undefined && lost.length === 0 &&
     counting.every((failure) => selectOpen(deployment, failure).length > 0);
   const isFinal = counting.length > 0 &&
-    !awaited.some((it) => mayRecover || mayChangeVerdict(it, counting, deployment, situation));
+    !awaited.some((it) => mayRecover || findAbortDelay(it, counting, deployment, situation));
   if (lost.length > 0 || isFinal) {
     const losses = lost.map((member) => (
       { ...describe(member), ...!member.report && { summary: describeAbsence(member) } }
@@ -104,32 +105,6 @@ export function next(recorded: Deployment, situation: Situation): DeployDecision
     unfixed: (verdicts.unfixed ?? []).filter(isInFile).map(withoutMember),
     open: deployment.open,
   };
-}
-
-/** Whether an abort for the `counting` failures must wait for the report of a member. */
-function mayChangeVerdict(
-  { node, report, absenceReason, isUp, part }: Participant,
-  counting: readonly ReportedFailure[],
-  deployment: Deployment,
-  situation: Situation,
-): boolean {
-  const { steps } = deployment;
-  const { step, round, broken, later = [] } = situation;
-  const running = report?.unfinished?.round === round ? report?.unfinished?.schedules : undefined;
-  // The record must have all the damage, so that a retry knows it.
-  if (situation.ends === "rollback") {
-    return isUp && !!running?.some((it) => isJudged(deployment, it));
-  }
-  const isFailing = counting.some((failure) => failure.node === node);
-  // It may turn out to be fixed.
-  if (part === "stage" && report && broken?.has(node) && !isFailing) return true;
-  if (counting.some(({ schedule }) => schedule === steps[step]?.schedule)) return false;
-  // The others may fail because it is being changed, or is out of service.
-  if (round === undefined || (absenceReason !== undefined && part !== "observer")) return true;
-  if (!isUp) return false;
-  // It may report a failure that a later step can end.
-  if (listPossibleFixes(deployment, situation).some((it) => it.repaired.has(node))) return true;
-  return later.some(({ index }) => running?.includes(steps[index]!.schedule) ?? true);
 }
 
 /** The earlier steps that may have caused a failure. */
