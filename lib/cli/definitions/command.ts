@@ -91,7 +91,7 @@ export interface Step {
 export interface Command extends CommandText {
   /** For the overview of `gcheck help`: at most 24 characters. */
   readonly brief: string;
-  /** The description for `gcheck help COMMAND` and for the reference, in the markup of `config/help.ts`. */
+  /** The description for `gcheck help COMMAND` and for the reference, in the markup of `base/flags/help.ts`. */
   readonly details: string;
   readonly exitCodes?: ExitCodes;
   /** Example command lines, without the word `gcheck`. There is at least one, and one for each subcommand. */

@@ -62,24 +62,24 @@ export interface BatchRunsOptions {
   /** The nodes that sent the batches, as checks see them. */
   readonly origins: { of(batch: Batch): OriginView };
   readonly runner: Pick<Runner, "run" | "resume">;
-  /** Orders the batches that change this host. Default: each starts at once. */
-  readonly queue?: Pick<BatchQueue, "enter" | "resume" | "isClosed" | "status">;
+  /** Orders the batches that change this host. */
+  readonly queue: Pick<BatchQueue, "enter" | "resume" | "isClosed" | "status">;
   /** Time since the issue of a batch; `undefined` if it has expired. */
-  readonly ageMs?: (batchId: BatchId) => number | undefined;
-  /** The clock of those ages, which includes suspends. Default: `clock`. */
-  readonly ageClock?: Clock;
-  /** Corrects those ages. Default: they are exact. */
-  readonly ages?: Pick<OriginAges, "findErrorMs">;
-  /** Decides whether a batch from before this session may run. By default, all of them run. */
-  readonly earlier?: Pick<EarlierBatches, "findRefusal">;
-  /** Default: no origin is forgotten. */
-  readonly orphans?: Pick<OrphanedRollouts, "cancelIfOrphaned">;
+  readonly ageMs: (batchId: BatchId) => number | undefined;
+  /** The clock of those ages, which includes suspends. */
+  readonly ageClock: Clock;
+  /** Corrects those ages. */
+  readonly ages: Pick<OriginAges, "findErrorMs">;
+  /** Decides whether a batch from before this session may run. */
+  readonly earlier: Pick<EarlierBatches, "findRefusal">;
+  /** Cancels the stages of origins that are forgotten. */
+  readonly orphans: Pick<OrphanedRollouts, "cancelIfOrphaned">;
   /** Runs the batches that have a guard. */
   readonly guarded: Pick<GuardedRuns, "run" | "resume">;
-  /** The silences that block repairs on this node now, for the notes of reports. Default: none. */
-  readonly silences?: () => readonly SilenceInfo[];
-  /** The values of this node that are filled into checks. Default: none. */
-  readonly values?: () => NodeValues;
+  /** The silences that block repairs on this node now, for the notes of reports. */
+  readonly silences: () => readonly SilenceInfo[];
+  /** The values of this node that are filled into checks. */
+  readonly values: () => NodeValues;
   /** The records of detached actions; absent without a state directory. */
   readonly detached?: Pick<DetachedActions, "remove" | "keepOnly"> | undefined;
   /** Runs key operations on this node's keyring. */
@@ -92,13 +92,13 @@ export interface BatchRunsOptions {
   readonly store: Pick<BatchStore, "keep">;
   /** Passes a report of this node to dissemination. */
   readonly report: (batchId: BatchId, report: LocalReport) => void;
-  /** Reports this node's current phase to the origin of a roll-out. By default, phases are not reported. */
-  readonly enterPhase?: (batch: Batch, phase: Phase) => void;
+  /** Reports this node's current phase to the origin of a roll-out. */
+  readonly enterPhase: (batch: Batch, phase: Phase) => void;
   readonly clock: Clock;
   readonly timers: Timers;
 }
 
-/** Resolves with the outcome of a batch that must not run. Undefined if there is no doubt that it may run. */
+/** Resolves with the outcome of a batch that must not run. Undefined if it is known that it may run. */
 type PendingRefusal = ReturnType<EarlierBatches["findRefusal"]>;
 
 /** Makes the report on a batch; `undefined` if it is left to the next session of the daemon. */
@@ -134,7 +134,7 @@ export class BatchRuns {
     this.#starts = new RunStarts(options.store);
     const { events } = options;
     events.on("batch_released", ({ batch, cancelled }) => {
-      const isCancelled = cancelled || options.orphans?.cancelIfOrphaned(batch) === true;
+      const isCancelled = cancelled || options.orphans.cancelIfOrphaned(batch);
       this.begin(batch, readBody(batch.body), isCancelled);
     });
     events.on("batch_cancelled", ({ batchId }) => this.#stop(batchId, "the batch was cancelled"));
@@ -149,7 +149,7 @@ export class BatchRuns {
 
   /** Runs a batch that targets this node. If it was cancelled already, its checks are reported as skipped. */
   begin(batch: Batch, body: ReadBody, cancelled: boolean): void {
-    const refusal = this.#options.earlier?.findRefusal(batch, body);
+    const refusal = this.#options.earlier.findRefusal(batch, body);
     const reportStart = () => this.#options.report(batch.id, { state: "running" });
     // Report the start only after the origin has answered, or it would mistake this report for an earlier
     // session's.
@@ -195,7 +195,7 @@ export class BatchRuns {
           ? Promise.resolve(uniformReport(body, { status: "skipped", reason: EXPIRED }))
           : this.#executeInOrder(batch, body, signal, {
             wasQueued: true,
-            refusal: this.#options.earlier?.findRefusal(batch, body, { wasQueued: true }),
+            refusal: this.#options.earlier.findRefusal(batch, body, { wasQueued: true }),
           });
       this.#options.report(batch.id, { state: "running" });
       this.#track(batch, body, batches.isCancelled(batch.id), work);
@@ -260,7 +260,7 @@ export class BatchRuns {
     const { id: batchId } = batch;
     const startedMs = clock.nowMs();
     const worked = await work();
-    const found = worked && withSilenceNotes(worked, body, this.#options.silences?.() ?? []);
+    const found = worked && withSilenceNotes(worked, body, this.#options.silences());
     const durationMs = Math.round(clock.nowMs() - startedMs);
     if (found === undefined) {
       // An action that is not detached may take the host down, too.
@@ -300,11 +300,11 @@ export class BatchRuns {
     { wasQueued = false, refusal }: { wasQueued?: boolean; refusal: PendingRefusal },
   ): Promise<Report | undefined> {
     const { events, queue } = this.#options;
-    if (queue === undefined || !changesHost(body)) {
+    if (!changesHost(body)) {
       using gate = this.#makeGate(batch, body, { signal, refusal });
       const outcome = refusal && await refusal;
       if (outcome !== undefined) return uniformReport(body, outcome);
-      const isEarly = body.type === "checks" && !!queue?.status().waiting;
+      const isEarly = body.type === "checks" && queue.status().waiting > 0;
       const report = await this.#execute(batch, body, { signal, gate });
       return withNotes(report, isEarly && report && !reportPassed(report) ? [RAN_EARLY] : []);
     }
@@ -339,9 +339,9 @@ export class BatchRuns {
   /** Whether the stop of this node has cut a batch short that the next session can still run. */
   #isLeftToNextSession(batch: Batch, report: Report | undefined, signal: AbortSignal): boolean {
     const { ageMs, detached, queue } = this.#options;
-    if (!queue?.isClosed || report?.type !== "checks") return false;
+    if (!queue.isClosed || report?.type !== "checks") return false;
     const hasStateDirectory = detached !== undefined;
-    const isOver = ageMs?.(batch.id) === undefined ||
+    const isOver = ageMs(batch.id) === undefined ||
       (signal.aborted && signal.reason !== STOPPING);
     return hasStateDirectory && !isOver && report.results.some(isLeftUndone);
   }
@@ -351,13 +351,13 @@ export class BatchRuns {
     body: ReadBody,
     { signal, refusal, start }: { signal: AbortSignal; refusal: PendingRefusal; start?: RunStart },
   ): Gate {
-    const { ageMs, ages, clock, ageClock = clock, timers } = this.#options;
+    const { ageMs, ages, ageClock, timers } = this.#options;
     const checks = body.type === "checks" ? body.checks : [];
     const report = (what: string | undefined, behind?: RunName) => {
       const blocker = behind?.id === undefined ? undefined : this.#runs.get(behind.id);
       this.#awayReports(batch.id).batchWaits(checks, what, blocker?.nameSubject());
     };
-    const limit = ageMs && changesHost(body) ? limitWaits(batch, ageMs(batch.id) ?? 0) : undefined;
+    const limit = changesHost(body) ? limitWaits(batch, ageMs(batch.id) ?? 0) : undefined;
     return new Gate({
       clock: ageClock,
       timers,
@@ -365,7 +365,7 @@ export class BatchRuns {
       signal,
       expire: () => this.#stop(batch.id, EXPIRED),
       onBlocked: start?.markWaiting,
-      findAgeErrorMs: ages && hasChosenExpiry(batch) ? () => ages.findErrorMs(batch) : undefined,
+      findAgeErrorMs: hasChosenExpiry(batch) ? () => ages.findErrorMs(batch) : undefined,
       // As in `begin`, nothing is reported before the origin has answered.
       onWait: (...wait) => refusal ? void refusal.then(() => report(...wait)) : report(...wait),
     });
@@ -438,7 +438,7 @@ export class BatchRuns {
   }
 
   async #resumeInOrder(run: ResumableRun, body: ReadBody, signal: AbortSignal): ReturnType<Work> {
-    using _entry = this.#options.queue?.resume(run.batch);
+    using _entry = this.#options.queue.resume(run.batch);
     const work = () => this.#resumeChecks(run, signal);
     if (body.type !== "checks" || body.guard === undefined) return await work();
     const { checks, guard } = body;
@@ -448,7 +448,7 @@ export class BatchRuns {
 
   #guardedPart(batch: Batch): Pick<GuardedRun, "id" | "target" | "enter"> {
     const { id, target } = batch;
-    return { id, target, enter: (phase) => this.#options.enterPhase?.(batch, phase) };
+    return { id, target, enter: (phase) => this.#options.enterPhase(batch, phase) };
   }
 
   async #resumeChecks(run: ResumableRun, signal: AbortSignal): Promise<Report | undefined> {
@@ -477,13 +477,13 @@ export class BatchRuns {
   }
 
   #filled(checks: readonly Check[]): readonly Check[] {
-    return fillChecks(checks, this.#options.values?.() ?? {});
+    return fillChecks(checks, this.#options.values());
   }
 
   #contextOf(batch: Batch, signal: AbortSignal): RunContext {
     const { ageMs, clock, enterPhase, isOwn, origins, store, trust } = this.#options;
     const actionStarting = async (check: Check, found: CheckResult) => {
-      if (batch.held) enterPhase?.(batch, isPlainReboot(check) ? "rebooting" : "changing");
+      if (batch.held) enterPhase(batch, isPlainReboot(check) ? "rebooting" : "changing");
       const outlives = isDetached(check) && this.#options.detached !== undefined;
       if (outlives) await this.#announceAbsence(batch.id, [check]);
       const detached = (outlives || !!check.recheckMs) && { detached: found };
@@ -520,7 +520,7 @@ export class BatchRuns {
       origin: origins.of(batch),
       sentAtMs: batch.issuedAtMs,
       rank: rankOf(batch),
-      sentAtLocalMs: clock.nowMs() - (ageMs?.(batch.id) ?? Infinity) - delayMs,
+      sentAtLocalMs: clock.nowMs() - (ageMs(batch.id) ?? Infinity) - delayMs,
       journal,
       onWait: (check, what) => this.#awayReports(batch.id).waits(check, what),
       signal,

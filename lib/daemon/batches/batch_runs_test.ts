@@ -2,6 +2,7 @@ import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/
 import { checkBatch, checkNamed, testId } from "../../../tests/support/samples/batches.ts";
 import { HeldJournal } from "../../../tests/support/fakes/held_journal.ts";
 import { Disk } from "../../../tests/support/fakes/journal_disk.ts";
+import { makeLoneParts } from "../../../tests/support/fakes/lone_batches.ts";
 import { settle, VirtualTime } from "../../../tests/support/fakes/virtual_time.ts";
 import { encodeBody, readBody } from "../../model/body.ts";
 import type { CheckResult } from "../../model/check.ts";
@@ -35,6 +36,7 @@ function bench(options: Partial<Pick<BatchRunsOptions, "store" | "trust">> = {})
   const operations: [KeyOperation, BatchId][] = [];
   const events: DaemonEvents = new EventBus();
   const batches = new BatchRuns({
+    ...makeLoneParts(time),
     origins: { of: ({ origin: { name } }) => ({ name, clockOffset: () => Promise.reject() }) },
     events,
     isOwn: () => false,

@@ -4,6 +4,7 @@ import { checkNamed, testId } from "../../../tests/support/samples/batches.ts";
 import { FakeDetached } from "../../../tests/support/fakes/fake_detached.ts";
 import { FakeHost } from "../../../tests/support/fakes/fake_host.ts";
 import { Disk, hourBatch } from "../../../tests/support/fakes/journal_disk.ts";
+import { makeLoneParts } from "../../../tests/support/fakes/lone_batches.ts";
 import { settle } from "../../../tests/support/fakes/virtual_time.ts";
 import { readBody } from "../../model/body.ts";
 import { decodeReport } from "../../model/report.ts";
@@ -38,6 +39,7 @@ function session(disk: Disk, detached: FakeDetached) {
   const runner = new Runner({ host, clock: time, timers: time, maxParallel: 10, detached });
   const events: DaemonEvents = new EventBus();
   const runs = new BatchRuns({
+    ...makeLoneParts(time),
     origins: { of: ({ origin: { name } }) => ({ name, clockOffset: () => Promise.reject() }) },
     events,
     isOwn: () => false,

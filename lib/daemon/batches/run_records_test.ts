@@ -3,6 +3,7 @@ import { assert, assertEquals } from "@std/assert";
 import { checkBatch, checkNamed, testId } from "../../../tests/support/samples/batches.ts";
 import { FakeHost } from "../../../tests/support/fakes/fake_host.ts";
 import { HeldJournal } from "../../../tests/support/fakes/held_journal.ts";
+import { makeLoneParts } from "../../../tests/support/fakes/lone_batches.ts";
 import { settle, VirtualTime } from "../../../tests/support/fakes/virtual_time.ts";
 import { encodeBody, readBody } from "../../model/body.ts";
 import type { ActionEnd } from "../../model/check.ts";
@@ -36,6 +37,7 @@ function bench() {
   const reports: LocalReport[] = [];
   const events: DaemonEvents = new EventBus();
   const runs = new BatchRuns({
+    ...makeLoneParts(time),
     origins: { of: ({ origin: { name } }) => ({ name, clockOffset: () => Promise.reject() }) },
     events,
     isOwn: () => false,

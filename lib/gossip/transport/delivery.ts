@@ -1,6 +1,9 @@
 /**
  * Delivers a message until it is acknowledged: one retry loop with exponential back-off, for every
  * message that must arrive although the link may give up, or the receiver may restart.
+ *
+ * With `failedDelayMs: 1_000` and `maxDelayMs: 10_000`, attempts that the link gives up are repeated after
+ * 1, 2, 4, 8, 10, 10, … seconds, each with a jitter of 25 %.
  * @module
  */
 import { backoffMs } from "../../base/platform/backoff.ts";

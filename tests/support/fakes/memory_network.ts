@@ -1,6 +1,6 @@
 /**
  * TCP in memory, without time: streams are ordered and have bounded buffers, so that writers wait for
- * readers. `world_network.ts` has UDP as well, delays and losses.
+ * readers. `tests/sim/simulator/network.ts` has UDP as well, delays and losses.
  * @module
  */
 import { formatAddress } from "../../../lib/base/address.ts";
