@@ -44,7 +44,8 @@ export interface MeasuredCheck {
 
 interface ValueEntry {
   readonly series: TimeSeries;
-  thresholds: readonly ValueThreshold[];
+  /** For `readThresholds`. One short string takes less memory than the parsed thresholds. */
+  ranges: string;
   /** Whether the last run has measured it. */
   isCurrent: boolean;
 }
@@ -59,6 +60,12 @@ interface CheckEntry {
 /** A key for a value. Unlike a label, it is no slice of the performance data, which it would keep in memory. */
 export function encodeValueName({ label, unit }: ValueName): string {
   return JSON.stringify([label, unit]);
+}
+
+/** Parses the JSON of a unit's factor, a warning range and a critical range. An absent range is `null`. */
+function readThresholds(ranges: string): ValueThreshold[] {
+  const [factor, warning, critical] = JSON.parse(ranges) as [number, string | null, string | null];
+  return parseThresholds({ label: "", warning: warning ?? "", critical: critical ?? "" }, factor);
 }
 
 /** The measured values of this node since the start of its daemon. */
@@ -94,11 +101,9 @@ export class ValueStore {
       if (value === undefined || measured.has(value)) continue;
       const followsGap = !value.isCurrent || nowMs - value.series.latestMs > gapMs;
       value.series.add(nowMs, number, { followsGap });
-      // Replacing equal thresholds in each run would fill the old generation of the heap with garbage.
-      const thresholds = parseThresholds(item, factor);
-      if (JSON.stringify(thresholds) !== JSON.stringify(value.thresholds)) {
-        value.thresholds = thresholds;
-      }
+      // Replacing equal ranges in each run would fill the old generation of the heap with garbage.
+      const ranges = JSON.stringify([factor, item.warning, item.critical]);
+      if (ranges !== value.ranges) value.ranges = ranges;
       value.isCurrent = true;
       measured.add(value);
     }
@@ -125,9 +130,10 @@ export class ValueStore {
     const nowMs = this.#readClock();
     const values = [...entry.values]
       .filter(([, { series }]) => nowMs - series.latestMs <= RETENTION_MS)
-      .map(([key, { series, thresholds, isCurrent }]): StoredValue => {
+      .map(([key, { series, ranges, isCurrent }]): StoredValue => {
         const [label, unit] = JSON.parse(key) as [string, string];
         const latest = isCurrent ? series.latest : undefined;
+        const thresholds = readThresholds(ranges);
         return { label, unit, latest, thresholds, listSegments: () => series.listSegments(nowMs) };
       });
     return { status: entry.status, values, isFull: entry.isFull };
@@ -152,7 +158,7 @@ export class ValueStore {
     if (Math.max(utf8Length(name.label), utf8Length(name.unit)) > LABEL_MAX_BYTES) return undefined;
     if (this.#size === VALUES_MAX) this.#evict();
     if (this.#size === VALUES_MAX) return undefined;
-    const added = { series: new TimeSeries(), thresholds: [], isCurrent: false };
+    const added = { series: new TimeSeries(), ranges: "", isCurrent: false };
     values.set(key, added);
     this.#size++;
     return added;
