@@ -1,5 +1,6 @@
 /**
- * Marks the errors that only a newer release gives for a check that has passed (see `corrections.ts`).
+ * Keeps an upgrade from turning a passing check into an error, as when a new release cannot read a file that the
+ * old one ignored. Such an error gets `correctedIn`, by which `corrections.ts` may reduce it to a warning.
  * @module
  */
 import { HostError } from "../base/errors.ts";
@@ -8,8 +9,9 @@ import { errorOutcome } from "./outcomes.ts";
 import type { ProbeOutcome } from "./probe_context.ts";
 
 /**
- * Turns the error of a probe into an outcome with `correctedIn`, if `findRelease` names a release before which the
- * check passed. Otherwise it rejects with that error.
+ * Handles an error that a probe has thrown. `findRelease` resolves with the release that introduced the error, if
+ * the check passed before it. The result is then an `error` outcome with `correctedIn`. In all other cases, and
+ * for anything but a `HostError`, the error is thrown again.
  */
 export async function markNewError(
   error: unknown,

@@ -1,6 +1,7 @@
 /**
  * Compares a whole file with its desired content, mode and owner, and plans the write. `file_equals` and
- * `copy` share this.
+ * `copy` share this. `probeFile` compares, and `planFile` turns its result into the write. Small content is
+ * compared byte by byte, and an artifact by the digests of its chunks.
  * @module
  */
 import { HostError } from "../../base/errors.ts";
@@ -66,7 +67,8 @@ export async function probeFile(
   context: ProbeContext,
 ): Promise<SeenFile> {
   const { path } = wanted;
-  const content = "list" in input
+  const isArtifact = "list" in input;
+  const content = isArtifact
     ? {
       name: input,
       chunks: (await requireArtifacts(context).describeFile(input, context.signal)).digests,
@@ -80,19 +82,28 @@ export async function probeFile(
   const other = await compareAccounts(file, wanted, context);
   if (isAsWritten(file, content, context)) return { file, content, other };
   if (content instanceof Uint8Array) {
-    const known = hasStamp(file, wanted.present?.stamp) ? wanted.present!.bytes : undefined;
-    const opened = known ? undefined : await context.host.openFile(path, context);
-    if (!known && !opened) throw new HostError(`${path} was deleted while it was examined`);
-    const line = await firstDifference(opened ? streamChunks(opened, context) : [known!], content);
-    if (line === undefined) return { file, content, other };
-    // Copy the bytes, because all files that one helper process has read share a buffer.
-    const bytes = known ?? opened!.content?.slice();
-    const present = bytes && { stamp: stampOf(file), bytes };
-    return { file, content, other, difference: { line }, ...present && { present } };
+    return { file, content, other, ...await compareBytes(wanted, file, content, context) };
   }
   const isEqual = file.sizeBytes === content.name.size &&
     await hasChunks(path, content.chunks, context);
   return { file, content, other, difference: isEqual ? undefined : {} };
+}
+
+/** Compares a regular file with the wanted bytes. The result is empty if they are equal. */
+async function compareBytes(
+  { path, present: earlier }: Pick<ManagedFile, "path"> & Pick<SeenFile, "present">,
+  file: FileStatus,
+  content: Uint8Array,
+  context: ProbeContext,
+): Promise<Pick<SeenFile, "difference" | "present">> {
+  const cached = hasStamp(file, earlier?.stamp) ? earlier!.bytes : undefined;
+  const opened = cached ? undefined : await context.host.openFile(path, context);
+  if (!cached && !opened) throw new HostError(`${path} was deleted while it was examined`);
+  const line = await firstDifference(opened ? streamChunks(opened, context) : [cached!], content);
+  if (line === undefined) return {};
+  // Copy the bytes, because all files that one helper process has read share a buffer.
+  const bytes = cached ?? opened!.content?.slice();
+  return { difference: { line }, ...bytes && { present: { stamp: stampOf(file), bytes } } };
 }
 
 /**
@@ -165,7 +176,7 @@ export function listChanges(
 /** The operation that writes the file; none if it is as wanted. */
 export function planFile(wanted: ManagedFile, seen: SeenFile): Operation[] {
   const { path, mode, newMode, owner, group, validate, secret, replace_link } = wanted;
-  const { file, content, linkEnd = file?.linkTarget } = seen;
+  const { file, content } = seen;
   const replacesLink = replace_link === true && file?.type === "symlink";
   const isInTheWay = file !== undefined && file.type !== "file" && !replacesLink;
   const changes = [
@@ -173,28 +184,22 @@ export function planFile(wanted: ManagedFile, seen: SeenFile): Operation[] {
     ...listChanges(wanted, file?.type === "file" ? seen : { ...seen, file: undefined }),
   ];
   if (changes.length === 0) return [];
-  const advice = linkEnd === "/dev/null" ? "it is masked, so unmask it" : "name that file";
-  const refusal = file?.type === "symlink"
-    ? `${path} is a symbolic link to ${linkEnd}: ${advice}` +
-      (replace_link === false ? ', or add "replace_link: true"' : "")
-    : `${path} is not a regular file`;
+  const hasPreview = changes.join() !== "content";
   const octal = (digits?: string) => digits === undefined ? undefined : parseInt(digits, 8);
   return [{
     kind: "write",
     words: `write ${path}${replacesLink ? " in place of its link" : ""}`,
     report: `${file ? "changed" : "created"}: ${changes.join(", ")}`,
-    ...changes.join() !== "content" && {
-      preview: `would ${file ? "change" : "create"}: ${
-        changes.join(", ").replace(/\b(mode (?:\d+ to )?)0(?=\d{3})/, "$1")
-      }`,
-    },
+    ...hasPreview &&
+      { preview: `would ${file ? "change" : "create"}: ${describePreview(changes)}` },
     path,
     set: { mode: octal(mode), owner, group },
     ...seen.present && { present: seen.present },
     ...newMode !== undefined && { ifNew: { mode: octal(newMode) } },
     ...validate !== undefined && { validate, isSecret: secret },
     ...replacesLink && { replacesLink },
-    ...isInTheWay && { lacks: [{ kind: "removal", name: path, refusal }] },
+    ...isInTheWay &&
+      { lacks: [{ kind: "removal", name: path, refusal: describeObstacle(wanted, seen) }] },
     ...content instanceof Uint8Array ? { content: { base64: content.toBase64() } } : {
       content: { pieces: content.chunks },
       pulls: {
@@ -204,6 +209,22 @@ export function planFile(wanted: ManagedFile, seen: SeenFile): Operation[] {
       },
     },
   }];
+}
+
+/** The changes for a dry run. The wanted mode loses its leading zero: `mode 600 to 644`. */
+function describePreview(changes: readonly string[]): string {
+  return changes.join(", ").replace(/\b(mode (?:\d+ to )?)0(?=\d{3})/, "$1");
+}
+
+/** Why the write is refused, if the path is a link or something else than a regular file. */
+function describeObstacle(
+  { path, replace_link }: ManagedFile,
+  { file, linkEnd = file?.linkTarget }: SeenFile,
+): string {
+  if (file?.type !== "symlink") return `${path} is not a regular file`;
+  const advice = linkEnd === "/dev/null" ? "it is masked, so unmask it" : "name that file";
+  const alternative = replace_link === false ? ', or add "replace_link: true"' : "";
+  return `${path} is a symbolic link to ${linkEnd}: ${advice}${alternative}`;
 }
 
 /** Whether the repair has just written this content, and the file has not changed since. */

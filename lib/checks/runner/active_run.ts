@@ -102,6 +102,7 @@ export class ActiveRun implements Disposable {
     this.#shortcut[Symbol.dispose]();
   }
 
+  /** Passes a simple check without a task, or else runs it like any other. */
   async #tryShortcut(index: number): Promise<void> {
     const passed = await this.#shortcut.pass(this.#checks[index]!);
     if (passed === undefined) return await this.#runCheck(index);
@@ -110,19 +111,22 @@ export class ActiveRun implements Disposable {
     await this.#reviews.finish(passed.check, passed);
   }
 
+  /** Waits until a check may start, decides it, releases its locks, and reports its result. */
   async #runCheck(index: number): Promise<void> {
     const task = await this.#getTask(index);
     const { check } = task;
+    // The output of a program may quote a confidential template, which the redactor must know by then.
     if (this.#secretTemplates.length > 0 && quotesPrograms(check)) {
       await Promise.all(this.#secretTemplates);
     }
-    const probing = this.#shortcut.findWait(check);
-    if (probing !== undefined) await probing;
+    const shortcutProbes = this.#shortcut.findWait(check);
+    if (shortcutProbes !== undefined) await shortcutProbes;
 
     const earlier = this.#earlier.get(check.name);
     const result = earlier ?? await this.#decide(task);
-    const reviewing = this.#reviews.finish(check.name, result);
-    if (reviewing !== undefined) await reviewing;
+    // Tools such as systemd review written files together. The last writer runs the review, while it has its locks.
+    const dueReviews = this.#reviews.finish(check.name, result);
+    if (dueReviews !== undefined) await dueReviews;
     const laterReview = this.#reviews.findWait(check.name);
     this.#release(task, result && this.#reviews.amend(result));
     if (result === undefined) return;

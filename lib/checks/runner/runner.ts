@@ -7,7 +7,7 @@ import { BoundedMap } from "../../base/bounded_map.ts";
 import { LinkedAbort, untilAborted } from "../../base/platform/on_abort.ts";
 import { withChangeOrder } from "../../model/change_groups.ts";
 import type { Check, CheckResult } from "../../model/check.ts";
-import { Prober } from "../probe.ts";
+import { type Probe, Prober } from "../probe.ts";
 import { precedesRestart } from "../repairs/traits.ts";
 import { Secrets } from "../secrets/secrets.ts";
 import { Slots } from "../slots.ts";
@@ -29,7 +29,7 @@ import { judge, report } from "./judging.ts";
 import { TaskLocks } from "./locks.ts";
 import { RunRedactor } from "./redaction.ts";
 import { ServiceReader } from "./service_reader.ts";
-import { isClosed, makeProbe, type RunnerOptions, type RunnerParts } from "./task.ts";
+import { isClosed, makeProbe, type RunnerOptions, type RunnerParts, type Task } from "./task.ts";
 import { listManagedPaths, TaskFactory } from "./task_factory.ts";
 import type { Run, RunContext } from "./types.ts";
 
@@ -85,7 +85,6 @@ export class Runner {
     run: RunContext,
     checks: readonly Check[] = [],
   ): Promise<CheckResult | undefined> {
-    const { detached, policy, checkSlots } = this.#pipeline;
     const { check: sent, index, found, hasRebooted = false } = resumed;
     using stop = new LinkedAbort([this.#closing.signal, run.signal]);
     const stopping = stop.signal;
@@ -97,8 +96,8 @@ export class Runner {
       managedPaths: () => listManagedPaths(allChecks()),
       precedesRestart: precedesRestart(sent, checks),
     });
-    const { check, revealed } = task;
-    if (check.isFollowed) {
+    // A check that a service subscribes to was interrupted as a part of that service's change.
+    if (task.check.isFollowed) {
       const all = withChangeOrder(allChecks());
       const taskOf = (name: string) =>
         this.#tasks.makeIdle(task, all.find((it) => it.name === name)!);
@@ -106,10 +105,25 @@ export class Runner {
       locks.decided(result);
       return report(task, result);
     }
-    const waits = found.action === undefined && detached.runs(check);
-    using slot = checkSlots.slot(run);
-    const findProbe = () => checkProblem(revealed, policy) ? undefined : makeProbe(task, slot);
-    const action = waits
+    using slot = this.#pipeline.checkSlots.slot(run);
+    const findProbe = () =>
+      checkProblem(task.revealed, this.#pipeline.policy) ? undefined : makeProbe(task, slot);
+    return await this.#resumeAction(task, resumed, findProbe);
+  }
+
+  /** Finds out how the action of a single check has ended, and judges the check. The result is as in `resume`. */
+  async #resumeAction(
+    task: Task,
+    resumed: ResumedCheck,
+    findProbe: () => Probe | undefined,
+  ): Promise<CheckResult | undefined> {
+    const { detached, boot } = this.#pipeline;
+    const { run, check, revealed, locks, stopping } = task;
+    const { found } = resumed;
+
+    // The end of the action is recorded already, or it is detached and may still run, or it was interrupted.
+    const mayStillRun = found.action === undefined && detached.runs(check);
+    const action = mayStillRun
       ? await watchForeground(
         task,
         findProbe,
@@ -119,10 +133,12 @@ export class Runner {
     locks.endAction();
     locks.releaseHost();
     if (action === undefined) return undefined;
-    if (check.action === undefined) return report(task, commandResult(revealed, action));
-    if (waits) await resumeAlone(task, action);
+    const isDetachedCommand = check.action === undefined;
+    if (isDetachedCommand) return report(task, commandResult(revealed, action));
+    if (mayStillRun) await resumeAlone(task, action);
     const acted = found.action ? found : endAction(task, found, action);
-    const { boot } = this.#pipeline;
+
+    // The action may have rebooted the host, so probe again only after the boot.
     if (boot && !stopping.aborted) await untilAborted(boot.finished(), stopping);
     if (isClosed(task)) return undefined;
     const probe = findProbe();

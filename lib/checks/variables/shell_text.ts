@@ -2,6 +2,10 @@
  * Quotes values for their context in a shell command, so that the shell reads each value literally
  * (POSIX.1-2024, Shell Command Language, sections 2.2, 2.3 and 2.7). A value that needs no quotes gets none,
  * because `-allow-actions` compares the final text.
+ *
+ * With the value `a $b`, `echo {{x}}` becomes `echo 'a $b'`, and `echo "{{x}}"` becomes `echo "a \$b"`.
+ * `ShellReader` follows the command's own text to know the context, and `quoteValue` quotes for it. A value that
+ * cannot be quoted safely is refused. A `later` segment is a value that only the member knows; it stays empty here.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -16,7 +20,7 @@ const BEFORE_LENGTH = 100;
 /** The operator of a here-document, and its delimiter with any quotes. */
 const HERE_DOCUMENT = /<<-?[ \t]*((?:[^\s;&|<>()'"]|'[^'\n]*'|"[^"\n]*")+)/g;
 
-/** The segments of a shell command, with its values quoted. A `Quote`. */
+/** The text of each segment of a shell command, with the values quoted. Raises `UsageError`. */
 export function quoteForShell(segments: readonly TextSegment[]): string[] {
   const reader = new ShellReader();
   const texts: string[] = [];
@@ -25,20 +29,23 @@ export function quoteForShell(segments: readonly TextSegment[]): string[] {
     let { text } = segment;
     if (segment.type === "text") reader.read(text);
     else {
-      if (reader.special !== undefined) {
+      if (reader.danglingToken !== undefined) {
         throw new UsageError(
-          `has ${segment.label} after ${reader.special}, which changes its meaning; put a word between them`,
+          `has ${segment.label} after ${reader.danglingToken}, which changes its meaning; put a word between them`,
         );
       }
       if (segment.type === "value") {
-        text = quoted(segment, { reader, before, after: segments[index + 1]?.text ?? "" });
-        if (reader.endsWithVariable && /^(?:\w|$)/.test(text)) {
+        text = quoteValue(segment, { reader, before, after: segments[index + 1]?.text ?? "" });
+        const mayExtendVariable = reader.endsWithVariable && /^(?:\w|$)/.test(text);
+        if (mayExtendVariable) {
+          // `$file` becomes `${file}`.
           texts[index - 1] = texts[index - 1]!.replace(/\$(\w+)$/, "$${$1}");
         }
       }
       reader.skipValue(text);
     }
     texts.push(text);
+    // A value that is not known yet counts as an ordinary word.
     before = (before + (segment.type === "later" ? "x" : text)).slice(-BEFORE_LENGTH);
   }
   mustNotEndHereDocument(segments, texts);
@@ -51,12 +58,14 @@ interface Around {
   readonly after: string;
 }
 
-function quoted(
+/** Quotes one value for the place at which the reader stands. Raises `UsageError`. */
+function quoteValue(
   { text, label }: { readonly text: string; readonly label: string },
   { reader, ...around }: Around & { readonly reader: ShellReader },
 ): string {
   const { place } = reader;
   const word = quoteWord(text);
+  const isPlain = word === text;
   const refusal = (why: string) =>
     new UsageError(`has ${label}, whose value is ${quote(text)}, ${why}`);
   if (reader.isInDocument && place.type !== "document" && text.includes("\n")) {
@@ -65,7 +74,7 @@ function quoted(
   }
   switch (place.type) {
     case "command":
-      return word === text && joinsSyntax(text, around) ? `'${text}'` : word;
+      return isPlain && joinsSyntax(text, around) ? `'${text}'` : word;
     case "double":
       return text.replace(/[\\$"`]/g, "\\$&");
     case "single":
@@ -74,10 +83,10 @@ function quoted(
       if (place.stripsTabs && /^\t/m.test(text)) throw refusal("whose tabs <<- would remove");
       return place.isLiteral ? text : text.replace(/[\\$`]/g, "\\$&");
     case "arithmetic":
-      if (word === text) return /\w[%+/-]/.test(text) ? `(${text})` : text;
+      if (isPlain) return /\w[%+/-]/.test(text) ? `(${text})` : text;
       throw refusal("which cannot be quoted after $((; expected a number");
     default: {
-      if (word === text && !isDescriptor(text, around)) return text;
+      if (isPlain && !isDescriptor(text, around)) return text;
       const start = { comment: "#", backquote: "`" };
       throw refusal(
         `which cannot be quoted after ${
@@ -112,15 +121,16 @@ function isDescriptor(text: string, { before, after }: Around): boolean {
  * commands. It examines every `<<`, even where `ShellReader` has given up.
  */
 function mustNotEndHereDocument(segments: readonly TextSegment[], texts: readonly string[]): void {
-  const own = segments.map(({ type, text }) => type === "text" ? text : "\0").join("");
+  const ownText = segments.map(({ type, text }) => type === "text" ? text : "\0").join("");
   const delimiters = new Set(
-    own.matchAll(HERE_DOCUMENT).map(([, word]) => word!.replace(/['"\\]/g, "")),
+    ownText.matchAll(HERE_DOCUMENT).map(([, word]) => word!.replace(/['"\\]/g, "")),
   );
   if (delimiters.size === 0) return;
   let line = "";
+  // The first value in the line. A line without a value is the author's own, and may end the document.
   let label: string | undefined;
   const endLine = () => {
-    const problem = label && lineProblem(line.replace(/^\t+/, ""), delimiters);
+    const problem = label && findLineProblem(line.replace(/^\t+/, ""), delimiters);
     if (problem === undefined) return;
     throw new UsageError(
       `has ${label}, whose value makes the line ${quote(line)}, ${problem}; ` +
@@ -128,19 +138,19 @@ function mustNotEndHereDocument(segments: readonly TextSegment[], texts: readonl
     );
   };
   for (const [index, segment] of segments.entries()) {
-    const own = segment.type === "value" ? segment.label : undefined;
+    const valueLabel = segment.type === "value" ? segment.label : undefined;
     const [first = "", ...lines] = (segment.type === "later" ? "\0" : texts[index]!).split("\n");
     line += first;
-    label ??= own;
+    label ??= valueLabel;
     for (const next of lines) {
       endLine();
-      [line, label] = [next, own];
+      [line, label] = [next, valueLabel];
     }
   }
   endLine();
 }
 
-function lineProblem(line: string, delimiters: ReadonlySet<string>): string | undefined {
+function findLineProblem(line: string, delimiters: ReadonlySet<string>): string | undefined {
   if (delimiters.has(line)) return "which would end the here-document";
   // Dash 0.5.12 drops a byte above 127 that follows the start of the delimiter.
   const [, start] = /^([ -~]+)\P{ASCII}/u.exec(line) ?? [];
@@ -169,7 +179,9 @@ type ShellContext =
 
 /** Escapes, and what begins with a dollar sign; a whole `${…}` only if nothing is nested in it. */
 const EXPANSIONS = /\\[^]|[\\$]$|\$\$|\$\w+|\$\{[^{}'"`\\$\n]*\}|\$\(\(|\$[({[]|`/.source;
+/** `<<EOF`, `<<-'EOF'` and the like. The groups are the minus and the delimiter. */
 const DOCUMENT_START = /<<(-?)[ \t]*(\w[\w.-]*|\\\w[\w.-]*|'[\w .-]+'|"[\w .-]+")(?=[\s;&|<>])/;
+/** Quotes, parentheses, line ends, any other `<<`, and `#` or `case` at the start of a word. */
 const IN_COMMAND = /\$'|\(\(|<<<?|(?<![^\s;&|()])(?:#|case(?=\s))|['"()\n]/.source;
 
 /** What has a meaning in each place. */
@@ -209,7 +221,7 @@ class ShellReader {
   }
 
   /** The preceding token, if it would change the meaning of the next segment's first character. */
-  get special(): string | undefined {
+  get danglingToken(): string | undefined {
     return ["\\", "$", "<<"].find((token) => token === this.#lastToken);
   }
 
@@ -250,11 +262,12 @@ class ShellReader {
     if (found === null) return text.length;
     const end = found.index + found[0].length;
     if (end === text.length) this.#lastToken = found[0];
-    this.#take(found);
+    this.#applyToken(found);
     return end;
   }
 
-  #take([token, minus, word]: RegExpExecArray): void {
+  /** Applies a token: it closes the current context, announces a here-document, or may open a context. */
+  #applyToken([token, minus, word]: RegExpExecArray): void {
     const { place } = this;
     const closes = { single: "'", double: '"', backquote: "`", comment: "" };
     if (place.type in closes && token === closes[place.type as keyof typeof closes]) {
@@ -266,13 +279,14 @@ class ShellReader {
       if (this.#places.length > 1) this.#giveUp("<< in $()");
       else this.#pending.push({ type: "document", delimiter, isLiteral, stripsTabs });
     } else if ("parentheses" in place && /^(?:\(|\)\)?)$/.test(token)) {
-      this.#takeParentheses(token, place);
+      this.#countParentheses(token, place);
     } else if (place.type === "arithmetic" && /^['"]$/.test(token)) {
       this.#giveUp("quotes in $((");
-    } else this.#open(token);
+    } else this.#openContext(token);
   }
 
-  #takeParentheses(token: string, place: { type: string; parentheses: number }): void {
+  /** Counts nested parentheses. An unmatched one closes `$(` or `$((`. */
+  #countParentheses(token: string, place: { type: string; parentheses: number }): void {
     if (token === "(") place.parentheses++;
     else if (place.parentheses >= token.length) place.parentheses -= token.length;
     else if (place.type === "command") {
@@ -281,7 +295,8 @@ class ShellReader {
     else this.#giveUp("$((");
   }
 
-  #open(token: string): void {
+  /** Enters the context that a token begins, if any, or gives up if that is not certain. */
+  #openContext(token: string): void {
     const opened = { "'": "single", '"': "double", "`": "backquote", "#": "comment" } as const;
     if (token in opened) this.#places.push({ type: opened[token as keyof typeof opened] });
     else if (token === "$(") this.#places.push({ type: "command", parentheses: 0 });

@@ -1,6 +1,7 @@
 /**
  * The lists of members, facts, schedules and events on several clusters. Each member has its cluster
- * before its name.
+ * before its name, as in `production/web-1`. A _site_ is a cluster to ask, and a _part_ is its answer or the reason
+ * why there is none. Lists of sites and of parts have the same order.
  * @module
  */
 import { printable } from "../../base/printable.ts";
@@ -14,7 +15,7 @@ import {
   clustersLines,
   clustersRecord,
 } from "../../model/views/clusters/cluster_records.ts";
-import type { TimelineEvent } from "../../model/views/fleet_model.ts";
+import type { History, TimelineEvent } from "../../model/views/fleet_model.ts";
 import { historyRecord } from "../../model/views/records/fleet_records.ts";
 import { csvText } from "../../model/views/csv_text.ts";
 import type { InventoryRecord } from "../../model/views/inventory.ts";
@@ -48,6 +49,11 @@ import { indentBelow, joinTexts, passingParts, printClusters } from "./outputs.t
 import { withOwnNames } from "./selection.ts";
 import { UsageError } from "../../base/errors.ts";
 
+/** The latest time that a `Date` can hold. */
+const LATEST_MS = 8.64e15;
+
+type ClusterHistory = ClusterPart<History<TimelineEvent>>;
+
 /** Shows the members of all clusters. Returns the exit code. */
 export async function listClustersMembers(context: ContextOf<"list-members">): Promise<number> {
   const parts = await selectMembers(context, listSites(context));
@@ -70,6 +76,7 @@ export async function showClustersFacts(context: ContextOf<"facts">): Promise<nu
     return attempt(withOwnNames(sites[index]!, members), (own) => readInventory(own, members));
   }));
   const columns = listColumns(context);
+  // A cluster is incomplete if the inventory of one of its members has a problem.
   const records = passingParts(read, (each) => inventoryOutput(each, columns)).map((part, index) =>
     read[index]!.report?.some(({ problem }) => problem)
       ? { ...part, report: { ...part.report!, verdict: "incomplete" as const } }
@@ -157,30 +164,16 @@ export async function showClustersHistory(context: ContextOf<"history">): Promis
     0,
     ...found.map(({ report }) => report?.more ? report.events[0]?.atMs ?? 0 : 0),
   );
-  const isShown = ({ atMs }: TimelineEvent) => atMs >= fromMs;
   const events = found.flatMap(({ cluster, report }) =>
-    (report?.events ?? []).filter(isShown).map((event) => qualifyEvent(cluster, event))
+    selectSince(report?.events ?? [], fromMs).map((event) => qualifyEvent(cluster, event))
   ).sort((a, b) => a.atMs - b.atMs);
   if (events.every(({ type }) => type === "edited")) {
     const answered = sites.filter((_, index) => found[index]!.report);
-    const warned = await askAll(check ? answered : [], async (own) => {
-      const lines: string[] = [];
-      const printError = (text: string) => void lines.push(text.trimEnd());
-      await warnOfUnknownName(deriveContext(own, { printError }), check!);
-      return lines;
-    });
-    printShared(context, warned.map(({ cluster, report }) => ({ cluster, lines: report ?? [] })));
+    await warnOfUnknownCheck(context, answered, check);
   }
-  const parts = found.map(({ report, ...part }) => {
-    if (report === undefined) return part;
-    const events = report.events.filter(isShown);
-    const more = report.more || events.length < report.events.length;
-    const own = historyRecord({ ...report, events, more });
-    const document = { ...own, ...more && { next_until: isoTime(fromMs) } };
-    const verdict = report.unanswered.length === 0 ? "pass" as const : "incomplete" as const;
-    return { ...part, report: { verdict, document, lines: document.events } };
-  });
-  const timeOf = (line: { readonly at?: string }) => line.at ? Date.parse(line.at) : 8.64e15;
+  const parts = found.map((part) => buildHistoryPart(part, fromMs));
+  // The line for a cluster that has not answered has no time, and comes last.
+  const timeOf = (line: { readonly at?: string }) => line.at ? Date.parse(line.at) : LATEST_MS;
   const exitCode = printClusters(
     context,
     parts,
@@ -193,6 +186,49 @@ export async function showClustersHistory(context: ContextOf<"history">): Promis
       }),
     clustersLines(parts).sort((a, b) => timeOf(a) - timeOf(b)),
   );
+  warnOfMissingEvents(context, found, fromMs);
+  return exitCode;
+}
+
+function selectSince(events: readonly TimelineEvent[], fromMs: number): TimelineEvent[] {
+  return events.filter(({ atMs }) => atMs >= fromMs);
+}
+
+/** Warns if the clusters do not know the check that was asked for. Equal warnings are printed once. */
+async function warnOfUnknownCheck(
+  context: CommandContext,
+  sites: readonly Site[],
+  check: string | undefined,
+): Promise<void> {
+  const warned = await askAll(check ? sites : [], async (own) => {
+    const lines: string[] = [];
+    const printError = (text: string) => void lines.push(text.trimEnd());
+    await warnOfUnknownName(deriveContext(own, { printError }), check!);
+    return lines;
+  });
+  printShared(context, warned.map(({ cluster, report }) => ({ cluster, lines: report ?? [] })));
+}
+
+/** The JSON of one cluster's events since `fromMs`. */
+function buildHistoryPart(
+  { report, ...part }: ClusterHistory,
+  fromMs: number,
+): ClusterPart<ClusterJson> {
+  if (report === undefined) return part;
+  const events = selectSince(report.events, fromMs);
+  const more = report.more || events.length < report.events.length;
+  const own = historyRecord({ ...report, events, more });
+  const document = { ...own, ...more && { next_until: isoTime(fromMs) } };
+  const verdict = report.unanswered.length === 0 ? "pass" : "incomplete";
+  return { ...part, report: { verdict, document, lines: document.events } };
+}
+
+/** Warns of the events that are cut off before `fromMs`, and of the members that have not answered. */
+function warnOfMissingEvents(
+  context: CommandContext,
+  found: readonly ClusterHistory[],
+  fromMs: number,
+): void {
   if (fromMs > 0) {
     const flags = `-until ${isoTime(fromMs)}, -nodes or a check`;
     warn(context, `only the newest events are shown: ${flags} can select others`);
@@ -204,9 +240,9 @@ export async function showClustersHistory(context: ContextOf<"history">): Promis
     const names = foldNames(unanswered).join(", ");
     warn(context, `the events of members that do not answer are missing: ${names}`);
   }
-  return exitCode;
 }
 
+/** Puts the cluster before each name of a member in an event. */
 function qualifyEvent(cluster: string, event: TimelineEvent): TimelineEvent {
   const qualify = (name: string) => qualifyName(cluster, name);
   const node = qualify(event.node);

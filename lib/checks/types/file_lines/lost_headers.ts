@@ -1,5 +1,8 @@
 /**
  * Finds the lines that an edit moves into the section above, by removing only their header.
+ *
+ * For example, if `Match User backup` is removed from sshd_config, the `PasswordAuthentication yes` below it
+ * applies to all users. The syntax of the file is not known, so each dialect is tried.
  * @module
  */
 import { BLANK_OR_COMMENT, HEADER, measureIndent } from "./ini.ts";
@@ -8,6 +11,7 @@ import { isOpensshPath, OPENSSH_GLOBAL_HEADER, OPENSSH_HEADER } from "./openssh.
 
 /** A syntax in which a section ends only at the next header. */
 interface Dialect {
+  readonly syntax: StrayLine["syntax"];
   readonly header: RegExp;
   /** A file has this syntax only if one of its lines matches. Absent if the path has shown the syntax. */
   readonly proof?: RegExp;
@@ -19,20 +23,22 @@ interface Dialect {
   readonly needsIndent?: boolean;
 }
 
-const INI: Dialect = { header: HEADER, proof: /^\s*[\w.-][^=:]*[=:]/ };
+const INI: Dialect = { syntax: "ini", header: HEADER, proof: /^\s*[\w.-][^=:]*[=:]/ };
 /** Matches a macro in brackets, such as `[? %q |a|b]` in a template of amavis. */
 const MACRO = /^\s*\[+ *[?:~]/;
 const HAPROXY: Dialect = {
+  syntax: "other",
   header:
     /^(?:global|defaults|(?:defaults|frontend|backend|listen|peers|resolvers|userlist|cache|mailers|program|ring|http-errors)\s+[\w.:-]+(?:\s+from\s+\S+)?)\s*(?:#.*)?$/,
   proof: /^(?:global|frontend\s+\S+|backend\s+\S+)\s*(?:#.*)?$|^\s*bind\s+\S*:\d/,
 };
 const IFUPDOWN: Dialect = {
+  syntax: "other",
   header: /^(?:iface|auto|allow-\w+|mapping|source(?:-directory)?)\s/,
   proof: /^iface\s+\S+\s+inet6?\s/,
   needsIndent: true,
 };
-const OPENSSH: Dialect = { header: OPENSSH_HEADER, hasTopSection: true };
+const OPENSSH: Dialect = { syntax: "openssh", header: OPENSSH_HEADER, hasTopSection: true };
 const OPENSSH_BY_WORDS: Dialect = {
   ...OPENSSH,
   proof: /^\s*(?:match\s+\w|hostname\s|identityfile\s|proxy(?:jump|command)\s)|^Host\s+\*/i,
@@ -60,16 +66,13 @@ export interface StrayLine {
 
 /** Finds a line that would join another section. It is a guess only if no other one is certain. */
 export function findStrayLine(edit: SectionEdit): StrayLine | undefined {
-  const removed = edit.changes.flatMap(({ old, line = "", block }) =>
-    old !== undefined && block === undefined && BLANK_OR_COMMENT.test(line) ? old : []
-  );
+  const removed = listRemovedLines(edit.changes);
   const openssh = isOpensshPath(edit.path) ? OPENSSH : OPENSSH_BY_WORDS;
   const strays = [INI, openssh, HAPROXY, IFUPDOWN].flatMap((dialect): StrayLine[] => {
-    const { header, proof, isGuess = false } = dialect;
-    const lost = new Set(removed.filter(({ text }) => header.test(text)));
-    if (lost.size === 0 || (proof && !edit.before.some(({ text }) => proof.test(text)))) return [];
-    const syntax = dialect === INI ? "ini" : dialect === openssh ? "openssh" : "other";
-    return listInDialect(edit, dialect, lost)
+    const { header, syntax, isGuess = false } = dialect;
+    const lostHeaders = new Set(removed.filter(({ text }) => header.test(text)));
+    if (lostHeaders.size === 0 || !hasDialect(edit.before, dialect)) return [];
+    return listStrayLines(edit, dialect, lostHeaders)
       .map((stray) => ({ ...stray, syntax, isGuess: isGuess || MACRO.test(stray.header.text) }));
   });
   return strays.find(({ isGuess }) => !isGuess) ?? strays[0];
@@ -89,16 +92,29 @@ export function describeStrayLine({ line, header, syntax, isGuess }: StrayLine):
     `above; ${removal}, or list its lines as items to keep them`;
 }
 
-function listInDialect(
+/** The lines that are deleted or commented out, except those of a marked block. */
+function listRemovedLines(changes: readonly LineChange[]): Line[] {
+  return changes.flatMap(({ old, line = "", block }) =>
+    old !== undefined && block === undefined && BLANK_OR_COMMENT.test(line) ? old : []
+  );
+}
+
+function hasDialect(lines: readonly Line[], { proof }: Dialect): boolean {
+  return proof === undefined || lines.some(({ text }) => proof.test(text));
+}
+
+/** The settings that were below one of the `lostHeaders`, and are in another section after the edit. */
+function listStrayLines(
   { before, after, wanted }: SectionEdit,
   dialect: Dialect,
-  lost: ReadonlySet<Line>,
+  lostHeaders: ReadonlySet<Line>,
 ): Pick<StrayLine, "line" | "header">[] {
   const strays = [];
   const oldHeaders = mapToHeaders(before, dialect);
   for (const [line, above] of mapToHeaders(after, dialect)) {
     const header = oldHeaders.get(line);
-    if (header === undefined || !lost.has(header) || wanted.has(line.text.trimStart())) continue;
+    if (header === undefined || !lostHeaders.has(header)) continue;
+    if (wanted.has(line.text.trimStart())) continue;
     if (dialect.needsIndent && measureIndent(line.text) === 0) continue;
     if (above === undefined ? joinsTop(header, dialect) : joinsOther(header, above)) {
       strays.push({ line, header });
@@ -107,13 +123,15 @@ function listInDialect(
   return strays;
 }
 
+/** Whether a setting changes its meaning if no header is left above it. */
 function joinsTop({ text }: Line, { hasTopSection = false }: Dialect): boolean {
   return hasTopSection && !OPENSSH_GLOBAL_HEADER.test(text);
 }
 
 /** A header that an item has written is meant, and a repeated header begins the same section. */
 function joinsOther(header: Line, above: Line): boolean {
-  return above.number !== undefined && above.text.trim() !== header.text.trim();
+  const isWrittenByItem = above.number === undefined;
+  return !isWrittenByItem && above.text.trim() !== header.text.trim();
 }
 
 /** Maps each setting to the header above it. */

@@ -1,5 +1,6 @@
 /**
- * Check type `service`: a service of the machine.
+ * Check type `service`: a service of the machine. The probe reads the state that the service manager reports, looks
+ * for faults that this state hides, and compares each attribute with its field. `plan.ts` has the repair.
  * @module
  */
 import { HostError } from "../../../base/errors.ts";
@@ -12,6 +13,7 @@ import {
   optional,
   type ProbeContext,
   type ProbeOutcome,
+  type ReadFields,
   required,
   withDefault,
 } from "../../check_type.ts";
@@ -54,6 +56,7 @@ import { type FoundUnit, isHealthyOneshot, SERVICE_REPAIR, withoutNewFaults } fr
 const NO_SERVICE: ServiceStatus = { state: "does not exist", isEnabled: false, runlevels: [] };
 const RUNNING = BOOLEAN_MATCHER.read(true);
 
+/** A service as its manager reports it. The optional fields are the hidden faults, as in `FoundUnit`. */
 interface ProbedService {
   readonly name: string;
   readonly status: ServiceStatus;
@@ -74,106 +77,109 @@ interface RunningRules {
   readonly isDone: boolean;
 }
 
+const FIELDS = {
+  name: required(
+    SERVICE_NAME,
+    "Name of the service. With systemd, it may be any unit, such as fstrim.timer.",
+  ),
+  running: optional(
+    BOOLEAN_MATCHER,
+    "Whether the service must be running. If you set none of `running`, `enabled`, " +
+      "`masked`, `failed`, `runlevels` and `succeeded`, the check assumes `running: " +
+      "true`. A service in a crash loop does not count as running; see [What counts as " +
+      "running](types/service.md#what-counts-as-running).",
+  ),
+  allow_restarts: withDefault(BOOLEAN, {
+    summary: "Set this to true for a worker that exits and is restarted by design. Its restarts " +
+      "are then not treated as a crash loop, and it counts as running between a clean " +
+      "exit and the next start.",
+    default: false,
+  }),
+  uptime: optional(
+    quantity("ms"),
+    'Time since the service was last started or restarted, such as ">1m". Requires ' +
+      "systemd.",
+  ),
+  succeeded: optional(
+    quantity("ms"),
+    "For a service that runs a job, or for its timer: the time since the job's last " +
+      'run, such as "<26h". That run must have succeeded. The check also fails if the job ' +
+      "has never run, or if its last run was ended by a stop, a signal or a reboot. After " +
+      "a reboot, the last run is looked up in the journal and in the daemon's own " +
+      "records. Requires systemd.",
+  ),
+  failed: optional(
+    BOOLEAN_MATCHER,
+    "Whether the service is in the failed state. A service that exited normally or was " +
+      "stopped has not failed.",
+  ),
+  enabled: optional(
+    BOOLEAN_MATCHER,
+    "Whether the service must start at boot; see [What counts as " +
+      "enabled](types/service.md#what-counts-as-enabled).",
+  ),
+  enabled_as: withDefault(choice("boot", "systemctl"), {
+    summary: "How `enabled` is decided with systemd. `boot` tests whether a boot really starts " +
+      "the unit. `systemctl` only tests whether `systemctl is-enabled` succeeds, as Goss " +
+      "does. That command also succeeds for aliases, and for static, generated, indirect " +
+      "and enabled-runtime units.",
+    default: "boot",
+  }),
+  masked: optional(
+    BOOLEAN,
+    "Whether the name must be masked, so that nothing can start it by that name. The unit " +
+      "behind an alias stays usable. A temporary mask, which ends at the next reboot, fails the check with both true and false. " +
+      "Requires systemd.",
+  ),
+  runlevels: optional(
+    LIST_MATCHER,
+    "Runlevels in which the service must start: names with OpenRC, or digits with init " +
+      "scripts. systemd has no runlevels.",
+  ),
+  optional: withDefault(BOOLEAN, {
+    summary: "If true, a service that does not exist counts as stopped and not enabled.",
+    default: false,
+  }),
+  absent: withDefault(BOOLEAN, {
+    summary: "If true, the check passes if there is no such service.",
+    default: false,
+  }),
+  repair: withDefault(BOOLEAN, {
+    default: false,
+    summary: "If true, the repair starts, stops, enables, disables, masks or unmasks the " +
+      "service. If unit files have changed, it first runs `systemctl daemon-reload`. The " +
+      "`action`, if any, runs afterwards. Requires systemd.",
+  }),
+  reload_after: optional(
+    listOf(NAME),
+    "Names of other checks. A name may contain wildcards. When those checks change " +
+      "something, this service is reloaded. Their repairs run first, then `validate` " +
+      "runs, and then the service is reloaded once. If one of these steps fails, all the " +
+      "files are rolled back. A health check can list this service check in its " +
+      "`depends_on`. If the reload makes the health check fail, and it does not recover " +
+      "within `recheck`, the files are rolled back too. Requires `repair`.",
+  ),
+  restart_after: optional(
+    listOf(NAME),
+    "Like `reload_after`, but the service is restarted. A oneshot service runs once " +
+      "after each change, and counts as running as long as it has not failed.",
+  ),
+  validate: optional(
+    COMMAND,
+    "Shell command that tests the service's configuration, such as `nginx -t`. It runs " +
+      "after all files in `reload_after` and `restart_after` have been written, and " +
+      "before the service is reloaded or restarted.",
+  ),
+};
+
+type ServiceFields = ReadFields<typeof FIELDS>;
+
 /** The definition of `service`. */
 export const SERVICE: CheckType = defineCheckType({
   name: "service",
   summary: "Passes if the service exists, and is running or enabled as specified. The check " +
     "works with systemd, OpenRC and init scripts.",
-  fields: {
-    name: required(
-      SERVICE_NAME,
-      "Name of the service. With systemd, it may be any unit, such as fstrim.timer.",
-    ),
-    running: optional(
-      BOOLEAN_MATCHER,
-      "Whether the service must be running. If you set none of `running`, `enabled`, " +
-        "`masked`, `failed`, `runlevels` and `succeeded`, the check assumes `running: " +
-        "true`. A service in a crash loop does not count as running; see [What counts as " +
-        "running](types/service.md#what-counts-as-running).",
-    ),
-    allow_restarts: withDefault(BOOLEAN, {
-      summary:
-        "Set this to true for a worker that exits and is restarted by design. Its restarts " +
-        "are then not treated as a crash loop, and it counts as running between a clean " +
-        "exit and the next start.",
-      default: false,
-    }),
-    uptime: optional(
-      quantity("ms"),
-      'Time since the service was last started or restarted, such as ">1m". Requires ' +
-        "systemd.",
-    ),
-    succeeded: optional(
-      quantity("ms"),
-      "For a service that runs a job, or for its timer: the time since the job's last " +
-        'run, such as "<26h". That run must have succeeded. The check also fails if the job ' +
-        "has never run, or if its last run was ended by a stop, a signal or a reboot. After " +
-        "a reboot, the last run is looked up in the journal and in the daemon's own " +
-        "records. Requires systemd.",
-    ),
-    failed: optional(
-      BOOLEAN_MATCHER,
-      "Whether the service is in the failed state. A service that exited normally or was " +
-        "stopped has not failed.",
-    ),
-    enabled: optional(
-      BOOLEAN_MATCHER,
-      "Whether the service must start at boot; see [What counts as " +
-        "enabled](types/service.md#what-counts-as-enabled).",
-    ),
-    enabled_as: withDefault(choice("boot", "systemctl"), {
-      summary: "How `enabled` is decided with systemd. `boot` tests whether a boot really starts " +
-        "the unit. `systemctl` only tests whether `systemctl is-enabled` succeeds, as Goss " +
-        "does. That command also succeeds for aliases, and for static, generated, indirect " +
-        "and enabled-runtime units.",
-      default: "boot",
-    }),
-    masked: optional(
-      BOOLEAN,
-      "Whether the name must be masked, so that nothing can start it by that name. The unit " +
-        "behind an alias stays usable. A temporary mask, which ends at the next reboot, fails the check with both true and false. " +
-        "Requires systemd.",
-    ),
-    runlevels: optional(
-      LIST_MATCHER,
-      "Runlevels in which the service must start: names with OpenRC, or digits with init " +
-        "scripts. systemd has no runlevels.",
-    ),
-    optional: withDefault(BOOLEAN, {
-      summary: "If true, a service that does not exist counts as stopped and not enabled.",
-      default: false,
-    }),
-    absent: withDefault(BOOLEAN, {
-      summary: "If true, the check passes if there is no such service.",
-      default: false,
-    }),
-    repair: withDefault(BOOLEAN, {
-      default: false,
-      summary: "If true, the repair starts, stops, enables, disables, masks or unmasks the " +
-        "service. If unit files have changed, it first runs `systemctl daemon-reload`. The " +
-        "`action`, if any, runs afterwards. Requires systemd.",
-    }),
-    reload_after: optional(
-      listOf(NAME),
-      "Names of other checks. A name may contain wildcards. When those checks change " +
-        "something, this service is reloaded. Their repairs run first, then `validate` " +
-        "runs, and then the service is reloaded once. If one of these steps fails, all the " +
-        "files are rolled back. A health check can list this service check in its " +
-        "`depends_on`. If the reload makes the health check fail, and it does not recover " +
-        "within `recheck`, the files are rolled back too. Requires `repair`.",
-    ),
-    restart_after: optional(
-      listOf(NAME),
-      "Like `reload_after`, but the service is restarted. A oneshot service runs once " +
-        "after each change, and counts as running as long as it has not failed.",
-    ),
-    validate: optional(
-      COMMAND,
-      "Shell command that tests the service's configuration, such as `nginx -t`. It runs " +
-        "after all files in `reload_after` and `restart_after` have been written, and " +
-        "before the service is reloaded or restarted.",
-    ),
-  },
+  fields: FIELDS,
   readsFiles: () => false,
   conflictIn: findFollowerConflict,
   runs: { program: "own" },
@@ -188,74 +194,116 @@ export const SERVICE: CheckType = defineCheckType({
   },
   repair: SERVICE_REPAIR,
   example: { name: "nginx", running: true, enabled: true },
-  async probe(fields, context, given): Promise<ProbeOutcome> {
-    const { name, running, failed, enabled, runlevels, optional: mayLack, absent } = fields;
-    const found = await (absent ? serviceStatus : findService)(name, context, fields.enabled_as);
-    const status = found ?? (mayLack && !absent ? NO_SERVICE : undefined);
-    const others = [failed, enabled, fields.masked, runlevels, fields.succeeded];
-    const expected = running ?? (others.every((each) => each === undefined) ? RUNNING : undefined);
-    const mustStop = fields.repair && given.running === false;
-    const service = status && !absent ? { name, status, context } : undefined;
-    const faults = service &&
-      await findHiddenFaults(service, { running: expected, enabled }, fields.enabled_as);
-    const isTurnedOff = fields.masked !== false && requiresOnlyOff([expected, enabled]);
-    const behind = service && isTurnedOff
-      ? await findBehindMask(service, fields.enabled_as)
-      : undefined;
-    const isEarlier = context.isSentBefore?.("0.11.0") ?? false;
-    const seen: FoundUnit = { status: found, ...faults, ...!isEarlier && behind };
-    context.keepSeen?.(seen);
-    const judgeService = async (service: ProbedService | undefined) =>
-      await judge({
-        subject: `service ${name}`,
-        exists: status !== undefined,
-        absent,
-        attributes: service && [
-          await observeRunning(service, {
-            expected,
-            mustStop,
-            allowsRestarts: fields.allow_restarts,
-            isDone: isHealthyOneshot(given, status),
-          }),
-          measured("uptime", {
-            expected: fields.uptime,
-            read: () => ({ ms: readUptimeMs(service) }),
-            text: ({ ms = 0 }) => formatTimeSpan(ms),
-          }),
-          ...await observeSuccess(service, fields.succeeded),
-          observeFailed(service, failed),
-          observeEnabled(service, enabled),
-          ...observeMask(service, fields.masked),
-          { name: "runlevels", expected: runlevels, read: () => [...service.status.runlevels] },
-        ],
-      });
-    const probed = service && { ...service, ...faults, ...behind };
-    const outcome = await judgeService(probed);
-    if (
-      probed && (probed.isUnloadable || probed.dead?.jobAdvice) && context.isSentBefore?.("0.12.0")
-    ) {
-      const earlier = await judgeService(isEarlier ? service : withoutNewFaults(probed));
-      if (earlier.status !== "fail" && outcome.status === "fail") {
-        return { ...outcome, status: "warning", noAction: true, correctedIn: "0.12.0" };
-      }
-    }
-    if ((faults?.dead ?? faults?.links ?? behind) && isEarlier) {
-      const earlier = await judgeService(service);
-      if (earlier.status !== outcome.status) return { ...outcome, correctedIn: "0.11.0" };
-    }
-    const triggers = mustStop && seen.status && outcome.status === "pass" &&
-      await describeTriggers(seen.status, { name, afterBoot: given.enabled === false }, context);
-    if (triggers) return { status: "fail", reason: `service ${name}: ${triggers}` };
-    if (service === undefined) return outcome;
-    const masksAlias = fields.masked === true && enabled === undefined;
-    const warned = withBroadMatch(
-      outcome,
-      masksAlias ? await describeAliasMask(service) : undefined,
-    );
-    if (!faults?.links || outcome.status !== "pass") return warned;
-    return withMissingAlias(warned, { ...service, links: faults.links }, fields);
-  },
+  probe: probeService,
 });
+
+async function probeService(
+  fields: ServiceFields,
+  context: ProbeContext,
+  given: FieldValues,
+): Promise<ProbeOutcome> {
+  const { name, enabled, absent, enabled_as: enabledAs } = fields;
+  const subject = `service ${name}`;
+  const found = await (absent ? serviceStatus : findService)(name, context, enabledAs);
+  const status = found ?? (fields.optional && !absent ? NO_SERVICE : undefined);
+  if (status === undefined || absent) {
+    context.keepSeen?.({ status: found } satisfies FoundUnit);
+    return await judge({ subject, exists: status !== undefined, absent, attributes: undefined });
+  }
+
+  // Find what the reported state hides, and keep it for the repair.
+  const reported: ProbedService = { name, status, context };
+  const running = findExpectedRunning(fields);
+  const faults = await findHiddenFaults(reported, { running, enabled }, enabledAs);
+  const mustBeOff = fields.masked !== false && requiresOnlyOff([running, enabled]);
+  const behindMask = mustBeOff ? await findBehindMask(reported, enabledAs) : undefined;
+  const repairsBehindMask = !context.isSentBefore?.("0.11.0");
+  const seen: FoundUnit = { status: found, ...faults, ...repairsBehindMask && behindMask };
+  context.keepSeen?.(seen);
+
+  // Compare it with the fields.
+  const rules: RunningRules = {
+    expected: running,
+    mustStop: fields.repair && given.running === false,
+    allowsRestarts: fields.allow_restarts,
+    isDone: isHealthyOneshot(given, status),
+  };
+  const judgeService = async (service: ProbedService) => {
+    const attributes = await observeAttributes(service, fields, rules);
+    return await judge({ subject, exists: true, absent, attributes });
+  };
+  const probed = { ...reported, ...faults, ...behindMask };
+  const outcome = await judgeService(probed);
+  const corrected = await findCorrection(outcome, { reported, probed }, judgeService);
+  if (corrected !== undefined) return corrected;
+
+  // A stopped service still fails if another unit would start it again.
+  const triggers = rules.mustStop && seen.status && outcome.status === "pass" &&
+    await describeTriggers(seen.status, { name, afterBoot: given.enabled === false }, context);
+  if (triggers) return { status: "fail", reason: `${subject}: ${triggers}` };
+
+  // Warn about aliases.
+  const mayMaskAlias = fields.masked === true && enabled === undefined;
+  const aliasWarning = mayMaskAlias ? await describeAliasMask(reported) : undefined;
+  const warned = withBroadMatch(outcome, aliasWarning);
+  if (!faults.links || outcome.status !== "pass") return warned;
+  return withMissingAlias(warned, { ...reported, links: faults.links }, fields);
+}
+
+/** The field `running`. It is true by default, unless another field describes the state. */
+function findExpectedRunning(fields: ServiceFields): Attribute["expected"] {
+  const others = [fields.failed, fields.enabled, fields.masked, fields.runlevels, fields.succeeded];
+  return fields.running ?? (others.every((each) => each === undefined) ? RUNNING : undefined);
+}
+
+async function observeAttributes(
+  service: ProbedService,
+  fields: ServiceFields,
+  rules: RunningRules,
+): Promise<Attribute[]> {
+  return [
+    await observeRunning(service, rules),
+    measured("uptime", {
+      expected: fields.uptime,
+      read: () => ({ ms: readUptimeMs(service) }),
+      text: ({ ms = 0 }) => formatTimeSpan(ms),
+    }),
+    ...await observeSuccess(service, fields.succeeded),
+    observeFailed(service, fields.failed),
+    observeEnabled(service, fields.enabled),
+    ...observeMask(service, fields.masked),
+    { name: "runlevels", expected: fields.runlevels, read: () => [...service.status.runlevels] },
+  ];
+}
+
+/**
+ * The outcome with `correctedIn`, if the release that sent the check had another verdict (see `corrections.ts`).
+ * That verdict is found by judging the service again, without the faults that the release did not know.
+ */
+async function findCorrection(
+  outcome: ProbeOutcome,
+  { reported, probed }: Readonly<Record<"reported" | "probed", ProbedService>>,
+  judgeService: (service: ProbedService) => Promise<ProbeOutcome>,
+): Promise<ProbeOutcome | undefined> {
+  const { context } = reported;
+  const knewNoFaults = context.isSentBefore?.("0.11.0");
+  if ((probed.isUnloadable || probed.dead?.jobAdvice) && context.isSentBefore?.("0.12.0")) {
+    const earlier = await judgeService(knewNoFaults ? reported : withoutNewFaults(probed));
+    if (earlier.status !== "fail" && outcome.status === "fail") {
+      return { ...outcome, status: "warning", noAction: true, correctedIn: "0.12.0" };
+    }
+  }
+  if ((probed.dead || probed.links || probed.aliasMask) && knewNoFaults) {
+    const earlier = await judgeService(reported);
+    if (earlier.status !== outcome.status) return { ...outcome, correctedIn: "0.11.0" };
+  }
+  return undefined;
+}
+
+/** Whether a field is given, and does not accept false. */
+function requiresTrue(expected: Attribute["expected"]): boolean {
+  return expected?.matches(false) === false;
+}
 
 /** Finds what keeps a unit from being running or enabled as expected, although systemd reports that it is. */
 async function findHiddenFaults(
@@ -264,8 +312,8 @@ async function findHiddenFaults(
   enabledAs: "boot" | "systemctl",
 ): Promise<Pick<FoundUnit, "dead" | "links" | "isUnloadable">> {
   if (unit === undefined) return {};
-  const mustRun = running?.matches(false) === false;
-  const mustBoot = enabledAs === "boot" && enabled?.matches(false) === false;
+  const mustRun = requiresTrue(running);
+  const mustBoot = enabledAs === "boot" && requiresTrue(enabled);
   const needsLinks = mustBoot && unitFileState === "enabled";
   return {
     isUnloadable: (mustRun || mustBoot) && isRejected(unit.LoadState),
@@ -337,7 +385,7 @@ async function observeRunning(
   const isPausing = allowsRestarts && unit?.Result === "success" &&
     unit.SubState?.includes("auto-restart") === true;
   // A crash loop matters only for `running: true`. It does not satisfy `running: false`.
-  const mustRun = expected?.matches(false) === false;
+  const mustRun = requiresTrue(expected);
   const loops = mustRun && unit !== undefined && !allowsRestarts && isActive(status) &&
     await isInCrashLoop(unit, context);
   const fault = isUnloadable ? describeLoadState(status) : dead?.problem;
@@ -393,7 +441,7 @@ function observeEnabled(
   expected: Attribute["expected"],
 ): Attribute {
   const missing = findMissingBootLink(links);
-  const isUseless = isUnloadable && expected?.matches(false) === false;
+  const isUseless = isUnloadable && requiresTrue(expected);
   const unitFile = isUseless
     ? `systemd cannot load it: ${status.unit?.LoadState}`
     : missing

@@ -1,6 +1,8 @@
 /**
  * Makes `leave` wait until other members have replaced this one as a voter. Otherwise, several
  * hosts that leave together could destroy the quorum that has to agree on their successors.
+ *
+ * The voters of a schedule grant the leases for its repairs. A member that is one of them has a _seat_.
  * @module
  */
 import { pause } from "../../../base/platform/on_abort.ts";
@@ -19,8 +21,7 @@ export async function handOverSeats(
   context: CommandContext,
   self: MemberInfo,
 ): Promise<readonly ScheduleInfo[]> {
-  const hasSeat = ({ arbitersNamed, brakes: limits }: ScheduleInfo) =>
-    !arbitersNamed && limits.arbiters.includes(self.name);
+  const hasSeat = (schedule: ScheduleInfo) => listReplaceableVoters(schedule).includes(self.name);
   const before = await apiOf(context).schedules();
   if (!before.some(hasSeat)) return before;
   const { interrupted, timers } = context;
@@ -34,4 +35,9 @@ export async function handOverSeats(
   // This member may still have to announce the new voters.
   await pause(POLL_MS, timers, interrupted);
   return schedules;
+}
+
+/** The voters that the cluster replaces by itself. Those that an operator chose with `-arbiters` stay. */
+function listReplaceableVoters({ arbitersNamed, brakes: limits }: ScheduleInfo): readonly string[] {
+  return arbitersNamed ? [] : limits.arbiters;
 }

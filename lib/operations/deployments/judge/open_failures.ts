@@ -1,5 +1,6 @@
 /**
- * Updates the list of open failures after an inspection, by the tables of `open_states.ts`.
+ * Updates the list of open failures after an inspection, by the tables of `open_states.ts`, which also explains
+ * the terms. New failures are added first, and then the entries that the step in progress has fixed are marked.
  * @module
  */
 import { nameCheck, type OpenFailure, spansStep } from "../open_failure.ts";
@@ -54,8 +55,8 @@ function addFailures(
         break;
       case "moves": {
         // The members that have the fix need it also while the next one waits for it.
-        const proof = entry!.isFixProven && { until: entry!.until, isFixProven: true };
-        open[open.indexOf(entry!)] = { schedule, check, nodes, ...span!, ...proof };
+        const provenFix = entry!.isFixProven && { until: entry!.until, isFixProven: true };
+        open[open.indexOf(entry!)] = { schedule, check, nodes, ...span!, ...provenFix };
         break;
       }
       case "spreads":
@@ -108,12 +109,17 @@ export function hasRecovered(
   return failure.nodes.includes(node) && !failing.map(nameCheck).includes(nameCheck(failure));
 }
 
-/** Whether the step in progress must reach all its members before the later step that its failures wait for. */
+/**
+ * Whether the step in progress must reach all its members before the later step that its failures wait for. That is
+ * so if the later step serves all members at once (`isShared`), as a load balancer does.
+ */
 export function finishesFirst(deployment: Deployment, step: number): boolean {
   const shared = deployment.open?.filter((it) => it.isShared && spansStep(it, step)) ?? [];
-  const { since = step } = findSecretSpan(deployment, step) ?? {};
-  // The secret of an earlier step hides what a migration breaks, so one member must first work again.
-  const isUntested = since < step && shared.some((it) => it.isIrreversible) &&
+  const secretSpan = findSecretSpan(deployment, step);
+  const followsNewSecret = secretSpan !== undefined && secretSpan.since < step;
+  // While an earlier step's new secret makes the checks fail, they cannot show what an irreversible change, such as
+  // a migration, has broken. So one member must work again before the others get that change.
+  const isUntested = followsNewSecret && shared.some((it) => it.isIrreversible) &&
     !shared.some(({ isFixProven }) => isFixProven);
   return shared.length > 0 && !isUntested;
 }

@@ -1,6 +1,10 @@
 /**
  * The states of an open failure, and the tables of its transitions. `open_failures.ts` reads their facts.
  *
+ * An _open failure_ is a check that one step of a deployment has broken, and that a later step may fix. For example,
+ * step 0 moves an application to a new port, and the proxy's check fails until step 1 reconfigures the proxy. Its
+ * _span_ is `{ since: 0, until: 1 }`, and "its step" below is `until`.
+ *
  * ```text
  *            opens              its step begins           that step ends
  * (none) ───────────► waiting ──────────────────► due ──────────────────► past
@@ -8,7 +12,7 @@
  *                        └────── fix proven ◄──────┘
  * ```
  *
- * None is ever dropped, since a request through a load balancer may pass by luck.
+ * No entry is ever removed from the list, since a request through a load balancer may pass by luck.
  * @module
  */
 import type { FailureSpan } from "../open_failure.ts";

@@ -129,6 +129,7 @@ export class Reporter {
     });
   }
 
+  /** `advance` for one schedule. */
   #advanceSchedule(schedule: Schedule): void {
     const { name, definition: { checks } } = schedule;
     this.#runs.ensureRun(name);
@@ -140,11 +141,13 @@ export class Reporter {
       this.#testWrite = this.#inspector.store();
     }
 
-    if (state !== "passed" || schedule.isWithdrawn || this.watches.find(name)) return;
-    const hasTried = this.#inspector.isStaged(schedule) || this.#runs.of(name).repairs.size > 0;
-    if (hasTried) this.watches.start(schedule, listStartedServices(checks, repaired));
+    const hasNewlyPassed = state === "passed" && this.watches.find(name) === undefined;
+    if (!hasNewlyPassed || schedule.isWithdrawn) return;
+    const isAffected = this.#inspector.isStaged(schedule) || this.#runs.of(name).repairs.size > 0;
+    if (isAffected) this.watches.start(schedule, listStartedServices(checks, repaired));
   }
 
+  /** Runs the checks of a schedule, and adds what the watches and the ports of its services show. */
   async #inspect(schedule: Schedule, query: ReportQuery): Promise<InspectionFindings> {
     if (query.runsOnce) return await this.#inspector.runOnce(schedule, query);
     const found = await this.#inspector.inspect(schedule, query);
@@ -161,6 +164,7 @@ export class Reporter {
     return await this.watches.find(name)?.explain(failures) ?? failures;
   }
 
+  /** The ports on which a changed service no longer listens, confirmed by a second reading. */
   async #findLostPorts(schedule: string): Promise<NewFailure[]> {
     const { runner: { services }, store } = this.#host;
     const { listeners = [] } = this.#findChanges(schedule) ?? {};
@@ -172,6 +176,7 @@ export class Reporter {
     return (await findLostPorts(services, watched)).map((lost) => ({ schedule, ...lost }));
   }
 
+  /** The part of a report for one schedule. */
   async #readProgress(name: string): Promise<ScheduleProgress> {
     const { catalog, schedules } = this.#host;
     const schedule = schedules.findActive(name);
@@ -184,7 +189,7 @@ export class Reporter {
     const outcome = schedule ? this.#readOutcome(schedule).outcome : NOT_TARGETED;
     const isRestoring = rollback?.state === "pending" && outcome.phase !== "waiting";
     // Beside a new failure, the end of an old one may be luck.
-    const isHarmed = this.#rounds.state.regressions.some(({ isNew }) => !isNew);
+    const hasRegression = this.#rounds.state.regressions.some(({ isNew }) => !isNew);
     const progress: ScheduleProgress = {
       schedule: name,
       entry: catalog.entry(name)?.hash,
@@ -197,15 +202,21 @@ export class Reporter {
       isRepairing: repairing.size > 0,
       hasRestarted: listStartedServices(checks, repaired).length > 0 || changed.some(hasOwnAction),
       drain: this.#readDrain(name),
-      fixed: isHarmed ? [] : this.#inspector.listFixed(name),
+      fixed: hasRegression ? [] : this.#inspector.listFixed(name),
       isIrreversible: changed.some((check) => isIrreversible(check, oldChecks)),
       rollback,
       originals,
     };
-    if (progress.failures.length === 0) return progress;
-    if (repaired.size > 0) {
-      return { ...progress, failures: await this.#explain(name, progress.failures) };
-    }
+    return progress.failures.length === 0 ? progress : await this.#withCause(progress);
+  }
+
+  /**
+   * Adds the cause to the progress of a failing schedule. After a repair, that is the journal of a crashed service.
+   * Without one, the member is `blocked` if the write that `advance` has started shows that its disk fails.
+   */
+  async #withCause(progress: ScheduleProgress): Promise<ScheduleProgress> {
+    const { schedule, repairs, failures } = progress;
+    if (repairs > 0) return { ...progress, failures: await this.#explain(schedule, failures) };
     await this.#testWrite;
     return this.#inspector.storeError ? { ...progress, phase: "blocked" } : progress;
   }

@@ -26,7 +26,7 @@ export interface RunEvidence {
   readonly run: RunPhase;
   readonly repairs: RunMemory["repairs"];
   readonly drain: StoredDrain | undefined;
-  /** As in `ServiceWatch`. Absent until the version has passed. */
+  /** By check: why its service has failed again since the version passed. Absent until it has passed. */
   readonly relapses: ReadonlyMap<string, string> | undefined;
   /** Leaves out the failures that do not count, such as old and ignored ones. */
   readonly baseline: Pick<Inspector, "judge" | "hasFailedBefore" | "listFixed">;
@@ -34,14 +34,15 @@ export interface RunEvidence {
 
 /** The failures that count in a finished run. */
 interface RunFailures {
-  /** All of them, if one is of a kind that no further run can end. */
-  readonly final: readonly NewFailure[];
+  /** Empty unless a failure is final: no further run can end it. Then the other failures are listed too. */
+  readonly reported: readonly NewFailure[];
   /** Those that an inspection must confirm. */
   readonly unconfirmed: readonly NewFailure[];
+  /** Whether a silence has blocked the repair of a final failure. */
   readonly isSilenced: boolean;
 }
 
-const NO_FAILURES: RunFailures = { final: [], unconfirmed: [], isSilenced: false };
+const NO_FAILURES: RunFailures = { reported: [], unconfirmed: [], isSilenced: false };
 
 /** The state of a member's work on a schedule, and what its report says of that. */
 export function readOutcome(evidence: RunEvidence): { state: ProgressState; outcome: RunOutcome } {
@@ -53,10 +54,11 @@ export function readOutcome(evidence: RunEvidence): { state: ProgressState; outc
 }
 
 function readFacts(
-  { schedule, run, repairs, drain, relapses: watched }: RunEvidence,
-  { final, unconfirmed, isSilenced }: RunFailures,
+  evidence: RunEvidence,
+  { reported, unconfirmed, isSilenced }: RunFailures,
   relapses: readonly NewFailure[],
 ): ProgressFacts {
+  const { schedule, run, repairs, drain } = evidence;
   return {
     run: classifyRun(run),
     isRolledBack: !!schedule.isWithdrawn,
@@ -64,9 +66,9 @@ function readFacts(
     isDraining: drain?.state === "draining",
     awaitsHealth: schedule.definition.guard !== undefined && isUnderWay(drain),
     hasFailedDrain: drain?.state === "failed" && repairs.size > 0,
-    hasPassed: watched !== undefined,
+    hasPassed: evidence.relapses !== undefined,
     hasRelapse: relapses.length > 0,
-    hasFinalFailure: final.length > 0,
+    hasFinalFailure: reported.length > 0,
     isSilenced,
     hasUnconfirmedFailure: unconfirmed.length > 0,
     hasBrokenService: unconfirmed.some((it) => it.isOfOwnService && !it.isNew && !it.isFlaky),
@@ -82,7 +84,7 @@ function classifyRun(run: RunPhase): ProgressFacts["run"] {
 function describeState(
   state: ProgressState,
   evidence: RunEvidence,
-  { final, unconfirmed }: RunFailures,
+  { reported, unconfirmed }: RunFailures,
   relapses: readonly NewFailure[],
 ): RunOutcome {
   switch (state) {
@@ -93,9 +95,9 @@ function describeState(
     case "unfinished":
       return { ...evidence.run, failures: relapses };
     case "silenced":
-      return { phase: "blocked", failures: final };
+      return { phase: "blocked", failures: reported };
     case "failed":
-      return { phase: "finished", failures: final };
+      return { phase: "finished", failures: reported };
     case "relapsed":
       return { phase: "finished", failures: relapses };
     case "recovering":
@@ -107,6 +109,7 @@ function describeState(
   }
 }
 
+/** The relapses that count, as failures. */
 function listRelapses({ schedule, relapses, baseline }: RunEvidence): NewFailure[] {
   const results = Array.from(
     relapses ?? [],
@@ -115,6 +118,7 @@ function listRelapses({ schedule, relapses, baseline }: RunEvidence): NewFailure
   return baseline.judge(schedule, results, { hasRepaired: true });
 }
 
+/** Divides the failures of a run into those to report at once, and those that an inspection must confirm. */
 function divideFailures(
   { schedule, repairs, baseline }: RunEvidence,
   { results, held }: ScheduleRan,
@@ -122,6 +126,7 @@ function divideFailures(
   const blocks = new Map(held.map(({ check, why }) => [check, why]));
   const checks = new Map(schedule.definition.checks.map((check) => [check.name, check]));
   const isSilenced = ({ check }: { check: string }) => blocks.get(check) === "silence";
+  // A check that failed before the deployment, and whose repair is silenced, says nothing about the version.
   const tried = results.filter((it) =>
     !isSilenced(it) || !baseline.hasFailedBefore(schedule, it.check)
   );
@@ -135,15 +140,15 @@ function divideFailures(
       isRejected: result.isUndone || (checks.get(check)?.isFollowed && !blocks.has(check)),
     };
   });
-  const judge = (some: typeof described) =>
+  const listCounting = (some: typeof described) =>
     baseline.judge(schedule, some, { hasRepaired: !schedule.isWithdrawn });
   // A repair that was skipped will not come, and a log check has consumed its lines.
   const isFinal = ({ check }: { check: string }) =>
     checks.get(check)?.action !== undefined || countsLines(checks.get(check));
-  const final = judge(described.filter(isFinal));
+  const final = listCounting(described.filter(isFinal));
   return {
-    final: final.length > 0 ? judge(described) : [],
-    unconfirmed: judge(described.filter((it) => !isFinal(it))),
+    reported: final.length > 0 ? listCounting(described) : [],
+    unconfirmed: listCounting(described.filter((it) => !isFinal(it))),
     isSilenced: final.some(isSilenced),
   };
 }
