@@ -28,7 +28,7 @@ import type { HostChanges } from "./host_changes.ts";
 import { judge, report } from "./judging.ts";
 import { TaskLocks } from "./locks.ts";
 import { RunRedactor } from "./redaction.ts";
-import { ServiceReader } from "./service_reader.ts";
+import { HostServiceReader } from "./service_reader.ts";
 import { isClosed, makeProbe, type RunnerOptions, type RunnerParts, type Task } from "./task.ts";
 import { listManagedPaths, TaskFactory } from "./task_factory.ts";
 import type { Run, RunContext } from "./types.ts";
@@ -44,7 +44,7 @@ export class Runner {
 
   /** What the runs with `retain` have replaced. */
   readonly retained: RetainedFiles;
-  readonly services: ServiceReader;
+  readonly services: HostServiceReader;
 
   constructor(options: RunnerOptions) {
     const owed = new Owed(options.owedActions, options.serviceChanges);
@@ -61,7 +61,7 @@ export class Runner {
     };
     this.#tasks = new TaskFactory(options, this.#pipeline);
     this.retained = new RetainedFiles(this.#pipeline);
-    this.services = new ServiceReader(this.#tasks);
+    this.services = new HostServiceReader(this.#tasks);
   }
 
   /**

@@ -14,7 +14,7 @@ import type { TaskFactory } from "./task_factory.ts";
 import type { Run } from "./types.ts";
 
 /** Reads units, their ports and their journals. It changes nothing. */
-export class ServiceReader {
+export class HostServiceReader {
   readonly #tasks: TaskFactory;
   readonly #pipeline: RunnerParts;
 

@@ -7,11 +7,11 @@ import { ignoreHostError } from "../../../base/errors.ts";
 import { findRepair } from "../../../checks/repairs/traits.ts";
 import type { Check, CheckResult } from "../../../model/check.ts";
 import type { ServiceStarts } from "../../../checks/probes/service_starts.ts";
-import type { ServiceReader } from "../../../checks/runner/service_reader.ts";
+import type { HostServiceReader } from "../../../checks/runner/service_reader.ts";
 
 /** The watch over the actions of one schedule. It reads the services at once, so create it before the first action. */
 export class ActionWatch {
-  readonly #services: Pick<ServiceReader, "listServiceStarts">;
+  readonly #services: Pick<HostServiceReader, "listServiceStarts">;
   #restarted: Promise<string[]> | undefined;
   /** The checks whose only repair is their action, and that have run it. */
   readonly #acted = new Set<string>();
@@ -21,7 +21,7 @@ export class ActionWatch {
   /** The services before that action. */
   readonly before: Promise<ServiceStarts>;
 
-  constructor(services: Pick<ServiceReader, "listServiceStarts">, check: string) {
+  constructor(services: Pick<HostServiceReader, "listServiceStarts">, check: string) {
     this.#services = services;
     this.check = check;
     this.before = this.#read();

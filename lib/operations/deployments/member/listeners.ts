@@ -6,7 +6,7 @@ import { ignoreHostError } from "../../../base/errors.ts";
 import { unitName } from "../../../checks/probes/service_managers.ts";
 import type { UnitPorts } from "../../../checks/probes/sockets.ts";
 import { followingAction } from "../../../checks/repairs/traits.ts";
-import type { ServiceReader } from "../../../checks/runner/service_reader.ts";
+import type { HostServiceReader } from "../../../checks/runner/service_reader.ts";
 import type { StartingRepair } from "../../../checks/runner/types.ts";
 import type { ServicePorts } from "../undo/staged_changes.ts";
 
@@ -46,7 +46,7 @@ export function describeLostPorts(
 
 /** Compares services with their ports before the change. Each loss has its unit in place of a check. */
 export async function findLostPorts(
-  reader: Pick<ServiceReader, "readPorts">,
+  reader: Pick<HostServiceReader, "readPorts">,
   services: readonly ServicePorts[],
 ): Promise<{ check: string; reason: string }[]> {
   const found = [];
