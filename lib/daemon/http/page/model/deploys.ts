@@ -56,6 +56,8 @@ function judgeMember(member: MemberStatusRecord, schedule: ScheduleRecord): Labe
   if (member.repairing.some((each) => each.schedule === name)) {
     return { tone: "busy", label: "changing" };
   }
+  // Until its drain period has passed, the new checks fail because they are not repaired yet.
+  if (member.drain === "changing") return { tone: "busy", label: "drained" };
   const hasRun = member.runs.some((run) => run.schedule === name && run.version === version);
   const tone = (hasRun && scheduleTone(member, schedule)) || "unknown";
   if (tone === "unknown") return { tone: "busy", label: "checking" };

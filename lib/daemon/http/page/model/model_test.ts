@@ -669,6 +669,9 @@ Deno.test("a deploy shows each member by its results of the new version, and the
     describeProgress(listDeployed(schedules[0], nodes, new Set(["n5"]), 4)),
     "0 of 6 members changed, 3 in progress, 1 failing",
   );
+  const labelDrained = (drain: "changing" | "failed") =>
+    listDeployed(schedules[0], [{ ...nodes[1], drain }], new Set())[0].label;
+  assertEquals([labelDrained("changing"), labelDrained("failed")], ["drained", "failing"]);
   const end = (...changes: string[]) =>
     findDeployEnd("base", changes.map((change) => ({ subject: "schedule", name: "base", change })))
       ?.label;

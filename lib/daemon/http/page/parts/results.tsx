@@ -27,7 +27,7 @@ const FAILED = "Repair failed: ";
 /** Why a repair is blocked, by the values of `held`. */
 const BLOCKS: Readonly<Record<string, string>> = {
   silence: "a silence is active",
-  no_lease: "waiting for the concurrency limit",
+  no_lease: "waiting for the concurrency limit or a drain",
   back_off: "backing off after a failure",
   max_repairs: "the repair limit is reached",
   halted: "repairs are halted",
