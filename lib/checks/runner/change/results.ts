@@ -38,7 +38,8 @@ export function describeFailure(
   if (state === "left") return `${subject} stays, since its service did not run before: ${cause}`;
   if (state === "edited") return `${subject} stays, since a file was edited meanwhile: ${cause}`;
   const rest = lasting.length === 0 ? "" : `; not undone: ${listSome(lasting, NAMED_MAX)}`;
-  if (state === "rolled_back") return `${subject} was undone: ${cause}${rest}`;
+  const extent = lasting.length === 0 ? "" : " in part";
+  if (state === "rolled_back") return `${subject} was undone${extent}: ${cause}${rest}`;
   return `${subject} failed, and so did its rollback (${problem}): ${cause}${rest}`;
 }
 

@@ -236,7 +236,7 @@ Deno.test("a repair that no undo takes back still gets its restart", async () =>
     });
   assertMatch(
     (await run({ a: "refused", b: "one" })).stdout,
-    /not undone: the action of "package"/,
+    /was undone in part: .*; not undone: the action of "package"/,
   );
   assertEquals([service.files, service.starts], ["one one", []]);
   for (let times = 0; times < 2; times++) assertEquals((await run(OLD)).status, 0);
