@@ -58,13 +58,17 @@ export function parseClientArguments(words: readonly string[]): ClientSettings |
       'no command given: add "check" to run the file on the members, or "local-check" to run it here',
     );
   }
+  if (findCommand(word ?? "") === undefined) refuseSplitNodes(word, words);
   const name = readCommand(word);
   const command = COMMANDS[name]!;
   const { maxArguments, steps } = command;
   if (name === "help" && args.length === 2 && commandsWithStep(args[1]!).includes(args[0]!)) {
     return helpOn(args);
   }
-  if (args.length > maxArguments) throw unexpectedArgument(name, args[maxArguments]!);
+  if (args.length > maxArguments) {
+    for (const argument of args) refuseSplitNodes(argument, words);
+    throw unexpectedArgument(name, args[maxArguments]!);
+  }
   if (name === "version") {
     if (!["json", "jsonl"].includes(parsed.settings.output)) return { help: versionText("gcheck") };
     return { help: `${JSON.stringify({ version: VERSION, commit: COMMIT })}\n` };
@@ -138,6 +142,17 @@ function explainLimit(name: string, words: readonly string[]): UsageError | unde
   return hint
     ? new UsageError(`flag -limit takes a number, for a random sample: ${hint}`)
     : undefined;
+}
+
+/** Raises `UsageError` if a stray word follows the value of `-nodes`, and looks like the name of a host. */
+function refuseSplitNodes(stray: string | undefined, words: readonly string[]): void {
+  const nodes = findFlagValue("nodes", words);
+  if (nodes === undefined || stray === undefined || !/^[\w.-]*\d$/.test(stray)) return;
+  const before = words[words.indexOf(stray) - 1];
+  if (before !== nodes && !before?.endsWith(`=${nodes}`)) return;
+  throw new UsageError(
+    `unexpected argument "${stray}" after -nodes: separate the names of members with commas`,
+  );
 }
 
 /** The word after a flag, or after its `=`. */

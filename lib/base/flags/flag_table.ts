@@ -63,6 +63,8 @@ export interface FlagText {
   readonly shorthand?: { readonly name: string; readonly text: string };
   /** Its names in other tools, such as Serf. They are not accepted, but the error names this flag. */
   readonly knownAs?: readonly string[];
+  /** The keys of the objects in its list. The error for one at the top of a file names this flag. */
+  readonly itemKeys?: readonly string[];
   /** What a higher and a lower value cost. */
   readonly tradeOff?: string;
   /** Sentences that follow the default in help, each after a space. */

@@ -134,7 +134,9 @@ function unknownSetting(name: string, { table, areFlags }: SettingsFile): string
   const all = Object.keys(table).length > LISTED_KEYS_MAX && !areFlags
     ? "gossipcheckd -help shows all"
     : `expected ${Object.keys(table).join(", ")}`;
-  const hint = nearest === undefined ? all : `did you mean ${nearest}?`;
+  const owner = names.find((each) => table[each]!.itemKeys?.includes(name));
+  const other = owner === undefined ? all : `it belongs in an item of ${owner}, so move it there`;
+  const hint = nearest === undefined ? other : `did you mean ${nearest}?`;
   return `unknown setting ${JSON.stringify(name)}: ${hint}`;
 }
 

@@ -99,6 +99,7 @@ Deno.test("a secret is not printed, and its file must be private", async () => {
 Deno.test("an error names the file, the line and what to do", async () => {
   const cases = {
     "name: a\nstate_dir: x": ':2: unknown setting "state_dir": did you mean state-dir?',
+    "name: a\nrepeat: 1h": ':2: unknown setting "repeat": it belongs in an item of notify',
     "\ngossip-group: 0": ':2: gossip-group: bad number "0"',
     "insecure: maybe": ':1: insecure: bad value "maybe": expected true or false',
     "name: [a]": ":1: name: found a list; expected one value",

@@ -7,6 +7,7 @@ import {
   parseReceivers,
   parseUrl,
   type Receiver,
+  RECEIVER_KEYS,
 } from "../../monitoring/alerts/receiver_settings.ts";
 import type { ValueKind } from "../../base/flags/flag_table.ts";
 import { durationBetween, durationOrNever, FILE } from "../../base/flags/value_kinds.ts";
@@ -31,6 +32,7 @@ export const NOTIFY_SETTINGS = {
   notify: {
     field: "receivers",
     value: RECEIVERS,
+    itemKeys: RECEIVER_KEYS,
     unset: "none",
     meaning: "The receivers of notifications, as a list of objects. Each object has a `name`, " +
       "and one of the keys `webhook`, `alertmanager`, `email` and `command`. Receivers contain " +

@@ -115,6 +115,11 @@ const KEYS: Readonly<Record<ReceiverKind, readonly string[]>> = {
   command: ["repeat", "per_member", "timeout"],
 };
 
+const COMMON_KEYS = ["severity", "match", "deploys", "error_line"];
+
+/** The keys that a receiver of any kind may have, beside its name. */
+export const RECEIVER_KEYS: readonly string[] = [...COMMON_KEYS, ...Object.entries(KEYS).flat(2)];
+
 type Item = Readonly<Record<string, unknown>>;
 
 /** Parses a list of receivers in JSON. Raises `UsageError`. */
@@ -174,7 +179,7 @@ function parseReceiver(item: Item): Receiver {
   if (kind === undefined || other !== undefined) {
     throw new UsageError(`expected exactly one of the keys ${RECEIVER_KINDS.join(", ")}`);
   }
-  const known = ["name", kind, "severity", "match", "deploys", "error_line", ...KEYS[kind]];
+  const known = ["name", kind, ...COMMON_KEYS, ...KEYS[kind]];
   const unknown = Object.keys(item).find((key) => !known.includes(key));
   if (unknown !== undefined) {
     const hint = nearWord(unknown, known) ?? known.join(", ");

@@ -101,6 +101,7 @@ Deno.test(
       await assertExits(`${trial} -keyring-file ${folder}/key`);
       await Deno.mkdir(`${folder}/gossipcheck/one`, { recursive: true });
       await assertExits(trial);
+      assertMatch((await runCommand(start(trial), WAIT)).stderr, /state of an earlier daemon/);
       assertEquals((await runCommand(start(`${trial} -state-dir none`), WAIT)).code, 0);
     }),
 );

@@ -36,9 +36,11 @@ export function canKeepState(root: string, { hosts, hasKey, isChosen }: StateNee
   if (isGranted({ name: "write", path: root })) return true;
   const isLocal = hosts.every((host) => host === "localhost" || isLoopback(host));
   const isEmpty = () => !exists(root) || Array.from(Deno.readDirSync(root)).length === 0;
-  if (isLocal && !hasKey && !isChosen && isEmpty()) return false;
+  const isTrial = isLocal && !hasKey && !isChosen;
+  if (isTrial && isEmpty()) return false;
+  const content = isTrial ? "has the state of an earlier daemon, and " : "";
   throw new UsageError(
-    `state directory ${root} cannot be written: grant --allow-write, or give -state-dir none to ` +
+    `state directory ${root} ${content}cannot be written: grant --allow-write, or give -state-dir none to ` +
       "keep the state in memory only",
   );
 }

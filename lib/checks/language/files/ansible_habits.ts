@@ -87,12 +87,18 @@ export function warnOfOperator(where: string): string | undefined {
     `write ${meant}, as in role${meant}web`;
 }
 
-/** Returns advice for an unknown field that is an Ansible keyword. */
+/** Returns advice for an unknown field that is an Ansible keyword, or a check that is indented too far. */
 export function adviseOnField(
   field: string,
   value: FieldValue | undefined,
   { name: type, fields }: CheckType,
 ): string | undefined {
+  if (typeof value === "object" && value !== null && Object.hasOwn(value, "type")) {
+    return "it looks like a check of its own: indent it like the names of the other checks";
+  }
+  if (field === "contains" && Object.hasOwn(fields, "check")) {
+    return "write check, or all for several strings";
+  }
   if (field === "repair") return adviseOnRepair(type, value);
   if (field !== "state") return Object.hasOwn(TASK_FIELDS, field) ? TASK_FIELDS[field] : undefined;
   if (value === "restarted" || value === "reloaded") {

@@ -24,6 +24,8 @@ Deno.test("the habits of Ansible get the form that they have here", async () => 
     "type: file_contains, path: /a, check: b, repair: true": /use the type file_lines$/,
     "type: command, command: a, repair: touch /a": /as "action"$/,
     "type: file_exists, path: /a, repair: touch /a": /true or false.*as "action"$/,
+    "type: file_contains, path: /a, contains: b": /"contains".*; write check, or all/,
+    "type: port, port: 1, b: { type: port, port: 2 }": /"b".*a check of its own: indent it [^,]*$/,
     "type: port, port: 1, repair: true": /no built-in repair/,
     "type: package, name: a, when: x": /write only_if/,
     "type: package, name: a, notify: x": /reload_after.*as action/,

@@ -80,14 +80,17 @@ export async function planRun(context: ContextOf<"run">): Promise<PlannedChange>
   return await planCommand(await overRestart(context), { ...check, detach: true }, input);
 }
 
-/** Raises `UsageError` for a typed `run web-2 uptime`, which would run `web-2` on all members. */
+/** Raises `UsageError` for a typed `run web-2 uptime` or `run -nodes web-1 web-2 uptime`, which would run `web-2`. */
 async function refuseMemberAsProgram(context: ContextOf<"run">): Promise<void> {
   const { words: [first, second] = [], target, wordsAreVerbatim, scriptFile } = context.settings;
   if (!context.isTyped || second === undefined || wordsAreVerbatim || scriptFile) return;
-  if (target.nodes !== undefined || target.where !== undefined) return;
+  if (target.where !== undefined || target.nodes?.includes(first!)) return;
+  // Few programs end in a digit, so most commands with -nodes save the request.
+  if (target.nodes !== undefined && !/\d$/.test(first!)) return;
   if (!(await apiOf(context).members()).some(({ name }) => name === first)) return;
+  const nodes = [...target.nodes ?? [], first].join();
   throw new UsageError(
-    `${first} is the name of a member: put "-nodes ${first}" before the command, or -- if it is ` +
+    `${first} is the name of a member: put "-nodes ${nodes}" before the command, or -- if it is ` +
       "the program; nothing was sent",
   );
 }

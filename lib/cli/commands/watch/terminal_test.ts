@@ -150,6 +150,14 @@ Deno.test("the name of a member in place of a schedule suggests -nodes", async (
   }
 });
 
+Deno.test("the name of a member in place of a typed program suggests -nodes", async () => {
+  for (const [flags, nodes] of [["", "web-2"], ["-nodes web-1 ", "web-1,web-2"]]) {
+    const { status, stderr } = await gcheck(`run ${flags}web-2 uptime`, TALL, { isTyped: true });
+    assertStringIncludes(stderr, `put "-nodes ${nodes}" before the command`);
+    assertEquals(status, 2);
+  }
+});
+
 Deno.test("a pipe and -v quote the line that names the error of a repair", async () => {
   for (const line of ["status", "status -v", "history web/app"]) {
     assertStringIncludes(
