@@ -61,6 +61,9 @@ function judgeMember(member: MemberStatusRecord, schedule: ScheduleRecord): Labe
   const hasRun = member.runs.some((run) => run.schedule === name && run.version === version);
   const tone = (hasRun && scheduleTone(member, schedule)) || "unknown";
   if (tone === "unknown") return { tone: "busy", label: "checking" };
+  if (member.results.some((each) => each.schedule === name && each.held === "no_lease")) {
+    return { tone: "busy", label: "queued" };
+  }
   return { tone, label: tone === "pass" ? "updated" : TONES[tone] };
 }
 

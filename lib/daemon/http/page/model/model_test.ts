@@ -672,6 +672,11 @@ Deno.test("a deploy shows each member by its results of the new version, and the
   const labelDrained = (drain: "changing" | "failed") =>
     listDeployed(schedules[0], [{ ...nodes[1], drain }], new Set())[0].label;
   assertEquals([labelDrained("changing"), labelDrained("failed")], ["drained", "failing"]);
+  const results = nodes[1].results.map((each) => ({ ...each, held: "no_lease" }));
+  assertEquals(
+    listDeployed(schedules[0], [{ ...nodes[1], results }], new Set())[0].label,
+    "queued",
+  );
   const end = (...changes: string[]) =>
     findDeployEnd("base", changes.map((change) => ({ subject: "schedule", name: "base", change })))
       ?.label;
