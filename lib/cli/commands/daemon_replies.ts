@@ -60,15 +60,19 @@ export async function follow(
 }
 
 /** Sends a request and returns all its replies. Raises as `follow` does, and after `-timeout`. */
-export async function repliesTo(context: CommandContext, request: RequestSource): Promise<Reply[]> {
+export async function repliesTo(
+  context: CommandContext,
+  request: RequestSource,
+  timeoutCause?: string,
+): Promise<Reply[]> {
   const replies: Reply[] = [];
   if (await follow(context, request, (reply) => replies.push(reply))) return replies;
-  throw makeTimeoutError(context);
+  throw makeTimeoutError(context, timeoutCause);
 }
 
 /** The typed client of the daemon. Its requests raise as `repliesTo` does. */
-export function apiOf(context: CommandContext): ApiClient {
-  return new ApiClient((request) => repliesTo(context, request));
+export function apiOf(context: CommandContext, timeoutCause?: string): ApiClient {
+  return new ApiClient((request) => repliesTo(context, request, timeoutCause));
 }
 
 /** The address of the daemon that is asked. */
@@ -77,13 +81,13 @@ export function describeServer({ findServer, settings }: CommandContext): string
   return server.ssh ? formatServer(server) : formatAddress(server);
 }
 
-/** The error if the daemon did not reply within `-timeout`. */
-export function makeTimeoutError(context: CommandContext): UnreachableError {
+/** The error if the daemon did not reply within `-timeout`, with the likely `cause`. */
+export function makeTimeoutError(context: CommandContext, cause = "it may hang"): UnreachableError {
   const { settings } = context;
   const where = describeServer(context);
   const time = formatDuration(settings.timeoutMs);
   return new UnreachableError(
-    `the gossipcheckd at ${where} did not answer within -timeout ${time}: it may hang`,
+    `the gossipcheckd at ${where} did not answer within -timeout ${time}: ${cause}`,
     { reason: "lost" },
   );
 }

@@ -13,11 +13,14 @@ import type { ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { deriveContext } from "../derived_context.ts";
 
+const SLOW_RECEIVER = "a receiver may be slow; leave out -timeout to get the result of each";
+
 /** Tests the receivers. Returns the exit code. */
 export async function notify(context: ContextOf<"notify">): Promise<number> {
   const { secondArgument = "" } = context.settings;
   const name = truncateUtf8(secondArgument, NAME_MAX_BYTES).text;
-  const reply = await apiOf(withTestTimeout(context))
+  const timeoutCause = context.settings.waitsForMissing ? SLOW_RECEIVER : undefined;
+  const reply = await apiOf(withTestTimeout(context), timeoutCause)
     .ask({ type: "notify_test", ...(name && { name }) });
   const { tests, warnings = [] } = reply;
   if (tests.length === 0) {

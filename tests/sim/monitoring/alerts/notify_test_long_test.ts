@@ -28,7 +28,8 @@ Deno.test("notify test names a receiver that hangs, unless -timeout ends the wai
   const { status, stdout } = await world.daemons[0].gcheck("notify test");
   assertEquals(status, 1);
   assertEquals(stdout, "chat (webhook): sent\nscript (command): failed: no result within 150 s\n");
-  assertStringIncludes((await world.daemons[0].gcheck("notify test -timeout 5s")).stderr, "5s");
+  const { stderr } = await world.daemons[0].gcheck("notify test -timeout 5s");
+  assertStringIncludes(stderr, "within -timeout 5s: a receiver may be slow");
 });
 
 Deno.test("notify test warns of a mail server's port that belongs to the other scheme", async () => {
