@@ -1,5 +1,5 @@
 /** Alerts from before an outage of the whole cluster, while one member is still away. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { parseReceivers } from "../../../../lib/monitoring/alerts/receiver_settings.ts";
 import { check, DaemonWorld, notifying } from "../../simulator/daemons.ts";
 import { WEBHOOK } from "../../simulator/web_server.ts";
@@ -81,7 +81,13 @@ for (const wasLastUp of [false, true]) {
     world.partition([n1]);
     await n1.start();
     assertEquals(await listSent(world, 3 * MINUTE), []);
+    if (wasLastUp) {
+      // It cannot tell a partition from a dead member, so it gives up the wait. It speaks only of itself.
+      await world.pass(8 * MINUTE);
+      assertMatch(world.web.notifications.splice(0)[0].text, /disk no longer fails on n1, /);
+    }
     world.heal();
+    if (wasLastUp) assertEquals(await listSent(world, MINUTE), ["ops firing disk"]);
     n0.fix("disk");
     assertEquals(await listSent(world, 2 * MINUTE), ["ops resolved disk"]);
   });
