@@ -6,9 +6,9 @@
  */
 import { equals } from "@std/bytes";
 import { isTooOld } from "../../base/features.ts";
-import type { Replication } from "../../gossip/replication/replication.ts";
 import type { Runtime } from "../../base/platform/runtime.ts";
 import { TimerSet } from "../../base/platform/timer_set.ts";
+import type { StartPhase } from "../../model/start_phase.ts";
 import type { FleetView } from "../../model/views/fleet_model.ts";
 import { encodeOpenProblems, narrowAck } from "./acks.ts";
 import type { Silences } from "./silences.ts";
@@ -27,7 +27,7 @@ export interface AckReviewsOptions extends Runtime {
     alive(): readonly string[];
     member(name: string): { readonly version?: string | undefined } | undefined;
   };
-  readonly replication: Pick<Replication, "synced">;
+  readonly startPhase: Pick<StartPhase, "pending">;
   readonly silences: Pick<Silences, "acks" | "narrow">;
   readonly fleet: Pick<FleetView, "status">;
 }
@@ -71,9 +71,9 @@ export class AckReviews {
   }
 
   async #review(): Promise<void> {
-    const { fleet, log, replication, silences } = this.#options;
+    const { fleet, log, silences, startPhase } = this.#options;
     // A node that lacks a schedule or a member would mistake their problems for resolved.
-    if (!replication.synced) return;
+    if (startPhase.pending !== undefined) return;
     const status = await fleet.status();
     if (status.collectors.length === 0 || status.unjoinedPeers || this.#timers.closed) return;
     for (const ack of silences.acks(FRESH_ACK_MS)) {

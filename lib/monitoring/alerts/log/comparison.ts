@@ -41,7 +41,7 @@ export interface IncidentGroup {
   /**
    * - `shown`: the status has them, and they are not suppressed.
    * - `held`: they are suppressed, have not lasted long enough, are events that are no longer selected, or
-   *   wait for a second pass or for another sender to end them.
+   *   wait for the passes that end an acknowledged incident, or for another sender to end them.
    * - `ending`: they have ended, but their record is still open.
    * - `unknown`: the status neither has them nor proves that they have ended.
    * - `closed`: their record is closed.
@@ -330,6 +330,9 @@ function findAbsentState(
     if (proofs.awaitsSecondPass(subject, node)) return { state: "held" };
     if (belongsToOtherSide(record, node, observation)) return { state: "held" };
   }
+  // If it ended, a relapse would be a new alert for a receiver that gets no warnings.
+  const isDowngraded = resolution === "still_warning" && node !== undefined;
+  if (isDowngraded && observation.isAcknowledged(subject, node)) return { state: "held" };
   if (!mayEventReturn(subject, resolution, age)) return { state: "ending", resolution, isHeld };
 
   const maySend = !isHeld && proofs.selects(subject, node);

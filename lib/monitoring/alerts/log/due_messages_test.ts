@@ -46,6 +46,7 @@ function observe(states, checks = ["disk"]) {
       findName: (id) => NAMES.get(id),
     },
     isHeld: () => false,
+    isAcknowledged: () => false,
     status: { members: [...NAMES.values()], schedules: [] },
   };
 }

@@ -74,6 +74,8 @@ export interface Observation {
   readonly status: FleetStatus;
   /** Whether a silence or drain suppresses an incident, even one that the status no longer shows. */
   readonly isHeld: (subject: AlertSubject, node: string) => boolean;
+  /** Whether an incident is acknowledged as critical, even one that is only a warning now. */
+  readonly isAcknowledged: (subject: AlertSubject, node: string) => boolean;
   /** As in `Isolation`. */
   readonly isIsolated: boolean;
   /** As in `Isolation`. */

@@ -20,7 +20,7 @@ import type { FleetStatus, FleetView, MemberStatus } from "../../../model/views/
 import { judgeFleet } from "../../../model/views/fleet/fleet_verdict.ts";
 import { isUp } from "../../../model/views/read_model.ts";
 import { checkOf, type DeploymentEnd } from "../../../model/views/schedule_model.ts";
-import type { SilenceInfo } from "../../../model/views/silence_model.ts";
+import { covers, type SilenceInfo } from "../../../model/views/silence_model.ts";
 import { type Alert, ALERT_RECORDS_MAX, alertKey, type Incident, isSameAlert } from "../alert.ts";
 import { isEvent } from "../kinds.ts";
 import { BootingMembers } from "./booting_members.ts";
@@ -179,6 +179,10 @@ export class Observer {
         const about = { schedule: subject.schedule, check: subject.check, node };
         const problem = { ...about, severity: "critical", isEvent: isEvent(subject) } as const;
         return findHold(context.silences, byName.get(node), problem) === "alerts";
+      },
+      isAcknowledged({ schedule, check }, node) {
+        const problem = { schedule, check, node, severity: "critical" } as const;
+        return context.silences.some((each) => each.kind === "ack" && covers(each, problem));
       },
       isIsolated,
       isReturning: context.isReturning,

@@ -286,7 +286,12 @@ export class Truth {
     if (last.level === 0 && isHeldLog) return { is: "over", how: "passed", isHeld: true };
     if (last.level === 0 && !flaps) return PASSED;
     if (!isUp) return unknown;
-    if (last.level < receiver.level && !flaps) return ENDED;
+    if (last.level < receiver.level && !flaps) {
+      const isAcknowledgedAsCritical = this.#holds.values().some((it) =>
+        it.check === check && it.acknowledged.get(node) === 2
+      );
+      return isAcknowledgedAsCritical ? UNDECIDED : ENDED;
+    }
     const counts = { 1: this.#count(check, 1), 2: this.#count(check, 2) };
     // A member that has joined or booted during a pause has no results, and may be failing too.
     const hasUnknown = isPaused && this.#members.values()

@@ -1,5 +1,6 @@
 /** An acknowledged alert outlasts a single pass. */
 import { assertEquals } from "@std/assert";
+import { HostError } from "../../../../lib/base/errors.ts";
 import { parseReceivers } from "../../../../lib/monitoring/alerts/receiver_settings.ts";
 import { ALERTMANAGER, Alertmanager } from "../../simulator/alertmanager.ts";
 import { check, DaemonWorld } from "../../simulator/daemons.ts";
@@ -86,3 +87,60 @@ for (const flag of ["-alert-when", "-fail-when"]) {
     assertEquals(world.listSent(), []);
   });
 }
+
+/** One daemon that has just started. `base/disk` warns from 50 bytes, fails from 100, and its alert is acknowledged. */
+async function acknowledgedAlone(ackFlags = "") {
+  const receivers = parseReceivers(JSON.stringify([
+    { name: "pager", webhook: WEBHOOK, severity: "critical", repeat: "2m" },
+    { name: "am", alertmanager: ALERTMANAGER, severity: "critical" },
+  ]));
+  const world = await DaemonWorld.of(1, { settings: { receivers } });
+  const alertmanager = new Alertmanager(world);
+  const [n0] = world.daemons;
+  let sizeBytes = 100;
+  n0.machine.survey.status = () => Promise.reject(new HostError("timed out"));
+  n0.machine.fileStatus = () =>
+    Promise.resolve({ type: "file", mode: 0o644, userId: 0, groupId: 0, sizeBytes });
+  await n0.addSchedule(
+    "base",
+    "-every 10s",
+    check("disk", { size: "<100", warn: { size: "<50" } }),
+  );
+  await world.pass(MINUTE);
+  await n0.gcheck(`ack base/disk ${ackFlags}`.trim());
+  return Object.assign(world, {
+    /** What the receivers get while the file has a size. */
+    async listSent(size, ms = MINUTE) {
+      const posted = alertmanager.changes.length;
+      world.web.take();
+      sizeBytes = size;
+      await world.pass(ms);
+      return [
+        ...world.web.notifications.flatMap(({ alerts }) => alerts).map((it) =>
+          it.ended ?? it.state
+        ),
+        ...alertmanager.changes.slice(posted).map(({ fires }) => fires ? "am fires" : "am ends"),
+      ];
+    },
+  });
+}
+
+Deno.test("an acknowledged critical alert outlasts a warning, also for a pager", async () => {
+  using world = await acknowledgedAlone();
+  assertEquals(await world.listSent(60, 7 * MINUTE), []);
+  assertEquals(await world.listSent(100, 3 * MINUTE), []);
+  assertEquals(await world.listSent(60), []);
+  assertEquals(await world.listSent(0), ENDED);
+});
+
+Deno.test("a warning ends the alert of a pager when its acknowledgement expires", async () => {
+  using world = await acknowledgedAlone("-for 2m");
+  assertEquals(await world.listSent(60), []);
+  assertEquals(await world.listSent(60, 2 * MINUTE), ["it is still a warning", "am ends"]);
+});
+
+Deno.test("a single daemon ends an acknowledgement in the first minutes after its start", async () => {
+  using world = await acknowledgedAlone();
+  assertEquals(await world.listSent(0), ENDED);
+  assertEquals(await world.listSent(100, 3 * MINUTE), ["firing", "reminder", "am fires"]);
+});
