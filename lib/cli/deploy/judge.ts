@@ -65,6 +65,7 @@ export interface JudgedStage extends Pick<Situation, "step" | "ends" | "pending"
   readonly nodes: readonly string[];
   readonly definition?: Definition;
   readonly planned?: PollOrder["planned"];
+  readonly resumed?: PollOrder["resumed"];
 }
 
 /** A decision to go on. `absentMs` is the time for which it has waited for absent members. */
@@ -392,7 +393,7 @@ export class DeploymentJudge {
   }
 
   async #decide(
-    { step, ends, definition, planned, pending = [], watched }: JudgedStage,
+    { step, ends, definition, planned, resumed, pending = [], watched }: JudgedStage,
     { awaited, isOver, isPatient, ...inquiry }: Inquiry,
   ): Promise<PassedStage | undefined> {
     const { clock, timers, interrupted } = this.#session.context;
@@ -410,7 +411,7 @@ export class DeploymentJudge {
       broken: ends === "rollback" ? undefined : this.broken,
       isInherited: (node, it) => !!this.inherited.get(it.schedule)?.get(node)?.has(it.check),
     };
-    const order = { ...inquiry, definition, planned, needsChanged: ends !== "rollback" };
+    const order = { ...inquiry, definition, planned, resumed, needsChanged: ends !== "rollback" };
     const startMs = clock.nowMs();
     let absentMs = 0;
     const decision = await pollMembers(this.#session, order, (answers, view) => {

@@ -27,6 +27,7 @@ const SINGLE_LINES_MAX = 20;
 interface StageWork {
   readonly definition?: Definition | undefined;
   readonly planned?: readonly PlanStep[] | undefined;
+  readonly resumed?: readonly string[] | undefined;
   readonly isReverting?: boolean;
 }
 
@@ -37,6 +38,8 @@ export class MemberLines {
   readonly #checks: readonly Check[];
   /** The planned changes, by member. */
   readonly #changes: ReadonlyMap<string, readonly PlanStep[]>;
+  /** The members whose changes an interrupted command has made. */
+  readonly #changedEarlier: ReadonlySet<string>;
   readonly #isReverting: boolean;
   readonly #startMs: number;
   readonly #printed = new Set<string>();
@@ -44,12 +47,13 @@ export class MemberLines {
   constructor(
     session: DeploymentSession,
     schedule: string,
-    { definition, planned = [], isReverting = false }: StageWork,
+    { definition, planned = [], resumed = [], isReverting = false }: StageWork,
   ) {
     this.#session = session;
     this.#schedule = schedule;
     this.#checks = definition?.checks ?? [];
     this.#changes = Map.groupBy(planned.filter(isChange), ({ node }) => node);
+    this.#changedEarlier = new Set(resumed.filter((node) => !this.#changes.has(node)));
     this.#isReverting = isReverting;
     this.#startMs = session.context.clock.nowMs();
   }
@@ -70,7 +74,8 @@ export class MemberLines {
       }
       if (progress.phase !== "finished" || progress.entry !== hash) return [];
       const restart = describeRestart(this.#checks, this.#changes.get(member.node) ?? []);
-      return { node: member.node, story: describeProgress(progress, restart) };
+      const isEarlier = this.#changedEarlier.has(member.node);
+      return { node: member.node, story: describeProgress(progress, { restart, isEarlier }) };
     });
     const isShared = stage.length > SINGLE_LINES_MAX && !context.verbose;
     const time = lengthText(context.clock.nowMs() - this.#startMs);
@@ -101,12 +106,13 @@ function describeRestart(checks: readonly Check[], changes: readonly PlanStep[])
 
 function describeProgress(
   { drain, repairs, hasRestarted, failures }: ScheduleProgress,
-  restart: string,
+  { restart, isEarlier }: { readonly restart: string; readonly isEarlier: boolean },
 ): string {
   if (failures.length > 0) {
     return drain === "active" ? "drained, failed" : "failed";
   }
   if (repairs === 0) return "nothing to change";
+  if (isEarlier) return ["already changed", ...describeDrainEnd(drain)].join(", ");
   return [
     ...drain ? ["drained"] : [],
     `changed ${plural(repairs, "check")}`,

@@ -46,6 +46,8 @@ export interface PollOrder {
   readonly definition?: Definition | undefined;
   /** The steps that the plan has for that version. */
   readonly planned?: readonly PlanStep[] | undefined;
+  /** The members that have got that version from an interrupted command. */
+  readonly resumed?: readonly string[] | undefined;
   /** A round that replaces that of `query` for the members of earlier stages. */
   readonly earlierRound?: number | undefined;
   /** Whether the deployment cannot go on without its changed members, so that absent ones get time to return. */

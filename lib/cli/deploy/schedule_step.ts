@@ -91,6 +91,8 @@ export class ScheduleStep {
   #isDeferred = false;
   /** The number of the last stage that has passed. */
   #passedStage = 0;
+  /** The number of stages that this command has begun. The record and the web UI number them likewise. */
+  #stageCount = 0;
   /** Present from the first `run` with members on. */
   #failing: FailingMembers | undefined;
   #watch: StepWatch | undefined;
@@ -148,6 +150,11 @@ export class ScheduleStep {
   /** Whether it has changed the entry of the schedule. */
   get hasWritten(): boolean {
     return this.#current.entry?.hash !== this.plan.current.entry?.hash;
+  }
+
+  /** Whether it has changed the entry of the schedule, or has begun to repair drift. */
+  get hasStarted(): boolean {
+    return this.hasWritten || (!this.isNew && this.#stageCount > 0);
   }
 
   /** Whether a member has recovered with it. */
@@ -386,7 +393,8 @@ export class ScheduleStep {
       if (this.#failing!.isBroken(node)) judge.broken.add(node);
       else if (!judge.unfixed.some((it) => it.node === node)) judge.broken.delete(node);
     }
-    const title = isFirst && able.length === 1 ? "canary" : `stage ${number}`;
+    this.#stageCount++;
+    const title = isFirst && able.length === 1 ? "canary" : `stage ${this.#stageCount}`;
     running.session.announce(`${title} of ${name}: ${listNames(able, context)}`);
     await running.session.noteStage(this.#index, able);
     for (const node of able) this.#reached.add(node);
@@ -397,6 +405,7 @@ export class ScheduleStep {
       nodes: able,
       definition: this.#definition,
       planned: this.preview.steps,
+      resumed: this.#resumed,
       ends,
       pending,
       watched: name,

@@ -13,7 +13,9 @@
  * - After any change, the result is `deployed` only if a new plan finds nothing left to do.
  * @module
  */
+import { UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
+import { truncateUtf8 } from "../../base/utf8.ts";
 import { describeCause } from "../../operations/deployments/cause.ts";
 import { summarizeCommit, UNVERIFIED } from "../../operations/deployments/commit_end.ts";
 import { runsAtOnce } from "../../operations/schedules/timing.ts";
@@ -23,7 +25,7 @@ import type {
   OpenFailureRecord,
 } from "../../model/views/records/plan_records.ts";
 import type { ContextWith } from "../commands/context.ts";
-import { apiOf } from "../commands/daemon_replies.ts";
+import { apiOf, Forbidden } from "../commands/daemon_replies.ts";
 import { selectMembers } from "../commands/secrets/secret_plan.ts";
 import { printNextRuns } from "../commands/schedules/schedule_add.ts";
 import { describeRepairs, describeResult, printFailures, printProgress } from "./deploy_output.ts";
@@ -53,6 +55,7 @@ import { describeLaterStep } from "./later_step.ts";
 import { stopTransaction } from "./stop.ts";
 import type { DeployFailure, LaterStep } from "../../operations/deployments/judge/situation.ts";
 import {
+  CAUSE_MAX_BYTES,
   type Deployment,
   hasChanges,
   isDeployed,
@@ -134,8 +137,8 @@ export class DeployTransaction {
     this.#history = known.map((view) => view.deployment);
     const running = { session, steps, judge, rollCall, history: this.#history };
     await this.#begin(session);
-    await storeVersions(session, plans, known[0]?.deployment);
     try {
+      await storeVersions(session, plans, known[0]?.deployment);
       await this.#takeOver(running);
       await running.judge.prepare([...changing]);
       for (const step of steps) step.keepFixes(running);
@@ -187,12 +190,20 @@ export class DeployTransaction {
     const names = this.#steps.map(({ plan }) => plan.name);
     const views = await readOpenDeployments(this.#context);
     if (!findRunning(views, names, session.deployment.id)) return;
+    await this.#recordRefusal(session, "another deploy came first");
+    throw new DeploymentCollision();
+  }
+
+  /** Ends a deployment that has changed no schedule, so that it does not count as interrupted. */
+  async #recordRefusal(session: DeploymentSession, cause: string): Promise<void> {
+    const { steps } = session.deployment;
     await session.write({
       state: "aborted",
-      cause: "another deploy came first",
-      rolledBack: names,
+      cause: truncateUtf8(cause, CAUSE_MAX_BYTES).text,
+      // A stage is noted before it is sent.
+      steps: steps.map((step) => ({ ...step, stages: undefined })),
+      rolledBack: steps.map(({ schedule }) => schedule),
     });
-    throw new DeploymentCollision();
   }
 
   async #takeOver(running: RunningDeployment): Promise<void> {
@@ -425,6 +436,12 @@ export class DeployTransaction {
       return await this.#abort(running, order);
     }
     if (!(error instanceof EndedElsewhere || (error instanceof Overtaken && !error.isPaused))) {
+      const isIdle = running.session.deployment.state === "running" &&
+        !this.#steps.some(({ hasStarted }) => hasStarted);
+      if (isIdle && isRefusal(error)) {
+        // The record may be refused for the same reason, which is the one to report.
+        await this.#recordRefusal(running.session, error.message).catch(() => {});
+      }
       throw error;
     }
     this.#context.printError(`gcheck: ${printable(error.message)}\n`);
@@ -440,6 +457,10 @@ export class DeployTransaction {
     await this.#resetFailures(running.session);
     await this.#awaitFinalRuns(running.session);
   }
+}
+
+function isRefusal(error: unknown): error is Error {
+  return error instanceof UsageError || error instanceof Forbidden || error instanceof Overtaken;
 }
 
 function hasWork({ plan, preview }: ScheduleStep): boolean {

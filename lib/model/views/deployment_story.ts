@@ -53,6 +53,8 @@ const SHORTFALLS: Readonly<Record<DeploymentShortfall, DeploymentLabel>> = {
   changes_stay: { label: "deployed (some changes stay)", tone: "warning" },
 };
 
+const FAILED_UNCHANGED: DeploymentLabel = { label: "failed (no schedule changed)", tone: "fail" };
+
 /** For an aborted `gcheck rollback`, "rolled back" would read as a success. */
 const FAILED_ROLLBACKS: Readonly<Partial<Record<State, string>>> = {
   rolling_back: "rollback failed, being undone",
@@ -63,10 +65,15 @@ const FAILED_ROLLBACKS: Readonly<Partial<Record<State, string>>> = {
 
 /** The state of a deployment. */
 export function labelDeployment(
-  record: Pick<DeploymentRecord, "outcome" | "ending" | "shortfall" | "rollback" | "cause">,
+  record:
+    & Pick<DeploymentRecord, "outcome" | "ending" | "shortfall" | "rollback" | "cause">
+    & Partial<Pick<DeploymentRecord, "schedules">>,
 ): DeploymentLabel {
-  const { outcome, ending, shortfall, rollback } = record;
-  if (outcome === "deployed" && shortfall) return SHORTFALLS[shortfall];
+  const { outcome, ending, shortfall, rollback, schedules } = record;
+  if (outcome === "deployed" && shortfall) {
+    const isUnchanged = schedules?.every(({ change }) => change === "unchanged");
+    return shortfall === "failed" && isUnchanged ? FAILED_UNCHANGED : SHORTFALLS[shortfall];
+  }
   const state = ending ?? outcome;
   if (state === "abandoned" && record.cause !== undefined) {
     return { label: "stopped", tone: "fail" };

@@ -26,7 +26,7 @@ function aborted(id, checks = ["migrate"]) {
 function notify(records, { textBytes, errorLine } = {}) {
   const incidents = records.map((record) =>
     withErrorLine({
-      node: "n1",
+      node: record.node ?? "n1",
       reason: summarizeDeployment(record),
       brief: abridgeDeployment(record),
       headline: headlineFailure(record),
@@ -92,4 +92,16 @@ Deno.test("the headline of several deployments names each file that has failed",
     makeSubjectLine(full),
     "[DEPLOY] Deploy of site.yaml failed; Deploy of db.yaml failed (2 of 3 deployments failed), ",
   );
+});
+
+Deno.test("a message about several deployments names each canary once", () => {
+  const success = (id, node) => ({
+    id,
+    node,
+    source: "a.yaml",
+    outcome: "deployed",
+    schedules: [],
+  });
+  const { text } = notify([success("aaaaaaa", "n0"), success("bbbbbbb", "n1")]);
+  assertMatch(text, /canary n0, n1: a.yaml is deployed \(a+\); a.yaml is deployed \(b+\)/);
 });

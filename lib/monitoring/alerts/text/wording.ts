@@ -203,7 +203,9 @@ export function describeMembers(news: AlertNews, { afterHeadline = false } = {})
   const parts = reasons.map(({ nodes, reason }) => {
     const names = nodes.join(", ") + (nodes.length === NAMES_MAX ? ", …" : "");
     const why = withCauseFirst(reason);
-    return [names !== named && names, !(afterHeadline && kind === "member_failed") && why]
+    // The headline has the canaries of all deployments.
+    const isNamed = names === named || (afterHeadline && kind === "deploy");
+    return [!isNamed && names, !(afterHeadline && kind === "member_failed") && why]
       .filter(Boolean).join(": ");
   });
   const further = count - reasons.reduce((sum, each) => sum + each.count, 0);

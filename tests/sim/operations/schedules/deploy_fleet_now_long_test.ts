@@ -76,7 +76,7 @@ Deno.test("a canary that returns to the target gets another stage, and is not ca
   await site.run(`tags set role=spare -nodes ${name}`);
   await site.client.printed(/no longer targets it\ncanary of app.*\n.*\n {2}watching/);
   await site.run(`tags set role=web -nodes ${name}`);
-  assertMatch(listStages(await site.client.end(0)), new RegExp(`, stage 2 of app: ${name}$`));
+  assertMatch(listStages(await site.client.end(0)), new RegExp(`, stage 3 of app: ${name}$`));
 });
 
 /** The port of the servers moves, then that of the balancer `db`, then a schedule that only watches them. */

@@ -59,11 +59,11 @@ Deno.test("the record and the receiver call a failed revert failed", async () =>
   await (await site.deploy(roles("one", "one"))).end(1);
   const [{ id, shortfall }] = JSON.parse(await site.run("deployments -o json")).deployments;
   assertEquals(shortfall, "failed");
-  assertMatch(await site.run(`deployments ${id}`), /failed \(its changes are deployed\)/);
+  assertMatch(await site.run(`deployments ${id}`), /failed \(no schedule changed\)/);
   await site.world.pass(130_000);
   assertMatch(
     JSON.stringify(site.world.web.notifications),
-    /has failed \(its changes are deployed/,
+    /has failed \(no schedule changed/,
   );
 });
 
@@ -150,4 +150,37 @@ Deno.test("the end of an outage is named while the rollback runs", async () => {
   await site.client.printed(/rolling back schedule app/);
   await site.expectLine(true, /db\/page has recovered after/);
   assertMatch(await site.client.end(1), /has recovered after .*\n(?:.*\n)* {2}n1: reverted/);
+});
+
+Deno.test("a deploy that is refused before any change is recorded with the reason", async () => {
+  using lab = await startLab(1);
+  lab.files.password = "first-password";
+  lab.files["fleet.json"] = fleetOf({ app: {} }, { db: { nodes: "n*", file: "password" } });
+  lab.files["app.json"] = { conf: managed("/srv/app", "one") };
+  assertMatch(await lab.run("deploy fleet.json", 2), /secrets need a cluster key/);
+  const [record] = JSON.parse(await lab.run("deployments -o json")).deployments;
+  assertEquals([record.outcome, record.ending], ["aborted", undefined]);
+  assertEquals(record.schedules.map(({ state }) => state), ["skipped"]);
+  assertMatch(record.cause, /^secrets need a cluster key/);
+  lab.files["fleet.json"] = fleetOf({ app: {} });
+  await lab.run("deploy fleet.json");
+  assertEquals(lab.texts("/srv/app"), ["one"]);
+});
+
+Deno.test("a resumed deploy numbers its stages as its record does, and repeats no change", async () => {
+  using site = await startSite(3);
+  await site.install({ app: app("one") });
+  const first = await site.deploy({ app: app("two") }, "-batch-size 1");
+  await first.printed(/stage 2 of app: .*\n.*changed 1 check/);
+  first.interrupt();
+  await first.end(130);
+  const text = await (await site.deploy({ app: app("two") }, "-batch-size 1")).end(0);
+  const [{ id }] = JSON.parse(await site.run("deployments -o json")).deployments;
+  const recorded = (await site.run(`deployments ${id}`)).match(/stage \d: .*/g);
+  assertEquals(text.replaceAll(" of app:", ":").match(/stage \d: .*/g), recorded, text);
+  assertEquals(text.match(/(?<=n\d: )(already )?changed/g), [
+    "already changed",
+    "already changed",
+    "changed",
+  ], text);
 });
