@@ -12,11 +12,6 @@ const DEFAULT_COLUMNS = 80;
 /** The longest line that a terminal delivers. */
 const LINE_MAX_BYTES = 4_096;
 
-/** What a shell shows for a program that SIGTERM has ended. */
-export const TERMINATED_STATUS = 143;
-/** How long a command may take to end after SIGTERM. CI systems send SIGKILL some seconds later. */
-const TERMINATION_MS = 3_000;
-
 /** What the standard streams are connected to. */
 export interface Terminal {
   /** Whether stdout is a terminal. */
@@ -72,21 +67,11 @@ export async function readTypedLine(signal: AbortSignal): Promise<string> {
   return new TextDecoder().decode(buffer.subarray(0, count ?? 0));
 }
 
-/**
- * Returns a signal that aborts at the first Control-C; a second one exits at once. With `handlesSigterm`, SIGTERM
- * aborts it too, and the program then exits with 143, however the command ends.
- */
-export function interruptSignal({ handlesSigterm = false } = {}): AbortSignal {
+/** Returns a signal that aborts at the first Control-C; a second one exits at once. */
+export function interruptSignal(): AbortSignal {
   const first = new AbortController();
   Deno.addSignalListener("SIGINT", () => {
     if (first.signal.aborted) Deno.exit(EXIT_CODE.interrupted);
-    first.abort();
-  });
-  if (!handlesSigterm) return first.signal;
-  Deno.addSignalListener("SIGTERM", () => {
-    const exit = () => Deno.exit(TERMINATED_STATUS);
-    globalThis.addEventListener("unload", exit);
-    setTimeout(exit, TERMINATION_MS);
     first.abort();
   });
   return first.signal;

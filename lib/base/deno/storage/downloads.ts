@@ -5,10 +5,11 @@
  */
 import { errorText, HostError, UsageError } from "../../errors.ts";
 import type { Download, DownloadFolder } from "../../platform/downloads.ts";
-import { TERMINATED_STATUS } from "../terminal.ts";
 import { StagedFile } from "./staged_file.ts";
 
 const FOLDER_MODE = 0o700;
+/** What a shell shows for a program that SIGTERM has ended. */
+const TERMINATED_STATUS = 143;
 
 /** Opens a folder, and creates it with its parents if need be. Raises `UsageError`. */
 export function openDownloadFolder(folder: string): DownloadFolder {
