@@ -8,7 +8,7 @@ import type { Integer, Time } from "./json_types.ts";
 export interface GraphsRecord {
   /** When the members were asked. */
   readonly at: Time;
-  /** At most 12, from `offset` on. Those with a threshold come first. */
+  /** At most 12, from `offset` on. The current values come first, and then those with a threshold. */
   readonly graphs: readonly GraphRecord[];
   /** The number of all graphs. */
   readonly total: Integer;

@@ -124,10 +124,12 @@ function compareMargins(
     compareNames(aNode, bNode);
 }
 
-/** The distinct values of some members. Those with a threshold come first. */
+/** The distinct values of some members. The current ones come first, and then those with a threshold. */
 function listValueNames(members: readonly ReceivedValues[]): ValueName[] {
-  const all = members.flatMap(({ values }) => values);
-  const ordered = [...all.filter(({ thresholds }) => thresholds.length > 0), ...all];
+  const ordered = members.flatMap(({ values }) => values).sort((a, b) =>
+    Number(b.isCurrent) - Number(a.isCurrent) ||
+    Math.sign(b.thresholds.length) - Math.sign(a.thresholds.length)
+  );
   const names = new Map(ordered.map(({ label, unit }) => [
     encodeValueName({ label, unit }),
     { label, unit },

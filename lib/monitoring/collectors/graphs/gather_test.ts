@@ -94,3 +94,26 @@ Deno.test("a full store says so, and makes room only of values that are no longe
   fleet.stores.get("a").retain(() => new Set(["later"]));
   assertEquals([await add("later"), (await fleet.read()).total], [[1, []], 0]);
 });
+
+Deno.test("changing labels cost their own oldest values, and leave room for a new check", async () => {
+  const fleet = makeFleet();
+  const change = (from: number, to: number) => {
+    for (let run = from; run < to; run++) {
+      fleet.wait(1_000);
+      fleet.run("a", `stay=1 pid${run}=1;5`);
+    }
+  };
+  const readLabels = async (query) => (await fleet.read(query)).graphs.map(({ label }) => label);
+  fleet.run("a", "up=1 lag=1s absent=1", { check: "other" });
+  fleet.run("a", "up=1 lag=U", { check: "other" });
+  change(0, 300);
+  assertEquals((await readLabels({})).slice(0, 3), ["pid299", "stay", "pid54"]);
+  // The changing labels also give way while their check measures nothing.
+  fleet.run("a", undefined, { status: "error" });
+  fleet.run("a", "x=1 y=1", { check: "new" });
+  change(300, 310);
+  assertEquals(await readLabels({ check: "new" }), ["x", "y"]);
+  assertEquals(await readLabels({ check: "other" }), ["up", "lag", "absent"]);
+  fleet.run("a", "up=1 lag=U added=1", { check: "other" });
+  assertEquals(await readLabels({ check: "other" }), ["up", "added", "lag"]);
+});

@@ -3,6 +3,7 @@
  *
  * Invariants:
  * - It holds at most `VALUES_MAX` values. A check whose value finds no room is marked, so that the web UI says so.
+ * - To make room, it evicts only values that have expired, or that their check no longer prints.
  * - It reads only the performance data of redacted results, which every role may see.
  * @module
  */
@@ -46,8 +47,12 @@ interface ValueEntry {
   readonly series: TimeSeries;
   /** For `readThresholds`. One short string takes less memory than the parsed thresholds. */
   ranges: string;
-  /** Whether the last run has measured it. */
-  isCurrent: boolean;
+  /**
+   * - `current`: the last run has measured it.
+   * - `unknown`: the last run has printed it as `U`, or has measured nothing. Its samples show how an outage began.
+   * - `replaced`: its check has measured others without it, as for an unmounted disk.
+   */
+  state: "current" | "unknown" | "replaced";
 }
 
 interface CheckEntry {
@@ -57,15 +62,58 @@ interface CheckEntry {
   isFull: boolean;
 }
 
+/** The first sample of a value. */
+interface Sample {
+  readonly number: number;
+  readonly ranges: string;
+}
+
 /** A key for a value. Unlike a label, it is no slice of the performance data, which it would keep in memory. */
 export function encodeValueName({ label, unit }: ValueName): string {
   return JSON.stringify([label, unit]);
+}
+
+/** How the keys of a label begin, whatever their unit. */
+function encodeLabel(label: string): string {
+  return `[${JSON.stringify(label)},`;
 }
 
 /** Parses the JSON of a unit's factor, a warning range and a critical range. An absent range is `null`. */
 function readThresholds(ranges: string): ValueThreshold[] {
   const [factor, warning, critical] = JSON.parse(ranges) as [number, string | null, string | null];
   return parseThresholds({ label: "", warning: warning ?? "", critical: critical ?? "" }, factor);
+}
+
+/** Sets the state of the values that a run has not measured. `U` has no unit, so only its label is compared. */
+function markMissing(
+  { values }: CheckEntry,
+  { measured, unknownLabels, isMeasuring }: {
+    readonly measured: ReadonlySet<ValueEntry>;
+    /** By `encodeLabel`. */
+    readonly unknownLabels: readonly string[] | undefined;
+    readonly isMeasuring: boolean;
+  },
+): void {
+  values.forEach((value, key) => {
+    if (measured.has(value)) return;
+    if (unknownLabels?.some((label) => key.startsWith(label))) value.state = "unknown";
+    else if (isMeasuring) value.state = "replaced";
+    else if (value.state === "current") value.state = "unknown";
+  });
+}
+
+/** The number of replaced or expired values of a check, and the key of the oldest of them. */
+function findEvictable({ values }: CheckEntry, nowMs: number): { count: number; key: string } {
+  const found = { count: 0, key: "" };
+  let oldestMs = Infinity;
+  values.forEach(({ series: { latestMs }, state }, key) => {
+    if (state !== "replaced" && nowMs - latestMs <= RETENTION_MS) return;
+    found.count++;
+    if (latestMs >= oldestMs) return;
+    oldestMs = latestMs;
+    found.key = key;
+  });
+  return found;
 }
 
 /** The measured values of this node since the start of its daemon. */
@@ -75,8 +123,8 @@ export class ValueStore {
   /** By schedule, and then by check. */
   readonly #schedules = new Map<string, Map<string, CheckEntry>>();
   #size = 0;
-  /** When values were last evicted to make room. */
-  #evictedMs = -Infinity;
+  /** When a search of all checks has last found nothing to evict. */
+  #fullMs = -Infinity;
 
   constructor(clock: Pick<Clock, "nowMs">) {
     this.#clock = clock;
@@ -90,24 +138,41 @@ export class ValueStore {
     const entry = known ?? this.#addCheck(schedule, check);
     const nowMs = this.#readClock();
     const measured = new Set<ValueEntry>();
+    let unknownLabels: string[] | undefined;
+    let newSamples: Map<string, Sample> | undefined;
     entry.status = outcome.status;
     entry.isFull = false;
     for (const item of parsePerformance(performance ?? "")) {
       const { unit, factor } = findGraphUnit(item.unit);
       const number = Number(((item.value ?? NaN) * factor).toPrecision(15));
-      if (!Number.isFinite(number)) continue;
-      const value = this.#findOrAdd(entry, { label: item.label, unit });
-      entry.isFull ||= value === undefined;
-      if (value === undefined || measured.has(value)) continue;
-      const followsGap = !value.isCurrent || nowMs - value.series.latestMs > gapMs;
-      value.series.add(nowMs, number, { followsGap });
-      // Replacing equal ranges in each run would fill the old generation of the heap with garbage.
+      if (!Number.isFinite(number)) {
+        unknownLabels ??= [];
+        unknownLabels.push(encodeLabel(item.label));
+        continue;
+      }
+      const key = encodeValueName({ label: item.label, unit });
       const ranges = JSON.stringify([factor, item.warning, item.critical]);
-      if (ranges !== value.ranges) value.ranges = ranges;
-      value.isCurrent = true;
-      measured.add(value);
+      const value = entry.values.get(key);
+      if (value === undefined) {
+        newSamples ??= new Map();
+        if (Math.max(utf8Length(item.label), utf8Length(unit)) > LABEL_MAX_BYTES) {
+          entry.isFull = true;
+        } else if (!newSamples.has(key)) newSamples.set(key, { number, ranges });
+      } else if (!measured.has(value)) {
+        const followsGap = value.state !== "current" || nowMs - value.series.latestMs > gapMs;
+        value.series.add(nowMs, number, { followsGap });
+        // Replacing equal ranges in each run would fill the old generation of the heap with garbage.
+        if (ranges !== value.ranges) value.ranges = ranges;
+        value.state = "current";
+        measured.add(value);
+      }
     }
-    for (const value of entry.values.values()) value.isCurrent = measured.has(value);
+    const isMeasuring = measured.size > 0 || newSamples !== undefined;
+    if (measured.size < entry.values.size) {
+      markMissing(entry, { measured, unknownLabels, isMeasuring });
+    }
+    // New values come last, so that they can take the room of those that this run has replaced.
+    if (newSamples !== undefined) this.#addValues(entry, newSamples, nowMs);
   }
 
   /** Drops the values of all checks that `listKept` does not give for their schedule. */
@@ -130,9 +195,9 @@ export class ValueStore {
     const nowMs = this.#readClock();
     const values = [...entry.values]
       .filter(([, { series }]) => nowMs - series.latestMs <= RETENTION_MS)
-      .map(([key, { series, ranges, isCurrent }]): StoredValue => {
+      .map(([key, { series, ranges, state }]): StoredValue => {
         const [label, unit] = JSON.parse(key) as [string, string];
-        const latest = isCurrent ? series.latest : undefined;
+        const latest = state === "current" ? series.latest : undefined;
         const thresholds = readThresholds(ranges);
         return { label, unit, latest, thresholds, listSegments: () => series.listSegments(nowMs) };
       });
@@ -150,37 +215,35 @@ export class ValueStore {
     return entry;
   }
 
-  /** Undefined if there is no room for the value. */
-  #findOrAdd({ values }: CheckEntry, name: ValueName): ValueEntry | undefined {
-    const key = encodeValueName(name);
-    const known = values.get(key);
-    if (known !== undefined) return known;
-    if (Math.max(utf8Length(name.label), utf8Length(name.unit)) > LABEL_MAX_BYTES) return undefined;
-    if (this.#size === VALUES_MAX) this.#evict();
-    if (this.#size === VALUES_MAX) return undefined;
-    const added = { series: new TimeSeries(), ranges: "", isCurrent: false };
-    values.set(key, added);
-    this.#size++;
-    return added;
+  #addValues(entry: CheckEntry, samples: ReadonlyMap<string, Sample>, nowMs: number): void {
+    for (const [key, { number, ranges }] of samples) {
+      if (this.#size === VALUES_MAX) this.#evict(entry, nowMs);
+      if (this.#size === VALUES_MAX) {
+        entry.isFull = true;
+        return;
+      }
+      const series = new TimeSeries();
+      series.add(nowMs, number, { followsGap: true });
+      entry.values.set(key, { series, ranges, state: "current" });
+      this.#size++;
+    }
   }
 
   /**
-   * Evicts the values that have expired, and those that a check has replaced by others, such as an unmounted
-   * disk. A check that measures nothing at present keeps its values, which show how its outage began.
+   * Evicts the oldest replaced or expired value of the check that needs room. If it has none, the check that has
+   * the most of them loses one.
    */
-  #evict(): void {
-    const nowMs = this.#readClock();
-    // This reads all values, so a run with many values that find no room does it only once.
-    if (nowMs - this.#evictedMs < 1_000) return;
-    this.#evictedMs = nowMs;
-    for (const { values } of this.#schedules.values().flatMap((checks) => checks.values())) {
-      const isMeasuring = values.values().some(({ isCurrent }) => isCurrent);
-      for (const [key, { series, isCurrent }] of values) {
-        const isReplaced = isMeasuring && !isCurrent;
-        if (!isReplaced && nowMs - series.latestMs <= RETENTION_MS) continue;
-        values.delete(key);
-        this.#size--;
+  #evict(needing: CheckEntry, nowMs: number): void {
+    let loser = needing;
+    let evictable = findEvictable(needing, nowMs);
+    // This reads all values, so a run with many checks that find no room does it only once.
+    if (evictable.count === 0 && nowMs - this.#fullMs >= 1_000) {
+      for (const entry of this.#schedules.values().flatMap((checks) => checks.values())) {
+        const other = findEvictable(entry, nowMs);
+        if (other.count > evictable.count) [loser, evictable] = [entry, other];
       }
+      if (evictable.count === 0) this.#fullMs = nowMs;
     }
+    if (loser.values.delete(evictable.key)) this.#size--;
   }
 }
