@@ -191,9 +191,11 @@ Deno.test({ name: "graphs and deploys in Chromium", ignore: !hasChromium() }, as
     await see(page, "gcheck schedule rollback app");
   });
 
-  await t.step("a member that does not answer is named", async () => {
+  await t.step("a member that does not answer is named, and delays only the details", async () => {
     await cluster.node(1).kill();
+    await page.route(/\/status\?schedule=/, () => {});
     await page.goto(`${origin}#/check/base/shop`);
+    await see(page, "On 2 members");
     await see(page, "No answer: web-2.");
     assertEquals(await page.locator(".graph-legend a").allTextContents(), ["web-1"]);
     assertEquals(errors, []);

@@ -13,7 +13,9 @@ import {
   useMemo,
   type VNode,
 } from "../../../../base/npm/preact.ts";
+import { matchesPattern } from "../../../../model/node_patterns.ts";
 import type { HostsRecord } from "../../api/types.ts";
+import { checksOf } from "../model/cells.ts";
 import { type ApiResource, useResource } from "./resource.ts";
 import { type PageQuery, withQuery } from "./route.ts";
 import { useConnectionState, useShell } from "./shell.ts";
@@ -60,9 +62,19 @@ export function useStatus({ target, nodes }: PageQuery): ApiResource<StatusRecor
   return path === "" ? all : selected;
 }
 
-/** The status of one check, with its output on some members. */
+/**
+ * The status of one check, with its output on some members. That takes seconds if one of them does not answer, so
+ * until then it is the status of all checks.
+ */
 export function useCheckStatus(schedule: string, check: string): ApiResource<StatusRecord> {
-  return useResource(withQuery("status", { schedule, check }), TOPICS);
+  const { data: all, stale } = useContext(FLEET);
+  const own = useResource<StatusRecord>(withQuery("status", { schedule, check }), TOPICS);
+  if (own.data !== undefined || own.error !== undefined || all === undefined) return own;
+  const isKnown = all.schedules.some((each) =>
+    each.name === schedule && checksOf(each).some(({ name }) => name === check)
+  );
+  const silences = all.silences?.filter((each) => matchesPattern(each.check ?? "*", check));
+  return isKnown ? { data: { ...all, ...silences && { silences } }, stale } : own;
 }
 
 /** The members that `target` and `nodes` of a query select, with their uptime and pending updates. */

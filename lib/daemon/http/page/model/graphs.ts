@@ -8,13 +8,14 @@ import type {
   GraphsRecord,
   ThresholdRecord,
 } from "../../../../model/views/records/graph_records.ts";
-import { counted, listText, valueText } from "./words.ts";
+import { counted, formatExponent, isScaled, listText, needsExponent, valueText } from "./words.ts";
 
 /** A threshold is inside the axis if it is at most this many times the largest value away from the values. */
 const THRESHOLD_REACH = 4;
 /** A sample this near to the pointer is preferred to the time under the pointer, so that a peak is easy to hit. */
 const SNAP_PX = 12;
-const EXACT_FORMAT = new Intl.NumberFormat("en", { maximumSignificantDigits: 15 });
+const EXACT_DIGITS = 15;
+const EXACT_FORMAT = new Intl.NumberFormat("en", { maximumSignificantDigits: EXACT_DIGITS });
 
 /** One measurement. */
 export interface GraphSample {
@@ -25,6 +26,14 @@ export interface GraphSample {
 
 /** The lowest and the highest value of an axis. */
 export type AxisRange = [number, number];
+
+/** The vertical axis of a graph. */
+export interface ValueAxis {
+  /** Values are divided by this before they are drawn, because uPlot cannot draw extreme numbers. Usually 1. */
+  readonly scale: number;
+  /** In multiples of `scale`. */
+  readonly range: AxisRange;
+}
 
 /** A threshold of a graph, and the members that have it. */
 export interface SharedThreshold extends ThresholdRecord {
@@ -67,8 +76,8 @@ export function describeThreshold(threshold: ThresholdRecord, unit: string): str
   return `${level} ${(low === undefined) === !inverted ? "above" : "below"} ${bounds[0]}`;
 }
 
-/** The range of the vertical axis. It leaves out a threshold that is so far away that the lines would be flat. */
-export function findValueRange(graph: GraphRecord, fromMs: number): AxisRange {
+/** The vertical axis. It leaves out a threshold that is so far away that the lines would be flat. */
+export function findValueAxis(graph: GraphRecord, fromMs: number): ValueAxis {
   const all = graph.lines.flatMap(listSamples);
   const shown = all.filter(({ atMs }) => atMs >= fromMs);
   const values = (shown.length > 0 ? shown : all).map(({ value }) => value);
@@ -76,9 +85,12 @@ export function findValueRange(graph: GraphRecord, fromMs: number): AxisRange {
   const reach = THRESHOLD_REACH * Math.max(Math.abs(least), Math.abs(most)) || Infinity;
   const bounds = listThresholds(graph).flatMap(listBounds)
     .filter((bound) => bound >= least - reach && bound <= most + reach);
-  const [low, high] = [Math.min(least, ...bounds), Math.max(most, ...bounds)];
+  const ends = [Math.min(least, ...bounds), Math.max(most, ...bounds)];
+  const size = Math.max(...ends.map(Math.abs));
+  const scale = needsExponent(size) ? Number(`1e${Math.floor(Math.log10(size))}`) || size : 1;
+  const [low, high] = ends.map((end) => end / scale) as AxisRange;
   const padding = Math.max((high - low) / 10, Math.abs(high) / 50) || 1;
-  return [low >= 0 ? Math.max(0, low - padding) : low - padding, high + padding];
+  return { scale, range: [low >= 0 ? Math.max(0, low - padding) : low - padding, high + padding] };
 }
 
 /** The sample of a line that is nearest to a time; undefined if that is more than `slackMs` inside a gap. */
@@ -130,12 +142,11 @@ export function describeValue(value: number, unit: string): string {
   return formatValue(value, unit) + exact;
 }
 
-function isScaled(value: number, unit: string): boolean {
-  return unit === "B" ? value >= 1_024 : unit === "s" && value >= 3_600;
-}
-
 function formatExactly(value: number, unit: string): string {
-  return `${EXACT_FORMAT.format(value)} ${unit}`.trim();
+  const number = needsExponent(value)
+    ? formatExponent(value, EXACT_DIGITS)
+    : EXACT_FORMAT.format(value);
+  return `${number} ${unit}`.trim();
 }
 
 /** Says which members the graphs lack, and why. */

@@ -1,11 +1,12 @@
-import { assertEquals } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import {
   describeThreshold,
   describeValue,
-  findValueRange,
+  findValueAxis,
   listGraphNotes,
   pickSample,
 } from "./graphs.ts";
+import { valueText } from "./words.ts";
 
 const SEGMENTS = [
   { times_ms: [0, 100, 101, 102], values: [10, 10, 50, 10] },
@@ -20,7 +21,7 @@ Deno.test("the pointer selects a peak that is near, and nothing in a gap", () =>
 });
 
 Deno.test("the axis includes a threshold, unless that would flatten the lines", () => {
-  const range = (high: number) => findValueRange(makeGraph({ level: "critical", high }), 0);
+  const range = (high: number) => findValueAxis(makeGraph({ level: "critical", high }), 0).range;
   assertEquals([range(110), range(1_000)], [[0, 120], [6, 54]]);
 });
 
@@ -34,6 +35,27 @@ Deno.test("values are exact, and thresholds say on which side they fail", () => 
       .map((ends) => describeThreshold({ level: "warning", ...ends }, "%").replace("warning ", "")),
     ["above 9 %", "below 9 %", "outside 1 % to 9 %", "unless 9 %", "above 9 %"],
   );
+});
+
+Deno.test("extreme values are short, never 0, and have an axis", () => {
+  const cases = [
+    [1e308, "", "1e+308", "1e+308"],
+    [-1.23456e-300, "", "-1.235e-300", "-1.23456e-300"],
+    [1e308, "s", "1e+308 s", "1e+308 s"],
+    [1e308, "B", "1e+308 B", "1e+308 B"],
+    [9.99e-6, "s", "0.00000999 s", "0.00999 ms"],
+    [0, "s", "0 s", "0 s"],
+  ];
+  for (const [value, unit, ...texts] of cases) {
+    assertEquals([valueText({ value, unit }), describeValue(value, unit)], texts);
+  }
+  assertEquals(valueText({ value: null }), "out of range");
+  for (const values of [[-1.7e308, 1.7e308], [1e-300, 2e-300], [0, Number.MIN_VALUE]]) {
+    const lines = [{ thresholds: [], segments: [{ times_ms: [0, 1], values }] }];
+    const { scale, range: [low, high] } = findValueAxis({ lines }, 0);
+    assert(low <= values[0] / scale && values[1] / scale < high, `${values}`);
+    assert(high - low > 1 && high - low < 30, `${values}`);
+  }
 });
 
 Deno.test("the notes say that members are left out, and name those that are missing", () => {

@@ -25,6 +25,7 @@ import { findFileReport, findReasonPath } from "../../../../model/views/display_
 import { splitDuration } from "../../../../model/views/text/times.ts";
 
 const NUMBER_FORMAT = new Intl.NumberFormat("en", { maximumFractionDigits: 3 });
+const SMALL_FORMAT = new Intl.NumberFormat("en", { maximumSignificantDigits: 3 });
 
 /** The blocks of Unicode with scripts that run from right to left. */
 const RIGHT_TO_LEFT =
@@ -104,14 +105,38 @@ export function stepText(timeMs: number, period: string): string {
   return period === "hour" ? clock : `${date.slice(0, 3)} ${clock}`;
 }
 
+/** Whether a number is too large or too small to be written without an exponent. */
+export function needsExponent(value: number): boolean {
+  return Math.abs(value) >= 1e15 || (value !== 0 && Math.abs(value) < 1e-6);
+}
+
+/** `1.5e+308`, with at most `digits` significant digits. */
+export function formatExponent(value: number, digits: number): string {
+  return value.toExponential(digits - 1).replace(/\.?0*e/, "e");
+}
+
+/** A measured number, rounded. Only 0 is `0`. */
+function formatRounded(value: number): string {
+  if (needsExponent(value)) return formatExponent(value, 4);
+  return Math.abs(value) < 0.001 ? SMALL_FORMAT.format(value) : numberText(value);
+}
+
 /** A measured value with its unit; bytes in the largest binary unit that fits. */
 export function valueText({ value, unit = "" }: PerformanceRecord): string {
   if (value === undefined) return "unknown";
-  if (unit === "s" && value >= 3_600) return spanText(1_000 * value);
-  if (unit !== "B") return `${numberText(value)} ${unit}`.trim();
-  const power = Math.min(4, Math.floor(Math.log2(Math.max(1, value)) / 10));
+  // JSON has `null` for a number such as 1e999.
+  if (!Number.isFinite(value)) return "out of range";
+  if (!isScaled(value, unit)) return `${formatRounded(value)} ${unit}`.trim();
+  if (unit === "s") return spanText(1_000 * value);
+  const power = Math.min(4, Math.floor(Math.log2(value) / 10));
   const amount = Number((value / 1_024 ** power).toFixed(1));
   return `${numberText(amount)} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;
+}
+
+/** Whether `valueText` shows a size or a time in a larger unit. */
+export function isScaled(value: number, unit: string): boolean {
+  if (unit === "B") return value >= 1_024 && value <= 2 ** 64;
+  return unit === "s" && value >= 3_600 && !needsExponent(value);
 }
 
 /** The name of a measured value in words: `/ inodes_free_percent` is `inodes free on /`. */

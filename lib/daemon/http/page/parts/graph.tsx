@@ -17,13 +17,14 @@ import {
   describeThreshold,
   describeValue,
   findSampleAt,
+  findValueAxis,
   formatValue,
   type GraphSample,
   listSamples,
   listThresholds,
   pickSample,
 } from "../model/graphs.ts";
-import { clockText, escaped, listText, valueName } from "../model/words.ts";
+import { clockText, escaped, listText, valueName, widestPx } from "../model/words.ts";
 import { drawPlot, findLineColor, type PlotInput } from "./plot.ts";
 
 /** The legend shows a member's value up to this share of the time axis beyond the end of its line. */
@@ -43,6 +44,9 @@ export function Graph(input: PlotInput): VNode {
   const [selected, setSelected] = useState<Selection>();
   // A disk has a graph of its free bytes too.
   const name = valueName(graph) + (graph.unit === "%" ? " (%)" : "");
+  const latest = graph.lines.map(({ segments }) =>
+    formatValue(segments.at(-1)!.values.at(-1)!, graph.unit)
+  );
   const point = (event: PointerEvent) => setSelected(plot && selectAt(plot, input, event));
   const press = (event: KeyboardEvent) => {
     const sample = selectByKey(input, selected?.sample, event.key);
@@ -79,7 +83,7 @@ export function Graph(input: PlotInput): VNode {
         <div ref={element} />
         <div role="status">{plot && selected && <Cursor {...{ plot, input, selected }} />}</div>
       </div>
-      <ul class="graph-legend">
+      <ul class="graph-legend" style={{ "--value-width": `${widestPx(latest)}px` }}>
         {graph.lines.map((line) => {
           const { node } = line;
           const last = line.current ? listSamples(line).at(-1) : undefined;
@@ -131,6 +135,7 @@ function Cursor(
   const [left, top, height] = [plot.bbox.left, plot.bbox.top, plot.bbox.height]
     .map((px) => px / devicePixelRatio) as [number, number, number];
   const x = left + plot.valToPos(Math.max(times[0], atMs), "x");
+  const { scale } = findValueAxis(graph, times[0]);
   const tone = sample && findLineColor(nodes, sample.node);
   // The label moves from the right of the line to its left, so that it never leaves the graph.
   const shift = `${-100 * x / plot.width}%`;
@@ -139,7 +144,7 @@ function Cursor(
       {sample && (
         <span
           class="dot"
-          style={{ top: `${plot.valToPos(sample.value, "y")}px`, "--tone": tone }}
+          style={{ top: `${plot.valToPos(sample.value / scale, "y")}px`, "--tone": tone }}
         />
       )}
       <p class="readout" style={{ translate: shift }}>
@@ -154,11 +159,12 @@ function Cursor(
 function selectAt(plot: UPlot, { graph, times }: PlotInput, event: PointerEvent): Selection {
   const { left, top, width } = plot.over.getBoundingClientRect();
   const timeMs = plot.posToVal(Math.min(width, Math.max(0, event.clientX - left)), "x");
+  const { scale } = findValueAxis(graph, times[0]);
   const sample = pickSample(graph, {
     timeMs,
-    value: plot.posToVal(event.clientY - top, "y"),
+    value: scale * plot.posToVal(event.clientY - top, "y"),
     msPerPx: (times[1] - times[0]) / width,
-    valuePerPx: plot.posToVal(0, "y") - plot.posToVal(1, "y"),
+    valuePerPx: scale * (plot.posToVal(0, "y") - plot.posToVal(1, "y")),
   });
   return { atMs: sample?.atMs ?? timeMs, sample };
 }

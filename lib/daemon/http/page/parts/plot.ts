@@ -9,10 +9,11 @@ import type {
 } from "../../../../model/views/records/graph_records.ts";
 import {
   type AxisRange,
-  findValueRange,
+  findValueAxis,
   formatValue,
   listBounds,
   listThresholds,
+  type ValueAxis,
 } from "../model/graphs.ts";
 import { escaped } from "../model/words.ts";
 
@@ -55,9 +56,13 @@ export function findLineColor(nodes: readonly string[], node: string): string {
 
 /** Draws a graph that fills an element, with labels in that element's colour. The caller must destroy it. */
 export function drawPlot(element: HTMLElement, { graph, nodes, times }: PlotInput): UPlot {
-  const data = UPlot.join(graph.lines.map(toColumns), graph.lines.map(() => [0, EXPAND_GAPS]));
-  const range = findValueRange(graph, times[0]);
+  const { scale, range } = findValueAxis(graph, times[0]);
+  const columns = graph.lines.map((line) => toColumns(line, scale));
+  const data = UPlot.join(columns, graph.lines.map(() => [0, EXPAND_GAPS]));
+  const label = (value: number) =>
+    Number.isFinite(value) ? escaped(formatValue(value, graph.unit)) : "";
   const axis = { stroke: getComputedStyle(element).color, font: FONT, grid: GRID, ticks: GRID };
+  const isSize = graph.unit === "B" && scale === 1;
   const isLong = graph.unit === "s" && range[1] >= 3_600;
   return new UPlot(
     {
@@ -73,8 +78,8 @@ export function drawPlot(element: HTMLElement, { graph, nodes, times }: PlotInpu
         {
           ...axis,
           size: (_, labels) => 20 + 6.5 * Math.max(5, ...(labels ?? []).map((it) => it.length)),
-          values: (_, splits) => splits.map((value) => escaped(formatValue(value, graph.unit))),
-          ...graph.unit === "B" && { incrs: BYTE_STEPS },
+          values: (_, splits) => splits.map((split) => label(split * scale)),
+          ...isSize && { incrs: BYTE_STEPS },
           ...isLong && { incrs: TIME_STEPS },
         },
       ],
@@ -89,7 +94,7 @@ export function drawPlot(element: HTMLElement, { graph, nodes, times }: PlotInpu
           return { stroke, width: 1.5, points };
         }),
       ],
-      hooks: { drawAxes: [(plot) => drawThresholds(plot, graph, range)] },
+      hooks: { drawAxes: [(plot) => drawThresholds(plot, graph, { scale, range })] },
     },
     data,
     element,
@@ -97,13 +102,15 @@ export function drawPlot(element: HTMLElement, { graph, nodes, times }: PlotInpu
 }
 
 /** The times and the values of a line. uPlot draws a gap at `null`. */
-function toColumns({ segments }: GraphLineRecord): UPlot.AlignedData {
+function toColumns({ segments }: GraphLineRecord, scale: number): UPlot.AlignedData {
   const last = segments.length - 1;
   return [
     segments.flatMap(({ times_ms }, at) =>
       at < last ? [...times_ms, times_ms.at(-1)! + 1] : times_ms
     ),
-    segments.flatMap<number | null>(({ values }, at) => at < last ? [...values, null] : values),
+    segments.flatMap<number | null>(({ values }, at) => at < last ? [...values, null] : values).map(
+      (value) => value === null ? null : value / scale,
+    ),
   ];
 }
 
@@ -113,14 +120,19 @@ function labelTimes(timesMs: readonly number[]): string[] {
   return timesMs.map((timeMs) => new Date(timeMs).toTimeString().slice(0, length));
 }
 
-function drawThresholds(plot: UPlot, graph: GraphRecord, [low, high]: AxisRange): void {
+function drawThresholds(
+  plot: UPlot,
+  graph: GraphRecord,
+  { scale, range: [low, high] }: ValueAxis,
+): void {
   const { ctx, bbox } = plot;
   ctx.save();
   ctx.lineWidth = 1.5 * devicePixelRatio;
   ctx.setLineDash([6 * devicePixelRatio, 4 * devicePixelRatio]);
   for (const threshold of listThresholds(graph)) {
     ctx.strokeStyle = THRESHOLD_COLORS[threshold.level];
-    for (const bound of listBounds(threshold).filter((each) => each >= low && each <= high)) {
+    const bounds = listBounds(threshold).map((bound) => bound / scale);
+    for (const bound of bounds.filter((each) => each >= low && each <= high)) {
       const y = plot.valToPos(bound, "y", true);
       ctx.beginPath();
       ctx.moveTo(bbox.left, y);

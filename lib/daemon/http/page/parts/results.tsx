@@ -85,7 +85,7 @@ export function Values(
         return (
           <span key={label}>
             <span class="muted" title={label}>{valueName(each)}</span> <b>{valueText(each)}</b>
-            {value !== undefined && maximum !== undefined && maximum > minimum && (
+            {typeof value === "number" && maximum !== undefined && maximum > minimum && (
               <span class="meter">
                 <span style={{ width: `${100 * (value - minimum) / (maximum - minimum)}%` }} />
               </span>

@@ -58,7 +58,9 @@ export function CheckView(
     const cell = schedule && cellOf(member, { schedule, check });
     return cell ? [{ ...cell, member }] : [];
   }).sort((a, b) => compareTones(a.tone, b.tone));
-  const failures = failingChecks(nodes, silences).flatMap(({ failures }) => failures);
+  const failures = failingChecks(nodes, silences).filter((each) =>
+    each.schedule === name && each.check === check
+  ).flatMap(({ failures }) => failures);
   const failing = failures.map(({ node }) => node);
   const isNamed = failing.length > 0 && failing.length <= REQUEST_MEMBERS_MAX;
   const scope = { schedule: name, check, ...isNamed && { nodes: failing } };
