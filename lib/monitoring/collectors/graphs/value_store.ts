@@ -94,25 +94,28 @@ function markMissing(
     readonly isMeasuring: boolean;
   },
 ): void {
-  values.forEach((value, key) => {
-    if (measured.has(value)) return;
-    if (unknownLabels?.some((label) => key.startsWith(label))) value.state = "unknown";
+  const isUnknown = (key: string) => unknownLabels!.some((label) => key.startsWith(label));
+  for (const key of values.keys()) {
+    const value = values.get(key)!;
+    if (measured.has(value)) continue;
+    if (unknownLabels !== undefined && isUnknown(key)) value.state = "unknown";
     else if (isMeasuring) value.state = "replaced";
     else if (value.state === "current") value.state = "unknown";
-  });
+  }
 }
 
 /** The number of replaced or expired values of a check, and the key of the oldest of them. */
 function findEvictable({ values }: CheckEntry, nowMs: number): { count: number; key: string } {
   const found = { count: 0, key: "" };
   let oldestMs = Infinity;
-  values.forEach(({ series: { latestMs }, state }, key) => {
-    if (state !== "replaced" && nowMs - latestMs <= RETENTION_MS) return;
+  for (const key of values.keys()) {
+    const { series: { latestMs }, state } = values.get(key)!;
+    if (state !== "replaced" && nowMs - latestMs <= RETENTION_MS) continue;
     found.count++;
-    if (latestMs >= oldestMs) return;
+    if (latestMs >= oldestMs) continue;
     oldestMs = latestMs;
     found.key = key;
-  });
+  }
   return found;
 }
 
