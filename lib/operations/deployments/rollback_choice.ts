@@ -6,6 +6,7 @@
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
+import { listDamage } from "./failed_tries.ts";
 import { type Ancestor, findAncestorIndex, findStep, listAncestors } from "./lineage.ts";
 import { type Deployment, type DeploymentStep, isDeployed, shortenId } from "./record.ts";
 
@@ -23,7 +24,7 @@ export interface RollbackGoal {
   readonly schedule: string;
   /** The version to restore. */
   readonly version: Ancestor;
-  /** The versions that it takes back, the current one last. Empty if it only withdraws a stage. */
+  /** The versions that it takes back, the current one last. Empty if the current version stays. */
   readonly later: readonly Ancestor[];
   /** Whether the version is one that an earlier rollback has taken back. */
   readonly isForward?: boolean;
@@ -54,7 +55,10 @@ export function chooseForSchedule(
   return combine([findLastChange(all, running)]);
 }
 
-/** One version back for each schedule of the newest deployment that no rollback has taken back. Raises `UsageError`. */
+/**
+ * One version back for each schedule of the newest deployment that no rollback has taken back. A schedule whose own
+ * rollback has missed a member keeps its version, which that member must have too. Raises `UsageError`.
+ */
 export function chooseForCluster(
   all: readonly Deployment[],
   running: readonly RunningVersions[],
@@ -69,7 +73,18 @@ export function chooseForCluster(
     const inOrder = deployment.steps.flatMap((step) =>
       own.filter(({ schedule }) => schedule === step.schedule)
     );
-    if (inOrder.length > 0) return combine(inOrder);
+    if (inOrder.length > 0) {
+      const { goals, stranded } = combine(inOrder);
+      // A rollback that is continued has the same schedules as its first try.
+      const related = deployment.isRollback
+        ? changes.filter(({ schedule }) => findStep(deployment, schedule))
+        : own;
+      const unreached = related.filter(hasMissedMember).map(({ schedule }) => {
+        const now = findRunning(running, schedule);
+        return now.key === undefined ? [] : makeGoal(schedule, listLine(all, now), now.key);
+      });
+      return { goals: [...goals, ...unreached.flat()], stranded };
+    }
     // Only schedules outside its file use the secret.
     const isOfSecret = deployment.secrets.length > 0 &&
       !deployment.steps.some(({ isChanged }) => isChanged);
@@ -148,6 +163,13 @@ function findLastChange(all: readonly Deployment[], running: RunningVersions): L
   if (previous === undefined) return { schedule, deployment, obstacle: "first version" };
   const later = line.slice(line.lastIndexOf(previous) + 1);
   return { schedule, deployment, goal: { schedule, version: previous, later } };
+}
+
+/** Whether a failed change was rolled back without one of its members, which may still have it. */
+function hasMissedMember({ schedule, deployment, obstacle }: LastChange): boolean {
+  // Without a check, a remark says that the member was down.
+  return obstacle === "rolled back" &&
+    listDamage(deployment).some((it) => it.schedule === schedule && it.check === undefined);
 }
 
 /** Whether a deployment has tried to change a schedule or its secrets. A failed rollback may be tried again. */

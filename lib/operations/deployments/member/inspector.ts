@@ -271,6 +271,7 @@ export class Inspector {
     const failures = new Map<string, number>();
     const streaks = this.#streaks.get(name) ?? new FailureStreaks();
     this.#streaks.set(name, streaks);
+    const runsMin = hasRepaired && this.#takeRetried(name, streaks).length > 0 ? 2 : 1;
     let warnedBefore: readonly string[] = [];
     // Each run has all checks, since one that recovers lets its dependents run for the first time.
     for (let run = 1;; run++) {
@@ -309,7 +310,7 @@ export class Inspector {
       );
       const isCertain = found.length > 0
         ? awaited.every(({ check }) => confirmed.some((each) => each.check === check))
-        : warning.length === warnings.length && !streaks.hasNewHiccup;
+        : warning.length === warnings.length && !streaks.hasNewHiccup && run >= runsMin;
       if (isCertain || run >= RUNS_MAX) {
         for (const { check } of warnings) this.#warned.add(`${name}/${check}`);
         this.#feed(name).show(schedule, probed, [...confirmed, ...warnings].map((it) => it.check));
@@ -369,6 +370,18 @@ export class Inspector {
     const baseline = withFixed(known, results, { by: changed.name, checks });
     this.#baselines.set(name, baseline);
     if (baseline !== known) void this.store();
+  }
+
+  /**
+   * The steady checks that scheduled runs have retried since the last inspection. That proves nothing, since another
+   * member may have been restarting, but a single pass is then too little.
+   */
+  #takeRetried(schedule: string, streaks: FailureStreaks): string[] {
+    const { retried } = this.#runs.of(schedule);
+    const { flaky = [] } = this.#baselines.get(schedule) ?? {};
+    const taken = [...retried];
+    retried.clear();
+    return taken.filter((check) => !flaky.includes(check) && !streaks.isIntermittent(check));
   }
 
   /** The checks that were steady before, and now fail and pass in turns. */

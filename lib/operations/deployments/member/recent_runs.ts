@@ -32,6 +32,8 @@ export class RunMemory {
   readonly repairing: Set<string> = new Set();
   /** By check: when it last failed outside a deployment. */
   readonly failedAtMs: Map<string, number> = new Map();
+  /** The checks that have needed a retry since the last inspection, in a run of this version without a repair. */
+  readonly retried: Set<string> = new Set();
   /** The checks that failed in the last run for which the member was in service, and needed no repair. */
   servedWith: ReadonlySet<string> = new Set();
 
@@ -76,7 +78,10 @@ export class RecentRuns {
     const schedule = this.#host.schedules.findActive(name);
     if (this.#host.catalog.get(name) !== undefined) this.#memories.set(name, memory);
     const digest = schedule && digestVersion(schedule.definition);
-    if (memory.digest !== digest) memory.forgetRepairs();
+    if (memory.digest !== digest) {
+      memory.forgetRepairs();
+      memory.retried.clear();
+    }
     memory.digest = digest;
     return memory;
   }
@@ -96,6 +101,9 @@ export class RecentRuns {
       if (nowMs - atMs > FLAKY_MS) memory.failedAtMs.delete(check);
     }
     const retried = ran.results.filter(({ isRetried }) => isRetried);
+    // After a repair, a retry may only have waited for a service to start.
+    const hasRepaired = ran.results.some(({ outcome }) => outcome.status === "repaired");
+    for (const { check } of hasRepaired ? [] : retried) memory.retried.add(check);
     const failed = [...results, ...retried].filter(({ check, outcome }) =>
       outcome.status !== "skipped" && !ran.pending?.has(check)
     );

@@ -163,6 +163,32 @@ Deno.test("of a partly aborted deployment, rollback takes back only what has sta
   assertEquals(lab.running(), "1");
 });
 
+Deno.test("rollback is incomplete while a member that is down has the aborted part", async () => {
+  using lab = await start(3);
+  const last = lab.world.daemons[2];
+  lab.files["fleet.json"] = fleetOf({ db: { nodes: "n0" }, app: { nodes: "n2" } });
+  const edit = (word) => ["db", "app"].forEach((name) => lab.edit(word, name));
+  const read = () => lab.texts("/srv/db")[0] + lab.texts("/srv/app")[2];
+  for (const word of ["1", "2"]) {
+    edit(word);
+    await lab.run("deploy fleet.json");
+  }
+  edit("3");
+  await lab.start("deploy fleet.json -stage-delay 10s");
+  await lab.world.passUntil(() => read() === "33", 60_000, 2);
+  last.kill();
+  await lab.world.pass(180_000);
+  for (let tries = 0; tries < 2; tries++) {
+    assertMatch(await lab.run("rollback", 3, TERMINAL), /down or silenced: n2/);
+    assertEquals(read(), "23");
+  }
+  await last.start();
+  await lab.world.pass(30_000);
+  await lab.run("rollback", 0, TERMINAL);
+  await lab.run("rollback", 2, TERMINAL);
+  assertEquals(read(), "22");
+});
+
 Deno.test("rollback withdraws an interrupted deploy, continues a rollback, and passes an overtaken one", async () => {
   using lab = await start();
   for (const word of ["0", "1", "2"]) await lab.release(word);
