@@ -11,7 +11,7 @@ import { checkEnd } from "./end_checker.ts";
 import { editSource, FIRST_SOURCE, includes, renderSource, type Source } from "./fleet.ts";
 import { checkUnattended } from "./guarantees/client.ts";
 import { type Estate, FleetHost } from "./host.ts";
-import { findApply, isCutShort, listChanges } from "./queries.ts";
+import { findApply, isBad, isCutShort, listChanges } from "./queries.ts";
 import { isUnfinished } from "./record_checker.ts";
 import {
   type Disturbance,
@@ -217,8 +217,13 @@ export class Player implements Estate {
 
   /** If a fault has stopped the last command between two stages, ends the fault and repeats the command. */
   async #continueStopped(): Promise<unknown> {
-    const { line, source, user, end } = this.trace.commands.at(-1)!;
-    if (end!.code !== 3 || this.#lasting.size === 0 || !await this.#hasStages()) return;
+    const { commands, old, wanted } = this.trace;
+    const { line, source, user, end, record } = commands.at(-1)!;
+    // The members that keep a fix need the new password, so the others get it only from a repeated command.
+    const isLockedOut = record?.stopped && source === wanted && old.db.key !== wanted.db.key &&
+      !isBad(this.trace);
+    if (end!.code !== 3 && !isLockedOut) return;
+    if (this.#lasting.size === 0 || !await this.#hasStages()) return;
     await this.#endFaults();
     await this.world.pass(POLL_MS);
     return await this.start(line, source, user);
