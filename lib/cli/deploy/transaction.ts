@@ -265,7 +265,8 @@ export class DeployTransaction {
       // Before its first stage, the step in progress is still to come for a repeated inspection of an earlier one.
       const isOpen = index === this.#turn || !this.#isDone(step);
       const isTested = hasNewDefinition(plan) && runsAtOnce(preview.draft);
-      return isOpen && isTested ? describeLaterStep(index, preview) : [];
+      if (!isOpen || !isTested) return [];
+      return { ...describeLaterStep(index, preview), reached: new Set(step.record.reached) };
     });
   }
 

@@ -3,10 +3,10 @@
  * the terms. New failures are added first, and then the entries that the step in progress has fixed are marked.
  * @module
  */
-import { nameCheck, type OpenFailure, spansStep } from "../open_failure.ts";
-import type { Deployment } from "../record.ts";
+import { type FailureSpan, nameCheck, type OpenFailure, spansStep } from "../open_failure.ts";
+import { type Deployment, findStepIndex } from "../record.ts";
 import { findSecretSpan, findSpan, listSpans } from "./failure_spans.ts";
-import { mayProveFix } from "./findings.ts";
+import { hasVersion, mayProveFix } from "./findings.ts";
 import { isCausedByStep, judgeOpenChange, judgeProof, readOpenState } from "./open_states.ts";
 import type { Participant, ReportedFailure, Situation } from "./situation.ts";
 
@@ -49,7 +49,9 @@ function addFailures(
     const span = findSpan(failure, spans, situation);
     const seenOn = new Set([...entry?.nodes ?? [], ...reports.map(({ node }) => node)]);
     const nodes = [...seenOn].slice(-NODES_MAX);
-    switch (judgeOpenChange({ ...readFacts(failure), hasSpan: span !== undefined })) {
+    const hasSpan = span !== undefined;
+    const followsFix = hasSpan && reports.some((it) => isAfterFix(it, span, deployment, situation));
+    switch (judgeOpenChange({ ...readFacts(failure), hasSpan, followsFix })) {
       case "opens":
         open.push({ schedule, check, nodes, ...span! });
         break;
@@ -64,6 +66,27 @@ function addFailures(
     }
   }
   return open;
+}
+
+/**
+ * Whether a member fails although it already has the later step that should help. That can happen when the
+ * deployment has gone back to an earlier step for the remaining members.
+ */
+function isAfterFix(
+  { member, schedule, hasRepair, isOfOwnService }: ReportedFailure,
+  { since, until }: FailureSpan,
+  deployment: Deployment,
+  { members, later = [] }: Situation,
+): boolean {
+  // A stage that was taken over from an earlier deployment may have another version, so `hasVersion` is not enough.
+  const hasHad = ({ node }: Participant, step: number) =>
+    later.some(({ index, reached }) => index === step && reached?.has(node));
+  const isLocal = hasRepair || isOfOwnService;
+  if (isLocal && hasHad(member, findStepIndex(deployment, schedule))) return true;
+  // Any other check may reach a member that is between the two steps.
+  const cause = deployment.steps[since]!.schedule;
+  const isAnyBetween = members.some((each) => hasVersion(each, cause) && !hasHad(each, until));
+  return hasHad(member, until) && !isAnyBetween;
 }
 
 /** Marks the open failures whose fix the step in progress has proved to be. */

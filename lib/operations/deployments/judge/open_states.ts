@@ -54,10 +54,12 @@ export interface OpenFacts {
   readonly isOfStep: boolean;
   /** A step that may end it is still to come, or must first reach all its members. */
   readonly hasSpan: boolean;
+  /** It fails on a member that already has the later step, and no other member can be the cause. */
+  readonly followsFix: boolean;
 }
 
 /** Whether the step in progress is taken for the cause of a failure, so that it may wait for a later one. */
-export function isCausedByStep(facts: Omit<OpenFacts, "hasSpan">): boolean {
+export function isCausedByStep(facts: Omit<OpenFacts, "hasSpan" | "followsFix">): boolean {
   // A step must pass its own checks.
   return facts.isOpen ? facts.isOpenedByStep : !facts.isOfStep;
 }
@@ -66,7 +68,7 @@ export function isCausedByStep(facts: Omit<OpenFacts, "hasSpan">): boolean {
 export function judgeOpenChange(facts: OpenFacts): OpenChange {
   const getsSpan = facts.hasSpan && isCausedByStep(facts);
   if (facts.isOpen) return getsSpan ? "moves" : "spreads";
-  return getsSpan ? "opens" : "none";
+  return getsSpan && !facts.followsFix ? "opens" : "none";
 }
 
 /** What an inspection shows of one open failure. */

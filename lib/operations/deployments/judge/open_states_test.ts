@@ -15,6 +15,7 @@ Deno.test("only a failure that the step has caused in another schedule gets a sp
       [[], "none"],
       [["hasSpan"], "opens"],
       [["hasSpan", "isOfStep"], "none"],
+      [["hasSpan", "followsFix"], "none"],
       [["isOpen"], "spreads"],
       [["isOpen", "hasSpan"], "spreads"],
       [["isOpen", "isOpenedByStep"], "spreads"],
@@ -76,4 +77,34 @@ Deno.test("an inspection updates the open failures, and never drops one", () => 
       [{ open: [{ ...waiting, isShared: true }], step: 2 }, ["0-2 a proven"]],
     ]
   ) assertEquals(track(inspection), expected, JSON.stringify(inspection));
+});
+
+Deno.test("a new failure does not wait for a step that its member already has", () => {
+  const steps = ["schema", "app", "proxy"].map((schedule) => ({ schedule, secrets: [] }));
+  const open = [{ schedule: "site", check: "page", nodes: ["a"], since: 0, until: 1 }];
+  const member = (node, staged) => {
+    const schedules = staged.map((schedule) => ({ schedule, isStaged: true, failures: [] }));
+    return { node, part: "changed", report: { round: 1, schedules, regressions: [] } };
+  };
+  /** Whether a failure of `a` is opened while `b` has the steps `staged`, and `app` has had the `turns`. */
+  const opens = (failure, staged, turns = ["a"]) => {
+    const reached = new Set(turns);
+    const members = [member("a", ["schema", "app"]), member("b", staged)];
+    const all = new Set(["a", "b"]);
+    const later = [{ index: 1, members: all, repaired: all, reached, handled: new Set() }];
+    const situation = { members, step: 0, round: 1, ends: "stage", later, thresholds: new Map() };
+    const failing = [{ ...failure, check: "c", node: "a", member: members[0] }];
+    return trackOpenFailures({ steps, open, observers: [] }, situation, failing).length > 1;
+  };
+  for (
+    const [failure, staged, expected, turns] of [
+      [{ schedule: "proxy" }, [], false],
+      [{ schedule: "proxy" }, ["schema", "app"], false, ["a", "b"]],
+      [{ schedule: "proxy" }, ["schema"], true],
+      [{ schedule: "app" }, ["schema"], true],
+      [{ schedule: "app", hasRepair: true }, ["schema"], false],
+      [{ schedule: "app", isOfOwnService: true }, ["schema"], false],
+      [{ schedule: "app", isOfOwnService: true }, [], true, []],
+    ]
+  ) assertEquals(opens(failure, staged, turns), expected, JSON.stringify([failure, staged]));
 });

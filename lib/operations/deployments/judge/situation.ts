@@ -38,6 +38,8 @@ export interface LaterStep {
   readonly members: ReadonlySet<string>;
   /** The members on which it plans a repair, and those that it no longer targets. */
   readonly repaired: ReadonlySet<string>;
+  /** The members that have already had their turn. */
+  readonly reached?: ReadonlySet<string>;
   /** The checks that it removes, or makes expect something else. */
   readonly handled: ReadonlySet<string>;
   readonly isIrreversible: boolean;
