@@ -27,6 +27,11 @@ export class ActionWatch {
     this.before = this.#read();
   }
 
+  /** Whether `noteEnd` was called. The services that later actions restart are not watched. */
+  get hasEnded(): boolean {
+    return this.#restarted !== undefined;
+  }
+
   /** To be called before each action whose effect must last. */
   noteAction(check: Check): void {
     if (findRepair(check) === undefined) this.#acted.add(check.name);

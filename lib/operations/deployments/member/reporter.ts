@@ -46,14 +46,20 @@ export class Reporter {
 
   readonly watches: DeploymentWatches;
 
-  /** Raises `StoreError`. */
-  constructor(deployment: Deployment, host: DeploymentHost, runs: RecentRuns, undo: StageUndo) {
+  /** `continued` is the reporter of an interrupted deployment that this one continues. Raises `StoreError`. */
+  constructor(
+    deployment: Deployment,
+    host: DeploymentHost,
+    runs: RecentRuns,
+    undo: StageUndo,
+    continued?: Reporter,
+  ) {
     this.#undo = undo;
     this.#id = deployment.id;
     this.#host = host;
     this.#runs = runs;
     this.#inspector = new Inspector(deployment, host, runs);
-    this.watches = new DeploymentWatches(host, runs);
+    this.watches = new DeploymentWatches(host, runs, continued?.watches);
     this.#sightings = new Sightings(this.#inspector);
     this.#rounds = new InspectionRounds({
       prepare: (query) => this.#inspector.prepare(query),

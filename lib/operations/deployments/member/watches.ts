@@ -19,10 +19,12 @@ export class DeploymentWatches {
   readonly #runs: RecentRuns;
   /** By schedule: the version that has passed, and the watch over its services. */
   readonly #passed = new Map<string, { readonly digest: string; readonly watch: ServiceWatch }>();
-  /** By schedule: the watch over the actions that have run since its last `ServiceWatch` began. */
-  readonly #actions = new Map<string, ActionWatch>();
+  /** By schedule: the version whose actions have run last, and the watch over them. */
+  readonly #actions: Map<string, { readonly digest: string; readonly watch: ActionWatch }>;
 
-  constructor(host: DeploymentHost, runs: RecentRuns) {
+  /** `continued` belongs to an interrupted deployment. Its actions do not run again, so their watches are shared. */
+  constructor(host: DeploymentHost, runs: RecentRuns, continued?: DeploymentWatches) {
+    this.#actions = continued ? continued.#actions : new Map();
     this.#host = host;
     this.#runs = runs;
   }
@@ -35,8 +37,7 @@ export class DeploymentWatches {
   /** Starts the watch of a version that has passed. `services` are the checks whose services were started. */
   start(schedule: Schedule, services: readonly Check[]): void {
     const { name, definition } = schedule;
-    const watch = new ServiceWatch(this.#host, schedule, services, this.#actions.get(name));
-    this.#actions.delete(name);
+    const watch = new ServiceWatch(this.#host, schedule, services, this.#findActions(schedule));
     this.#passed.set(name, { digest: digestVersion(definition), watch });
   }
 
@@ -46,11 +47,14 @@ export class DeploymentWatches {
   }
 
   /** Reads the services before the first action of a schedule. Resolves when the repair may start. */
-  async beforeRepair({ name }: Schedule, check: Check): Promise<void> {
+  async beforeRepair(schedule: Schedule, check: Check): Promise<void> {
     if (!hasOwnAction(check)) return;
-    const watch = this.#actions.get(name) ??
-      new ActionWatch(this.#host.runner.services, check.name);
-    this.#actions.set(name, watch);
+    const { name, definition } = schedule;
+    const known = this.#findActions(schedule);
+    const watch = known && !known.hasEnded
+      ? known
+      : new ActionWatch(this.#host.runner.services, check.name);
+    this.#actions.set(name, { digest: digestVersion(definition), watch });
     // An action that is needed regularly, such as a clean-up, says nothing about the release.
     if (!this.#runs.of(name).failedAtMs.has(check.name)) watch.noteAction(check);
     await watch.before;
@@ -73,6 +77,11 @@ export class DeploymentWatches {
   async poll(name: string): Promise<void> {
     if (this.#isOutOfService) this.forgetStarts();
     else await this.find(name)?.poll();
+  }
+
+  #findActions({ name, definition }: Schedule): ActionWatch | undefined {
+    const known = this.#actions.get(name);
+    return known?.digest === digestVersion(definition) ? known.watch : undefined;
   }
 
   get #isOutOfService(): boolean {
