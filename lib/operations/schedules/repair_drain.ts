@@ -19,7 +19,7 @@ import type { Check, CheckResult } from "../../model/check.ts";
 import type { Guard } from "../../model/guard.ts";
 import { describeFailure } from "../../model/views/failure_text.ts";
 import { findUnhealthy, healthProblem } from "../../model/views/schedule_model.ts";
-import { findDeployment, type Schedule } from "./catalog.ts";
+import { type Catalog, findDeployment, type Schedule } from "./catalog.ts";
 import type { RepairBlock } from "./repair_log.ts";
 import { withoutFollowed, withoutTolerated } from "./serving_memory.ts";
 import type { LeaseUser, RetainedLease } from "./shared_lease.ts";
@@ -33,6 +33,7 @@ const VERDICT_MS = 30_000;
 
 /** What a `RepairDrain` needs of its node. */
 export interface DrainHost extends ChangeHost {
+  readonly catalog: Pick<Catalog, "get">;
   /**
    * `repaired` names the schedule whose repairs are being verified. The files that services subscribe to then
    * do not count, as after a rollback, and neither do the failures that its deployment tolerates.
@@ -138,6 +139,8 @@ export class RepairDrain {
     this.#begun ??= this.#begin(schedule, lease);
     const block = await this.#begun;
     if (block !== undefined) this.#begun = undefined;
+    // The drain has given up its lease if the member was outside the target meanwhile.
+    else if (this.isChanging) this.#kept ??= lease.keep();
     return block;
   }
 
@@ -162,7 +165,9 @@ export class RepairDrain {
 
   /** To be called when results, the schedule or the drain may have changed. */
   review(): void {
-    if (this.#isSettling || this.#host.stopping.aborted) return;
+    if (this.#host.stopping.aborted) return;
+    if (this.#hasLeftDeployment()) this.#releaseLease();
+    if (this.#isSettling) return;
     if (this.#drain === undefined) {
       // An operator has ended the drain, or a roll-out has taken it over.
       if (this.#begun === undefined && !this.#host.service.drain) this.#releaseLease();
@@ -176,6 +181,17 @@ export class RepairDrain {
       this.#isSettling = false;
       if (isOutdated) this.review();
     });
+  }
+
+  /**
+   * Whether this member has left the target in the middle of a deployment's change, and its repairs have ended. It
+   * undoes that change, and the member that takes its place needs the lease.
+   */
+  #hasLeftDeployment(): boolean {
+    const { active, catalog } = this.#host;
+    if (!this.isChanging || active(this.#name) !== undefined) return false;
+    const { stage } = catalog.get(this.#name)?.versions ?? {};
+    return stage?.deployment !== undefined && this.#decided() !== undefined;
   }
 
   async #begin(schedule: Schedule, lease: LeaseUser): Promise<RepairBlock | undefined> {
