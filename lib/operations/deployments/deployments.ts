@@ -209,7 +209,7 @@ export class Deployments {
   #reporter(deployment: Deployment): Reporter {
     const continued = deployment.continues.flatMap((id) => this.#reporters.get(id) ?? []).at(-1);
     const reporter = this.#reporters.get(deployment.id) ??
-      new Reporter(deployment, this.#host, this.#runs, this.#undo, continued);
+      new Reporter(deployment, this.#host, { runs: this.#runs, undo: this.#undo, continued });
     this.#reporters.set(deployment.id, reporter);
     return reporter;
   }

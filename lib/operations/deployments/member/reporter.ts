@@ -30,6 +30,14 @@ const NOT_TARGETED: RunOutcome = { phase: "absent", failures: [] };
 /** The part of a query that selects what a report has. */
 type ReportScope = Pick<ReportQuery, "schedule" | "prepares" | "lookout">;
 
+/** What a member knows from before a deployment. */
+interface MemberPast {
+  readonly runs: RecentRuns;
+  readonly undo: StageUndo;
+  /** The reporter of an interrupted deployment that this one continues. */
+  readonly continued?: Reporter | undefined;
+}
+
 /** The part of this member in one deployment. */
 export class Reporter {
   readonly #id: string;
@@ -46,14 +54,8 @@ export class Reporter {
 
   readonly watches: DeploymentWatches;
 
-  /** `continued` is the reporter of an interrupted deployment that this one continues. Raises `StoreError`. */
-  constructor(
-    deployment: Deployment,
-    host: DeploymentHost,
-    runs: RecentRuns,
-    undo: StageUndo,
-    continued?: Reporter,
-  ) {
+  /** Raises `StoreError`. */
+  constructor(deployment: Deployment, host: DeploymentHost, { runs, undo, continued }: MemberPast) {
     this.#undo = undo;
     this.#id = deployment.id;
     this.#host = host;

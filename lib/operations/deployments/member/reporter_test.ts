@@ -31,7 +31,7 @@ function bench() {
     isAccepted: () => false,
   };
   const runs = new RecentRuns(host);
-  const reporter = new Reporter(deployment, host, runs, { findChanges() {} });
+  const reporter = new Reporter(deployment, host, { runs, undo: { findChanges() {} } });
   const finish = (...results) =>
     runs.noteRun({ schedule: "app", version, results, held: [] }, () => true);
   const readPhase = async () => (await reporter.report({})).schedules[0].phase;
