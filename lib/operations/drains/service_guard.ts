@@ -15,14 +15,16 @@ import type { Peer, PeerView } from "../../gossip/batches/types.ts";
 import type { PeerCalls } from "../../gossip/transport/peer_calls.ts";
 import { matchesTarget, type Target } from "../../model/target.ts";
 import { backoffMs } from "../../base/platform/backoff.ts";
-import { LinkedAbort, pause } from "../../base/platform/on_abort.ts";
+import { LinkedAbort, pause, within } from "../../base/platform/on_abort.ts";
 import type { Runtime } from "../../base/platform/runtime.ts";
 import type { Drains } from "./drains.ts";
-import { askHealth, CHANGE_WAIT_MS, isServing } from "./member_health.ts";
+import { askHealth, CHANGE_WAIT_MS, type HealthAnswer, isServing } from "./member_health.ts";
 import type { StoredDrain } from "./states.ts";
 
-/** Maximum number of members that are asked at once. */
+/** Maximum number of members that are asked at once, apart from those that seem to be down. */
 const PARALLEL = 16;
+/** How often a member looks whether those that have not answered yet are still alive. */
+const STATE_POLL_MS = 1_000;
 /** How often a member asks again while it expects another member to step back. */
 const CONTEST_ROUNDS = 10;
 /** The delay before it asks again. */
@@ -203,19 +205,13 @@ export class ServiceGuard implements ServiceLock {
     const targeted = others(target).filter((peer) => matchesTarget(within, peer));
     const members = targeted.length > 0 ? targeted : others(health.target);
     if (members.length === 0 || isDrained()) return undefined;
-    const queue = sample(members, members.length, random);
-    let changing: Peer | undefined;
-    let isContested = false;
-    // The first answer usually decides.
-    for (let size = 1; queue.length > 0; size = Math.min(PARALLEL, 2 * size)) {
-      const asked = queue.splice(0, size);
-      const answers = await Promise.all(
-        asked.map((member) => askHealth(member, health.schedule, this.#options)),
-      );
-      if (answers.some(isServing)) return undefined;
-      changing ??= asked.find((_, index) => answers[index]!.isChanging);
-      isContested ||= asked.some(({ name }, at) => answers[at]!.isAsking && name > peers.self.name);
-    }
+    const shuffled = sample(members, members.length, random);
+    const answers = await this.#askUntilServing(shuffled, health.schedule);
+    if (answers === undefined) return undefined;
+    const changing = shuffled.find(({ name }) => answers.get(name)!.isChanging);
+    const isContested = shuffled.some(({ name }) =>
+      answers.get(name)!.isAsking && name > peers.self.name
+    );
     if (changing === undefined && targeted.length === 0) return undefined;
     // If this member is unhealthy too, taking it out of service loses nothing.
     if (await health.check() !== undefined) return undefined;
@@ -234,5 +230,36 @@ export class ServiceGuard implements ServiceLock {
       isTemporary: false,
       awaitsMaintenance: true,
     };
+  }
+
+  /**
+   * Asks a few members at a time. Resolves with undefined as soon as one serves, and otherwise with all
+   * answers, by name. A member that seems to be down does not delay the questions to the others. Its answer
+   * still counts, because it may only be cut off for a moment.
+   */
+  async #askUntilServing(
+    members: readonly Peer[],
+    schedule: string,
+  ): Promise<ReadonlyMap<string, HealthAnswer> | undefined> {
+    const { peers, timers } = this.#options;
+    const answers = new Map<string, HealthAnswer>();
+    const decided = Promise.withResolvers<void>();
+    let isServed = false;
+    const ask = async (member: Peer): Promise<void> => {
+      const answer = await askHealth(member, schedule, this.#options);
+      answers.set(member.name, answer);
+      isServed ||= isServing(answer);
+      if (isServed || answers.size === members.length) decided.resolve();
+    };
+    const isAwaited = ({ name }: Peer) => !answers.has(name) && peers.peer(name)?.state === "alive";
+    const queue = [...members];
+    // The first answer usually decides.
+    for (let size = 1; queue.length > 0 && !isServed; size = Math.min(PARALLEL, 2 * size)) {
+      const asked = queue.splice(0, size);
+      const ended = Promise.race([Promise.all(asked.map(ask)), decided.promise]);
+      do await within(ended, STATE_POLL_MS, timers); while (!isServed && asked.some(isAwaited));
+    }
+    await decided.promise;
+    return isServed ? undefined : answers;
   }
 }

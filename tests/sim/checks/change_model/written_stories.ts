@@ -249,4 +249,20 @@ export const WRITTEN_STORIES: Readonly<Record<string, Partial<Story> & Pick<Stor
       disturbances: [{ kind: "late mount", at: "sent", forMs: 15_000 }],
     }],
   },
+  "a drain does not wait for the health of a member that has gone down, if another one serves": {
+    seed: 154304,
+    size: 3,
+    drains: true,
+    restartsItself: true,
+    logsIn: true,
+    role: "check",
+    isPartOf: true,
+    hangsInReload: true,
+    stopsFirst: true,
+    rounds: [{ part: "private", effect: "refused" }, {
+      part: "private",
+      effect: "fine",
+      disturbances: [{ kind: "rename", at: "sent", afterMs: 324, forMs: 3_000 }],
+    }],
+  },
 };
