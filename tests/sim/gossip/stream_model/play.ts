@@ -18,6 +18,7 @@ import { hash, SeededRandom } from "../../simulator/time.ts";
 import {
   type Fault,
   FIRST_SLOT,
+  FLOOD_MS,
   type Job,
   SLOTS,
   type Story,
@@ -31,6 +32,8 @@ const KEYRING = formatKeyringFile([new Uint8Array(32).fill(1)]);
 const SIGNERS = [1, 2].map((byte) => signingKeyOf(new Uint8Array(32).fill(byte)));
 const PATH = "/srv/file";
 const TIMEOUT_MS = 600_000;
+/** The longest delay of the flood for a member that still catches up. */
+const CATCH_UP_MAX_MS = 120_000;
 
 /** One run of a command on a host. Times count from the start of the story. */
 export interface HostRun {
@@ -110,7 +113,11 @@ class Player {
       this.#watchTags(daemon);
       this.#watchDaemon(daemon);
     }
-    for (const { atMs, job } of this.#story.stream) this.#after(atMs, () => this.#send(job));
+    const { early = [], late = [] } = Object.groupBy(
+      this.#story.stream,
+      ({ atMs }) => atMs < FLOOD_MS ? "early" : "late",
+    );
+    for (const { atMs, job } of early) this.#after(atMs, () => this.#send(job));
     for (const fault of this.#story.faults) {
       const { member, startMs, fullFromMs } = fault;
       if (fullFromMs !== undefined) {
@@ -120,8 +127,20 @@ class Player {
       if (fault.unseenBy) this.#after(fault.endMs - 1, () => this.#hideReturn(fault));
     }
     this.#after(0, () => this.#runScript());
-    await world.pass(STORY_END_MS);
+    await world.pass(FLOOD_MS);
+    while (this.#isCatchingUp() && this.#nowMs < FLOOD_MS + CATCH_UP_MAX_MS) {
+      await world.pass(1_000);
+    }
+    for (const { atMs, job } of late) this.#after(atMs - FLOOD_MS, () => this.#send(job));
+    await world.pass(STORY_END_MS - FLOOD_MS);
     return [...this.#sent.values()];
+  }
+
+  /** Whether a member still runs a command of the stream, or has just finished one. */
+  #isCatchingUp(): boolean {
+    const commands = this.#sent.values().filter(({ kind }) => kind === "run");
+    const runs = commands.flatMap(({ runs }) => [...runs.values()].flat());
+    return runs.some(({ endMs }) => endMs > this.#nowMs - 1_000);
   }
 
   get #nowMs(): number {

@@ -12,7 +12,9 @@ export const FIRST_SLOT = "blue";
 const FAULTS_END_MS = 35_000;
 /** The senders stop at this time. */
 export const STREAM_END_MS = 75_000;
-/** Until this time, the flood is sent, and the members finish the stream. */
+/** The flood is sent at this time, or as soon as all members have caught up with the stream. */
+export const FLOOD_MS = 85_000;
+/** The story ends at this time, plus the delay of the flood. */
 export const STORY_END_MS = 95_000;
 
 /**
@@ -146,10 +148,9 @@ export function drawStory(seed: number): Story {
     startMs = endMs + between(4_000, 14_000);
   }
 
-  const floodMs = STREAM_END_MS + 10_000;
-  send(floodMs, { kind: "flood", takesMs: 10_000, targets: [random.pick(members)] });
-  send(floodMs + 1_000, { kind: "probe", takesMs: 10, targets: members });
-  send(floodMs + 1_500, { targets: members });
+  send(FLOOD_MS, { kind: "flood", takesMs: 10_000, targets: [random.pick(members)] });
+  send(FLOOD_MS + 1_000, { kind: "probe", takesMs: 10, targets: members });
+  send(FLOOD_MS + 1_500, { targets: members });
   const strictMember = random.chance(0.3) ? faults[0]!.member : undefined;
   for (const fault of faults) {
     const origin = random.pick(members.filter((other) => other !== fault.member));
