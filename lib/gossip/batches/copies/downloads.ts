@@ -69,6 +69,8 @@ export class Downloads {
   readonly #context: GossipContext;
   /** In the order of their first offers; the first `RUNNING_MAX` run. */
   readonly #downloads = new Map<BatchId, Download>();
+  /** When a part of any batch has last arrived. */
+  #lastPartAtMs = -Infinity;
 
   constructor(context: GossipContext) {
     this.#context = context;
@@ -80,8 +82,8 @@ export class Downloads {
   }
 
   /**
-   * The time since a part of a batch has last arrived; `undefined` if it is not being downloaded. A download that
-   * waits for others shares their progress.
+   * The time since the download of a batch has last made progress; `undefined` if there is none. Downloads
+   * compete for one link, so the progress of the others counts too, unless its source does not answer.
    */
   findIdleMs(batchId: BatchId): number | undefined {
     const download = this.#downloads.get(batchId);
@@ -89,7 +91,8 @@ export class Downloads {
     const running = this.#downloads.values().take(RUNNING_MAX);
     const progressAtMs = download.progressAtMs ??
       Math.max(...running.map((other) => other.progressAtMs!));
-    return this.#context.clock.nowMs() - progressAtMs;
+    const sharedAtMs = download.isStalled ? -Infinity : this.#lastPartAtMs;
+    return this.#context.clock.nowMs() - Math.max(progressAtMs, sharedAtMs);
   }
 
   /** Handles the offer of a batch that this node lacks. */
@@ -130,6 +133,7 @@ export class Downloads {
     download.content.set(part.bytes, part.offset);
     download.receivedBytes += part.bytes.length;
     download.progressAtMs = nowMs;
+    this.#lastPartAtMs = nowMs;
     download.isStalled = false;
     this.#request(download);
     return undefined;
@@ -161,7 +165,8 @@ export class Downloads {
       source: offer,
       offers: new Map([[name, offer]]),
       receivedBytes: 0,
-      partBytes: WHOLE_COPY_MAX_BYTES,
+      // Several large first parts would share a slow link until all of them have timed out.
+      partBytes: this.#downloads.size === 0 ? WHOLE_COPY_MAX_BYTES : PART_MIN_BYTES,
       isStalled: false,
     });
     this.#startWaiting();

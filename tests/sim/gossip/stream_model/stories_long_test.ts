@@ -59,6 +59,23 @@ Deno.test("a batch that a late member refuses hides no earlier one", async () =>
   await assertStory(jobs, { kind: "crash" }, { strictMember: "n2" });
 });
 
+/** `n0` sends large batches to a member with a slow link, and a command behind the first. */
+async function assertCopies(count, intervalMs) {
+  const copies = Array.from(
+    { length: count },
+    (_, index) => [2_100 + index * intervalMs, job(`copy${index}`, { kind: "large" })],
+  );
+  await assertStory([...copies, [2_150, job("next")]], { kind: "slow", endMs: 52_000 });
+}
+
+Deno.test("downloads that begin together on a slow link do not all time out", async () => {
+  await assertCopies(4, 100);
+});
+
+Deno.test("a member does not skip a batch while later downloads fill its link", async () => {
+  await assertCopies(7, 1_500);
+});
+
 /** A story of two members, in which `n0` sends commands to `n1`: the time of sending, and the duration. */
 function commandStory(commands, fault) {
   const job = (takesMs, index) => (
