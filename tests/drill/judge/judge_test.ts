@@ -104,6 +104,21 @@ Deno.test("the judge lets a recovery wait only for flapping that is true and was
   assertMatch(judged(failing("a"), [start], { receivers }), /^untold/);
 });
 
+Deno.test("the judge lets a check flap by the last runs of a forgotten host that is back", () => {
+  const HOUR = 3_600_000;
+  const isUntrue = (state, starts, forgottenMs = 20) => {
+    const failures = starts.map((fromMs) => ({ ...FAILURE, fromMs, untilMs: fromMs + 1 }));
+    const members = [{ node: "a", fromMs: 0, untilMs: forgottenMs }, { node: "a", fromMs: HOUR }];
+    const notices = [notice(HOUR + 20, state, ["a"])];
+    return verdict({ failures, members, notices, calms: [calm(HOUR - 10)] })
+      .some((text) => text.endsWith("which is not so on a"));
+  };
+  assertEquals(isUntrue("flapping", [10, 12, 14]), false);
+  assertEquals(isUntrue("flapping", [12, 14]), true);
+  assertEquals(isUntrue("firing", [10, 12, 14]), true);
+  assertEquals(isUntrue("flapping", [10, 12, 14], HOUR / 2), true);
+});
+
 Deno.test("the judge wants the recovery of an alert whose sender died as it sent it", () => {
   const failures = [{ ...FAILURE, untilMs: 30 }];
   const notices = [notice(20, "firing", ["a"], { sender: "b" })];
