@@ -14,12 +14,12 @@
 /** How long a sample is kept. */
 export const RETENTION_MS: number = 24 * 3_600_000;
 /** Maximum number of samples. Each takes 13 bytes. */
-export const SAMPLES_MAX = 400;
+export const SAMPLES_MAX = 300;
 /** The latest samples, which are not downsampled. */
 const RECENT_SAMPLES = 60;
 /** The unit of the stored times. 32 bits of it last for 13 years. */
 const TICK_MS = 100;
-const STEP_TICKS = 600_000 / TICK_MS;
+const STEP_TICKS = 15 * 60_000 / TICK_MS;
 /** Downsampling frees at least this many places, so that it is rare. */
 const FREED_MIN = 20;
 

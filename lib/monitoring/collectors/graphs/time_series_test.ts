@@ -44,6 +44,6 @@ Deno.test("with more gaps than fit, no line crosses one, and the whole day stays
   const segments = fill(RETENTION_MS, (atMs) => atMs % periodMs === 0 ? undefined : noise(atMs));
   const periods = segments.map((each) => new Set(each.map(([ms]) => Math.floor(ms / periodMs))));
   assertEquals(periods.filter(({ size }) => size > 1), []);
-  assert(segments[0][0][0] < 600_000);
+  assert(segments[0][0][0] < 15 * 60_000);
   assertEquals(segments.at(-1).at(-1)[0], RETENTION_MS - STEP_MS);
 });

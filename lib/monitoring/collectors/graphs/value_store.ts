@@ -14,7 +14,7 @@ import { findGraphUnit, parsePerformance } from "../../../model/performance.ts";
 import { parseThresholds, type ValueThreshold } from "../../../model/thresholds.ts";
 import { RETENTION_MS, type Segment, TimeSeries } from "./time_series.ts";
 
-/** Maximum number of values of one node. They take 1.6 MB, of which their samples take 1.3. */
+/** Maximum number of values of one node. They take 1.3 MB, of which their samples take 1.0. */
 export const VALUES_MAX = 250;
 /** Maximum size of the label of a value, and of its unit. */
 export const LABEL_MAX_BYTES = 255;
