@@ -52,8 +52,9 @@ interface Cast extends InteropOptions {
 
 /** Returns the tags of one of our nodes without its session, protocol versions, facts and cluster. */
 function lastingTags({ tags }: NodeView): Record<string, string> {
-  const mark = tags?.["gossipcheck"]?.replace(/ [0-9a-f]{16}( \d+){3} \S*/, "")
-    .replace(/ {2}[0-9a-f]{16}\d$/, "");
+  const words = tags?.["gossipcheck"]?.split(" ");
+  // The session, three protocol versions and the facts stand between the two.
+  const mark = words && `${words[0]} ${words[6]}`;
   return { ...tags, ...(mark === undefined ? {} : { gossipcheck: mark }) };
 }
 
