@@ -50,7 +50,7 @@ interface Cast extends InteropOptions {
   readonly stack: AsyncDisposableStack;
 }
 
-/** Returns the tags of one of our nodes without its session, protocol versions, facts and cluster. */
+/** Returns the tags of one of our nodes with only the mark and the release in its reserved tag. */
 function lastingTags({ tags }: NodeView): Record<string, string> {
   const words = tags?.["gossipcheck"]?.split(" ");
   // The session, three protocol versions and the facts stand between the two.
