@@ -15,8 +15,8 @@ const DAEMONS = 3;
 const VALUES = 200;
 /** The memory rises and falls with the garbage, so it is read once a second, this many times. */
 const READINGS = 60;
-/** Daemons give back the garbage of the fast runs within this time. */
-const SETTLE_MS = 60_000;
+/** Daemons give back the garbage of the fast runs, up to 20 MB, within this time. One minute is too short. */
+const SETTLE_MS = 300_000;
 
 /** `release`: the folder with `gossipcheckd` and `gcheck` of the earlier release. */
 export function graphsBeside(release: string | undefined): Section {
