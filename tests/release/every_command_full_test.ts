@@ -124,6 +124,8 @@ const SESSION = [
   "token create ci -role view -out ci.token",
   "token list",
   "token revoke ci",
+  "keygen -sign -name ada -out ada.key",
+  "keys sign -sign ada.key -force",
   "keys list >keys",
   "keys install -key-file new.key",
   "keys use -key-file new.key",
