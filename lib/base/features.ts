@@ -20,7 +20,7 @@ export interface Requirement {
 }
 
 /** The oldest release whose members, daemons and clients work with this one: the previous release. */
-export const OLDEST_PEER = "0.11.0";
+export const OLDEST_PEER = "0.12.0";
 
 /** What is wrong with the members below `OLDEST_PEER`, and the remedy. */
 export const TOO_OLD = `too old, upgrade to ${OLDEST_PEER} or later`;
@@ -36,13 +36,7 @@ export function isTooOld(
 }
 
 /** The first release that has each feature. */
-export const FEATURES = {
-  /** Says in its metadata whether it requires signatures, and has notices. */
-  notices: "0.12.0",
-
-  /** A member's report of a deployment counts any action as a restart. */
-  reportsAllActions: "0.12.0",
-} as const satisfies Record<string, Release>;
+export const FEATURES = {} as const satisfies Record<string, Release>;
 
 /** The name of a feature that not every release has. */
 export type Feature = keyof typeof FEATURES;

@@ -5,7 +5,7 @@
  * cluster that is set up correctly costs no message, and notices need neither a schedule nor a collector.
  * @module
  */
-import { supports } from "../base/features.ts";
+import { isTooOld } from "../base/features.ts";
 import { list, record } from "../base/msgpack_codec.ts";
 import { TimerSet } from "../base/platform/timer_set.ts";
 import type { Peer } from "../gossip/batches/types.ts";
@@ -141,8 +141,7 @@ const OMITTED = {
 };
 
 function lacksRoomForMark(peer: Peer): boolean {
-  return peer.requiresSignatures === undefined &&
-    (peer.version === undefined || supports(peer, "notices"));
+  return peer.requiresSignatures === undefined && !isTooOld(peer);
 }
 
 function describePending(settings: readonly string[]): NoticeRecord[] {

@@ -6,7 +6,7 @@ import { PATIENCE_MS } from "../support/cluster.ts";
 import { Fleet } from "./fleet.ts";
 import { CURRENT, testLastRelease } from "./programs.ts";
 
-testLastRelease("a member of %s is named as too old for graphs", async (release) => {
+testLastRelease("a member of %s has its line in a graph", async (release) => {
   await using fleet = await Fleet.create(release);
   const address = `127.0.0.1:${freePort()}`;
   await fleet.add("old", release);
@@ -19,6 +19,6 @@ testLastRelease("a member of %s is named as too old for graphs", async (release)
   const url = `http://${address}/api/v1/graphs?schedule=base&check=queue`;
   await eventually(async () => {
     const { nodes, too_old, unanswered } = await (await fetch(url, { headers })).json();
-    assertEquals([nodes, too_old, unanswered], [["new"], ["old"], []]);
+    assertEquals([nodes, too_old, unanswered], [["new", "old"], [], []]);
   }, { timeoutMs: PATIENCE_MS });
 });

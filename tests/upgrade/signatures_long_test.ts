@@ -34,10 +34,9 @@ testLastRelease(
     const trusted = write("trusted", await mustRun(CURRENT.command("gcheck", keygen)));
     const sign = ["keys", "sign", `-sign=${key}`, "-force"];
     await upgrade("a");
-    assertStringIncludes(await run(sign, 2), "needs 0.12.0 on all members; upgrade b");
+    assertStringIncludes(await run(sign), "0 not signed: on 2 of 2 members");
     assertStringIncludes(await run(["silence", "list"], 0, CURRENT, "b"), "maintenance");
     await upgrade("b");
-    assertStringIncludes(await run(sign), "0 not signed: on 2 of 2 members");
     write("config.yaml", `trusted-keys: ${trusted}`);
     for (const name of NAMES) fleet.node(name).signal("SIGHUP");
 
@@ -90,7 +89,7 @@ testLastRelease("a deploy sends nothing if a member of %s will refuse its key", 
   const [command, file] = deploy("good");
   for (const nodes of ["a", "*"]) {
     const text = await run([command, file, `-nodes=${nodes}`, `-sign=${key}`], 1);
-    assertMatch(text, /gcheck: old .* is not a key that this node trusts.* nothing was sent/);
+    assertMatch(text, /gcheck: the key .* is not trusted on old.* nothing was sent/);
   }
   assertEquals((await fleet.json("a", ["deployments"])).deployments, []);
 });

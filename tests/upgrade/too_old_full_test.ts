@@ -14,13 +14,13 @@ testRelease(
     await fleet.add("b", release);
     await fleet.converged();
     const { manage, texts, deploy, run, upgrade } = operate(fleet);
-    assertStringIncludes(await run(deploy("good 1"), 3), "older than 0.11.0: b");
-    assertStringIncludes(await run(deploy("bad").with(0, "plan")), "older than 0.11.0: b");
+    assertStringIncludes(await run(deploy("good 1"), 3), "older than 0.12.0: b");
+    assertStringIncludes(await run(deploy("bad").with(0, "plan")), "older than 0.12.0: b");
     const plan = await fleet.json("a", deploy("bad").with(0, "plan"));
     assertEquals(plan.schedules[0].too_old, ["b"]);
     await run([...deploy("bad"), "-batch-size=100%"], 1);
     await eventually(() => assertEquals(texts(), ["good 1", "good 1"]));
-    const advice = "too old, upgrade to 0.11.0 or later";
+    const advice = "too old, upgrade to 0.12.0 or later";
     assertStringIncludes(await run(["list-members"]), `${advice}: b`);
     await eventually(async () => assertStringIncludes(await run(["status"]), `${advice} (1): b`));
     const marks = async (command: string) => {
@@ -30,7 +30,7 @@ testRelease(
     for (const command of ["list-members", "status"]) {
       assertEquals(await marks(command), [undefined, true]);
     }
-    assertStringIncludes(await run(["status"], 4, CURRENT, "b"), "needs 0.11.0 or later: upgrade");
+    assertStringIncludes(await run(["status"], 4, CURRENT, "b"), "needs 0.12.0 or later: upgrade");
 
     const large = "good".repeat(80_000);
     assertStringIncludes(await run(deploy(large), 2), "upgrade b");

@@ -31,7 +31,6 @@ import {
   Countersignatures,
 } from "../../operations/security/countersignatures.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
-import { supports } from "../../base/features.ts";
 import { readTrustedKeysFile } from "./trusted_keys_file.ts";
 
 type Context = ContextWith<"dryRun">;
@@ -97,15 +96,13 @@ async function reviewEntry(context: Context, entry: Entry, asked: AskedEntry): P
   );
 }
 
-/** Whether `gcheck keys sign` has listed an entry with one of these keys. A daemon of 0.11.0 has no lists. */
+/** Whether `gcheck keys sign` has listed an entry with one of these keys. */
 async function isCountersigned(
   context: Context,
   entry: Entry,
   keys: readonly Uint8Array[],
 ): Promise<boolean> {
   const api = apiOf(context);
-  const members = await api.members();
-  if (!members.some((member) => member.self && supports(member, "notices"))) return false;
   for (const key of keys) {
     const { entry: list } = await api.entry(COUNTERSIGNATURES, fingerprint(key));
     const signers = new Countersignatures(list ? [list] : []).findKeys(entry);

@@ -21,7 +21,7 @@ Deno.test("a member that lacks a field is named with the release that it needs",
 });
 
 Deno.test("a check is named if no targeted member would run it", async () => {
-  const members = [member("a", "0.11.0", { role: "web" }), member("b", "0.9.0", { role: "db" })];
+  const members = [member("a", "0.12.0", { role: "web" }), member("b", "0.9.0", { role: "db" })];
   const checks = [check("x", onlyIf("role=db")), check("y", onlyIf("role=db"))];
   assertEquals(await reviewForMembers(checks, {}, members, checkType), []);
   assertEquals(await reviewForMembers(checks, { where: "role=web" }, members, checkType), [
@@ -31,7 +31,7 @@ Deno.test("a check is named if no targeted member would run it", async () => {
 });
 
 Deno.test("a section is named if its tag or value is near one that members have", async () => {
-  const members = [member("a", "0.11.0", { role: "web", zone: "eu-1" })];
+  const members = [member("a", "0.12.0", { role: "web", zone: "eu-1" })];
   const review = async (where) => {
     const name = `{{vars.a ("default": "b", "target ${where}": "c")}}`;
     const variables = [{ target: { where }, values: { a: 1 } }];
@@ -58,7 +58,7 @@ Deno.test("a section is named if its tag or value is near one that members have"
 });
 
 Deno.test("a section is named if it spells the name of a member otherwise", async () => {
-  const members = [member("web-1", "0.11.0"), member("db.example.com", "0.9.0")];
+  const members = [member("web-1", "0.12.0"), member("db.example.com", "0.9.0")];
   const review = async (pattern) => {
     const name = `{{vars.a ("default": "b", "member ${pattern}": "c")}}`;
     const checks = [check("x", { fields: { name }, templates: ["name"] })];
@@ -77,7 +77,7 @@ Deno.test("a section is named if it spells the name of a member otherwise", asyn
 
 Deno.test("a negated condition that misreads a fact gets a warning", async () => {
   const facts = { hostname: "a", default_address: "10.8.0.5" };
-  const members = [{ ...member("a", "0.11.0"), facts }];
+  const members = [{ ...member("a", "0.12.0"), facts }];
   const review = (where) => reviewForMembers([check("x", onlyIf(where))], {}, members, checkType);
   assertMatch(`${await review("hostname!=a")}`, /the nearest known one is "facts.hostname"/);
   assertMatch(`${await review("facts.default_address!=10.8.0.0/24")}`, /not with a network/);

@@ -47,7 +47,7 @@ import { describeAbsence } from "../../operations/deployments/absences.ts";
 import { UNTARGETED } from "../../operations/deployments/judge/member_states.ts";
 import type { UnjudgedMember } from "../../operations/deployments/judge/situation.ts";
 import { listJudged } from "./stage_watch.ts";
-import { chooseWatchMs, mayHaveRestarted } from "./watch_times.ts";
+import { chooseWatchMs } from "./watch_times.ts";
 import { listHitMembers } from "../../operations/deployments/failed_tries.ts";
 import {
   type Deployment,
@@ -84,8 +84,6 @@ export class ScheduleStep {
   readonly #reached = new Set<string>();
   /** The members that are left out because they are too old. */
   readonly #tooOld = new Set<string>();
-  /** By name: the members at the last roll call. */
-  #known: ReadonlyMap<string, MemberInfo> = new Map();
   #hasHadTurn = false;
   /** Whether this `run` must change no further healthy member, because of a failure that only a later step can end. */
   #isDeferred = false;
@@ -425,13 +423,7 @@ export class ScheduleStep {
     for (const node of nodes) judge.changed.set(node, this.#index);
     const own = members.filter(({ part }) => part === "stage");
     printOriginals(context, name, own);
-    const hasRestarted = own.some((member) =>
-      mayHaveRestarted(
-        this.#known.get(member.node) ?? {},
-        findProgress(member, name),
-        stage.definition.checks,
-      )
-    );
+    const hasRestarted = own.some((member) => findProgress(member, name)?.hasRestarted);
     const watchMs = chooseWatchMs({ isFirst, isLast, hasRestarted }, context.settings.watchMs);
     const changed = { ...stage, nodes };
     const passed = await this.#watch!.judge(changed, { isFirst, watchMs, waiting });
@@ -484,7 +476,6 @@ export class ScheduleStep {
    */
   async #selectAble(running: RunningDeployment): Promise<string[]> {
     const { members } = await running.rollCall.take(running);
-    this.#known = new Map(members.map((member) => [member.name, member]));
     if (await this.#isStuckBeside(running)) this.members.noteServed(this.members.due);
     const earlier = running.steps.slice(0, this.#index);
     const waiting = new Set(earlier.flatMap((step) => step.members.due));

@@ -3,13 +3,8 @@
  * @module
  */
 import { formatDuration } from "../../base/duration.ts";
-import { supports } from "../../base/features.ts";
-import { hasOwnAction } from "../../checks/repairs/traits.ts";
-import type { Check } from "../../model/check.ts";
 import { DEPLOY_STAGES, resolveRollout, stageCount } from "../../model/stage_sizes.ts";
-import type { MemberInfo } from "../../model/views/read_model.ts";
 import type { PlannedWatchRecord } from "../../model/views/records/plan_records.ts";
-import type { ScheduleProgress } from "../../operations/deployments/report.ts";
 import { runsAtOnce } from "../../operations/schedules/timing.ts";
 import { CANARY_WATCH_MS, LAST_WATCH_MS } from "../definitions/deploy.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
@@ -27,17 +22,6 @@ export function chooseWatchMs(
   if (isFirst) return delayMs ?? (hasRestarted ? CANARY_WATCH_MS : 0);
   if (!isLast) return delayMs ?? 0;
   return hasRestarted ? Math.min(LAST_WATCH_MS, delayMs ?? Infinity) : 0;
-}
-
-/** Whether a member has restarted a service or run an action, or may have and cannot say. */
-export function mayHaveRestarted(
-  member: Pick<MemberInfo, "version">,
-  progress: ScheduleProgress | undefined,
-  checks: readonly Check[],
-): boolean {
-  const { hasRestarted = false, repairs = 0 } = progress ?? {};
-  if (supports(member, "reportsAllActions")) return hasRestarted;
-  return hasRestarted || (repairs > 0 && checks.some(hasOwnAction));
 }
 
 /** The watch that the restarts and actions of a plan would bring; undefined if there is none. */

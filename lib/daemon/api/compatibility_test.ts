@@ -44,7 +44,7 @@ Deno.test("a request that the daemon is too old for is not sent, and names the v
   const error = await assertRejects(asking, UnreachableError);
   assertEquals(
     error.message,
-    "the gossipcheckd at 127.0.0.1:5924 is version 0.7.0, and this command needs 0.11.0 or later: " +
+    "the gossipcheckd at 127.0.0.1:5924 is version 0.7.0, and this command needs 0.12.0 or later: " +
       "upgrade the daemon and restart it",
   );
   assertEquals([error.exitCode, handled], [4, 0]);

@@ -459,17 +459,11 @@ export const REQUESTS = {
   /** Lists the named tokens. */
   tokens: request({ role: "admin", fields: {}, last: "tokens" }),
   /** Asks for the notices of all members, which `status` has too. */
-  notices: request({ role: "view", since: "0.12.0", fields: {}, last: "notices" }),
+  notices: request({ role: "view", fields: {}, last: "notices" }),
   /** Asks the members which keys they trust. */
-  trusted_keys: request({ role: "admin", since: "0.12.0", fields: {}, last: "trusted_keys" }),
+  trusted_keys: request({ role: "admin", fields: {}, last: "trusted_keys" }),
   /** Lists the entries of all maps that operators write, for `gcheck keys sign`. */
-  operator_entries: request({
-    role: "admin",
-    since: "0.12.0",
-    fields: {},
-    replies: ["entry"],
-    last: "settled",
-  }),
+  operator_entries: request({ role: "admin", fields: {}, replies: ["entry"], last: "settled" }),
   /** Asks for a login link for the web UI, with the role of the client's token. */
   login_link: request({ role: "view", fields: {}, last: "login_link" }),
   /** Asks for the data that identifies this cluster, and for the role of the client's token. */

@@ -32,7 +32,7 @@ Deno.test("a member that cannot run the schedule hides no failure", async () => 
     const idle = { ...FAILING, name: "idle", standing: "unknown", runs: [], ...other } as const;
     return (await viewOf([FAILING, idle]).view.status()).members[0]!.standing;
   };
-  assertEquals(await standingBeside({ version: "0.11.0" }), "ok");
+  assertEquals(await standingBeside({ version: "0.12.0" }), "ok");
   assertEquals(await standingBeside({ version: undefined }), "ok");
   assertEquals(await standingBeside({ version: "0.7.0", runs: FLEET.members[0]!.runs }), "ok");
   assertEquals(await standingBeside({ version: "0.7.0" }), "failing");

@@ -105,7 +105,7 @@ export interface ScheduleProgress {
   /** The number of checks that it has begun to repair for the deployment. */
   readonly repairs: number;
   readonly isRepairing: boolean;
-  /** Whether it has started, restarted or reloaded a service, or has run an action (see `reportsAllActions`). */
+  /** Whether it has started, restarted or reloaded a service, or has run an action. */
   readonly hasRestarted: boolean;
   /** Present if it was drained for these repairs: whether it still is. Absent in 0.10.0. */
   readonly drain?: "active" | "ended" | undefined;
