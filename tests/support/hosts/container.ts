@@ -23,7 +23,7 @@ const TIMEOUT_MS = 180_000;
  * cgroup of its own: two systemds in one would stop each other's units.
  */
 const SUPERVISOR = `
-  mount -t tmpfs run /run && mkdir /run/upper /run/work /run/root || exit
+  mount -t tmpfs run /run && mkdir /run/upper /run/work /run/root /run/docker || exit
   mount -t overlay -o "lowerdir=$1,upperdir=/run/upper,workdir=/run/work" root /run/root || exit
   shift
   groups=$(findmnt -rn -t cgroup2 -o TARGET | head -n 1)$(sed -n 's/^0:://p' /proc/self/cgroup)
@@ -53,6 +53,9 @@ const SUPERVISOR = `
   remove_groups
 `;
 
+/** What Docker needs of systemd-nspawn. Its storage driver overlay2 does not work on an overlay. */
+const FOR_DOCKER = ["--system-call-filter=@keyring bpf", "--bind=/run/docker:/var/lib/docker"];
+
 /** What is missing to start a container here; `undefined` if nothing is. */
 export async function missingForContainer(): Promise<string | undefined> {
   if (Deno.build.os !== "linux" || Deno.uid() !== 0) return "root on Linux";
@@ -72,6 +75,8 @@ export interface ContainerOptions {
   readonly shared?: readonly string[];
   /** Gives the path of its root. Default: `debianRoot`. */
   readonly root?: () => Promise<string>;
+  /** Whether Docker can run in it (`docker_host.ts`). Default false. */
+  readonly docker?: boolean;
 }
 
 /** A running container, in which the command lines of `programs.ts` work. Disposing ends it. */
@@ -86,18 +91,20 @@ export class Container implements AsyncDisposable {
 
   /** Starts a container and waits until it is ready. */
   static async start(
-    { boot = false, shared = [], root = debianRoot }: ContainerOptions = {},
+    { boot = false, shared = [], root = debianRoot, docker = false }: ContainerOptions = {},
   ): Promise<Container> {
     const programs = [Deno.execPath(), commandOf("gcheck", []).program];
     const args = [
       await root(),
       ...[...new Set([PROJECT, ...programs, ...shared])].map((path) => `--bind-ro=${path}`),
       `--bind=${await denoCache()}:/var/cache/deno`,
+      ...(docker ? FOR_DOCKER : []),
       ...(boot ? ["--boot"] : ["--as-pid2", "sleep", "infinity"]),
     ];
     const supervisor = new TestProcess({
       program: "unshare",
       args: ["--mount", "sh", "-c", SUPERVISOR, "sh", ...args],
+      environment: docker ? { SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: "1" } : {},
     });
     const container = new Container(supervisor);
     try {
