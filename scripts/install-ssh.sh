@@ -30,9 +30,15 @@ quote() {
 
 # connect FLAG HOST SCRIPT: runs it with sh, whatever the login shell is. All commands for a host share
 # one connection, so ssh asks for a password once. The agent is not forwarded: it may have the signing key.
+# The other options are those of "gcheck -server ssh://". OpenSSH before 8.7 does not know the last three.
 connect() {
-  ssh "$1" -a -o ControlMaster=auto -o ControlPath="$work/%C" -o ControlPersist=60 -- "$2" \
-    "sh -c $(quote "$3")"
+  set -- "$1" -a -x -k -o ClearAllForwardings=yes -o RemoteCommand=none -o PermitLocalCommand=no \
+    -o ControlMaster=auto -o ControlPath="$work/%C" -o ControlPersist=60 -o ServerAliveInterval=10 \
+    -- "$2" "sh -c $(quote "$3")"
+  if ssh -G "$@" </dev/null 2>/dev/null | grep -q '^sessiontype '; then
+    set -- -o ForkAfterAuthentication=no -o StdinNull=no -o SessionType=default "$@"
+  fi
+  ssh "$@"
 }
 
 # Ends what the start-up files of the login shell print.

@@ -66,8 +66,8 @@ export type CombinedField = "where" | "targetNodes" | "batchSize" | "maxFailures
 
 type SharedFlag = typeof SHARED_FLAGS[keyof typeof SHARED_FLAGS];
 
-/** The fields of the flags that every command accepts, and the key, which a cluster's file can name. */
-type CommonField = Extract<SharedFlag, { ignoredElsewhere: true }>["field"] | "signKeyFile";
+/** The fields of the flags that every command accepts. */
+type CommonField = Extract<SharedFlag, { ignoredElsewhere: true }>["field"];
 
 /** The settings that every command has: its arguments, its connection, its target and its output. */
 export interface CommonSettings extends Pick<ClientFlagSettings, CommonField> {

@@ -98,8 +98,13 @@ export function parseClientArguments(words: readonly string[]): ClientSettings |
     ...(given.has("server") && { namesServer: true }),
     ...(credentialFlags.length > 0 && { credentialFlags }),
     waitsForMissing: given.has("timeout"),
-    ...combined(command, settings),
+    ...combined(command, takesFlag(name, "sign") ? settings : withoutKey(settings)),
   };
+}
+
+/** For a command that ignores `-sign`: it must neither read the key nor ask the agent. */
+function withoutKey({ signKeyFile: _, ...others }: ClientFlagSettings): ClientFlagSettings {
+  return others;
 }
 
 /** Parses the flags. The error for an unknown one suggests only a flag of the line's command. */

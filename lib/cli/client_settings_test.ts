@@ -1,7 +1,14 @@
-import { assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
+import {
+  assertEquals,
+  assertMatch,
+  assertNotMatch,
+  assertStringIncludes,
+  assertThrows,
+} from "@std/assert";
 import { UsageError } from "../base/errors.ts";
 import { CLIENT_FLAGS, type ClientSettings } from "./client_flags.ts";
 import { parseClientArguments } from "./client_settings.ts";
+import { COMMANDS, takesFlag } from "./definitions/groups.ts";
 
 const CLIENT_DEFAULTS: ClientSettings = {
   command: "list-members",
@@ -503,7 +510,6 @@ const REFUSED: readonly [string[], string][] = [
   [["check", "-file=f", "-expires", "ever"], 'flag -expires: bad duration "ever"'],
   [["check", "-file=f", "-sign"], "flag -sign needs a value: -sign KEYFILE"],
   [["check", "-file=f", "-sign="], "flag -sign: no path"],
-  [["results", "-sign", "k"], "flag -sign does not apply to results"],
   [["check", "-file=f", "-out", "k"], "flag -out does not apply to check"],
   [["keygen", "-sign", "k"], 'unexpected argument "k" after keygen'],
   [["keygen", "-name", "ada"], "flag -name needs -sign"],
@@ -562,4 +568,23 @@ Deno.test("-y and --json are short forms, but not as a value or within a command
   assertEquals(parse("run apt -y --json").words, ["apt", "-y", "--json"]);
   assertEquals(parse("deploy a -comment -y"), parse("deploy a -comment=-y"));
   assertThrows(() => parse("deploy a -y=false"), Error, "use -yes");
+});
+
+Deno.test("every command accepts -sign and -trusted-keys, so that one alias fits all", () => {
+  const lines = Object.entries(COMMANDS).filter(([name]) => takesFlag(name, "server"))
+    .flatMap(([name, { steps }]) => Object.keys(steps ?? { "": 0 }).map((step) => [name, step]));
+  const outcomeOf = (words) => {
+    try {
+      return parseClientArguments(words.filter(Boolean));
+    } catch (error) {
+      return error.message;
+    }
+  };
+  for (const [name, step] of lines) {
+    for (const argument of ["", "x"]) {
+      const parsed = outcomeOf(["-sign", "key", "-trusted-keys", "list", name, step, argument]);
+      if (typeof parsed === "string") assertNotMatch(parsed, /flag -(sign|trusted-keys)/);
+      else assertEquals(parsed.signKeyFile, takesFlag(name, "sign") ? "key" : undefined, name);
+    }
+  }
 });

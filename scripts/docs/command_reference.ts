@@ -91,7 +91,7 @@ const BATCH_SECTIONS: readonly FlagSection[] = [
   },
   {
     heading: "Send the batch and wait for results",
-    flags: ["dry-run", "expires", "no-wait", "quiet", "sign", "timeout"],
+    flags: ["dry-run", "expires", "no-wait", "quiet", "timeout"],
   },
 ];
 

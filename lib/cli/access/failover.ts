@@ -3,6 +3,7 @@
  * @module
  */
 import type { Client, RequestSource } from "../../daemon/api/client.ts";
+import type { OnQueued } from "../../daemon/api/client_connection.ts";
 import type { Reply } from "../../daemon/api/protocol.ts";
 import { REQUESTS } from "../../daemon/api/requests.ts";
 import { UnreachableError } from "../../base/errors.ts";
@@ -17,6 +18,8 @@ const HEAD_START_MS = 1_000;
 export interface ListedDaemon {
   readonly server: ServerAddress;
   readonly client: Pick<Client, "connect" | "request" | "close">;
+  /** Replaces `HEAD_START_MS`. */
+  readonly headStartMs?: number;
 }
 
 /**
@@ -42,8 +45,15 @@ export class FailoverClient {
   }
 
   /** As `Client.request`. */
-  async *request(source: RequestSource, options: { signal: AbortSignal }): AsyncGenerator<Reply> {
+  async *request(
+    source: RequestSource,
+    options: { signal: AbortSignal; onQueued?: OnQueued },
+  ): AsyncGenerator<Reply> {
+    // A login has a timeout of its own, since the user may have to answer it.
+    const onLogin = this.#daemons.every(({ server }) => server.ssh) ? options.onQueued : undefined;
+    onLogin?.(true);
     const daemon = this.#origin ?? await this.#choose(options.signal);
+    onLogin?.(false);
     if (typeof source === "function" || REQUESTS[source.type].role !== "view") {
       this.#origin = daemon;
     }
@@ -72,7 +82,7 @@ export class FailoverClient {
       cancelTimer();
       const daemon = daemons[started++];
       if (daemon === undefined || ended.signal.aborted) return;
-      cancelTimer = this.#timers.after(HEAD_START_MS, tryNext);
+      cancelTimer = this.#timers.after(daemon.headStartMs ?? HEAD_START_MS, tryNext);
       daemon.client.connect(ended.signal).then(() => first.resolve(daemon), (error) => {
         if (!(error instanceof UnreachableError)) return first.reject(error);
         if (errors.set(daemon, error).size < daemons.length) return tryNext();

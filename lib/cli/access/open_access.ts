@@ -21,10 +21,12 @@ import { LOCAL_TOKENS, readTokenFile } from "./token_files.ts";
 
 /** How long a person may take to answer the questions of `ssh`: the default `LoginGraceTime` of sshd. */
 const TYPED_LOGIN_MS = 120_000;
+/** A second login at once would ask a second time for a passphrase, or for a touch of the key. */
+const TYPED_HEAD_START_MS = 5_000;
 
 /** What the clients of all clusters share. */
 export interface AccessSurroundings
-  extends Pick<CommandContext, "clock" | "timers" | "random" | "interactive"> {
+  extends Pick<CommandContext, "clock" | "timers" | "random" | "interactive" | "printError"> {
   readonly environment: Readonly<Record<string, string>>;
   readonly warnOfSetting: WarnOfSetting;
   /** Whether `ssh` may ask for a password. */
@@ -50,9 +52,7 @@ export async function openAccess(
     throw new UsageError("flag -ca-file needs TLS: write the server as tls://HOST");
   }
   const agent = settings.signKeyFile
-    ? await (await import("../../base/deno/net/agent_socket.ts")).connectToAgent(
-      environment.SSH_AUTH_SOCK,
-    )
+    ? await (await import("./signing_agent.ts")).openSigningAgent(server.ssh, surroundings)
     : undefined;
   const daemons: OpenedDaemon[] = [];
   for (const server of servers) {
@@ -71,7 +71,7 @@ export async function openAccess(
 async function openDaemon(
   settings: ClientSettings,
   token: ClientOptions["token"],
-  { clock, timers, random, environment, interactive, mayAsk }: AccessSurroundings,
+  { clock, timers, random, environment, interactive, mayAsk, printError }: AccessSurroundings,
 ): Promise<OpenedDaemon> {
   const { command, server, waitsForMissing: isTimeoutGiven } = settings;
   const shortTimeoutMs = Math.min(settings.timeoutMs, CLIENT_HANDSHAKE_TIMEOUT_MS);
@@ -90,7 +90,8 @@ async function openDaemon(
   const client = new SshClient({
     ...shared,
     destination: server.ssh,
-    startSsh: (args) => startSsh(args, environment),
+    startSsh: (args, options) => startSsh(args, environment, options),
+    output: mayAsk ? { print: printError, isTerminal: interactive } : undefined,
     loginTimeoutMs: interactive && !isTimeoutGiven ? TYPED_LOGIN_MS : settings.timeoutMs,
     mayAsk,
   });
@@ -98,7 +99,7 @@ async function openDaemon(
     listen: (address) => new DenoNetwork().listenStreams(address),
     connect: (address) => client.openChannel(address),
   };
-  return { server, client, forwarding };
+  return { server, client, forwarding, ...interactive && { headStartMs: TYPED_HEAD_START_MS } };
 }
 
 /** The network of an address with or without TLS. Raises `UsageError` for a bad `-ca-file`. */

@@ -7,15 +7,15 @@ import { inFlag } from "../../base/flag_errors.ts";
 import { decodeText } from "../../base/text_encoding.ts";
 import { batchSignatureOf, signBatch } from "../../operations/security/batch_signature.ts";
 import { parseSigningKey } from "../../operations/security/signing.ts";
-import { type AgentConnection, signWithAgent } from "../../operations/security/ssh_agent.ts";
 import { isSshPublicKey, parseSshKey } from "../../operations/security/ssh_keys.ts";
+import type { SigningAgent } from "./signing_agent.ts";
 
 const PUBLIC_FILE_MAX_BYTES = 64 * 1024;
 
 /** The key of `-sign`. */
 export interface OperatorKey {
   readonly publicKey: Uint8Array;
-  /** The `signature` of a batch or an entry with this content. Rejects with `UsageError`. */
+  /** The `signature` of a batch or an entry with this content. Rejects with `UsageError` and `Interrupted`. */
   sign(content: Uint8Array): Promise<Uint8Array>;
 }
 
@@ -25,8 +25,8 @@ export interface KeySources {
   readonly readSecret: (path: string) => Promise<string>;
   /** Reads any file. */
   readonly readInput: (path: string, maxBytes: number) => Promise<{ readonly bytes: Uint8Array }>;
-  /** The connection to ssh-agent, or why there is none; absent without `-sign`. */
-  readonly agent?: AgentConnection | UsageError;
+  /** ssh-agent, or why there is none; absent without `-sign`. */
+  readonly agent?: SigningAgent | UsageError;
 }
 
 /** Reads the key. Rejects with `UsageError`. */
@@ -53,7 +53,7 @@ export async function readOperatorKey(source: string, sources: KeySources): Prom
         async () =>
           batchSignatureOf({
             publicKey,
-            signature: await signWithAgent(agent, publicKey, content),
+            signature: await agent.sign(publicKey, content),
           }),
       ),
   };

@@ -20,7 +20,7 @@ import type {
 import type { BatchReport } from "../../model/views/batch_report.ts";
 import type { ArrivedResults } from "../../model/views/report_format.ts";
 import type { TextOptions } from "../../model/views/text/table.ts";
-import type { AgentConnection } from "../../operations/security/ssh_agent.ts";
+import type { SigningAgent } from "../access/signing_agent.ts";
 import type { ClientSettings, CommonSettings, SettingsFor, SettingsWith } from "../client_flags.ts";
 import type { CommandName } from "../definitions/groups.ts";
 import type { ServerAddress } from "../flag_values.ts";
@@ -173,8 +173,8 @@ export interface CommandContext<Settings extends CommonSettings = CommonSettings
   readonly readSecret: (path: string) => Promise<string>;
   /** The stored entries that were verified, or that the user is asked about (`stored_entries.ts`). */
   readonly reviewedEntries?: Map<string, Promise<void>>;
-  /** The connection to ssh-agent, or why there is none; absent without `-sign`. */
-  readonly agent?: AgentConnection | UsageError;
+  /** ssh-agent, or why there is none; absent without `-sign`. */
+  readonly agent?: SigningAgent | UsageError;
   /**
    * Creates a file with a secret, readable by this user only. Raises `UsageError`, also if it
    * exists.

@@ -139,11 +139,13 @@ function literalWords(placeholder: string): string[] {
   return placeholder.split(/[[|\]]/).filter((word) => /^[a-z][a-z-]*$/.test(word));
 }
 
-/** The given flags that select the daemon: the common flags, except those for the timeout and the output. */
+/** The given flags that select the daemon: the common flags, except the timeout, the output and the key. */
 function connection({ given }: Earlier): string[] {
   const flags: ClientFlagTable = CLIENT_FLAGS;
   return [...given]
-    .filter(([name]) => own(flags, name)?.ignoredElsewhere && !/^(timeout|output|o|v)$/.test(name))
+    .filter(([name]) =>
+      own(flags, name)?.ignoredElsewhere && !/^(timeout|output|o|v|sign)$/.test(name)
+    )
     .map(([name, value]) => `-${name}=${value}`);
 }
 

@@ -130,15 +130,6 @@ const REBOOTING = {
   },
 } as const;
 
-/** For a command that needs no signature. It accepts the flag, as it does the same key of a named cluster. */
-const UNUSED_SIGN = {
-  sign: {
-    ...SHARED_FLAGS.sign,
-    brief: "ignored",
-    meaning: "Ignored, because this command needs no signature.",
-  },
-} as const;
-
 /** The commands of this group, in the order in which help lists them. */
 export const BATCH_COMMANDS = {
   check: defineCommand({
@@ -662,7 +653,7 @@ export const BATCH_COMMANDS = {
     examples: ["cancel 01JG", "cancel 01JG -cluster production"],
     argument: "ID",
     completes: "batches",
-    flags: { ...UNUSED_SIGN, ...ASKING },
+    flags: ASKING,
   }),
   pause: defineCommand({
     brief: "pause a roll-out",
@@ -681,7 +672,7 @@ export const BATCH_COMMANDS = {
     examples: ["pause 01JG", "pause 01JG -cluster production"],
     argument: "ID",
     completes: "batches",
-    flags: { ...UNUSED_SIGN, ...ASKING },
+    flags: ASKING,
   }),
   resume: defineCommand({
     brief: "resume a roll-out",
@@ -699,7 +690,7 @@ export const BATCH_COMMANDS = {
     examples: ["resume 01JG", "resume 01JG -no-wait"],
     argument: "ID",
     completes: "batches",
-    flags: { ...shared("no-wait", "quiet", "v"), ...UNUSED_SIGN, ...ASKING },
+    flags: { ...shared("no-wait", "quiet", "v"), ...ASKING },
     validate: checkNoWait,
   }),
 };

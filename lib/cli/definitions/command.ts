@@ -201,9 +201,10 @@ export function checkStep(
     const hint = instead ? `: use "${instead}"` : "";
     throw new UsageError(`unexpected argument ${JSON.stringify(argument)} after ${step}${hint}`);
   }
-  const misplaced = Object.keys(flagsOfSteps(steps)).find((flag) =>
-    given.has(flag) && !(flag in flags)
-  );
+  const [misplaced] =
+    Object.entries(flagsOfSteps(steps)).find(([flag, { ignoredElsewhere }]) =>
+      given.has(flag) && !(flag in flags) && !ignoredElsewhere
+    ) ?? [];
   if (misplaced) {
     throw new UsageError(
       `flag -${misplaced} does not apply to ${step}: ${adviseWithout(misplaced, name)}`,

@@ -310,6 +310,7 @@ export const SHARED_FLAGS = {
       "they trust. Create a key with `gcheck keygen -sign` or `ssh-keygen`. If KEYFILE is a " +
       "`.pub` file, or is protected by a passphrase, gcheck asks ssh-agent to sign. A private " +
       "key file must be readable only by its owner, or else be on a read-only mount.",
+    ignoredElsewhere: true,
   },
   "trusted-keys": {
     field: "trustedKeysFile",

@@ -39,7 +39,7 @@ export interface RelayOptions {
 
 /** Serves a laptop until `stream` ends. */
 export function serveRelay(stream: ByteStream, options: RelayOptions): Promise<void> {
-  return new Tunnel(stream, (channel) => void serveChannel(channel, options)).ended;
+  return new Tunnel(stream, { accept: (channel) => void serveChannel(channel, options) }).ended;
 }
 
 async function serveChannel(channel: ByteStream, options: RelayOptions): Promise<void> {

@@ -5,19 +5,23 @@
  * - Neither a key, nor the agent, nor any forwarding of `~/.ssh/config` reaches the member.
  * - No text of the user is part of the remote command.
  * - The member cannot make the laptop read a token file.
+ * - Failed logins back off, and a refused one is never repeated: fail2ban would lock the user out.
+ * - A request is sent again after a lost connection only if that cannot change anything twice.
  * @module
  */
 import { formatDuration } from "../../base/duration.ts";
 import { GossipcheckError, UnreachableError } from "../../base/errors.ts";
-import { CLIENT_HANDSHAKE_TIMEOUT_MS } from "../../base/limits.ts";
 import { untilAborted } from "../../base/platform/on_abort.ts";
-import type { Address, ByteStream, Timers } from "../../base/platform/runtime.ts";
-import type { SshProcess } from "../../base/platform/ssh_process.ts";
+import type { Address, ByteStream } from "../../base/platform/runtime.ts";
+import type { SshProcess, SshRunOptions } from "../../base/platform/ssh_process.ts";
 import { Client, type ClientOptions, type RequestSource } from "../../daemon/api/client.ts";
 import type { OnQueued } from "../../daemon/api/client_connection.ts";
-import type { Reply } from "../../daemon/api/protocol.ts";
+import type { Reply, Request } from "../../daemon/api/protocol.ts";
+import { REQUESTS } from "../../daemon/api/requests.ts";
 import { formatSshDestination, listSshArguments, type SshDestination } from "./destination.ts";
+import { watchTunnel } from "./keep_alive.ts";
 import { awaitRelay, makeRelayError } from "./login.ts";
+import { LoginMessages, type LoginOutput } from "./login_messages.ts";
 import {
   makeRemoteCommand,
   receiveRelayMessage,
@@ -32,8 +36,15 @@ const SSH_OPTIONS = [
   ...["-T", "-a", "-x", "-k"],
   ...["-o", "ClearAllForwardings=yes", "-o", "RemoteCommand=none", "-o", "PermitLocalCommand=no"],
 ];
-/** A relay answers within its own timeouts for connecting and for the greeting. A longer silence is the network's. */
-const ANSWER_TIMEOUT_MS = 3 * CLIENT_HANDSHAKE_TIMEOUT_MS;
+/** The pause after a failed login doubles from the first to the second value. */
+const [BACKOFF_MIN_MS, BACKOFF_MAX_MS] = [1_000, 10_000];
+/** The requests that may be sent twice, apart from those that only need the role `view`. */
+const IDEMPOTENT: readonly Request["type"][] = [
+  "put_entry",
+  "confirm_entry",
+  "open_deployments",
+  "deployment_reports",
+];
 
 /** The options of a client, with a destination in place of a network. */
 export interface SshClientOptions extends
@@ -42,8 +53,9 @@ export interface SshClientOptions extends
     "clock" | "timers" | "random" | "timeoutMs" | "handshakeTimeoutMs" | "token"
   > {
   readonly destination: SshDestination;
-  /** Starts `ssh` with these arguments. */
-  readonly startSsh: (args: readonly string[]) => SshProcess;
+  readonly startSsh: (args: readonly string[], options: SshRunOptions) => SshProcess;
+  /** Where to show what `ssh` prints during a login; nowhere if absent. */
+  readonly output?: LoginOutput | undefined;
   /** How long a login may take, with any questions that `ssh` asks. */
   readonly loginTimeoutMs: number;
   /** Whether `ssh` may ask for a password, or about a host key. */
@@ -54,34 +66,54 @@ export interface SshClientOptions extends
 interface Login {
   readonly ssh: SshProcess;
   readonly tunnel: Promise<Tunnel>;
+  /** Drops the messages that were not shown yet. */
+  readonly discardMessages: () => void;
 }
 
 /** Sends requests to the daemon of a member, through `ssh`. */
 export class SshClient {
   readonly #options: SshClientOptions;
   readonly #client: Client;
+  readonly #messages: LoginMessages | undefined;
   #login: Login | undefined;
   #hasLoggedIn = false;
+  /** The error of the last login, for as long as no other may be tried. */
+  #failure: UnreachableError | undefined;
+  #backoffMs = BACKOFF_MIN_MS;
+  #lostTunnels = 0;
+  /** After a silence, a shared connection may be the silent one. */
+  #mayShare = true;
 
   constructor(options: SshClientOptions) {
-    const { destination, startSsh: _, ...shared } = options;
+    const { destination, startSsh: _, output, ...shared } = options;
     this.#options = options;
+    this.#messages = output && new LoginMessages(output, options.timers);
     const name = formatSshDestination(destination);
     this.#client = new Client({ ...shared, route: { name, connect: () => this.openChannel() } });
   }
 
-  /** As `Client.request`. The first login, at which the user may type a password, counts as time in a queue. */
+  /**
+   * As `Client.request`, but an idempotent request is repeated once if the tunnel is lost before its first reply.
+   * A login, at which the user may type a password, counts as time in a queue.
+   */
   async *request(
     source: RequestSource,
     options: { signal: AbortSignal; onQueued?: OnQueued },
   ): AsyncGenerator<Reply> {
-    if (!this.#hasLoggedIn) {
-      options.signal.throwIfAborted();
-      options.onQueued?.(true);
-      await untilAborted(this.#logIn().tunnel.then(() => {}), options.signal);
-      options.onQueued?.(false);
+    if (!this.#hasLoggedIn) await this.#awaitLogin(options);
+    const lostBefore = this.#lostTunnels;
+    let hasReply = false;
+    try {
+      for await (const reply of this.#client.request(source, options)) {
+        hasReply = true;
+        yield reply;
+      }
+    } catch (error) {
+      const isLost = error instanceof UnreachableError && this.#lostTunnels > lostBefore;
+      if (!isLost || hasReply || !isIdempotent(source)) throw error;
+      await this.#awaitLogin(options);
+      yield* this.#client.request(source, options);
     }
-    yield* this.#client.request(source, options);
   }
 
   /** As `Client.connect`. */
@@ -92,16 +124,15 @@ export class SshClient {
   /** Ends `ssh`, and with it all open requests. A further request logs in again. */
   close(): void {
     this.#client.close();
+    this.#login?.discardMessages();
     if (this.#login) this.#end(this.#login);
   }
 
   /** Connects to an address as the member sees it, or to its daemon. Rejects with `UnreachableError`. */
   async openChannel(address?: Address): Promise<ByteStream> {
-    const { destination, timers } = this.#options;
+    const { destination } = this.#options;
     const login = this.#logIn();
-    const tunnel = await login.tunnel;
-    const channel = tunnel.open();
-    const cancel = closeIfSilent(tunnel, timers);
+    const channel = (await login.tunnel).open();
     const answer = await sendRelayMessage(channel, RELAY_REQUEST, { address })
       .then(() => receiveRelayMessage(channel, RELAY_ANSWER))
       .catch((cause) => {
@@ -109,24 +140,41 @@ export class SshClient {
         this.#end(login);
         const problem = `the ssh connection to ${destination.hostname} was lost`;
         throw new UnreachableError(problem, { reason: "lost", cause, advice: "try again" });
-      }).finally(cancel);
+      });
     if (answer.problem === undefined) return channel;
     channel.close();
     throw makeRelayError(destination.hostname, answer);
   }
 
-  /** The login in use, or a new one. */
+  async #awaitLogin({ signal, onQueued }: { signal: AbortSignal; onQueued?: OnQueued }) {
+    signal.throwIfAborted();
+    onQueued?.(true);
+    await untilAborted(this.#logIn().tunnel.then(() => {}), signal);
+    onQueued?.(false);
+  }
+
+  /** The login in use, or a new one. During a back-off, raises the `UnreachableError` of the last one. */
   #logIn(): Login {
     if (this.#login) return this.#login;
+    if (this.#failure) throw copyError(this.#failure);
     const { destination, startSsh, token, mayAsk } = this.#options;
+    const messages = this.#messages?.begin();
     const ssh = startSsh([
       ...SSH_OPTIONS,
       ...mayAsk ? [] : ["-o", "BatchMode=yes"],
       ...listSshArguments(destination),
       makeRemoteCommand(token === undefined ? "login" : "token"),
-    ]);
-    const login = { ssh, tunnel: this.#openTunnel(ssh) };
-    login.tunnel.then(({ ended }) => ended, () => {}).finally(() => this.#end(login));
+    ], { mayShare: this.#mayShare, onMessage: (text) => messages?.add(text) });
+    const login = {
+      ssh,
+      tunnel: this.#openTunnel(ssh),
+      discardMessages: () => messages?.discard(),
+    };
+    login.tunnel.then(() => messages?.end(false), (error) => {
+      messages?.end(true);
+      if (this.#login === login && error instanceof UnreachableError) this.#backOff(error);
+      this.#end(login);
+    });
     this.#login = login;
     return login;
   }
@@ -139,12 +187,34 @@ export class SshClient {
         formatDuration(loginTimeoutMs)
       }`;
       const advice = "try the same login with ssh alone, or give a longer -timeout";
+      this.#mayShare = false;
       late.reject(new UnreachableError(problem, { advice }));
     });
     await Promise.race([awaitRelay(ssh, hostname), late.promise]).finally(cancel);
     ssh.onLoggedIn();
     this.#hasLoggedIn = true;
-    return new Tunnel(ssh.stream);
+    this.#backoffMs = BACKOFF_MIN_MS;
+    const tunnel = new Tunnel(ssh.stream, {
+      onClose: () => {
+        if (this.#login?.ssh !== ssh) return;
+        this.#login = undefined;
+        this.#lostTunnels++;
+      },
+    });
+    watchTunnel(tunnel, timers, () => {
+      this.#mayShare = false;
+      tunnel.close();
+    });
+    return tunnel;
+  }
+
+  #backOff(error: UnreachableError): void {
+    this.#failure = copyError(error);
+    if (error.reason === "unauthorised") return;
+    this.#options.timers.after(this.#backoffMs, () => {
+      this.#failure = undefined;
+    });
+    this.#backoffMs = Math.min(2 * this.#backoffMs, BACKOFF_MAX_MS);
   }
 
   #end(login: Login): void {
@@ -153,16 +223,12 @@ export class SshClient {
   }
 }
 
-/** Closes a tunnel that falls silent. On a slow link, an answer may wait behind other data. Returns the cancellation. */
-function closeIfSilent(tunnel: Tunnel, timers: Timers): () => void {
-  let cancel = () => {};
-  const watch = () => {
-    const before = tunnel.receivedFrames;
-    cancel = timers.after(ANSWER_TIMEOUT_MS, () => {
-      if (tunnel.receivedFrames === before) tunnel.close();
-      else watch();
-    });
-  };
-  watch();
-  return () => cancel();
+function isIdempotent(source: RequestSource): boolean {
+  if (typeof source === "function") return false;
+  return REQUESTS[source.type].role === "view" || IDEMPOTENT.includes(source.type);
+}
+
+/** Commands append their own advice to the message of an error. */
+function copyError({ problem, reason, message }: UnreachableError): UnreachableError {
+  return Object.assign(new UnreachableError(problem, { reason }), { message });
 }

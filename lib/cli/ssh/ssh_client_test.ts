@@ -10,15 +10,24 @@ import { SshClient } from "./ssh_client.ts";
 function makeClient(options = {}) {
   const time = new VirtualTime();
   const runs = [];
-  const startSsh = (args) => {
+  const startSsh = (args, { mayShare, onMessage }) => {
     const output = new TransformStream();
     const writer = output.writable.getWriter();
-    const run = { args, isEnded: false, print: (bytes) => writer.write(bytes) };
+    const ending = Promise.withResolvers();
+    const run = {
+      ...{ args, mayShare, atMs: time.nowMs(), say: onMessage, isEnded: false },
+      print: (bytes) => writer.write(bytes),
+      fail(errors) {
+        onMessage(errors);
+        writer.close();
+        ending.resolve({ code: 255, errors });
+      },
+    };
     const stream = new PipeStream(output.readable, new WritableStream(), () => {
       run.isEnded = true;
     });
     runs.push(run);
-    return { stream, ending: new Promise(() => {}), onLoggedIn() {} };
+    return { stream, ending: ending.promise, onLoggedIn() {} };
   };
   const client = new SshClient({
     ...{ timers: time, timeoutMs: 5_000, loginTimeoutMs: 120_000, mayAsk: true, startSsh },
@@ -40,10 +49,80 @@ Deno.test("a connection that falls silent is replaced, and a slow one is not", a
     await runs[0].print(encodeFrame(Uint8Array.of(2, 0, 0, 0, 9, 1)));
   }
   assertEquals(runs[0].isEnded, false);
-  await time.pass(30_000);
+  await time.pass(20_000);
   await lost;
   client.openChannel();
-  assertEquals(runs.map(({ isEnded }) => isEnded), [true, false]);
+  assertEquals(runs.map(({ isEnded, mayShare }) => [isEnded, mayShare]), [[true, true], [
+    false,
+    false,
+  ]]);
+});
+
+Deno.test("only a request that changes nothing twice is repeated after a lost connection", async () => {
+  for (const [type, isRepeated] of [["members", true], ["put_entry", true], ["check", false]]) {
+    const { time, runs, client } = makeClient({ random: { bytes: (n) => new Uint8Array(n) } });
+    let hasEnded = false;
+    client.request({ type }, { signal: new AbortController().signal }).next().catch(() => {
+      hasEnded = true;
+    });
+    // The dialer tries three times.
+    for (let attempt = 0; attempt < 3; attempt++) {
+      await runs[attempt].print(READY);
+      await time.pass(20_000);
+    }
+    assertEquals([runs.length, hasEnded], isRepeated ? [4, false] : [3, true], type);
+  }
+});
+
+Deno.test("failed logins back off, and a refused one is not repeated", async () => {
+  for (
+    const [errors, seconds] of [
+      ["ssh: connect to host web-1 port 22: Connection refused", [0, 1, 3, 7, 15, 25, 35]],
+      ["ada@web-1: Permission denied (publickey).", [0]],
+    ]
+  ) {
+    const { time, runs, client } = makeClient();
+    for (let step = 0; step < 80; step++) {
+      const before = runs.length;
+      const failed = assertRejects(
+        () => client.openChannel(),
+        UnreachableError,
+        errors.slice(0, -1),
+      );
+      runs[before]?.fail(errors);
+      await failed;
+      await time.pass(500);
+    }
+    assertEquals(runs.map(({ atMs }) => (atMs - runs[0].atMs) / 1_000), seconds);
+  }
+});
+
+Deno.test("what ssh prints is shown while it waits, and on a terminal in any case", async () => {
+  for (const isTerminal of [true, false]) {
+    const shown = [];
+    const { time, runs, client } = makeClient({
+      output: { isTerminal, print: (text) => shown.push(text) },
+    });
+    const failed = assertRejects(
+      () => client.openChannel(),
+      UnreachableError,
+      "(Connection closed)",
+    );
+    runs[0].say("Open https://login.example/a\x1b[2J\r\n");
+    await time.pass(1_000);
+    assertEquals(shown.splice(0), ["Open https://login.example/a\\x1b[2J\n"]);
+    runs[0].fail("Too late\nConnection closed\n");
+    await failed;
+    assertEquals(shown.splice(0), isTerminal ? ["Too late\n"] : []);
+    await time.pass(1_000);
+    client.openChannel().catch(() => {});
+    runs[1].say("Open https://login.example/a\x1b[2J\nWelcome\n");
+    await runs[1].print(READY);
+    await time.pass(1);
+    runs[1].say("after the login\n");
+    await time.pass(1_000);
+    assertEquals(shown, isTerminal ? ["Welcome\n"] : []);
+  }
 });
 
 Deno.test("the first login has its own time, in place of that of the request", async () => {

@@ -20,10 +20,19 @@ export const CHUNK_BYTES: number = 64 * 1024;
 /** As in OpenSSH. */
 export const WINDOW_BYTES: number = 2 * 1024 * 1024;
 
+/** The callbacks of one end of a tunnel. */
+export interface TunnelListeners {
+  /** Only the member's end has it. Gets each channel that the laptop opens. */
+  readonly accept?: (channel: ByteStream) => void;
+  /** Called once, before any channel notices the end. */
+  readonly onClose?: () => void;
+}
+
 /** One end of a tunnel. */
 export class Tunnel {
   readonly #stream: ByteStream;
   readonly #accept: ((channel: ByteStream) => void) | undefined;
+  readonly #onClose: (() => void) | undefined;
   readonly #channels = new Map<number, TunnelChannel>();
   #nextId = 0;
   #receivedFrames = 0;
@@ -32,10 +41,11 @@ export class Tunnel {
   /** Resolves when the tunnel has ended, for any reason. */
   readonly ended: Promise<void>;
 
-  /** Owns `stream`. The member's end has `accept`, which gets each channel that the laptop opens. */
-  constructor(stream: ByteStream, accept?: (channel: ByteStream) => void) {
+  /** Owns `stream`. */
+  constructor(stream: ByteStream, { accept, onClose }: TunnelListeners = {}) {
     this.#stream = stream;
     this.#accept = accept;
+    this.#onClose = onClose;
     this.ended = this.#receive().catch((error) => {
       if (!(error instanceof StreamError || error instanceof WireError)) throw error;
     }).finally(() => this.close());
@@ -57,6 +67,7 @@ export class Tunnel {
 
   /** Closes the stream, and ends all channels. Idempotent. */
   close(): void {
+    if (!this.#isClosed) this.#onClose?.();
     this.#isClosed = true;
     this.#stream.close();
     for (const channel of this.#channels.values()) channel.end();
@@ -127,7 +138,8 @@ class TunnelChannel implements ByteStream {
     buffer.set(chunk.subarray(0, count));
     if (count < chunk.length) this.#unread.unshift(chunk.subarray(count));
     this.#readBytes += count;
-    if (this.#readBytes >= WINDOW_BYTES / 8) {
+    // During an upload on a slow link, only these frames show that the tunnel works.
+    if (this.#readBytes >= CHUNK_BYTES) {
       this.#send(CREDIT, encodeCount(this.#readBytes));
       this.#receiveWindow += this.#readBytes;
       this.#readBytes = 0;

@@ -14,7 +14,7 @@ function makeTunnel() {
   const [near, far] = makePipes();
   const laptop = new Tunnel(near);
   let accept;
-  const member = new Tunnel(far, (channel) => accept(channel));
+  const member = new Tunnel(far, { accept: (channel) => accept(channel) });
   const open = () =>
     new Promise((resolve) => {
       const channel = laptop.open();

@@ -118,18 +118,69 @@ Deno.test(`gcheck reaches a cluster by SSH${missing ? ` (needs ${missing})` : ""
     assertMatch((await session.ended()).screen, /1 alive/);
   });
 
-  await test.step("a shared connection is opened only if it persists", async () => {
+  await test.step("gcheck uses the user's master connection, but keeps its own apart", async () => {
     const socket = cluster.path("master");
     const options = ["ControlMaster auto", `ControlPath ${socket}`];
-    const control = (order) =>
-      runCommand({ program: cluster.path("laptop/ssh"), args: ["-O", order, "shared"] });
+    const own = (...args) => runCommand({ program: cluster.path("laptop/ssh"), args });
+    const stop = async (path) => (await own("-S", path, "-O", "exit", "shared")).code === 0;
+    const stopBoth = async () => [await stop(socket), await stop(`${socket}.gcheck`)];
     ssh.addHost("shared", { daemon, options: [...options, "ControlPersist 60"] });
     ssh.addHost("brief", { daemon, options });
     await using ui = new TestProcess(ssh.gcheck(["-server=ssh://brief", "ui"]));
     await ui.stdout.wait(() => true, { what: "the link" });
-    assertEquals((await control("check")).code, 255);
+    assertEquals(await stopBoth(), [false, false]);
     await assertEnds(["-server=ssh://shared", "list-members"], 0, "1 alive");
-    assertEquals((await control("exit")).code, 0);
+    assertEquals(await stopBoth(), [false, true]);
+    await own("shared", "true");
+    await assertEnds(["-server=ssh://shared", "list-members"], 0, "1 alive");
+    assertEquals(await stopBoth(), [true, false]);
+  });
+
+  await test.step("-sign asks the agent that has the key, and one that locks interrupts a deploy", async () => {
+    const [vault, desktop] = ["vault.sock", "desktop.sock"].map((name) => cluster.path(name));
+    const start = (socket) => new TestProcess({ program: "ssh-agent", args: ["-D", "-a", socket] });
+    await using _vault = start(vault);
+    await using _desktop = start(desktop);
+    const add = (SSH_AUTH_SOCK, word) =>
+      eventually(() =>
+        mustRun({ program: "ssh-add", args: [word], environment: { SSH_AUTH_SOCK } })
+      );
+    ssh.addHost("vault", { daemon, options: [`IdentityAgent ${vault}`] });
+    const flags = ["-server=ssh://vault", `${SIGN}.pub`];
+    for (const [full, empty] of [[desktop, vault], [vault, desktop]]) {
+      await Promise.all([add(full, cluster.path("id")), add(empty, "-D")]);
+      await assertEnds([...flags, "run", "true"], 0, "PASS", { SSH_AUTH_SOCK: desktop });
+    }
+    const path = cluster.path("locked");
+    const role = cluster.writeChecks("locked.json", {
+      locked: { type: "file_equals", path, content: "new\n", mode: "0644", repair: true },
+    });
+    const args = [...flags, "deploy", role, "-nodes=web-1", "-yes", "-stage-delay=3s"];
+    await using deploy = new TestProcess(ssh.gcheck(args, { SSH_AUTH_SOCK: "" }));
+    await eventually(() => Deno.statSync(path));
+    await add(vault, "-D");
+    assertEquals((await deploy.status).code, 130);
+    await eventually(() =>
+      assertMatch(
+        deploy.stderr.all.join("\n"),
+        /unlock the agent\n.*repeat the command to continue/,
+      )
+    );
+  });
+
+  await test.step("ui ends at a refused login", async () => {
+    ssh.write("ui_user", "");
+    ssh.addHost("revoked", { daemon, options: [`Include ${cluster.path("ui_user")}`] });
+    await using ui = new TestProcess(ssh.gcheck(["-server=ssh://revoked", "ui"]));
+    const link = await ui.stdout.wait(() => true, { what: "the link" });
+    ssh.write("ui_user", "User no-such-user\n");
+    const before = ssh.listClients();
+    Deno.kill(before.at(-1), "SIGKILL");
+    await eventually(async () => {
+      await runCommand({ program: "curl", args: ["-s", link] });
+      assertMatch(ui.stderr.all.join(), /Permission denied/);
+    });
+    assertEquals([(await ui.status).code, ssh.listClients().length], [4, before.length + 1]);
   });
 
   await test.step("the options of a background tunnel neither break a login nor leave ssh behind", async () => {

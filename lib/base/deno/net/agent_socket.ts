@@ -11,13 +11,13 @@ import { sendAll } from "./service_socket.ts";
 const PATIENCE_MS = 25_000;
 
 /**
- * Connects to the socket of `SSH_AUTH_SOCK`, which needs the permission to write files. Returns the
+ * Connects to the socket that the setting `source` names, which needs the permission to write files. Returns the
  * connection, or why there is none: only some keys need it.
  */
 export async function connectToAgent(
-  path: string | undefined,
+  path: string,
+  source: string,
 ): Promise<Pick<ByteStream, "read" | "write"> | UsageError> {
-  if (!path) return new UsageError("SSH_AUTH_SOCK is not set: start ssh-agent, and run ssh-add");
   const broken = (cause: unknown): never => {
     throw new StreamError(errorText(cause), { cause });
   };
@@ -35,7 +35,7 @@ export async function connectToAgent(
       write: (bytes) => sendAll(socket, bytes).catch(broken),
     };
   } catch (cause) {
-    return new UsageError(`no agent answers at ${path} (SSH_AUTH_SOCK): start ssh-agent`, {
+    return new UsageError(`no agent answers at ${path} (${source}): start ssh-agent`, {
       cause,
     });
   }

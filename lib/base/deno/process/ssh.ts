@@ -3,23 +3,35 @@
  * @module
  */
 import { within } from "../../platform/on_abort.ts";
-import type { SshProcess } from "../../platform/ssh_process.ts";
+import type { SshProcess, SshRunOptions } from "../../platform/ssh_process.ts";
 import { DenoTimers } from "../runtime.ts";
 import { isOfLinker } from "./action_environment.ts";
 import { PipeStream } from "./pipe_stream.ts";
 
 /**
  * `ssh` stays in the foreground, where it can ask for a password, but ignores Control-C: `gcheck` still has
- * requests to send then. Without `ControlPersist`, it must not become the master of a shared connection, since its
- * end would cut the other sessions. The options that put `ssh` into the background or take its command away are
- * overridden only if they are set, because OpenSSH before 8.7 does not know them.
+ * requests to send then. The options that put `ssh` into the background or take its command away are overridden only
+ * if they are set, because OpenSSH before 8.7 does not know them.
+ *
+ * It uses the user's master connection, but never becomes it: the user's later logins would lose the forwarding of
+ * the agent and of X11. With `ControlPersist`, it opens a master at a path of its own, if that fits a socket with the
+ * 17 characters that `ssh` adds. Without, the end of a master would cut the sessions of other commands.
  */
 const RUN_SSH = `command -v ssh >/dev/null || exit 127
 trap '' INT
 settings=$(ssh -G "$@" </dev/null 2>/dev/null)
+socket=$(printf '%s\\n' "$settings" | sed -n 's/^controlpath //p')
+master=no
 case $settings in
-  *'controlpersist no'*) set -- -o ControlMaster=no "$@" ;;
+  *'controlpersist no'*) ;;
+  *'controlmaster auto'[!a]* | *'controlmaster true'*) master=auto ;;
 esac
+case $socket in '' | [!/]* | *[%$]*) master=no ;; esac
+if [ $master = auto ] && [ ! -S "$socket" ] && [ \${#socket} -lt 80 ]; then
+  set -- -S "$socket.gcheck" -o ControlMaster=auto -o ServerAliveInterval=10 "$@"
+else
+  set -- -o ControlMaster=no "$@"
+fi
 case $settings in
   *'forkafterauthentication yes'* | *'stdinnull yes'* | *'sessiontype none'* | *'sessiontype subsystem'*)
     set -- -o ForkAfterAuthentication=no -o StdinNull=no -o SessionType=default "$@" ;;
@@ -31,7 +43,7 @@ exec ssh "$@"`;
  * succeeded. Until then, `ssh` would leave a `ProxyCommand` behind.
  */
 const WATCHDOG = `trap '' INT HUP TERM
-if read -r _; then read -r _; else children=$(cat "/proc/$1/task/$1/children"); fi
+if read -r _; then read -r _; else children=$(cat "/proc/$1/task/$1/children" || pgrep -P "$1"); fi
 kill "$1"
 for child in $children; do kill "$child"; done`;
 
@@ -39,22 +51,18 @@ const ERRORS_MAX_LENGTH = 4_096;
 /** How long stderr is read after the end of `ssh`. A process that it has left in the background may keep it open. */
 const ERRORS_WAIT_MS = 200;
 
+type Environment = Readonly<Record<string, string>>;
+
 /** Starts `ssh` with these arguments and variables. */
 export function startSsh(
   args: readonly string[],
-  environment: Readonly<Record<string, string>>,
+  environment: Environment,
+  { mayShare, onMessage }: SshRunOptions,
 ): SshProcess {
-  const env = Object.fromEntries(Object.entries(environment).filter(([name]) => !isOfLinker(name)));
   const spawn = (script: string, words: readonly string[], output: "piped" | "null") =>
-    new Deno.Command("/bin/sh", {
-      args: ["-c", script, "sh", ...words],
-      clearEnv: true,
-      env,
-      stdin: "piped",
-      stdout: output,
-      stderr: output,
-    }).spawn();
-  const ssh = spawn(RUN_SSH, args, "piped");
+    makeShell(script, words, { environment, stdin: "piped", stdout: output, stderr: output })
+      .spawn();
+  const ssh = spawn(RUN_SSH, mayShare ? args : ["-o", "ControlPath=none", ...args], "piped");
   const watchdog = spawn(WATCHDOG, [String(ssh.pid)], "null");
   const leash = watchdog.stdin.getWriter();
   let errors = "";
@@ -62,6 +70,7 @@ export function startSsh(
     new WritableStream({
       write(text) {
         errors = (errors + text).slice(-ERRORS_MAX_LENGTH);
+        onMessage(text);
       },
     }),
   ).catch(() => {});
@@ -76,6 +85,31 @@ export function startSsh(
     ending,
     onLoggedIn: () => void leash.write(Uint8Array.of(0x0a)).catch(() => {}),
   };
+}
+
+/** The socket that `IdentityAgent` names for a login with these arguments; undefined if it names none. */
+export async function findIdentityAgent(
+  args: readonly string[],
+  environment: Environment,
+): Promise<string | undefined> {
+  const options = { environment, stdin: "null", stdout: "piped", stderr: "null" } as const;
+  const { stdout } = await makeShell('exec ssh -G "$@"', args, options).output();
+  const [, value] = /^identityagent (.+)$/m.exec(new TextDecoder().decode(stdout)) ?? [];
+  if (value === undefined || value === "none" || value === "SSH_AUTH_SOCK") return undefined;
+  // Older releases of OpenSSH print the path as it was written.
+  return value.startsWith("$")
+    ? environment[value.slice(1)]
+    : value.replace(/^(?:~|%d)(?=\/)/, () => environment.HOME ?? "~");
+}
+
+function makeShell(
+  script: string,
+  words: readonly string[],
+  { environment, ...streams }: Deno.CommandOptions & { readonly environment: Environment },
+): Deno.Command {
+  const env = Object.fromEntries(Object.entries(environment).filter(([name]) => !isOfLinker(name)));
+  const args = ["-c", script, "sh", ...words];
+  return new Deno.Command("/bin/sh", { args, clearEnv: true, env, ...streams });
 }
 
 function killQuietly(child: Deno.ChildProcess): void {

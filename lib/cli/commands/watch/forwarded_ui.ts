@@ -21,13 +21,17 @@ export function listenOnLoopback({ listen }: PortForwarding, port: number): Stre
   }
 }
 
-/** Forwards each connection to `address` until Control-C. A lost `ssh` is started again for the next one. */
+/**
+ * Forwards each connection to `address` until Control-C. A lost `ssh` is started again for the next one.
+ * Rejects with `UnreachableError` if that login is refused.
+ */
 export async function forwardConnections(
   { interrupted, printError }: CommandContext,
   { listener, connect }: { readonly listener: StreamListener } & Pick<PortForwarding, "connect">,
   address: Address,
 ): Promise<void> {
   let lastProblem: string | undefined;
+  const refused = Promise.withResolvers<never>();
   const forward = async (browser: ByteStream) => {
     try {
       const member = await connect(address);
@@ -36,6 +40,7 @@ export async function forwardConnections(
     } catch (error) {
       browser.close();
       if (!(error instanceof UnreachableError)) throw error;
+      if (error.reason === "unauthorised") return refused.reject(error);
       if (error.message !== lastProblem) printError(`gcheck: ${printable(error.message)}\n`);
       lastProblem = error.message;
     }
@@ -45,6 +50,6 @@ export async function forwardConnections(
       void forward(next);
     }
   };
-  await untilAborted(acceptAll(), interrupted);
-  listener.close();
+  await untilAborted(Promise.race([acceptAll(), refused.promise]), interrupted)
+    .finally(() => listener.close());
 }
