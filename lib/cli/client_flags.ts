@@ -83,6 +83,8 @@ export interface CommonSettings extends Pick<ClientFlagSettings, CommonField> {
   readonly wordsAreVerbatim?: true;
   /** True if `-server` was given: it then wins over a variable and a cluster. */
   readonly namesServer?: true;
+  /** True if `cluster` is the one of `gcheck connect`. */
+  readonly isDefaultCluster?: true;
   /** `-ca-file` and `-token-file` as they were typed, for the commands that messages suggest. */
   readonly credentialFlags?: readonly string[];
   /** The daemons of the cluster's file, if it lists several; `server` is the first. */

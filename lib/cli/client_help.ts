@@ -23,7 +23,7 @@ const ABOUT = "Configuration management and monitoring for Linux servers";
 /** The commands that the overview marks for a new user. */
 const FIRST_COMMANDS = ["init", "run", "plan", "deploy", "status"];
 /** The commands that the overview names only in its last line. */
-const IN_USAGE = ["help", "version"];
+const IN_USAGE = ["completion", "help", "version"];
 /** The flags that `gcheck -help` shows. */
 const BASIC_FLAGS = {
   file: "the check file, in YAML, JSON or TOML",
@@ -84,7 +84,7 @@ export function overviewHelp(): string {
     const left = cells.slice(0, rows);
     return left.map((cell, row) => (cell + (cells[rows + row] ?? "")).trimEnd());
   });
-  const more = "more: gcheck help COMMAND|topics, gcheck version";
+  const more = "gcheck help COMMAND|topics, version, completion";
   return [`${ABOUT}. Start with a *:`, ...groups, `Usage: ${USAGE}; ${more}`, ""].join("\n");
 }
 

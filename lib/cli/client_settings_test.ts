@@ -167,6 +167,7 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     command: "join",
     nodeAgentCheck: { hostname: "", port: 3508 },
   }],
+  [["join", "-allow-member-lists"], { command: "join", allowsMemberLists: true }],
   [["join", "-http=:3507"], { command: "join", nodeHttp: { hostname: "", port: 3507 } }],
   [["token", "create", "ci", "-role=check", "-paths=/a,/b"], {
     command: "token",

@@ -32,6 +32,7 @@ export const COMMAND_CODE: { readonly [Name in CommandName]: CodeLoaders<Context
     clusters: async () => (await import("./clusters/batches.ts")).sendToClusters,
   },
   completion: { run: async () => (await import("./completion/scripts.ts")).completion },
+  connect: { run: async () => (await import("./commands/connect.ts")).connect },
   convert: { run: async () => (await import("./commands/check_file.ts")).convert },
   copy: {
     plan: async () => (await import("./commands/batches/copy.ts")).planCopy,

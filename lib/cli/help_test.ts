@@ -103,8 +103,8 @@ Deno.test("gcheck help names every command on one screen", () => {
   const lines = helpOf("help").trimEnd().split("\n");
   assert(lines.length < 24 && lines.every((line) => line.length <= 80));
   for (const [name, { brief }] of Object.entries(COMMANDS)) {
-    const entry = ["help", "version"].includes(name) ? `gcheck ${name}` : ` ${name} ${brief}`;
-    assertStringIncludes(lines.join("\n").replace(/ +/g, " "), entry);
+    if (["help", "version", "completion"].includes(name)) assertStringIncludes(lines.at(-1), name);
+    else assertStringIncludes(lines.join("\n").replace(/ +/g, " "), ` ${name} ${brief}`);
   }
   assertMatch(lines[0], /^Configuration management and monitoring/);
   assertEquals(lines.join("\n").match(/(?<=\* )\w+/g), [

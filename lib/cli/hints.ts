@@ -22,7 +22,7 @@ export function hintedCommand(settings: CommonSettings, words: readonly string[]
   // The file of a cluster has its servers, its token and its certificate.
   const needsServer = cluster === undefined ? address !== CLIENT_FLAGS.server.default : namesServer;
   const flags = [
-    ...cluster === undefined ? [] : [`-cluster=${cluster}`],
+    ...cluster === undefined || settings.isDefaultCluster ? [] : [`-cluster=${cluster}`],
     ...needsServer ? [`-server=${address}`] : [],
     ...credentialFlags,
   ];

@@ -44,7 +44,7 @@ const GUIDES: Readonly<Record<string, readonly string[]>> = {
   "[Web UI](../../guide/web-ui.md)": ["ui"],
   "[Choose members](../../guide/targets.md)": ["list-members", "facts", "tags"],
   "[Start a cluster](../../guide/cluster.md)": ["init", "join", "join-token", "leave", "forget"],
-  "[Give access](../../guide/access.md)": ["token"],
+  "[Give access](../../guide/access.md)": ["token", "connect"],
   "[Secure the cluster](../../guide/access.md#secure-the-cluster)": ["keys", "keygen"],
   "[Templates](../templates.md)": ["render"],
   "[Goss files](../goss.md)": ["convert"],

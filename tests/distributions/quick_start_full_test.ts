@@ -24,9 +24,9 @@ function typedBlocks(page) {
 
 const [[BUILD, KEY, ...STEPS], DEPLOY, BAD_CHANGE] = typedBlocks("README.md");
 const INSTALLS = STEPS.slice(0, -2);
-const [SERVER, UI] = STEPS.slice(-2);
+const [CONNECT, UI] = STEPS.slice(-2);
 /** What the laptop's shell remembers. */
-const VARIABLES = `${KEY.command}; ${SERVER.command}; `;
+const VARIABLES = `${KEY.command}; `;
 const ROLE = stepsOf(read("README.md")).find(({ name }) => name === "web.yaml");
 const QUESTIONS = /```sh\n(gcheck status[^`]*)```/.exec(read("README.md"))[1];
 const [[REBUILD, UPGRADE, RESTART]] = typedBlocks("docs/guide/upgrading.md");
@@ -113,6 +113,10 @@ Deno.test(`the quick start ends with a deployed role${missing ? ` (needs ${missi
       }
     }
     await awaitMembers(web, 3);
+    const connected = await onLaptop(CONNECT.command);
+    assertEquals([connected.code, connected.stderr], [0, ""]);
+    assertEquals(isOutput(connected.stdout.trim().split("\n"), CONNECT.output), true);
+    assertStringIncludes(connected.stdout, "ssh://web-1, ssh://db-1, ssh://web-2");
 
     await test.step("the link logs in to the page", async () => {
       await using session = openTerminal(`exec ${UI.command}`);
@@ -161,7 +165,7 @@ Deno.test(`the quick start ends with a deployed role${missing ? ` (needs ${missi
       const { code, stderr } = await list();
       assertMatch(stderr, /^gcheck: sudo on db-1 does not run gcheck without a password.*\n$/);
       assertEquals(code, 4);
-      await onLaptop("gcheck -sign ~/.ssh/id_ed25519 token create eye -role view -out /eye.token");
+      await onLaptop("gcheck token create eye -role view -out /eye.token");
       await eventually(async () =>
         assertMatch((await list("-token-file /eye.token")).stdout, /alive/)
       );

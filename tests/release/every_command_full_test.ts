@@ -71,6 +71,7 @@ const SESSION = [
   "init -advertise 127.0.0.1:3505 -http 127.0.0.1:3507",
   "join-token >token",
   "join <token",
+  "connect lab -server 127.0.0.1",
   "list-members --json",
   "facts",
   "ui",

@@ -1,9 +1,11 @@
 /**
  * Completes the settings of `gcheck` from `GOSSIPCHECK_SERVER`, or from a named cluster: a file
  * `~/.config/gossipcheck/clusters/NAME.yaml` whose keys are the names of flags. A list, a
- * pattern or `all` selects several of these files.
+ * pattern or `all` selects several of these files. If nothing else names a daemon, the cluster of
+ * `gcheck connect` applies.
  * @module
  */
+import { dirname } from "@std/path";
 import { UnreachableError, UsageError } from "../../base/errors.ts";
 import { withSource } from "../../base/flag_errors.ts";
 import type { ConfigMachine } from "../../daemon/config/configuration.ts";
@@ -52,7 +54,11 @@ export async function withCluster(
   const { command, namesServer, server } = settings;
   if (!takesFlag(command, "cluster")) return settings;
   const chosen = settings.cluster === undefined && !namesServer ? fromVariables(files) : settings;
-  if (chosen.cluster === undefined) return { ...settings, server: chosen.server ?? server };
+  if (chosen.cluster === undefined) {
+    const cluster = chosen.server === undefined ? readDefaultCluster(files) : undefined;
+    if (cluster === undefined) return { ...settings, server: chosen.server ?? server };
+    return await withCluster({ ...settings, cluster, isDefaultCluster: true }, files, warn);
+  }
   const { signKeyFile, servers, ...cluster } = await readCluster(chosen.cluster, files, warn);
   const hasSeveral = !namesServer && servers.length > 1;
   const { where, nodes: named } = settings.target;
@@ -199,6 +205,31 @@ function fromVariables(files: ClusterFiles): Partial<Pick<ClientSettings, "serve
   };
 }
 
+/** The file of a named cluster, and the file with the name of the default one. Raises `UsageError`. */
+export function locateCluster(
+  name: string,
+  files: Pick<ClusterFiles, "variable">,
+): { readonly path: string; readonly defaultPath: string } {
+  const folder = clustersFolder(files);
+  return { path: `${folder}/${name}.yaml`, defaultPath: `${dirname(folder)}/default-cluster` };
+}
+
+/** The name that `gcheck connect` has saved. Raises `UsageError`. */
+function readDefaultCluster(files: ClusterFiles): string | undefined {
+  let path: string;
+  try {
+    path = locateCluster("", files).defaultPath;
+    if (files.kindOf(path) !== "file") return undefined;
+  } catch (error) {
+    // A service may have no home, or that of another user.
+    if (error instanceof UsageError) return undefined;
+    throw error;
+  }
+  const name = files.read(path).trim();
+  if (clusterNames(files).includes(name)) return name;
+  throw new UsageError(`${path} names no saved cluster: delete it, or run "gcheck connect NAME"`);
+}
+
 async function readCluster(
   name: string,
   files: ClusterFiles,
@@ -244,7 +275,7 @@ function listFiles(files: ClusterFiles): readonly string[] {
  * The directory of cluster files. As the XDG specification requires, a relative XDG_CONFIG_HOME is
  * ignored.
  */
-function clustersFolder({ variable }: ClusterFiles): string {
+function clustersFolder({ variable }: Pick<ClusterFiles, "variable">): string {
   const [config, home] = ["XDG_CONFIG_HOME", "HOME"].map(variable);
   if (config?.startsWith("/")) return `${config}/gossipcheck/clusters`;
   if (home) return `${home}/.config/gossipcheck/clusters`;

@@ -165,3 +165,33 @@ Deno.test("a hinted command reaches the daemon as the given one has", async () =
     assertEquals(completeHints(settings, text(flags)), text(flags));
   }
 });
+
+Deno.test("the cluster of connect applies only if nothing else names a daemon", async () => {
+  const withDefault = (line: string, variables = {}, name = "prod\n") =>
+    withCluster(parseClientArguments(line.split(" ")) as ClientSettings, {
+      variable: (name) => ({ HOME: "/home/ops", ...variables })[name],
+      kindOf: (path) => path === FOLDER ? "folder" : "file",
+      list: () => Object.keys(FILES),
+      read: (path) =>
+        path.endsWith("/default-cluster") ? name : FILES[path.slice(FOLDER.length + 1)]!,
+    }, () => {});
+  for (
+    const [line, variables, expected] of [
+      ["run true", {}, ["prod", "/home/ops/key.pub"]],
+      ["-server=b run true", {}, ["b", undefined]],
+      ["run true", { GOSSIPCHECK_SERVER: "b" }, ["b", undefined]],
+      ["run true", { GOSSIPCHECK_CLUSTER: "two" }, ["a", undefined]],
+      ["run true", { HOME: "" }, ["127.0.0.1", undefined]],
+      ["leave", {}, ["127.0.0.1", undefined]],
+    ] as const
+  ) {
+    const { server, signKeyFile } = await withDefault(line, variables);
+    assertEquals([server.hostname, signKeyFile], expected, line);
+  }
+  assertEquals(hintedCommand(await withDefault("status"), ["facts"]), "gcheck facts");
+  await assertRejects(
+    () => withDefault("status", {}, "gone"),
+    UsageError,
+    "names no saved cluster",
+  );
+});

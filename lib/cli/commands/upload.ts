@@ -14,9 +14,11 @@ import {
   type ChunkRecord,
   listArtifacts,
   type MemberPull,
+  readArtifactName,
 } from "../../model/artifact.ts";
 import { printable } from "../../base/printable.ts";
 import { pause } from "../../base/platform/on_abort.ts";
+import { listFolderWarnings } from "../folder_warnings.ts";
 import { RedrawnLines } from "../redrawn_lines.ts";
 import type { CommandContext, ContextWith } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
@@ -50,6 +52,10 @@ export async function uploadArtifacts(
           '"gcheck secret set NAME -target CONDITIONS"',
       );
     }
+    const syntax = context.settings.command === "copy" ? "flags" : "fields";
+    const warnings = checks.filter(({ fields }) => readArtifactName(fields.content)?.list === list)
+      .flatMap(({ fields }) => listFolderWarnings(listing, String(fields.path), syntax));
+    for (const warning of new Set(warnings)) warn(context, warning);
     await upload(context, listing);
   }
 }

@@ -15,6 +15,50 @@ export const DEFAULT_SIGNER_NAME = "operator";
 
 /** The commands of this group, in the order in which help lists them. */
 export const ACCESS_COMMANDS = {
+  connect: defineCommand({
+    brief: "save and use a cluster",
+    summary: "save a named cluster, and make it the default for all commands",
+    details: "With -server, the command asks that daemon, and saves the flags in " +
+      "`~/.config/gossipcheck/clusters/NAME.yaml`. If `ssh://` names a member, up to four " +
+      "other members are saved for failover. Without -server, it switches to a saved cluster.\n\n" +
+      "-server, -cluster and their environment variables override the default. To have none, " +
+      "delete `~/.config/gossipcheck/default-cluster`.",
+    exitCodes: { 0: "The cluster is the default.", 2: INVALID_USAGE, 4: NO_DAEMON },
+    examples: ["connect prod -server ssh://web-1 -trusted-keys operators", "connect staging"],
+    argument: "NAME",
+    flags: {
+      "trusted-keys": {
+        ...SHARED_FLAGS["trusted-keys"],
+        unset: "none",
+        meaning: "Your team's list of public keys. If the file does not exist, and the members " +
+          "trust only your key, it is created.",
+      },
+      sign: {
+        ...SHARED_FLAGS.sign,
+        unset: "the first key in `~/.ssh` that is on the list, or else that the members trust",
+        meaning: "The key that signs your changes.",
+      },
+      force: {
+        field: "forces",
+        brief: "replace the file of the cluster",
+        on: true,
+        meaning: "Replace a file with other settings, for example to save new members.",
+      },
+      ...shared("server", "ca-file", "token-file", "timeout"),
+    },
+    permissions: { files: true },
+    validate({ args: [name], given, settings }) {
+      if (name !== undefined && (!/^\w[\w.-]{0,63}$/.test(name) || name === "all")) {
+        throw new UsageError(
+          `bad name ${JSON.stringify(name)}: expected up to 64 letters, digits, dots, hyphens ` +
+            'and underscores, and not "all", as in "connect prod -server ssh://web-1"',
+        );
+      }
+      if (given.has("server") && settings.signKeyFile === "-") {
+        throw new UsageError("flag -sign: stdin cannot be saved; name a file");
+      }
+    },
+  }),
   token: defineCommand({
     brief: "manage access tokens",
     summary: "create, list and revoke access tokens for people and programs",

@@ -63,6 +63,13 @@ const NODE = {
     meaning: "Mark this host as autoscaled. When it stops, the cluster forgets it without an " +
       "alert. The -ephemeral flag of gossipcheckd has the details.",
   },
+  "allow-member-lists": {
+    field: "allowsMemberLists",
+    brief: "with -trusted-keys, let templates list members",
+    on: true,
+    meaning: "With -trusted-keys: allow templates to list members, as a load balancer does. " +
+      "Their names, addresses and tags are not signed.",
+  },
   "trusted-keys": {
     ...SHARED_FLAGS["trusted-keys"],
     brief: "require signatures by these public keys",

@@ -157,7 +157,7 @@ export const SHARED_FLAGS = {
     brief: "use these named clusters",
     value: CLUSTER_NAME,
     unset: "the value of the environment variable GOSSIPCHECK_CLUSTER, which is ignored if you " +
-      "give -server",
+      "give -server; else the cluster of `gcheck connect`",
     meaning: "Connect to a named cluster, like a context in kubectl. gcheck then reads -server, " +
       "-ca-file, -token-file, -sign and -trusted-keys from " +
       "`~/.config/gossipcheck/clusters/NAME.yaml`. Flags on " +

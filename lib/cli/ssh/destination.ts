@@ -18,6 +18,11 @@ export interface SshDestination {
 const USER = /^\w[\w.@+-]*$/;
 const HOST = /^[\w:][\w.:+-]*$/;
 
+/** Whether `ssh://` accepts this host. */
+export function isSshHost(name: string): boolean {
+  return HOST.test(name);
+}
+
 /** Parses what follows `ssh://`. Raises `UsageError`. */
 export function parseSshDestination(text: string): SshDestination {
   const at = text.lastIndexOf("@");

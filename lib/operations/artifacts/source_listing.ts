@@ -110,6 +110,8 @@ export class SourceListing {
   readonly tree: ListedTree;
   /** The paths of the files in a folder that were recognized as private keys. */
   readonly privateKeys: readonly string[];
+  /** The entries of a folder that keep the source's mode, which lets the group or others write. */
+  readonly writable: readonly { readonly path: string; readonly mode: number }[];
   /** A warning about the first path that a pattern may have excluded by mistake. */
   exclusionWarning: string | undefined;
 
@@ -132,6 +134,8 @@ export class SourceListing {
       this.mode = found[0]!.status.mode;
       this.paths = found.filter(({ status }) => status.type !== "directory").map((it) => it.path);
       this.files = this.paths.length;
+      this.writable = found.filter((each) => keepsWritableMode(each, options))
+        .map(({ path, status: { mode } }) => ({ path, mode }));
       const known = new Fingerprints(this.#top, options);
       const segments = splitAfter(found, endsPack).map((each) =>
         this.#findSegment(each, options, known)
@@ -320,6 +324,16 @@ export class SourceListing {
     this.#noted.push({ digest, size });
     return { digest, size };
   }
+}
+
+/** A sticky directory is shared on purpose. */
+function keepsWritableMode(
+  { path, status: { type, mode } }: Found,
+  options: SourceOptions,
+): boolean {
+  if ((mode & 0o022) === 0) return false;
+  if (type === "directory") return options.directoryMode === undefined && (mode & 0o1000) === 0;
+  return type === "file" && path !== "" && options.fileMode === undefined;
 }
 
 function isPacked({ path, status: { type, sizeBytes } }: Found): boolean {

@@ -223,4 +223,27 @@ Deno.test(`gcheck reaches a cluster by SSH${missing ? ` (needs ${missing})` : ""
     await assertEnds([SERVER, "status"], 4, "there is no ssh", { PATH: cluster.path("nowhere") });
     await assertEnds([SERVER, "join-token"], 2, "ssh web-1 sudo gcheck join-token");
   });
+
+  await test.step("connect saves the cluster, the key and the list, for all later commands", async () => {
+    await cluster.add("web-2", { flags: flags.slice(0, -1) });
+    ssh.addHost("web-2", { daemon });
+    const read = (name) => Deno.readTextFileSync(cluster.path(name));
+    const laptopOf = (name, key) => {
+      ssh.write(`${name}/.ssh/a.pub`, "ssh-rsa AAAA\n");
+      for (const end of ["", ".pub"]) ssh.write(`${name}/.ssh/key${end}`, read(key + end));
+      const DENO_DIR = Deno.env.get("DENO_DIR") ?? `${Deno.env.get("HOME")}/.cache/deno`;
+      return { HOME: cluster.path(name), XDG_CONFIG_HOME: "", DENO_DIR };
+    };
+    const [ada, bob] = [laptopOf("ada", "id"), laptopOf("bob", "host")];
+    const connect = ["connect", "prod", SERVER, `-trusted-keys=${cluster.path("team/operators")}`];
+    await assertEnds(["connect", "prod"], 2, "does not exist: give -server", ada);
+    await assertEnds(connect, 2, "only if the members trust your key alone", bob);
+    await assertEnds(connect, 0, "ssh://web-1, ssh://web-2; signs with", ada);
+    await assertEnds(["run", "true"], 0, "signed by operator", ada);
+    await assertEnds(connect, 2, "add your public key", bob);
+    ssh.write("team/operators", read("team/operators") + read("host.pub"));
+    await assertEnds(connect, 0, "will be refused by web-1, web-2", bob);
+    await assertEnds(["connect", "prod", "-server=ssh://web-2"], 2, "give -force", ada);
+    await assertEnds(["connect", "prod"], 0, "now uses the cluster prod", ada);
+  });
 });

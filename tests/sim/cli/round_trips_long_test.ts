@@ -30,10 +30,10 @@ const TCP_AND_TLS = 2;
 /** How long a message to the daemon takes: requests that are made together leave before any reply. */
 const DELAY_MS = 200;
 
-/** The commands that ask no daemon, or only that of their own host. */
+/** The commands that ask no daemon, or that set up their own host. */
 const LOCAL = [
   ...["add", "validate", "local-check", "convert", "keygen", "completion", "help", "version"],
-  ...["init", "join-token", "join", "leave"],
+  ...["init", "join-token", "join", "leave", "connect"],
 ];
 
 /** A command line, its most round trips, and its exit code. */

@@ -217,6 +217,7 @@ async function keepRunning(
       formatAddress(nodeHttp) !== (settings.http && formatAddress(settings.http)),
     "-agent-check": nodeAgentCheck !== undefined &&
       formatAddress(nodeAgentCheck) !== (settings.agentCheck && formatAddress(settings.agentCheck)),
+    "-allow-member-lists": context.settings.allowsMemberLists && !settings.allowsMemberLists,
     "-ephemeral": ephemeral && !settings.ephemeral,
   };
   const [flag] = Object.entries(differences).find(([, differs]) => differs) ?? [];
@@ -433,6 +434,7 @@ function clusterFile(
     "cluster-id": id,
     "cluster-name": name,
     "trusted-keys": trustedKeysFile,
+    "allow-member-lists": settings.allowsMemberLists || undefined,
     name: nodeName,
     advertise: advertise && formatAddress(advertise),
     http: nodeHttp && formatAddress(nodeHttp),

@@ -170,6 +170,8 @@ export const UNRELATED: readonly string[] = [
     "render",
   ],
   ...["add", "validate", "local-check", "convert", "keygen", "completion", "help", "version"],
+  // It only saves settings on the laptop.
+  "connect",
   // These have a model of their own, in `deploy_model`.
   ...["plan", "deploy", "rollback"],
   // To a schedule it is a `secret set`.

@@ -24,10 +24,10 @@ const COMMAND_ROLES = isFullRun() ? ROLES : ["view", "check", "admin"];
 /** A `validate` that refuses a file, and quotes it otherwise than it is written. */
 const QUOTING = `sed 's/^/1:/' "$GOSSIPCHECK_FILE"; false`;
 
-/** The commands that ask no daemon, or act on the host's own service: no role applies to them. */
+/** The commands that ask no daemon, or set up their own host: no role applies to them. */
 const WITHOUT_ROLE = [
   ...["add", "validate", "local-check", "convert", "keygen", "completion", "help", "version"],
-  ...["init", "join-token", "join", "leave"],
+  ...["init", "join-token", "join", "leave", "connect"],
 ];
 
 /** The arguments of all other commands and steps. `ID` stands for each batch, `@` for a folder. */

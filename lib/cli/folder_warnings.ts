@@ -1,0 +1,49 @@
+/**
+ * Warns of what a folder picks up on a laptop: permissions that let others write, and the files of macOS's Finder.
+ * @module
+ */
+import { basename, join } from "@std/path";
+import { listSome } from "../base/lists.ts";
+import type { SourceListing } from "../operations/artifacts/source_listing.ts";
+
+/** The files that cron, logrotate and sshd ignore if their group may write to them. */
+const STRICT_PATH = /^\/etc\/(?:crontab$|(?:cron|logrotate)\.d\/)|\/\.ssh\/authorized_keys$/;
+const FINDER_FILE = ".DS_Store";
+
+/** The remedies, as flags of `copy` and as fields of a check. */
+const REMEDIES = {
+  flags: {
+    modes: "give -file-mode 0644X -directory-mode 0755",
+    exclude: `give -exclude ${FINDER_FILE}`,
+  },
+  fields: {
+    modes: 'set file_mode: "0644X" and directory_mode: "0755"',
+    exclude: `add ${FINDER_FILE} to exclude`,
+  },
+} as const;
+
+/** The warnings about a folder that is sent to `destination`. */
+export function listFolderWarnings(
+  { writable, paths, tree: { top } }: Pick<SourceListing, "writable" | "paths" | "tree">,
+  destination: string,
+  syntax: keyof typeof REMEDIES,
+): string[] {
+  const { modes, exclude } = REMEDIES[syntax];
+  const name = (found: readonly string[]) => listSome(found.map((path) => join(top, path)), 1);
+  const open = writable.filter(({ mode }) => mode & 0o002).map(({ path }) => path);
+  const ignored = writable.filter(({ path }) => STRICT_PATH.test(join(destination, path)))
+    .map(({ path }) => path);
+  const litter = paths.filter((path) => basename(path) === FINDER_FILE);
+  const warnings: string[] = [];
+  if (open.length > 0) {
+    warnings.push(`every user of a member could write to the copy of ${name(open)}: ${modes}`);
+  } else if (ignored.length > 0) {
+    warnings.push(
+      `the group may write to ${
+        name(ignored)
+      }, and such a file is ignored in ${destination}: ${modes}`,
+    );
+  }
+  if (litter.length > 0) warnings.push(`${name(litter)} from macOS would be sent too: ${exclude}`);
+  return warnings;
+}

@@ -1,0 +1,38 @@
+/** The warnings about a folder from a Windows drive or from a Mac. */
+import { assertEquals, assertMatch } from "@std/assert";
+import { TestCluster } from "../../support/cluster.ts";
+import { mustRun, runCommand } from "../../support/process.ts";
+import { commandOf } from "../../support/programs.ts";
+
+Deno.test("a folder that others may write to gets a warning, whose remedy ends it", async () => {
+  await using cluster = new TestCluster();
+  const { clientAddress } = await cluster.add("a");
+  const script = `mkdir -p app/bin shared/tmp; touch app/bin/job app/.DS_Store shared/job
+    chmod -R 777 app; chmod 775 shared; chmod 664 shared/job; chmod 1777 shared/tmp`;
+  await mustRun({ program: "sh", args: ["-ec", script], directory: cluster.directory });
+  const warningsOf = async (...args) => {
+    const { code, stderr } = await runCommand(
+      commandOf("gcheck", [`-server=${clientAddress}`, ...args]),
+    );
+    assertEquals(code < 2, true, stderr);
+    return stderr.match(/^gcheck: warning: .*(?:mode|exclude).*/gm)?.join("\n") ?? "";
+  };
+  const copy = (source, path, ...flags) =>
+    warningsOf("copy", "-dry-run", ...flags, cluster.path(source), path);
+  const plan = (fields) => {
+    const app = { type: "directory_equals", path: cluster.path("to"), source: "app", ...fields };
+    return warningsOf("plan", cluster.writeChecks("app.json", { app }), "-nodes=a");
+  };
+
+  const warnings = await copy("app", cluster.path("to"));
+  assertMatch(warnings, /^.*could write to the copy of \S+app and 3 more.*\n.*app\/\.DS_Store.*$/);
+  const flags = warnings.match(/(?<=: give ).*/g).join(" ").split(" ");
+  assertEquals(await copy("app", cluster.path("to"), ...flags), "");
+  assertMatch(await plan({}), /file_mode: "0644X" and directory_mode: "0755"\n.*to exclude$/);
+  assertEquals(
+    await plan({ file_mode: "0644X", directory_mode: "0755", exclude: ".DS_Store" }),
+    "",
+  );
+  assertEquals(await copy("shared", cluster.path("to")), "");
+  assertMatch(await copy("shared", "/etc/cron.d"), /shared\/job, and such a file is ignored/);
+});
