@@ -21,9 +21,10 @@ export async function makeDetachedStart(
   const command = COMMAND_LINE.read(fields.command!);
   const script = fields.script === undefined ? undefined : SCRIPT.read(fields.script);
   const stdin = fields.stdin === undefined ? undefined : INPUT.read(fields.stdin);
+  const stored = script === undefined ? undefined : scriptCommand(script, command);
   return {
     command: (stdin === undefined ? "" : "exec <&6 6<&-; ") +
-      (script === undefined ? command : scriptCommand(script, command)),
+      (stored === undefined ? command : `${stored.setup}(${stored.line}); exit`),
     environment: context.environment ?? {},
     inputs: {
       ...(stdin !== undefined && { 6: await readInputBytes(stdin, context) }),

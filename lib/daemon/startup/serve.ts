@@ -28,6 +28,8 @@ import { DenoClock } from "../../base/deno/runtime.ts";
 import { printOut } from "../../base/deno/write_all.ts";
 import { LOG_GRACE_MS, STOP_GRACE_MS } from "../../base/limits.ts";
 import { untilAnswered } from "../../base/deno/host/until_answered.ts";
+import { runHelper } from "../../base/deno/host/helper.ts";
+import { REMOVE_UNUSED_SCRIPTS } from "../../base/script_files.ts";
 import { resolve } from "@std/path";
 import { readEnvironment } from "../../base/deno/startup/own_process.ts";
 import {
@@ -67,6 +69,12 @@ function remainingNeeds(settings: DaemonSettings, daemon: Daemon): RemainingNeed
     files: keepsState || (settings.keyringFile ?? settings.http) !== undefined,
     interfaces: needsInterfaces(settings),
   };
+}
+
+/** Removes the scripts that a crash has left. If that fails, they stay private, and the next start tries again. */
+function removeUnusedScripts({ TMPDIR = "" }: Readonly<Record<string, string>>): void {
+  const options = { variables: { TMPDIR }, outputLimitBytes: 1024 };
+  runHelper(REMOVE_UNUSED_SCRIPTS, options).catch(() => {});
 }
 
 /** The log of the daemon, in the lines of `output`. */
@@ -168,6 +176,7 @@ export async function serve(
   });
   let isStopping = false;
   onReload(() => isStopping || Promise.all([service.reload(), reloader.reload()]));
+  if (needs.processes) removeUnusedScripts(variables);
   revokePermissions(needs);
   serviceManager?.ready();
   try {

@@ -107,7 +107,7 @@ export class SmallDisk implements AsyncDisposable {
 }
 
 /** Runs a line in a mount namespace. `exec` keeps the process id, so that signals reach the program. */
-function inMounts(mount: string): (line: CommandLine) => CommandLine {
+export function inMounts(mount: string): (line: CommandLine) => CommandLine {
   return ({ program, args, ...rest }) => ({
     ...rest,
     program: "unshare",
