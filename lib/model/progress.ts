@@ -172,17 +172,19 @@ export type PartProgress = Pick<MemberProgress, "state"> & {
 
 /**
  * Lists the members that have not started a batch but will still run it: those that have not answered yet,
- * and those that run it when they return.
+ * and those that run it when they return. That includes the members that have `left`, unless the batch is held.
  */
 export function owedMembers(
   members: Iterable<readonly [string, PartProgress]>,
   { held, cancelled, expired, stopped }: BatchStanding,
+  left: readonly string[] = [],
 ): string[] {
   if (cancelled || expired || stopped) return [];
   const all = [...members];
   // After the last report, the origin sends no more `start`.
   if (held && !all.some(([, progress]) => isAwaited(progress))) return [];
-  return all.filter(([, progress]) => isOwed(progress, held)).map(([name]) => name);
+  const owed = all.filter(([, progress]) => isOwed(progress, held)).map(([name]) => name);
+  return held ? owed : [...owed, ...left];
 }
 
 function isAwaited({ state, memberState }: PartProgress): boolean {

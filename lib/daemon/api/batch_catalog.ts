@@ -11,7 +11,7 @@ import { type BatchId, issueTimeOf } from "../../model/id.ts";
 import { type MemberProgress, owedMembers } from "../../model/progress.ts";
 import { decodeReport } from "../../model/report.ts";
 import { matchesNames } from "../../model/node_patterns.ts";
-import { matchesTarget } from "../../model/target.ts";
+import { matchesTarget, type Target } from "../../model/target.ts";
 import { compareOutputs } from "../../model/views/compared_outputs.ts";
 import { type NodeResults, nodeResults } from "../../model/views/node_results.ts";
 import type { BatchInfo, BatchState } from "../../model/views/read_model.ts";
@@ -162,9 +162,18 @@ export class BatchCatalog {
 
   /** The names of the members that are still to run a batch. */
   owed(batchId: BatchId, members: ReadonlyMap<string, MemberProgress>): string[] {
-    const { held = false, cancelled, expiresAtMs, rollout } = this.state(batchId);
+    const { held = false, cancelled, expiresAtMs, rollout, target } = this.state(batchId);
     const expired = expiresAtMs === undefined;
-    return owedMembers(members, { held, cancelled, expired, stopped: rollout?.stopped ?? false });
+    const standing = { held, cancelled, expired, stopped: rollout?.stopped ?? false };
+    return owedMembers(members, standing, expired ? [] : this.left(target, members));
+  }
+
+  /** The members that a target selects, that have left, and that are not among the `members` of its batch. */
+  left(target: Target, members: ReadonlyMap<string, MemberProgress>): string[] {
+    return [...this.#options.peers.peers()]
+      .filter((peer) => peer.state === "left" && peer.runsGossipcheck && !members.has(peer.name))
+      .filter((peer) => matchesTarget(target, peer))
+      .map(({ name }) => name).sort();
   }
 
   /**

@@ -9,7 +9,7 @@ import type { BatchId } from "../../model/id.ts";
 import type { MemberProgress } from "../../model/progress.ts";
 import { decodeReport, reportPassed } from "../../model/report.ts";
 import { matchesNames } from "../../model/node_patterns.ts";
-import { matchesTarget, namesAll, type Target } from "../../model/target.ts";
+import { namesAll, type Target } from "../../model/target.ts";
 import type { ReplyOf, ReplyTo, Request } from "./protocol.ts";
 import type {
   BatchEnd,
@@ -285,21 +285,11 @@ export class BatchResults {
     return this.#options.batches.batch(batchId) && new Map();
   }
 
-  /** The members that the target selects, that have left, and that have no part in the batch. */
-  #left(batchId: BatchId, target: Target): string[] {
-    const { batches, peers } = this.#options;
-    const members = batches.progress(batchId);
-    if (members === undefined) return [];
-    return peers.peers()
-      .filter((peer) => peer.state === "left" && peer.runsGossipcheck && !members.has(peer.name))
-      .filter((peer) => matchesTarget(target, peer))
-      .map(({ name }) => name).sort();
-  }
-
   /** The state of a batch, with the reasons why targeted nodes may be missing. */
   #stateOf(batchId: BatchId): BatchState {
     const state = this.catalog.state(batchId);
-    const left = this.#left(batchId, state.target);
+    const members = this.#options.batches.progress(batchId);
+    const left = members === undefined ? [] : this.catalog.left(state.target, members);
     return { ...state, left: unlessEmpty(left), ...this.#gaps(batchId, state.target) };
   }
 

@@ -277,5 +277,5 @@ export function owedNodes(
   const expired = expiresAtMs === undefined;
   const members = nodes.map((progress) => [progress.node, progress] as const);
   const stopped = rollout?.stopped ?? false;
-  return new Set(owedMembers(members, { held, cancelled, expired, stopped }));
+  return new Set(owedMembers(members, { held, cancelled, expired, stopped }, state.left));
 }

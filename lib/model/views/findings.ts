@@ -10,7 +10,7 @@ import { type ClusterPart, describeGap, qualifyName } from "./clusters/cluster_p
 import { BATCH_LABEL, type NodeResults } from "./node_results.ts";
 import {
   conflictText,
-  LEFT_HEAD,
+  leftHead,
   missingHead,
   partialLines,
   unjoinedLines,
@@ -53,7 +53,9 @@ export function listReportCases(report: BatchReport): ReportCase[] {
         { ...missing, check: MEMBER_LABEL },
       ];
     }),
-    ...(state?.left ?? []).map((node) => wholeNode(node, "skipped", "left", LEFT_HEAD)),
+    ...(state?.left ?? []).map((node) =>
+      wholeNode(node, "skipped", "left", leftHead(report.owed.has(node)))
+    ),
     ...[
       ...(report.fleet?.problems ?? []),
       ...unjoinedLines(state?.unjoinedPeers),

@@ -102,7 +102,7 @@ export interface BatchState {
   /** The state of its roll-out; absent if all start at once, and if the daemon is not its origin. */
   readonly rollout?: RolloutStanding;
   /**
-   * Members that the target selects, but that have left the cluster and do not take part. Absent if there are
+   * Members that the target selects, but that have left the cluster and are not awaited. Absent if there are
    * none.
    */
   readonly left?: readonly string[];

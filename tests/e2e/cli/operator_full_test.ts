@@ -218,7 +218,7 @@ Deno.test("slips, and what happened", async (t) => {
       await db.waitFor("left", { name: "web-1" });
       const { code, stdout } = await gcheck(db, "run", "true");
       assertEquals(code, 0);
-      assertStringIncludes(stdout, "left the cluster, not asked (1): web-1\n");
+      assertStringIncludes(stdout, "left the cluster, runs the batch if it returns (1): web-1\n");
       const web = await report(db, "-target=role=web", "run", "true");
       assertEquals([web.left, web.exit_status], [["web-1"], 0]);
       assertEquals(

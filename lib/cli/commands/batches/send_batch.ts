@@ -164,10 +164,11 @@ async function sendWithoutWaiting(
   for (const warning of warnings) warn(context, warning);
   const missing = (accepted.missing ?? []).map(nodeResults);
   printOutput(context, sentOutput(batchId, missing, state));
+  const owed = owedNodes(missing, state);
   const lines = [
     ...missingLines(missing),
-    ...leftLines(state),
-    ...owedLines(owedNodes(missing, state), state),
+    ...leftLines(state, owed),
+    ...owedLines(owed, state),
     ...unjoinedLines(state?.unjoinedPeers),
   ];
   for (const line of lines) context.printError(`gcheck: ${line}\n`);

@@ -22,7 +22,7 @@ import type { Problem } from "../../../base/errors.ts";
 import { conflictText } from "../text/batch_status.ts";
 import type { ArrivedResults } from "../report_format.ts";
 import { jsonText } from "../../../base/printable.ts";
-import type { BatchReport } from "../batch_report.ts";
+import { type BatchReport, owedNodes } from "../batch_report.ts";
 import { listedVerdict, skippedCount } from "../verdict.ts";
 import { withOldNames } from "./old_names.ts";
 import { isoTime } from "../text/times.ts";
@@ -96,7 +96,7 @@ export function sentRecord(batch: BatchMembers & { readonly batchId: string }): 
     batch: batch.batchId,
     unreached: unreached.length === 0 ? undefined : unreached,
     left_out: leftOut.length === 0 ? undefined : leftOut,
-    left: batch.state?.left,
+    ...leftFields(batch.state),
     unjoined_peers: batch.state?.unjoinedPeers,
   };
 }
@@ -114,7 +114,7 @@ export function conflictResults({ batchId, state }: BatchReport): ResultRecord[]
 /** The line of `jsonl` that says why members are missing from a batch. */
 export type PartialRecord = Pick<
   ReportRecord,
-  "batch" | "partial" | "origin" | "left" | "unjoined_peers"
+  "batch" | "partial" | "origin" | "left" | "left_owed_until" | "unjoined_peers"
 >;
 
 function partialRecord({ batchId, state }: BatchMembers): PartialRecord | undefined {
@@ -124,7 +124,7 @@ function partialRecord({ batchId, state }: BatchMembers): PartialRecord | undefi
   return {
     batch: batchId,
     ...(state.partial && { partial: true, origin: state.origin }),
-    left: state.left,
+    ...leftFields(state),
     unjoined_peers: state.unjoinedPeers,
   };
 }
@@ -233,10 +233,15 @@ function stateRecord(state: BatchState): StateRecord {
     cancelled,
     signer,
     rollout: rollout && rolloutRecord(rollout),
-    left: state.left,
+    ...leftFields(state),
     name_conflicts: conflicts?.map(conflictRecord),
     unjoined_peers: state.unjoinedPeers,
   };
+}
+
+function leftFields(state: BatchState | undefined): Pick<StateRecord, "left" | "left_owed_until"> {
+  const isOwed = owedNodes([], state).size > 0;
+  return { left: state?.left, left_owed_until: isOwed ? expiryOf(state?.expiresAtMs) : undefined };
 }
 
 function targetRecord({ where, nodes = [] }: Target): TargetRecord {

@@ -309,8 +309,13 @@ export interface StateRecord {
   readonly signer?: string;
   /** Absent if the batch has no stages, or if `partial` is true. */
   readonly rollout?: RolloutRecord;
-  /** Members that the target selects, but that had left the cluster. The batch was not sent to them. */
+  /** Members that the target selects, but that had left the cluster. They do not affect the verdict. */
   readonly left?: readonly string[];
+  /**
+   * Present if the members in `left` run the batch when they return: the deadline for that. Null if the batch never
+   * expires.
+   */
+  readonly left_owed_until?: Time | null;
   /** Targeted names that two live members share. Absent if there are none. */
   readonly name_conflicts?: readonly ConflictRecord[];
   /** Present if the daemon has not joined its cluster: the peers in `-peers` that it could not reach. */
@@ -345,6 +350,8 @@ export interface SentRecord {
   readonly left_out?: readonly NodeRecord[];
   /** As in `StateRecord`. */
   readonly left?: readonly string[];
+  /** As in `StateRecord`. */
+  readonly left_owed_until?: Time | null;
   /** As in `StateRecord`. */
   readonly unjoined_peers?: readonly string[];
 }

@@ -23,9 +23,6 @@ import { waitText } from "./waits.ts";
 /** Maximum number of lines with reasons for refusals; one more line counts the rest. */
 const REFUSAL_LINES_MAX = 20;
 
-/** The heading over the members that the target selects and that left. */
-export const LEFT_HEAD = "left the cluster, not asked";
-
 /** The heading over the members that skipped a batch, by reason. */
 const SKIPPED: Readonly<Record<SkipReason, string>> = {
   rollout_stopped: "skipped, the roll-out stopped before their stage",
@@ -82,11 +79,24 @@ export function missingLines(nodes: readonly NodeResults[], noun = "node"): stri
   });
 }
 
-/** The line that names the members that the target selects and that left; none if there are none. */
-export function leftLines(state: BatchState | undefined): string[] {
-  const names = (state?.left ?? []).map(printable);
-  if (names.length === 0) return [];
-  return [`${LEFT_HEAD} (${names.length}): ${foldNames(names).join(", ")}`];
+/** The heading over the members that the target selects and that left. */
+export function leftHead(isOwed: boolean): string {
+  return `left the cluster, ${isOwed ? "runs the batch if it returns" : "not asked"}`;
+}
+
+/**
+ * The line that names the members that the target selects and that left; none if there are none. `owed` are the
+ * members that are still to run the batch.
+ */
+export function leftLines(state: BatchState | undefined, owed?: ReadonlySet<string>): string[] {
+  const left = state?.left ?? [];
+  if (left.length === 0) return [];
+  const names = left.map(printable);
+  return [
+    `${leftHead(left.some((name) => owed?.has(name)))} (${names.length}): ${
+      foldNames(names).join(", ")
+    }`,
+  ];
 }
 
 /**

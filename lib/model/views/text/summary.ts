@@ -161,7 +161,7 @@ export function noteLines(
       nodes.filter((each) => !hasPhase.has(each.node) && !(options.omitsDown && isDown(each))),
       noun,
     ),
-    ...leftLines(state),
+    ...leftLines(state, report.owed),
     ...provisionalLines(nodes, noun),
     ...orderLines(nodes),
     ...refusalLines(nodes, options),
