@@ -24,6 +24,8 @@ export interface ListOptions extends KeyRange {
 export interface WriteOptions {
   /** Do not wait for the disk: the change survives a crash of the process, but not of the host. */
   readonly lazy?: boolean;
+  /** Write it even if the disk is full, to the space that the store has reserved. */
+  readonly essential?: boolean;
 }
 
 /**

@@ -14,9 +14,12 @@ const IN_RANGE = "collection = ? AND key >= ? AND key < ?";
 /** The records of a store. After `close` nothing is written, and each change resolves with an error. */
 export function storedRecords(store: Store): { open: OpenRecords; close(): void } {
   let closed = false;
-  const commit = async (write: () => void, { lazy = false }: WriteOptions = {}) => {
+  const commit = async (write: () => void, { lazy = false, essential }: WriteOptions = {}) => {
     if (closed) return new StoreError("the state of this node is closed");
-    const [error] = await store.commit([write], { lazy });
+    const [error] = await store.commit([write], {
+      lazy,
+      ...essential && { essential: new Set([write]) },
+    });
     return error;
   };
   const open = (collection: string): Records => ({

@@ -44,7 +44,7 @@ import type { Cutoff } from "./missing_batches.ts";
 import { NewestBatches } from "./newest_batches.ts";
 import { OpenTargets } from "./open_targets.ts";
 import { type AskOrigin, Overlaps } from "./overlaps.ts";
-import { isAwaited, OwnBatches } from "./own_batches.ts";
+import { hasAnnouncedAbsence, isAwaited, OwnBatches } from "./own_batches.ts";
 import { Predecessors } from "./predecessors.ts";
 import { RolloutEnds } from "./rollout_ends.ts";
 
@@ -101,6 +101,7 @@ export class BatchOrder {
     const own = new OwnBatches({
       listMembers: (id) => batches.progress(id)?.keys() ?? [],
       isAwaited: (id, member) => isAwaited(batches.progress(id)?.get(member), peers.peer(member)),
+      records: records("order.underway"),
     });
     const endRecords = records("order.ended_rollouts");
     this.#options = options;
@@ -168,6 +169,7 @@ export class BatchOrder {
       this.predecessors.add(batch);
       this.queue.accepted(batch);
     }
+    this.#own.reviewAll();
   }
 
   #subscribe(): void {
@@ -198,6 +200,7 @@ export class BatchOrder {
     const resumed = isResumed ? this.#options.node.dissemination.batch(batchId) : undefined;
     if (resumed === undefined) this.#own.review(batchId);
     else this.#own.issued(resumed);
+    if (hasAnnouncedAbsence(progress)) this.#own.detached(batchId);
   }
 
   /** Whether a batch that does not target this node would run here if the node had other tags. */
