@@ -162,6 +162,8 @@ export interface CommitOptions {
   readonly lazy?: boolean;
   /** Default: none. */
   readonly essential?: ReadonlySet<() => void>;
+  /** The essential writes that must leave half of the reserved space to the others. Default: none. */
+  readonly sparing?: ReadonlySet<() => void>;
 }
 
 /**

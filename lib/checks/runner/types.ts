@@ -50,8 +50,8 @@ export interface RunJournal {
    */
   actionStarting(check: Check, found: RedactedResult): Promise<void>;
   /**
-   * Records that a command of `gcheck run` starts. Resolves when the record is durable, or with the reason why it
-   * is not. Absent for a schedule.
+   * Records that a command of `gcheck run`, or a `copy`, starts. Resolves when the record is durable, or with the
+   * reason why it is not. Absent for a schedule.
    */
   commandStarting?(check: Check): Promise<string | undefined>;
   /** Records the result to report if the node goes down now. Replaces the check's earlier result. */

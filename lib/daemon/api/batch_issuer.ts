@@ -74,10 +74,16 @@ export class BatchIssuer {
     if (failure !== undefined) throw new StoreError(failure);
   }
 
-  /** To be called when a batch is durable, or could not be stored. */
+  /** To be called when a batch is durable, or with the reason why its client cannot rely on that. */
   issued(batchId: BatchId, failure: string | undefined): void {
     this.#issuing.get(batchId)?.(failure);
     this.#issuing.delete(batchId);
+  }
+
+  /** To be called if the journal could not store a batch, as on a full disk. */
+  notStored(batchId: BatchId, reason: string): void {
+    const remedy = 'another member can send it, and "gcheck run" from there still runs on this one';
+    this.issued(batchId, `the batch was not sent: ${reason}; ${remedy}`);
   }
 
   /** Refuses new batches from now on. */

@@ -177,13 +177,16 @@ Deno.test("a held batch is accepted when it is durable, and its members are samp
   assertEquals(asked.replies.map((reply) => reply.type === "accepted" && reply.nodes.length), [1]);
 });
 
+const NOT_SENT = `the batch was not sent: ${FULL}; another member can send it, and "gcheck run" ` +
+  "from there still runs on this one";
+
 Deno.test("a batch that could not be stored is not issued, and its client gets only the error", async () => {
   const node = new Node();
   const { replies, ended } = ask(node.handler, CHECK);
   await settle();
   const failed = assertRejects(() => ended, StoreError);
   await node.answer(FULL);
-  assertEquals((await failed).message, FULL);
+  assertEquals((await failed).message, NOT_SENT);
   assertEquals([replies, node.sent, node.events], [[], [], ["batch_not_stored"]]);
   assertEquals([node.dissemination.batches(), node.dissemination.collections()], [[], []]);
   const again = answerTo(node.handler, sending(ORDER));
@@ -211,8 +214,8 @@ Deno.test("gcheck gets the error of the store as an internal error, and no accep
   const replies = Array.fromAsync(client.request(CHECK));
   await settle();
   await node.answer(FULL);
-  assertEquals(await replies, [{ type: "error", code: "internal", message: FULL }]);
-  assertEquals(logged, [`error client_failed: ${FULL}`]);
+  assertEquals(await replies, [{ type: "error", code: "internal", message: NOT_SENT }]);
+  assertEquals(logged, [`error client_failed: ${NOT_SENT}`]);
   server.close();
   await running;
 });

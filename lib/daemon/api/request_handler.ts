@@ -349,7 +349,7 @@ export class RequestHandler implements ClientService {
       case "batch_accepted":
         return this.#issuer.issued(event.batch.id, undefined);
       case "batch_not_stored":
-        return this.#issuer.issued(event.batchId, event.reason);
+        return this.#issuer.notStored(event.batchId, event.reason);
       case "progress":
         return this.#results.changed(event.batchId, event.node);
       case "batch_settled":

@@ -274,7 +274,7 @@ export class BatchRuns {
     this.#endAwayReports(batchId);
     this.#rechecked.delete(batchId);
     const passed = reportPassed(found);
-    const ended = { batch, passed, report: encodeReport(found) };
+    const ended = { batch, passed, report: encodeReport(found), isChange: changesHost(body) };
     const stored = async () => {
       await this.#removeDetached(batchId, body);
       report(batchId, { state: "done", passed, report: ended.report });
@@ -283,8 +283,8 @@ export class BatchRuns {
     const failure = await this.#record({ type: "finished", ...ended });
     if (failure === undefined) await stored();
     else {
-      // The report is not stored. After a crash now, the node would run the batch again, or report it as
-      // interrupted.
+      // After a restart now, the node would report the batch as interrupted, or get it again
+      // (`earlier_batches.ts`).
       report(batchId, { state: "provisional", passed, report: ended.report });
       this.#unstored.add(ended, () => void stored());
     }

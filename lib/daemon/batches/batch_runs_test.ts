@@ -105,7 +105,13 @@ Deno.test("a batch is reported running, then done with its results", async () =>
   assertEquals(reportOf(X), checks(PASS));
   const report = done.get(X) ?? new Uint8Array();
   const batch = checkBatch({ id: X });
-  assertEquals(journal.records, [{ type: "finished", batch, passed: true, report }]);
+  assertEquals(journal.records, [{
+    type: "finished",
+    batch,
+    passed: true,
+    report,
+    isChange: false,
+  }]);
 });
 
 Deno.test("a batch with an outcome other than pass has not passed", async () => {

@@ -1,7 +1,7 @@
 /**
  * Decides whether this node runs a batch that was issued before the daemon started. The node's journal may
- * have been wiped or restored from a backup since, so it asks the origin whether it has already reported on
- * that batch.
+ * have been wiped or restored from a backup since, or have had no room for the end of that batch. So it asks the
+ * origin whether it has already reported on it.
  * @module
  */
 import { RESULTS_COUNTS } from "../api/origin_results.ts";
@@ -10,7 +10,8 @@ import type { Dissemination } from "../../gossip/batches/dissemination.ts";
 import type { PeerView } from "../../gossip/batches/types.ts";
 import type { Method, PeerCalls } from "../../gossip/transport/peer_calls.ts";
 import type { Batch } from "../../model/batch.ts";
-import type { ReadBody } from "../../model/body.ts";
+import { changesHost } from "../../checks/effects.ts";
+import { type ReadBody, readBody } from "../../model/body.ts";
 import type { Outcome } from "../../model/check.ts";
 import type { BatchId } from "../../model/id.ts";
 import { BATCH_ID } from "../../model/id_codec.ts";
@@ -54,7 +55,7 @@ const NOT_AGAIN: Readonly<Record<Reported | "unknown", Outcome | undefined>> = {
 
 export interface EarlierBatchesOptions {
   readonly node: {
-    readonly dissemination: Pick<Dissemination, "ageMs" | "progress">;
+    readonly dissemination: Pick<Dissemination, "ageMs" | "batch" | "finalizeReport" | "progress">;
     readonly peers: PeerView;
     readonly calls: PeerCalls;
   };
@@ -76,7 +77,7 @@ export class EarlierBatches {
 
   /** Raises `StoreError` and `WireError`. */
   constructor(options: EarlierBatchesOptions) {
-    const { node: { calls, dissemination }, firstStart, clock } = options;
+    const { node: { calls }, firstStart, clock } = options;
     this.#options = options;
     this.#startMs = clock.nowMs();
     const [stored] = firstStart?.list() ?? [];
@@ -89,11 +90,7 @@ export class EarlierBatches {
       const atMs = decodeMessage(stored[1], { codec: count(), what: "the first start" });
       this.#lifeMs = () => clock.wallMs() - atMs;
     }
-    calls.serve(REPORTED, (id, from) => {
-      const progress = dissemination.progress(id)?.get(from);
-      if (progress?.state === "done") return progress.provisional ? "nothing" : "end";
-      return progress?.state === "running" ? "start" : "nothing";
-    });
+    calls.serve(REPORTED, (id, from) => this.#answer(id, from));
   }
 
   /**
@@ -116,6 +113,18 @@ export class EarlierBatches {
     return this.#ask(batch).then((reported) =>
       wasQueued && reported === "start" ? undefined : NOT_AGAIN[reported]
     );
+  }
+
+  /** A member that has lost a provisional report may run checks again, but not a batch that changes hosts. */
+  #answer(id: BatchId, member: string): Reported {
+    const { dissemination } = this.#options.node;
+    const progress = dissemination.progress(id)?.get(member);
+    if (progress?.state !== "done") return progress?.state === "running" ? "start" : "nothing";
+    if (!progress.provisional) return "end";
+    const batch = dissemination.batch(id);
+    if (batch !== undefined && !changesHost(readBody(batch.body))) return "nothing";
+    dissemination.finalizeReport(id, member);
+    return "end";
   }
 
   async #ask({ id, origin: { name } }: Batch): Promise<Reported | "unknown"> {

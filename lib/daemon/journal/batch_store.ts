@@ -18,7 +18,7 @@ import { TimerSet } from "../../base/platform/timer_set.ts";
  * A record of a batch's run on this node:
  * - `action_starting`: an action is about to start. Once this record is durable, so is the fact that the
  *   batch was accepted and is running.
- * - `command_starting`: the same for a command of `gcheck run`. It is written even if the disk is full.
+ * - `command_starting`: the same for a command of `gcheck run`, or a `copy`. It is written even if the disk is full.
  * - `action_ended`: the action has ended, and its check must run again.
  * - `check_ended`: a check and its action have ended. If the action was only waiting for a slot, a later
  *   `action_starting` cancels this record.
@@ -46,6 +46,8 @@ export type RunJournalEntry =
     /** Whether all outcomes are `pass` or `repaired`. */
     readonly passed: boolean;
     readonly report: Uint8Array;
+    /** Whether the batch may change a host. Its end is then written even if the disk is full. */
+    readonly isChange?: boolean;
   };
 
 /** A record of the dissemination machine or of a run. */

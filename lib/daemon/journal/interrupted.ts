@@ -7,7 +7,7 @@ import type { Batch } from "../../model/batch.ts";
 import { type Check, type CheckResult, type Outcome, resultOf } from "../../model/check.ts";
 import { isRecordedCommand, runsCommand } from "../../checks/effects.ts";
 import { withShortReason } from "../../checks/outcomes.ts";
-import { followsUpgrade, isDetached } from "../../checks/repairs/traits.ts";
+import { findRepair, followsUpgrade, isDetached } from "../../checks/repairs/traits.ts";
 import type { Report } from "../../model/report.ts";
 import { tagsReport } from "../../model/tag_change.ts";
 
@@ -39,7 +39,7 @@ export interface DetachedStarted {
 export interface InterruptedRun {
   /** Encoded body of the batch. */
   readonly body: Uint8Array;
-  /** Names of the checks whose actions had started, and of the commands of `gcheck run` that had. */
+  /** Names of the checks whose actions had started, and of the commands and copies that had. */
   readonly started: ReadonlySet<string>;
   /** Results of the checks that had ended. */
   readonly ended: readonly CheckResult[];
@@ -125,7 +125,7 @@ function interruptedResult(check: Check, run: InterruptedRun): CheckResult {
     return resultOf(check, { outcome, durationMs: 0 });
   }
   const survivors = run.survivors.get(check.name);
-  if (isRecordedCommand(check)) {
+  if (isRecordedCommand(check) || findRepair(check)?.endCommand) {
     const remains = survivors === undefined ? "" : `; still running: ${survivors}`;
     const outcome = { ...COMMAND_UNDECIDED, reason: COMMAND_UNDECIDED.reason + remains };
     return resultOf(check, { outcome: withShortReason(outcome), durationMs: 0 });

@@ -4,11 +4,13 @@
  * collected as an origin.
  *
  * Invariants:
- * - A batch runs at most once. An action, or a command of `gcheck run`, starts only after the record of its
- *   start is durable. If it is interrupted, it is killed and reported, and never repeated.
+ * - A batch runs at most once. An action, a `copy` or a command of `gcheck run` starts only after the record of
+ *   its start is durable. If it is interrupted, it is killed and reported, and never repeated.
  * - `done` is called asynchronously and in order, and reports success only for a durable record.
  * - Records of how started work has ended are essential: on a full disk, they are written to reserved space.
  *   So is the start of a command, which may free the disk.
+ * - So is the end of a batch that could have changed the host and has not, or it would run after a restart, behind
+ *   later batches. Such records leave half of that space to the others.
  * - Retention is measured in the node's running time, so a jump of the wall clock deletes no results. The age
  *   of a restored batch does depend on the wall clock, so such a jump can expire it (`restore.ts`).
  * - The state of every earlier release can be opened. A change of layout needs a step in
@@ -228,8 +230,10 @@ export class Journal implements BatchStore {
     const lazy = waiting.every(({ done }) => done === undefined);
     this.#writing.add(waiting);
     const writes = waiting.map(({ record }) => () => this.#apply(record));
-    const essential = new Set(writes.filter((_, index) => this.#isEssential(waiting[index]!)));
-    const errors = await this.#store.commit([...writes, ...further], { lazy, essential });
+    const shares = waiting.map(({ record }) => this.#findReserveShare(record));
+    const essential = new Set(writes.filter((_, index) => shares[index] !== "none"));
+    const sparing = new Set(writes.filter((_, index) => shares[index] === "half"));
+    const errors = await this.#store.commit([...writes, ...further], { lazy, essential, sparing });
     this.#writing.delete(waiting);
     waiting.filter((_, index) => errors[index] === undefined)
       .forEach(({ record }) => this.#noteStart(record));
@@ -239,15 +243,25 @@ export class Journal implements BatchStore {
     return errors;
   }
 
-  /** Whether a record is written even if the disk is full. */
-  #isEssential({ record }: Waiting): boolean {
-    if (record.type === "command_starting" || record.type === "begun") return true;
-    if (record.type === "cancelled" || record.type === "rollout") return true;
-    if (record.type === "progress") return record.progress.state === "done";
-    if (record.type === "check_ended" || record.type === "action_ended") {
-      return this.#started.has(record.batchId);
+  /** How much of the reserved space a record may use if the disk is full. */
+  #findReserveShare(record: JournalRecord): "all" | "half" | "none" {
+    switch (record.type) {
+      case "command_starting":
+      case "begun":
+      case "cancelled":
+      case "rollout":
+        return "all";
+      case "progress":
+        return record.progress.state === "done" ? "all" : "none";
+      case "check_ended":
+      case "action_ended":
+        return this.#started.has(record.batchId) ? "all" : "none";
+      case "finished":
+        if (this.#started.has(record.batch.id)) return "all";
+        return record.isChange ? "half" : "none";
+      default:
+        return "none";
     }
-    return record.type === "finished" && this.#started.has(record.batch.id);
   }
 
   #saveCancellation(batchId: BatchId): void {

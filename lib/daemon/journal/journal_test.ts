@@ -331,7 +331,7 @@ Deno.test("a report stays in the outbox until it is settled, and can be read aft
   assertEquals(rebooted.report(testId(2)), undefined);
 });
 
-Deno.test("only results of a batch whose action has started may use the reserve of a full disk", async () => {
+Deno.test("only the ends of started work and of changes may use the reserve of a full disk", async () => {
   using disk = new Disk();
   const journal = disk.boot();
   await disk.keep(journal, accepted(1), accepted(2), {
@@ -348,4 +348,6 @@ Deno.test("only results of a batch whose action has started may use the reserve 
   ];
   await disk.keep(journal, ...ended(1), ...ended(2));
   assertEquals(disk.essential, [true, true, false, false]);
+  await disk.keep(journal, { ...finished(hourBatch(3), REPORT), isChange: true });
+  assertEquals(disk.essential, [true]);
 });

@@ -311,6 +311,14 @@ export class Dissemination {
     return true;
   }
 
+  /** Makes the provisional report of a member final. Call this if the member has lost it. */
+  finalizeReport(batchId: BatchId, node: string): void {
+    const progress = this.progress(batchId)?.get(node);
+    if (progress?.state !== "done") return;
+    const { state, passed, report } = progress;
+    this.#results.report({ batchId, node, state, passed, report }, () => {});
+  }
+
   /** Call this for each batch that changes tags. It brings no member into the target of an earlier batch. */
   fixTargets(batchId: BatchId): void {
     const change = this.batch(batchId);

@@ -42,15 +42,16 @@ export class SpaceReserve {
   }
 
   /**
-   * Calls `write`, and frees more of the space each time that it throws. Throws its last error if no space is
-   * left. Little more is freed than it needs, since the program that has filled the disk would take the rest.
+   * Calls `write`, and frees more of the space each time that it throws. Throws its last error if only
+   * `keepBytes` are left. Little more is freed than it needs, since the program that has filled the disk would
+   * take the rest.
    */
-  spendOn<T>(write: () => T): T {
+  spendOn<T>(write: () => T, keepBytes = 0): T {
     for (let bytes = STEP_MIN_BYTES;; bytes *= 2) {
       try {
         return write();
       } catch (error) {
-        if (!this.#shrink(bytes)) throw error;
+        if (!this.#shrink(bytes, keepBytes)) throw error;
       }
     }
   }
@@ -66,13 +67,14 @@ export class SpaceReserve {
   }
 
   /** Returns whether any space was freed. */
-  #shrink(bytes: number): boolean {
+  #shrink(bytes: number, keepBytes: number): boolean {
     this.#isWhole = false;
     try {
       using file = Deno.openSync(this.#path, { write: true });
       const { size } = file.statSync();
-      file.truncateSync(Math.max(0, size - bytes));
-      return size > 0;
+      if (size <= keepBytes) return false;
+      file.truncateSync(Math.max(keepBytes, size - bytes));
+      return true;
     } catch {
       return false;
     }

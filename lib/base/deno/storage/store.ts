@@ -69,6 +69,7 @@ export interface SqliteStoreOptions {
 interface Commit {
   readonly writes: readonly (() => void)[];
   readonly essential: ReadonlySet<() => void>;
+  readonly sparing: ReadonlySet<() => void> | undefined;
   readonly lazy: boolean;
   readonly done: (errors: readonly (StoreError | undefined)[]) => void;
 }
@@ -197,11 +198,11 @@ export class SqliteStore implements Store {
    */
   commit(
     writes: readonly (() => void)[],
-    { lazy = false, essential = new Set() }: CommitOptions = {},
+    { lazy = false, essential = new Set(), sparing }: CommitOptions = {},
   ): Promise<readonly (StoreError | undefined)[]> {
     if (!this.#flushes) this.#beginFlushing();
     const { promise, resolve } = Promise.withResolvers<readonly (StoreError | undefined)[]>();
-    const commit = { writes, essential, lazy, done: resolve };
+    const commit = { writes, essential, sparing, lazy, done: resolve };
     if (this.#held !== undefined) this.#held.push(commit);
     else this.#write(commit);
     return promise;
@@ -240,7 +241,7 @@ export class SqliteStore implements Store {
     this.#syncing = this.#sync();
   }
 
-  #writeAll({ writes, essential }: Commit): readonly (StoreError | undefined)[] {
+  #writeAll({ writes, essential, sparing }: Commit): readonly (StoreError | undefined)[] {
     // What is written now is not durable, but the next daemon finds it unless the host crashes.
     if (this.#failure !== undefined && this.#writesAfterFailure++ >= WRITES_AFTER_FAILURE_MAX) {
       return writes.map(() => this.#failure);
@@ -250,7 +251,7 @@ export class SqliteStore implements Store {
     this.#isFull = error !== undefined && DISK_FULL.test(error.message);
     if (error === undefined) return writes.map(() => undefined);
     return writes.map((write) => {
-      if (essential.has(write)) return this.#attemptEssential(write);
+      if (essential.has(write)) return this.#attemptEssential(write, sparing?.has(write));
       return isFull ?? (writes.length === 1 ? error : this.#attempt(write));
     });
   }
@@ -263,10 +264,11 @@ export class SqliteStore implements Store {
     return storeError(this.#path, { cause: new Error(what) });
   }
 
-  #attemptEssential(write: () => void): StoreError | undefined {
+  #attemptEssential(write: () => void, isSparing = false): StoreError | undefined {
     const reserve = this.#reserve;
     if (reserve === undefined) return this.#attempt(write);
-    return catchStoreError(() => reserve.spendOn(() => this.transaction(write)));
+    const keepBytes = isSparing ? RESERVE_BYTES / 2 : 0;
+    return catchStoreError(() => reserve.spendOn(() => this.transaction(write), keepBytes));
   }
 
   #attempt(body: () => void): StoreError | undefined {

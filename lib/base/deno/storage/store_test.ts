@@ -345,6 +345,20 @@ Deno.test("space is reserved from the first commit on, and freed for the next st
     await second.close();
   }));
 
+Deno.test("a sparing write leaves half of the reserve, and another essential one may use all", () =>
+  inFolder(async (path) => {
+    const store = new SqliteStore({ path, schema: SCHEMA });
+    const fail = () => {
+      throw new StoreError("database or disk is full");
+    };
+    const essential = new Set([fail]);
+    for (const [sparing, leftBytes] of [[essential, 2 * 1024 * 1024], [undefined, 0]] as const) {
+      await store.commit([fail], { essential, sparing });
+      assertEquals(Deno.statSync(`${path}-reserve`).size, leftBytes);
+    }
+    await store.close();
+  }));
+
 Deno.test("a later layout is refused also while only the log holds it", () =>
   inFolder(async (path) => {
     const copy = `${path}.copy`;

@@ -74,7 +74,11 @@ export async function act(
   try {
     if (stopping.aborted) return refusedAction(abortReason(stopping));
     await pipeline.replaced?.keep(task, intent.plan);
-    if (check.action !== undefined) await recordStart(task, intent);
+    if (check.action === undefined) {
+      // The repair is the command itself, as in a `copy`.
+      const reason = await task.run.journal?.commandStarting?.(check);
+      if (reason !== undefined) return refusedAction(reason);
+    } else await recordStart(task, intent);
     if (stopping.aborted) return refusedAction(abortReason(stopping));
     const message = check.action === undefined ? undefined : intent.found.outcome.reason;
     const environment = {

@@ -303,7 +303,7 @@ Deno.test({
         return { batch, pipe };
       }));
       disk.fill();
-      const provisional = await startsNothing(cluster, node);
+      const refused = await startsNothing(cluster, node);
 
       // Stopping needs no disk, and the end of what has started is stored in reserved space.
       assertEquals((await node.gcheck(["cancel", cancelled!.batch])).code, 0);
@@ -326,10 +326,11 @@ Deno.test({
           assertEquals([own?.results?.[0]?.action?.end, own?.provisional], [end, undefined]);
         }, { timeoutMs: PATIENCE_MS });
       }
-      // What was stored nowhere comes again and runs, and its origin shows that.
-      const answer = await cluster.results(provisional, ({ code }) => assertEquals(code, 1));
-      assertEquals(answer.result("full", "stamp")?.action?.end, "exited");
-      assertEquals(cluster.stamps(), cluster.names);
+      // The refusal is final: a later command finds that the action has not run.
+      assertEquals((await cluster.origin.gcheck(["run", "true"])).code, 0);
+      const answer = await cluster.results(refused, ({ code }) => assertEquals(code, 1));
+      assertEquals(answer.result("full", "stamp")?.action?.end, "refused");
+      assertEquals(cluster.stamps(), [cluster.origin.name]);
     });
   },
 });
@@ -338,17 +339,17 @@ Deno.test({
 async function startsNothing(cluster: TestCluster, node: GossipcheckNode): Promise<string> {
   const file = cluster.writeStampCheck();
   const answer = await cluster.check(file);
-  assertEquals([answer.code, answer.states], [3, { done: cluster.names }]);
+  assertEquals([answer.code, answer.states], [1, { done: cluster.names }]);
   const { action, status } = answer.result("full", "stamp") ?? {};
   assertEquals([status, action?.end], ["fail", "refused"]);
   assertMatch(action?.reason ?? "", /^not started: .* disk is full; free some space|No space left/);
   const full = answer.report.nodes.find(({ node }) => node === "full");
-  assertEquals(full?.provisional, true);
+  assertEquals(full?.provisional, undefined);
   assertStringIncludes(String((await logged(node, "store_failed"))["message"]), "disk is full");
   assertEquals(cluster.stamps(), [cluster.origin.name]);
   // As an origin it does not issue what it could not keep results of.
   const refused = await node.gcheck([`-file=${file}`, "check"]);
-  assertStringIncludes(refused.stderr, "disk is full; free some space");
+  assertMatch(refused.stderr, /not sent: .*disk is full; free some space.*another member can send/);
   assert(refused.code !== 0);
   return answer.report.batch ?? "";
 }

@@ -18,6 +18,7 @@ type Rule = (timeline: Timeline, member: string) => Iterable<string>;
 
 const RULES: readonly Rule[] = [
   checkOrder,
+  checkFinality,
   checkTargets,
   checkRemains,
   checkWaits,
@@ -67,6 +68,16 @@ function* checkOrder(timeline: Timeline, member: string): Iterable<string> {
         }
         yield `1: ${names} ${earlier.name}`;
       }
+    }
+  }
+}
+
+/** A report is the end of a batch on its member, also if it is a refusal that the member could not store. */
+function* checkFinality(timeline: Timeline, member: string): Iterable<string> {
+  for (const { name, runs, reports } of timeline.changes) {
+    const reportedMs = reports.get(member) ?? Infinity;
+    if (runs.get(member)?.some(({ startMs }) => startMs > reportedMs)) {
+      yield `1: ${member} ran ${name} after it had reported on it`;
     }
   }
 }

@@ -36,7 +36,7 @@ function* describe({ story, batches }: Timeline): Iterable<string> {
       .flatMap(([key, ms]) => ms === undefined ? [] : ` ${key.slice(0, -2)} ${seconds(ms)}`);
     const { stageSize, slot, hasOtherSigner } = batch;
     notes.push(stageSize ? ` stages of ${stageSize}` : "", slot ? ` slot ${slot}` : "");
-    notes.push(hasOtherSigner ? " other signer" : "");
+    notes.push(hasOtherSigner ? " other signer" : "", batch.isCopy ? " as a copy" : "");
     const parts = batch.targets.map((member) => {
       const run = runOn(batch, member);
       const times = run && ` (${seconds(run.startMs)} to ${seconds(run.endMs)})`;

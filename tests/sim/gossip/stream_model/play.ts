@@ -3,6 +3,7 @@
  * @module
  */
 import { ACTIONS_EXPIRE_DEFAULT_MS } from "../../../../lib/base/limits.ts";
+import { COPY_SCRIPT } from "../../../../lib/checks/repairs/copy_script.ts";
 import type { Reply, Request } from "../../../../lib/daemon/api/protocol.ts";
 import { formatKeyringFile } from "../../../../lib/gossip/wire/keyring.ts";
 import { encodeBody } from "../../../../lib/model/body.ts";
@@ -57,7 +58,7 @@ export interface Sent extends Job {
   readonly runs: Map<string, HostRun[]>;
   /** For a roll-out, by member: when its stage was released. */
   readonly releases: Map<string, number>;
-  /** By member: when it had its report. */
+  /** By member: when it first had a report. */
   readonly reports: Map<string, number>;
   /** For `tags`: the members on which the change has taken effect. */
   readonly retagged: Set<string>;
@@ -119,9 +120,9 @@ class Player {
     );
     for (const { atMs, job } of early) this.#after(atMs, () => this.#send(job));
     for (const fault of this.#story.faults) {
-      const { member, startMs, fullFromMs } = fault;
+      const { startMs, fullFromMs } = fault;
       if (fullFromMs !== undefined) {
-        world.operator.after(fullFromMs, () => this.#fillDisk(member, true));
+        world.operator.after(fullFromMs, () => this.#fillDisk(fault, true));
       }
       this.#after(startMs, () => this.#inject(fault));
       if (fault.unseenBy) this.#after(fault.endMs - 1, () => this.#hideReturn(fault));
@@ -199,7 +200,8 @@ class Player {
     }
   }
 
-  async #inject({ kind, member, startMs, endMs }: Fault): Promise<void> {
+  async #inject(fault: Fault): Promise<void> {
+    const { kind, member, startMs, endMs } = fault;
     const world = this.#world;
     const daemon = this.#daemon(member);
     const ended = this.#sleep(endMs - startMs);
@@ -222,7 +224,7 @@ class Player {
           for (const run of runs.get(member) ?? []) run.endMs = Math.min(run.endMs, this.#nowMs);
         }
         await ended;
-        this.#fillDisk(member, false);
+        this.#fillDisk(fault, false);
         await daemon.start();
         return this.#watchDaemon(daemon);
       default:
@@ -247,10 +249,10 @@ class Player {
     network.heal();
   }
 
-  #fillDisk(member: string, isFull: boolean): void {
+  #fillDisk({ member, hasAuditRoom }: Fault, isFull: boolean): void {
     const daemon = this.#daemon(member);
     daemon.disk.isFull = isFull;
-    daemon.isAuditFull = isFull;
+    daemon.isAuditFull = isFull && !hasAuditRoom;
   }
 
   /** Records the arrivals of batches, and the results that the daemon shows as an origin. */
@@ -276,7 +278,7 @@ class Player {
     });
     events.on("batch_done", ({ batchId, report }) => {
       const sent = this.#sent.get(batchId);
-      sent?.reports.set(name, this.#nowMs);
+      if (!sent?.reports.has(name)) sent?.reports.set(name, this.#nowMs);
       const isPass = report.type === "checks" && report.results[0]?.outcome.status === "pass";
       if (sent?.kind === "tags" && isPass) sent.retagged.add(name);
     });
@@ -377,7 +379,7 @@ function makeRequest(job: Job, wait: boolean): Request<"check"> {
   return { type: "check", order, wait, rollout: { size, maxFailures: targets.length } };
 }
 
-function makeChecks({ name, kind, takesMs }: Job): Check[] {
+function makeChecks({ name, kind, takesMs, isCopy }: Job): Check[] {
   const limits = { timeoutMs: TIMEOUT_MS, actionTimeoutMs: TIMEOUT_MS };
   const command = (fields: Check["fields"], checkName = name): Check => (
     {
@@ -398,6 +400,8 @@ function makeChecks({ name, kind, takesMs }: Job): Check[] {
     case "serial":
       return [{ ...failing, action: `work ${takesMs} ${name}`, serial: "all" }];
     case "path": {
+      const copy = { command: ["copy", "file", PATH], script: COPY_SCRIPT, stdin: name };
+      if (isCopy) return [command({ ...copy, output: true })];
       const file = { type: "file_equals", path: PATH, content: name, mode: "0644", repair: true };
       const content = new TextEncoder().encode(JSON.stringify({ [name]: file }));
       return parseCheckFile(content).map((check) => ({ ...check, ...limits }));

@@ -98,3 +98,23 @@ for (const kind of ["crash", "stop"]) {
     await assertGuarantees(commandStory([[1_000, 100], [2_000, 9_000]], { kind, fullFromMs: 0 }));
   });
 }
+
+/** `n2` gets jobs and then a command on a full disk. Their origin is down when it returns, and cannot be asked. */
+async function assertFullDisk(jobs, fault) {
+  const stream = [...jobs, job("next")].map((each, index) => [500 + index * 500, each]);
+  const full = { member: "n2", startMs: 4_000, endMs: 12_000, fullFromMs: 0, ...fault };
+  const away = { kind: "crash", member: "n0", startMs: 5_000, endMs: 40_000 };
+  await assertStory(stream, {}, { faults: [full, away] });
+}
+
+for (const kind of ["crash", "stop"]) {
+  Deno.test(`a copy on a full disk runs once, also after a ${kind}`, async () => {
+    const copies = ["v1", "v2"].map((name) => job(name, { kind: "path", isCopy: true }));
+    await assertFullDisk(copies, { kind, hasAuditRoom: true });
+  });
+
+  Deno.test(`what a full disk has refused does not run after a ${kind}`, async () => {
+    const jobs = [job("action", { kind: "serial" }), job("tags", { kind: "tags", slot: "green" })];
+    await assertFullDisk(jobs, { kind, hasAuditRoom: kind === "stop" });
+  });
+}

@@ -36,6 +36,8 @@ export interface Job {
   readonly targets: readonly string[];
   /** How long its command takes; up to half as long again on some members. */
   readonly takesMs: number;
+  /** For `path`: whether it is sent as `gcheck copy` sends it, and not as a check with a repair. */
+  readonly isCopy?: boolean;
   /** Absent for the default. */
   readonly expiresMs?: number;
   readonly cancelAfterMs?: number;
@@ -59,6 +61,8 @@ export interface Fault {
   readonly endMs: number;
   /** For `crash` and `stop`: from when the member's disk is full. It has room again at the restart. */
   readonly fullFromMs?: number;
+  /** Whether the audit log can still grow on that disk. If not, the member refuses all but `run`. */
+  readonly hasAuditRoom?: boolean;
   /** For written stories: another member that does not learn of the return for a time. */
   readonly unseenBy?: { readonly member: string; readonly forMs: number };
 }
@@ -107,7 +111,10 @@ export function drawStory(seed: number): Story {
     const serial = { kind: "serial", takesMs: 500 } as const;
     const repair = { kind: "repair", ...random.chance(0.5) && deadline } as const;
     const path = { kind: "path", takesMs: 1_500, ...random.chance(0.3) && deadline } as const;
-    return random.pick([deadline, cancelled, serial, repair, path]);
+    return random.pick([deadline, cancelled, serial, repair, {
+      ...path,
+      isCopy: random.chance(0.5),
+    }]);
   };
   // In a quiet story, no backlog hides the order in which a member gets the batches that it has missed.
   const isQuiet = seed % 4 === 3;
@@ -123,7 +130,8 @@ export function drawStory(seed: number): Story {
     const endMs = startMs +
       (kind === "slow" ? 20_000 : between(1_000, random.pick([4_000, 14_000])));
     const isFull = (kind === "crash" || kind === "stop") && random.chance(0.5);
-    faults.push({ kind, member, startMs, endMs, ...isFull && { fullFromMs: startMs - 2_000 } });
+    const disk = isFull && { fullFromMs: startMs - 2_000, hasAuditRoom: random.chance(0.7) };
+    faults.push({ kind, member, startMs, endMs, ...disk });
     const origin = random.pick(members.filter((other) => other !== member));
     if (kind === "slow") send(startMs + 100, { kind: "large", origin, targets: members });
     // A batch is cancelled while a copy is on its way, or after its expiry while the member runs it.
@@ -139,7 +147,14 @@ export function drawStory(seed: number): Story {
     }
     send(endMs + 200, { origin, targets: members, expiresMs: between(3_000, 6_000) });
     // A command ends on a full disk, or outlives its daemon.
-    if (isFull) send(startMs - 1_900, { origin, targets: members, takesMs: 100 });
+    if (isFull) {
+      const quick = { origin, targets: members, takesMs: 100 };
+      // Before it, an action is refused, and one copy overwrites another.
+      send(startMs - 1_990, { ...quick, kind: "serial" });
+      send(startMs - 1_970, { ...quick, kind: "path", isCopy: true });
+      send(startMs - 1_950, { ...quick, kind: "path", isCopy: true });
+      send(startMs - 1_900, quick);
+    }
     if (kind === "crash") send(startMs - 1_500, { origin, targets: [member], takesMs: 20_000 });
     // A long command loses its origin, or a member falls behind with it.
     if (random.chance(0.5)) {
