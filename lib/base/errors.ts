@@ -28,6 +28,8 @@ export const EXIT_CODE = {
   identity: 5,
   /** Interrupted by Control-C. */
   interrupted: 130,
+  /** Ended by SIGTERM, as a shell reports it. */
+  terminated: 143,
 } as const;
 
 /** Maps the code of an error to the exit code of a program that ends with this error. */

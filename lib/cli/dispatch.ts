@@ -9,6 +9,7 @@ import { mustCompile } from "../model/target.ts";
 import { type CodeLoaders, COMMAND_CODE } from "./command_code.ts";
 import { type CommandName, takesFlag } from "./definitions/groups.ts";
 import type { CommandContext } from "./commands/context.ts";
+import { TERMINATED } from "../base/platform/on_abort.ts";
 import { Interrupted } from "./commands/interrupted.ts";
 
 /** Runs the command that the settings name. Returns the exit code; raises `GossipcheckError`. */
@@ -20,7 +21,7 @@ export async function dispatchCommand(context: CommandContext): Promise<number> 
     if (error instanceof GossipcheckError) error.message += adviseOn(error, context);
     if (!(error instanceof Interrupted)) throw error;
     if (error.message !== "") context.printError(`gcheck: ${error.message}\n`);
-    return EXIT_CODE.interrupted;
+    return context.interrupted.reason === TERMINATED ? EXIT_CODE.terminated : EXIT_CODE.interrupted;
   }
 }
 

@@ -4,13 +4,16 @@
  */
 import process from "node:process";
 import { EXIT_CODE } from "../errors.ts";
-import { onAbort } from "../platform/on_abort.ts";
+import { onAbort, TERMINATED } from "../platform/on_abort.ts";
 import { readVariable } from "./startup/own_process.ts";
 
 /** The width of a terminal that reports none, such as a serial line. */
 const DEFAULT_COLUMNS = 80;
 /** The longest line that a terminal delivers. */
 const LINE_MAX_BYTES = 4_096;
+
+/** How long a command may tidy up after SIGTERM. CI runners send SIGKILL a few seconds later. */
+const TERMINATION_MS = 5_000;
 
 /** What the standard streams are connected to. */
 export interface Terminal {
@@ -67,12 +70,22 @@ export async function readTypedLine(signal: AbortSignal): Promise<string> {
   return new TextDecoder().decode(buffer.subarray(0, count ?? 0));
 }
 
-/** Returns a signal that aborts at the first Control-C; a second one exits at once. */
-export function interruptSignal(): AbortSignal {
+/**
+ * Returns a signal that aborts at the first Control-C; a second one exits at once. With `onSigterm`, SIGTERM aborts
+ * it too, and the process then exits with the status of that signal, after `TERMINATION_MS` at the latest.
+ */
+export function interruptSignal({ onSigterm = false } = {}): AbortSignal {
   const first = new AbortController();
   Deno.addSignalListener("SIGINT", () => {
     if (first.signal.aborted) Deno.exit(EXIT_CODE.interrupted);
     first.abort();
+  });
+  if (!onSigterm) return first.signal;
+  Deno.addSignalListener("SIGTERM", () => {
+    const exit = () => Deno.exit(EXIT_CODE.terminated);
+    if (first.signal.aborted) exit();
+    setTimeout(exit, TERMINATION_MS);
+    first.abort(TERMINATED);
   });
   return first.signal;
 }

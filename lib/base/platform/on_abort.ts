@@ -87,3 +87,6 @@ export class LinkedAbort implements Disposable {
     for (const unlink of this.#unlink) unlink();
   }
 }
+
+/** The reason of a command's abort signal after SIGTERM. */
+export const TERMINATED: unique symbol = Symbol("SIGTERM");

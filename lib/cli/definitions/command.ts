@@ -136,6 +136,8 @@ export interface Command extends CommandText {
   readonly defaultsToOwnNode?: true;
   /** Set if it has `-output csv`, although it has no report on checks. */
   readonly hasRows?: true;
+  /** Set if SIGTERM interrupts it as Control-C does, so that the log of a cancelled pipeline says how to go on. */
+  readonly advisesOnSigterm?: true;
   /** Whether it starts processes and writes files; otherwise it gives up these permissions. */
   readonly permissions?: { readonly processes?: true; readonly files?: true };
   /**

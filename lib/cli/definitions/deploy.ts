@@ -88,6 +88,7 @@ const ROLLING = {
       "- A member outside the target refuses your key. It then keeps the old version.\n" +
       "- No member can test the change, for example because all are down. The schedule is " +
       "then stored untested.\n" +
+      "- A member is down that got this version from a deploy which did not succeed.\n" +
       "- A rollback restores the check of a file that another schedule now manages.",
   },
   ignore: {
@@ -180,6 +181,7 @@ export const DEPLOY_COMMANDS = {
   }),
   deploy: defineCommand({
     brief: "roll out a role or fleet",
+    advisesOnSigterm: true,
     summary: "show the plan, roll it out to a canary and then in stages, and roll back on failure",
     details: `${ABOUT_FILE}\n\n` +
       "The schedules of a fleet file are deployed one after another. A member that is down or " +
@@ -229,6 +231,7 @@ export const DEPLOY_COMMANDS = {
   }),
   rollback: defineCommand({
     brief: "deploy an older version",
+    advisesOnSigterm: true,
     summary: "deploy the stored versions of an earlier deployment, with a plan and a canary",
     details:
       "With a SCHEDULE, the command goes back one version, and one more each time that you " +

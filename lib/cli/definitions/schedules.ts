@@ -264,6 +264,7 @@ export const SCHEDULE_COMMANDS = {
   }),
   apply: defineCommand({
     brief: "send schedules, no plan",
+    advisesOnSigterm: true,
     summary: "update the cluster's schedules to match a fleet file, without the plan and the " +
       "canary that deploy adds",
     details: "FILE is a fleet file. Its `schedules` section lists the schedules by name. The " +

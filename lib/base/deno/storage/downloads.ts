@@ -3,13 +3,11 @@
  * a member a file may have been protected by its directory.
  * @module
  */
-import { errorText, HostError, UsageError } from "../../errors.ts";
+import { errorText, EXIT_CODE, HostError, UsageError } from "../../errors.ts";
 import type { Download, DownloadFolder } from "../../platform/downloads.ts";
 import { StagedFile } from "./staged_file.ts";
 
 const FOLDER_MODE = 0o700;
-/** What a shell shows for a program that SIGTERM has ended. */
-const TERMINATED_STATUS = 143;
 
 /** Opens a folder, and creates it with its parents if need be. Raises `UsageError`. */
 export function openDownloadFolder(folder: string): DownloadFolder {
@@ -26,7 +24,7 @@ export function openDownloadFolder(folder: string): DownloadFolder {
   // SIGHUP gets no handler, since a handler would defeat nohup.
   const terminate = () => {
     for (const download of unfinished) download.discard();
-    Deno.exit(TERMINATED_STATUS);
+    Deno.exit(EXIT_CODE.terminated);
   };
   Deno.addSignalListener("SIGTERM", terminate);
   return {
