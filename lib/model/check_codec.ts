@@ -221,6 +221,7 @@ export const OUTCOME: Codec<Outcome> = tolerant(
         due: optional(boolean),
         tolerated: optional(boolean),
         ...facts,
+        pending: trailing(boolean),
       },
       repaired: { reason, ...facts },
     }),

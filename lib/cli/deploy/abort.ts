@@ -115,7 +115,8 @@ function withLeftovers(
   return { failures, lasting: [...lasting, ...earlier] };
 }
 
-function describeOutcome(
+/** The outcome of a step after its rollback. Without a `recovery`, no member had its version. */
+export function describeOutcome(
   { outcome }: ScheduleStep,
   recovery: Recovery | undefined,
 ): ScheduleStep["outcome"] {

@@ -1,43 +1,102 @@
 /**
- * Divides the members of a stage that an earlier command has left. Those that it has fixed keep their version until
- * their turn for the new one, and return to it if that fails.
+ * The stage that an unfinished command has left. Its members keep their version until their turn for the new one,
+ * and return to it if that fails.
  * @module
  */
 import type { Definition } from "../../operations/schedules/definition.ts";
 import { diffDefinitions } from "../../operations/schedules/difference.ts";
 import {
   type AssignedVersion,
-  selectAssigned,
+  type KeptVersion,
   splitStage,
   type StagedVersion,
 } from "../../operations/schedules/versions.ts";
 
-/** The members that have this very version already. */
-export function listResumed(stage: StagedVersion, definition: Definition): string[] {
-  return splitStage(stage).filter((each) => isSame(each, definition)).flatMap(({ nodes }) => nodes);
-}
-
-/** The other versions of the stage, each with the members that must not lose it. */
-export function listKeptFixes(
-  stage: StagedVersion,
-  definition: Definition,
-  fixed: readonly string[],
-): AssignedVersion[] {
-  const keepers = new Set([...fixed, ...stage.kept?.flatMap(({ nodes }) => nodes) ?? []]);
-  const others = splitStage(stage).filter((each) => !isSame(each, definition));
-  return selectAssigned(others, (node) => keepers.has(node));
-}
-
-/** A stage that also has the members of `fixes`. They keep those, unless they are members of `version`. */
-export function withKeptFixes(
-  version: AssignedVersion,
-  fixes: readonly AssignedVersion[],
+/**
+ * The stage as a new deployment takes it over. A repeated command continues the earlier one, so its failure rolls
+ * back the changes of both. For any other, the present assignment is the one to return to.
+ */
+export function takeOverStage(
+  { returned: _, ...stage }: StagedVersion,
+  { isRepeat }: { readonly isRepeat: boolean },
 ): StagedVersion {
-  const kept = selectAssigned(fixes, (node) => !version.nodes.includes(node));
-  if (kept.length === 0) return version;
-  return { ...version, nodes: [...kept.flatMap(({ nodes }) => nodes), ...version.nodes], kept };
+  if (isRepeat) return stage;
+  const kept = stage.kept?.map(({ former: _, ...version }) => version);
+  return { ...stage, kept, adopted: splitStage(stage).at(-1)!.nodes };
 }
 
-function isSame({ definition }: AssignedVersion, other: Definition): boolean {
-  return diffDefinitions(definition, other).length === 0;
+/** The members of a stage that was taken over, by the version that they had. */
+export class AdoptedStage {
+  /** The other versions, each with all members that had it. */
+  #versions: readonly AssignedVersion[];
+  #fixed: ReadonlySet<string>;
+
+  /** The members that have the new version already. */
+  readonly resumed: readonly string[];
+  /** Those of them that keep it if the deployment fails. */
+  readonly adopted: readonly string[];
+
+  /** `definition` is the new version. */
+  constructor(stage: StagedVersion | undefined, definition: Definition | undefined) {
+    const { kept = [], adopted = [] } = stage ?? {};
+    const all: KeptVersion[] = stage ? splitStage(stage) : [];
+    const { same = [], others = [] } = Object.groupBy(
+      all,
+      (version) => isSame(version.definition, definition!) ? "same" : "others",
+    );
+    const waiting = new Set(kept.flatMap(({ nodes }) => nodes));
+    this.resumed = same.flatMap(({ nodes }) => nodes);
+    this.adopted = this.resumed.filter((node) => waiting.has(node) || adopted.includes(node));
+    this.#versions = others.map(({ definition, nodes, former = [] }) => (
+      { definition, nodes: [...nodes, ...former.filter((node) => this.resumed.includes(node))] }
+    ));
+    this.#fixed = new Set(kept.flatMap(({ nodes, fixed = nodes }) => fixed));
+  }
+
+  /** The members that had another version of an unfinished deployment. */
+  get keepers(): string[] {
+    return this.#versions.flatMap(({ nodes }) => nodes);
+  }
+
+  /** Those of them that must not lose it, because the current version fails there. */
+  get fixed(): string[] {
+    return this.keepers.filter((node) => this.#fixed.has(node));
+  }
+
+  /** Notes that the current version fails on these members. */
+  noteFixed(nodes: readonly string[]): void {
+    this.#fixed = this.#fixed.union(new Set(nodes));
+  }
+
+  /** Takes their earlier versions from these members. */
+  release(released: readonly string[]): void {
+    this.#versions = this.#versions.map(({ definition, nodes }) => (
+      { definition, nodes: nodes.filter((node) => !released.includes(node)) }
+    ));
+  }
+
+  /** The stage in which these members have the new version, and the other keepers their own. */
+  makeStage(version: AssignedVersion): StagedVersion {
+    const changed = new Set(version.nodes);
+    const kept = this.#versions.filter(({ nodes }) => nodes.length > 0)
+      .map(({ definition, nodes }) => ({
+        definition,
+        nodes: nodes.filter((node) => !changed.has(node)),
+        former: nodes.filter((node) => changed.has(node)),
+        fixed: nodes.filter((node) => this.#fixed.has(node)),
+      }));
+    const adopted = this.adopted.filter((node) => changed.has(node));
+    return {
+      definition: version.definition,
+      nodes: [...kept.flatMap(({ nodes }) => nodes), ...version.nodes],
+      ...kept.length > 0 && { kept },
+      ...adopted.length > 0 && { adopted },
+    };
+  }
+}
+
+function isSame(one: Definition, other: Definition): boolean {
+  const nameSecrets = ({ secrets = [] }: Definition) =>
+    secrets.map(({ name, version }) => `${name} ${version}`).sort().join();
+  return diffDefinitions(one, other).length === 0 && nameSecrets(one) === nameSecrets(other);
 }

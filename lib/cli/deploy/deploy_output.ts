@@ -106,7 +106,9 @@ export function endText(
   const rollbacks = schedules.map((each, index) => {
     const { schedule, rollback_failures: failures = [], not_rolled_back: lasting = [] } = each;
     if (each.result !== "rolled_back") return failureText("not rolled back", lasting, options);
-    const end = plan.schedules[index]!.change === "added"
+    const end = each.unfinished_on
+      ? `rolled back on the members that this ${rollback ? "rollback" : "deploy"} has changed`
+      : plan.schedules[index]!.change === "added" && !record.stopped
       ? "removed, since it was new"
       : failures.length > 0
       ? "is at its old version again, but not all members have recovered"
@@ -153,6 +155,7 @@ export function endText(
           "it is repaired when the acceptance ends";
       })
     ),
+    ...describeUnfinished(record, options),
     ...schedules.flatMap((each) => describeNotPassing(each, options) ?? []),
     ...schedules.flatMap((each, at) => describeLeavers(each, plan.schedules[at]!, options) ?? []),
     ...result === "deployed" ? [] : list("these schedules stay deployed", select("deployed")),
@@ -170,9 +173,21 @@ export function endText(
     `${paint(summary, { style, color: options.color })}\n`;
 }
 
+/** Says which members have the version of an unfinished deployment, after the failure of the next one. */
+function describeUnfinished({ schedules }: DeployRecord, options: TextOptions): string[] {
+  return schedules.flatMap(({ schedule, unfinished_on: nodes }) =>
+    nodes === undefined
+      ? []
+      : `schedule ${schedule} is as the unfinished deployment left it, with its version on ${
+        listNames(nodes, options)
+      }; "gcheck schedule rollback ${schedule}" rolls that back too`
+  );
+}
+
 /** What the members that were left out will get. */
 function describeProspect({ result, stopped, schedules }: DeployRecord): string {
-  if (stopped) return "they get the fix only when you repeat the command";
+  const hasFix = stopped && !schedules.some((each) => each.unfinished_on);
+  if (hasFix) return "they get the fix only when you repeat the command";
   const results = new Set(schedules.map((each) => each.result));
   const isCutShort = result === "failed" || results.has("rolled_back") || results.has("skipped");
   if (!isCutShort) return "they get the changes when they are back";

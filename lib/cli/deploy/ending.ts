@@ -152,22 +152,30 @@ function applyVerdict(deployment: Deployment, { name, versions }: Stored): Defin
   return findStep(deployment, name)!.to === undefined ? {} : withStageAsPresent(versions);
 }
 
-/** Waits until the members of a withdrawn stage have rolled back. `returning` go back to a kept fix. */
+/** Waits until the members of a withdrawn stage have rolled back. `returning` go back to a kept version. */
 export async function awaitRollback(
   session: DeploymentSession,
   { name: schedule, versions: { present, stage } }: Pick<Stored, "name" | "versions">,
-  returning?: { readonly nodes: readonly string[]; readonly entry: string | undefined },
+  returning?: {
+    readonly nodes: readonly string[];
+    readonly entry: string;
+    readonly isPaused: boolean;
+  },
 ): Promise<Recovery> {
   const { context } = session;
   session.announce(`rolling back schedule ${schedule}`);
   const parts = assignPart(stage!.nodes, "stage");
   const definition = present ?? stage!.definition;
   const order = { parts, query: { schedule }, definition, isReverting: true };
+  // A paused schedule does not run, and only an abort makes a member report that.
+  const old = (version: typeof present) => returning?.isPaused ? undefined : version;
   const members = await awaitEach(session, order, (member) => {
     const progress = findProgress(member, schedule)!;
-    const hasReturned = returning?.nodes.includes(member.node) &&
-      progress.entry === returning.entry;
-    return describeRollbackWait(hasReturned ? { ...progress, isStaged: false } : progress, present);
+    if (!returning?.nodes.includes(member.node)) {
+      return describeRollbackWait(progress, old(present));
+    }
+    const isStaged = progress.entry !== returning.entry;
+    return describeRollbackWait({ ...progress, isStaged }, old(definition));
   });
   for (const verb of ["restored", "removed"] as const) {
     const all = members.flatMap((each) => findProgress(each, schedule)?.rollback?.[verb] ?? []);

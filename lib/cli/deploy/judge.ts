@@ -16,7 +16,6 @@ import {
   type DeploymentReport,
   type DeploymentView,
   findProgress,
-  type MemberAnswer,
 } from "../../operations/deployments/report.ts";
 import type { Definition } from "../../operations/schedules/definition.ts";
 import { Interrupted } from "../commands/interrupted.ts";
@@ -123,6 +122,10 @@ export class DeploymentJudge {
   readonly entries: Map<string, string> = new Map();
   /** As in `Situation`. */
   readonly thresholds: Map<string, number> = new Map();
+  /** As in the record, from which a daemon of 0.12.0 drops it. */
+  mayReturn: boolean;
+  /** Ends failures that the deployment has not caused, if it can. Resolves with whether it has tried. */
+  mitigate?: (failures: readonly DeployFailure[]) => Promise<boolean>;
 
   /** `listSteps` returns the steps that have work left. */
   constructor(session: DeploymentSession, listSteps: () => readonly LaterStep[] = () => []) {
@@ -131,6 +134,7 @@ export class DeploymentJudge {
     this.#listSteps = listSteps;
     this.#session = session;
     this.#round = Math.floor(session.context.clock.wallMs());
+    this.mayReturn = !!session.deployment.mayReturn;
   }
 
   /** Whether a failure or a warning may have been put off, and must be judged before the commit. */
@@ -221,6 +225,25 @@ export class DeploymentJudge {
     return passed!.unjudged;
   }
 
+  /**
+   * Inspects the members of the adopted stages before anything changes. `step` is the last one with such a stage. If
+   * anything fails, they are no state to return to.
+   */
+  async inspectAdopted(step: number): Promise<void> {
+    const hasFailed = await this.#compare({ step, nodes: [], ends: "stage" }, {}).then(
+      (passed) => passed!.members.some(({ report }) => report?.regressions.length),
+      (error) => error instanceof DeploymentFailed || Promise.reject(error),
+    );
+    this.#last = undefined;
+    if (hasFailed) await this.forbidReturn();
+  }
+
+  /** Makes a failure roll back the adopted stages too. */
+  async forbidReturn(): Promise<void> {
+    if (this.mayReturn) await this.#session.write({ mayReturn: false });
+    this.mayReturn = false;
+  }
+
   /** Waits until the members of a stage have run an entry, and watches the `earlier` stages meanwhile. */
   async awaitRepairs(
     stage: JudgedStage,
@@ -240,8 +263,7 @@ export class DeploymentJudge {
 
   /** Names the failures that other members see while these ones are `changing`, until it is disposed. */
   startLookout(changing: readonly string[]): Disposable {
-    const note = (answers: readonly MemberAnswer[]) => this.openFailures.noteSightings(answers);
-    return startLookout(this.#session, changing, note);
+    return startLookout(this.#session, changing, this.openFailures);
   }
 
   /** Compares the changed members and the observers with their baselines. On a terminal, it asks about warnings. */
@@ -435,9 +457,14 @@ export class DeploymentJudge {
     if (decision.type === "over") return undefined;
     if (decision.type === "unverified") throw new DeploymentUnverified({ ...decision, from: step });
     if (decision.type !== "abort") return decision;
-    if (!decision.mayRecover || !isPatient?.()) throw new DeploymentFailed(decision);
-    await pause(RETRY_MS, timers, interrupted);
-    return undefined;
+    if (decision.mayRecover && isPatient?.()) {
+      await pause(RETRY_MS, timers, interrupted);
+      return undefined;
+    }
+    // Only an inspection can be repeated.
+    const mayRepeat = isPatient !== undefined && ends !== "rollback";
+    if (mayRepeat && await this.mitigate?.(decision.failures)) return undefined;
+    throw new DeploymentFailed(decision);
   }
 }
 

@@ -13,6 +13,7 @@ import {
 } from "../../operations/deployments/record.ts";
 import { digestVersion } from "../../operations/schedules/version_digest.ts";
 import type { DeploymentView } from "../../operations/deployments/report.ts";
+import type { NamedVersion } from "../../model/secret_versions.ts";
 import { newBatchId } from "../../model/id.ts";
 import { runsAtOnce } from "../../operations/schedules/timing.ts";
 import { isUp } from "../../model/views/read_model.ts";
@@ -83,6 +84,8 @@ export function makeDeployment(
     judgesAll,
     hasPlainCause: true,
     continues: continued.flatMap(({ id, continues }) => [...continues, id]),
+    ...continued.length > 0 &&
+      { mayReturn: continued.every((it) => hasSettledSecrets(it, plans, compared)) },
     turn: 0,
     state: "running",
     rolledBack: [],
@@ -90,6 +93,29 @@ export function makeDeployment(
   const open = inheritFailures(all, deployment);
   const damaged = new Set(open.flatMap(({ nodes }) => nodes));
   return { ...deployment, open, observers: chooseObservers(compared, { changing, damaged }) };
+}
+
+/**
+ * Whether an unfinished deployment has given its new secrets to all members that use them, and they stay staged.
+ * Otherwise it has left no state to return to.
+ */
+function hasSettledSecrets(
+  { secrets, steps }: Deployment,
+  plans: readonly Plan[],
+  compared: FileComparison,
+): boolean {
+  const { toStage = [] } = compared.secrets ?? {};
+  const isKept = (secret: NamedVersion) =>
+    toStage.some(({ name, version }) => name === secret.name && version === secret.version);
+  const hasReachedAll = ({ schedule }: DeploymentStep) => {
+    const { versions, change } = plans.find(({ name }) => name === schedule) ?? {};
+    return !!change?.runsOn?.every((node) => versions!.stage?.nodes.includes(node));
+  };
+  const users = steps.filter((step) => step.secrets.length > 0);
+  const hasBegun = users.some(({ schedule }) =>
+    plans.some(({ name, versions }) => name === schedule && versions.stage)
+  );
+  return !hasBegun || (secrets.every(isKept) && users.every(hasReachedAll));
 }
 
 /** What a plan does to the version of its schedule. */

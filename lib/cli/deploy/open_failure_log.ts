@@ -64,6 +64,12 @@ export class OpenFailureLog {
     }));
   }
 
+  /** The members that have seen a failure which has not ended. */
+  get failing(): Set<string> {
+    const lasting = this.#outages.values().filter(({ sinceMs }) => sinceMs !== undefined);
+    return new Set(lasting.flatMap(({ nodes }) => nodes));
+  }
+
   /** To be called after each inspection, once the record has its open failures. */
   note({ members, round, schedule }: InspectionReports): void {
     const { open = [] } = this.#session.deployment;
@@ -98,11 +104,15 @@ export class OpenFailureLog {
     }
   }
 
-  /** Prints the failures and recoveries that observers see between two inspections. */
-  noteSightings(members: readonly MemberAnswer[]): void {
-    const seen = members.filter(({ absenceReason }) => absenceReason !== "upkeep")
-      .flatMap(({ node, report }) => (report?.sightings ?? []).map((it) => ({ ...it, node })));
-    const found = seen.flatMap(({ node, failures }) => failures.map((it) => ({ ...it, node })));
+  /** Prints the failures and recoveries that observers see between two inspections, and the recoveries on `others`. */
+  noteSightings(observers: readonly MemberAnswer[], others: readonly MemberAnswer[]): void {
+    const read = (members: readonly MemberAnswer[]) =>
+      members.filter(({ absenceReason }) => absenceReason !== "upkeep")
+        .flatMap(({ node, report }) => (report?.sightings ?? []).map((it) => ({ ...it, node })));
+    const seen = read([...observers, ...others]);
+    const found = read(observers).flatMap(({ node, failures }) =>
+      failures.map((it) => ({ ...it, node }))
+    );
     const failing = Map.groupBy(found, nameCheck);
     for (const [name, same] of failing) {
       const { schedule, check, reason } = same[0]!;

@@ -7,9 +7,7 @@ import type { MemberReceipt } from "../../daemon/api/message_parts.ts";
 import { findProgress } from "../../operations/deployments/report.ts";
 import { resolveAmount } from "../../model/amount.ts";
 import {
-  type AssignedVersion,
   type DefinitionVersions,
-  selectAssigned,
   type StagedVersion,
   withoutStage,
 } from "../../operations/schedules/versions.ts";
@@ -33,7 +31,12 @@ import { listRefusals, withStage } from "../commands/schedules/schedule_rollout.
 import { type MemberStage, runStages } from "../commands/schedules/stage_loop.ts";
 import { findOldFailures } from "./canary.ts";
 import { printOriginals, printProgress } from "./deploy_output.ts";
-import { DeploymentFailed, type DeploymentJudge, type JudgedStage } from "./judge.ts";
+import {
+  DeploymentFailed,
+  type DeploymentJudge,
+  DeploymentUnverified,
+  type JudgedStage,
+} from "./judge.ts";
 import { FailingMembers } from "./failing_members.ts";
 import { listNames } from "./plan_output.ts";
 import { hasNewDefinition, withPlaceholders, withStagedMark } from "./planned_versions.ts";
@@ -48,13 +51,17 @@ import { UNTARGETED } from "../../operations/deployments/judge/member_states.ts"
 import type { UnjudgedMember } from "../../operations/deployments/judge/situation.ts";
 import { listJudged } from "./stage_watch.ts";
 import { chooseWatchMs } from "./watch_times.ts";
-import { listHitMembers } from "../../operations/deployments/failed_tries.ts";
+import { listHitMembers, repeats } from "../../operations/deployments/failed_tries.ts";
 import {
   type Deployment,
   hasChanges,
   isWithdrawnFrom,
 } from "../../operations/deployments/record.ts";
-import { listKeptFixes, listResumed, withKeptFixes } from "./adopted_stage.ts";
+import { AdoptedStage, takeOverStage } from "./adopted_stage.ts";
+import { describeLeftOutVictim } from "./lost_canaries.ts";
+import { awaitRollback } from "./ending.ts";
+import type { Recovery } from "../../operations/deployments/recovery.ts";
+import { withReturned } from "../../operations/schedules/kept_versions.ts";
 import { fitsStage } from "./untested_steps.ts";
 import { StepWatch } from "./step_watch.ts";
 import type { ContextWith } from "../commands/context.ts";
@@ -68,6 +75,8 @@ export interface RunningDeployment {
   readonly rollCall: { take(running: RunningDeployment): Promise<Attendance> };
   /** The earlier deployments, the newest first. */
   readonly history: readonly Deployment[];
+  /** As `listVictims` returns them. Empty with `-force`. */
+  readonly victims: readonly string[];
 }
 
 /** The step of one schedule. Its methods reject as those of `DeploymentJudge` do. */
@@ -98,8 +107,7 @@ export class ScheduleStep {
   #needsCanary = true;
   /** The members of the first stage, if they have this very version from an interrupted command. */
   #resumed: readonly string[] = [];
-  /** As `listKeptFixes` returns them. */
-  #fixes: readonly AssignedVersion[] = [];
+  #adopted = new AdoptedStage(undefined, undefined);
 
   readonly plan: Plan;
   /** What an unchanged schedule had to repair before the deployment. */
@@ -171,26 +179,52 @@ export class ScheduleStep {
   }
 
   /** The members that have an earlier fix, to which they return if this version is withdrawn. */
-  get keepers(): string[] {
-    return this.#fixes.flatMap(({ nodes }) => nodes);
+  get fixed(): string[] {
+    return this.#adopted.fixed;
+  }
+
+  /** The members that had a version of an unfinished deployment, which is theirs again if this one fails. */
+  get inherited(): string[] {
+    return sortNames([...this.#adopted.keepers, ...this.#adopted.adopted]);
+  }
+
+  /** The members that keep such a version until their turn, and could do without it. */
+  get waiting(): string[] {
+    const { keepers, fixed } = this.#adopted;
+    return keepers.filter((node) => !this.#staged.has(node) && !fixed.includes(node));
+  }
+
+  /** The members that have its version from this deployment, or from one that this one repeats. */
+  get changed(): string[] {
+    const nodes = [...this.#staged].filter((node) => !this.#adopted.adopted.includes(node));
+    return this.state === "staged" ? nodes : [];
+  }
+
+  /** The members that have its version, once its turn has begun. */
+  get tried(): string[] {
+    return this.#failing && this.state === "staged" ? [...this.#staged] : [];
   }
 
   /** Takes over the stage that an interrupted command has left, so that an abort withdraws it too. */
   async adopt(running: RunningDeployment): Promise<void> {
-    const { name, versions: { stage } } = this.plan;
-    if (stage === undefined || !this.isNew) return;
-    const earlier = running.history.find(({ id }) => id === stage.deployment);
-    const isStaged = (node: string) => !earlier || !isWithdrawnFrom(earlier, name, node);
-    const kept = stage.kept && selectAssigned(stage.kept, isStaged);
-    await this.#writeStage(running, { ...stage, nodes: stage.nodes.filter(isStaged), kept });
-    this.#resumed = listResumed(stage, this.#definition);
+    const { name, context, versions: { stage: left } } = this.plan;
+    if (left === undefined || !this.isNew) return;
+    const earlier = running.history.find(({ id }) => id === left.deployment);
+    const withdrawn = left.nodes.filter((node) => earlier && isWithdrawnFrom(earlier, name, node));
+    const isRepeat = earlier === undefined || repeats(running.session.deployment, earlier);
+    const stage = takeOverStage(withReturned(left, withdrawn), { isRepeat });
+    await this.#writeStage(running, stage);
+    this.#adopted = new AdoptedStage(stage, this.#definition);
+    this.#resumed = this.#adopted.resumed;
+    this.#staged = new Set(this.#resumed);
     const { changed, inherited } = running.judge;
     // This version may be why one of its members is down. A corrected version must not wait for that member.
-    const suspects = new Set(this.#resumed).intersection(new Set(this.preview.targeted));
+    const { forces }: ContextWith<"forces">["settings"] = context.settings;
+    const suspects = forces ? [] : this.#resumed.filter((it) => this.preview.targeted.includes(it));
     for (const node of stage.nodes) {
-      if (this.#present.has(node) || suspects.has(node)) changed.set(node, this.#index);
+      if (this.#present.has(node) || suspects.includes(node)) changed.set(node, this.#index);
     }
-    if (stage.deployment !== undefined) return;
+    if (left.deployment !== undefined) return;
     const everywhere = [...findOldFailures(this.preview)];
     const failures = new Map(everywhere.filter(([node]) => stage.nodes.includes(node)));
     inherited.set(name, failures);
@@ -198,25 +232,26 @@ export class ScheduleStep {
     if (checks.size > 0) await running.session.noteOldFailures(this.#index, [...checks]);
   }
 
-  /** Finds the members of an adopted stage that keep its fix. To be called once they have their baselines. */
-  keepFixes({ judge }: RunningDeployment): void {
-    const { context, name, versions: { stage } } = this.plan;
-    if (stage === undefined || !this.isNew) return;
-    const definition = this.#definition;
-    const fixes = listKeptFixes(stage, definition, judge.listFixed(this.#index, stage.nodes));
-    const nodes = fixes.flatMap((each) => each.nodes);
-    const largest = { definition, nodes: this.preview.targeted, kept: fixes };
-    if (nodes.length === 0) return;
-    if (fitsStage(this.plan, largest)) {
-      this.#fixes = fixes;
-      return;
-    }
-    this.#resumed = [...this.#resumed, ...nodes];
-    const names = listNames(nodes, context);
-    warn(
-      context,
-      `schedule ${name} is too large for three versions: ${names} get this one together`,
-    );
+  /** Finds the members that an adopted stage has fixed, and makes room for the new version. Needs the baselines. */
+  async keepVersions(running: RunningDeployment): Promise<void> {
+    const { context, name } = this.plan;
+    const adopted = this.#adopted;
+    if (adopted.keepers.length === 0) return;
+    adopted.noteFixed(running.judge.listFixed(this.#index, adopted.keepers));
+    const largest = { definition: this.#definition, nodes: this.preview.targeted };
+    if (fitsStage(this.plan, adopted.makeStage(largest))) return;
+    const { waiting, fixed } = this;
+    const tell = (nodes: readonly string[], fate: string) => {
+      const names = listNames(nodes, context);
+      warn(context, `schedule ${name} is too large for three versions: ${names} ${fate}`);
+    };
+    await running.judge.forbidReturn();
+    if (waiting.length > 0) tell(waiting, "return to the old one until their turn");
+    adopted.release(adopted.keepers.filter((node) => !fixed.includes(node)));
+    if (fitsStage(this.plan, adopted.makeStage(largest))) return;
+    adopted.release(fixed);
+    this.#resumed = [...new Set([...this.#resumed, ...fixed])];
+    if (fixed.length > 0) tell(fixed, "get this one together");
   }
 
   /** Takes a newer plan, before its first turn. */
@@ -275,16 +310,21 @@ export class ScheduleStep {
     if (isJudged === false) this.#needsCanary = true;
   }
 
-  /** Takes its version from the members that have it. Resolves with those members as a stage, if there are any. */
+  /** Returns members with its version to the one that they had. Resolves with undefined if there are none. */
   async withdraw(
     running: RunningDeployment,
-    { except }: { readonly except: readonly string[] },
-  ): Promise<StagedVersion | undefined> {
-    const nodes = [...this.#staged.difference(new Set(except))];
-    if (this.state !== "staged" || nodes.length === 0) return undefined;
+    nodes: readonly string[],
+  ): Promise<Recovery | undefined> {
+    if (nodes.length === 0) return undefined;
     for (const node of nodes) this.#staged.delete(node);
-    await this.#start(running, [], false);
-    return { definition: this.#definition, nodes };
+    return await this.#rollBack(running, nodes);
+  }
+
+  /** Returns the `waiting` members to the current version. */
+  async dropKept(running: RunningDeployment): Promise<Recovery> {
+    const { waiting, fixed } = this;
+    this.#adopted.release(this.#adopted.keepers.filter((node) => !fixed.includes(node)));
+    return await this.#rollBack(running, waiting);
   }
 
   /** Leaves out those of its members that have the change, and cannot be judged. */
@@ -298,7 +338,7 @@ export class ScheduleStep {
   /** Stages the version for no further member, so that the record's commit gives it to all. */
   async stageForCommit(running: RunningDeployment): Promise<void> {
     const version = { definition: this.plan.next.present!, nodes: this.#resumed };
-    await this.#writeStage(running, withKeptFixes(version, this.#fixes));
+    await this.#writeStage(running, this.#adopted.makeStage(version));
     // A pause stops only a step that members must run.
     running.judge.entries.delete(this.plan.name);
   }
@@ -343,7 +383,7 @@ export class ScheduleStep {
   }
 
   async #begin(running: RunningDeployment): Promise<void> {
-    const { plan, preview, keepers, members: { due } } = this;
+    const { plan, preview, fixed: keepers, members: { due } } = this;
     const { name, versions: { stage }, next: { present } } = plan;
     const { failWhen, brakes } = present!;
     const index = this.#index;
@@ -382,6 +422,7 @@ export class ScheduleStep {
       this.#leaveOut(node, reason, { mayReturn });
     }
     const able = added.filter((node) => !obstacles.has(node));
+    if (isFirst && this.isNew) this.#requireVictims(running);
     if (able.length === 0) return "untried";
     await judge.awaitChanged(this.#index);
     this.members.noteServed(able);
@@ -412,8 +453,11 @@ export class ScheduleStep {
     const { untried, members } = await judge.awaitRepairs(stage, awaited, this.#reached);
     for (const member of members.filter(({ node }) => untried.includes(node))) {
       const usual = member.absenceReason ? describeAbsence(member) : UNTARGETED;
-      const { phase, failures: [{ reason = usual } = {}] } = findProgress(member, name)!;
-      this.#leaveOut(member.node, reason, { mayReturn: phase === "absent" });
+      const { phase, drain, failures: [{ reason = usual } = {}] } = findProgress(member, name)!;
+      const fate = phase === "absent" && drain === "active"
+        ? "; it rolls back, and stays drained unless its health checks pass then"
+        : "";
+      this.#leaveOut(member.node, reason + fate, { mayReturn: phase === "absent" });
       for (const all of [this.#reached, this.#staged]) all.delete(member.node);
     }
     // Otherwise these members would apply the version as soon as they can, and nobody would judge them.
@@ -436,10 +480,31 @@ export class ScheduleStep {
     return "passed";
   }
 
+  /** No other member becomes the canary in place of one that an earlier try has harmed, unless that is silenced. */
+  #requireVictims({ victims }: RunningDeployment): void {
+    const { leftOut } = this.members;
+    const failures = victims
+      .filter((node) => leftOut.includes(node) && !this.members.isSilenced(node))
+      .map((node) => ({ node, reason: describeLeftOutVictim(node) }));
+    if (failures.length > 0) throw new DeploymentUnverified({ failures, from: this.#index });
+  }
+
   #defer({ session, judge, steps }: RunningDeployment): void {
     const { name } = steps[judge.findAwaitedStep(this.#index)]!.plan;
     this.#isDeferred = true;
     session.announce(`  a later step may fix it: going on to ${name}`);
+  }
+
+  /** Writes the stage as it is now, and waits until the members that have lost their version have rolled back. */
+  async #rollBack(running: RunningDeployment, nodes: readonly string[]): Promise<Recovery> {
+    const { name, versions } = this.plan;
+    const definition = this.#definition;
+    const stage = this.#adopted.makeStage({ definition, nodes: [...this.#staged] });
+    await this.#writeStage(running, { ...stage, returned: nodes }, { mayFail: false });
+    const { isPaused } = (await running.session.read()).entries[this.#index]!;
+    const returning = { nodes: stage.nodes, entry: this.#current.entry!.hash, isPaused };
+    const withdrawn = { name, versions: { ...versions, stage: { definition, nodes } } };
+    return await awaitRollback(running.session, withdrawn, returning);
   }
 
   /** Makes members run the version. Resolves with their earlier runs, if those have the same entry. */
@@ -455,7 +520,7 @@ export class ScheduleStep {
         this.#staged.add(node);
       }
       const version = { definition: this.#definition, nodes: [...this.#staged] };
-      await this.#writeStage(running, withKeptFixes(version, this.#fixes));
+      await this.#writeStage(running, this.#adopted.makeStage(version));
       return undefined;
     }
     running.judge.entries.set(schedule, this.#current.entry!.hash);
@@ -515,14 +580,18 @@ export class ScheduleStep {
     warn(this.plan.context, `${node} is left out of the stages of ${this.plan.name}: ${why}`);
   }
 
-  async #writeStage({ session, judge }: RunningDeployment, stage: StagedVersion): Promise<void> {
+  async #writeStage(
+    { session, judge }: RunningDeployment,
+    stage: StagedVersion,
+    { mayFail = true } = {},
+  ): Promise<void> {
     if (!this.hasWritten) await this.preview.recordOrigin?.();
     const { id: deployment, isRollback } = session.deployment;
     const isFix = this.replacesFailure || isRollback;
     const receipts = await this.#write(withStage(this.plan, { ...stage, deployment, isFix }));
     this.state = "staged";
     judge.entries.set(this.plan.name, this.#current.entry!.hash);
-    this.#failIfRefused(receipts);
+    if (mayFail) this.#failIfRefused(receipts);
   }
 
   async #write(versions: DefinitionVersions): Promise<readonly MemberReceipt[]> {

@@ -86,6 +86,11 @@ export class StepMembers {
     return this.#untargeted.has(node);
   }
 
+  /** Whether a silence blocked the repairs of a member at the last roll call. */
+  isSilenced(node: string): boolean {
+    return this.#absent.get(node) === "silenced";
+  }
+
   /** Whether a member is left out whatever it does later. */
   isDismissed(node: string): boolean {
     return this.#dismissed.has(node);

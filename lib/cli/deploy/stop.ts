@@ -5,13 +5,18 @@
  */
 import { isReversibleHarm } from "../../operations/deployments/judge/fixed_members.ts";
 import type { FixedMembers } from "../../operations/deployments/judge/situation.ts";
-import { listRolledBack } from "../../operations/deployments/record.ts";
+import {
+  CAUSE_MAX_BYTES,
+  type Deployment,
+  listRolledBack,
+} from "../../operations/deployments/record.ts";
 import { sortNames } from "../../model/views/name_list.ts";
 import type { Recovery } from "../../operations/deployments/recovery.ts";
 import { warn } from "../safety_checks.ts";
 import type { AbortOrder } from "./abort.ts";
-import { printFailures } from "./deploy_output.ts";
-import { awaitRollback } from "./ending.ts";
+import { printFailures, printProgress } from "./deploy_output.ts";
+import { truncateUtf8 } from "../../base/utf8.ts";
+import { listFailing, quoteCulprit } from "../../operations/deployments/cause.ts";
 import { listNames } from "./plan_output.ts";
 import type { RunningDeployment } from "./schedule_step.ts";
 import { findUnrecovered, withUnrecovered } from "./verified_rollback.ts";
@@ -22,24 +27,22 @@ import { findUnrecovered, withUnrecovered } from "./verified_rollback.ts";
  */
 export async function stopTransaction(
   running: RunningDeployment & { readonly turn: number },
-  { cause, from }: AbortOrder,
+  order: AbortOrder,
   found: FixedMembers | undefined,
 ): Promise<boolean> {
   const { session, session: { context }, steps, turn } = running;
-  const fixed = found ?? findEarlierFix(running, from);
+  const fixed = found ?? findEarlierFix(running, order.from);
   if (fixed === undefined) return false;
   const fix = steps[fixed.step]!;
   const recoveries = new Map<string, Recovery>();
   const withdrawn: string[] = [];
   for (const step of steps.slice(Math.min(turn, fixed.step)).toReversed()) {
     const except = steps.indexOf(step) <= fixed.step ? fixed.nodes : [];
-    const stage = await step.withdraw(running, { except });
-    if (stage === undefined) continue;
-    const { name, versions } = step.plan;
-    withdrawn.push(...stage.nodes);
-    const returning = { nodes: step.keepers, entry: running.judge.entries.get(name) };
-    const stored = { name, versions: { ...versions, stage } };
-    recoveries.set(name, await awaitRollback(session, stored, returning));
+    const nodes = step.tried.filter((node) => !except.includes(node));
+    const recovery = await step.withdraw(running, nodes);
+    if (recovery === undefined) continue;
+    withdrawn.push(...nodes);
+    recoveries.set(step.plan.name, recovery);
   }
   const reach = { step: fixed.step, changed: withdrawn };
   const unrecovered = await findUnrecovered(running, recoveries, reach);
@@ -47,7 +50,7 @@ export async function stopTransaction(
   // An abort restores the state at the start, so it cannot end a failure of that state.
   const harms = elsewhere.filter((failure) => !running.judge.hasFailedAtStart(failure));
   if (harms.some((failure) => isReversibleHarm(failure, session.deployment))) return false;
-  await session.write({ cause, endedAtMs: Math.floor(context.clock.wallMs()) });
+  await recordStop(running, order);
   const ends = withUnrecovered(recoveries, unrecovered);
   for (const step of steps.filter((each) => each === fix || ends.has(each.plan.name))) {
     const { failures = [], lasting = [] } = ends.get(step.plan.name) ?? {};
@@ -59,8 +62,8 @@ export async function stopTransaction(
       not_rolled_back: lasting,
     };
   }
-  const keepers = sortNames(new Set([...fixed.nodes, ...fix.keepers]));
-  const version = fix.keepers.length > 0 ? "a fixed version" : "this version";
+  const keepers = sortNames(new Set([...fixed.nodes, ...fix.fixed]));
+  const version = fix.fixed.length > 0 ? "a fixed version" : "this version";
   warn(
     context,
     `${version} of ${fix.plan.name} stays on ${listNames(keepers, context)}, where the ` +
@@ -70,12 +73,29 @@ export async function stopTransaction(
   return true;
 }
 
+/** Writes into the record that the deployment has failed, and stays unfinished. */
+export async function recordStop(
+  { session, session: { context } }: RunningDeployment,
+  { cause, failures = [] }: AbortOrder,
+  { turn = Infinity, hasReturned }: Partial<Pick<Deployment, "turn" | "hasReturned">> = {},
+): Promise<void> {
+  const { log, errorLine } = quoteCulprit(failures);
+  for (const line of log ?? []) printProgress(context, `  | ${line}`);
+  await session.write({
+    cause: truncateUtf8(cause, CAUSE_MAX_BYTES).text,
+    endedAtMs: Math.floor(context.clock.wallMs()),
+    failing: listFailing(failures),
+    turn: Math.min(turn, session.deployment.turn),
+    ...{ log, errorLine, hasReturned },
+  });
+}
+
 /** The last step whose abort would take the fix of an earlier deployment from its members. */
 function findEarlierFix(
   { session, steps }: RunningDeployment,
   from: number,
 ): FixedMembers | undefined {
   const undone = listRolledBack(session.deployment, from);
-  const step = steps.findLastIndex((it) => it.keepers.length > 0 && undone.includes(it.plan.name));
+  const step = steps.findLastIndex((it) => it.fixed.length > 0 && undone.includes(it.plan.name));
   return step < 0 ? undefined : { step, nodes: [] };
 }

@@ -52,6 +52,7 @@ import { withSecretsAsStage } from "./adoption.ts";
 import { type AbortOrder, abortTransaction } from "./abort.ts";
 import { toFailureRecords } from "./verified_rollback.ts";
 import { describeLaterStep } from "./later_step.ts";
+import { dropFailingVersions, returnToUnfinished } from "./unfinished_versions.ts";
 import { stopTransaction } from "./stop.ts";
 import type { DeployFailure, LaterStep } from "../../operations/deployments/judge/situation.ts";
 import {
@@ -63,6 +64,8 @@ import {
 } from "../../operations/deployments/record.ts";
 import { resetFailures } from "./halts.ts";
 import { withLastingDamage } from "./lasting_damage.ts";
+import { describeLostVictims, listLostVictims } from "./lost_canaries.ts";
+import { listVictims } from "../../operations/deployments/failed_tries.ts";
 import { RollCall } from "./roll_call.ts";
 import { canAwaitCommit, findFirstSuccessor } from "./untested_steps.ts";
 
@@ -129,19 +132,29 @@ export class DeployTransaction {
       await readOpenDeployments(context, { all: true }),
     ];
     const deployment = makeDeployment(context, this.#compared, { plans, changing, known });
+    this.#history = known.map((view) => view.deployment);
+    const victims = context.settings.forces ? [] : listVictims(this.#history, deployment);
+    const lost = listLostVictims(
+      victims,
+      this.#compared.facts.members,
+      steps.map(({ preview }) => preview),
+    );
+    if (lost.length > 0) {
+      context.printError(`gcheck: ${printable(describeLostVictims(lost, context))}\n`);
+      return "incomplete";
+    }
     await using session = new DeploymentSession(context, signer, deployment);
     this.#session = session;
     const judge = new DeploymentJudge(session, () => this.#listOpenSteps());
     this.#judge = judge;
     const rollCall = new RollCall(context, this.#compared);
-    this.#history = known.map((view) => view.deployment);
-    const running = { session, steps, judge, rollCall, history: this.#history };
+    const running = { session, steps, judge, rollCall, history: this.#history, victims };
     await this.#begin(session);
     try {
       await storeVersions(session, plans, known[0]?.deployment);
       await this.#takeOver(running);
       await running.judge.prepare([...changing]);
-      for (const step of steps) step.keepFixes(running);
+      await this.#keepVersions(running);
       await secrets?.set();
       if (!await this.#runSteps(running)) {
         await this.#abort(running, { from: this.#turn, cause: "no member could test a schedule" });
@@ -219,6 +232,16 @@ export class DeployTransaction {
       const verified = await verifyRecord(context, deployment);
       await writeDeployment(context, { ...verified, state: "continued" }, signer);
     }
+  }
+
+  /** Lets the members of the adopted stages keep their versions, unless those fail. */
+  async #keepVersions(running: RunningDeployment): Promise<void> {
+    const { steps, judge } = running;
+    for (const step of steps) await step.keepVersions(running);
+    judge.mitigate = (failures) => dropFailingVersions({ ...running, turn: this.#turn }, failures);
+    // A fix stays whatever an inspection finds, and its correction must not wait.
+    if (steps.every(({ inherited, fixed }) => inherited.length === fixed.length)) return;
+    await judge.inspectAdopted(steps.findLastIndex(({ state }) => state === "staged"));
   }
 
   /** Resolves with false if it has stopped at a new version that no member could test. */
@@ -452,6 +475,7 @@ export class DeployTransaction {
   }
 
   async #abort(running: RunningDeployment, order: AbortOrder): Promise<void> {
+    if (await returnToUnfinished({ ...running, turn: this.#turn }, order)) return;
     const { secrets } = this.#compared;
     const store = (steps: readonly ScheduleStep[]) => this.#store(steps);
     await abortTransaction({ ...running, secrets, store, turn: this.#turn }, order);

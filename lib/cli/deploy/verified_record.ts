@@ -43,7 +43,8 @@ export async function verifyRecord(
 function differsOnlyByNotes(shown: Deployment, signed: Deployment): boolean {
   const { state, cause, endedAtMs, failing, partialAbort, rolledBack, rollbackEnd } = shown;
   const mayBeAborted = signed.state === "running" && (state === "running" || state === "aborted");
-  const abort = mayBeAborted && { state, cause, endedAtMs, failing, partialAbort, rolledBack };
+  const stop = { partialAbort, hasReturned: shown.hasReturned };
+  const abort = mayBeAborted && { state, cause, endedAtMs, failing, rolledBack, ...stop };
   const expected = { ...signed, ...abort, rollbackEnd };
   return equals(encodeMessage(DEPLOYMENT, expected), encodeMessage(DEPLOYMENT, shown));
 }

@@ -155,7 +155,7 @@ function hiddenEntry(reply: ReplyOf<"entry">): ReplyOf<"entry"> {
       stage: stage && {
         ...stage,
         definition: map(stage.definition),
-        kept: stage.kept?.map(({ definition, nodes }) => ({ definition: map(definition), nodes })),
+        kept: stage.kept?.map((each) => ({ ...each, definition: map(each.definition) })),
       },
     });
   const value = encoded(({ checks, restoration, ...rest }) => ({

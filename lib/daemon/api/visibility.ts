@@ -130,7 +130,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   },
   // The codes contain only parts of the reason, and are dropped if one of those parts is redacted.
   Outcome: {
-    open: "status planned accepted due tolerated noAction codes marksQuotes",
+    open: "status planned accepted due pending tolerated noAction codes marksQuotes",
     admin: { reason: "file_content", privateSpan: "all" },
   },
   // The excerpts are encoded in the output. Other roles get a notice instead.

@@ -3,7 +3,7 @@
  * each member without a report, and each problem of the batch as a whole.
  * @module
  */
-import { type CheckResult, endText, isAccepted, isDue } from "../check.ts";
+import { type CheckResult, endText, isAccepted, isDue, nameDue } from "../check.ts";
 import { keptText } from "./text/command_output.ts";
 import type { BatchReport } from "./batch_report.ts";
 import { type ClusterPart, describeGap, qualifyName } from "./clusters/cluster_part.ts";
@@ -123,7 +123,7 @@ function nodeFindings(progress: NodeResults, strict: boolean): ReportCase[] {
     status: isAccepted(result.outcome)
       ? "accepted"
       : isDue(result.outcome)
-      ? "due"
+      ? nameDue(result.outcome)
       : result.outcome.status,
     message: reasonText(result),
     result,

@@ -294,6 +294,8 @@ export interface ScheduleRan {
   readonly uncounted?: ReadonlySet<string>;
   /** For a job: the checks whose repairs are running or queued, and the checks that depend on them. */
   readonly due?: ReadonlySet<string>;
+  /** As `due`, in the stage of a deployment. */
+  readonly deploying?: ReadonlySet<string>;
   /** The checks whose results were already published in an earlier event. */
   readonly repeated?: ReadonlySet<string>;
   /** For each check that waited for the repair of a dependency: the Unix time at which the wait ended. */
@@ -323,6 +325,8 @@ export interface RepairEvent {
   readonly schedule: string;
   readonly check: string;
   readonly result: CheckResult;
+  /** At its start: whether the member is in the stage of a deployment. */
+  readonly isDeployed?: boolean | undefined;
   /** At its end: the short id of the deployment that has asked for the repair. */
   readonly deployment?: string | undefined;
 }

@@ -33,9 +33,12 @@ export interface BatchCounts {
   /** Of the skipped checks of a status, the accepted findings; absent if there is none. */
   readonly accepted?: number;
   /**
-   * Of the skipped checks of a status, the checks that a job is going to repair; absent if there are none.
+   * Of the skipped checks of a status, the checks that a job or a deployment is going to repair; absent if there
+   * are none.
    */
   readonly due?: number;
+  /** Of the due checks, those of a deployment; absent if there are none. */
+  readonly pending?: number;
   /** Of the accepted findings, the failures that stay below `-fail-when`; absent if there is none. */
   readonly tolerated?: number;
   /** Skipped checks that do not count as a success, because the check file did not ask to skip them. */

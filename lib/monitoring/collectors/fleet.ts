@@ -71,6 +71,7 @@ import { NO_SUMMARY, withDrain } from "./standing.ts";
 import { DETAILS_MAX_BYTES, detailsBytes, summaryOf } from "./summary.ts";
 import { isUp } from "../../model/views/read_model.ts";
 import { isFinding } from "../../model/views/outcomes.ts";
+import { PendingRepairs } from "./pending_repairs.ts";
 import { dropWithdrawn } from "./withdrawn.ts";
 
 /** Changes of the membership are gathered for this long before the collectors are chosen again. */
@@ -123,6 +124,7 @@ export class Fleet implements FleetView {
   readonly #name: string;
   readonly #timers: TimerSet;
   readonly #log: EventLog;
+  readonly #pending = new PendingRepairs();
   readonly #own: OwnChecks;
   readonly #publisher: Publisher;
   readonly #collector: Collector;
@@ -207,7 +209,7 @@ export class Fleet implements FleetView {
       return true;
     });
     calls.serve(READ, (cursor) => this.#collector.read(cursor));
-    calls.serve(CHECKS, (request) => checksPage(this.own().runs, request));
+    calls.serve(CHECKS, (request) => checksPage(this.#shown().runs, request));
     calls.serve(EVENTS, (request) => this.#log.page(request));
     calls.serve(
       BARS,
@@ -223,6 +225,9 @@ export class Fleet implements FleetView {
 
   /** To be called with every event of the schedules. */
   notice(event: ScheduleEvent): void {
+    if (event.type !== "edit_lost" && event.type !== "schedules_changed") {
+      this.#pending.notice(event);
+    }
     if (event.type === "schedule_ran") this.#own.ran(event);
     else if (event.type === "edit_lost") this.#own.editLost(event);
     else if (event.type !== "schedules_changed") return this.#noteRepair(event);
@@ -232,6 +237,7 @@ export class Fleet implements FleetView {
       this.#schedules = new Map(all.map((info) => [info.name, info]));
       const applied = all.filter(({ name }) => schedules.applies(name, self()));
       this.#own.setSchedules(applied, new Set(this.#schedules.keys()));
+      this.#pending.retain(new Set(applied.map(({ name }) => name)));
     }
     this.#publishChanges();
   }
@@ -313,6 +319,11 @@ export class Fleet implements FleetView {
       ...(degraded.length > 0 && { degraded }),
       ...(this.#monitor.isSlow && { isSlow: true }),
     };
+  }
+
+  /** This node, as the status shows it. */
+  #shown(): OwnState {
+    return this.#pending.mark(this.own());
   }
 
   /** To be called when `accepted`, `acks`, `heldBy` or `isRollingOut` may answer differently. */
@@ -416,9 +427,9 @@ export class Fleet implements FleetView {
 
   #summary(form: SummaryForm = "full"): OwnState {
     if (form === "empty") return NO_SUMMARY;
-    if (form === "brief") return summaryOf({ ...this.own(), repairs: [] }, this.#schedules, 0);
+    if (form === "brief") return summaryOf({ ...this.#shown(), repairs: [] }, this.#schedules, 0);
     const isSlow = this.#options.calls.isSlow(this.#name);
-    return summaryOf(this.own(), this.#schedules, this.#detailsBytes, { isSlow });
+    return summaryOf(this.#shown(), this.#schedules, this.#detailsBytes, { isSlow });
   }
 
   /** A summary costs time for each check, so the repairs of a large schedule share one. */

@@ -84,6 +84,11 @@ export class Deployments {
       findWarnings: () => findWarnings(host),
       noteChange: (schedule, repaired) => this.#runs.noteChange(schedule, repaired),
       findGate: (name) => this.#undo.findGate(name),
+      isUndoing: (name) => {
+        const { deployment, rollback } = this.#undo.findChanges(name) ?? {};
+        if (rollback !== undefined) return rollback.state === "pending";
+        return deployment !== undefined && host.store.isLive(deployment);
+      },
       retain: async (schedule, repair) => {
         const id = await this.#undo.retain(schedule, repair);
         const deployment = host.store.get(findDeployment(schedule) ?? "");

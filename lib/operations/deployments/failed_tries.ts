@@ -31,6 +31,13 @@ function isSameCommand(one: Deployment, other: Deployment): boolean {
   return !one.isRollback === !other.isRollback;
 }
 
+/** Whether a deployment brings no other version than an `earlier` one. */
+export function repeats({ steps }: Deployment, earlier: Deployment): boolean {
+  return steps.every(({ isChanged, schedule, newKey }) =>
+    !isChanged || findStep(earlier, schedule)?.newKey === newKey
+  );
+}
+
 /** The members that the failed tries of a step have reached, the latest first. */
 export function listHitMembers(
   all: readonly Deployment[],
@@ -41,6 +48,37 @@ export function listHitMembers(
   const stages = listFailedTries(all, step).filter((tried) => isSameCommand(tried, deployment))
     .flatMap((tried) => findStep(tried, step.schedule)!.stages!.toReversed());
   return [...new Set(stages.flatMap(({ nodes }) => nodes))];
+}
+
+/**
+ * The members whose last change was a try of the very versions that `deployment` brings, if those were never
+ * committed. Each has failed in that try, or was not seen to roll back.
+ */
+export function listVictims(all: readonly Deployment[], deployment: Deployment): string[] {
+  const isRepeated = ({ schedule, newKey, oldKey }: DeploymentStep) =>
+    newKey !== oldKey && findStep(deployment, schedule)?.newKey === newKey &&
+    !all.some((it) => isDeployed(it, schedule) && findStep(it, schedule)!.newKey === newKey);
+  const seen = new Set<string>();
+  const victims: string[] = [];
+  for (const tried of deployment.isRollback ? [] : all) {
+    const { failing = [], rollbackEnd } = all.find((it) => it.continues.includes(tried.id)) ??
+      tried;
+    const missed = (rollbackEnd?.failures ?? []).filter(({ check }) => check === undefined);
+    const reached = tried.steps.flatMap((step) => {
+      const lost = tried.rollbackEnd ? missed.filter((it) => it.schedule === step.schedule) : [];
+      return [...step.stages ?? [], ...lost].flatMap(({ nodes }) => nodes)
+        .map((node) => ({ node, step }));
+    });
+    for (const [node, own] of Map.groupBy(reached, (it) => it.node)) {
+      const open = own.map(({ step }) => step)
+        .filter(({ isChanged, schedule }) => isChanged && !isDeployed(tried, schedule));
+      const isHit = rollbackEnd === undefined || failing.includes(node) ||
+        missed.some(({ nodes }) => nodes.includes(node));
+      if (!seen.has(node) && isHit && open.length > 0 && open.every(isRepeated)) victims.push(node);
+      seen.add(node);
+    }
+  }
+  return victims;
 }
 
 /** The changes that the last failed try has left on the members. A retry does not make them again. */

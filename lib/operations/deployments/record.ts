@@ -74,7 +74,7 @@ export interface Observers {
   readonly nodes: readonly string[];
 }
 
-/** A member's abort that concerns only some members, because the deployment has fixed the others. */
+/** A member's abort that concerns only some members, because the others keep a fix or an unfinished version. */
 export interface PartialAbort {
   readonly schedules: readonly string[];
   readonly nodes: readonly string[];
@@ -107,6 +107,10 @@ export interface Deployment {
   readonly judgesAll: boolean;
   /** The abandoned deployments whose stages and baselines it has taken over. */
   readonly continues: readonly string[];
+  /** Whether their versions work, so that a failure returns to them. Absent in 0.12.0. */
+  readonly mayReturn?: boolean | undefined;
+  /** Whether it has stopped after such a return, and not to keep a fix. Absent in 0.12.0. */
+  readonly hasReturned?: boolean | undefined;
   /** The index of the first step that has not passed yet. */
   readonly turn: number;
   /** Absent in 0.9.0. */
@@ -190,6 +194,8 @@ export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
   hasOutage: optional(boolean),
   hasPlainCause: optional(boolean),
   recoveredAtMs: optional(count(8.64e15)),
+  mayReturn: optional(boolean),
+  hasReturned: optional(boolean),
 });
 
 /** The index of a schedule's step; -1 for a schedule outside the file. */
@@ -219,7 +225,7 @@ export function mayBreakAbsent({ steps, open = [] }: Deployment): boolean {
   return open.length > 0 || steps.some(({ secrets }) => secrets.length > 0);
 }
 
-/** Whether it has failed, and stays unfinished so that the members that it has fixed keep their version. */
+/** Whether it has failed, and stays unfinished so that members keep its fix, or the version of an unfinished one. */
 export function isStopped({ state, cause }: Deployment): boolean {
   return state === "running" && cause !== undefined;
 }

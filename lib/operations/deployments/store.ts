@@ -17,6 +17,7 @@ import {
   optional,
   row,
   text,
+  trailing,
   tryDecode,
 } from "../../base/msgpack_codec.ts";
 import type { Entry } from "../../gossip/replication/entry.ts";
@@ -60,6 +61,7 @@ interface DeploymentNote {
   readonly rolledBack?: readonly string[] | undefined;
   readonly rollbackEnd?: RollbackEnd | undefined;
   readonly failing?: readonly string[] | undefined;
+  readonly hasReturned?: boolean | undefined;
 }
 
 const NOTE = row<DeploymentNote>({
@@ -69,6 +71,7 @@ const NOTE = row<DeploymentNote>({
   rolledBack: optional(list(SCHEDULE_NAME)),
   rollbackEnd: optional(ROLLBACK_END),
   failing: optional(list(MEMBER)),
+  hasReturned: trailing(boolean),
 });
 
 /** The deployments of one node. */
@@ -195,8 +198,12 @@ export class DeploymentStore {
   }
 
   /** Stops a deployment, and withdraws its stages from some members. */
-  abortPartly(id: string, { schedules, nodes }: PartialAbort, cause: string): Promise<void> {
-    return this.#announce(`${id}//`, { cause, rolledBack: schedules, failing: nodes });
+  abortPartly(
+    id: string,
+    { schedules, nodes }: PartialAbort,
+    stop: Pick<Deployment, "cause" | "hasReturned">,
+  ): Promise<void> {
+    return this.#announce(`${id}//`, { ...stop, rolledBack: schedules, failing: nodes });
   }
 
   /** Records how the rollback of the schedules that are withdrawn so far has ended. */
@@ -254,8 +261,8 @@ export class DeploymentStore {
   #withPartialAbort(signed: Deployment): Deployment {
     const note = readNote(this.#notes.get(`${signed.id}//`));
     if (note === undefined || signed.state !== "running") return signed;
-    const { cause, atMs, rolledBack: schedules = [], failing: nodes = [] } = note;
-    return { ...signed, cause, endedAtMs: atMs, partialAbort: { schedules, nodes } };
+    const { cause, atMs, hasReturned, rolledBack: schedules = [], failing: nodes = [] } = note;
+    return { ...signed, cause, hasReturned, endedAtMs: atMs, partialAbort: { schedules, nodes } };
   }
 
   #withAborts(signed: Deployment): Deployment {

@@ -47,6 +47,11 @@ export function findWarnings(
 function describeAbandoned(deployment: Deployment, schedule: string): string {
   const { state } = deployment;
   const cause = toPublicCause(deployment, deployment.cause);
+  if (isStopped(deployment) && deployment.hasReturned) {
+    return `${nameDeployment(deployment)} has failed because ${cause}; the members have the ` +
+      "versions of the unfinished deploy before it: deploy a corrected version, or run " +
+      `"gcheck schedule rollback ${schedule}"`;
+  }
   if (isStopped(deployment)) {
     return `${nameDeployment(deployment)} has stopped because ${cause}; the members that it has ` +
       "fixed keep the new version: remove the cause, and repeat the command";

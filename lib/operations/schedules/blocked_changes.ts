@@ -256,7 +256,8 @@ export class BlockedChanges {
     const { first, previous } = this.#versions.get(schedule.name) ?? {};
     const failed = failedVersion ?? first;
     if (failed === undefined || failed === digestVersion(schedule.definition)) return false;
-    const isWithdrawn = failed === previous && (isRollback || !!schedule.versions.isRollback);
+    const isWithdrawn = failed === previous &&
+      (isRollback || schedule.hasReturned || !!schedule.versions.isRollback);
     return isWithdrawn || !this.#isNew(schedule, change);
   }
 

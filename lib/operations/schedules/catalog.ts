@@ -49,6 +49,7 @@ import {
 import { restoresOriginal } from "../../checks/repairs/traits.ts";
 import { isSettled } from "../../model/check.ts";
 import type { Restorations } from "./restoration.ts";
+import { withReturned } from "./kept_versions.ts";
 import { makeSubstitute } from "./unreadable.ts";
 
 /** The newest version of a schedule with its state. Each change makes a new object. */
@@ -68,6 +69,8 @@ export interface Schedule {
   readonly isStaged: boolean;
   /** Whether the entry has a stage that an abort has withdrawn. */
   readonly isWithdrawn: boolean;
+  /** Whether this node has rolled back, while other members keep a version of the stage. */
+  readonly hasReturned: boolean;
   /** Whether the entry has a stage that a commit has made the current version. */
   readonly isCommitted: boolean;
   /** The members that are getting a fix: those of a stage with `isFix`, or of a withdrawn stage. */
@@ -110,6 +113,7 @@ export interface StageAbort {
   readonly cause?: string | undefined;
   /** As in `Deployment`. */
   readonly hasPlainCause?: boolean | undefined;
+  readonly rolledBack?: readonly string[];
 }
 
 /** How deployments have ended, according to their records. */
@@ -127,6 +131,8 @@ export interface DeploymentStage {
   readonly deployment: string;
   readonly nodes: readonly string[];
   readonly isWithdrawn: boolean;
+  /** Whether it is withdrawn from this node, but not from all members. */
+  readonly isPartial?: boolean;
   readonly isCommitted: boolean;
 }
 
@@ -342,7 +348,8 @@ export class Catalog {
     const stage = this.#stages.get(name);
     if (stage === undefined) return false;
     const now = this.#judgeStage(name, stage);
-    return now.isWithdrawn !== stage.isWithdrawn || now.isCommitted !== stage.isCommitted;
+    return now.isWithdrawn !== stage.isWithdrawn || now.isCommitted !== stage.isCommitted ||
+      !now.isPartial !== !stage.isPartial;
   }
 
   #judgeStage(
@@ -351,7 +358,9 @@ export class Catalog {
   ): DeploymentStage {
     const isWithdrawn = this.#verdicts.isRolledBack(deployment, name);
     const isCommitted = this.#verdicts.isFinal(deployment, name);
-    return { deployment, nodes, isWithdrawn, isCommitted };
+    const isPartial = isWithdrawn &&
+      this.#verdicts.get(deployment)?.rolledBack?.includes(name) === false;
+    return { deployment, nodes, isWithdrawn, isPartial, isCommitted };
   }
 
   /** Undefined if the entry has only a withdrawn stage. */
@@ -365,14 +374,18 @@ export class Catalog {
       ? undefined
       : this.#judgeStage(name, { deployment, nodes });
     if (stage !== undefined) this.#stages.set(name, stage);
-    const { isWithdrawn = false, isCommitted = false } = stage ?? {};
+    const { isPartial, isCommitted = false } = stage ?? {};
+    const rest = isPartial ? withReturned(stored.stage!, [this.#self]) : undefined;
+    const keepsVersion = !!rest?.nodes.includes(this.#self);
+    const isWithdrawn = !!stage?.isWithdrawn && !keepsVersion;
     if (isWithdrawn && stored.present === undefined) return undefined;
-    let versions = stored;
+    let versions = keepsVersion ? { ...stored, stage: rest } : stored;
     if (isWithdrawn) versions = withoutStage(stored);
     if (isCommitted) versions = withStageAsPresent(stored);
     const sent = definitionForMember(versions, this.#self) ?? sharedDefinition(versions);
     const definition = this.#restorations.apply(name, sent);
     const isStaged = versions.stage?.nodes.includes(this.#self) ?? false;
+    const { returned = [] } = versions.stage ?? {};
     const shared = isCommitted ? committedVersion({ counter, hash }) : { counter, hash };
     const version = isStaged
       ? stagedVersion(shared, findKeptIndex(versions.stage!, this.#self))
@@ -384,8 +397,9 @@ export class Catalog {
       definition,
       isStaged,
       isWithdrawn,
+      hasReturned: returned.includes(this.#self),
       isCommitted,
-      recovering: isWithdrawn || (isFix && !isCommitted) ? nodes : [],
+      recovering: isWithdrawn || (isFix && !isCommitted) ? [...nodes, ...returned] : returned,
       version,
       timetable: makeTimetable(definition.timing),
     };

@@ -35,6 +35,8 @@ import { MEMBER, SCHEDULE_NAME, TOKEN } from "../../model/schedule_codec.ts";
 export const SLOTS_MAX = 10_000;
 /** Maximum leases of all schedules at one voter. */
 export const LEASES_MAX: number = 2 * SLOTS_MAX;
+/** Maximum number of waiting members that a voter names. */
+export const WAITING_MAX = 3;
 /** Maximum duration of a lease; timers cannot wait much longer. */
 export const LEASE_MAX_MS: number = 20 * 24 * 3_600_000;
 
@@ -90,6 +92,8 @@ export interface ReleaseResponse {
   readonly failed: readonly string[];
   /** Whether the voter may have handed the lease over to new voters that the holder does not know yet. */
   readonly changing: boolean;
+  /** The members that have waited longest for a slot. Absent in 0.12.0. */
+  readonly waiting?: readonly string[] | undefined;
 }
 
 const RELEASE_FIELDS = { schedule: SCHEDULE_NAME, epoch: TOKEN, id: TOKEN, failed: boolean };
@@ -137,13 +141,24 @@ export const LEND: Method<string, boolean> = {
   response: boolean,
 };
 
+/** Says to a waiting member that a slot of this schedule is free. It answers whether it is going to ask for it. */
+export const SLOT_FREED: Method<string, boolean> = {
+  name: "repair.freed",
+  request: SCHEDULE_NAME,
+  response: boolean,
+};
+
 /** Ends a lease. `roster` is the id of the newest roster that the holder knows. */
 export const END: Method<LeaseRelease & { readonly roster?: string | undefined }, ReleaseResponse> =
   {
     name: "repair.end",
     runsLate: true,
     request: row({ ...RELEASE_FIELDS, roster: optional(TOKEN) }),
-    response: row<ReleaseResponse>({ failed: FAILED, changing: boolean }),
+    response: row<ReleaseResponse>({
+      failed: FAILED,
+      changing: boolean,
+      waiting: trailing(list(MEMBER, WAITING_MAX)),
+    }),
   };
 
 /**

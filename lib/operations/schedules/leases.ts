@@ -30,6 +30,7 @@ import {
   type LeaseResponse,
   LEND,
   type ReleaseResponse,
+  SLOT_FREED,
   SLOTS_MAX,
 } from "./lease_calls.ts";
 import { haltedBlock, type RepairBlock } from "./repair_log.ts";
@@ -265,6 +266,9 @@ export class Leases {
   async release(lease: Lease, attempt = 0): Promise<void> {
     const { catalog, isUp, random, rosters, timers } = this.#options;
     const failed = new Set<string>();
+    const waiting = new Set<string>();
+    // A refused request frees nothing, and its member must not make the others ask in vain.
+    const freesSlot = lease.slot !== undefined && lease.untilMs > -Infinity;
     lease.untilMs = -Infinity;
     delete lease.slot;
     if (this.#held.delete(lease.id)) this.#store(lease);
@@ -283,9 +287,11 @@ export class Leases {
         if (response === undefined) return;
         if (!response.changing) lease.arbiters = lease.arbiters.filter((name) => name !== voter);
         for (const member of response.failed) failed.add(member);
+        for (const member of response.waiting ?? []) waiting.add(member);
         catalog.haltIfFailed(lease.schedule, lease.epoch, failed);
       }),
     );
+    if (freesSlot) void this.#passOn(lease.schedule, waiting);
     if (lease.arbiters.length === 0 || this.#retried >= RETRIED_MAX) {
       for (const { ids } of this.#backlogs.values()) ids.delete(lease.id);
       return void this.#write(lease.id, undefined);
@@ -295,6 +301,15 @@ export class Leases {
       this.#retried--;
       void this.release(lease, attempt + 1);
     });
+  }
+
+  /** Wakes the first of these members that still waits for a slot. */
+  async #passOn(schedule: string, waiting: Iterable<string>): Promise<void> {
+    const { calls, isUp } = this.#options;
+    for (const member of [...waiting].filter(isUp)) {
+      const answer = await calls.call(member, SLOT_FREED, schedule);
+      if (answer.ok && answer.response) return;
+    }
   }
 
   /** Like `#end`, but a slow voter gets one call at a time. If that call fails, the waiting ones fail too. */

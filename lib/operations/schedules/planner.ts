@@ -53,6 +53,8 @@ export class Planner {
   #disarm = () => {};
   /** Identifies the `#retry` loop that may still start a run. */
   #wait: symbol | undefined;
+  /** Ends the pause of that loop, if it waits for a lease. Returns whether the repair is still wanted. */
+  #wake: (() => boolean) | undefined;
   #due: RunReason | undefined;
   /** Whether an operator has asked for a run without repairs. */
   #isCheckAsked = false;
@@ -110,6 +112,11 @@ export class Planner {
   /** Ends a lease that is no longer needed. */
   reviewLease(): void {
     this.#runs.reviewLease();
+  }
+
+  /** Lets a repair that waits for a lease ask for it now. Returns whether there is one. */
+  noteFreeSlot(): boolean {
+    return this.#wake?.() ?? false;
   }
 
   /** Plans the next run again. */
@@ -232,8 +239,12 @@ export class Planner {
       this.#wait === wait && isStillWanted(schedule, active(this.#name)) &&
       (isRecovering || active(this.#name)!.haltedBy === undefined) &&
       (clock.nowMs() - this.#lastStartMs < RETRY_MAX_MS || jobs.mayContinue(this.#name));
-    const later = () => this.#retry(schedule, held, wait, attempt + 1);
-    timers.after(backoffMs({ attempt, firstMs: 1_000, maxMs, random }), async () => {
+    let isWoken = false;
+    let isAsking = false;
+    // A slot that is freed during a request may have been taken when the voters answered.
+    const later = () => this.#retry(schedule, held, wait, isWoken ? 0 : attempt + 1);
+    const ask = async () => {
+      isAsking = true;
       if (!isWanted()) return;
       if (this.#isRunning || externalBlock(schedule, held.check) !== undefined) return later();
       const { brakes: limits, guard, job } = schedule.definition;
@@ -249,7 +260,15 @@ export class Planner {
       const isOutdated = !job && !!refused?.isLastServer !== !!held.isLastServer;
       if (isOutdated && isWanted() && !this.#isRunning) return this.#start({ isRetry: true });
       later();
-    });
+    };
+    const cancel = timers.after(backoffMs({ attempt, firstMs: 1_000, maxMs, random }), ask);
+    this.#wake = () => {
+      if (held.why !== "no_lease" || !isWanted()) return false;
+      isWoken = true;
+      cancel();
+      if (!isAsking) void ask();
+      return true;
+    };
   }
 }
 

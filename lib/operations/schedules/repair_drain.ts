@@ -39,6 +39,10 @@ export interface DrainHost extends ChangeHost {
    * do not count, as after a rollback, and neither do the failures that its deployment tolerates.
    */
   readonly health: (schedule: string, repaired?: string) => HealthSource;
+  /** As in `ScheduleHealth`. */
+  readonly checkUntargeted: (healthy: string) => Promise<string | undefined>;
+  /** Whether this member is rolling back the change of a deployment, or is about to. */
+  readonly isUndoing: (schedule: string) => boolean;
   /** As `ScheduleHealth.isDown`. */
   readonly isDown: (healthy: string, repairing: string) => Promise<boolean>;
   /** Whether the deployment of a schedule tolerates the failure of one of its checks. */
@@ -63,6 +67,8 @@ export class RepairDrain {
   /** Present while the member waits after the end of its drain. */
   #returning: Promise<void> | undefined;
   #isSettling = false;
+  /** Whether this member has left the target during this drain, in the change of a deployment. */
+  #hasLeft = false;
   /** When a repair last took this member from service to a failure, and the hash of the entry at that time. */
   #harm: { readonly atMs: number; readonly entry: string | undefined } | undefined;
   /** The number of actions that have asked for the drain. */
@@ -166,7 +172,10 @@ export class RepairDrain {
   /** To be called when results, the schedule or the drain may have changed. */
   review(): void {
     if (this.#host.stopping.aborted) return;
-    if (this.#hasLeftDeployment()) this.#releaseLease();
+    if (this.#hasLeftDeployment()) {
+      this.#hasLeft = true;
+      this.#releaseLease();
+    }
     if (this.#isSettling) return;
     if (this.#drain === undefined) {
       // An operator has ended the drain, or a roll-out has taken it over.
@@ -217,6 +226,7 @@ export class RepairDrain {
     // The member was drained before a reboot, so the load balancer has already had time to notice.
     if (this.#drain?.state === "changing") return undefined;
     this.#changes = 0;
+    this.#hasLeft = false;
     this.#acted.clear();
     const before = this.#kept;
     this.#kept = lease.keep();
@@ -321,10 +331,18 @@ export class RepairDrain {
     }
     // A further repair ends this wait: `#settle` then discards the answer, and the timeout starts anew.
     const asked = this.#asked;
-    const check = async () => asked === this.#asked ? await source.check() : undefined;
+    const check = async () => asked === this.#asked ? await this.#checkHealth(source) : undefined;
     const problem = await this.#change().verify({ ...source, check });
     return problem && `after a repair of schedule ${this.#name}, schedule ${schedule} did not ` +
         `pass within ${formatDuration(timeoutMs)}: ${problem}`;
+  }
+
+  /** A member that has left the target is judged once it has rolled back. */
+  async #checkHealth(source: HealthSource): Promise<string | undefined> {
+    const { active, checkUntargeted, isUndoing, whyNotRun } = this.#host;
+    if (!this.#hasLeft || active(this.#name) !== undefined) return await source.check();
+    if (isUndoing(this.#name)) return "it has left the target, and has not rolled back yet";
+    return await (whyNotRun(source.schedule) ? checkUntargeted(source.schedule) : source.check());
   }
 
   #releaseLease(): void {

@@ -130,7 +130,8 @@ function countTries({ tries, triedWarning }: History, isWarning: boolean): numbe
  * is then work that an operator has asked for, so no limit blocks or counts it.
  */
 function findRequest(schedule: Schedule): string | undefined {
-  return schedule.isWithdrawn ? schedule.entry.hash : findDeployment(schedule);
+  const { isWithdrawn, hasReturned, entry } = schedule;
+  return isWithdrawn || hasReturned ? entry.hash : findDeployment(schedule);
 }
 
 function isRequested(schedule: Schedule, { request }: History): boolean {

@@ -20,7 +20,8 @@ import { isUpgradeStep } from "../../checks/repairs/traits.ts";
 import type { StartPhase } from "../../model/start_phase.ts";
 import type { HeldRepair, ScheduleRan } from "../../model/views/schedule_model.ts";
 import type { Boot } from "./boot.ts";
-import type { Schedule } from "./catalog.ts";
+import { findDeployment, type Schedule } from "./catalog.ts";
+import { findDue } from "./jobs.ts";
 import type { RepairBlock } from "./repair_log.ts";
 import { type DrainHost, RepairDrain } from "./repair_drain.ts";
 import { RunProgress, UndecidedChecks } from "./run_progress.ts";
@@ -318,6 +319,8 @@ export class Runs {
         it.check === check
       )
     );
+    const deploying = findDeployment(schedule) !== undefined &&
+      findDue(schedule.definition.checks, results, (it) => pending.has(it) || queued.has(it));
     const ran = {
       type: "schedule_ran",
       schedule: name,
@@ -326,6 +329,7 @@ export class Runs {
       durationMs,
       ...joint,
       ...(uncounted.size > 0 && { uncounted }),
+      ...(deploying && deploying.size > 0 && { deploying }),
       ...(provisional && { provisional }),
       ...(awaitsRepair && { awaitsRepair }),
     } as const;

@@ -57,6 +57,22 @@ export class ScheduleHealth {
     return problems.find((problem) => problem !== undefined);
   }
 
+  /**
+   * Like `check`, for a member that has left the target of those schedules. They no longer run here, so it only
+   * probes their services and health checks.
+   */
+  async checkUntargeted(healthy: string): Promise<string | undefined> {
+    const { catalog, probe, isAccepted } = this.#host;
+    for (const schedule of healthSchedules(healthy).flatMap((name) => catalog.get(name) ?? [])) {
+      const { name, definition: { checks } } = schedule;
+      const wanted = checks.filter((it) => it.action === undefined || wantsRunningService(it))
+        .filter((check) => !isAccepted?.(name, check.name));
+      const problem = healthProblem((await probe(schedule, wanted)).results, checks);
+      if (problem !== undefined) return problem;
+    }
+    return undefined;
+  }
+
   /** The schedules of `-healthy` that apply to this node. */
   #listActive(healthy: string): Schedule[] {
     return healthSchedules(healthy).flatMap((name) => this.#host.active(name) ?? []);

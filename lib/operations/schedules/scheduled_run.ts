@@ -72,6 +72,8 @@ export interface DeploymentHooks {
   noteChange(schedule: Schedule, repaired: readonly string[]): void;
   /** Present while a schedule must not run. Resolves when it may. */
   findGate(name: string): Promise<void> | undefined;
+  /** Whether this member is rolling back its changes under a schedule, or a client may still order that. */
+  isUndoing(name: string): boolean;
   /** As in `Run`, for the stage of a deployment. */
   retain(schedule: Schedule, repair: StartingRepair): Promise<string | undefined>;
 }
@@ -391,6 +393,7 @@ export class ScheduledRun {
       schedule: repair.schedule,
       check: check.name,
       result: found,
+      ...findDeployment(this.#schedule) !== undefined && { isDeployed: true },
     });
   }
 }

@@ -50,6 +50,7 @@ import { DEFINITIONS, hasNamedVoters } from "./definition.ts";
 import { classifyChange, EditReporter, type ScheduleEditKind } from "./edit_reporter.ts";
 import { Jobs, type JobsOptions } from "./jobs.ts";
 import type { RunRequest } from "./run_request.ts";
+import { SLOT_FREED } from "./lease_calls.ts";
 import { Leases } from "./leases.ts";
 import { RENEWALS } from "./release_marks.ts";
 import { type RepairBlock, RepairLog } from "./repair_log.ts";
@@ -215,6 +216,8 @@ export class Schedules implements ScheduleView {
       stopping: this.#stopping.signal,
       isTolerated: (name, check) => isTolerated(name, name, check),
       health: (name, repaired) => this.#health.asSource(name, repaired),
+      checkUntargeted: (healthy) => this.#health.checkUntargeted(healthy),
+      isUndoing: (name) => !!this.#deployments?.isUndoing(name),
       isDown: (healthy, repairing) => this.#health.isDown(healthy, repairing),
       whyNotRun: (name) => this.whyNotRun(name),
       active: (name) =>
@@ -226,6 +229,7 @@ export class Schedules implements ScheduleView {
       createContext: (run) => this.#createContext(run),
       externalBlock: (schedule, check) => this.#externalBlock(schedule, check),
     };
+    options.calls.serve(SLOT_FREED, (name) => !!this.#planners.get(name)?.noteFreeSlot());
     catalog.onChange((change) => this.#onChange(change));
     catalog.onRunRequest((request, entry) => this.#onRunRequest(request, entry));
     rosters.onChange((name) => {

@@ -38,16 +38,26 @@ export interface AssignedVersion {
   readonly nodes: readonly string[];
 }
 
+/** A version of an unfinished deployment, and the members that keep it until their turn. */
+export interface KeptVersion extends AssignedVersion {
+  /** The members that had it before their turn. They return to it if the new version fails. Absent in 0.12.0. */
+  readonly former?: readonly string[] | undefined;
+  /** The members that need it, because the present version fails there. By default, all of `nodes`. */
+  readonly fixed?: readonly string[] | undefined;
+}
+
 /** A new version, and the members that run it. */
 export interface StagedVersion extends AssignedVersion {
   /** The id of the deployment that the stage belongs to. Its members can then undo their changes. */
   readonly deployment?: string | undefined;
   /** Whether it replaces a version that has failed. Those failures then do not block its members' repairs. */
   readonly isFix?: boolean | undefined;
-  /**
-   * The earlier fixes that some of `nodes` keep until their turn, because the present version fails there.
-   */
-  readonly kept?: readonly AssignedVersion[] | undefined;
+  /** The earlier versions that some of `nodes` still run. */
+  readonly kept?: readonly KeptVersion[] | undefined;
+  /** The members that have got this very version from another deployment, and keep it if this one fails. */
+  readonly adopted?: readonly string[] | undefined;
+  /** The members that have rolled back, to a kept version or to the present one. */
+  readonly returned?: readonly string[] | undefined;
 }
 
 /** The value of an entry in `DEFINITIONS`. It has `present`, `stage` or both. */
@@ -85,7 +95,14 @@ const EXTENSION = optional(row<Extension>({
     nodes: list(MEMBER),
     deployment: optional(TOKEN),
     isFix: trailing(boolean),
-    kept: trailing(list(row<AssignedVersion>({ definition: NESTED, nodes: list(MEMBER) }))),
+    kept: trailing(list(row<KeptVersion>({
+      definition: NESTED,
+      nodes: list(MEMBER),
+      former: trailing(list(MEMBER)),
+      fixed: trailing(list(MEMBER)),
+    }))),
+    adopted: trailing(list(MEMBER)),
+    returned: trailing(list(MEMBER)),
   })),
   isRollback: optional(boolean),
   isFirst: optional(boolean),
@@ -170,15 +187,6 @@ export function listDefinitions({ present, stage }: DefinitionVersions): Definit
 export function splitStage({ definition, nodes, kept = [] }: StagedVersion): AssignedVersion[] {
   const waiting = new Set(kept.flatMap((each) => each.nodes));
   return [...kept, { definition, nodes: nodes.filter((node) => !waiting.has(node)) }];
-}
-
-/** Restricts versions to some of their members. Drops those that none of them runs. */
-export function selectAssigned(
-  versions: readonly AssignedVersion[],
-  isSelected: (node: string) => boolean,
-): AssignedVersion[] {
-  return versions.map(({ definition, nodes }) => ({ definition, nodes: nodes.filter(isSelected) }))
-    .filter(({ nodes }) => nodes.length > 0);
 }
 
 /** The versions after the rollback of a stage. */

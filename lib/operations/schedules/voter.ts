@@ -52,6 +52,7 @@ import {
 } from "./lease_calls.ts";
 import { quorumSize, type Rosters } from "./rosters.ts";
 import type { Seats } from "./seats.ts";
+import { SlotQueue } from "./slot_queue.ts";
 import { ReleasedLeases } from "./released_leases.ts";
 
 /**
@@ -143,15 +144,20 @@ export class Voter {
       this.#failures.set(key, decodeMessage(bytes, { codec: FAILURE, what: "a stored failure" }));
     }
     const { calls, catalog, seats } = options;
+    const waiting = new SlotQueue(options.clock);
     calls.serve(LEASE, async (request, from) => {
       const lenders = this.#listLenders(request, from);
       const lent = lenders.length > 0 ? await this.#borrow(lenders) : [];
-      return await this.#grant(request, from, lent);
+      const response = await this.#grant(request, from, lent);
+      if (response.granted) waiting.remove(request.schedule, from);
+      else if (response.taken.length > 0) waiting.add(request.schedule, from);
+      return response;
     });
     calls.serve(END, async (release, from) => {
       const failed = await this.#release(release, from);
       const schedule = release.roster && catalog.get(release.schedule);
-      return { failed, changing: !!schedule && this.#isChanging(schedule, release.roster) };
+      const changing = !!schedule && this.#isChanging(schedule, release.roster);
+      return { failed, changing, waiting: waiting.listFirst(release.schedule) };
     });
     calls.serve(FIND_RELEASED, ({ leases, ...scope }) =>
       seats.matchingSchedule(scope) && {

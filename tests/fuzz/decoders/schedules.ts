@@ -44,7 +44,13 @@ import {
   INSPECT,
   SEAL,
 } from "../../../lib/operations/schedules/voter_calls.ts";
-import { END, HAS_LEASE, LEASE, LEND } from "../../../lib/operations/schedules/lease_calls.ts";
+import {
+  END,
+  HAS_LEASE,
+  LEASE,
+  LEND,
+  SLOT_FREED,
+} from "../../../lib/operations/schedules/lease_calls.ts";
 import { FAILED_CHANGE } from "../../../lib/operations/schedules/blocked_changes.ts";
 import { STORED_ROSTER } from "../../../lib/operations/schedules/rosters.ts";
 import { makeTimetable } from "../../../lib/operations/schedules/timing.ts";
@@ -155,7 +161,11 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
     taken: [0],
     failed: ["a"],
   }),
-  call(END, { ...scope, ...lease, failed: true }, { failed: ["a"], changing: false }),
+  call(END, { ...scope, ...lease, failed: true }, {
+    failed: ["a"],
+    changing: false,
+    waiting: ["b"],
+  }),
   call(INSPECT, scope, table),
   call(FIND_RELEASED, { ...scope, leases: table.leases }, {
     released: table.leases,
@@ -200,6 +210,7 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
   ),
   call(HAS_LEASE, "5f0c2a91", true),
   call(LEND, "5f0c2a91", true),
+  call(SLOT_FREED, "web", true),
   call(AGES, ["5f0c2a91"], [{ id: "5f0c2a91", ageMs: 9, isExact: true }]),
   call(PUBLISH, publication, true),
   call(RELAY, { collector: "a", member: "b", publication }, true),

@@ -171,7 +171,8 @@ async function endLeftovers(
     const withdrawn = own.filter((plan) => !hasNewDefinition(plan)).map(({ name }) => name);
     if (own.length > 0 && isLive) throw new DeploymentCollision();
     if (own.length === 0 || (withdrawn.length === 0 && deployment.state === "running")) continue;
-    if (withdrawn.length > 0 && isStopped(deployment) && !context.settings.forces) {
+    const hasFix = isStopped(deployment) && !deployment.hasReturned;
+    if (withdrawn.length > 0 && hasFix && !context.settings.forces) {
       throw new UsageError(
         `the old version of ${withdrawn.join(", ")} fails on the members that deployment ` +
           `${

@@ -2,7 +2,7 @@
  * Describes jobs with pending work and members that stay drained, for the status and for alerts.
  * @module
  */
-import { type CheckResult, isDue } from "../../check.ts";
+import { type CheckResult, isDue, nameDue } from "../../check.ts";
 import { deriveReason } from "../../private_span.ts";
 import type { FleetStatus, MemberStatus } from "../fleet_model.ts";
 import { describeNames } from "../name_list.ts";
@@ -21,11 +21,22 @@ export function dueResult(result: CheckResult): CheckResult {
   return { ...result, outcome: { status: "skipped", ...why, planned: true, due: true } };
 }
 
-/** The number of due checks in the current runs, if there are any. */
-export function dueCount({ members }: FleetStatus): { due?: number } {
-  const { length } = members.flatMap(({ stale, runs }) => stale ? [] : runs)
+/** Marks a failure as work that a deployment will do, like `dueResult`. A refusal of its repair is left out. */
+export function pendingResult({ action: _, ...result }: CheckResult): CheckResult {
+  const { status, reason: found = "" } = result.outcome;
+  const why = status === "skipped"
+    ? { reason: "it waits for a check that is pending" }
+    : deriveReason(result.outcome, found);
+  const outcome = { status: "skipped", ...why, planned: true, due: true, pending: true } as const;
+  return { ...result, outcome };
+}
+
+/** The number of due checks in the current runs, and how many of them are pending. Zero counts are omitted. */
+export function dueCount({ members }: FleetStatus): { due?: number; pending?: number } {
+  const due = members.flatMap(({ stale, runs }) => stale ? [] : runs)
     .flatMap(({ checks }) => checks).filter(({ result }) => isDue(result.outcome));
-  return length === 0 ? {} : { due: length };
+  const pending = due.filter(({ result }) => nameDue(result.outcome) === "pending").length;
+  return { ...due.length > 0 && { due: due.length }, ...pending > 0 && { pending } };
 }
 
 /** A line for each job, with its last and next run. `future` formats the time of the next run. */

@@ -107,10 +107,12 @@ export interface OutcomeRecord {
    */
   readonly accepted?: boolean;
   /**
-   * Only in `gcheck status`: true if a job is going to repair the failure. `status` is then `skipped`, and
-   * `planned` is true.
+   * Only in `gcheck status`: true if a job or a deployment is going to repair the failure. `status` is then
+   * `skipped`, and `planned` is true.
    */
   readonly due?: boolean;
+  /** Only in `gcheck status`: true if a deployment is going to repair the failure. `due` is then true as well. */
+  readonly pending?: boolean;
   /**
    * Only in `gcheck status`: true if the check fails on fewer members than `-fail-when` requires. `accepted`
    * is then true as well.

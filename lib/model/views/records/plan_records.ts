@@ -103,7 +103,7 @@ export interface DeployRecord {
   readonly duration_ms?: Integer;
   /** How its rollback has ended. */
   readonly ending?: "recovered" | "not_recovered" | "changes_stay";
-  /** True if the deployment has failed and stays unfinished, so that the members that it has fixed keep the fix. */
+  /** True if the deployment has failed and stays unfinished, so that members keep its fix or an earlier version. */
   readonly stopped?: true;
   readonly plan: PlanRecord;
   readonly schedules: readonly DeployedScheduleRecord[];
@@ -148,6 +148,8 @@ export interface DeployedScheduleRecord {
    * before. Absent if there are none.
    */
   readonly not_passing?: readonly StageFailureRecord[];
+  /** After a failure: the members that have the version of an earlier, unfinished deployment. Absent if none has. */
+  readonly unfinished_on?: readonly string[];
   /** After a rollback: the members that are not back in the old state. */
   readonly rollback_failures?: readonly StageFailureRecord[];
   /** After a rollback: the changes that could not be reverted. */

@@ -10,6 +10,7 @@ import {
   isDue,
   isSuccess,
   isTolerated,
+  nameDue,
 } from "../../check.ts";
 import { printable } from "../../../base/printable.ts";
 import { shownActionLine } from "../../action_line.ts";
@@ -143,7 +144,7 @@ export function splitGroups(
 export function outcomeCell({ outcome, action }: CheckResult, terminal = true): Cell {
   if (terminal && action?.end.type === "would_run") return { text: "plan", style: "cyan" };
   const exemption = isTolerated(outcome) ? "tolerated" : "accepted";
-  const text = isAccepted(outcome) ? exemption : isDue(outcome) ? "due" : outcome.status;
+  const text = isAccepted(outcome) ? exemption : isDue(outcome) ? nameDue(outcome) : outcome.status;
   return { text, style: STYLES[outcome.status] };
 }
 

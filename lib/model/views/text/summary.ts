@@ -227,7 +227,8 @@ export function summaryText(
     ...countIfAny(counts.failed, "failed"),
     ...countIfAny(counts.errors, "could not be decided"),
     ...countIfAny(counts.skipped - (counts.accepted ?? 0) - (counts.due ?? 0), "skipped"),
-    ...countIfAny(counts.due ?? 0, "due"),
+    ...countIfAny((counts.due ?? 0) - (counts.pending ?? 0), "due"),
+    ...countIfAny(counts.pending ?? 0, "pending"),
     ...countIfAny((counts.accepted ?? 0) - (counts.tolerated ?? 0), "accepted"),
     ...countIfAny(counts.tolerated ?? 0, "tolerated"),
   ].join(", ");

@@ -6,6 +6,7 @@
  */
 import { resolveAmount } from "../../../model/amount.ts";
 import { matchesTarget } from "../../../model/target.ts";
+import { listChangedMembers, listInheritedMembers } from "../../schedules/kept_versions.ts";
 import { next, RECOVERY_MS } from "../next.ts";
 import type { DeployDecision, Participant } from "../judge/situation.ts";
 import { type Deployment, DEPLOYMENT_LEASE_MS, isStopped, listRolledBack } from "../record.ts";
@@ -137,10 +138,26 @@ export class UnattendedGuard {
     });
     if (fixed) {
       const nodes = [...partialAbort?.nodes ?? [], ...unfixed];
-      return await store.abortPartly(id, { schedules: withdrawn, nodes }, cause);
+      return await store.abortPartly(id, { schedules: withdrawn, nodes }, { cause });
     }
     const rolledBack = listRolledBack(deployment, from);
-    await store.abort(id, { failing: listFailing(failures), cause, rolledBack });
+    const nodes = this.#listReturning(deployment, rolledBack);
+    if (nodes.length === 0) {
+      return await store.abort(id, { failing: listFailing(failures), cause, rolledBack });
+    }
+    await store.abortPartly(id, { schedules: rolledBack, nodes }, { cause, hasReturned: true });
+  }
+
+  /**
+   * The members that the deployment has changed, if others have the version of an unfinished one to keep. None if
+   * the failure has outlasted their return, since those versions must then be rolled back too.
+   */
+  #listReturning({ id, mayReturn, partialAbort }: Deployment, names: readonly string[]): string[] {
+    if (!mayReturn || partialAbort) return [];
+    const stages = names.flatMap((name) => this.#host.catalog.get(name)?.versions.stage ?? [])
+      .filter(({ deployment }) => deployment === id);
+    if (stages.flatMap(listInheritedMembers).length === 0) return [];
+    return [...new Set(stages.flatMap(listChangedMembers))];
   }
 
   /** The report of this member; undefined if the deployment needs none. */

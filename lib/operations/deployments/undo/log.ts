@@ -21,6 +21,15 @@ import type { Records } from "../../../base/platform/records.ts";
 import type { ChangedPaths } from "../../../base/platform/writer.ts";
 import type { ServicePorts } from "./staged_changes.ts";
 
+/** The entries of a version that has replaced one of an unfinished deployment. They can be rolled back alone. */
+export interface UndoLayer {
+  /** The `digestVersion` of the version before it, and its own. */
+  readonly from: string;
+  readonly to: string;
+  /** The index of its first entry. */
+  readonly first: number;
+}
+
 /** The stage that a log belongs to, and the state of its rollback. */
 export interface UndoHead {
   readonly deployment: string;
@@ -28,6 +37,8 @@ export interface UndoHead {
   readonly baseNumber?: number | undefined;
   readonly base?: string | undefined;
   readonly listeners?: readonly ServicePorts[] | undefined;
+  /** The newest last. A rollback covers only that one, or all entries if there is none. Absent in 0.12.0. */
+  readonly layers?: readonly UndoLayer[] | undefined;
   /**
    * - `restoring`: the stage is withdrawn, and the old files are not all back yet.
    * - `restored`: the member runs the old version, which ends the rollback.
@@ -75,6 +86,7 @@ const HEAD = record<UndoHead>({
   base: optional(TEXT),
   listeners: optional(list(record<ServicePorts>({ unit: TEXT, ports: list(TEXT) }))),
   state: oneOf(["staged", "restoring", "restored", "ended"]),
+  layers: optional(list(record<UndoLayer>({ from: TEXT, to: TEXT, first: count() }))),
 });
 const ENTRY = record<UndoEntry>({
   id: TEXT,
@@ -101,11 +113,11 @@ const ENTRY = record<UndoEntry>({
 export class UndoLog {
   readonly #records: Records;
   readonly #key: string;
+  /** By their numbers, which may have gaps. */
+  readonly #entries: (UndoEntry | undefined)[] = [];
 
   readonly schedule: string;
   head: UndoHead;
-  /** In the order of their first repairs. */
-  readonly entries: UndoEntry[] = [];
 
   /** Reads all logs. Raises `StoreError`. */
   static readAll(records: Records): UndoLog[] {
@@ -114,10 +126,9 @@ export class UndoLog {
       const last = logs.at(-1);
       const entry = last && key.startsWith(`${last.#key}/`) && tryDecode(ENTRY, bytes);
       const head = entry ? undefined : tryDecode(HEAD, bytes);
-      if (entry) last.entries[Number(key.split("/")[2])] = entry;
+      if (entry) last.#entries[Number(key.split("/")[2])] = entry;
       if (head) logs.push(new UndoLog(records, key, head));
     }
-    for (const { entries } of logs) entries.splice(0, Infinity, ...entries.filter(Boolean));
     return logs;
   }
 
@@ -128,6 +139,33 @@ export class UndoLog {
     this.head = head;
   }
 
+  /** The newest layer, if there is one. */
+  get layer(): UndoLayer | undefined {
+    return this.head.layers?.at(-1);
+  }
+
+  /** The entries of that layer, or all, in the order of their first repairs. */
+  get entries(): UndoEntry[] {
+    return this.#entries.slice(this.layer?.first).filter((entry) => entry !== undefined);
+  }
+
+  /** Begins a layer. */
+  async addLayer(versions: Omit<UndoLayer, "first">): Promise<void> {
+    const layer = { ...versions, first: this.#entries.length };
+    await this.move({ layers: [...this.head.layers ?? [], layer] });
+  }
+
+  /** Deletes the newest layer with its entries, after their rollback. The log is then staged again. */
+  async deleteLayer(): Promise<void> {
+    const { layers = [] } = this.head;
+    const { first } = this.layer!;
+    const deleted = Array.from(
+      this.#entries.splice(first),
+      (_, at) => this.#records.put(`${this.#key}/${first + at}`, undefined),
+    );
+    await Promise.all([...deleted, this.move({ layers: layers.slice(0, -1), state: "staged" })]);
+  }
+
   /** Changes the head. A rollback goes on even if the disk refuses that, and is then repeated after a restart. */
   async move(change: Partial<UndoHead>): Promise<void> {
     this.head = { ...this.head, ...change };
@@ -136,9 +174,9 @@ export class UndoLog {
 
   /** Adds an entry, or replaces the one with its id. Rejects with `HostError` if that is not durable. */
   async put(entry: UndoEntry): Promise<void> {
-    const known = this.entries.findIndex(({ id }) => id === entry.id);
-    const index = known < 0 ? this.entries.length : known;
-    this.entries[index] = entry;
+    const known = this.#entries.findIndex((each) => each?.id === entry.id);
+    const index = known < 0 ? this.#entries.length : known;
+    this.#entries[index] = entry;
     const [error] = (await Promise.all([
       this.#records.put(this.#key, encodeMessage(HEAD, this.head)),
       this.#records.put(`${this.#key}/${index}`, encodeMessage(ENTRY, entry)),

@@ -7,6 +7,7 @@
  * - A repair is recorded durably before it starts. If it cannot be, it is refused.
  * - A rollback survives a restart, and is retried until it works or a newer version replaces it.
  * - The schedule does not run between the withdrawal and the first attempt to restore its files.
+ * - A member that returns to the version of an unfinished deployment rolls back only what it has changed since.
  * - The retained files are deleted only after the end of the stage is recorded.
  * @module
  */
@@ -29,6 +30,8 @@ import { hashSubject } from "../../../checks/runner/actions/owed.ts";
 import { backoffMs } from "../../../base/platform/backoff.ts";
 import type { Records } from "../../../base/platform/records.ts";
 import type { Schedule } from "../../schedules/catalog.ts";
+import { findFormerVersion } from "../../schedules/kept_versions.ts";
+import { findKeptIndex } from "../../../model/views/schedule_model.ts";
 import { hashCheck } from "../../schedules/repair_log.ts";
 import { type DeploymentHost, sleep } from "../member/host.ts";
 import type { RecentRuns } from "../member/recent_runs.ts";
@@ -55,6 +58,8 @@ const PENDING: StageRollback = {
 interface Undo {
   readonly log: UndoLog;
   rollback?: StageRollback | undefined;
+  /** The rollback of a layer, once it has ended. */
+  returned?: StageRollback | undefined;
   originals?: SavedOriginals;
   /** Present while the schedule must not run. */
   gate?: PromiseWithResolvers<void> | undefined;
@@ -92,7 +97,7 @@ export class StageUndo {
 
   /** What this member has changed under the newest stage of a schedule. */
   findChanges(name: string): StagedChanges | undefined {
-    const { log, rollback, originals } = this.#undos.get(name) ?? {};
+    const { log, returned, rollback = returned, originals } = this.#undos.get(name) ?? {};
     return log &&
       {
         deployment: log.head.deployment,
@@ -117,9 +122,12 @@ export class StageUndo {
   async retain(schedule: Schedule, repair: StartingRepair): Promise<string | undefined> {
     const { check, changesUnits } = repair;
     const sent = schedule.definition.checks.find(({ name }) => name === check.name)!;
-    if (this.#isDrift(schedule, sent)) return undefined;
+    const known = this.#undos.get(schedule.name);
+    const isRollback = known?.rollback !== undefined && this.#hasReturned(known.log, schedule);
+    if (isRollback || this.#isDrift(schedule, sent)) return undefined;
     const undo = this.#open(schedule);
     const { log } = undo;
+    this.#addLayer(log, schedule);
     const hash = hashCheck(sent);
     const managed = findManagedPath(check);
     const join = (words: readonly string[]) => truncateUtf8(words.join(", "), WORDS_BYTES).text;
@@ -164,7 +172,8 @@ export class StageUndo {
   }
 
   /** Whether the old version would make the same repair, so that there is nothing to undo. */
-  #isDrift({ versions: { present } }: Schedule, sent: Check): boolean {
+  #isDrift({ versions }: Schedule, sent: Check): boolean {
+    const present = findFormerVersion(versions.stage!, this.#host.members.self) ?? versions.present;
     const old = present?.checks.find(({ name }) => name === sent.name);
     return old !== undefined && hashCheck(old) === hashCheck(sent) &&
       findRepair(sent) !== undefined &&
@@ -180,7 +189,7 @@ export class StageUndo {
     const base = present && digestVersion(present);
     const head = { deployment, baseNumber, base, state: "staged" } as const;
     const undo = { log: new UndoLog(this.#records, `${name}/${this.#newId()}`, head) };
-    if (known?.log.head.state === "restoring") {
+    if (known?.log.head.state === "restoring" || known?.log.layer) {
       // The files of a rollback that has not worked are still the ones to go back to.
       undo.log = known.log;
       void undo.log.move(head);
@@ -189,30 +198,55 @@ export class StageUndo {
     return undo;
   }
 
+  /** Begins a layer if this member has had its turn after the version of an unfinished deployment. */
+  #addLayer(log: UndoLog, { versions: { stage }, definition }: Schedule): void {
+    const former = findFormerVersion(stage!, this.#host.members.self);
+    if (former === undefined) return;
+    const [from, to] = [digestVersion(former), digestVersion(definition)];
+    if (from !== to && log.layer?.to !== to) void log.addLayer({ from, to });
+  }
+
+  /** Whether this member is back at the version from before the newest layer of its log. */
+  #hasReturned({ layer }: UndoLog, { versions: { stage }, definition }: Schedule): boolean {
+    return stage !== undefined && findKeptIndex(stage, this.#host.members.self) >= 0 &&
+      digestVersion(definition) === layer?.from;
+  }
+
   #review(undo: Undo): void {
     const { log } = undo;
     if (undo.rollback !== undefined) return;
-    const end = log.head.state === "staged" ? this.#findEnd(log) : "restore";
-    if (end === "restore") void this.#rollBack(undo);
-    if (end !== "discard") return;
+    const end = log.head.state === "staged" ? this.#findEnd(log) : "resume";
+    if (end === "stay") return this.#follow(undo);
+    if ((end === "restore" || end === "discard") && log.layer) void log.move({ layers: undefined });
+    if (end !== "discard") return void this.#rollBack(undo);
     this.#undos.delete(log.schedule);
     void this.#discard(log);
   }
 
-  /** How the stage of a log has ended for this member, if it has. */
-  #findEnd(log: UndoLog): "restore" | "discard" | undefined {
+  /** Passes a log on to the deployment, and to the version, that this member has now. */
+  #follow(undo: Undo): void {
+    const { log } = undo;
+    const schedule = this.#host.catalog.get(log.schedule)!;
+    const { deployment = log.head.deployment } = schedule.versions.stage!;
+    if (deployment !== log.head.deployment) {
+      undo.returned = undefined;
+      void log.move({ deployment });
+    }
+    this.#addLayer(log, schedule);
+  }
+
+  /** How the stage of a log has ended for this member. `return` rolls back only its newest layer. */
+  #findEnd(log: UndoLog): "restore" | "return" | "discard" | "stay" {
     const { store, catalog } = this.#host;
     const { schedule: name, head: { deployment: id, base, baseNumber } } = log;
-    const { isStaged, versions: { present, stage, presentNumber, isRollback } = {} } =
-      catalog.get(name) ?? {};
+    const schedule = catalog.get(name);
+    const { present, stage, presentNumber, isRollback } = schedule?.versions ?? {};
     const hasSameBase = stage !== undefined && presentNumber === baseNumber;
-    if (store.isRolledBack(id, name)) return "restore";
-    if (isStaged && hasSameBase) {
-      if (stage.deployment && stage.deployment !== id) {
-        void log.move({ deployment: stage.deployment });
-      }
-      return undefined;
+    if (store.get(id)?.rolledBack.includes(name)) return "restore";
+    if (schedule?.isStaged && hasSameBase) {
+      return this.#hasReturned(log, schedule) ? "return" : "stay";
     }
+    if (store.isRolledBack(id, name)) return "restore";
     const last =
       store.all().find((it) => it.continues.includes(id) && findStepIndex(it, name) >= 0) ??
         store.get(id);
@@ -236,6 +270,7 @@ export class StageUndo {
     if (undo.gate) await this.#awaitTurn(log.head.deployment, name);
     for (let attempt = 0, first = version(); this.#undos.get(name) === undo; attempt++) {
       if (host.schedules.isStopping) return;
+      if (version() !== first && log.layer) return await this.#abandonReturn(undo);
       // After a newer version, the old files are no longer wanted.
       if (version() !== first && !host.catalog.get(name)?.isStaged) return await this.#discard(log);
       try {
@@ -277,8 +312,29 @@ export class StageUndo {
     if (await steps.restartBlocked()) await this.#runOld(name, steps, deadlineMs);
     if (isOutdated()) return;
     const rollback = await steps.finish(this.#runs.of(name), warnings);
+    if (log.layer) return await this.#endReturn(undo, rollback);
     await this.#discard(log);
     undo.rollback = rollback;
+  }
+
+  /** Keeps the rest of a log, for a later rollback of the unfinished deployment. */
+  async #endReturn(undo: Undo, rollback: StageRollback): Promise<void> {
+    const { entries } = undo.log;
+    await undo.log.deleteLayer();
+    Object.assign(undo, { rollback: undefined, returned: rollback });
+    this.#review(undo);
+    for (const { id, path } of entries) {
+      if (path) await ignoreHostError(this.#host.runner.retained.discard(id));
+    }
+  }
+
+  /** The member has got yet another version, so the end of its stage must be judged anew. */
+  async #abandonReturn(undo: Undo): Promise<void> {
+    await undo.log.move({ state: "staged" });
+    const { gate } = undo;
+    Object.assign(undo, { rollback: undefined, gate: undefined });
+    this.#review(undo);
+    void Promise.resolve(undo.gate?.promise).then(gate?.resolve);
   }
 
   /** Runs the old version, and waits for its results. */

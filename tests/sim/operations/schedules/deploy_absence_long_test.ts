@@ -53,7 +53,7 @@ Deno.test("a repeated deploy does not go past the dead canary of the interrupted
   using site = await watchCanary();
   site.client.interrupt();
   await site.canary.shutDown();
-  assertNotMatch(await (await site.deploy({ app: app("two") })).end(1), /canary of/);
+  assertNotMatch(await (await site.deploy({ app: app("two") })).end(3), /canary of/);
 });
 
 Deno.test("a canary that is forgotten is left out, and another member takes its place", async () => {

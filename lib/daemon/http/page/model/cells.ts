@@ -74,6 +74,7 @@ export function cellOf(member: MemberStatusRecord, column: GridColumn): GridCell
   const lastKnown = `last known: ${TONES[tone]}`;
   if (member.stale) return { tone: "unknown", label: lastKnown, ...known };
   if (result && isRepairing(member, result)) return { tone: "busy", label: TONES.busy, result };
+  if (result?.pending) return { tone, label: "pending", result };
   if (tone !== "pass") return { tone, label: result?.due ? "due" : TONES[tone], ...known };
   if (state === "paused") return { tone: "paused", label: `paused, ${lastKnown}`, ...known };
   if (lacksRun(member, name)) return { tone: "unknown", label: lastKnown, ...known };
