@@ -13,6 +13,7 @@ import { checkFix } from "./guarantees/fix.ts";
 import { checkRepetition } from "./guarantees/repetition.ts";
 import { checkRollback } from "./guarantees/rollback.ts";
 import { checkSpread } from "./guarantees/spread.ts";
+import { checkTurns } from "./guarantees/turn.ts";
 import { checkPlan } from "./plan_checker.ts";
 import { listFinished } from "./queries.ts";
 import { checkRecords } from "./record_checker.ts";
@@ -35,6 +36,7 @@ export function checkTrace(trace: Trace): Violation[] {
   return [
     ...checkEvidence(trace),
     ...checkSpread(trace),
+    ...checkTurns(trace),
     ...checkRollback(trace),
     ...checkFix(trace),
     ...checkRepetition(trace),

@@ -3,6 +3,8 @@
  * @module
  */
 import { Client } from "../../../../lib/daemon/api/client.ts";
+import { tryDecode } from "../../../../lib/base/msgpack_codec.ts";
+import { DEPLOYMENT, DEPLOYMENTS } from "../../../../lib/operations/deployments/record.ts";
 import { makeFileContext } from "../schedules/deploy_lab.ts";
 import { CLIENT_PORT } from "../../simulator/daemons.ts";
 import { startCommand } from "../../simulator/gcheck.ts";
@@ -51,7 +53,10 @@ export async function startClient(
     if (asked.type === "put_entry") player.reach("entry");
     if (asked.type === "put_entry" && command.hasCommitted) player.reach("commit");
     const isCommit = new TextDecoder().decode(asked.entry?.content).includes("committed");
+    if (isCommit && !player.mayCommit()) await new Promise(() => {});
     command.hasSentCommit ||= isCommit;
+    if (isCommit) command.commitMs ??= world.nowMs;
+    if (asked.type === "put_entry") noteTurns(command, asked.entry, world.nowMs);
     for await (const reply of client.request(asked, options)) {
       command.hasCommitted ||= isCommit;
       yield reply;
@@ -92,4 +97,15 @@ export async function startClient(
     end(status);
   }, (error) => world.fail(error));
   return { command, kill: end, interrupt: () => interruption.abort() };
+}
+
+/** Notes the stages that the record of a deployment announces. */
+function noteTurns(command: Command, entry, nowMs: number): void {
+  const value = entry.collection === DEPLOYMENTS && entry.value;
+  for (const { schedule, stages = [] } of (value && tryDecode(DEPLOYMENT, value))?.steps ?? []) {
+    command.turns ??= {};
+    for (const node of stages.flatMap(({ nodes }) => nodes)) {
+      command.turns[`${schedule} ${node}`] ??= nowMs;
+    }
+  }
 }

@@ -4,7 +4,14 @@
  */
 import type { Violation } from "./checker.ts";
 import { enforce, type Files, includes, listFiles, NEW_NAME, type Source } from "./fleet.ts";
-import { failsWithOldRelease, findApply, findService, isBad, listFailing } from "./queries.ts";
+import {
+  failsWithOldRelease,
+  findApply,
+  findService,
+  isBad,
+  listFailing,
+  mustKeepCancelled,
+} from "./queries.ts";
 import { FLAWS, type ScheduleName, SCHEDULES, TRANSITIONS } from "./story.ts";
 import { describeState, type ServiceState, type Snapshot, type Trace } from "./trace.ts";
 
@@ -14,7 +21,11 @@ export function* checkEnd(trace: Trace, snapshot: Snapshot): Generator<Violation
   const guarantee = commands.at(-1)!.end!.code === 0 ? 1 : 3;
   const judged = snapshot.services.filter((it) => !mayDiffer(trace, snapshot, it));
   for (const [schedule, states] of Map.groupBy(judged, (it) => it.schedule)) {
-    const ends = listEnds(trace, schedule);
+    let ends = listEnds(trace, schedule);
+    if (trace.cancelled && ends.includes(trace.old) && !isRolledBackOnRequest(trace)) {
+      if (states.every((it) => isAsCancelled(trace, it))) continue;
+      if (mustKeepCancelled(trace)) ends = ends.filter((source) => source !== trace.old);
+    }
     if (ends.some((source) => states.every((it) => hasFiles(trace, it, source[schedule])))) {
       continue;
     }
@@ -44,6 +55,14 @@ export function mayDiffer(trace: Trace, { serving }: Snapshot, state: ServiceSta
   const keepsFix = failsWithOldRelease(trace, node) && (serving.includes(node) || wasDown) &&
     includes(files, trace.wanted[schedule]);
   return keepsFix || keepsNewFile(state) || trace.round.outage?.stuck !== undefined;
+}
+
+function isAsCancelled({ applied }: Trace, { node, schedule, files }: ServiceState): boolean {
+  return listFiles(files) === listFiles(findService(applied!, node, schedule)?.files);
+}
+
+function isRolledBackOnRequest({ commands, old }: Trace): boolean {
+  return commands.some(({ source, end }) => source === old && end!.code !== 2);
 }
 
 /** A rollback may leave a new file that belongs to no service. */

@@ -1,7 +1,7 @@
 /**
  * Draws the story of a seed. Those of even seeds have a command in or just after an outage. In those that
  * end in 9, a member returns, joins or changes its tags during a deploy. In those that end in 7, only an action
- * installs a release.
+ * installs a release. In those that end in 5, a deploy follows cancelled ones.
  * @module
  */
 import { SeededRandom } from "../../simulator/time.ts";
@@ -45,6 +45,9 @@ const MIXED_FLAWS = [
   "kills its member",
 ] as const;
 
+/** What a cancelled deploy, or the one after it, may change beside the release. */
+const MORE_EDITS = ["tuning", "port", "migration", "takeover", "password"] as const;
+
 /** The rounds of a story, and the settings that they need. */
 type Plot = Partial<Story> & Pick<Story, "rounds">;
 
@@ -69,6 +72,8 @@ export function drawStory(seed: number): Story {
     ? [drawArrival, drawArrival, drawOtherRole]
     : seed % 10 === 7
     ? [drawInstaller]
+    : seed % 10 === 5
+    ? [drawCancelled]
     : random.chance(0.7)
     ? [drawMixed]
     : [drawCommit, drawOutsideView, drawLastingDamage];
@@ -180,6 +185,46 @@ function drawInstaller(random: SeededRandom, size: number): Plot {
     staysAway: random.chance(0.4),
   };
   return { installer, rounds: random.chance(0.3) ? [first, { edits: ["release"] }] : [first] };
+}
+
+/** One or two deploys are cancelled. The next one is good or bad, and may lose its client too. */
+function drawCancelled(random: SeededRandom): Plot {
+  const drawEdits =
+    () => ["release", ...random.pick([[], [], [], ...MORE_EDITS.map((it) => [it])])];
+  const drawEnd = () => ({
+    kind: random.pick(CLIENT_ENDS),
+    at: "restart",
+    skips: random.pick([0, 1, 1, 2, 3, 9]),
+    afterMs: random.below(random.pick([400, 8_000])),
+  });
+  const followsCancelled = Array.from({ length: random.pick([1, 1, 1, 2]) }, () => ({
+    edits: drawEdits(),
+    flaw: random.chance(0.15) ? random.pick(["no answer", "late crash"]) : undefined,
+    end: drawEnd(),
+  }));
+  const flaw = random.chance(0.6)
+    ? random.pick([
+      "no start",
+      "no answer",
+      "no answer",
+      "second member",
+      "local database",
+      "bad proxy",
+    ])
+    : undefined;
+  const disturbances = random.chance(0.3) ? [{ ...drawEnd(), skips: random.below(2) }] : [];
+  const isAlone = flaw !== undefined && disturbances.length === 0;
+  const round: Round = {
+    followsCancelled,
+    edits: drawEdits(),
+    flaw,
+    disturbances,
+    staysAway: random.chance(0.6),
+    retries: Number(isAlone && random.chance(0.3)),
+    isRegretted: isAlone && FLAWS[flaw] === "app" && random.chance(0.4),
+  };
+  const installer = random.pick([undefined, undefined, undefined, "script", "subscribed"] as const);
+  return { size: 3, installer, rounds: [round] };
 }
 
 /** The canary or another member leaves the target for a while. */

@@ -7,6 +7,11 @@ import type { Round } from "./story.ts";
 
 const dies = (skips = 0) => [{ kind: "client dies", at: "restart", skips }] as const;
 
+/** A deploy that is cancelled after this many further restarts. */
+const cancelled = (skips: number, edits = ["release"], flaw?: string) => [
+  { edits, flaw, end: { kind: "Ctrl-C", at: "restart", skips, afterMs: 2_000 } },
+];
+
 const ROUNDS: Record<string, Partial<Round>> = {
   "a change breaks another schedule of its member": { flaw: "port alone" },
   "a change breaks other members": { flaw: "local database" },
@@ -51,6 +56,34 @@ const ROUNDS: Record<string, Partial<Round>> = {
   "rollback restores a hand-made file, and names a new and a purged one": {
     edits: ["takeover", "site"],
     isRegretted: true,
+  },
+  "a release follows a cancelled one": { edits: ["release"], followsCancelled: cancelled(1) },
+  "a bad release follows a cancelled one, which is then rolled back too": {
+    flaw: "no answer",
+    followsCancelled: cancelled(1, ["release", "takeover"]),
+    retries: 1,
+    isRegretted: true,
+  },
+  "a bad release takes over a file after a cancelled one, and loses its client": {
+    edits: ["takeover"],
+    flaw: "no answer",
+    followsCancelled: cancelled(1),
+    disturbances: dies(),
+    staysAway: true,
+  },
+  "a bad database follows a cancelled release": {
+    flaw: "local database",
+    followsCancelled: cancelled(0),
+  },
+  "a fix follows a cancelled release that crashes later": {
+    edits: ["release"],
+    watches: true,
+    followsCancelled: cancelled(1, [], "late crash"),
+  },
+  "a release that has killed its member is repeated": {
+    flaw: "kills its member",
+    watches: true,
+    retries: 1,
   },
   "the canary is silenced": {
     flaw: "no answer",

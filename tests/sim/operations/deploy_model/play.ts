@@ -14,6 +14,7 @@ import { type Estate, FleetHost } from "./host.ts";
 import { findApply, isBad, isCutShort, listChanges } from "./queries.ts";
 import { isUnfinished } from "./record_checker.ts";
 import {
+  type CancelledDeploy,
   type Disturbance,
   involves,
   type Outage,
@@ -36,6 +37,11 @@ const FLAKY_HISTORY_MS = 10 * 60_000;
 /** The end of a round must be right for this long. */
 const CALM_MS = 5_000;
 
+/** The files before a round, those of its command, and those of the cancelled deploys between them. */
+interface Sources extends Pick<Trace, "old" | "wanted"> {
+  readonly cancelled: readonly Source[];
+}
+
 /** Plays a story, up to the first round that violates a guarantee. Rejects if a daemon or a client throws. */
 export async function play(story: Story): Promise<Trace[]> {
   using world = new DaemonWorld({ seed: story.seed, settings: SETTINGS });
@@ -44,8 +50,12 @@ export async function play(story: Story): Promise<Trace[]> {
   const traces: Trace[] = [];
   for (const round of story.rounds) {
     const old = traces.length > 0 ? findDeployed(traces.at(-1)!) : FIRST_SOURCE;
-    const wanted = round.rollsBack ? traces.at(-1)!.old : editSource(old, round, traces.length + 1);
-    await player.play(round, old, wanted);
+    const sources = [old];
+    for (const edited of [...round.followsCancelled ?? [], round]) {
+      sources.push(editSource(sources.at(-1)!, edited, traces.length + sources.length));
+    }
+    const wanted = round.rollsBack ? traces.at(-1)!.old : sources.at(-1)!;
+    await player.play(round, { old, wanted, cancelled: sources.slice(1, -1) });
     traces.push(player.trace);
     if (checkTrace(player.trace).some(({ allowance }) => !allowance)) break;
     // The next round is written for a fleet that is whole, unless the damage is the plot.
@@ -72,6 +82,7 @@ export class Player implements Estate {
   /** The disturbances that have not begun, each with the number of moments to skip. */
   readonly #waiting = new Map<Disturbance, number>();
   #lastChanged = 1;
+  #cancelsCommit = false;
   #clients = 0;
   /** The number of deployments in earlier rounds. */
   #deployments = 0;
@@ -106,12 +117,15 @@ export class Player implements Estate {
     this.hosts.push(new FleetHost(await this.world.add(`n${this.hosts.length}`, { tags }), this));
   }
 
-  async play(round: Round, old: Source, wanted: Source): Promise<void> {
+  async play(round: Round, { old, wanted, cancelled }: Sources): Promise<void> {
     // The failures of the outage are facts of this round.
     this.trace = { story: this.story, round, old, wanted, commands: [], facts: [] };
     if (round.outage) await this.#playOutage(round.outage);
     this.trace.before = this.snapshot;
     if (round.followsApply) await this.#interruptApply();
+    for (const [index, { end }] of round.followsCancelled?.entries() ?? []) {
+      await this.#cancelDeploy(cancelled[index]!, end);
+    }
     if (!await this.#playCommands()) return;
     await this.#endFaults();
     await this.#settle(checkEnd);
@@ -260,7 +274,9 @@ export class Player implements Estate {
       return !deployments.some(isUnfinished);
     };
     if (!await readAll()) {
-      await this.#passUntil(readAll, POLL_MS, CATCH_UP_MS);
+      // Nobody ends a deployment that has stopped.
+      const isStopped = trace.cancelled && trace.commands.at(-1)!.record?.stopped;
+      await this.#passUntil(readAll, POLL_MS, isStopped ? AWAY_MS : CATCH_UP_MS);
       await this.#settle(checkEnd);
       trace.hasStages = await this.#hasStages();
     }
@@ -299,6 +315,28 @@ export class Player implements Estate {
     this.trace.applied = this.snapshot;
     commands.length = 0;
     facts.length = 0;
+  }
+
+  /** Leaves some members with another release. That command is not judged, and never reaches its commit. */
+  async #cancelDeploy(source: Source, end: CancelledDeploy["end"]): Promise<void> {
+    const { trace, trace: { commands, facts } } = this;
+    this.#waiting.set(end, end.skips ?? 0);
+    this.client = await this.start("deploy fleet.json -stage-delay 5s", source, "eve");
+    this.#cancelsCommit = true;
+    await this.#awaitCommands();
+    this.#cancelsCommit = false;
+    this.#waiting.clear();
+    await this.#passUntil(() => !this.hosts.some((it) => it.isChanging), 1_000, AWAY_MS);
+    trace.applied = this.snapshot;
+    trace.cancelled = source;
+    commands.length = 0;
+    facts.length = 0;
+  }
+
+  /** To be called before a client sends its commit. Returns whether it is still running then. */
+  mayCommit(): boolean {
+    if (this.#cancelsCommit) this.client.kill();
+    return !this.#cancelsCommit;
   }
 
   get snapshot(): Snapshot {

@@ -3,7 +3,7 @@
  * @module
  */
 import { hasEffect, includes, listFiles } from "./fleet.ts";
-import { FLAWS } from "./story.ts";
+import { FLAWS, MEMBER_FAULTS } from "./story.ts";
 import type { Command, ServiceState, Snapshot, Start, Strike, Trace } from "./trace.ts";
 
 /** The cluster may take this long to notice that a member is back. */
@@ -30,6 +30,17 @@ export function isRepeated({ commands }: Trace, { source, startMs }: Command): b
 /** Whether the change of the round must not be deployed. */
 export function isBad({ round }: Trace): boolean {
   return round.flaw !== undefined && !round.ignores;
+}
+
+/**
+ * Whether the members must keep the versions of the cancelled deploys. They need not if those fail, if they have left
+ * a new password with only some members, or if a member has had a fault, which a version may have caused.
+ */
+export function mustKeepCancelled({ cancelled, applied, round, facts, story }: Trace): boolean {
+  if (cancelled === undefined || round.followsCancelled!.some(({ flaw }) => flaw)) return false;
+  const keys = new Set(applied!.services.flatMap(({ files }) => files.key ?? []));
+  return applied!.serving.length === story.size && keys.size === 1 &&
+    !facts.some(({ kind }) => MEMBER_FAULTS.includes(kind));
 }
 
 /** A colleague's `apply`. */

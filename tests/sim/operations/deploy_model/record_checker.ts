@@ -58,6 +58,12 @@ function* compareEndings({ record: own }: Command, record: DeploymentRecord): Ge
     yield `it omits that it is ${result}`;
   }
   if (!schedules.some((it) => it.result === "rolled_back")) return;
+  if (own!.stopped) {
+    const isUnrecovered = schedules.some((it) => it.rollback_failures?.length);
+    if (record.cause === undefined) yield "it omits that it has stopped";
+    if (isUnrecovered !== !!record.not_recovered?.length) yield "it differs in what has recovered";
+    return;
+  }
   if (ending === undefined) yield "its rollback has no end";
   if (schedules.some((it) => it.rollback_failures?.length) !== (ending === "not_recovered")) {
     yield `it says ${ending}, unlike the command`;

@@ -89,6 +89,13 @@ export interface Outage {
   readonly stuck?: string | undefined;
 }
 
+/** A deploy whose pipeline is cancelled, because the next one is waiting. */
+export interface CancelledDeploy extends Pick<Round, "edits"> {
+  /** The next release corrects it. */
+  readonly flaw?: "no answer" | "late crash" | undefined;
+  readonly end: Disturbance & { readonly kind: typeof CLIENT_ENDS[number] };
+}
+
 /** One `deploy` or `rollback`, until the cluster is calm again. */
 export interface Round {
   readonly outage?: Outage;
@@ -110,7 +117,9 @@ export interface Round {
   readonly hasHiccup?: boolean;
   /** Whether an `apply -batch-size` of another release was interrupted before the command. */
   readonly followsApply?: boolean;
-  /** Whether `gcheck rollback app` follows. After a failed command, it must change nothing. */
+  /** The deploys before the command. Each has the edits of those before it, and so has the command. */
+  readonly followsCancelled?: readonly CancelledDeploy[];
+  /** Whether `gcheck rollback app` follows. After a failed command, it may only end a cancelled one. */
   readonly isRegretted?: boolean;
   readonly disturbances?: readonly Disturbance[];
   /** Whether the operator stays away for two minutes after the end of the client. */

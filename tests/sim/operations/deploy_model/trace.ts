@@ -42,6 +42,9 @@ export interface Command {
   /** Whether it has sent its commit, and whether the cluster has confirmed that. */
   hasSentCommit?: boolean;
   hasCommitted?: boolean;
+  commitMs?: number;
+  /** By `SCHEDULE NODE`: when it has announced the stage of that member. */
+  turns?: Record<string, number>;
   /** Absent while it runs. A client that was killed has no exit code. */
   end?: Snapshot & { readonly code: number | undefined };
 }
@@ -90,8 +93,10 @@ export interface Trace {
   readonly wanted: Source;
   /** When the outage, if any, has begun. */
   readonly before: Snapshot;
-  /** After an interrupted `apply` that precedes the commands. */
+  /** After an interrupted `apply`, or a cancelled deploy, that precedes the commands. */
   applied?: Snapshot;
+  /** The files of the last such deploy. */
+  cancelled?: Source;
   /** `deploy`, `apply`, `rollback` and `schedule rollback`, in the order of their starts. */
   readonly commands: Command[];
   readonly facts: Fact[];

@@ -5,7 +5,6 @@
  */
 import type { Violation } from "../checker.ts";
 import { listFinished, listStruck, listVictims } from "../queries.ts";
-import { MEMBER_FAULTS } from "../story.ts";
 import { describeFact, type Trace } from "../trace.ts";
 
 /** Judges what follows an incomplete try. */
@@ -17,9 +16,9 @@ export function* checkRepetition(trace: Trace): Generator<Violation> {
   for (const [index, start] of victims.entries()) {
     if (index === 0 || start.atMs <= commands[0]!.end!.atMs) continue;
     const command = commands.findLast(({ startMs }) => startMs <= start.atMs)!;
-    // A command cannot begin on a member that is down.
-    const away = listStruck(trace, command, [...MEMBER_FAULTS, "patch job"]);
-    if (victims.slice(0, index).every(({ node }) => away.includes(node))) continue;
+    // By a maintenance, the operator orders a deploy to go on without that member. That is no mere repetition.
+    const skipped = listStruck(trace, command, ["silence"]);
+    if (victims.slice(0, index).every(({ node }) => skipped.includes(node))) continue;
     yield { guarantee: 5, rule: "a retry harms one more member", detail: describeFact(start) };
   }
   for (const { line, end, output } of round.rollsBack ? listFinished(trace) : []) {

@@ -110,6 +110,7 @@ function* checkUnrecovered(trace: Trace, command: Command): Generator<Violation>
 /** `not_rolled_back` has the migrations and the files that stay, and no file that is restored. */
 function* checkLasting(trace: Trace, command: Command): Generator<Violation> {
   const { record, end, line, startMs } = command;
+  const start = trace.cancelled && record!.stopped ? trace.applied! : trace.before;
   for (const { schedule, result, reached, not_rolled_back: named = [] } of record!.schedules) {
     const isRegret = line.startsWith("rollback") && end!.code === 0 && !trace.round.rollsBack;
     if (result !== "rolled_back" && !isRegret) continue;
@@ -121,7 +122,7 @@ function* checkLasting(trace: Trace, command: Command): Generator<Violation> {
         ? listChanges(trace).some((it) =>
           it.node === node && it.schedule === schedule && startMs < it.atMs && it.atMs < end!.atMs
         )
-        : hasOtherFiles(trace, end!, node, schedule);
+        : hasOtherFiles(start, end!, node, schedule);
       if (stays && checks.length === 0) yield { guarantee: 3, rule: "hides what stays", detail };
       // The effect of an action is not known.
       const isKnown = ["db", "app", "proxy"].includes(schedule) && !trace.story.hasPlainAction;
@@ -132,7 +133,7 @@ function* checkLasting(trace: Trace, command: Command): Generator<Violation> {
   }
 }
 
-function hasOtherFiles({ before }: Trace, end: Snapshot, node: string, schedule: string): boolean {
+function hasOtherFiles(before: Snapshot, end: Snapshot, node: string, schedule: string): boolean {
   const [old, now] = [before, end].map((it) => findService(it, node, schedule)?.files ?? {});
   return Object.keys({ ...old, ...now }).some((name) =>
     !name.startsWith(".") && old[name] !== now[name]
