@@ -28,6 +28,8 @@ import type { Timers } from "../../base/platform/runtime.ts";
 
 /** The first release that marks the schedules that it sends. */
 const FIRST_MARKED_RELEASE = "0.7.0";
+/** The first release in which `json`, `url` and `envfile` refuse a list or a map. */
+const STRICT_ENCODINGS_SINCE = "0.13.0";
 
 /** Returns the members that templates can list; undefined until this node has caught up with the cluster. */
 export type ListMembers = () => MemberListing | undefined;
@@ -94,6 +96,8 @@ export class FileTemplates {
   async #fill(given: Check, signal: AbortSignal, isFirstDialect: boolean): Promise<Check> {
     const { source: { check, values } = { check: given, values: {} } } = given;
     const templates = [...check.templates ?? []];
+    const encodesCollections = given.sentWith !== undefined &&
+      isOlder(given.sentWith.release, STRICT_ENCODINGS_SINCE);
     const filled = async <P extends Probed>(probed: P, prefix = ""): Promise<P> => {
       const field = templateField(probed);
       if (field === undefined) return probed;
@@ -101,7 +105,7 @@ export class FileTemplates {
         check,
         values,
         signal,
-        isFirstDialect,
+        dialect: { isFirstDialect, encodesCollections },
       });
       const hasSecrets = parts.some((part) => typeof part !== "string");
       if (hasSecrets) templates.push(prefix + field);
@@ -126,8 +130,8 @@ export class FileTemplates {
 
   async #render(
     packed: FieldValue | undefined,
-    { check, values, signal, isFirstDialect }: {
-      readonly isFirstDialect: boolean;
+    { check, values, signal, dialect }: {
+      readonly dialect: Pick<Rendering, "isFirstDialect" | "encodesCollections">;
       readonly check: Check;
       readonly values: NodeValues;
       readonly signal: AbortSignal;
@@ -142,7 +146,7 @@ export class FileTemplates {
     const { node, tags, facts, env } = values;
     const rendering: Rendering = {
       template,
-      isFirstDialect,
+      ...dialect,
       // The role `check` may not read the variables of the daemon.
       values: { node, tags, facts, env: check.confinedTo === undefined ? env : undefined },
       members: /\bmembers/.test(template.text) ? await this.#members(timeoutMs, signal) : [],

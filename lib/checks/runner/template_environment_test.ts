@@ -1,4 +1,4 @@
-/** The template of a file, and the variables of the daemon. */
+/** The template of a file, the variables of the daemon, and the release that has sent it. */
 import { assert, assertEquals } from "@std/assert";
 import { FakeHost } from "../../../tests/support/fakes/fake_host.ts";
 import { packTemplate } from "../templates/packed.ts";
@@ -18,4 +18,19 @@ Deno.test("the role check cannot read the daemon's environment through a templat
   const { fields, problem } = await fill({ confinedTo: ["/"] });
   assert(problem?.includes("TOKEN"), problem);
   assert(!JSON.stringify([fields, problem]).includes("hunter2"));
+});
+
+Deno.test("a stored schedule still writes a list that it passes to json", async () => {
+  const templates = new FileTemplates({ host: new FakeHost(), timers: { after: () => () => {} } });
+  const variables = [{ target: {}, values: { a: ["x", "y"] } }];
+  const content = packTemplate({ file: "a.tmpl", text: "{{vars.a | json}}", variables });
+  const fill = (sentWith) => {
+    const check = { name: "a", type: "file_equals", fields: { path: "/a", content }, sentWith };
+    const [filled] = fillChecks([check], { node: new Map(), tags: new Map() });
+    return templates.fill(filled, AbortSignal.any([]));
+  };
+  assertEquals((await fill({ release: "0.12.0" })).fields.content, "[x y]");
+  for (const sentWith of [{ release: "0.13.0" }, undefined]) {
+    assert((await fill(sentWith)).problem.includes("json needs a string, not a list"));
+  }
 });

@@ -7,6 +7,7 @@
  * - A template never sees the value of a secret. It writes a reference, which the runner fills in afterwards.
  * - A secret can only be written, optionally through `default` or an encoding. Other functions refuse it.
  * - With `isFirstDialect`, a template renders as it did in 0.5.0, so that an upgrade changes no file.
+ * - The encodings refuse a list or a map, unless `encodesCollections` is set for the same reason.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -38,6 +39,14 @@ import {
 } from "../variables/template.ts";
 import { readReference, REFERENCE_KEY } from "../variables/secret_reference.ts";
 import type { FieldValue } from "../../model/check.ts";
+import {
+  COLLECTION_ADVICE,
+  type CollectionKind,
+  describeUnknownResult,
+  findCollectionKind,
+  findWrittenCollection,
+  isWrittenAsJson,
+} from "./collections.ts";
 import { STRICT_NUMBERS } from "./numbers.ts";
 
 /** Provides the values that a template can read. Each method may raise `UsageError`. */
@@ -52,6 +61,10 @@ export interface TemplateWorld {
   readonly isTrial?: boolean;
   /** Whether the template runs as in release 0.5.0: with Go's conditions, and Sprig's arithmetic. */
   readonly isFirstDialect?: boolean | undefined;
+  /** Whether `json`, `url` and `envfile` take a list or a map, as they did before release 0.13.0. */
+  readonly encodesCollections?: boolean | undefined;
+  /** Gets each list or map that is written in Go's notation, with its offset. */
+  onCollection?(kind: CollectionKind, at: number): void;
   /** Gets each value that decides a condition, with its offset in the template. */
   onCondition?(value: Value, at: number): void;
   /** Gets the operands of each `lt`, `le`, `gt` and `ge`, with its offset. */
@@ -208,12 +221,27 @@ class TemplateLanguage {
       this.#world.onTarget?.(first, at);
     }
     if (/^[lg][te]$/.test(name)) this.#world.onOrder?.(values, at);
+    this.#reviewCollections(name, values, at);
     const operands = LOGIC.includes(name) ? values.map((each) => this.isTrue(each, at)) : values;
     const unknown = values.findLast((value) => value instanceof UnknownValue);
     if (unknown && !name.startsWith("members")) {
-      return name === "default" ? new UnknownValue({ name: unknown.name }) : new UnknownValue();
+      return name === "default"
+        ? new UnknownValue({ name: unknown.name })
+        : describeUnknownResult(name);
     }
     return this.#functions[name]!(name, operands);
+  }
+
+  /** Reports a list or a map that a function writes as text. Raises `UsageError` if that is an encoding. */
+  #reviewCollections(name: string, values: readonly Value[], at: number): void {
+    const kind = findWrittenCollection(name, values);
+    if (kind === undefined) return;
+    const isRefused = Object.hasOwn(ENCODINGS, name) && !this.#world.encodesCollections &&
+      !(name === "json" && isWrittenAsJson(values[0]));
+    if (isRefused) {
+      throw new UsageError(`${name} needs a string, not a ${kind}; ${COLLECTION_ADVICE}`);
+    }
+    this.#world.onCollection?.(kind, at);
   }
 }
 
@@ -260,7 +288,10 @@ export function runTemplate(text: string, world: TemplateWorld): TemplateOutput 
   const parts: Part[] = [];
   try {
     const program = parseGoTemplate(source, functions);
-    for (const { text, value } of new Renderer(source, { program, functions }).render(undefined)) {
+    const output = new Renderer(source, { program, functions }).render(undefined);
+    for (const { text, value, at } of output) {
+      const kind = findCollectionKind(value);
+      if (kind !== undefined) world.onCollection?.(kind, at);
       const last = parts.at(-1);
       if (value instanceof Secret) parts.push(value.expression);
       else if (typeof last === "string") parts[parts.length - 1] = last + text;

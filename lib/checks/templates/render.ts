@@ -36,6 +36,8 @@ export interface Rendering {
   readonly members: MemberListing;
   /** As in `TemplateWorld`. */
   readonly isFirstDialect?: boolean;
+  /** As in `TemplateWorld`. */
+  readonly encodesCollections?: boolean;
 }
 
 /** The fields of a member in a template. */
@@ -80,13 +82,15 @@ export function clientValue(
   throw new MissingName(`has {{${name}}}, ${why}`);
 }
 
-function memberWorld({ template, values, members, isFirstDialect }: Rendering): TemplateWorld {
+function memberWorld(rendering: Rendering): TemplateWorld {
+  const { template, values, members, isFirstDialect, encodesCollections } = rendering;
   const self = asMember(values);
   const variables = template.variables.filter(({ target }) => matchesTarget(target, self));
   // Cache the lists, so that `members` in a loop does not sort all members each time.
   const lists = new Map<string | undefined, readonly Value[]>();
   return {
     isFirstDialect,
+    encodesCollections,
     value(name) {
       const { source, rest } = name;
       if (source === "vars" || source === "item") {

@@ -193,3 +193,64 @@ Deno.test("a mistake in a template or a file of values gets its place and the ri
   }
   assertMatch(await problemOf({ "c.yaml": CHECK, "a.conf": "{{ port }}" }), /written vars.port/);
 });
+
+const COLLECTIONS = "list: [a, b]\nmap: { a: b }\nnested: [[a]]\nnone: []\nport: [80]\ntext: a\n" +
+  "mixed: a\ntarget role=web: { mixed: [a], sites: [{ name: a, ports: [1, 2] }] }";
+
+Deno.test("a list or a map in Go's notation gets a warning, and no other use of it does", async () => {
+  const rows = {
+    list: [
+      "{{vars.list}}",
+      "{{vars.list | quote}}",
+      '{{printf "a=%s" vars.list}}',
+      '{{join "," vars.nested}}',
+      '{{vars.missing | default (list "a")}}',
+      "{{vars.none | json}} ",
+      "{{vars.port | json}}",
+      "{{vars.mixed}}",
+      "{{vars.mixed | json}}",
+      "{{range vars.sites}}{{.name}} {{.ports}}{{end}}",
+      '{{members "role=web"}}',
+      '{{splitList "," tags.zones}}',
+    ],
+    map: [
+      "{{vars.map}}",
+      '{{join "," vars.map}}',
+      '{{join "," members}}',
+      "{{range members}}{{.}}{{end}}",
+      "{{range members}}{{.tags}}{{end}}",
+    ],
+    "": [
+      '{{toJson vars.list}} {{toPrettyJson vars.map}} {{join "," vars.list}} {{len vars.list}}',
+      "{{vars.list | toString | sha256sum}} {{$all := vars.list}}{{range $all}}{{. | json}}{{end}}",
+      '{{if kindIs "slice" vars.mixed}}{{join "," vars.mixed}}{{else}}{{vars.mixed}}{{end}}',
+      '{{range vars.sites}}{{.name}} {{join " " .ports}}{{end}}',
+      '{{range members}}{{.tags.zone}} {{index .tags "a"}}{{range .tags}}{{.}}{{end}}{{end}}',
+      '{{splitList "," tags.zones | join " "}} {{splitList "," tags.zones | first}}',
+    ],
+  };
+  for (const [kind, texts] of Object.entries(rows)) {
+    for (const text of texts) {
+      const warnings = [];
+      const warn = ({ message }) =>
+        warnings.push(/writes a (\w+).*toJson, join/.exec(message)?.[1]);
+      await load({ "c.yaml": CHECK, "a.conf": text, "v.yaml": COLLECTIONS }, { warn });
+      assertEquals(warnings.join(""), kind, text);
+    }
+  }
+});
+
+Deno.test("json, url and envfile refuse a list or a map", async () => {
+  for (const filter of ["json", "url", "envfile"]) {
+    for (const kind of ["list", "map"]) {
+      const text = `{{vars.${kind} | ${filter}}}`;
+      assertMatch(
+        await problemOf({ "c.yaml": CHECK, "a.conf": text, "v.yaml": COLLECTIONS }),
+        new RegExp(`${filter} needs a string, not a ${kind}; write toJson, join`),
+      );
+    }
+  }
+  const fill = await filler("{{vars.mixed | json}}", COLLECTIONS);
+  assertEquals(fill(MEMBERS[2]), "a");
+  assertThrows(() => fill(), HostError, "json needs a string, not a list");
+});

@@ -3,14 +3,17 @@
  * unknown.
  * @module
  */
+import { CheckFileError } from "../../../base/errors.ts";
 import { quote } from "../../../base/quote.ts";
 import { warnOfOperator } from "../files/ansible_habits.ts";
 import { SpelledNumber, UnknownValue, type Value } from "../../../base/go_templates/values.ts";
 import { valueAt } from "../../variables/names.ts";
-import { runTemplate } from "../../templates/language.ts";
+import { COLLECTION_ADVICE, UnknownCollection } from "../../templates/collections.ts";
+import { runTemplate, type TemplateWorld } from "../../templates/language.ts";
 import type { FileTemplate } from "../../templates/packed.ts";
 import { clientValue, MEMBER_FIELDS } from "../../templates/render.ts";
 
+const NOTATIONS = { list: "[a b]", map: "map[a:b]" };
 const VERSION = /^v?\d+(?:\.\d+)*$/;
 
 /** What a trial run has found. */
@@ -48,18 +51,13 @@ export function runTrial(
     if (source === "vars") return variables.map(({ values }) => valueAt(values, rest));
     return source === "tags" ? tags.map((each) => each[rest]) : [];
   };
-  const item = new Map(MEMBER_FIELDS.map((field) => [field, new UnknownValue()]));
+  const onCollection: TemplateWorld["onCollection"] = (kind, at) => {
+    const message = `writes a ${kind} as ${NOTATIONS[kind]}; ${COLLECTION_ADVICE}`;
+    warnings.set(at, { offset: at, message });
+  };
   const { names } = runTemplate(template.text, {
-    isTrial: true,
-    value({ source, rest }) {
-      const isKnown = source === "item" ||
-        (source === "vars" && !differing.has(rest.split(".")[0]!));
-      return isKnown
-        ? clientValue({ source, rest }, template)
-        : new UnknownValue({ name: `${source}.${rest}` });
-    },
-    matches: () => new UnknownValue(),
-    members: () => new UnknownValue({ item }),
+    ...trialWorld(template, differing),
+    onCollection,
     onCondition(value, at) {
       const text = possibleValues(value).find(looksFalse);
       if (text === undefined) return;
@@ -87,5 +85,43 @@ export function runTrial(
       if (warning !== undefined) warnings.set(at, { offset: at, message: warning });
     },
   });
+  // A list or a map that differs between members needs a run with the values of its section.
+  const used = new Set([...names].map((name) => /^vars\.([^.]+)/.exec(name)?.[1]));
+  const common = variables.filter((each) => !sections.includes(each));
+  for (const section of variables) {
+    const own = new Set(Object.keys(section.values));
+    const collections = [...own.intersection(differing).intersection(used)]
+      .filter((name) => typeof section.values[name] === "object");
+    if (collections.length === 0) continue;
+    const world = trialWorld(
+      { ...template, variables: [...common, section] },
+      differing.difference(own),
+    );
+    try {
+      runTemplate(template.text, { ...world, encodesCollections: true, onCollection });
+    } catch (error) {
+      // The members of this section may not take the branch with the error.
+      if (!(error instanceof CheckFileError)) throw error;
+    }
+  }
   return { names, warnings: [...warnings.values()] };
+}
+
+/** The values of a trial run. It knows the item, and all variables except the `unknown` ones. */
+function trialWorld(template: FileTemplate, unknown: ReadonlySet<string>): TemplateWorld {
+  const member = new Map(MEMBER_FIELDS.map((field) => [
+    field,
+    field === "tags" ? new UnknownCollection("map") : new UnknownValue(),
+  ]));
+  return {
+    isTrial: true,
+    value({ source, rest }) {
+      const isKnown = source === "item" || (source === "vars" && !unknown.has(rest.split(".")[0]!));
+      return isKnown
+        ? clientValue({ source, rest }, template)
+        : new UnknownValue({ name: `${source}.${rest}` });
+    },
+    matches: () => new UnknownValue(),
+    members: () => new UnknownCollection("list", member),
+  };
 }
