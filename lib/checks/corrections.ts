@@ -8,8 +8,8 @@
  * A new release may also pass a check that the previous release failed. The checks that use it in `only_if`
  * or `depends_on` then stay skipped until the schedule is sent again.
  *
- * A new release may also give `error` for a check that the previous release passed. That is a warning too, if the
- * check has a repair or an action. Only then may an error have `correctedIn`: see `new_errors.ts`.
+ * A new release may also give `error` for a check that the previous release passed. That is a warning too, with or
+ * without an action. Only then may an error have `correctedIn`: see `new_errors.ts`.
  *
  * A new release may also fail a check that the previous release could not decide (`wasError`). If the check has an
  * action, it stays an error: a failure would start the action, and a warning would end the alert of a real problem.
@@ -24,10 +24,13 @@ import { type Check, isFailure, type Outcome } from "../model/check.ts";
 import { readTemplateText } from "../model/artifact.ts";
 import type { FactCorrection } from "../model/facts.ts";
 import { matchesTarget, type Target, type TargetedMember } from "../model/target.ts";
+import { reasonWithCodes } from "../model/outcome_code.ts";
 import { deriveReason } from "../model/private_span.ts";
 import { listNamedFacts } from "./named_facts.ts";
-import { withClause } from "./outcomes.ts";
 import type { ProbeOutcome } from "./probe_context.ts";
+
+const REPAIR_WAITS = "the repair waits until the schedule is sent again";
+const ERROR_WAITS = "it is a warning until the schedule is sent again";
 
 /** Marks a check with the release that sent its schedule, and with any corrected fact that changes it on this member. */
 export function withSentRelease(
@@ -87,11 +90,8 @@ export function deferCorrection(
     return { status: "pass", reason, codes: [{ type: "awaits_resend", text }] };
   }
   if (isCorrected && outcome.status === "error") {
-    const text = `it passed before release ${correctedIn}`;
-    const marked = withClause(outcome, { type: "awaits_resend", text });
-    return action === undefined
-      ? marked
-      : postpone(`only release ${correctedIn} doubts this`, outcome);
+    const text = action === undefined ? ERROR_WAITS : REPAIR_WAITS;
+    return postpone(`only release ${correctedIn} doubts this`, outcome, text);
   }
   if (action === undefined || !isFailure(outcome)) return outcome;
   const cause = isCorrected
@@ -103,23 +103,27 @@ export function deferCorrection(
   return postpone(cause, outcome);
 }
 
-/** The outcome of a check whose `only_if` is an error. It warns if that condition passed in the schedule's release. */
-export function deferUndecided({ action }: Check, undecided: Outcome): Outcome {
-  const isNew = undecided.codes?.some(({ type }) => type === "awaits_resend");
-  if (action === undefined || !isNew) return undecided;
-  return postpone("only a newer release doubts its condition", undecided);
+/**
+ * The outcome of a check whose `only_if` has passed in the schedule's release, and is an error only in a newer one.
+ * Otherwise returns `undefined`.
+ */
+export function deferUndecided(condition: Outcome): Outcome | undefined {
+  const isNew = condition.codes?.some(({ type }) => type === "awaits_resend");
+  if (condition.status !== "warning" || !isNew) return undefined;
+  const reason = `cannot decide only_if: ${condition.reason}`;
+  return { status: "warning", ...reasonWithCodes(condition), reason, noAction: true };
 }
 
-function postpone(cause: string, outcome: Outcome): Outcome {
-  return { status: "warning", ...describeWait(cause, outcome), noAction: true };
+function postpone(cause: string, outcome: Outcome, text = REPAIR_WAITS): Outcome {
+  return { status: "warning", ...describeWait(cause, outcome, text), noAction: true };
 }
 
 function describeWait(
   cause: string,
   outcome: Outcome,
+  text = REPAIR_WAITS,
 ): Pick<Outcome, "codes"> & { reason: string } {
   // The advice comes first, since a long reason is cut at its end.
-  const text = "the repair waits until the schedule is sent again";
   const reason = `${cause}, so ${text}: ${outcome.reason}`;
   return { ...deriveReason(outcome, reason), codes: [{ type: "awaits_resend", text }] };
 }

@@ -38,6 +38,7 @@ async function runStored({ type, fields, ...common }) {
   const host = new FakeHost();
   host.files.set("/opt/native/worker", "\x7fELF");
   host.running.push(processEntry({ pid: 7, executable: "/bin/perl", command: "worker:" }));
+  host.running.push(processEntry({ pid: 8, executable: "/bin/perl", command: "[celery@web-1]" }));
   const time = new VirtualTime();
   const prober = new Prober({ host, clock: time, timers: time });
   const probe = {
@@ -59,7 +60,7 @@ Deno.test("an error that is newer than its schedule is a warning, if the check h
   };
   for (const check of [doubted, conditional]) {
     assertEquals(await runStored(check), "warning without an action");
-    assertEquals(await runStored({ ...check, action: undefined }), "error");
+    assertEquals(await runStored({ ...check, action: undefined }), "warning without an action");
     assertEquals(await runStored({ ...check, sentWith: { release: "0.11.0" } }), "error");
     assertEquals(await runStored({ ...check, sentWith: undefined }), "error");
   }
@@ -77,4 +78,14 @@ Deno.test("an error that has become a failure neither ends its alert nor starts 
   assertEquals(await runStored({ ...stored, severity: "warning" }), "error");
   assertEquals(await runStored({ ...stored, action: undefined }), "fail");
   assertEquals(await runStored({ ...stored, sentWith: { release: "0.12.0" } }), "fail");
+});
+
+Deno.test("a title that only release 0.13.0 reads pages nobody after the upgrade", async () => {
+  const fields = { path: "/opt/celery", absent: true };
+  for (const action of ["fix", undefined]) {
+    const run = (release) =>
+      runStored({ type: "process_running", fields, action, sentWith: { release } });
+    assertEquals(await run("0.12.0"), "warning without an action");
+    assertEquals(await run("0.13.0"), "error");
+  }
 });

@@ -117,6 +117,12 @@ const TABLE = {
     start: "cp $N.py shop/watch.py; exec python3 -m shop.watch $D/bin/$N",
     misses: ["bin/$N"],
   },
+  "Python with the title of a Celery worker": {
+    start: "cp $N.py shop/$N; echo 'print(flush=True); open(3).read()' >start.py; " +
+      'PYTHONHOME=/usr exec -a "[tasks: $N@web-1:MainProcess] -active-" python3 3<&0 <start.py',
+    doubts: ["shop/$N"],
+    misses: ["bin/$N"],
+  },
   "Python with a server's title": {
     start: "cp $N.py shop/$N; echo 'print(flush=True); open(3).read()' >start.py; " +
       'PYTHONHOME=/usr exec -a "gunicorn: $N [wsgi]" python3 3<&0 <start.py',

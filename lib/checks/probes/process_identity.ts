@@ -26,6 +26,10 @@ import { hasName } from "./process_names.ts";
 const REPLACED = /(?:\.dpkg-(?:new|tmp)|;[\da-f]{8})? \(deleted\)$/;
 /** What separates the words of a title, such as `worker: idle (2 jobs)`. */
 const TITLE_SEPARATORS = /[\s:,;()[\]]+/;
+/** The directories of an absolute path in a title. Their names say nothing about the script. */
+const DIRECTORIES = /(?<![\p{L}\p{N}])\/\S*\//gu;
+/** The first word of a title. It may have the punctuation of file names. */
+const FIRST_WORD = /[\p{L}\p{N}](?:[\p{L}\p{N}_.-]*[\p{L}\p{N}])?/u;
 /** The dynamic linker, which runs the program that its first argument names. */
 const LINKER = /^ld(?:-[\w.-]+)?\.so[\d.]*$/;
 /** The first bytes of a native executable. */
@@ -66,6 +70,8 @@ export interface ProgramPath {
   isMatch(program: string): boolean;
   /** As in `readInvocation`. */
   readonly isBefore12: boolean;
+  /** Whether only `TITLE_SEPARATORS` end a name in a title, as before release 0.13.0. */
+  readonly isBefore13: boolean;
 }
 
 /** The program that a check names by its path. */
@@ -76,15 +82,17 @@ export class WantedProgram {
   readonly #names: readonly string[];
   readonly #isMatch: ProgramPath["isMatch"];
   readonly #isBefore12: boolean;
+  readonly #isBefore13: boolean;
   readonly #context: ProbeContext;
   #isNative: Promise<boolean | undefined> | undefined;
 
-  constructor({ path, real, isMatch, isBefore12 }: ProgramPath, context: ProbeContext) {
+  constructor({ path, real, isMatch, isBefore12, isBefore13 }: ProgramPath, context: ProbeContext) {
     this.#path = path;
     this.#real = real;
     this.#names = [path, real ?? ""].map(fileName).filter((name) => name !== "");
     this.#isMatch = isMatch;
     this.#isBefore12 = isBefore12;
+    this.#isBefore13 = isBefore13;
     this.#context = context;
   }
 
@@ -164,11 +172,12 @@ export class WantedProgram {
       const isLostModule = identity === UNKNOWN && written === undefined;
       return isLostModule && !await this.#mayBeModule(completed) ? undefined : identity;
     }
+    const hidesScript = invocation !== undefined && written === undefined &&
+      !this.#names.some(isInterpreter);
+    if (hidesScript && this.#hasNameInTitle(process)) return UNKNOWN;
     if (!this.#showsName(process)) return undefined;
     const { executable } = process;
-    if (executable === undefined || executable.startsWith("/memfd:")) return UNKNOWN;
-    const hidesScript = invocation !== undefined && written === undefined;
-    if (hidesScript && !this.#names.some(isInterpreter)) return UNKNOWN;
+    if (hidesScript || executable === undefined || executable.startsWith("/memfd:")) return UNKNOWN;
     // All programs of BusyBox have one executable, which therefore identifies none of them.
     return isMultiCall(executable) ? undefined : { program: withoutDeletionMark(executable) };
   }
@@ -219,6 +228,17 @@ export class WantedProgram {
     return this.#names.some((name) => hasName(process, name)) ||
       [withoutDeletionMark(executable), title, ...words].some((word) => this.#isNamed(word)) ||
       (words.length > 1 && this.#names.map(withoutExtension).includes(words[0]!));
+  }
+
+  /** Whether the title of an interpreter has the wanted name between any punctuation, as in `[celery@web-1]`. */
+  #hasNameInTitle({ arguments: [called = ""] }: ProcessEntry): boolean {
+    const isTitle = /\s/.test(called) || !isInterpreter(fileName(called));
+    if (this.#isBefore13 || !isTitle) return false;
+    const title = called.replace(DIRECTORIES, " ");
+    return this.#names.some((name) =>
+      new RegExp(`(?<![\\p{L}\\p{N}])${RegExp.escape(name)}(?![\\p{L}\\p{N}])`, "u").test(title) ||
+      FIRST_WORD.exec(title)?.[0] === withoutExtension(name)
+    );
   }
 
   #isNamed(path: string): boolean {

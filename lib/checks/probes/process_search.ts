@@ -23,12 +23,12 @@ export interface WantedProcess extends SoughtTexts {
   readonly userId: number | undefined;
   readonly scope: "all" | "host";
   /**
-   * Searches as the releases before this one did (see `corrections.ts`). Before 0.12.0, fewer interpreters were
-   * known, only their scripts counted, and any process with the name was uncertain. Before 0.11.0, a name was also
-   * cut at a letter, a process ended with its main thread, and none was identified. Before 0.9.0, the trailing
-   * blanks of a name also counted.
+   * Searches as the releases before this one did (see `corrections.ts`). Before 0.13.0, only some punctuation
+   * ended a name in a title. Before 0.12.0, fewer interpreters were known, only their scripts counted, and any
+   * process with the name was uncertain. Before 0.11.0, a name was also cut at a letter, a process ended with its
+   * main thread, and none was identified. Before 0.9.0, the trailing blanks of a name also counted.
    */
-  readonly before?: "0.9.0" | "0.11.0" | "0.12.0";
+  readonly before?: "0.9.0" | "0.11.0" | "0.12.0" | "0.13.0";
 }
 
 /** The result of a search. */
@@ -62,7 +62,7 @@ export class ProcessSearch {
   constructor(wanted: WantedProcess, snapshot: ProcessSnapshot) {
     this.#wanted = wanted;
     this.#snapshot = snapshot;
-    this.#isBefore12 = wanted.before !== undefined;
+    this.#isBefore12 = wanted.before !== undefined && wanted.before !== "0.13.0";
     this.#isBefore11 = this.#isBefore12 && wanted.before !== "0.12.0";
     this.#roles = (this.#isBefore12 && snapshot.earlierRoles) || snapshot.roles;
     this.#candidates = snapshot.list.processes.filter((process) =>
@@ -205,9 +205,10 @@ export class ProcessSearch {
     context: ProbeContext,
   ): Promise<ProcessFindings> {
     const { real } = this.#snapshot;
+    const { before } = this.#wanted;
     const isMatch = (program: string) => this.#isMatch(program, path);
     const wanted = new WantedProgram(
-      { path, real, isMatch, isBefore12: this.#isBefore12 },
+      { path, real, isMatch, isBefore12: this.#isBefore12, isBefore13: before !== undefined },
       context,
     );
     const found = new Set(byPath);

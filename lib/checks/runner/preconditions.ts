@@ -158,13 +158,14 @@ export async function unmetCondition(
     type: witnesses?.wrap(type) ?? type,
     options,
   });
+  const deferred = deferUndecided(outcome);
+  if (deferred !== undefined) return deferred;
   if (isSuccess(outcome)) return deferDependent("only_if", outcome);
   const { status, reason } = outcome;
   if (status === "skipped") return outcome;
   if (status !== "error" && onlyIf.passesOtherwise) return { status: "pass" };
   if (status === "error") {
-    const undecided = { ...reasonWithCodes(outcome), reason: `cannot decide only_if: ${reason}` };
-    return deferUndecided(probe.check, { status, ...undecided });
+    return { status, ...reasonWithCodes(outcome), reason: `cannot decide only_if: ${reason}` };
   }
   return {
     status: "skipped",

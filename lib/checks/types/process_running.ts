@@ -163,7 +163,7 @@ async function findCorrection(
   run: SearchRun,
   isSought: (status: ProbeOutcome["status"]) => boolean,
 ): Promise<Pick<ProbeOutcome, "correctedIn" | "wasError"> | undefined> {
-  for (const before of ["0.12.0", "0.11.0", "0.9.0"] as const) {
+  for (const before of ["0.13.0", "0.12.0", "0.11.0", "0.9.0"] as const) {
     if (!run.context.isSentBefore?.(before)) return undefined;
     // Only release 0.11.0 depended on the scan.
     const isUnread = before === "0.12.0" && run.view.listed.list.hasScanFailed;

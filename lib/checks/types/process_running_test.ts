@@ -314,7 +314,10 @@ const IDENTITIES = [
   [{ ...PYTHON, command: "python3 other worker", workingDirectory: "/data" }, "fail"],
   [{ ...PYTHON, command: "python3 worker", workingDirectory: "/app", inContainer: true }, "fail"],
   [{ ...PYTHON, arguments: ["worker: idle"] }, "pid 7"],
-  [{ ...PYTHON, arguments: ["pool: worker-3"] }, "fail"],
+  [{ ...PYTHON, arguments: ["pool: workers"] }, "fail"],
+  [{ ...PYTHON, arguments: ["/opt/worker/bin/python3", "-m", "other"] }, "fail"],
+  [{ ...PYTHON, arguments: ["worker/bin/python3", "-m", "other"] }, "fail"],
+  [{ ...PYTHON, arguments: ["pool: idle (/srv/worker/jobs)"] }, "fail"],
   [{ ...PYTHON, arguments: [`${WORKER} --idle`] }, "pass since 0.11.0"],
   [{ ...PYTHON, arguments: ["python3 /opt/other/worker"] }, "fail"],
   [{ ...PYTHON, name: "worker", arguments: ["idle"] }, "pid 7"],
@@ -344,6 +347,21 @@ Deno.test("a process that shows the program's name is absent only if it is anoth
     // A doubt does not matter once the program is found.
     host.running.push(processEntry({ pid: 8, executable: WORKER, command: "worker" }));
     assertEquals(await verdict(host, check), "pass");
+  }
+});
+
+Deno.test("an interpreter with the script's name in its title is never absence", async () => {
+  const marks = [..."!\"#$%&'()*+,-./:;<=>?@[\\]^_`{|}~«"];
+  const titles = [
+    ...marks.flatMap((mark) => [`pool${mark}worker.py`, `pool: worker.py${mark}1`]),
+    "[worker] idle",
+    "[worker@web-1:MainProcess]",
+  ];
+  for (const title of titles) {
+    const host = new FakeHost();
+    host.files.set(`${WORKER}.py`, "#!");
+    host.running.push(processEntry({ pid: 7, ...PYTHON, arguments: [title] }));
+    assertEquals(await verdict(host, { path: `${WORKER}.py`, exact: true }), "pid 7", title);
   }
 });
 

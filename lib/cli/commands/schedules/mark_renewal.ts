@@ -86,7 +86,7 @@ export async function warnOfWaitingRepairs(
   const waiting = members.filter((each) => wanted.members.includes(each.name)).flatMap((member) =>
     member.runs.filter(({ schedule }) => schedule === name).flatMap(({ checks }) => checks)
       .filter(({ result: { check, outcome } }) =>
-        (outcome.status !== "error" || acting.has(check)) && findCode(outcome, "awaits_resend")
+        (outcome.status === "pass" || acting.has(check)) && findCode(outcome, "awaits_resend")
       )
       .map(({ result }) => ({ check: result.check, member: member.name }))
   );
