@@ -273,25 +273,37 @@ containerTest("what systemd or apt rejects has not been repaired", async (host, 
     assertNotEquals(pid, "0");
   });
 
-  await test.step("a repeating timer fails if its job has ended but stays active", async () => {
-    await host.sh(`cd ${UNITS}
+  await test.step("a timer whose job stays active fails once it has missed a date", async () => {
+    await host.sh(`cd ${UNITS}; ln -sf /usr/share/zoneinfo/Asia/Tokyo /etc/localtime
       job() { printf '[Service]\\nExecStart=%s\\nRemainAfterExit=yes\\n' "$2" >$1.service
         printf '[Timer]\\nOnActiveSec=1ms\\nAccuracySec=1ms\\n%s\\n' "$3" >$1.timer; }
-      job stuck /bin/true OnCalendar=daily; job single /bin/true; job slow '/bin/sleep 1d' OnUnitActiveSec=1h
-      printf '[Timer]\\nOnUnitActiveSec=1h\\nUnit=fine.service\\n' >never.timer
-      systemctl start stuck.timer single.timer slow.timer never.timer`);
-    await eventually(async () =>
-      assertEquals(await show("SubState", "stuck single"), "exited\n\nexited")
-    );
-    const role = Object.fromEntries(
-      ["stuck", "single", "slow", "never"].map((name) => [name, service(`${name}.timer`)]),
-    );
-    await expect(role, {
-      stuck: /^refused: stuck.service stays active; remove RemainAfterExit=/,
+      job stuck /bin/true 'OnCalendar=*:*:*'; job span /bin/true OnUnitActiveSec=1s
+      job early /bin/true OnCalendar=2199-01-01; job later /bin/true 'OnUnitActiveSec=1h 1s'
+      job switched /bin/true 'OnCalendar=*:*:*'; job edited /bin/true OnCalendar=2199-01-01
+      job single /bin/true; job slow '/bin/sleep 1d' OnUnitActiveSec=1s
+      printf '[Unit]\\nConflicts=switched.service\\n[Service]\\nExecStart=/bin/true\\n' >night.service
+      printf '[Timer]\\nOnCalendar=2199-01-01\\n' >night.timer
+      printf '[Timer]\\nOnUnitActiveSec=1h\\nUnit=fine.service\\n' >never.timer`);
+    const stuck = /^refused: \w+.service stays active; remove RemainAfterExit=/;
+    const expected = {
+      stuck,
+      span: stuck,
+      edited: stuck,
+      early: /^pass/,
+      later: /^pass/,
+      switched: /^pass/,
       single: /^pass/,
       slow: /^pass/,
       never: /^refused: .*add OnActiveSec=/,
-    });
+    };
+    const names = Object.keys(expected);
+    await host.sh(`systemctl start night.timer ${names.map((it) => `${it}.timer`).join(" ")}`);
+    const ended = names.filter((name) => !["slow", "never"].includes(name)).join(" ");
+    await eventually(async () => assertMatch(await show("SubState", ended), /^(exited\s*)+$/));
+    await host.sh(`sed -i /Remain/d ${UNITS}/edited.service; systemctl daemon-reload; sleep 3`);
+    await expect(Object.fromEntries(names.map((it) => [it, service(`${it}.timer`)])), expected);
+    await host.sh("systemctl stop night.timer");
+    await expect({ switched: service("switched.timer") }, stuck);
   });
 
   await test.step("a timer fails if its job does not exist", async () => {

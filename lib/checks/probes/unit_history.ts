@@ -235,7 +235,7 @@ async function messagesOf(
 }
 
 /** Reads `Sun 2026-12-27 14:00:05 UTC`; NaN for a time that is not set. */
-function timeOf(text = ""): number {
+export function timeOf(text = ""): number {
   const [, day, time] = /(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d) UTC$/.exec(text) ?? [];
   return day === undefined ? NaN : Date.parse(`${day}T${time}Z`);
 }

@@ -96,6 +96,16 @@ function needsExplicitStart({ Id = "", ActiveState = "", TriggeredBy = "" }: Uni
   return RUNNING_STATES.includes(ActiveState) && !startsOnEvent && !isGroupOrDevice;
 }
 
+/** Whether an active timer starts a unit that conflicts with this one, and so stops it. Rejects with `HostError`. */
+export async function isStoppedByTimer(name: string, context: ProbeContext): Promise<boolean> {
+  const own = await showUnits([name], context);
+  const conflicting = await showUnits(listRelatedNames(own, CONFLICTS), context);
+  const timers = listRelatedNames(conflicting, ["TriggeredBy"]).filter((it) =>
+    it.endsWith(".timer")
+  );
+  return (await showUpUnits(timers, context)).length > 0;
+}
+
 /** The services that a socket activates and that are up; none for another unit. Rejects with `HostError`. */
 export async function listTriggered(name: string, context: ProbeContext): Promise<string[]> {
   if (!name.endsWith(".socket")) return [];

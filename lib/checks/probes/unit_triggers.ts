@@ -4,6 +4,7 @@
  * @module
  */
 import type { ProbeContext } from "../check_type.ts";
+import { judgeActiveJob } from "./active_jobs.ts";
 import { nonBlankLines, programError, runScript } from "./programs.ts";
 import { RUNNING_STATES } from "./service_managers.ts";
 import type { UnitProperties } from "./unit_history.ts";
@@ -16,13 +17,6 @@ has_next_date() {
     while read -r dates; do LC_ALL=C systemd-analyze calendar -- "$dates" 2>/dev/null; done |
     grep 'Next elapse:' | grep -qv never
 }`;
-
-/** Succeeds if the timer `$1` repeats, and its job `$2` has ended but is active, as with `RemainAfterExit=yes`. */
-const ACTIVE_JOB_SCRIPT = `${HAS_NEXT_DATE}
-  [ "$(systemctl show -p SubState -- "$2")" = SubState=exited ] || exit
-  case $(systemctl show -p TimersMonotonic -- "$1") in *OnUnit*) exit 0 ;; esac
-  has_next_date "$1"
-`;
 
 const SOCKET_SCRIPT =
   'systemctl show -p Listen,Accept,SocketProtocol,PrivateNetwork,NetworkNamespacePath -- "$1"';
@@ -51,6 +45,8 @@ export interface DeadTrigger {
   readonly holder?: string | undefined;
   /** For a timer whose job is at fault: what the user must do. No restart of the timer helps then. */
   readonly jobAdvice?: string;
+  /** Set if the timer only waits for the stop of its job. That is no fault, but release 0.12.0 took it for one. */
+  readonly isWaiting?: boolean;
 }
 
 /** Examines a unit; undefined unless it is such a socket or timer. Rejects with `HostError`. */
@@ -64,11 +60,11 @@ export async function findDeadTrigger(
     return code === 0 ? { problem: "elapsed, although its calendar has a next date" } : undefined;
   }
   if (name.endsWith(".timer") && SubState === "running" && job !== undefined) {
-    const { code } = await runScript(ACTIVE_JOB_SCRIPT, [name, job], context);
+    const state = await judgeActiveJob(name, job, context);
     const problem = `it does not fire again while ${job} stays active after its end`;
     const jobAdvice =
       `${job} stays active; remove RemainAfterExit= from it, and run "systemctl stop ${job}"`;
-    return code === 0 ? { problem, jobAdvice } : undefined;
+    return state && { problem, jobAdvice, isWaiting: state === "waiting" };
   }
   if (name.endsWith(".timer") && SubState === "waiting" && job !== undefined) {
     const { stdout } = await runScript('systemctl show -p LoadState -- "$1"', [job], context);

@@ -7,6 +7,7 @@ import { checkType } from "../registry.ts";
 /** Runs a check of such a schedule. `answers` has the output of each script, by a part of its text. */
 async function probe(type, fields, answers = {}, sentWith = "0.10.0") {
   const host = new FakeHost();
+  host.services.clock.wallMs = () => Date.parse("2030-01-01");
   host.inspect = (script) => {
     const [, output = ""] = Object.entries(answers).find(([part]) => script.includes(part)) ?? [];
     return Promise.resolve({ code: 0, output });
@@ -42,9 +43,26 @@ Deno.test("a dead timer and a missing link are corrections", async () => {
   assertEquals((await stopped.plan()).operations.map(({ words }) => words), ["stop a"]);
 });
 
+/** A timer whose job has ended at a time, and stays active. */
+const activeJob = (ended) => ({
+  ...unit("a.timer", "SubState=running\nUnit=a.service"),
+  TimersMonotonic: "TimersMonotonic={ OnUnitActiveUSec=1h ; next_elapse=0 }\nSubState=exited\n" +
+    `RemainAfterExit=yes\nStateChangeTimestamp=${ended} 00:00:00 UTC\n`,
+});
+
+Deno.test("a timer that has missed no date starts no dependent check after the upgrade", async () => {
+  const verdicts = [];
+  for (const release of ["0.11.0", "0.12.0", "0.13.0"]) {
+    verdicts.push(
+      (await probe("service", { name: "a.timer" }, activeJob("2999-01-01"), release)).verdict,
+    );
+  }
+  assertEquals(verdicts, ["pass", "pass 0.13.0", "pass"]);
+});
+
 Deno.test("a unit that does not load, and a timer whose job stays active, only warn after the upgrade", async () => {
   const faults = [
-    ["a.timer", unit("a.timer", "SubState=running\nUnit=a.service")],
+    ["a.timer", activeJob("2029-01-01")],
     ["a", unit("a.service", "LoadState=bad-setting")],
   ];
   for (const [name, answers] of faults) {

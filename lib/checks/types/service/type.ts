@@ -65,6 +65,8 @@ interface ProbedService {
   readonly dead?: DeadTrigger | undefined;
   readonly links?: LinkDifference | undefined;
   readonly isUnloadable?: boolean;
+  /** Set for a timer that waits for the stop of its job, and has missed no date. */
+  readonly waitsForJob?: boolean;
 }
 
 /** What decides whether a service counts as running, besides its state. */
@@ -293,6 +295,10 @@ async function findCorrection(
       return { ...outcome, status: "warning", noAction: true, correctedIn: "0.12.0" };
     }
   }
+  const isSentWith12 = context.isSentBefore?.("0.13.0") && !context.isSentBefore("0.12.0");
+  if (probed.waitsForJob && isSentWith12 && outcome.status === "pass") {
+    return { ...outcome, correctedIn: "0.13.0" };
+  }
   if ((probed.dead || probed.links || probed.aliasMask) && knewNoFaults) {
     const earlier = await judgeService(reported);
     if (earlier.status !== outcome.status) return { ...outcome, correctedIn: "0.11.0" };
@@ -310,14 +316,15 @@ async function findHiddenFaults(
   { status: { unit, unitFileState }, context }: ProbedService,
   { running, enabled }: Readonly<Record<"running" | "enabled", Attribute["expected"]>>,
   enabledAs: "boot" | "systemctl",
-): Promise<Pick<FoundUnit, "dead" | "links" | "isUnloadable">> {
+): Promise<Pick<ProbedService, "dead" | "links" | "isUnloadable" | "waitsForJob">> {
   if (unit === undefined) return {};
   const mustRun = requiresTrue(running);
   const mustBoot = enabledAs === "boot" && requiresTrue(enabled);
   const needsLinks = mustBoot && unitFileState === "enabled";
+  const trigger = mustRun ? await findDeadTrigger(unit, context) : undefined;
   return {
     isUnloadable: (mustRun || mustBoot) && isRejected(unit.LoadState),
-    dead: mustRun ? await findDeadTrigger(unit, context) : undefined,
+    ...trigger?.isWaiting ? { waitsForJob: true } : { dead: trigger },
     links: needsLinks ? await compareLinks(unit.Id!, context) : undefined,
   };
 }
