@@ -5,6 +5,7 @@
 import type { ProbeContext } from "../check_type.ts";
 import { nonBlankLines } from "../probes/programs.ts";
 import { APT_CHANGES, APT_SCOPE, KEEP_NEEDED, KERNELS } from "./apt_changes.ts";
+import { describePins } from "./apt_pins.ts";
 import { listFiles, repositoryOf } from "./lists.ts";
 import {
   ask,
@@ -106,6 +107,8 @@ export const APT: PackageManager = {
       await askInScope(POLICY_SCRIPT, { ...scope, exclude: [] }, context),
     );
   },
+
+  describePins,
 
   async unneeded(scope, context) {
     const script = `${APT_SCOPE} ${KEEP_NEEDED} keep_needed && apt-get $scope -s autoremove`;

@@ -46,6 +46,8 @@ export interface PackageManager {
   versions?(scope: UpdateScope, context: ProbeContext): Promise<ReadonlyMap<string, string>>;
   /** The packages that lack a security fix, even if they are held; absent if it cannot know. */
   security?(scope: UpdateScope, context: ProbeContext): Promise<readonly string[]>;
+  /** Names the pins that keep some of these packages from being upgraded, each in a few words. */
+  describePins?(names: readonly string[], context: ProbeContext): Promise<readonly string[]>;
   /** What an installation has left unfinished, each in a few words; absent if it cannot know. */
   unfinished?(context: ProbeContext): Promise<readonly string[]>;
   /** The packages that the operation `autoremove` would remove; absent without `changes`. */

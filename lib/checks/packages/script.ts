@@ -133,6 +133,8 @@ fail() {
   ! grep -qiE '${NETWORK_ERRORS.join("|")}' "$work/lines" ||
     advice="; if this host needs a proxy, set $proxy_setting"
   ! grep -m 1 '^E:' "$work/lines" | grep -q '^E: Repository .* changed its ' || advice="; ${ACCEPT_RELEASE}"
+  key=$(grep -oE 'NO_PUBKEY [0-9A-F]+|Missing key [0-9A-F]+' "$work/lines" | head -n 1)
+  [ -z "$key" ] || ! grep -m 1 '^E:' "$work/lines" | grep -qi sign || advice=" ($key)$advice"
   # An error that ends with a colon has its cause in the next line.
   awk -v advice="$advice" '/^(dpkg: (error|dependency)|E:|[Ee]rror|Problem)/ { last = $0; if (/:$/ && getline) last = last $0; exit }
     { last = $0 }

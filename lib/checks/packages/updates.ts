@@ -20,6 +20,7 @@ export class Updates {
   readonly #context: ProbeContext;
   readonly #due = new Set<string>();
   readonly #leftOut = new Set<string>();
+  #insecure: readonly string[] = [];
 
   constructor(manager: PackageManager, scope: UpdateScope, context: ProbeContext) {
     this.#manager = manager;
@@ -78,8 +79,15 @@ export class Updates {
         .filter((name) => !leftOut.includes(name) && !isExcluded(name, scope.exclude));
     }
     for (const name of all) (wanted.includes(name) ? this.#due : this.#leftOut).add(name);
+    this.#insecure = wanted;
     context.passToAction?.({ [PACKAGES_VARIABLE]: wanted.join(" ") });
     return wanted;
+  }
+
+  /** Names the pins that keep back the fixes that `security` has found. */
+  async describePins(): Promise<readonly string[]> {
+    if (this.#insecure.length === 0) return [];
+    return await this.#manager.describePins?.(this.#insecure, this.#context) ?? [];
   }
 
   /** The packages that `autoremove` would remove. */

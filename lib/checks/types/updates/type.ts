@@ -2,7 +2,7 @@
  * Check type `updates`: the updates of packages that are not installed yet.
  * @module
  */
-import { HostError } from "../../../base/errors.ts";
+import { HostError, ignoreHostError } from "../../../base/errors.ts";
 import {
   type CheckType,
   defineCheckType,
@@ -172,7 +172,10 @@ export const UPDATES: CheckType = defineCheckType({
         ? await updates.preview()
         : { due: repair ? updates.due : [], notes: [] };
       if (repair) notes.push(...await warnOfPendingVersions(() => updates.nextVersions(), context));
-      return withLines(outcome, [
+      const pins = await ignoreHostError(updates.describePins()) ?? [];
+      const reason = [outcome.reason, ...pins.slice(0, 1)].join("; ");
+      notes.push(...pins.slice(1, LISTED_MAX));
+      return withLines({ ...outcome, reason }, [
         firstOf(listed.due, fields.preview ? PREVIEWED_MAX : LISTED_MAX, "\n"),
         ...listed.notes,
         ...notes,
