@@ -1,16 +1,18 @@
 /**
- * Warns of managed files that cron or sudo will ignore. Both skip such a file without failing, so its check
+ * Warns of managed files that cron, sudo or apt will ignore. They skip such a file without failing, so its check
  * passes while its job never runs, or its rule never applies.
  * @module
  */
 import { join } from "@std/path";
 import type { Problem } from "../../../base/errors.ts";
 import { quote } from "../../../base/quote.ts";
+import { isObject } from "../../../base/data_formats/json_values.ts";
 import { decodeLatin1 } from "../../../base/latin1.ts";
 import type { Check, FieldValue } from "../../../model/check.ts";
 import { INPUT } from "../../probes/command_input.ts";
 import { findManagedPath } from "../../repairs/traits.ts";
 import { isPackedTemplate, unpackTemplate } from "../../templates/packed.ts";
+import { judgeSystemCrontab } from "./crontab.ts";
 
 /** A program that reads the files of some paths, and what it demands of them. */
 interface FileReader {
@@ -22,6 +24,8 @@ interface FileReader {
   readonly judgeMode?: (mode: number, group: string) => string | undefined;
   readonly needsRoot?: boolean;
   readonly needsLastNewline?: boolean;
+  /** Describes a wrong content, to follow the name of its field. It quotes nothing, since the file may be secret. */
+  readonly judgeText?: (text: string, name: string) => string | undefined;
 }
 
 const CRON_NAME = {
@@ -30,6 +34,21 @@ const CRON_NAME = {
   advice: 'use only letters, digits, "_" and "-"',
 };
 
+/** The names in a directory of apt: letters, digits and some punctuation, with one of the `endings`. */
+function aptName(
+  endings: readonly string[],
+  { mayHaveNone = false } = {},
+): Required<FileReader>["name"] {
+  const bare = mayHaveNone ? "|[\\w:-]+" : "";
+  // By default, apt ignores these two endings on purpose.
+  const right = `[\\w.:-]+\\.(?:${[...endings, "disabled", "bak"].join("|")})${bare}`;
+  const listed = endings.map((ending) => `".${ending}"`).join(" or ");
+  return {
+    wrong: new RegExp(`^(?!(?:${right})$)`),
+    advice: `use only letters, digits, "_", "-" and ".", and the ending ${listed}`,
+  };
+}
+
 const READERS: readonly FileReader[] = [{
   program: "cron",
   path: /^\/etc\/(?:crontab|cron\.d\/([^/]+))$/,
@@ -37,6 +56,7 @@ const READERS: readonly FileReader[] = [{
   judgeMode: (mode) => mode & 0o022 ? 'others can write to it; use "0644"' : undefined,
   needsRoot: true,
   needsLastNewline: true,
+  judgeText: judgeSystemCrontab,
 }, {
   program: "cron",
   path: /^\/etc\/cron\.(?:hourly|daily|weekly|monthly|yearly)\/([^/]+)$/,
@@ -54,17 +74,38 @@ const READERS: readonly FileReader[] = [{
   judgeMode: (mode, group) =>
     mode & (isRoot(group) ? 0o002 : 0o022) ? 'others can write to it; use "0440"' : undefined,
   needsRoot: true,
+}, {
+  program: "apt",
+  path: /^\/etc\/apt\/preferences\.d\/([^/]+)$/,
+  name: aptName(["pref"], { mayHaveNone: true }),
+}, {
+  program: "apt",
+  path: /^\/etc\/apt\/apt\.conf\.d\/([^/]+)$/,
+  name: aptName(["conf"], { mayHaveNone: true }),
+}, {
+  program: "apt",
+  path: /^\/etc\/apt\/sources\.list\.d\/([^/]+)$/,
+  name: aptName(["list", "sources"]),
+}, {
+  program: "apt",
+  path: /^\/etc\/apt\/trusted\.gpg\.d\/([^/]+)$/,
+  name: aptName(["gpg", "asc"]),
+  judgeText: judgeKey,
+}, {
+  program: "apt",
+  path: /^\/(?:etc\/apt|usr\/(?:local\/)?share)\/keyrings\/([^/]+)$/,
+  judgeText: judgeKey,
 }];
 
 /** Matches a reference that each member fills in. Its value is unknown here. */
 const REFERENCE = /\{\{.*?\}\}/g;
 
-/** Returns a warning for each reason why cron or sudo will ignore the file of a check. */
+/** Returns a warning for each reason why its reader will ignore the file of a check. */
 export function warnOfIgnoredFiles(checks: readonly Check[]): Problem[] {
   return checks.flatMap((check) => {
     const managed = check.skip || check.action === undefined ? undefined : findManagedPath(check);
     if (managed === undefined || ["absence", "folder"].includes(managed.extent)) return [];
-    const path = managed.path.replace(REFERENCE, "x");
+    const path = fillReferences(managed.path);
     const reader = READERS.find((each) => each.path.test(path));
     if (reader === undefined) return [];
     const name = reader.path.exec(path)![1] ?? "";
@@ -74,10 +115,10 @@ export function warnOfIgnoredFiles(checks: readonly Check[]): Problem[] {
   });
 }
 
-/** Says why cron or sudo will ignore a file that is copied to a path, or into a directory under its own `name`. */
+/** Says why its reader will ignore a file that is copied to a path, or into a directory under its own `name`. */
 export function warnOfIgnoredCopy(destination: string, name: string): string | undefined {
   for (const path of [join(destination), join(destination, name)]) {
-    const filled = path.replace(REFERENCE, "x");
+    const filled = fillReferences(path);
     const reader = READERS.find((each) => each.path.test(filled));
     if (reader?.name === undefined) continue;
     const written = reader.path.exec(filled)![1] ?? "";
@@ -86,6 +127,12 @@ export function warnOfIgnoredCopy(destination: string, name: string): string | u
     return `${program} ignores the file ${quote(path)}; in its name, ${advice}`;
   }
   return undefined;
+}
+
+/** Replaces each reference by a harmless value. In apt's directories, one at the end may supply the ending. */
+function fillReferences(path: string): string {
+  const isOpen = path.startsWith("/etc/apt/") && path.endsWith("}}");
+  return path.replace(REFERENCE, "x") + (isOpen ? ".disabled" : "");
 }
 
 function listFaults({ fields }: Check, reader: FileReader, name: string): Problem[] {
@@ -106,7 +153,30 @@ function listFaults({ fields }: Check, reader: FileReader, name: string): Proble
   if (reader.needsLastNewline && lacksLastNewline(content)) {
     add("content", "has no newline after its last line", "; add one");
   }
-  return faults;
+  const field = content === undefined ? "lines" : "content";
+  const message = reader.judgeText?.(
+    content === undefined ? readLines(fields.lines) : readText(content),
+    name,
+  );
+  return message === undefined ? faults : [...faults, { field, message }];
+}
+
+/** apt tells the format of a key from the ending of its file. */
+function judgeKey(text: string, name: string): string | undefined {
+  if (name.endsWith(".gpg") && /^\s*-----BEGIN PGP PUBLIC KEY BLOCK-----/.test(text)) {
+    return 'is an ASCII-armored key, so apt before 3.0 ignores the file; end its name with ".asc"';
+  }
+  // The first byte of a public key packet (RFC 9580, section 4.2).
+  if (name.endsWith(".asc") && /^[\x98-\x9a\xc6]/.test(text)) {
+    return 'is a binary key, so apt before 3.0 ignores the file; end its name with ".gpg"';
+  }
+  return undefined;
+}
+
+/** The lines that a `file_lines` check adds. */
+function readLines(lines: FieldValue | undefined): string {
+  return [lines ?? []].flat().map((item) => isObject(item) ? item.line ?? item.block : item)
+    .filter((line) => typeof line === "string").join("\n");
 }
 
 /** A reference may stand for root. */

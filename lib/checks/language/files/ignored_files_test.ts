@@ -17,7 +17,9 @@ async function listWarned(fields: object): Promise<string> {
       Promise.resolve(new TextEncoder().encode(FILES[path] ?? JSON.stringify({ check }))),
     list: () => Promise.resolve(undefined),
   });
-  return warned.filter(({ message }) => /ignores the file/.test(message)).map(({ field }) => field)
+  return warned.filter(({ message }) => /ignores the (file|job)/.test(message)).map(({ field }) =>
+    field
+  )
     .join();
 }
 
@@ -57,6 +59,71 @@ Deno.test("a file that cron or sudo will ignore gets a warning, and no other doe
   ];
   for (const [path, fields, expected] of rows) {
     assertEquals(await listWarned({ path, ...fields }), expected, JSON.stringify([path, fields]));
+  }
+});
+
+Deno.test("a job of cron.d without a user gets a warning", async () => {
+  const jobs = {
+    content: [
+      "5 * * * * /usr/local/bin/backup --all",
+      "@daily backup",
+      "*/5 1-3 * jan mon cd /srv && make",
+      "0 0 * * *\tcertbot -q renew",
+      "0 0 * * * LANG=C date",
+      "0 0 * * * [ -x /a ] && /a",
+      "0 0 * * * php8.2 artisan schedule:run",
+      "0 0 * * * /srv/{{node.name}}/job now",
+    ],
+    "": [
+      "5 * * * * backup /usr/local/bin/backup",
+      "@reboot www-data cd /srv && make",
+      "-0 0 * * * first.last@example.com -n true",
+      "0 0 * * * root >/var/log/app.log",
+      "0 0 * * * {{tags.user}} true",
+      "0 {{tags.hours}} root a b c /d",
+      "{{tags.when}} root a b c /d",
+      "# 0 0 * * * /bin/true",
+      "MAILTO=a b c d e /f",
+    ],
+  };
+  for (const [expected, lines] of Object.entries(jobs)) {
+    for (const line of lines) {
+      const content = `SHELL=/bin/sh\n${line}\n`;
+      assertEquals(await listWarned({ path: "/etc/cron.d/job", content }), expected, line);
+    }
+  }
+  const [line] = jobs.content;
+  const edit = { type: "file_lines", path: "/etc/crontab", mode: undefined };
+  assertEquals(await listWarned({ ...edit, lines: [JOB, { line }] }), "lines");
+  const own = { path: "/var/spool/cron/crontabs/app", mode: "0600", content: `${line}\n` };
+  assertEquals(await listWarned(own), "");
+});
+
+Deno.test("a file that apt will ignore gets a warning, and no other does", async () => {
+  const armored = { content: "-----BEGIN PGP PUBLIC KEY BLOCK-----\n\nmDME\n" };
+  const binary = { content: { base64: "mDMEAAAA" } };
+  const rows = [
+    ["preferences.d/nginx", {}, ""],
+    ["preferences.d/nginx-1.26.pref", {}, ""],
+    ["preferences.d/nginx-1.26", {}, "path"],
+    ["preferences.d/nginx.conf", {}, "path"],
+    ["preferences.d/g++", {}, "path"],
+    ["preferences.d/nginx.disabled", {}, ""],
+    ["apt.conf.d/99proxy", {}, ""],
+    ["apt.conf.d/99proxy.cfg", {}, "path"],
+    ["sources.list.d/shop.sources", {}, ""],
+    ["sources.list.d/shop", {}, "path"],
+    ["sources.list.d/{{tags.file}}", {}, ""],
+    ["sources.list.d/{{tags.name}}.repo", {}, "path"],
+    ["trusted.gpg.d/shop.key", armored, "path"],
+    ["trusted.gpg.d/shop.gpg", armored, "content"],
+    ["keyrings/shop.gpg", armored, "content"],
+    ["keyrings/shop.asc", armored, ""],
+    ["keyrings/shop.gpg", binary, ""],
+    ["keyrings/shop.asc", binary, "content"],
+  ];
+  for (const [path, fields, expected] of rows) {
+    assertEquals(await listWarned({ path: `/etc/apt/${path}`, ...fields }), expected, path);
   }
 });
 
