@@ -383,6 +383,11 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     maxRepairing: { type: "percent", percent: 5 },
     arbiters: ["a", "b", "c"],
   }],
+  [[...SCHEDULE_ADD, "-every=1s", "-job=false", "-alert-after=3"], {
+    ...SCHEDULE,
+    everyMs: 1_000,
+    alertAfter: 3,
+  }],
   [[...SCHEDULE_ADD, "-every=1s", "-job"], { ...SCHEDULE, everyMs: 1_000, isJob: true }],
   [["schedule", "run", "base", "-retry"], {
     command: "schedule",

@@ -240,7 +240,7 @@ export async function parseFleetFile(
       if (!texts.has("file") || texts.has("every") === texts.has("cron")) {
         throw new UsageError(`expected file, and either every or cron, as in ${EXAMPLE}`);
       }
-      checkScheduleFlags(texts);
+      checkScheduleFlags(texts, others);
       return {
         ...others,
         target: { ...(where && { where }), ...(targetNodes && { nodes: targetNodes }) },

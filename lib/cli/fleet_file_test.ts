@@ -33,6 +33,12 @@ Deno.test("the keys of a schedule are its flags, with lists and maps", async () 
   assertEquals(await parse("schedules: {}"), []);
 });
 
+Deno.test("alert-after is refused for a job, but not with job: false", async () => {
+  const file = (job) => `schedules: { a: { file: a, every: 1m, job: ${job}, alert-after: 3 } }`;
+  assertEquals((await parse(file(false)))[0].settings.alertAfter, 3);
+  await assertRejects(() => parse(file(true)), LineError, "cannot be used with -job");
+});
+
 Deno.test("an error has its line as data, whichever part of the file it is about", async () => {
   for (
     const [text, line, problem] of [

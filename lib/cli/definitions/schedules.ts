@@ -253,9 +253,9 @@ export const SCHEDULE_COMMANDS = {
     permissions: { files: true },
     describesSchedule: true,
     flags: { ...shared("v"), ...ASKING },
-    validate({ args: [step], given }) {
+    validate({ args: [step], given, settings }) {
       checkNeededFlag(given, "stage-delay", "batch-size");
-      if (step === "add") checkScheduleFlags(given);
+      if (step === "add") checkScheduleFlags(given, settings);
       checkWait(given);
       if (given.has("retry") && given.has("no-repairs")) {
         throw new UsageError("flags -retry and -no-repairs exclude each other: leave one out");
@@ -332,7 +332,10 @@ export const SCHEDULE_COMMANDS = {
 };
 
 /** Raises `UsageError` unless these flags together make a schedule. */
-export function checkScheduleFlags(given: Pick<ReadonlySet<string>, "has">): void {
+export function checkScheduleFlags(
+  given: Pick<ReadonlySet<string>, "has">,
+  { isJob }: { readonly isJob?: boolean | undefined },
+): void {
   if (!given.has("file")) {
     throw new UsageError("schedule add needs checks: give -file FILE, or -file - for stdin");
   }
@@ -342,7 +345,7 @@ export function checkScheduleFlags(given: Pick<ReadonlySet<string>, "has">): voi
   if (given.has("time-zone") && !given.has("cron")) {
     throw new UsageError("flag -time-zone needs -cron: an interval has no time zone");
   }
-  if (given.has("job") && given.has("alert-after")) {
+  if (isJob && given.has("alert-after")) {
     throw new UsageError(
       "flag -alert-after cannot be used with -job, whose failures alert at once",
     );

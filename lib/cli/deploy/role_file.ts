@@ -71,7 +71,7 @@ export async function readWanted(
     );
   }
   const settings = { ...completeSettings(context.settings, existing), files: [path] };
-  checkScheduleFlags(new Set(["file", ...listGivenFlags(settings)]));
+  checkScheduleFlags(new Set(["file", ...listGivenFlags(settings)]), settings);
   const own = deriveContext(context, { settings });
   const wanted = await readSchedule(own, { name, place: shownPath(path) });
   const origin = { ...await locateArgument(context), isRole: true };
