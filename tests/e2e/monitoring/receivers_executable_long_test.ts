@@ -108,11 +108,18 @@ Deno.test("the mails about one alert form a thread, also across a restart", asyn
   Deno.chmodSync(config, 0o600);
   const node = await cluster.add("n00", { flags: [`-config=${config}`] });
   const path = cluster.path("motd");
-  const file = cluster.writeChecks("base.json", { motd: { type: "file_exists", path } });
+  const file = cluster.writeChecks("base.json", {
+    "=?utf-8?q?ok?=": { type: "file_exists", path },
+  });
   await node.gcheck(["schedule", "add", "base", "-every=1s", "-alert-after=1", `-file=${file}`]);
   const readHeaders = async (label: string) => {
     const mail = await receiveMail(smtp);
-    assertStringIncludes(mail, `Subject: [${label}]`);
+    // A mail program must not take the name of the check for an encoded word.
+    const subject = /^Subject: (.*(?:\r?\n .*)*)/m.exec(mail)![1].replace(
+      /\?=\s+=\?UTF-8\?Q\?/g,
+      "",
+    );
+    assertMatch(subject, new RegExp(`^=\\?UTF-8\\?Q\\?=5B${label}=5D.*=3D=E2=80=8B=3Futf-8`));
     const read = (name: string) => new RegExp(`^${name}:\\s+(<.*>)$`, "m").exec(mail)?.[1];
     return { id: read("Message-ID"), parents: [read("In-Reply-To"), read("References")] };
   };

@@ -47,7 +47,7 @@ export async function sendMail(
   const mail = await composer.sendMail({
     from: mailbox.fromName ? { name: mailbox.fromName, address: mailbox.from } : mailbox.from,
     to: [...mailbox.to],
-    subject: makeSubjectLine(notification),
+    subject: withoutEncodedWords(makeSubjectLine(notification)),
     date: new Date(at),
     messageId: toMessageId(id),
     // Mail programs read References as one line of ancestors, so further threads would be merged.
@@ -212,4 +212,9 @@ class Session implements Disposable {
 function greetingName(node: string, address = "127.0.0.1"): string {
   if (DOMAIN_NAME.test(node)) return node;
   return address.includes(":") ? `[IPv6:${address.replace(/%.*/, "")}]` : `[${address}]`;
+}
+
+/** Inserts a zero-width space into each `=?`, with which a name would begin an encoded word (RFC 2047). */
+function withoutEncodedWords(subject: string): string {
+  return subject.replaceAll("=?", "=\u200b?");
 }
