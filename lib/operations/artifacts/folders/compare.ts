@@ -20,7 +20,7 @@ import type {
   Ownership,
   SurveyDirectory,
 } from "../../../base/platform/folders.ts";
-import { isSharedFolder, isSystemFolder } from "../../../checks/repairs/system_folders.ts";
+import { isSharedFolder } from "../../../checks/repairs/system_folders.ts";
 import { type ExtraPath, STAGED_PREFIX } from "../../../checks/writer/operations.ts";
 import { type FingerprintOptions, Fingerprints } from "../../../model/fingerprints.ts";
 import { Seals, SMALL_READS_MAX } from "../../../model/seals.ts";
@@ -181,7 +181,7 @@ class FolderComparison {
   /** Why a directory must not replace what is at a path; `undefined` if it may. */
   #describeSystemLink(path: string, { type, linkTarget }: EntryStatus): string | undefined {
     const whole = joinEntryPath(this.#wanted.path, path);
-    if (type !== "symlink" || !isSystemFolder(whole)) return undefined;
+    if (type !== "symlink" || !isSharedFolder(whole)) return undefined;
     return `${whole} is a system link to ${linkTarget}, and the source has a directory: ` +
       `exclude /${path}, and copy that directory to the link's target`;
   }

@@ -281,7 +281,7 @@ Deno.test("a directory replaces a link, but not one of the system", () => {
   const disk = new MemoryFolders();
   for (const name of ["man", "run"]) {
     disk.put(`/source/${name}/page`, "x");
-    for (const top of ["/usr/local", "/var"]) {
+    for (const top of ["/usr/local", "/var", "/srv/app"]) {
       disk.put(`${top}/${name}`, { type: "symlink", mode: 0o777, linkTarget: `/${name}` });
     }
   }
@@ -293,7 +293,9 @@ Deno.test("a directory replaces a link, but not one of the system", () => {
       "exclude /run, and copy that directory to the link's target",
   );
   assertEquals(find("/var", ["/run"]), undefined);
-  assertEquals(find("/usr/local"), undefined);
+  assertEquals(find("/usr/local").split(",")[0], "/usr/local/man is a system link to /man");
+  assertEquals(find("/usr/local", ["/man"]), undefined);
+  assertEquals(find("/srv/app"), undefined);
 });
 
 Deno.test("a new page changes few chunks of a large site", () => {
