@@ -112,6 +112,18 @@ export function planEdit(
 ): Operation[] {
   const { path, mode, owner, group, create, validate, secret } = wanted;
   const { file } = seen;
+  if (file?.type === "symlink") {
+    // In a dry run, an earlier repair may replace the link by a file, whose lines are not known yet.
+    const lacks = [{ kind: "removal", name: path, refusal: describeNonFile(path, seen) }] as const;
+    return [{
+      kind: "write",
+      ...wording("edit", path),
+      path,
+      content: { base64: "" },
+      edited: "",
+      lacks,
+    }];
+  }
   if (file && file.type !== "file") throw new RepairRefusal(describeNonFile(path, seen));
   const needsAttributes = !file ||
     describeAttributes(wanted, file, seen.otherAccounts).some(Boolean);

@@ -125,6 +125,8 @@ export interface ManagedPath {
   readonly settings?: ReadonlyMap<string, string>;
   /** If `path` is a directory, the file has this name in it. */
   readonly nameInside?: string | undefined;
+  /** Present if the path must be a symbolic link. */
+  readonly link?: { readonly replacesFile: boolean };
   /** Whether the check removes extra files from its directory. */
   readonly deletes?: boolean;
 }

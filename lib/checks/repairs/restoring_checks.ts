@@ -47,10 +47,15 @@ export function makeRestoringChecks(versions: RestoredVersions): Check[] {
   const oldByPath = groupByPath(old);
   const restoring = new Map<string, Check>();
   const subscriptions: Subscription[] = [];
+  const waiting: Check[] = [];
   for (const checks of newer) {
     for (const [path, writers] of groupByPath(checks)) {
-      if (restoring.has(path) || !needsRestore(writers, oldByPath.get(path) ?? [])) continue;
+      const managers = oldByPath.get(path) ?? [];
+      if (restoring.has(path) || !needsRestore(writers, managers)) continue;
       const name = claimName(writers[0]!.name, names);
+      if (isLinkOverFile(writers, managers)) {
+        waiting.push(...managers.map((it) => ({ ...it, after: [...it.after ?? [], name] })));
+      }
       const own = writers.flatMap((writer) => listSubscribers(checks, writer));
       subscriptions.push(...own.map((each) => ({ ...each, name })));
       const check = toRestoring(writers, name, versions);
@@ -59,7 +64,7 @@ export function makeRestoringChecks(versions: RestoredVersions): Check[] {
   }
   const byUnit = Map.groupBy(subscriptions, ({ service }) => findUnit(service));
   const services = Array.from(byUnit.values(), (same) => subscribe(same, old, names));
-  return [...restoring.values(), ...services];
+  return [...restoring.values(), ...waiting, ...services];
 }
 
 /** The newer checks that edit other lines of a file than the old version does. No rollback reverts those lines. */
@@ -111,7 +116,14 @@ function setsContent(check: Check): boolean {
 
 function needsRestore(writers: readonly Check[], old: readonly Check[]): boolean {
   if (writers.some((each) => findExtent(each) === "folder")) return false;
-  return old.length === 0 || (writers.some(setsContent) && !old.some(setsContent));
+  if (old.length === 0 || isLinkOverFile(writers, old)) return true;
+  return writers.some(setsContent) && !old.some(setsContent);
+}
+
+/** Whether a newer check may have replaced a file by a link that the old checks do not expect. */
+function isLinkOverFile(writers: readonly Check[], old: readonly Check[]): boolean {
+  return writers.some((each) => findManaged(each)?.link?.replacesFile) &&
+    !old.some((each) => findManaged(each)?.link || findExtent(each) === "absence");
 }
 
 /** Of the newer actions, only a restart or a reload runs again, as after an abort. */

@@ -34,6 +34,7 @@ Deno.test("a field that names no single value is refused only with repair, with 
     [user, { home: "/a:b" }],
     [{ ...user, absent: true }, { name: "root" }],
     [user, { only_these_keys: true }],
+    [{ ...user, name: "root", only_these_keys: true }, { ssh_keys: [] }],
     [user, { group: pattern }],
     [{ ...user, group: "adm" }, { gid: 4 }],
     [{ ...user, absent: true }, { locked: true }],
@@ -55,7 +56,7 @@ Deno.test("a field that names no single value is refused only with repair, with 
   }
 });
 
-Deno.test("ssh_keys refuses an empty list, and any line that sshd would not take", () => {
+Deno.test("ssh_keys refuses an empty list without only_these_keys, and any line that sshd would not take", () => {
   const user = (ssh_keys: unknown) => ({ type: "user", name: "app", ssh_keys });
   for (const keys of [KEY, [`${KEY} a b`], `# team\n${KEY}\r\n`, `no-pty,command="a, b" ${KEY}`]) {
     parse(user(keys));

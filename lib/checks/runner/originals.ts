@@ -109,7 +109,9 @@ export class Originals {
     const all = this.list(schedule, path);
     const last = all.findLast(({ attributes }) => (attributes !== undefined) === setsAttributes);
     const precedent = findPrecedent(task);
-    const continues = last !== undefined && (precedent !== "none" || last.version === version);
+    // A file that gives way to a link is always saved, since no earlier version could write through that link.
+    const mayContinue = precedent !== "none" && !replacesFile(operation);
+    const continues = last !== undefined && (mayContinue || last.version === version);
     if (!continues && precedent === "same") return false;
     const begun = continues ? undefined : await this.#begin(task, operation);
     const takeover = continues ? await noticeEdit(task, last) : begun?.takeover;
@@ -133,7 +135,7 @@ export class Originals {
     const { pipeline: { host, closing: signal, purge }, run, check, revealed } = task;
     const { path } = findManagedPath(revealed.real)!;
     const first = { version: run.version!, atMs: this.#wallMs(), written: [] };
-    if (operation.kind !== "write") {
+    if (operation.kind !== "write" && !replacesFile(operation)) {
       const status = await host.fileStatus(path, { signal, follow: false });
       if (operation.kind === "attributes") {
         if (status?.type !== "file" && status?.type !== "directory") return undefined;
@@ -195,6 +197,10 @@ async function noticeEdit(task: WritingTask, takeover: Takeover): Promise<Takeov
   if (extent !== "lines" || takeover.copy === undefined || takeover.isEdited) return takeover;
   const { state } = await readPathState(path, { host, signal });
   return { ...takeover, isEdited: state !== takeover.before && !takeover.written.includes(state) };
+}
+
+function replacesFile(operation: Operation): boolean {
+  return operation.kind === "link" && operation.replacesFile === true;
 }
 
 function withWrite(takeover: Takeover, { check }: WritingTask, operation: Operation): Takeover {

@@ -100,7 +100,8 @@ Deno.test("the advice on a file that cannot be edited works", async () => {
 
     const links = { "/link": "/a" };
     const { after } = await run({ create: true });
-    assertMatch((await run({ path: "/link", links })).refusal, /link to \/a: name that file/);
+    const [{ refusal }] = (await run({ path: "/link", links })).lacks;
+    assertMatch(refusal, /link to \/a: name that file/);
     assertEquals((await run({ links }, after)).outcome, { status: "pass" });
 
     assertMatch((await run({}, tooLarge[type])).refusal, /whole file with file_equals/);

@@ -46,7 +46,10 @@ export const FILE_ORIGINAL: CheckType = defineRepairedType({
     const found = takeover.attributes
       ? await planAttributes(literalPath(path), takeover, context)
       : await planContent({ path: literalPath(path), secret }, takeover, context);
-    const manager = listManagers().find((it) => takeover.attributes || it.extent !== "attributes");
+    // The old version needs its file back in place of a link, even if it manages that file.
+    const isUnlinked = typeof found !== "string" && found.some((it) => "replacesLink" in it);
+    const manager = listManagers().filter((it) => !isUnlinked || it.schedule !== schedule)
+      .find((it) => takeover.attributes || it.extent !== "attributes");
     return manager && found.length > 0 ? `schedule ${manager.schedule} manages it` : found;
   },
   judge({ path }, found) {
@@ -88,7 +91,16 @@ async function planContent(
   if (copy === undefined) return "it was confidential, so no copy was kept";
   if (saved === undefined) return "the copy of its original has expired, or was deleted";
   if (hasSecretValidate) return `its validate command needs a secret; the original is ${copy}`;
-  return [{ ...described, kind: "write", content: { copy }, validate, isSecret: secret }];
+  const write = {
+    ...described,
+    kind: "write",
+    content: { copy },
+    validate,
+    isSecret: secret,
+  } as const;
+  if (status?.type !== "symlink") return [write];
+  // A dry run must know that the link is gone when the old version writes the file.
+  return [{ ...write, replacesLink: true, provides: [{ kind: "removal", name: path }] }];
 }
 
 async function planAttributes(

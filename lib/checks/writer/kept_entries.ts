@@ -388,14 +388,22 @@ export class KeptEntries {
     }
   }
 
-  #putBack({ path, status, kept, old: before }: KeptEntry, state: string | undefined): void {
+  #putBack(saved: KeptEntry, state: string | undefined): void {
+    const { path, status, kept, old: before } = saved;
     const { folder, name } = splitEntryPath(path);
     // Also try the current state directory, whose path changes when the member is renamed.
     for (const each of kept ? new Set([state ?? folder, ...kept.folders]) : []) {
       using hidden = this.#openHidden(each);
       const old = hidden?.open(kept!.name);
       old?.[Symbol.dispose]();
-      if (old) return hidden!.rename(kept!.name, this.#require(folder), name);
+      if (old === undefined) continue;
+      try {
+        return hidden!.rename(kept!.name, this.#require(folder), name);
+      } catch (error) {
+        // What prevents the restore may have prevented the change too, as with an immutable file.
+        if (error instanceof HostError && this.#isUntouched(saved, hidden!)) return;
+        throw error;
+      }
     }
     if (kept !== undefined) {
       // There is no saved copy. That is fine if the file was never replaced, or an earlier attempt has
@@ -414,6 +422,15 @@ export class KeptEntries {
     const isOwned = userId === status.userId && groupId === status.groupId;
     if (!isOwned) entry.setOwner(status);
     if (status.type !== "symlink" && (!isOwned || mode !== status.mode)) entry.setMode(status.mode);
+  }
+
+  /** Whether a path has the content, the mode and the owner of its saved copy. */
+  #isUntouched({ path, kept, old, owner }: KeptEntry, hidden: OpenEntry): boolean {
+    using present = this.#openEntry(path);
+    using copy = hidden.open(kept!.name);
+    const { userId, groupId } = present?.status ?? {};
+    return describeOld(present) === old && describeContent(present) === describeContent(copy) &&
+      userId === owner?.userId && groupId === owner?.groupId;
   }
 
   #createHidden(folder: string): OpenEntry {

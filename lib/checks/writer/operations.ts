@@ -101,8 +101,12 @@ export type FileOperation =
   | FolderOperation
   /** Leaves an existing directory alone. The default mode is 0755. */
   | OperationPath & { readonly kind: "directory"; readonly ifNew?: Attributes | undefined }
-  /** Replaces an existing link atomically. */
-  | OperationPath & { readonly kind: "link"; readonly target: string }
+  /** Replaces an existing link atomically, and with `replacesFile` also a regular file. */
+  | OperationPath & {
+    readonly kind: "link";
+    readonly target: string;
+    readonly replacesFile?: boolean;
+  }
   /** With `isRecursive`, everything below a directory also gets the owner and the group. */
   | OperationPath & {
     readonly kind: "attributes";

@@ -184,7 +184,10 @@ async function makeDirectory(operation: Of<"directory">, host: OrderContext): Pr
 
 async function makeLink(operation: Of<"link">, { host, leftovers }: WriteContext): Promise<void> {
   const { directory, name, path, entry } = await host.reach(operation);
-  if (entry && entry.status.type !== "symlink") throw new HostError(`${path} is not a link`);
+  const type = entry?.status.type ?? "symlink";
+  if (type !== "symlink" && !(type === "file" && operation.replacesFile)) {
+    throw new HostError(`${path} is not a link`);
+  }
   const label = await host.findLabel(directory, "symlink", path);
   await leftovers.add([stagePath(directory.path, host)]);
   changing(path, () => {

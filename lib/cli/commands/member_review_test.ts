@@ -20,6 +20,17 @@ Deno.test("a member that lacks a field is named with the release that it needs",
   assertEquals(await reviewForMembers(checks, { nodes: ["new"] }, members, checkType), []);
 });
 
+Deno.test("a member that refuses a value is named", async () => {
+  const fields = { name: "app", ssh_keys: [], only_these_keys: true };
+  const members = [member("old", "0.12.0"), member("new", "0.13.0")];
+  assertEquals(
+    await reviewForMembers([check("a", { type: "user", fields })], {}, members, checkType),
+    [
+      'check "a" has an empty list in ssh_keys, which needs gossipcheckd 0.13.0 or later: upgrade old',
+    ],
+  );
+});
+
 Deno.test("a check is named if no targeted member would run it", async () => {
   const members = [member("a", "0.12.0", { role: "web" }), member("b", "0.9.0", { role: "db" })];
   const checks = [check("x", onlyIf("role=db")), check("y", onlyIf("role=db"))];

@@ -53,6 +53,7 @@ function listTypeRequirements({ type, fields }: Probed, checkType: TypeLookup): 
   if (known === undefined) return [];
   return [
     ...known.since ? [{ what: `the type ${type}`, since: known.since }] : [],
+    ...known.addedValues?.(fields) ?? [],
     ...Object.entries<AddedNames[Release]>(known.addedFields ?? {}).flatMap(([since, names = []]) =>
       names.filter((name) => name in fields)
         .map((name) => ({ what: `the field ${name}`, since: since as Release }))

@@ -41,6 +41,11 @@ const SYMBOLS = {
   // Older C libraries have no function for `fstat` and `getdents64`.
   syscall: { parameters: ["i64", "i64", "buffer", "u64"], result: "i32" },
   statAt: { name: "syscall", parameters: ["i32", "i32", "buffer", "buffer", "i32"], result: "i32" },
+  statx: {
+    name: "syscall",
+    parameters: ["i64", "i32", "buffer", "i32", "u32", "buffer"],
+    result: "i32",
+  },
   __errno_location: { parameters: [], result: "pointer" },
   memcpy: { parameters: ["buffer", "pointer", "usize"], result: "void" },
 } as const;
@@ -58,6 +63,14 @@ const AT_REMOVEDIR = 0x200;
 const AT_EMPTY_PATH = 0x1000;
 const [SYS_FSTAT, SYS_GETDENTS] = IS_ARM ? [80n, 61n] : [5n, 217n];
 const SYS_FSTATAT = IS_ARM ? 79 : 262;
+const SYS_STATX = IS_ARM ? 291n : 332n;
+/** The offset of `stx_attributes` in `struct statx`. */
+const STATX_ATTRIBUTES = 8;
+/** The attributes of chattr(1) with which even root cannot replace a file. */
+const PROTECTIONS = [
+  { bit: 0x10, name: "immutable", letter: "i" },
+  { bit: 0x20, name: "append-only", letter: "a" },
+];
 const AT_SYMLINK_NOFOLLOW = 0x100;
 const STAT_BYTES = 144;
 /** Offsets in `struct stat`. */
@@ -295,7 +308,7 @@ class Descriptor implements OpenEntry {
   createDirectory(name: string, mode: number): void {
     const umask = this.#system.c.umask(0);
     try {
-      this.#call((c, fd) => c.mkdirat(fd, this.#text(name), mode), [EEXIST]);
+      this.#change((c, fd) => c.mkdirat(fd, this.#text(name), mode), [[this, ""]], [EEXIST]);
     } finally {
       this.#system.c.umask(umask);
     }
@@ -303,7 +316,7 @@ class Descriptor implements OpenEntry {
 
   createFile(name: string): Descriptor {
     const flags = O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC;
-    const fd = this.#call((c, fd) => c.openat(fd, this.#text(name), flags, 0o600));
+    const fd = this.#change((c, fd) => c.openat(fd, this.#text(name), flags, 0o600), [[this, ""]]);
     return new Descriptor(this.#system, fd, fd);
   }
 
@@ -312,7 +325,9 @@ class Descriptor implements OpenEntry {
   }
 
   rename(name: string, to: Descriptor, toName: string): void {
-    this.#call((c, fd) => c.renameat(fd, this.#text(name), to.#fd, this.#text(toName)));
+    const rename = (c: Calls, fd: number) =>
+      c.renameat(fd, this.#text(name), to.#fd, this.#text(toName));
+    this.#change(rename, [[to, toName], [to, ""], [this, name]]);
   }
 
   addName(name: string, to: Descriptor, toName: string): boolean {
@@ -322,9 +337,9 @@ class Descriptor implements OpenEntry {
   }
 
   remove(name: string, isDirectory: boolean): void {
-    this.#call((c, fd) => c.unlinkat(fd, this.#text(name), isDirectory ? AT_REMOVEDIR : 0), [
-      ENOENT,
-    ]);
+    const unlink = (c: Calls, fd: number) =>
+      c.unlinkat(fd, this.#text(name), isDirectory ? AT_REMOVEDIR : 0);
+    this.#change(unlink, [[this, name], [this, ""]], [ENOENT]);
   }
 
   readAt(offset: number, buffer: Uint8Array): Uint8Array {
@@ -359,12 +374,16 @@ class Descriptor implements OpenEntry {
     const change = (c: Calls, fd: number) =>
       c.fchownat(fd, EMPTY, userId | 0, groupId | 0, AT_EMPTY_PATH);
     if (this.#call(change, [EPERM]) < 0) {
-      throw new HostError("not permitted to set its owner or group");
+      throw new HostError(
+        this.#describeProtection("") ?? "not permitted to set its owner or group",
+      );
     }
   }
 
   setMode(mode: number): void {
-    this.#call((c, fd) => fd === this.#dataFd ? c.fchmod(fd, mode) : c.chmod(this.#path(), mode));
+    const chmod = (c: Calls, fd: number) =>
+      fd === this.#dataFd ? c.fchmod(fd, mode) : c.chmod(this.#path(), mode);
+    this.#change(chmod, [[this, ""]]);
   }
 
   readExtended(): Map<string, Uint8Array> {
@@ -426,6 +445,32 @@ class Descriptor implements OpenEntry {
 
   #text(text: string): Bytes {
     return this.#system.encode(text);
+  }
+
+  /**
+   * Like `#call`. If the call is not permitted, the error names the protection of one of the `suspects`: a name in
+   * a directory, or with an empty name the entry itself.
+   */
+  #change(
+    call: (c: Calls, fd: number) => number,
+    suspects: readonly (readonly [Descriptor, string])[],
+    expected: readonly number[] = [],
+  ): number {
+    const result = this.#call(call, [EPERM, ...expected]);
+    if (result !== -EPERM) return result;
+    const reasons = suspects.map(([entry, name]) => entry.#describeProtection(name));
+    throw new HostError(reasons.find((reason) => reason !== undefined) ?? REASONS[EPERM]!);
+  }
+
+  /** Undefined if the entry has no such attribute, or if the kernel cannot tell. */
+  #describeProtection(name: string): string | undefined {
+    const { c, buffer, view } = this.#system;
+    const flags = AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW;
+    if (c.statx(SYS_STATX, this.#fd, this.#text(name), flags, 0, buffer) < 0) return undefined;
+    const found = PROTECTIONS.find(({ bit }) => view.getUint32(STATX_ATTRIBUTES, true) & bit);
+    const subject = name === "" && this.status.type === "directory" ? "the directory" : "it";
+    return found &&
+      `${subject} is ${found.name}; remove that attribute with chattr -${found.letter}`;
   }
 
   #call(call: (c: Calls, fd: number) => number, expected?: readonly number[]): number {

@@ -2,6 +2,7 @@
  * The repair of `file_exists`: directories, links, permissions and owners.
  * @module
  */
+import { dirname, join } from "@std/path";
 import type { FileStatus } from "../../../base/platform/host.ts";
 import type { FieldValues, ProbeContext } from "../../check_type.ts";
 import type { FieldProblem } from "../../fields/fields.ts";
@@ -74,6 +75,8 @@ export interface SeenPath {
   /** For `absent`: the entries of the directory, and whether the file is gossipcheck's executable. */
   readonly names?: readonly string[] | undefined;
   readonly isOwnProgram?: boolean;
+  /** For a file that `replace_file` replaces: the path to which the link will lead, and what is there. */
+  readonly linkEnd?: { readonly path: string; readonly state: "missing" | "same file" | "other" };
   /** For `purge`: the files to remove, and the directory in which they are backed up. */
   readonly unmanaged?: readonly UnmanagedFile[] | undefined;
   readonly archive?: string | undefined;
@@ -82,7 +85,7 @@ export interface SeenPath {
 /** The repair of `file_exists`. */
 export const FILE_EXISTS_REPAIR: RepairType<SeenPath> = {
   detach: "allowed",
-  ownFields: ["create"],
+  ownFields: ["create", "replace_file"],
   problems: (fields, given) => [
     ...valueProblems(fields, RULES),
     ...unrepairable(given, ["newest", "age", "size", "content", "md5", "sha256", "sha512"]),
@@ -90,9 +93,10 @@ export const FILE_EXISTS_REPAIR: RepairType<SeenPath> = {
   ],
   subject: ({ home = "", path }) => `${home}${path}`,
   manages: (fields) =>
-    "home" in fields
-      ? undefined
-      : managedAt(fields, { extent: fields.absent ? "absence" : "attributes" }),
+    "home" in fields ? undefined : managedAt(fields, {
+      extent: fields.absent ? "absence" : "attributes",
+      ...isLink(fields) && { link: { replacesFile: fields.replace_file === true } },
+    }),
   async probe(fields, context) {
     const { host } = context;
     const judged = context.seen as FoundPath;
@@ -105,6 +109,9 @@ export const FILE_EXISTS_REPAIR: RepairType<SeenPath> = {
       return own?.type === "directory"
         ? { path, own, file: own, names: await host.list(path, context) }
         : { path, own, file: own, isOwnProgram: await isOwnProgram(path, context) };
+    }
+    if (fields.replace_file === true && own?.type === "file") {
+      return { path, own, file: own, linkEnd: await findLinkEnd(path, fields, context) };
     }
     const isFollowed = follows(fields) && own?.type === "symlink";
     const file = isFollowed ? await host.fileStatus(path, context) : own;
@@ -125,7 +132,9 @@ export const FILE_EXISTS_REPAIR: RepairType<SeenPath> = {
   plan(fields, seen) {
     const { path, own, file, mixedFolder } = seen;
     if (fields.absent === true) return { operations: own ? [removal(seen, own)] : [] };
-    const made = creation(path, fields, own);
+    const made = seen.linkEnd
+      ? replacement(path, fields, seen.linkEnd)
+      : creation(path, fields, own);
     if (own !== undefined && file === undefined && made === undefined) {
       throw new RepairRefusal(`${path} is a dangling symbolic link`);
     }
@@ -197,7 +206,7 @@ function contradictions(fields: FieldValues, given: ReadonlySet<string>): FieldP
   if (fields.absent === true) {
     // Reject these fields: the user may think that they restrict what is removed.
     for (
-      const field of [...Object.keys(RULES), "create", "recursive"].filter((name) =>
+      const field of [...Object.keys(RULES), "create", "recursive", "replace_file"].filter((name) =>
         name !== "path"
       )
     ) {
@@ -209,6 +218,9 @@ function contradictions(fields: FieldValues, given: ReadonlySet<string>): FieldP
   if (given.has("group")) refuse("gid", 'cannot be given with "group" and "repair"');
   if (fields.create === true && (isLink(fields) || (fields.filetype ?? "file") !== "file")) {
     refuse("create", "makes an empty file; a directory or a link needs no such field");
+  }
+  if (fields.replace_file === true && !given.has("linked_to")) {
+    refuse("replace_file", 'needs "linked_to"');
   }
   if (!isLink(fields)) return problems;
   if ((fields.filetype ?? "symlink") !== "symlink") {
@@ -238,7 +250,8 @@ function creation(
   const target = wantedText(fields.linked_to);
   const type = isLink(fields) ? "symlink" : fields.filetype;
   const isInTheWay = own !== undefined && own.type !== (type ?? own.type);
-  const refusal = `${path} is a ${own?.type}, which a repair does not replace; remove it`;
+  const advice = own?.type === "file" && target ? ', or add "replace_file: true"' : "";
+  const refusal = `${path} is a ${own?.type}, which a repair does not replace; remove it${advice}`;
   const lacks: Prerequisite[] = [{ kind: "removal", name: path, refusal }];
   const common = { path, createsParents: true, ...isInTheWay && { lacks } };
   if (target !== undefined && target !== own?.linkTarget) {
@@ -268,6 +281,45 @@ function creation(
   }
   if (isInTheWay) throw new RepairRefusal(refusal);
   return undefined;
+}
+
+/** Finds out where the link that replaces the file at a path will lead. Rejects with `HostError`. */
+async function findLinkEnd(
+  path: string,
+  fields: FieldValues,
+  context: ProbeContext,
+): Promise<Required<SeenPath>["linkEnd"]> {
+  const target = String(fields.linked_to);
+  const end = target.startsWith("/") ? target : `${dirname(path)}/${target}`;
+  const real = await context.host.realPath(end, context);
+  if (real === undefined) return { path: end, state: "missing" };
+  return {
+    path: end,
+    state: real === await context.host.realPath(path, context) ? "same file" : "other",
+  };
+}
+
+/** The operation that replaces a file by a link. A working file is not given up for a link that leads nowhere. */
+function replacement(
+  path: string,
+  fields: FieldValues,
+  end: Required<SeenPath>["linkEnd"],
+): Operation {
+  const target = String(fields.linked_to);
+  if (end.state === "same file") {
+    throw new RepairRefusal(`${target} leads to ${path}, so the link would point to itself`);
+  }
+  const refusal = `${target} does not exist, so the file ${path} is not replaced; ` +
+    'if that is intended, add "follow: false"';
+  const lacks: Prerequisite[] = [{ kind: "path", name: join(end.path), refusal }];
+  return {
+    kind: "link",
+    ...wording("link", `${path} to ${target} in place of its file`),
+    path,
+    target,
+    replacesFile: true,
+    ...end.state === "missing" && fields.follow !== false && { lacks },
+  };
 }
 
 /** The attributes that differ, such as `mode 0750`. For a new file, all the wanted attributes. */

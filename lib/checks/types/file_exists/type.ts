@@ -132,6 +132,11 @@ const FIELDS = {
     MATCHER,
     "What the symbolic link at the path points to, as `readlink` shows it.",
   ),
+  replace_file: withDefault(BOOLEAN, {
+    default: false,
+    summary: "If true, `repair` replaces a regular file at the path by the link `linked_to`. A " +
+      "schedule saves the file for a rollback.",
+  }),
   content: optional(
     WANTED_TEXT,
     "Expected content. Give either a list of patterns that are matched against the " +
@@ -185,6 +190,7 @@ export const FILE_EXISTS: CheckType = defineCheckType({
     "file, a directory or anything else. Symbolic links are followed. The outcome is " +
     "error if the file system does not respond within 10 s.",
   fields: FIELDS,
+  addedFields: { "0.13.0": ["replace_file"] },
   runs: { program: "own", onlyFor: "newest" },
   readsFiles: () => false,
   inputs: (fields) =>

@@ -49,6 +49,8 @@ export interface KeyDifference {
    * does not skip.
    */
   readonly isOnlyStrayCharacter?: boolean;
+  /** Whether the account has a key, and is to have none. */
+  readonly losesLastKey?: boolean;
 }
 
 const LINE_MAX_LENGTH = 16 * 1024;
@@ -81,7 +83,7 @@ const PARTS: Readonly<Record<string, number>> = {
 export const SSH_KEYS: Kind<readonly AuthorizedKey[]> = {
   name: "keys",
   schema: {
-    anyOf: [{ type: "string" }, { type: "array", items: { type: "string" }, minItems: 1 }],
+    anyOf: [{ type: "string" }, { type: "array", items: { type: "string" } }],
   },
   read(value) {
     const lines = [value].flat().flatMap((text) => {
@@ -92,7 +94,6 @@ export const SSH_KEYS: Kind<readonly AuthorizedKey[]> = {
       if (found.length > 0) return found;
       throw new UsageError("has a string without a key");
     });
-    if (lines.length === 0) throw new UsageError("must not be an empty list");
     return lines.map((line, index) => {
       const key = /[^\P{Cc}\t]/u.test(line) ? undefined : parseKey(line.trim());
       // The line is not shown, since it may be a private key.
@@ -174,6 +175,7 @@ export async function compareKeys(
   const found = new Set<AuthorizedKey>();
   const unwanted: UnwantedLine[] = [];
   const spoiled = new Map<string, AuthorizedKey | undefined>();
+  let hasKey = false;
   for (const name of await exists(".ssh") ? names : []) {
     if (!await exists(`.ssh/${name}`)) continue;
     const bytes = await smallFile(`${home}/.ssh/${name}`, { ...context, isReal: true });
@@ -182,6 +184,7 @@ export async function compareKeys(
       const text = Buffer.from(line, "latin1").toString();
       const key = parseKey(text.replace(/^[ \t]+|(?<![ \t\r])[ \t\r]+$/g, ""));
       if (key === undefined) spoiled.set(line, parseKey(text.trim()));
+      else hasKey = true;
       const same = keys.filter(({ fingerprint }) => fingerprint === key?.fingerprint);
       const equal = same.filter(({ options }) => options === key?.options);
       if (name === names[0]) equal.forEach((each) => found.add(each));
@@ -195,6 +198,8 @@ export async function compareKeys(
       });
     }
   }
+  // Without keys, it does not matter what sshd would accept.
+  if (keys.length === 0) return { missing: [], unwanted, unusable: [], losesLastKey: hasKey };
   const missing = keys.filter((key) => !found.has(key));
   const badHome = await judgeHome(home || "/", user.id, context);
   const isOnlyStrayCharacter = unusable.length === 0 && badHome === undefined &&

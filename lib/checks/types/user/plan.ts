@@ -4,7 +4,7 @@
  * Invariants:
  * - Steps that revoke access run first, even if the rest of the repair is refused. But if one of these steps
  *   is itself refused, such as locking root, nothing runs.
- * - Root and the daemon's own user are never removed, locked or renumbered.
+ * - Root and the daemon's own user are never removed, locked, renumbered or left without a key.
  * - Only accounts in /etc/passwd are changed, never those of a directory service.
  * - A password hash is passed on stdin, so it appears in no command line and not in the audit log.
  * @module
@@ -185,7 +185,12 @@ function listContradictions(fields: FieldValues, given: ReadonlySet<string>): Fi
     [
       "only_these_keys",
       fields.only_these_keys === true && !given.has("ssh_keys"),
-      'needs "ssh_keys" with at least one key; "locked": true stops all logins',
+      'needs "ssh_keys"; [] removes all keys',
+    ],
+    [
+      "ssh_keys",
+      fields.name === "root" && wantsNoKeys(fields),
+      "is empty, but no repair removes the last key of root; give a key",
     ],
     ["gid", given.has("gid") && given.has("group"), 'cannot be given with "group" and "repair"'],
     [
@@ -195,6 +200,11 @@ function listContradictions(fields: FieldValues, given: ReadonlySet<string>): Fi
     ],
   ] as const;
   return rows.flatMap(([field, isWrong, message]) => isWrong ? { field, message } : []);
+}
+
+/** Whether `ssh_keys` is the empty list. */
+export function wantsNoKeys({ ssh_keys: keys }: FieldValues): boolean {
+  return Array.isArray(keys) && keys.length === 0;
 }
 
 function readLogin(fields: FieldValues): WantedLogin {
@@ -226,7 +236,8 @@ async function probeUser(fields: FieldValues, context: ProbeContext): Promise<Se
   }
   const wanted = fields.ssh_keys &&
     { keys: SSH_KEYS.read(fields.ssh_keys), only: fields.only_these_keys === true };
-  if (wanted && fields.create_home === false && await lacksHome(home, context)) {
+  const needsHome = wanted && !wantsNoKeys(fields);
+  if (needsHome && fields.create_home === false && await lacksHome(home, context)) {
     obstacle ??= `the keys need the home ${home}, which "create_home: false" does not make`;
   }
   const id = user?.id ?? ("uid" in fields ? Number(fields.uid) : undefined);
@@ -356,6 +367,9 @@ function takesShell(fields: FieldValues, user: User | undefined): boolean {
 function planRevoking(fields: FieldValues, user: User, seen: SeenUser): Operation[] {
   const { name } = user;
   const { login, keys, home, otherGroups = [] } = seen;
+  if (wantsNoKeys(fields) && keys?.unwanted.length) {
+    requireOther("user", { id: user.id, verb: "removes the last key of" }, seen);
+  }
   const shell: Operation = {
     kind: "run",
     ...wording("change", `user ${name} (shell ${fields.shell})`),
@@ -366,7 +380,7 @@ function planRevoking(fields: FieldValues, user: User, seen: SeenUser): Operatio
     ...login ? planPassword(readLogin(fields), login) : [],
     ...takesShell(fields, user) ? [shell] : [],
     ...otherGroups.map((group) => leaving(name, group)),
-    // One write replaces the keys, so the user is never without any.
+    // One write replaces the keys, so the user is not without any in between.
     ...keys?.unwanted.length ? planKeys({ name, home }, keys) : [],
   ];
 }
@@ -375,7 +389,7 @@ function planRest(fields: FieldValues, seen: SeenUser): Operation[] {
   const wanted = readLogin(fields);
   const { user, home, keys, login, obstacle } = seen;
   if (obstacle !== undefined) throw new RepairRefusal(obstacle);
-  if (keys && isSamePath(home, NO_HOME)) {
+  if (keys && !wantsNoKeys(fields) && isSamePath(home, NO_HOME)) {
     throw new RepairRefusal(`the home ${home} cannot contain keys`);
   }
   if (keys?.badHome) throw new RepairRefusal(`${keys.badHome}; a repair does not change that`);

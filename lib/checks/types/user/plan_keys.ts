@@ -30,10 +30,13 @@ export function makeHome({ name, home, homeMode = 0o755 }: KeyOwner): Operation 
 /** Plans the edits to `authorized_keys`. Other lines are kept, and no link inside the home is followed. */
 export function planKeys(
   { name, home, homeMode }: KeyOwner,
-  { missing, unwanted, unusable }: KeyDifference,
+  { missing, unwanted, unusable, losesLastKey }: KeyDifference,
 ): Operation[] {
   const key = (id: string, comment: string) => `key ${id}${comment && ` ${quote(comment)}`}`;
   const changes: Wording[] = [
+    ...losesLastKey
+      ? [{ words: `leave ${name} without any SSH key`, done: `left ${name} without any SSH key` }]
+      : [],
     ...unwanted.map((each) => wording("remove", `${key(each.name, each.comment)} of ${name}`)),
     ...missing.map((each) => wording("add", `${key(each.fingerprint, each.comment)} for ${name}`)),
     ...unusable.map((each) => wording("set", `owner and mode of ~${name}/${each}`)),

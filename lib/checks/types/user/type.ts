@@ -19,7 +19,7 @@ import { judge } from "../../matching/observed.ts";
 import { compareKeys, describeKeys, SSH_KEYS } from "./authorized_keys.ts";
 import { describeLogin, findLogin, PASSWORD_HASH } from "./logins.ts";
 import { groupsOf, lacksHome } from "../../probes/users.ts";
-import { USER_REPAIR, type UserState } from "./plan.ts";
+import { USER_REPAIR, type UserState, wantsNoKeys } from "./plan.ts";
 import { wantedNames } from "../../repairs/wanted.ts";
 
 /** The definition of `user`. */
@@ -48,7 +48,8 @@ export const USER: CheckType = defineCheckType({
     only_these_keys: withDefault(BOOLEAN, {
       summary:
         "If true, authorized_keys and authorized_keys2 must contain no keys other than the " +
-        "`ssh_keys`.",
+        "`ssh_keys`. If that list is empty, the repair removes all keys, except from root and " +
+        "the daemon's user.",
       default: false,
     }),
     group: optional(MATCHER, "Name of the user's primary group."),
@@ -98,7 +99,14 @@ export const USER: CheckType = defineCheckType({
     }),
   },
   runs: { program: "own" },
-  conflictIn({ only_these_groups: only, groups }) {
+  addedValues: (fields) =>
+    wantsNoKeys(fields) ? [{ what: "an empty list in ssh_keys", since: "0.13.0" }] : [],
+  conflictIn(fields) {
+    const { only_these_groups: only, groups, only_these_keys: onlyKeys = false } = fields;
+    if (wantsNoKeys(fields) && onlyKeys === false) {
+      const message = 'is an empty list; to remove all keys, add "only_these_keys: true"';
+      return { field: "ssh_keys", message };
+    }
     const isList = groups !== undefined &&
       [groups].flat().every((each) => typeof each === "string");
     const message = 'needs "groups" with a list of names; [] is none';

@@ -6,6 +6,7 @@ import { describeLogin, findLogin } from "./logins.ts";
 
 const APP = { name: "app", id: 1500, groupId: 1500, home: "/home/app", shell: "/bin/sh" };
 const NO_KEYS = { missing: [], unwanted: [], unusable: [] };
+const LAST_KEY = { ...NO_KEYS, unwanted: [{ comment: "" }], losesLastKey: true };
 const NOTE = "note-owners app /home/app";
 const OPEN = { hash: "$6$a" };
 const LOCKED = { ...OPEN, hasExpired: true, isPasswordLocked: true };
@@ -91,6 +92,10 @@ table("user", { name: "app" }, {
   [{}, { keys: { ...NO_KEYS, badHome: "it is bert's" } }, /it is bert's; a repair does not change/],
   [{ absent: true }, { user: { ...APP, id: 0 } }, /never removes a user with the id of root/],
   [{}, { keys: NO_KEYS }, []],
+  [{ ssh_keys: [] }, { keys: NO_KEYS, home: "/nonexistent" }, []],
+  [{ ssh_keys: [] }, { keys: LAST_KEY }, [...HOME, "write /home/app/.ssh/authorized_keys"]],
+  [{ ssh_keys: [] }, { keys: LAST_KEY, user: { ...APP, id: 0 } }, /last key of .* id of root/],
+  [{ ssh_keys: [] }, { keys: LAST_KEY, ownIds: [1500] }, /last key of the daemon's own user/],
   [{}, { keys: { ...NO_KEYS, missing: [{ line: "key", comment: "" }] } }, [
     ...HOME,
     "write /home/app/.ssh/authorized_keys key",

@@ -87,6 +87,21 @@ Deno.test("rollback restores what only the newer version manages, and names what
   assertEquals(texts("/srv/b"), ["hotfix"]);
 });
 
+Deno.test("rollback restores a file that has become a link, also if the old version manages it", async () => {
+  using lab = await start(1, { a: managed("/srv/a", "one\n"), b: lines("/srv/b", "one") });
+  const { run, deploy, put, texts, world: { daemons: [{ machine: { folders } }] } } = lab;
+  for (const name of ["c", "stub"]) put(`/srv/${name}`, `hand ${name}\n`);
+  const names = ["a", "b", "c"];
+  const link = { type: "file_exists", linked_to: "/srv/stub", replace_file: true, repair: true };
+  await deploy(Object.fromEntries(names.map((it) => [it, { ...link, path: `/srv/${it}` }])));
+  assertEquals(names.map((it) => folders.status(`/srv/${it}`).type), names.map(() => "symlink"));
+  await run("rollback app");
+  assertEquals(
+    [...names, "stub"].flatMap((name) => texts(`/srv/${name}`)),
+    ["one\n", "hand b\none\n", "hand c\n", "hand stub\n"],
+  );
+});
+
 Deno.test("rollback -to restores over several versions, but nothing from before its goal", async () => {
   using lab = await start(1, { b: managed("/srv/b", "wanted") });
   const { run, deploy, put, texts } = lab;
