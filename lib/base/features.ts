@@ -36,7 +36,10 @@ export function isTooOld(
 }
 
 /** The first release that has each feature. */
-export const FEATURES = {} as const satisfies Record<string, Release>;
+export const FEATURES = {
+  /** Takes the lists of `gcheck keys trust`. */
+  keyLists: "0.13.0",
+} as const satisfies Record<string, Release>;
 
 /** The name of a feature that not every release has. */
 export type Feature = keyof typeof FEATURES;

@@ -311,6 +311,12 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
   }],
   [["-sign", "keygen"], { command: "keygen", signKeyFile: "" }],
   [["keygen", "-sign=false"], { command: "keygen" }],
+  [["keys", "trust", "team", "-stolen"], {
+    command: "keys",
+    argument: "trust",
+    secondArgument: "team",
+    isStolen: true,
+  }],
   [["keys", "use", "abc", "-key-file", "-"], {
     command: "keys",
     argument: "use",

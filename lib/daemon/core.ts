@@ -38,6 +38,7 @@ import type { HttpService } from "./http.ts";
 import { MAP_ORDER } from "./map_order.ts";
 import { type MemberView, memberView } from "./member_view.ts";
 import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
+import { abbreviateKeys } from "../operations/security/key_survey.ts";
 import { COUNTERSIGNATURE_RULES } from "../operations/security/countersignatures.ts";
 
 /** What `Daemon.start` opens before the node runs. `Daemon.stop` closes it. */
@@ -140,6 +141,7 @@ export class Core {
         facts: facts.facts,
         http: resources.http?.endpoint(),
         requiresSignatures: trust.requiresSignatures,
+        keysDigest: abbreviateKeys(trust.trustedKeys),
         admit: (batch) => this.#admit(batch),
         onMemberChange: (name, removed) => {
           if (removed && !isActive(removed.state)) this.expired.add(removed);

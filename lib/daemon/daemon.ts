@@ -177,7 +177,7 @@ export class Daemon {
     this.silences = silences;
     this.drains = drains;
     this.tokens = tokens;
-    this.#notices = new Notices(core);
+    this.#notices = new Notices(core, stores.keyLists);
 
     const running = createRunner(core, stores);
     const { runner, spreading: artifactDistribution, replaced: replacedFiles } = running;
@@ -287,6 +287,7 @@ export class Daemon {
     events.on("trust_changed", () => this.#reconsiderTrust());
     facts.onChange((changed) => {
       node.updateFacts(changed);
+      stores.keyLists.review();
       stores.secrets.keeper.review();
       schedules.refresh();
     });

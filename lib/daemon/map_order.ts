@@ -7,6 +7,8 @@
 export const MAP_ORDER: readonly string[] = [
   // A node with trusted keys needs the countersignatures before the entries that they list.
   "countersignatures",
+  // A removed key's entries are countersigned by now, and an added key's entries come later.
+  "key_lists",
   // Silences and drains come before the checks whose repairs they block.
   "silences",
   "silences2",

@@ -9,12 +9,15 @@ import { isTooOld } from "../base/features.ts";
 import { list, record } from "../base/msgpack_codec.ts";
 import { TimerSet } from "../base/platform/timer_set.ts";
 import type { Peer } from "../gossip/batches/types.ts";
+import type { Entry } from "../gossip/replication/entry.ts";
 import type { DistrustedEntry, ReplicatedMap } from "../gossip/replication/replicated_map.ts";
 import type { Method } from "../gossip/transport/peer_calls.ts";
 import { matchesTarget, type Target } from "../model/target.ts";
 import { sortNames } from "../model/views/name_list.ts";
 import type { NoticeRecord } from "../model/views/view/notices.ts";
 import { DEFINITIONS } from "../operations/schedules/definition.ts";
+import type { KeyListFollower } from "../operations/security/key_list_follower.ts";
+import { abbreviateKeys, TRUSTED_KEYS } from "../operations/security/key_survey.ts";
 import { NOTICE } from "./api/message_parts.ts";
 import { ACTIVE_COLLECTIONS, describeEntry } from "./api/operator_entries.ts";
 import type { Core } from "./core.ts";
@@ -39,13 +42,16 @@ export const OWN_NOTICES: Method<Record<never, never>, readonly NoticeRecord[]> 
 export class Notices {
   readonly #core: Core;
   readonly #maps: readonly ReplicatedMap[];
+  readonly #keyLists: KeyListFollower;
   readonly #timers: TimerSet;
   #pendingSettings: readonly string[] = [];
   #isReviewDue = false;
 
-  constructor(core: Core) {
+  constructor(core: Core, keyLists: KeyListFollower) {
     const { calls, replication, timers } = core.common;
     this.#core = core;
+    this.#keyLists = keyLists;
+    keyLists.onReview(() => this.#reviewSoon());
     this.#timers = new TimerSet(timers);
     this.#maps = ACTIVE_COLLECTIONS.map((name) => replication.find(name)!);
     calls.serve(OWN_NOTICES, () => this.review());
@@ -67,9 +73,15 @@ export class Notices {
     const { node, resources: { trust } } = this.#core;
     const { requiresSignatures } = trust;
     const unaccepted = requiresSignatures ? this.#maps.flatMap((it) => this.#listRefused(it)) : [];
-    const notices = limitNotices([...describePending(this.#pendingSettings), ...unaccepted]);
+    const notices = limitNotices([
+      ...describePending(this.#pendingSettings),
+      ...this.#keyLists.listNotices(),
+      ...trust.skippedKeys.map(describeSkipped),
+      ...unaccepted,
+    ]);
     if (!this.#timers.closed) {
-      node.updateSetup({ requiresSignatures, hasNotices: notices.length > 0 });
+      const keysDigest = abbreviateKeys(trust.trustedKeys);
+      node.updateSetup({ requiresSignatures, keysDigest, hasNotices: notices.length > 0 });
     }
     return notices;
   }
@@ -86,6 +98,7 @@ export class Notices {
     const asked = [...marked, ...alive.filter(lacksRoomForMark)].slice(0, ASKED_MAX);
     const answers = new Map<string, readonly NoticeRecord[]>();
     if (isSelected(self)) answers.set(self.name, this.review());
+    const differing = this.#findDifferingKeys(others);
     await Promise.all(asked.map(async ({ name }) => {
       const answer = await calls.call(name, OWN_NOTICES, {}, ANSWER_MS);
       if (answer.ok) answers.set(name, answer.response);
@@ -95,6 +108,7 @@ export class Notices {
     const isRequired = all.some((peer) => peer.requiresSignatures);
     return [
       ...isRequired ? describeClaims(all.filter(isSelected)) : [],
+      ...withMembers(all.filter(isSelected).filter(await differing), KEYS_DIFFER),
       ...limitNotices(mergeNotices(answers)),
       ...withMembers(unread, OMITTED),
     ];
@@ -103,6 +117,30 @@ export class Notices {
   /** Stops the reviews. */
   close(): void {
     this.#timers.close();
+  }
+
+  /**
+   * Resolves with the test for the members whose trusted keys are not the commonest ones. If no keys are the
+   * commonest, all members differ. Only the members that publish no digest are asked.
+   */
+  async #findDifferingKeys(others: readonly Peer[]): Promise<(peer: Peer) => boolean> {
+    const { common: { calls }, resources: { name, trust } } = this.#core;
+    const digests = new Map(others.map((peer) => [peer.name, peer.keysDigest]))
+      .set(name, abbreviateKeys(trust.trustedKeys));
+    const asked = others.filter((peer) =>
+      peer.state === "alive" && peer.requiresSignatures && peer.keysDigest === undefined
+    );
+    await Promise.all(
+      asked.slice(0, ASKED_MAX).map(async ({ name }) => {
+        const answer = await calls.call(name, TRUSTED_KEYS, {}, ANSWER_MS);
+        if (answer.ok) digests.set(name, abbreviateKeys(answer.response.keys));
+      }),
+    );
+    const [first = [], second = []] = [
+      ...Map.groupBy(digests.values().filter(Boolean), (digest) => digest).values(),
+    ].sort((a, b) => b.length - a.length);
+    const usual = first.length > second.length ? first[0] : undefined;
+    return ({ name }) => digests.get(name) !== undefined && digests.get(name) !== usual;
   }
 
   #reviewSoon(): void {
@@ -119,7 +157,7 @@ export class Notices {
     const { clock, replication } = this.#core.common;
     const findSchedule = (name: string) => replication.find(DEFINITIONS)!.get(name);
     const setting = { wallMs: clock.wallMs(), findSchedule };
-    const isActive = (entry: DistrustedEntry | undefined) =>
+    const isActive = (entry: DistrustedEntry | Entry | undefined) =>
       entry !== undefined && describeEntry(entry, setting).state === "active";
     const offered = map.listDistrusted().filter((it) => isActive(it) || isActive(map.get(it.key)));
     const held = map.entries().filter((entry) => isActive(entry) && !map.trusts(entry));
@@ -128,7 +166,7 @@ export class Notices {
       const { kind, title, remedy } = describeEntry(entry, setting);
       if (remedy === undefined) return [];
       const cause = entry.signature.length === 0 ? "it is not signed" : "its signer is not trusted";
-      const problem = `${title} is not accepted, because ${cause}`;
+      const problem = `${title} is not accepted, because ${cause} (origin ${entry.writer})`;
       return { type: "not_accepted", members: [], kind, name: entry.key, problem, remedy };
     });
   }
@@ -139,6 +177,19 @@ const OMITTED = {
   problem: "further entries are not accepted, or settings wait for a restart",
   remedy: 'see "gcheck status -nodes NAME", and the log of the daemon',
 };
+
+const KEYS_DIFFER = {
+  type: "keys_differ",
+  problem: "the trusted keys differ from those of other members",
+  remedy:
+    'unless that is intended, run "gcheck keys trust FILE -sign KEYFILE", which first shows ' +
+    "the difference",
+};
+
+function describeSkipped(problem: string): NoticeRecord {
+  const remedy = "the line is skipped: replace or remove it, and reload the daemon";
+  return { type: "key_skipped", members: [], problem, remedy };
+}
 
 function lacksRoomForMark(peer: Peer): boolean {
   return peer.requiresSignatures === undefined && !isTooOld(peer);

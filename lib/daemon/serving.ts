@@ -98,7 +98,12 @@ export class Serving {
       fleet: served.deployments.markRollbacks(judgedView(fleet, schedules, silences)),
       listExpired: (target) => core.expired.list(target),
       gatherNotices: (target) => served.notices.gather(target),
-      surveyKeys: serveKeySurvey({ calls, peers, listOwn: () => trust.trustedKeys }),
+      surveyKeys: serveKeySurvey({
+        calls,
+        peers,
+        listOwn: () => trust.trustedSigners,
+        cluster: () => core.cluster.id,
+      }),
       listForgotten: () => core.forgotten.names,
       schedules,
       members: node.membership,

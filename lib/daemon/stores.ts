@@ -4,6 +4,7 @@
  * @module
  */
 import { Tokens } from "../operations/security/tokens/tokens.ts";
+import { KeyListFollower } from "../operations/security/key_list_follower.ts";
 import { matchesTarget } from "../model/target.ts";
 import { TimerSet } from "../base/platform/timer_set.ts";
 import { Boot } from "../operations/schedules/boot.ts";
@@ -34,6 +35,8 @@ export class Stores {
   readonly silences: Silences;
   readonly drains: Drains;
   readonly tokens: Tokens;
+  /** The lists of `gcheck keys trust`. */
+  readonly keyLists: KeyListFollower;
   readonly secrets: DaemonSecrets;
   readonly deployments: DeploymentStore;
   readonly originals: Originals;
@@ -54,6 +57,7 @@ export class Stores {
     });
     this.drains.onChange((member) => member === name && events.publish({ type: "holds_changed" }));
     this.tokens = openTokens(core);
+    this.keyLists = followKeyLists(core);
     this.secrets = openSecrets(core);
     this.deployments = new DeploymentStore({ ...common, self: name });
     this.originals = new Originals(common.records("run.originals"), common.clock);
@@ -74,6 +78,7 @@ export class Stores {
   /** Ends the timers of the stores. They can still be read. */
   close(): void {
     this.silences.close();
+    this.keyLists.close();
     this.secrets.keeper.close();
     this.#bootTimers.close();
   }
@@ -113,6 +118,20 @@ function openSilences(
       events.publish({ type: "maintenance_removed" });
     },
   });
+}
+
+function followKeyLists({ cluster, events, common, resources: { trust } }: Core): KeyListFollower {
+  const follower = new KeyListFollower({
+    ...common,
+    trust,
+    self: common.members.asTarget,
+    cluster: () => cluster.id,
+    onKeysChange: () => events.publish({ type: "trust_changed" }),
+  });
+  for (const type of ["caught_up", "tags_changed", "trust_changed"] as const) {
+    events.on(type, () => follower.review());
+  }
+  return follower;
 }
 
 function openTokens({ node, common, resources: { trust } }: Core): Tokens {

@@ -13,6 +13,7 @@ import { Schedules } from "../operations/schedules/schedules.ts";
 import { findMaintenance } from "../model/views/fleet/fleet_verdict.ts";
 import type { Core } from "./core.ts";
 import { logRepairs } from "./events.ts";
+import { trackRefusedSchedules } from "./refused_schedules.ts";
 import type { Running } from "./running.ts";
 import type { Stores } from "./stores.ts";
 
@@ -26,11 +27,12 @@ const STATUS_EVENTS = [
 
 /** Starts the schedules and the fleet. Raises `StoreError` and `WireError`. */
 export function startWatching(
-  { node, events, common, forgotten, resources: { name, runtime, state, trust } }: Core,
+  core: Core,
   { silences, drains, catalog, boot, secrets, history, deployments: store }: Stores,
   { runner, memories, detached, values, spreading }: Running,
   service: ServiceLock,
 ): { readonly schedules: Schedules; readonly fleet: Fleet; readonly deployments: Deployments } {
+  const { node, events, common, forgotten, resources: { name, runtime, state, trust } } = core;
   logRepairs(events, common.log);
   const fill = (checks: readonly Check[]) => fillChecks(checks, values());
   const isAccepted = (schedule: string, check: string) =>
@@ -72,7 +74,7 @@ export function startWatching(
   });
   events.on("holds_changed", () => rechecks.holdsChanged());
   events.on("schedule_ran", (ran) => rechecks.scheduleRan(ran));
-  const fleet = new Fleet({
+  const fleet: Fleet = new Fleet({
     ...common,
     peers: node.peers,
     self: common.members.asTarget,
@@ -85,6 +87,7 @@ export function startWatching(
     testAuditLog: () => trust.testAuditLog(),
     accepted: () => silences.own("accept"),
     acks: () => silences.own("reminders"),
+    listRefused: trackRefusedSchedules(core, () => fleet.holdsChanged()),
     schedules,
   });
   state.watchCommits?.(({ errors }) => errors > 0 && fleet.writeFailed());

@@ -16,6 +16,7 @@ import { WireError } from "../../lib/base/errors.ts";
 
 /** The kinds that the last release never reads, and why that does no harm. Review them with each release. */
 const UNREAD = {
+  "trust.refusals_since": "the last release does not open it",
   "fleet.test_writes": "no version reads it",
   "order.latest_start":
     "the last release does not open it, and an older value only skips fewer stages",
@@ -26,6 +27,8 @@ const UNSAMPLED = {
   "replica.notify_ledgers": "it is written only for senders that are older than the last release",
   "replica.renamed": "the last release does not open it",
   "replica.countersignatures": "the last release does not open it",
+  "replica.key_lists": "the last release does not open it",
+  "trust.taken_list": "the last release does not open it",
   "members.expired": "the last release does not open it",
   "fetch.served": "it is a set of ids without values",
   "cancelled_batches": "it is a set of ids without values",

@@ -7,17 +7,10 @@
  * member could provoke their use by a false plan.
  * @module
  */
-import { Buffer, isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
 import { equals } from "@std/bytes";
 import { UsageError } from "../../base/errors.ts";
-import { jsonText, printable } from "../../base/printable.ts";
-import {
-  type FileTemplate,
-  isPackedTemplate,
-  unpackTemplate,
-} from "../../checks/templates/packed.ts";
-import type { FieldValue } from "../../model/check.ts";
+import { printable } from "../../base/printable.ts";
 import type { Entry } from "../../gossip/replication/entry.ts";
 import { fingerprint } from "../../operations/security/allowed_signers.ts";
 import { readBatchSignature } from "../../operations/security/batch_signature.ts";
@@ -31,6 +24,7 @@ import {
   Countersignatures,
 } from "../../operations/security/countersignatures.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
+import { formatPart, listParts } from "./entry_review.ts";
 import { readTrustedKeysFile } from "./trusted_keys_file.ts";
 
 type Context = ContextWith<"dryRun">;
@@ -87,13 +81,20 @@ async function reviewEntry(context: Context, entry: Entry, asked: AskedEntry): P
       : "";
     throw new UsageError(`${problem}: ${naming}repeat the command on a terminal to review it`);
   }
-  const content = jsonText(toPlain(asked.decode(entry.value!)), { indent: 2 });
-  context.printError(`${content}\ngcheck: ${printable(problem)}; its content is above\n`);
-  if (await context.confirm!(`Trust this ${printable(asked.subject)}?`)) return;
+  context.printError(`gcheck: ${printable(problem)}\n`);
+  if (await confirmParts(context, entry, asked)) return;
   if (context.interrupted.aborted) throw new Interrupted("interrupted");
   throw new UsageError(
     `the stored ${asked.subject} was not signed: connect to another member, or remove it`,
   );
+}
+
+async function confirmParts(context: Context, entry: Entry, asked: AskedEntry): Promise<boolean> {
+  for (const part of listParts(entry.collection, asked.subject, asked.decode(entry.value!))) {
+    context.printError(formatPart(part));
+    if (!await context.confirm!(`Trust this ${part.title}?`)) return false;
+  }
+  return true;
 }
 
 /** Whether `gcheck keys sign` has listed an entry with one of these keys. */
@@ -125,30 +126,7 @@ export async function readTrustedKeys(context: Context): Promise<Uint8Array[]> {
   const { key } = (await signerOf(context))!;
   const { trustedKeysFile: path } = context.settings;
   if (path === undefined) return [key.publicKey];
-  const others = await readTrustedKeysFile(path, context.readInput);
+  // A key of another type has signed nothing, and the status names its line.
+  const others = await readTrustedKeysFile(path, context.readInput, { onSkipped: () => {} });
   return [key.publicKey, ...others.map(({ publicKey }) => publicKey)];
-}
-
-/** A decoded value that JSON shows completely. Bytes become text, or else hexadecimal. */
-export function toPlain(value: unknown): unknown {
-  if (value instanceof Uint8Array) {
-    return isUtf8(value) ? Buffer.from(value).toString() : value.toHex();
-  }
-  if (value instanceof Map) return toPlain(Object.fromEntries(value));
-  if (Array.isArray(value)) return value.map(toPlain);
-  if (typeof value === "bigint") return String(value);
-  if (typeof value !== "object" || value === null) return value;
-  const fields = Object.entries({ ...value, ...showTemplate(value as FieldValue) });
-  return Object.fromEntries(fields.map(([name, each]) => [name, toPlain(each)]));
-}
-
-/** A template is stored in base64, which nobody can review. A member refuses a malformed one. */
-function showTemplate(value: FieldValue): { readonly template: FileTemplate } | undefined {
-  if (!isPackedTemplate(value)) return undefined;
-  try {
-    return { template: unpackTemplate(value) };
-  } catch (error) {
-    if (error instanceof UsageError) return undefined;
-    throw error;
-  }
 }

@@ -38,6 +38,9 @@ export async function keys(context: ContextOf<"keys">): Promise<number> {
   if (context.settings.argument === "sign") {
     return await (await import("./sign_entries.ts")).signEntries(context);
   }
+  if (context.settings.argument === "trust") {
+    return await (await import("./trust_keys.ts")).trustKeys(context);
+  }
   const operation = await readOperation(context);
   if (operation.type === "use" || operation.type === "remove") {
     const before = await ifInterrupted(

@@ -1,5 +1,5 @@
 /**
- * The command `keys sign`: countersigns the entries that the cluster stores.
+ * The command `keys sign`: countersigns the entries that the cluster stores. `keys trust` uses its rules too.
  *
  * The daemon may be that of a stolen member, so `gcheck` signs an entry only if
  * - it has verified a signature of the entry against a key that the user names, or
@@ -9,9 +9,8 @@
  * already requires signatures.
  * @module
  */
-import { equals } from "@std/bytes";
 import { EXIT_CODE, UnreachableError, UsageError } from "../../base/errors.ts";
-import { jsonText, printable } from "../../base/printable.ts";
+import { printable } from "../../base/printable.ts";
 import type { MemberReceipt } from "../../daemon/api/message_parts.ts";
 import {
   decodeEntryValue,
@@ -23,8 +22,9 @@ import { describeNames } from "../../model/views/name_list.ts";
 import type { SigningRecord } from "../../model/views/records/json_types.ts";
 import { plural } from "../../model/views/text/counts.ts";
 import type { TextOptions } from "../../model/views/text/table.ts";
+import { VERSIONS } from "../../operations/deployments/versions.ts";
 import { DEFINITIONS } from "../../operations/schedules/definition.ts";
-import { fingerprint } from "../../operations/security/allowed_signers.ts";
+import { fingerprint, hasKey } from "../../operations/security/allowed_signers.ts";
 import {
   COUNTERSIGNATURES,
   Countersignatures,
@@ -33,8 +33,10 @@ import {
   encodeCountersigned,
   verifySigner,
 } from "../../operations/security/countersignatures.ts";
+import { KEY_LISTS } from "../../operations/security/key_list.ts";
 import { findRefusing, type KeySurvey } from "../../operations/security/key_survey.ts";
-import { readTrustedKeys, toPlain } from "../access/stored_entries.ts";
+import { formatPart, listParts, type ReviewedPart } from "../access/entry_review.ts";
+import { readTrustedKeys } from "../access/stored_entries.ts";
 import { printOutput } from "../output.ts";
 import { receiptsStatus, receiptsText } from "../schedule_output.ts";
 import { type Signer, signerOf } from "../signed_submission.ts";
@@ -46,43 +48,38 @@ import { Interrupted } from "./interrupted.ts";
 type Context = ContextOf<"keys">;
 
 /** A stored entry that the key of `-sign` has not signed yet. */
-interface Candidate extends EntrySubject {
+export interface SigningCandidate extends EntrySubject {
   readonly entry: Entry;
-  /** Whether a key that the user names has signed it. */
+  /** The keys that have signed or countersigned it. */
+  readonly signers: readonly Uint8Array[];
+  /** Whether the user names one of those keys. */
   readonly isVerified: boolean;
   readonly refusedBy: readonly string[];
 }
 
+type SigningLists = Pick<SigningRecord, "signed" | "not_signed">;
+
 /** Returns the exit code. Raises `UsageError` and `UnreachableError` before anything is signed. */
 export async function signEntries(context: Context): Promise<number> {
-  const signer = (await signerOf(context))!;
+  const signer = await requireSigner(context);
   const { publicKey } = signer.key;
-  const named = await readTrustedKeys(context);
-  const [survey, replies] = await Promise.all([
+  const [survey, entries] = await Promise.all([
     apiOf(context).ask({ type: "trusted_keys" }),
-    apiOf(context).replies({ type: "operator_entries" }),
+    readStoredEntries(context),
   ]);
   requireReadyMembers(survey, publicKey);
-  const all = replies.flatMap((reply) => reply.type === "entry" ? reply.entry ?? [] : []);
-  const lists = new Countersignatures(all);
-  const stored = all.filter(({ collection }) => collection !== COUNTERSIGNATURES);
-  const findSchedule = (name: string) =>
-    stored.find(({ collection, key }) => collection === DEFINITIONS && key === name);
-  const candidates = stored.flatMap((entry): Candidate[] => {
-    const signers = [verifySigner(entry) ?? [], lists.findKeys(entry)].flat();
-    if (hasKey(signers, publicKey)) return [];
-    const isVerified = signers.some((key) => hasKey(named, key));
-    const subject = describeEntry(entry, { wallMs: context.clock.wallMs(), findSchedule });
-    return [{ ...subject, entry, isVerified, refusedBy: findRefusing(survey, signers) }];
+  const candidates = await listCandidates(context, { entries, survey, publicKey, verifies: true });
+  const chosen = await chooseCandidates(context, candidates);
+  const members = await countersign(context, signer, chosen, entries);
+  const { signed, not_signed } = recordSigning(candidates, chosen, {
+    unverified: 'repeat "gcheck keys sign" on a terminal without -yes to review it, or name the ' +
+      "key that has signed it with -trusted-keys",
   });
-  const chosen = await choose(context, candidates.filter((it) => it.refusedBy.length === 0));
-  const digests = extendList(lists.listDigests(publicKey), stored, chosen);
-  const members = await writeList(context, signer, chosen.size > 0 ? digests : undefined, all);
   const record: SigningRecord = {
     key: fingerprint(publicKey),
-    signed: [...chosen].map(nameCandidate),
-    already_signed: stored.length - candidates.length,
-    not_signed: candidates.filter((each) => !chosen.has(each)).map(explainUnsigned),
+    signed,
+    already_signed: entries.filter(isSignable).length - candidates.length,
+    not_signed,
     members,
   };
   printOutput(context, { text: (options) => signingText(record, options), document: record });
@@ -93,8 +90,46 @@ export async function signEntries(context: Context): Promise<number> {
   return isLeft ? EXIT_CODE.failed : receiptsStatus(members);
 }
 
-function hasKey(keys: readonly Uint8Array[], key: Uint8Array): boolean {
-  return keys.some((each) => equals(each, key));
+/** The key of `-sign`, which may come from the file of a named cluster. Rejects with `UsageError`. */
+export async function requireSigner(context: Context): Promise<Signer> {
+  const signer = await signerOf(context);
+  if (signer !== undefined) return signer;
+  const step = context.settings.argument;
+  throw new UsageError(`keys ${step} needs the signing key: give -sign KEYFILE`);
+}
+
+/** All entries that operators have written, as the daemon shows them. */
+export async function readStoredEntries(context: Context): Promise<Entry[]> {
+  const replies = await apiOf(context).replies({ type: "operator_entries" });
+  return replies.flatMap((reply) => reply.type === "entry" ? reply.entry ?? [] : []);
+}
+
+/** The entries that the key of `-sign` has not signed. Unless it `verifies`, none counts as verified. */
+export async function listCandidates(
+  context: Context,
+  { entries, survey, publicKey, verifies }: {
+    readonly entries: readonly Entry[];
+    readonly survey: KeySurvey;
+    readonly publicKey: Uint8Array;
+    readonly verifies: boolean;
+  },
+): Promise<SigningCandidate[]> {
+  const named = verifies ? await readTrustedKeys(context) : [];
+  const lists = new Countersignatures(entries);
+  const findSchedule = (name: string) =>
+    entries.find(({ collection, key }) => collection === DEFINITIONS && key === name);
+  return entries.filter(isSignable).flatMap((entry): SigningCandidate[] => {
+    const signers = [verifySigner(entry) ?? [], lists.findKeys(entry)].flat();
+    if (hasKey(signers, publicKey)) return [];
+    const isVerified = signers.some((key) => hasKey(named, key));
+    const subject = describeEntry(entry, { wallMs: context.clock.wallMs(), findSchedule });
+    return [{ ...subject, entry, signers, isVerified, refusedBy: findRefusing(survey, signers) }];
+  });
+}
+
+/** Countersignatures and lists of keys count only with the signature of their own key. */
+function isSignable({ collection }: Entry): boolean {
+  return collection !== COUNTERSIGNATURES && collection !== KEY_LISTS;
 }
 
 function requireReadyMembers(survey: KeySurvey, publicKey: Uint8Array): void {
@@ -118,34 +153,71 @@ function requireReadyMembers(survey: KeySurvey, publicKey: Uint8Array): void {
   );
 }
 
-/** The candidates to sign. It asks once for all records, once for all removals, and for each other entry. */
-async function choose(context: Context, candidates: readonly Candidate[]): Promise<Set<Candidate>> {
+/**
+ * The candidates to sign. It asks for each active entry and each version of a schedule, once for all removals,
+ * and once for all other records.
+ */
+export async function chooseCandidates(
+  context: Context,
+  candidates: readonly SigningCandidate[],
+): Promise<Set<SigningCandidate>> {
   const { forces, isConfirmed } = context.settings;
-  const chosen = new Set(candidates.filter(({ isVerified }) => isVerified || forces));
+  const accepted = candidates.filter(({ refusedBy }) => refusedBy.length === 0);
+  const chosen = new Set(accepted.filter(({ isVerified }) => isVerified || forces));
   if (isConfirmed || !context.interactive) return chosen;
-  const open = candidates.filter((it) => !chosen.has(it) && isReadable(it));
-  const having = (state: Candidate["state"]) => open.filter((it) => it.state === state);
-  const groups = [having("record"), having("removal"), ...having("active").map((it) => [it])];
-  for (const group of groups.filter(({ length }) => length > 0)) {
-    for (const candidate of group) context.printError(contentText(candidate));
-    const [{ state, title }] = group as [Candidate];
-    const what = group.length === 1 ? `this ${title}` : `these ${plural(group.length, state)}`;
-    const isAgreed = await context.confirm!(`Sign ${printable(what)}?`);
+  const open = accepted.filter((it) => !chosen.has(it) && isReadable(it));
+  const { single = [], removal = [], record = [] } = Object.groupBy(
+    open,
+    ({ state, entry }) => state === "active" || entry.collection === VERSIONS ? "single" : state,
+  );
+  const ask = async (parts: readonly ReviewedPart[], what: string) => {
+    context.printError(parts.map(formatPart).join(""));
+    const isAgreed = await context.confirm!(`Sign ${what}?`);
     if (context.interrupted.aborted) throw new Interrupted("interrupted; nothing was signed");
-    for (const candidate of isAgreed ? group : []) chosen.add(candidate);
+    return isAgreed;
+  };
+  // The history has copies of the versions in a schedule's entry. One answer counts for both.
+  const answers = new Map<string, boolean>();
+  const isAgreed = async (candidate: SigningCandidate) => {
+    const { collection, key } = candidate.entry;
+    const subject = collection === VERSIONS
+      ? [DEFINITIONS, findScheduleOfVersion(key)]
+      : [collection, key];
+    for (const part of splitCandidate(candidate)) {
+      const id = JSON.stringify([subject, part.text]);
+      if (!answers.has(id)) answers.set(id, await ask([part], `this ${part.title}`));
+      if (!answers.get(id)) return false;
+    }
+    return true;
+  };
+  const isOld = ({ entry }: SigningCandidate) => Number(entry.collection === VERSIONS);
+  for (const candidate of single.sort((a, b) => isOld(a) - isOld(b))) {
+    if (await isAgreed(candidate)) chosen.add(candidate);
+  }
+  for (const group of [removal, record].filter(({ length }) => length > 0)) {
+    const [{ state, title }] = group as [SigningCandidate];
+    const what = group.length === 1 ? `this ${title}` : `these ${plural(group.length, state)}`;
+    if (!await ask(group.flatMap(splitCandidate), printable(what))) continue;
+    for (const candidate of group) chosen.add(candidate);
   }
   return chosen;
 }
 
-function isReadable({ entry }: Candidate): boolean {
+function isReadable({ entry }: SigningCandidate): boolean {
   return decodeEntryValue(entry) !== undefined;
 }
 
 /** Leaves out the author, because nobody has verified it. */
-function contentText({ title, state, entry }: Candidate): string {
-  if (entry.value === undefined) return `${printable(title)}\n`;
-  const indent = state === "record" ? undefined : 2;
-  return `${printable(title)}:\n${jsonText(toPlain(decodeEntryValue(entry)), { indent })}\n`;
+function splitCandidate({ title, entry }: SigningCandidate): ReviewedPart[] {
+  const { collection, key } = entry;
+  const shown = collection === VERSIONS
+    ? `old version of schedule ${findScheduleOfVersion(key)}`
+    : title;
+  return listParts(collection, shown, decodeEntryValue(entry));
+}
+
+function findScheduleOfVersion(key: string): string {
+  return key.split("/")[0]!;
 }
 
 /**
@@ -155,7 +227,7 @@ function contentText({ title, state, entry }: Candidate): string {
 function extendList(
   listed: readonly string[],
   stored: readonly Entry[],
-  chosen: ReadonlySet<Candidate>,
+  chosen: ReadonlySet<SigningCandidate>,
 ): string[] {
   const shown = new Set(stored.map(digestEntry));
   const added = [...chosen].map(({ entry }) => digestEntry(entry));
@@ -168,17 +240,22 @@ function extendList(
   return [...new Set([...needed, ...listed])].slice(0, COUNTERSIGNED_MAX);
 }
 
-/** Writes the list. Without `digests`, it only finds out which members have the stored one. */
-async function writeList(
+/**
+ * Adds entries to the countersignatures of the key. Without any, it only finds out which members have the stored
+ * ones. `shown` is the result of `readStoredEntries`.
+ */
+export async function countersign(
   context: Context,
   signer: Signer,
-  digests: readonly string[] | undefined,
+  chosen: ReadonlySet<SigningCandidate>,
   shown: readonly Entry[],
 ): Promise<readonly MemberReceipt[]> {
   const [collection, key] = [COUNTERSIGNATURES, fingerprint(signer.key.publicKey)];
   const base = shown.find((entry) => entry.collection === collection && entry.key === key);
   const writer = writerOf(context, signer);
-  if (digests === undefined) return base ? (await writer.put(base)).receipts : [];
+  if (chosen.size === 0) return base ? (await writer.put(base)).receipts : [];
+  const listed = new Countersignatures(base ? [base] : []).listDigests(signer.key.publicKey);
+  const digests = extendList(listed, shown, chosen);
   const current = await apiOf(context).entry(collection, key);
   if (current.entry?.hash !== base?.hash) {
     throw new UsageError("nothing was signed: this key has signed meanwhile; repeat the command");
@@ -187,11 +264,29 @@ async function writeList(
   return (await writer.write(current, { collection, key, value })).receipts;
 }
 
-function nameCandidate({ kind, title, state, entry }: Candidate): SigningRecord["signed"][number] {
+/** Which candidates are signed, and why the others are not. `unverified` is the remedy for those. */
+export function recordSigning(
+  candidates: readonly SigningCandidate[],
+  chosen: ReadonlySet<SigningCandidate>,
+  { unverified }: { readonly unverified: string },
+): SigningLists {
+  return {
+    signed: [...chosen].map(nameCandidate),
+    not_signed: candidates.filter((each) => !chosen.has(each))
+      .map((each) => explainUnsigned(each, unverified)),
+  };
+}
+
+function nameCandidate(
+  { kind, title, state, entry }: SigningCandidate,
+): SigningRecord["signed"][number] {
   return { kind, name: entry.key, title, state };
 }
 
-function explainUnsigned(candidate: Candidate): SigningRecord["not_signed"][number] {
+function explainUnsigned(
+  candidate: SigningCandidate,
+  unverified: string,
+): SigningRecord["not_signed"][number] {
   const { refusedBy, remedy } = candidate;
   const named = nameCandidate(candidate);
   if (refusedBy.length > 0) {
@@ -201,16 +296,18 @@ function explainUnsigned(candidate: Candidate): SigningRecord["not_signed"][numb
   if (!isReadable(candidate)) {
     return { ...named, reason: "this gcheck cannot show it", remedy: "upgrade gcheck" };
   }
-  return {
-    ...named,
-    reason: "not verified",
-    remedy: 'repeat "gcheck keys sign" on a terminal without -yes to review it, or name the key ' +
-      "that has signed it with -trusted-keys",
-  };
+  return { ...named, reason: "not verified", remedy: unverified };
 }
 
 function signingText(record: SigningRecord, options: TextOptions): string {
   const { signed, not_signed: unsigned, already_signed: already, members } = record;
+  const head = `${signed.length} signed, ${already} already signed, ${unsigned.length} not signed`;
+  return listSigningLines(record).map((line) => `${printable(line)}\n`).join("") +
+    (members.length > 0 ? receiptsText(head, members, options) : `${head}\n`);
+}
+
+/** A line for each signed entry, and one for each reason why others are not signed. */
+export function listSigningLines({ signed, not_signed: unsigned }: SigningLists): string[] {
   const listTitles = (some: SigningRecord["signed"]) => {
     const { record: records = [], active = [], removal = [] } = Object.groupBy(
       some,
@@ -223,11 +320,8 @@ function signingText(record: SigningRecord, options: TextOptions): string {
     unsigned,
     ({ reason, remedy }) => [reason, remedy].filter(Boolean).join("; "),
   );
-  const lines = [
+  return [
     ...listTitles(signed).map((title) => `signed ${title}`),
     ...Array.from(advice, ([why, same]) => `not signed: ${listTitles(same).join(", ")}: ${why}`),
   ];
-  const head = `${signed.length} signed, ${already} already signed, ${unsigned.length} not signed`;
-  return lines.map((line) => `${printable(line)}\n`).join("") +
-    (members.length > 0 ? receiptsText(head, members, options) : `${head}\n`);
 }

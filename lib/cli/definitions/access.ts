@@ -13,6 +13,14 @@ import { ASKING, OUTPUT, shared, SHARED_FLAGS } from "./shared_flags.ts";
 /** The name of a signing key without `-name`. */
 export const DEFAULT_SIGNER_NAME = "operator";
 
+const SIGNING_YES = {
+  field: "isConfirmed",
+  brief: "do not ask; sign only what is verified",
+  shorthand: { name: "y", text: "true" },
+  on: true,
+  meaning: "Do not ask. Only entries that a key of -trusted-keys has signed are signed.",
+} as const;
+
 /** The commands of this group, in the order in which help lists them. */
 export const ACCESS_COMMANDS = {
   connect: defineCommand({
@@ -128,8 +136,8 @@ export const ACCESS_COMMANDS = {
     },
   }),
   keys: defineCommand({
-    brief: "rotate keys, and sign",
-    summary: "list or rotate the cluster's encryption keys, or sign what the cluster stores",
+    brief: "manage keys, and sign",
+    summary: "set the operators' keys, sign what is stored, or rotate the encryption keys",
     details: "The cluster key encrypts the traffic between members. To rotate it, run these " +
       "subcommands in this order:\n" +
       "- `install` gives a new key to every member. The members can then decrypt with it.\n" +
@@ -141,14 +149,18 @@ export const ACCESS_COMMANDS = {
       "with -key-file. The daemon of each member needs a -keyring-file, in which it stores the " +
       "keys.\n\n" +
       "`sign` signs the stored schedules, silences, tokens and secrets with the key of -sign, " +
-      "and changes none of them. Run it before the members require signatures, and before you " +
-      "remove a trusted key. It shows each entry and asks, unless a key of -trusted-keys has " +
-      "signed it. It never signs an entry that a member refuses.",
+      "and changes none of them. Run it before the members require signatures. " +
+      "It shows each entry and asks, unless a key of -trusted-keys has " +
+      "signed it. It never signs an entry that a member refuses.\n\n" +
+      "`trust FILE` makes the public keys in FILE the trusted keys of the members, also of those " +
+      "that are down or join later. It shows which member gains or loses which key, and asks. " +
+      "Before it removes a key, it signs that key's entries as `sign` does. A member with fewer " +
+      "keys than the others gains none, unless -nodes has its exact name.",
     exitCodes: {
       0: "The step succeeded on every member.",
       1: "The step failed on a member, or was not sent because a member cannot " +
-        "carry it out. For `list`, a member lacks a key that another member has. For `sign`, " +
-        "an entry stays unsigned.",
+        "carry it out. For `list`, a member lacks a key that another member has. For `sign` " +
+        "and `trust`, an entry stays unsigned. For `trust`, you have declined.",
       2: "The command line is invalid, or the cluster is not encrypted. Nothing was sent.",
       3: "A member appears to be down, or did not report its result in time. For " +
         "`use` and `remove`, the code is also 3 if a member is shut down.",
@@ -160,8 +172,9 @@ export const ACCESS_COMMANDS = {
       "keys remove 5773803236cab701",
       "keys list",
       "keys sign -sign ada.key",
+      "keys trust operators.keys -sign ada.key",
     ],
-    argument: "[FINGERPRINT]",
+    argument: "[FINGERPRINT|FILE]",
     steps: {
       install: {},
       use: { mayHaveArgument: true },
@@ -169,13 +182,7 @@ export const ACCESS_COMMANDS = {
       list: {},
       sign: {
         flags: {
-          yes: {
-            field: "isConfirmed",
-            brief: "do not ask; sign only what is verified",
-            shorthand: { name: "y", text: "true" },
-            on: true,
-            meaning: "Do not ask. Only entries that a key of -trusted-keys has signed are signed.",
-          },
+          yes: SIGNING_YES,
           force: {
             field: "forces",
             brief: "sign unseen, even what an intruder has planted",
@@ -184,6 +191,22 @@ export const ACCESS_COMMANDS = {
               "this also signs the commands and tokens that the intruder has planted.",
           },
           ...shared("trusted-keys"),
+        },
+      },
+      trust: {
+        needs: "the FILE with the public keys of the operators",
+        flags: {
+          yes: SIGNING_YES,
+          stolen: {
+            field: "isStolen",
+            brief: "remove keys first; sign nothing of theirs unseen",
+            on: true,
+            meaning: "Remove the keys first, although their schedules, silences, tokens and " +
+              "secrets then stop. Afterwards, show each of those entries, and ask whether to sign " +
+              "it. With -yes, none is signed.",
+          },
+          "dry-run": { ...SHARED_FLAGS["dry-run"], meaning: "Show the changes, and make none." },
+          ...shared("target", "nodes", "trusted-keys"),
         },
       },
     },
@@ -200,13 +223,12 @@ export const ACCESS_COMMANDS = {
       ...ASKING,
       timeout: { ...SHARED_FLAGS.timeout, meaning: "How long to wait for results." },
     },
-    validate({ args: [step], given, settings }) {
-      if (step !== "sign") return;
-      if (settings.signKeyFile === undefined) {
-        throw new UsageError("keys sign needs the signing key: give -sign KEYFILE");
-      }
+    validate({ args: [step], given }) {
+      if (step !== "sign" && step !== "trust") return;
       const unused = (["key-file", "alive-only"] as const).find((flag) => given.has(flag));
-      if (unused) throw new UsageError(`flag -${unused} does not apply to keys sign: leave it out`);
+      if (unused) {
+        throw new UsageError(`flag -${unused} does not apply to keys ${step}: leave it out`);
+      }
     },
   }),
   keygen: defineCommand({

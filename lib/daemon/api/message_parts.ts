@@ -326,7 +326,7 @@ export const SCHEDULE_INFO = record<ScheduleInfo>({
 });
 
 /** A member's summary, and how current it is. */
-export const MEMBER_STATUS = record<Omit<MemberStatus, "stamp" | "repairNotes">>({
+export const MEMBER_STATUS = record<Omit<MemberStatus, "stamp" | "repairNotes" | "refused">>({
   ...SUMMARY_FIELDS,
   degraded: optional(list(FREE_TEXT)),
   isSlow: optional(boolean),

@@ -1,5 +1,5 @@
 /**
- * What each kind of an operator's entry means to a user: its name, its content, and how to send it again.
+ * What each kind of an operator's entry means to a user: its name, its content, and what to do if it is refused.
  * `gcheck keys sign` and the notices of `status` share it.
  * @module
  */
@@ -27,6 +27,9 @@ import { decodeStoredToken, TOKENS } from "../../operations/security/tokens/toke
 /** The collections whose entries can be `active`, the most important first. */
 export const ACTIVE_COLLECTIONS = [DEFINITIONS, CONTROLS, SECRETS, TOKENS, ...SILENCE_COLLECTIONS];
 
+const ASK_SENDER = "find out who sent it: an operator can send their own change again with a " +
+  "trusted -sign KEYFILE; if none did, its origin may be compromised";
+
 /** An entry as users know it. */
 export interface EntrySubject {
   /** Such as `schedule` or `maintenance`. For a record, the name of its collection. */
@@ -35,7 +38,10 @@ export interface EntrySubject {
   readonly title: string;
   /** `removal`: it ends an earlier entry. `record`: it is about a past change, or has expired. */
   readonly state: "active" | "removal" | "record";
-  /** How to send it again with a signature. A record has none. */
+  /**
+   * What to do if a member refuses it. An intruder may have planted it, so the remedy never has the command that
+   * carries it out. A record has none.
+   */
   readonly remedy?: string;
 }
 
@@ -90,24 +96,20 @@ function findSubject(
   { collection, key, value }: Described,
   { wallMs, findSchedule }: EntrySetting,
 ): EntrySubject | undefined {
-  const name = quoteWord(key);
-  const run = (command: string) => `run "gcheck ${command} -sign KEYFILE"`;
-  const active = (kind: string, remedy: string, title = `${kind} ${key}`) =>
-    ({ kind, title, state: "active", remedy }) as const;
-  const removal = (kind: string, command: string, title = `removal of ${kind} ${key}`) =>
-    ({ kind, title, state: "removal", remedy: run(command) }) as const;
-  if (collection === DEFINITIONS) {
-    if (value === undefined) return removal("schedule", `schedule remove ${name}`);
-    return active("schedule", `send it again from its file: ${run("deploy FILE")}`);
-  }
-  if (collection === SECRETS) {
-    if (value === undefined) return removal("secret", `secret remove ${name}`);
-    return active("secret", `set it again: ${run(`secret set ${name} -target TARGET`)}`);
-  }
+  const active = (kind: string, title = `${kind} ${key}`) =>
+    ({ kind, title, state: "active", remedy: ASK_SENDER }) as const;
+  const removable = (kind: string, command: string) => ({
+    ...active(kind),
+    remedy: `${ASK_SENDER}; "gcheck ${command} ${quoteWord(key)} -sign KEYFILE" ends it`,
+  });
+  const removal = (kind: string, title = `removal of ${kind} ${key}`) =>
+    ({ kind, title, state: "removal", remedy: ASK_SENDER }) as const;
+  if (collection === DEFINITIONS) return (value ? active : removal)("schedule");
+  if (collection === SECRETS) return (value ? active : removal)("secret");
   if (collection === TOKENS) {
-    if (value === undefined) return removal("token", `token revoke ${name}`);
+    if (value === undefined) return removal("token");
     if ((decodeStoredToken(value).expiresAtMs ?? Infinity) <= wallMs) return undefined;
-    return active("token", `${run(`token revoke ${name}`)}, and create it again with -sign`);
+    return removable("token", "token revoke");
   }
   if (value === undefined) return undefined;
   if (collection === CONTROLS) {
@@ -115,14 +117,13 @@ function findSubject(
     const schedule = findSchedule(key);
     if (schedule?.value === undefined || schedule.removals !== removals) return undefined;
     return paused
-      ? active("pause", run(`schedule pause ${name}`), `pause of schedule ${key}`)
-      : removal("pause", `schedule resume ${name}`, `resume of schedule ${key}`);
+      ? active("pause", `pause of schedule ${key}`)
+      : removal("pause", `resume of schedule ${key}`);
   }
   if (!SILENCE_COLLECTIONS.some((each) => each === collection)) return undefined;
   const { kind = "silence", removed, endsAtMs } = decodeSilence(value);
   if (endsAtMs <= wallMs) return undefined;
-  if (removed) return removal(kind, `silence remove ${name}`);
-  return active(kind, `add it again with -sign, and ${run(`silence remove ${name}`)}`);
+  return removed ? removal(kind) : removable(kind, "silence remove");
 }
 
 function unlessMalformed<T>(read: () => T): T | undefined {

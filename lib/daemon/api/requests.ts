@@ -71,7 +71,11 @@ import { CHUNK_BYTES, CHUNK_RECORD, MEMBER_PULL } from "../../model/artifact.ts"
 import { REPLACED_FILE } from "../../model/replaced_file_codec.ts";
 import { SALTED_VALUE, SIGNED_COMPARISON } from "../../operations/secrets/entry.ts";
 import { DEPLOYMENT_RECORD } from "../../operations/deployments/history_codec.ts";
-import { PUBLIC_KEYS, type TrustingMembers } from "../../operations/security/key_survey.ts";
+import {
+  KEY_NAMES,
+  PUBLIC_KEYS,
+  type TrustingMembers,
+} from "../../operations/security/key_survey.ts";
 
 /** The most names in `entriesOf`. A cluster cannot have that many schedules. */
 export const ENTRY_NAMES_MAX = 256;
@@ -577,11 +581,15 @@ export const REPLIES = {
   /** The trusted keys of the members that require signatures, by their own word. */
   trusted_keys: {
     /** The members that trust the same keys, with those public keys. */
-    groups: list(record<TrustingMembers>({ members: list(NODE_NAME), keys: PUBLIC_KEYS })),
+    groups: list(
+      record<TrustingMembers>({ members: list(NODE_NAME), keys: PUBLIC_KEYS, names: KEY_NAMES }),
+    ),
     /** The members that are up, but have not answered. */
     unanswered: list(NODE_NAME),
     /** The members whose release does not know the question. */
     tooOld: list(NODE_NAME),
+    /** The id of the cluster, which a list of keys names. Absent before 0.13.0. */
+    cluster: optional(FREE_TEXT),
   },
   /** The state of one schedule on a member. */
   run: { run: RUN_STATE },

@@ -75,7 +75,9 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     parts: { members: "MemberStatus", passing: "PassingMembers", notices: "Notice" },
   },
   "notices reply": { parts: { notices: "Notice" } },
-  "trusted_keys reply": { admin: { groups: "all", unanswered: "all", tooOld: "all" } },
+  "trusted_keys reply": {
+    admin: { groups: "all", unanswered: "all", tooOld: "all", cluster: "all" },
+  },
   "run reply": { parts: { run: "RunState" } },
   "history reply": { open: "unanswered more", parts: { events: "Event" } },
   "availability reply": { open: "fromMs unanswered", parts: { rows: "AvailabilityRow" } },

@@ -39,6 +39,7 @@ export type MemberMeta =
     | "ephemeral"
     | "requiresSignatures"
     | "hasNotices"
+    | "keysDigest"
     | "cluster"
   >
   & Pick<Presence, "unreachable">;
@@ -152,6 +153,7 @@ function memberMeta(bytes: Uint8Array): MemberMeta {
     ...(cluster && { cluster }),
     ...(requiresSignatures !== undefined && { requiresSignatures }),
     ...(presence.hasNotices && { hasNotices: true }),
+    ...(presence.keysDigest && { keysDigest: presence.keysDigest }),
   };
 }
 

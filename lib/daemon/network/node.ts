@@ -87,6 +87,8 @@ export interface NodeOptions {
   readonly http?: HttpEndpoint | undefined;
   /** Whether this node has trusted keys, to be published. Default: nothing is published. */
   readonly requiresSignatures?: boolean;
+  /** As in `Presence`. */
+  readonly keysDigest?: string | undefined;
   /** Keeps the state of this node in its cluster. Default: nothing is published or excluded. */
   readonly cluster?: {
     /** The claim to publish. */
@@ -158,6 +160,7 @@ export class Node {
       facts,
       version: VERSION,
       requiresSignatures: options.requiresSignatures,
+      keysDigest: options.keysDigest,
       ...(http && { http }),
       ...(cluster && { cluster: cluster.publishedClaim }),
       ...(settings.ephemeral && { ephemeral: true }),
@@ -314,11 +317,12 @@ export class Node {
     this.#publish({ facts });
   }
 
-  /** Publishes whether this node requires signatures and has notices, if that has changed. */
-  updateSetup(setup: { readonly requiresSignatures: boolean; readonly hasNotices: boolean }): void {
-    const { requiresSignatures, hasNotices = false } = this.#presence;
-    if (setup.requiresSignatures === requiresSignatures && setup.hasNotices === hasNotices) return;
-    this.#publish(setup);
+  /** Publishes whether this node requires signatures, of which keys, and whether it has notices. */
+  updateSetup(setup: Pick<Presence, "requiresSignatures" | "hasNotices" | "keysDigest">): void {
+    const { requiresSignatures, hasNotices = false, keysDigest } = this.#presence;
+    const isSame = setup.requiresSignatures === requiresSignatures &&
+      setup.hasNotices === hasNotices && setup.keysDigest === keysDigest;
+    if (!isSame) this.#publish(setup);
   }
 
   /** Publishes another claim to a cluster. */

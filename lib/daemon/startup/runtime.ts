@@ -21,7 +21,7 @@ import { readTlsIdentity } from "../../base/deno/net/tls_identity.ts";
 import { groupFiles } from "../../base/deno/storage/group_file.ts";
 import { startHttpEngine } from "../../base/deno/net/http_engine.ts";
 import { listPeers } from "../../base/deno/net/peer_lists.ts";
-import { replaceSecretFile } from "../../base/deno/storage/replace_secret.ts";
+import { replaceRulesFile, replaceSecretFile } from "../../base/deno/storage/replace_secret.ts";
 import { readPage } from "../../base/deno/startup/page_files.ts";
 import {
   createSecretFile,
@@ -134,6 +134,7 @@ export function createRuntime(
     createSecretFile,
     removeUnfinishedSecretFile,
     readRulesFile,
+    replaceRulesFile,
     untilAnswered,
     stateFile: ({ name, file }) =>
       root === undefined ? undefined : join(nodeDirectory({ root, name }), file),

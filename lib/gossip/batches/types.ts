@@ -42,6 +42,8 @@ export interface Peer extends NodeReference {
   readonly requiresSignatures?: boolean;
   /** Whether it has notices for `gcheck status`. */
   readonly hasNotices?: true;
+  /** The start of a hash of the keys that it claims to trust; absent if it does not say. */
+  readonly keysDigest?: string;
   /** The highest version of the protocol between nodes that it reads; it is sent nothing newer. */
   readonly protocol?: number;
   /** Its current session, which link messages are addressed to; absent if it publishes none. */

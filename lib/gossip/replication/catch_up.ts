@@ -33,8 +33,11 @@ export interface CatchUpOptions {
   readonly absence?: Absence | undefined;
   /** The members to fetch from. */
   readonly peers: () => string[];
-  /** Fetches all that a member holds; resolves with false if it does not answer. */
-  readonly fetch: (peer: string) => Promise<boolean>;
+  /**
+   * Fetches all that a member holds; resolves with false if it does not answer. `isCurrent`: whether this node
+   * has every entry afterwards.
+   */
+  readonly fetch: (peer: string, isCurrent: boolean) => Promise<boolean>;
   readonly calls: PeerCalls;
   readonly timers: Timers;
   readonly random: Pick<Random, "next">;
@@ -72,7 +75,7 @@ export class CatchUp {
 
   /** Fetches from a member, and notes what that proves. Resolves with false if it does not answer. */
   async fetch(peer: string): Promise<boolean> {
-    if (this.#isCurrent) return await this.#options.fetch(peer);
+    if (this.#isCurrent) return await this.#options.fetch(peer, true);
     // An exchange that makes this node ready may have begun before the peer had all.
     const wasReady = this.#currency() === "ready";
     const isMostUp = this.#options.peers().length + 1 > this.#countAwaited();
@@ -95,7 +98,8 @@ export class CatchUp {
   async #fetchFrom(peer: string): Promise<Currency | undefined> {
     const { calls, absence, fetch } = this.#options;
     const asked = await calls.call(peer, CURRENCY, true);
-    if ((!asked.ok && asked.failure === "unanswered") || !await fetch(peer)) return undefined;
+    if (!asked.ok && asked.failure === "unanswered") return undefined;
+    if (!await fetch(peer, asked.ok && asked.response === "current")) return undefined;
     const presumed = absence?.isPresumedCurrent(peer) ?? true ? "current" : "ready";
     const theirs = asked.ok ? asked.response : presumed;
     if (theirs === "current") this.#end();

@@ -32,7 +32,11 @@ const DISTRUSTED_MAX = 256;
 const DISTRUSTED_VALUE_MAX_BYTES = 16 * 1024;
 
 /** A version that a node has refused for its signature. A large value is replaced by an empty one. */
-export type DistrustedEntry = Version & Pick<Entry, "collection" | "value" | "signature">;
+export interface DistrustedEntry
+  extends Version, Pick<Entry, "collection" | "value" | "signature" | "writer"> {
+  /** When it claims to have been written, in Unix milliseconds; 0 if it does not say. */
+  readonly atMs: number;
+}
 
 /** The rules of one map. They should give the same answers on all nodes. */
 export interface MapRules {
@@ -59,6 +63,11 @@ export interface MapRules {
    * that it does not know.
    */
   merged?(key: string): Uint8Array | undefined;
+  /**
+   * Called when this node has fetched this map and it is current, before it fetches the next map. If it resolves
+   * with true, the node may now accept what it has refused, and begins the exchange again.
+   */
+  afterSync?(): Promise<boolean>;
 }
 
 /** What a node has made of an entry. `replaced`: it holds a newer version. */
@@ -95,7 +104,7 @@ export class ReplicatedMap {
   readonly #refused: BoundedMap<string, string>;
   /** By key: the last version of a peer that was refused for its signature. */
   readonly #distrusted = new BoundedMap<string, DistrustedEntry>({ max: DISTRUSTED_MAX });
-  #onDistrust = () => {};
+  readonly #distrustListeners: (() => void)[] = [];
   /** The keys whose present versions the disk has refused. */
   readonly #unstored = new Set<string>();
   #trusted = new WeakMap<Entry, boolean>();
@@ -219,6 +228,11 @@ export class ReplicatedMap {
     });
   }
 
+  /** As in `MapRules`. */
+  async afterSync(): Promise<boolean> {
+    return await this.#rules.afterSync?.() ?? false;
+  }
+
   /** Whether a version that a peer holds is worth fetching. */
   lacks(version: Version): boolean {
     return isNewer(version, this.get(version.key)) &&
@@ -237,9 +251,9 @@ export class ReplicatedMap {
     return [...this.#distrusted.values()].filter((each) => isNewer(each, this.get(each.key)));
   }
 
-  /** Sets the one listener, which is called when `listDistrusted` has gained a version. */
+  /** Calls back when `listDistrusted` has gained a version. */
   onDistrust(listener: () => void): void {
-    this.#onDistrust = listener;
+    this.#distrustListeners.push(listener);
   }
 
   /** As `reconsider`, after the trusted keys have changed. */
@@ -345,11 +359,12 @@ export class ReplicatedMap {
     return held;
   }
 
-  #noteDistrust({ collection, key, removals, counter, hash, signature, value }: Entry): void {
+  #noteDistrust(entry: Entry): void {
+    const { collection, key, removals, counter, hash, signature, value, writer, author } = entry;
     const kept = value?.slice(0, value.length > DISTRUSTED_VALUE_MAX_BYTES ? 0 : value.length);
-    const version = { key, removals, counter, hash };
+    const version = { key, removals, counter, hash, writer, atMs: author?.atMs ?? 0 };
     this.#distrusted.set(key, { ...version, collection, signature, ...(kept && { value: kept }) });
-    this.#onDistrust();
+    for (const listener of this.#distrustListeners) listener();
   }
 
   #logRefusal({ collection, key, writer }: Entry, refusal: string): void {

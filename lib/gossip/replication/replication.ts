@@ -98,7 +98,7 @@ export class Replication {
       ...options,
       timers: this.#timers,
       peers: () => this.#peers(),
-      fetch: (peer) => this.#syncWith(peer),
+      fetch: (peer, isCurrent) => this.#syncWith(peer, isCurrent),
     });
     calls.serve(
       COMPARE,
@@ -296,14 +296,16 @@ export class Replication {
     });
   }
 
-  async #syncWith(peer: string): Promise<boolean> {
+  async #syncWith(peer: string, isCurrent: boolean): Promise<boolean> {
     const digests = Array.from(this.#maps, ([name, { digest }]) => ({ name, digest }));
     const compared = await this.#options.calls.call(peer, COMPARE, digests);
     if (!compared.ok) return false;
     const { order = [] } = this.#options;
     const maps = [...this.#maps].sort(([a], [b]) => order.indexOf(a) - order.indexOf(b));
     for (const [name, map] of maps) {
-      if (compared.response.includes(name) && !await this.#syncMap(peer, name, map)) return false;
+      if (!compared.response.includes(name)) continue;
+      if (!await this.#syncMap(peer, name, map)) return false;
+      if (isCurrent && await map.afterSync()) return await this.#syncWith(peer, isCurrent);
     }
     return true;
   }

@@ -21,7 +21,7 @@ const MARK = "1";
  * Its value, in words: the mark, the session, three protocol versions, the values of the facts in the
  * order of `FACT_NAMES` with commas in between (an empty word without facts), the release, the
  * HTTP endpoint, the cluster, `e` if the node is ephemeral, `u` if it is unreachable, and `s` if it requires
- * signatures or `n` if not, with `!` if it has notices. Further words, and further facts, are left to later releases.
+ * signatures or `n` if not, with `!` if it has notices, and `:` with the digest of its trusted keys. Further words, and further facts, are left to later releases.
  */
 const VALUE =
   /^1 ([0-9a-f]{16}) (\d{1,6}) (\d{1,6}) (\d{1,6})(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: |$)/;
@@ -54,6 +54,8 @@ export interface Presence {
   readonly requiresSignatures?: boolean | undefined;
   /** Whether it has notices for `gcheck status`. Published only together with `requiresSignatures`. */
   readonly hasNotices?: boolean;
+  /** Hexadecimal digits of a hash of its trusted keys. Absent before 0.13.0, and if there is no room. */
+  readonly keysDigest?: string | undefined;
 }
 
 /** Decoded metadata of a member. */
@@ -124,9 +126,10 @@ function valuesOf(presence: Presence): string[] {
       values.slice(counts[at + 1] ?? 0, count).some(Boolean) || count === FIRST_FACTS
     )
     .map((count) => values.slice(0, count).join(","));
-  const { requiresSignatures } = presence;
+  const { requiresSignatures, keysDigest } = presence;
   const setup = (requiresSignatures ? "s" : "n") + (presence.hasNotices ? "!" : "");
-  const signing = requiresSignatures === undefined ? [""] : [setup, ""];
+  const withDigest = keysDigest === undefined ? [] : [`${setup}:${keysDigest}`];
+  const signing = requiresSignatures === undefined ? [""] : [...withDigest, setup, ""];
   const mark = ephemeral ? "e" : "";
   return [lists, [""]].flatMap((choices) =>
     [http ? formatEndpoint(http) : "", ""].flatMap((endpoint) =>
@@ -151,6 +154,7 @@ function presenceOf(value: string): Presence | undefined {
   const [facts = "", version = "", endpoint = "", cluster = "", mark = "", reach = "", setup = ""] =
     words;
   const http = parseEndpoint(endpoint);
+  const keysDigest = /^s!?:([0-9a-f]+)/.exec(setup)?.[1];
   return {
     session,
     protocol: { min: Number(min), max: Number(max), current: Number(current) },
@@ -162,6 +166,7 @@ function presenceOf(value: string): Presence | undefined {
     ...(reach === "u" && { unreachable: true }),
     ...(/^[sn]/.test(setup) && { requiresSignatures: setup[0] === "s" }),
     ...(/^[sn]!/.test(setup) && { hasNotices: true }),
+    ...(keysDigest && { keysDigest }),
   };
 }
 

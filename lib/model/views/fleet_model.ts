@@ -178,6 +178,8 @@ export interface OwnState {
   readonly degraded?: readonly string[] | undefined;
   /** Whether the daemon has acted as a slow node for a minute, and still does. */
   readonly isSlow?: boolean | undefined;
+  /** The schedules whose newest version it refuses for its signature, since it has had this field. */
+  readonly refused?: readonly string[] | undefined;
 }
 
 /** The overall statuses of a member. Every status except `ok` is a problem. */

@@ -149,7 +149,9 @@ export const RECEIVER: Codec<ReceiverState> = record<ReceiverState>({
 });
 
 /** The fields of a summary that clients get too. */
-export const SUMMARY_FIELDS: Fields<Omit<OwnState, "repairNotes" | "degraded" | "isSlow">> = {
+export const SUMMARY_FIELDS: Fields<
+  Omit<OwnState, "repairNotes" | "degraded" | "isSlow" | "refused">
+> = {
   runs: list(RUN_STATE),
   overdue: list(SCHEDULE_NAME),
   waiting: list(SCHEDULE_NAME),
@@ -166,6 +168,7 @@ export const SUMMARY: Codec<OwnState> = row<OwnState>({
   repairNotes: optional(list(REPAIR_NOTE)),
   degraded: optional(list(TOKEN)),
   isSlow: trailing(boolean),
+  refused: trailing(list(SCHEDULE_NAME)),
 });
 
 const CHECK_EVENT = {

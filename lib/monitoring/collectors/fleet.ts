@@ -111,6 +111,8 @@ export interface FleetOptions extends Runtime {
   readonly drainOf?: (member: string) => Drain | undefined;
   /** Whether the audit log, which may be on another disk, can be written. Default: it can. */
   readonly testAuditLog?: () => boolean;
+  /** As `OwnState.refused`. Default: none. */
+  readonly listRefused?: () => readonly string[];
   readonly schedules: ScheduleView;
   readonly calls: PeerCalls;
   readonly records: OpenRecords;
@@ -310,6 +312,7 @@ export class Fleet implements FleetView {
     const heldBy = (hasFindings && this.#options.heldBy?.()) || [];
     const degraded = this.#monitor.list();
     const rollingOut = this.#rollouts.listAffected(this.#schedules.values());
+    const refused = this.#options.listRefused?.() ?? [];
     return {
       ...state,
       runs,
@@ -318,6 +321,7 @@ export class Fleet implements FleetView {
       ...(rollingOut.length > 0 && { rollingOut }),
       ...(degraded.length > 0 && { degraded }),
       ...(this.#monitor.isSlow && { isSlow: true }),
+      ...(refused.length > 0 && { refused }),
     };
   }
 

@@ -6,6 +6,7 @@
  */
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
+import { equals } from "@std/bytes";
 import { UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
 import { PUBLIC_KEY_BYTES } from "./signing.ts";
@@ -17,6 +18,11 @@ const ENCODED_PREFIX = Buffer.concat([sshString(KEY_TYPE), sshNumber(PUBLIC_KEY_
 /** What may precede the key type in `authorized_keys` (sshd(8)) or `known_hosts`, where a name does here. */
 const SSH_OPTION =
   /="|(^|,)(@?cert-authority|@revoked|restrict|verify-required|no-(pty|user-rc|touch-required|\w+-forwarding))(,|$)/i;
+
+/** The types of OpenSSH's public keys, such as `ssh-rsa` and `sk-ssh-ed25519@openssh.com`. */
+const SSH_KEY_TYPE = /^(?:ssh|ecdsa|sk)-[\w.@-]{1,60}$/;
+/** Hexadecimal digits of `digestKeys`. */
+const DIGEST_DIGITS = 32;
 
 /** A signer whose batches run. */
 export interface AllowedSigner {
@@ -38,22 +44,59 @@ export function fingerprint(publicKey: Uint8Array): string {
   return `SHA256:${hash.replace(/=+$/, "")}`;
 }
 
+/** The text of a file with these signers. */
+export function formatAllowedSigners(signers: readonly AllowedSigner[]): string {
+  return signers.map((signer) => `${formatAllowedSigner(signer)}\n`).join("");
+}
+
+/** Whether a name can begin a line of the file: it is one word, and neither a comment nor an option of ssh. */
+export function isSignerName(name: string): boolean {
+  return /^[^\s#]\S*$/.test(name) && !SSH_OPTION.test(name);
+}
+
+/** Whether a public key is among some keys. */
+export function hasKey(keys: readonly Uint8Array[], key: Uint8Array): boolean {
+  return keys.some((each) => equals(each, key));
+}
+
+/** A hash of a set of public keys, in hexadecimal. Their order and repetitions do not count. */
+export function digestKeys(keys: readonly Uint8Array[]): string {
+  const distinct = [...new Set(keys.map((key) => key.toHex()))].sort();
+  return createHash("sha256").update(distinct.join()).digest("hex").slice(0, DIGEST_DIGITS);
+}
+
 /**
  * Reads the file's text; empty lines and lines that start with `#` are ignored. Raises `UsageError`
  * that names `source` and the line, also for a file without a key: it would refuse every batch.
+ *
+ * With `onSkipped`, a line with a key of another type is no error, as long as one key is usable. That function
+ * gets the description of each such line.
  */
-export function parseAllowedSigners(text: string, options: { source: string }): AllowedSigner[] {
+export function parseAllowedSigners(
+  text: string,
+  { source, onSkipped }: { source: string; onSkipped?: (problem: string) => void },
+): AllowedSigner[] {
   const signers: AllowedSigner[] = [];
+  const unusable: string[] = [];
   for (const [index, line] of text.split(/\r\n?|\n/).entries()) {
     const words = line.trim().split(/\s+/);
     if (words[0] === "" || words[0]?.startsWith("#")) continue;
-    signers.push(parseLine(words, `${options.source} line ${index + 1}`));
+    const where = `${source} line ${index + 1}`;
+    const type = words.find((word, at) =>
+      SSH_KEY_TYPE.test(word) && words[at + 1]?.startsWith("AAAA")
+    );
+    if (type === undefined || type === KEY_TYPE) signers.push(parseLine(words, where));
+    else unusable.push(`${where} has a key of type ${type}; expected ${KEY_TYPE}`);
+  }
+  if (unusable.length > 0 && (onSkipped === undefined || signers.length === 0)) {
+    throw new UsageError(`${unusable[0]}: replace or remove the line`);
   }
   if (signers.length === 0) {
     throw new UsageError(
-      `${options.source} names no key; expected at least one line "NAME ${KEY_TYPE} BASE64"`,
+      `${source} names no key; expected at least one line "NAME ${KEY_TYPE} BASE64"`,
     );
   }
+  for (const problem of unusable) onSkipped!(problem);
   return signers;
 }
 

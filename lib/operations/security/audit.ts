@@ -79,6 +79,15 @@ export interface AuditedSecretDeletion extends Pick<AuditedSecret, "secret" | "v
   readonly reason: string;
 }
 
+/** A list of `gcheck keys trust` that has changed the trusted keys. */
+export interface AuditedKeyChange {
+  readonly origin: string;
+  readonly signer: string | undefined;
+  /** Each key as its name and its fingerprint. */
+  readonly added: readonly string[];
+  readonly removed: readonly string[];
+}
+
 /** A `gcheck forget` that this node has accepted. */
 export interface AuditedForgetting extends Pick<AuditedBatch, "origin" | "signer"> {
   readonly member: string;
@@ -158,6 +167,7 @@ export type AuditRecord =
   | AuditedSecret & { readonly event: "secret_changed" }
   | AuditedSecretMove
   | AuditedSecretDeletion & { readonly event: "secret_deleted" }
+  | AuditedKeyChange & { readonly event: "trusted_keys_changed" }
   | AuditedForgetting & { readonly event: "member_forgotten" }
   | AuditedBatch & {
     /** A batch changes the tags of this node. */

@@ -16,6 +16,7 @@ import type { Clock, Log, Timers } from "../../base/platform/runtime.ts";
 import type {
   AuditedBatch,
   AuditedForgetting,
+  AuditedKeyChange,
   AuditedRequest,
   AuditedSchedule,
   AuditedSecret,
@@ -168,6 +169,11 @@ export class AuditTrail {
   /** Records that an operator has forgotten a member. If that fails it is logged. */
   memberForgotten(forgetting: AuditedForgetting): void {
     this.#try({ event: "member_forgotten", ...forgetting });
+  }
+
+  /** Records a change of the trusted keys. If that fails it is logged: a full disk must not keep a key trusted. */
+  trustedKeysChanged(change: AuditedKeyChange): void {
+    this.#try({ event: "trusted_keys_changed", ...change });
   }
 
   /** Records the tags that a batch is about to give this node. Raises `HostError`. */

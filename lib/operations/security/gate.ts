@@ -45,6 +45,7 @@ export class TrustGate {
   readonly #options: TrustGateOptions;
   #file: string | undefined;
   #signers: readonly AllowedSigner[] | undefined;
+  #skipped: readonly string[] = [];
 
   /** Reads the file. Raises `UsageError` that names it. */
   constructor(options: TrustGateOptions) {
@@ -61,6 +62,16 @@ export class TrustGate {
   /** The trusted public keys; undefined if every batch is accepted. */
   get keys(): Uint8Array[] | undefined {
     return this.#signers?.map(({ publicKey }) => publicKey);
+  }
+
+  /** The trusted keys with their names; undefined if every batch is accepted. */
+  get signers(): readonly AllowedSigner[] | undefined {
+    return this.#signers;
+  }
+
+  /** Describes each line of the file that has a key of another type. */
+  get skipped(): readonly string[] {
+    return this.#skipped;
   }
 
   /** How many keys are trusted; undefined if every batch is accepted. */
@@ -81,13 +92,16 @@ export class TrustGate {
   /** Reads another file, or none. Returns the function that puts it in force. Raises as `reload`. */
   prepare(file: string | undefined): () => void {
     const { readRulesFile } = this.#options;
+    const skipped: string[] = [];
+    const onSkipped = (problem: string) => skipped.push(problem);
     const signers = file === undefined ? undefined : inFlag(
       "-trusted-keys",
-      () => parseAllowedSigners(readRulesFile(file), { source: file }),
+      () => parseAllowedSigners(readRulesFile(file), { source: file, onSkipped }),
     );
     return () => {
       this.#file = file;
       this.#signers = signers;
+      this.#skipped = skipped;
     };
   }
 

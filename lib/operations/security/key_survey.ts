@@ -2,17 +2,22 @@
  * Asks the members which keys they trust, so that `gcheck` knows beforehand what they will refuse.
  * @module
  */
-import { bytes, list, optional, record } from "../../base/msgpack_codec.ts";
+import { NAME_MAX_BYTES } from "../../base/limits.ts";
+import { bytes, list, optional, record, text } from "../../base/msgpack_codec.ts";
+import { truncateUtf8 } from "../../base/utf8.ts";
 import type { PeerView } from "../../gossip/batches/types.ts";
 import { askEach } from "../../gossip/transport/parallel_calls.ts";
 import type { Method, PeerCalls } from "../../gossip/transport/peer_calls.ts";
 import { isUp } from "../../model/views/read_model.ts";
+import { type AllowedSigner, digestKeys } from "./allowed_signers.ts";
 import { PUBLIC_KEY_BYTES } from "./signing.ts";
 
 /** Members that trust the same keys. */
 export interface TrustingMembers {
   readonly members: readonly string[];
   readonly keys: readonly Uint8Array[];
+  /** The names that one of the members gives the keys, in the same order. Absent before 0.13.0. */
+  readonly names?: readonly string[] | undefined;
 }
 
 /** What the members say about their trusted keys. Members that need no signature are left out. */
@@ -22,46 +27,58 @@ export interface KeySurvey {
   readonly unanswered: readonly string[];
   /** The members whose release knows neither this question nor countersignatures. */
   readonly tooOld: readonly string[];
+  /** The id of the cluster. Absent if the daemon's release has no lists of keys. */
+  readonly cluster?: string;
 }
 
 /** The encoding of public keys. */
 export const PUBLIC_KEYS = list(bytes({ min: PUBLIC_KEY_BYTES, max: PUBLIC_KEY_BYTES }));
 
-/** Reads the trusted keys of a member; absent if it needs no signature. */
-export const TRUSTED_KEYS: Method<Record<never, never>, Partial<Pick<TrustingMembers, "keys">>> = {
-  name: "trust.keys",
-  request: record({}),
-  response: record({ keys: optional(PUBLIC_KEYS) }),
-};
+/** The encoding of the names of keys. */
+export const KEY_NAMES = optional(list(text({ max: NAME_MAX_BYTES })));
 
+/** Reads the trusted keys of a member; absent if it needs no signature. */
+export const TRUSTED_KEYS: Method<Record<never, never>, Partial<Omit<TrustingMembers, "members">>> =
+  {
+    name: "trust.keys",
+    request: record({}),
+    response: record({ keys: optional(PUBLIC_KEYS), names: KEY_NAMES }),
+  };
+
+/** Hexadecimal digits of `abbreviateKeys`. */
+const PUBLISHED_DIGITS = 8;
 /** Shorter than the default `-timeout` of a client. */
 const ANSWER_MS = 2_000;
 
 /** Answers other members, and returns the function that asks all members that are up. */
 export function serveKeySurvey(
-  { calls, peers, listOwn }: {
+  { calls, peers, listOwn, cluster }: {
     readonly calls: PeerCalls;
     readonly peers: PeerView;
-    readonly listOwn: () => readonly Uint8Array[] | undefined;
+    readonly listOwn: () => readonly AllowedSigner[] | undefined;
+    readonly cluster: () => string;
   },
 ): () => Promise<KeySurvey> {
-  calls.serve(TRUSTED_KEYS, () => ({ keys: listOwn() }));
+  calls.serve(TRUSTED_KEYS, () => ({
+    keys: listOwn()?.map(({ publicKey }) => publicKey),
+    names: listOwn()?.map(({ name }) => truncateUtf8(name, NAME_MAX_BYTES).text),
+  }));
   return async () => {
     const asked = [peers.self, ...[...peers.peers()].filter(isUp)]
       .filter((peer) => peer.runsGossipcheck && peer.requiresSignatures !== false);
-    const groups = new Map<string, { members: string[]; keys: readonly Uint8Array[] }>();
+    const groups = new Map<string, TrustingMembers & { members: string[] }>();
     const failed = { unanswered: [] as string[], unsupported: [] as string[] };
     await askEach(asked, async ({ name }) => {
       const answer = await calls.call(name, TRUSTED_KEYS, {}, ANSWER_MS);
       if (!answer.ok) return void failed[answer.failure].push(name);
-      const { keys } = answer.response;
+      const { keys, names } = answer.response;
       if (keys === undefined) return;
-      const id = keys.map((key) => key.toHex()).sort().join();
-      if (!groups.has(id)) groups.set(id, { members: [], keys });
+      const id = digestKeys(keys);
+      if (!groups.has(id)) groups.set(id, { members: [], keys, names });
       groups.get(id)!.members.push(name);
     });
     const { unanswered, unsupported: tooOld } = failed;
-    return { groups: [...groups.values()], unanswered, tooOld };
+    return { groups: [...groups.values()], unanswered, tooOld, cluster: cluster() };
   };
 }
 
@@ -70,4 +87,9 @@ export function findRefusing({ groups }: KeySurvey, signers: readonly Uint8Array
   const signing = new Set(signers.map((key) => key.toHex()));
   return groups.filter(({ keys }) => !keys.some((key) => signing.has(key.toHex())))
     .flatMap(({ members }) => members).sort();
+}
+
+/** The digest of trusted keys that a member publishes in its metadata. It finds a mistake, and not a liar. */
+export function abbreviateKeys(keys: readonly Uint8Array[] | undefined): string | undefined {
+  return keys && digestKeys(keys).slice(0, PUBLISHED_DIGITS);
 }

@@ -61,7 +61,7 @@ Deno.test("bad lines of allowed signers are refused with their number", () => {
   const good = formatAllowedSigner({ name: "a", publicKey: new Uint8Array(32) });
   const cases: [string, RegExp][] = [
     ["# nobody\n", /^f names no key/],
-    [`${good}\nbob ssh-rsa AAAA`, /^f line 2 is not/],
+    [`${good}\nbob ssh-rsa AAAA`, /^f line 2 has a key of type ssh-rsa/],
     [`${good}\nbob`, /^f line 2 is not/],
     [`bob cert-authority ${good}`, /^f line 1 is not/],
     [good.slice(0, -4), /^f line 1 does not contain a complete/],

@@ -14,7 +14,7 @@
  */
 import type { Batch } from "../../model/batch.ts";
 import { formatAddress, isLoopback } from "../../base/address.ts";
-import { GossipcheckError, HostError } from "../../base/errors.ts";
+import { GossipcheckError, HostError, UsageError } from "../../base/errors.ts";
 import { FlagError } from "../../base/flag_errors.ts";
 import type { BatchRefused, Refusal } from "../../gossip/batches/types.ts";
 import { AUDIT_FILE_MAX_BYTES } from "../../base/limits.ts";
@@ -49,6 +49,12 @@ import {
   type PolicyFlags,
 } from "./node_policy.ts";
 import { type Admission, type Signed, TrustGate } from "./gate.ts";
+import {
+  type AllowedSigner,
+  fingerprint,
+  formatAllowedSigners,
+  hasKey,
+} from "./allowed_signers.ts";
 import { Countersignatures } from "./countersignatures.ts";
 
 /** How to give a daemon a token. */
@@ -87,6 +93,8 @@ export interface TrustRuntime {
    * not exist, or if anyone but its owner can write it.
    */
   readonly readRulesFile: (path: string) => string;
+  /** Replaces the text of such a file atomically, and keeps its permissions. Rejects with `HostError`. */
+  readonly replaceRulesFile: (path: string, text: string) => Promise<void>;
   /**
    * Resolves when the file system responds for a file, which may never happen. It never rejects, and blocks
    * nothing else.
@@ -156,8 +164,8 @@ export class Trust {
     this.policy = nodePolicy(settings, { readRulesFile, knownTypes: options.checkTypes });
     this.#gate = new TrustGate({ file: settings.trustedKeysFile, readRulesFile, clock });
     const { insecure = false, plaintext = "refuse" } = settings;
-    const hasKey = (settings.encryptionKey ?? settings.keyringFile) !== undefined;
-    const onlyEncrypted = hasKey && plaintext === "refuse";
+    const hasClusterKey = (settings.encryptionKey ?? settings.keyringFile) !== undefined;
+    const onlyEncrypted = hasClusterKey && plaintext === "refuse";
     this.#networkActionsRefusal = networkActionsRefusal({ bound, onlyEncrypted, insecure });
     this.token = clients && clientToken({
       named: settings.tokenFile,
@@ -188,6 +196,16 @@ export class Trust {
   /** The trusted public keys; undefined if this node requires no signatures. */
   get trustedKeys(): readonly Uint8Array[] | undefined {
     return this.#gate.keys;
+  }
+
+  /** As `trustedKeys`, with their names. */
+  get trustedSigners(): readonly AllowedSigner[] | undefined {
+    return this.#gate.signers;
+  }
+
+  /** Describes each line of the trusted keys that is skipped, because it has a key of another type. */
+  get skippedKeys(): readonly string[] {
+    return this.#gate.skipped;
   }
 
   /** Whether other nodes may change this node: either outsiders cannot reach it, or `-insecure` is given. */
@@ -372,12 +390,48 @@ export class Trust {
     };
   }
 
+  /** Reads the trusted keys again, as soon as their file system answers. Rejects with `UsageError`. */
+  async readKeysFile(): Promise<void> {
+    const { file } = this.#gate;
+    if (file === undefined) return;
+    await this.#options.runtime.untilAnswered(file);
+    try {
+      this.#gate.reload();
+    } catch (error) {
+      throw error instanceof FlagError ? new UsageError(error.problem) : error;
+    }
+  }
+
+  /**
+   * Replaces the trusted keys and their file for a list of `gcheck keys trust`, and records that. A file that
+   * has exactly these keys stays as it is. Rejects with `HostError` and `UsageError`.
+   */
+  async writeKeysFile(
+    signers: readonly AllowedSigner[],
+    { signedBy, origin }: { readonly signedBy: Uint8Array; readonly origin: string },
+  ): Promise<void> {
+    const { replaceRulesFile, log } = this.#options.runtime;
+    const before = this.#gate.signers!;
+    const text = formatAllowedSigners(signers);
+    if (text === formatAllowedSigners(before) && this.#gate.skipped.length === 0) return;
+    const signer = this.#gate.findName([signedBy]);
+    await replaceRulesFile(this.#gate.file!, text);
+    await this.readKeysFile();
+    const [added, removed] = [listMissing(signers, before), listMissing(before, signers)];
+    this.#trail.trustedKeysChanged({ origin, signer, added, removed });
+    const fields = { signer, origin, added: added.join(", "), removed: removed.join(", ") };
+    log.write("info", "trusted_keys_changed", "took a list of trusted keys", fields);
+  }
+
   #logKeys(): void {
     const text = `batches run only if one of these keys signed them: ${this.#gate.file}`;
     const { log } = this.#options.runtime;
     log.write("info", "trusted_keys", text, { keys: this.#gate.size });
     const { warning } = this.#gate;
     if (warning !== undefined) log.write("warn", "trusted_keys_option", warning);
+    for (const problem of this.#gate.skipped) {
+      log.write("warn", "trusted_key_skipped", `${problem}; the line is skipped`);
+    }
   }
 
   #readKeysAgain(): void {
@@ -458,4 +512,14 @@ export class Trust {
       maxBytes: AUDIT_FILE_MAX_BYTES,
     });
   }
+}
+
+/** The names and fingerprints of the signers that `others` lacks. */
+function listMissing(
+  signers: readonly AllowedSigner[],
+  others: readonly AllowedSigner[],
+): string[] {
+  const keys = others.map(({ publicKey }) => publicKey);
+  return signers.filter(({ publicKey }) => !hasKey(keys, publicKey))
+    .map(({ name, publicKey }) => `${name} ${fingerprint(publicKey)}`);
 }

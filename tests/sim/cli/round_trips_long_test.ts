@@ -19,6 +19,7 @@ import { generateSigningKey } from "../../../lib/operations/security/signing.ts"
 import { COMMANDS } from "../../../lib/cli/definitions/groups.ts";
 import { formatKeyringFile } from "../../../lib/gossip/wire/keyring.ts";
 import type { ByteStream, Timers } from "../../../lib/base/platform/runtime.ts";
+import { onLaptop } from "../operations/security/operators.ts";
 import { check, DaemonWorld, WorldDaemon } from "../simulator/daemons.ts";
 import { startCommand } from "../simulator/gcheck.ts";
 import { SeededRandom } from "../simulator/time.ts";
@@ -149,6 +150,8 @@ Deno.test("a question takes at most 4 round trips, and a change 6, on one connec
   await run([["deploy f.json", FOLLOW_UP]], { input: fleetOf(0) });
   const readSecret = () => Promise.resolve(generateSigningKey());
   await run([["keys sign -sign key -force", CHANGE]], { readSecret });
+  // These members require no signatures, so it ends after its plan.
+  await run([["keys trust ada -sign ada -yes", FOLLOW_UP, 2]], onLaptop().context);
   await run([["schedule export out", QUESTION]], {
     checkFile: { read: () => Promise.resolve(undefined), extend() {} },
     createFolder() {},

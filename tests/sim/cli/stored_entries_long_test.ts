@@ -26,7 +26,8 @@ async function start() {
       readSecret: (name) => Promise.resolve(KEYS[name]),
       reviewedEntries: new Map(),
       interactive: answer !== undefined,
-      confirm: () => Promise.resolve(answer),
+      confirm: (question) =>
+        Promise.resolve(typeof answer === "function" ? answer(question) : answer),
     };
     const wrap = (client) => ({
       async *request(source, options) {
@@ -71,8 +72,11 @@ Deno.test("no command signs parts of a planted schedule", async () => {
   }
   await lab.run(`${SSH} plan app.json -o json`, 0);
   const shown = await lab.run(`${SSH} deploy app.json -yes`, 2, { answer: false });
-  assertMatch(shown, /"planted again"/);
-  assertMatch(shown, /"planted"/);
+  assertMatch(shown, /check conf\n[^]*content: planted again\n/);
+  assertEquals(lab.countSigned(), 0);
+  const answer = (question) => !question.includes("old version");
+  const old = await lab.run(`${SSH} deploy app.json -yes`, 2, { answer });
+  assertMatch(old, /old version of schedule app:\n[^]*content: planted\n/);
   assertEquals(lab.countSigned(), 0);
   await lab.run(`${SSH} deploy app.json -yes`, 0, { answer: true });
   assertEquals(lab.running(), "good");

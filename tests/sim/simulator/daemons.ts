@@ -592,6 +592,10 @@ export class WorldDaemon {
       },
       removeUnfinishedSecretFile() {},
       readRulesFile: (path) => files.get(path) ?? absent(),
+      replaceRulesFile: (path, text) =>
+        this.disk.isFull
+          ? Promise.reject(new HostError(`${path} cannot be written: no space left on device`))
+          : Promise.resolve(void files.set(path, text)),
       readSecrets: () => Promise.resolve({ directories: [], files: new Map(this.ownSecrets) }),
       secretStore: () => ({
         readAll: () => new Map(this.secretFiles),

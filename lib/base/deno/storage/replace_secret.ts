@@ -1,5 +1,5 @@
 /**
- * Replaces the contents of a secret file atomically.
+ * Replaces the contents of a secret file, or of a file with rules, atomically.
  * @module
  */
 import { errorText, HostError } from "../../errors.ts";
@@ -11,10 +11,25 @@ import { StagedFile } from "./staged_file.ts";
  * is a symbolic link, its target is replaced. Rejects with `HostError`; the file then has either the
  * old or the new contents.
  */
-export async function replaceSecretFile(path: string, text: string): Promise<void> {
+export function replaceSecretFile(path: string, text: string): Promise<void> {
+  return replaceFile(path, text, { keepsMode: false });
+}
+
+/** As `replaceSecretFile`, but the file keeps its permissions, so that other users can still read it. */
+export function replaceRulesFile(path: string, text: string): Promise<void> {
+  return replaceFile(path, text, { keepsMode: true });
+}
+
+async function replaceFile(
+  path: string,
+  text: string,
+  { keepsMode }: { readonly keepsMode: boolean },
+): Promise<void> {
   try {
-    using file = new StagedFile(await Deno.realPath(path));
+    const target = await Deno.realPath(path);
+    using file = new StagedFile(target);
     file.write(text);
+    if (keepsMode) file.setMode((await Deno.stat(target)).mode! & 0o777);
     await file.commit();
   } catch (cause) {
     const text = errorText(cause);

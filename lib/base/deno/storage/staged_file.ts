@@ -44,6 +44,11 @@ export class StagedFile implements Disposable {
     for (let at = 0; at < bytes.length;) at += this.#file.writeSync(bytes.subarray(at));
   }
 
+  /** Sets the permissions. */
+  setMode(mode: number): void {
+    Deno.chmodSync(this.#stagedPath, mode);
+  }
+
   /** Sets the time of the last change, in Unix milliseconds. */
   setModified(modifiedMs: number): void {
     this.#file.utimeSync(new Date(), new Date(modifiedMs));

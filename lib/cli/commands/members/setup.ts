@@ -52,6 +52,7 @@ import {
   requireSystemd,
   TRUSTED_KEYS_FILE,
 } from "./host_service.ts";
+import { warnOfGaps } from "./join_gaps.ts";
 import { Interrupted } from "../interrupted.ts";
 import {
   planTrustedKeys,
@@ -333,6 +334,7 @@ async function setUp(context: ContextOf<"init" | "join">, cluster: JoinToken): P
       : `${name} has joined the cluster: ${members.length} members are alive\n`,
   );
   if (!requiresSignatures) warnIfUnprotected(context, members);
+  if (!isFirst) await warnOfGaps(context, members.find(({ self }) => self)!.name);
   return EXIT_CODE.ok;
 }
 

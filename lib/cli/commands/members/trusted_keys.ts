@@ -3,7 +3,6 @@
  * be temporary, or writable by another user.
  * @module
  */
-import { equals } from "@std/bytes";
 import { CONFIG_MACHINE } from "../../../base/deno/startup/config_machine.ts";
 import { exists } from "../../../base/deno/storage/exists.ts";
 import { UsageError } from "../../../base/errors.ts";
@@ -13,7 +12,8 @@ import { describeNames } from "../../../model/views/name_list.ts";
 import type { MemberInfo } from "../../../model/views/read_model.ts";
 import {
   type AllowedSigner,
-  formatAllowedSigner,
+  formatAllowedSigners,
+  hasKey,
   parseAllowedSigners,
 } from "../../../operations/security/allowed_signers.ts";
 import { readTrustedKeysFile } from "../../access/trusted_keys_file.ts";
@@ -50,7 +50,7 @@ export function planTrustedKeys(
   if (keys === undefined) return {};
   const path = configured ?? TRUSTED_KEYS_FILE;
   if (configured === undefined && !exists(path)) {
-    return { setting: path, text: keys.map((key) => `${formatAllowedSigner(key)}\n`).join("") };
+    return { setting: path, text: formatAllowedSigners(keys) };
   }
   const present = readKeys(path);
   if (includesAll(present, keys) && includesAll(keys, present)) {
@@ -89,9 +89,10 @@ export function warnIfUnprotected(context: CommandContext, members: readonly Mem
 }
 
 function readKeys(path: string): AllowedSigner[] {
-  return parseAllowedSigners(CONFIG_MACHINE.read(path), { source: path });
+  return parseAllowedSigners(CONFIG_MACHINE.read(path), { source: path, onSkipped: () => {} });
 }
 
 function includesAll(keys: readonly AllowedSigner[], wanted: readonly AllowedSigner[]): boolean {
-  return wanted.every(({ publicKey }) => keys.some((key) => equals(key.publicKey, publicKey)));
+  const present = keys.map(({ publicKey }) => publicKey);
+  return wanted.every(({ publicKey }) => hasKey(present, publicKey));
 }

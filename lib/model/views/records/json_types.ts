@@ -393,6 +393,40 @@ export interface SigningRecord {
   readonly members: readonly ReceiptRecord[];
 }
 
+/** The result of `keys trust`. */
+export interface KeyListRecord {
+  /** The fingerprint of the signing key. */
+  readonly key: string;
+  /** The id of the cluster that the list names. */
+  readonly cluster: string;
+  readonly dry_run?: true;
+  /** The planned changes of the selected members that have answered. */
+  readonly changes: readonly KeyChangeRecord[];
+  /** The entries of removed keys that the command has signed. */
+  readonly signed: readonly StoredEntryRecord[];
+  readonly not_signed: readonly UnsignedEntryRecord[];
+  /** The selected members; `held` means that the keys are in force. Empty if the list was not sent. */
+  readonly members: readonly ReceiptRecord[];
+}
+
+/** Members whose trusted keys change in the same way. */
+export interface KeyChangeRecord {
+  readonly members: readonly string[];
+  readonly gains: readonly OperatorKeyRecord[];
+  readonly loses: readonly OperatorKeyRecord[];
+  /** The listed keys that they do not gain, because they have fewer keys than the others. */
+  readonly withheld: readonly OperatorKeyRecord[];
+  /** If false, they cannot take the list. */
+  readonly trusts_signer: boolean;
+}
+
+/** The public key of an operator. */
+export interface OperatorKeyRecord {
+  readonly name: string;
+  /** As `ssh-keygen -l` shows it. */
+  readonly fingerprint: string;
+}
+
 /** An entry that the cluster stores. */
 export interface StoredEntryRecord {
   /** Such as `schedule`, `pause`, `token`, `secret` or `maintenance`. */

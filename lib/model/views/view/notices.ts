@@ -9,6 +9,9 @@ export interface NoticeRecord {
   /**
    * - `signatures_optional`: they need no signature, although other members do.
    * - `signatures_unknown`: they do not say whether they need one, although other members do.
+   * - `keys_differ`: they trust other keys than most members.
+   * - `key_skipped`: their file of trusted keys has a key of an unsupported type.
+   * - `list_not_taken`: they cannot take a list of `gcheck keys trust`.
    * - `restart_needed`: a reload has not applied some of their settings.
    * - `not_accepted`: they do not accept the signature of a stored entry.
    * - `omitted`: they have further notices.

@@ -182,6 +182,8 @@ export const UNRELATED: readonly string[] = [
   ...["keys install", "keys use", "keys remove", "keys list"],
   // It changes no entry, and these members require no signatures.
   ...["keys sign"],
+  // It has a model of its own, `key_list_model.ts`.
+  "keys trust",
 ];
 
 /** Adds the first versions of both schedules. */

@@ -4,7 +4,7 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import "../../../../lib/cli/access/signing_key.ts";
 import "../../../../lib/cli/commands/sign_entries.ts";
 import { packTemplate } from "../../../../lib/checks/templates/packed.ts";
-import { toPlain } from "../../../../lib/cli/access/stored_entries.ts";
+import { listParts } from "../../../../lib/cli/access/entry_review.ts";
 import { formatCommand } from "../../../../lib/daemon/http/page/model/commands.ts";
 import { encodeContent, entryOf } from "../../../../lib/gossip/replication/entry.ts";
 import {
@@ -167,7 +167,7 @@ Deno.test("keys sign signs nothing unseen, and nothing that a member refuses", a
   };
   assertEquals(await sign(), [1, []]);
   const packed = packTemplate({ file: "motd", text: "hidden line", variables: [] });
-  assertStringIncludes(JSON.stringify(toPlain({ fields: { content: packed } })), "hidden line");
+  assertStringIncludes(listParts("any", "entry", { content: packed })[0].text, "hidden line");
   assertEquals(await sign(" -yes", { answer: () => true }), [1, []]);
   assertEquals(await sign("", { answer: (it) => it.includes("good") }), [1, ["schedule good"]]);
 
@@ -187,7 +187,7 @@ Deno.test("keys sign signs nothing unseen, and nothing that a member refuses", a
   await run(n2, "token create thief -role admin");
   assertEquals(await sign(" -force"), [1, []]);
   const { stdout } = await run(n2, "keys sign -sign ada", { answer: () => true });
-  assertMatch(stdout, /not signed: schedule planted: refused by n0; send it again from its file/);
+  assertMatch(stdout, /not signed: schedule planted: refused by n0; find out who sent it/);
   assertStringIncludes(stdout, "not signed: token thief: refused by n0");
   await world.pass(3_000);
   assertEquals(await listNotices(n1), ["signatures_optional n1,n2", "schedule n0", "token n0"]);
@@ -288,7 +288,7 @@ Deno.test("a deploy stops before its first change if a member will refuse its ke
   await must(n0, "deploy app.json -yes -sign bea -force", { file });
   assertEquals(world.repairs.map(({ node }) => node).sort(), ["n0", "n1"]);
   await world.pass(3_000);
-  assertEquals(await listNotices(n0), ["schedule n2"]);
+  assertEquals(await listNotices(n0), ["keys_differ n2", "schedule n2"]);
 
   await must(n0, "tags set role=db -nodes n2 -sign ada");
   await run(n0, "schedule add db -file db.json -target role=db -every 1h -sign ada", {

@@ -1,0 +1,116 @@
+/**
+ * The signed lists of operators' keys that `gcheck keys trust` writes: their content, their encoding and their
+ * replicated map. `key_list_rules.ts` decides what a member does with them.
+ *
+ * Each list is an entry of its own, under the hash of its content. So no entry replaces or removes a list, and a
+ * member that was down can follow a chain of lists in which each one adds the signer of the next.
+ * @module
+ */
+import { createHash } from "node:crypto";
+import { equals } from "@std/bytes";
+import { NAME_MAX_BYTES } from "../../base/limits.ts";
+import {
+  bytes,
+  count,
+  encodeMessage,
+  list,
+  row,
+  text,
+  tryDecode,
+} from "../../base/msgpack_codec.ts";
+import type { Entry } from "../../gossip/replication/entry.ts";
+import { KEYS_MAX, type MapRules } from "../../gossip/replication/replicated_map.ts";
+import { TARGET, type Target } from "../../model/target.ts";
+import { type AllowedSigner, hasKey, isSignerName } from "./allowed_signers.ts";
+import { verifySigner } from "./countersignatures.ts";
+import { PUBLIC_KEYS } from "./key_survey.ts";
+import { PUBLIC_KEY_BYTES } from "./signing.ts";
+
+/** The collection of the lists. */
+export const KEY_LISTS = "key_lists";
+/** Maximum keys of a list. */
+export const LISTED_KEYS_MAX = 200;
+
+/** Members that gain keys only if they already trust all of `keys`. */
+export interface GainCondition {
+  readonly members: readonly string[];
+  readonly keys: readonly Uint8Array[];
+}
+
+/** What an operator signs. */
+export interface KeyList {
+  /** The id of the cluster that it is for. */
+  readonly cluster: string;
+  /** When it was signed, in Unix milliseconds. It orders the lists. */
+  readonly atMs: number;
+  /** The public key that signs it. It is one of `signers`. */
+  readonly signedBy: Uint8Array;
+  /** The keys to trust. */
+  readonly signers: readonly AllowedSigner[];
+  /** The keys that members trusted when it was signed, and that it leaves out. */
+  readonly removed: readonly Uint8Array[];
+  readonly target: Target;
+  /** For the members that had fewer keys than the others, or could not be asked. */
+  readonly conditions: readonly GainCondition[];
+}
+
+/** A list with the key of its entry. */
+export interface StoredKeyList extends KeyList {
+  readonly id: string;
+}
+
+const PUBLIC_KEY = bytes({ min: PUBLIC_KEY_BYTES, max: PUBLIC_KEY_BYTES });
+const NAME = text({ min: 1, max: NAME_MAX_BYTES });
+
+/** The encoding of a list. */
+export const KEY_LIST = row<KeyList>({
+  cluster: NAME,
+  atMs: count(),
+  signedBy: PUBLIC_KEY,
+  signers: list(row<AllowedSigner>({ name: NAME, publicKey: PUBLIC_KEY }), LISTED_KEYS_MAX),
+  removed: PUBLIC_KEYS,
+  target: TARGET,
+  conditions: list(row<GainCondition>({ members: list(NAME), keys: PUBLIC_KEYS })),
+});
+
+/** The rules of the map. A member with trusted keys also stores only the lists of signers that it trusts. */
+export const KEY_LIST_RULES: MapRules = {
+  name: KEY_LISTS,
+  maxKeys: KEYS_MAX,
+  byOperators: true,
+  refusal: (entry) =>
+    verifyKeyList(entry) ? undefined : "it is not a list of keys that one of them has signed",
+};
+
+/** The key and the value of a list's entry. */
+export function encodeKeyList(content: KeyList): { key: string; value: Uint8Array } {
+  const value = encodeMessage(KEY_LIST, content);
+  return { key: hashValue(value), value };
+}
+
+/** The list that an entry claims to be. Verifies no signature. */
+export function decodeKeyList(
+  { key: id, value }: Pick<Entry, "key" | "value">,
+): StoredKeyList | undefined {
+  const content = value && hashValue(value) === id ? tryDecode(KEY_LIST, value) : undefined;
+  return content && { ...content, id };
+}
+
+/**
+ * The list in an entry, if the entry has a valid signature of `signedBy`, and that key is on the list. A
+ * countersignature does not count.
+ */
+export function verifyKeyList(entry: Entry): StoredKeyList | undefined {
+  const stored = entry.collection === KEY_LISTS ? decodeKeyList(entry) : undefined;
+  if (stored === undefined) return undefined;
+  const { signedBy, signers } = stored;
+  const signer = verifySigner(entry);
+  const isValid = signer !== undefined && equals(signer, signedBy) &&
+    hasKey(signers.map(({ publicKey }) => publicKey), signedBy) &&
+    signers.every(({ name }) => isSignerName(name));
+  return isValid ? stored : undefined;
+}
+
+function hashValue(value: Uint8Array): string {
+  return createHash("sha256").update(value).digest("hex");
+}

@@ -1,0 +1,134 @@
+/**
+ * Operators with signing keys, for the simulations of `keys trust`. A set of keys is written as `ada+bo`. That is
+ * also the name of its file on the laptop, and a private key's file has its owner's name.
+ * @module
+ */
+import { assertEquals } from "@std/assert";
+import { createHash } from "node:crypto";
+// Commands load these after their first request, while virtual time would pass.
+import "../../../../lib/cli/access/signing_key.ts";
+import "../../../../lib/cli/commands/sign_entries.ts";
+import "../../../../lib/cli/commands/trust_keys.ts";
+import { encodeContent, entryOf } from "../../../../lib/gossip/replication/entry.ts";
+import { formatAllowedSigners } from "../../../../lib/operations/security/allowed_signers.ts";
+import { signBatch } from "../../../../lib/operations/security/batch_signature.ts";
+import { encodeKeyList, KEY_LISTS } from "../../../../lib/operations/security/key_list.ts";
+import { signingKeyOf } from "../../../../lib/operations/security/signing.ts";
+import { DaemonWorld, notifying, WorldDaemon } from "../../simulator/daemons.ts";
+
+/** The id of the simulated cluster. */
+export const CLUSTER = "0123456789abcdef";
+/** The path of each member's trusted keys. */
+export const KEYS_FILE = "trusted-keys";
+
+const PKCS8_PREFIX = "302e020100300506032b657004220420";
+const makeSeed = (name) => createHash("sha256").update(name).digest("hex");
+
+/** The key of an operator. It is the same in each run, so that a seed repeats exactly. */
+export function keyOf(name) {
+  return signingKeyOf(Uint8Array.fromHex(makeSeed(name)));
+}
+
+function listSigners(names) {
+  return names.split("+").map((name) => ({ name, publicKey: keyOf(name).publicKey }));
+}
+
+/** The text of a file with some keys. */
+export function formatKeys(names) {
+  return formatAllowedSigners(listSigners(names));
+}
+
+/** The names in the text of such a file, sorted. */
+export function parseNames(text) {
+  return text.trim().split("\n").map((line) => line.split(" ")[0]).sort().join("+");
+}
+
+/** The keys in the file of each member. */
+export function listTrusted(daemons) {
+  return daemons.map(({ files }) => parseNames(files.get(KEYS_FILE)));
+}
+
+/** A cluster with one member for each set of keys. */
+export async function startCluster(keys, { seed = 1 } = {}) {
+  const encryptionKey = new Uint8Array(32).fill(1).toBase64();
+  const settings = { encryptionKey, clusterId: CLUSTER };
+  const world = new DaemonWorld({ seed, settings });
+  for (const [index, names] of keys.entries()) {
+    await addMember(world, names, index === 0 ? notifying() : {});
+  }
+  await world.pass(5_000);
+  return world;
+}
+
+/** Starts a new member that trusts some keys; with none, it requires no signatures. */
+export async function addMember(world, names, settings = {}) {
+  const daemon = new WorldDaemon(world, `n${world.daemons.length}`);
+  const peers = [...world.running, daemon].slice(0, 3).map(({ peer }) => peer);
+  daemon.settings = { peers, ...names && { trustedKeysFile: KEYS_FILE }, ...settings };
+  if (names) daemon.files.set(KEYS_FILE, formatKeys(names));
+  world.daemons.push(daemon);
+  await daemon.start();
+  return daemon;
+}
+
+/** Replaces the file of a member as root does, and reloads its daemon. */
+export async function editKeys(world, daemon, text) {
+  daemon.files.set(KEYS_FILE, text);
+  await world.until(daemon.daemon.reload(), 10_000);
+  await world.pass(3_000);
+}
+
+/** The options of a command on a laptop. With `answer`, it has a terminal. */
+export function onLaptop({ answer, text, ...options } = {}) {
+  const readSecret = (name) => {
+    const encoded = Uint8Array.fromHex(PKCS8_PREFIX + makeSeed(name)).toBase64();
+    const label = "PRIVATE KEY-----";
+    return Promise.resolve(`-----BEGIN ${label}\n${encoded}\n-----END ${label}\n`);
+  };
+  const readInput = (names) =>
+    Promise.resolve({ bytes: new TextEncoder().encode(text ?? formatKeys(names)) });
+  const terminal = answer &&
+    { interactive: true, confirm: (question) => Promise.resolve(answer(question)) };
+  return { context: { readSecret, readInput, ...terminal }, ...options };
+}
+
+/** Runs `gcheck` on a laptop. `text` is all its output. */
+export async function run(at, line, options) {
+  const result = await at.gcheck(line, onLaptop(options));
+  return { ...result, text: result.stdout + result.stderr };
+}
+
+/** As `run`, and asserts the exit code. */
+export async function must(at, line, { status = 0, ...options } = {}) {
+  const result = await run(at, line, options);
+  assertEquals(result.status, status, `${line}: ${result.text}`);
+  return result;
+}
+
+/** The type and the members of each notice in the status. */
+export async function listNotices(at) {
+  const { notices = [] } = JSON.parse((await run(at, "status -o json")).stdout);
+  return notices.map(({ type, members }) => `${type} ${members}`);
+}
+
+/** The entry of a list that no `gcheck` has made. `signer` signs it, whoever the list names. */
+export function forgeList(world, { by, keys, signer = by, ...fields }) {
+  const { key, value } = encodeKeyList({
+    cluster: CLUSTER,
+    atMs: Math.floor(world.operator.host.clock.wallMs()),
+    signedBy: keyOf(by).publicKey,
+    signers: listSigners(keys),
+    removed: [],
+    target: {},
+    conditions: [],
+    ...fields,
+  });
+  const version = { removals: 0, counter: 1, writer: "thief" };
+  const content = encodeContent({ collection: KEY_LISTS, key, value, ...version });
+  return entryOf(content, signBatch(content, keyOf(signer)));
+}
+
+/** Gives an entry to a member, as any holder of the cluster key can. */
+export function offer(world, daemon, entry) {
+  return world.until(daemon.daemon.replication.find(entry.collection).merge(entry), 5_000);
+}
