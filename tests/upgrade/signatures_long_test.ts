@@ -93,3 +93,36 @@ testLastRelease("a deploy sends nothing if a member of %s will refuse its key", 
   }
   assertEquals((await fleet.json("a", ["deployments"])).deployments, []);
 });
+
+testLastRelease(
+  "a member of %s takes the list of keys after its upgrade, and keeps it",
+  async (release) => {
+    await using fleet = await Fleet.create(release, { signed: true });
+    const keygen = ["keygen", "-sign", "-name=bea", `-out=${fleet.path("bea.key")}`];
+    const alice = Deno.readTextFileSync(fleet.path("trusted"));
+    const team = alice + await mustRun(CURRENT.command("gcheck", keygen));
+    Deno.writeTextFileSync(fleet.path("team"), team);
+    // Each member has a file of its own.
+    fleet.settings.flags.shift();
+    for (const [name, programs] of [["a", CURRENT], ["b", release]]) {
+      Deno.writeTextFileSync(fleet.path(`keys-${name}`), alice, { mode: 0o644 });
+      await fleet.add(name, programs, {}, [`-trusted-keys=${fleet.path(`keys-${name}`)}`]);
+    }
+    await fleet.converged();
+    const { run, upgrade } = operate(fleet);
+    const text = await run(["keys", "trust", fleet.path("team"), ...fleet.signing, "-yes"], 3);
+    assertMatch(text, /on 1 of 2 members\n.*b: too old/);
+    assertEquals(Deno.statSync(fleet.path("keys-a")).mode & 0o777, 0o644);
+    const listNotices = async (client) => {
+      const { stdout } = await fleet.gcheck("a", ["status", "-output=json"], client);
+      return JSON.parse(stdout).notices?.map(({ type }) => type);
+    };
+    assertEquals(await listNotices(release), ["keys_differ"]);
+    await upgrade("b");
+    await eventually(async () => assertEquals(await listNotices(CURRENT), undefined));
+    await fleet.node("b").leave();
+    await fleet.restart("b", release);
+    await fleet.converged();
+    await run(["run", `-sign=${fleet.path("bea.key")}`, "true"]);
+  },
+);

@@ -48,7 +48,9 @@ export function planMembers(
     };
     const before = keysOf.get(name);
     if (before === undefined) return { ...known, isChanged: false };
-    const after = applyList(list, name, before).map(({ publicKey }) => publicKey);
+    const after = applyList(list, { member, keys: before, taken: undefined }).map(({ publicKey }) =>
+      publicKey
+    );
     return { ...known, before, after, isChanged: digestKeys(before) !== digestKeys(after) };
   });
 }

@@ -35,6 +35,8 @@ export const LISTED_KEYS_MAX = 200;
 export interface GainCondition {
   readonly members: readonly string[];
   readonly keys: readonly Uint8Array[];
+  /** The time of the list that first had it. It no longer counts on a member that has taken that list. */
+  readonly atMs: number;
 }
 
 /** What an operator signs. */
@@ -70,7 +72,7 @@ export const KEY_LIST = row<KeyList>({
   signers: list(row<AllowedSigner>({ name: NAME, publicKey: PUBLIC_KEY }), LISTED_KEYS_MAX),
   removed: PUBLIC_KEYS,
   target: TARGET,
-  conditions: list(row<GainCondition>({ members: list(NAME), keys: PUBLIC_KEYS })),
+  conditions: list(row<GainCondition>({ members: list(NAME), keys: PUBLIC_KEYS, atMs: count() })),
 });
 
 /** The rules of the map. A member with trusted keys also stores only the lists of signers that it trusts. */

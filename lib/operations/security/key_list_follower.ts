@@ -115,7 +115,7 @@ export class KeyListFollower {
       );
     if (list === undefined) return [];
     const obstacle = findObstacle(list, reader);
-    const after = applyList(list, reader.member.name, reader.keys!).map((it) => it.publicKey);
+    const after = applyList(list, reader).map((it) => it.publicKey);
     if (digestKeys(after) === digestKeys(reader.keys!)) return [];
     if (obstacle === undefined && this.#failure === undefined) return [];
     const [cause, remedy] = obstacle ? describeObstacle(obstacle, list) : [
@@ -185,14 +185,14 @@ export class KeyListFollower {
   }
 
   async #takeNext(): Promise<void> {
-    const { trust, self, log } = this.#options;
+    const { trust, log } = this.#options;
     // Root may have removed the signer from the file without a reload.
     await trust.readKeysFile();
     const list = this.#choose();
     if (list === undefined || this.#timers.closed) return;
     const { atMs, id, signedBy } = list;
     const origin = this.#map.get(id)!.writer;
-    await trust.writeKeysFile(applyList(list, self().name, trust.trustedKeys!), {
+    await trust.writeKeysFile(applyList(list, this.#read()), {
       signedBy,
       origin,
     });

@@ -89,11 +89,11 @@ export function findObstacle(
 /** Rule 9: the keys that a member trusts after it has taken a list. */
 export function applyList(
   { signers, conditions }: KeyList,
-  member: string,
-  present: readonly Uint8Array[],
+  { member, keys: present = [], taken }: Pick<ListReader, "member" | "keys" | "taken">,
 ): AllowedSigner[] {
-  const own = conditions.filter(({ members }) => members.includes(member));
-  const mayGain = own.length === 0 || own.some(({ keys }) => hasAll(present, keys));
+  const own = conditions.filter(({ members }) => members.includes(member.name));
+  const mayGain = own.length === 0 ||
+    own.some(({ keys, atMs }) => atMs > (taken?.atMs ?? 0) && hasAll(present, keys));
   return signers.filter(({ publicKey }) => mayGain || hasKey(present, publicKey));
 }
 
@@ -133,13 +133,14 @@ export function draftList(
   const members = [...fewer.filter((name) => !isNamed(name)), ...unknown.map(({ name }) => name)];
   const earlier = lists.filter((each) => !isFromFuture(each, wallMs)).sort(compareLists);
   const credible = earlier.filter(({ signedBy }) => hasKey([...usual, ...listed], signedBy));
+  // The clock of the last signer may be ahead of this one.
+  const atMs = Math.max(Math.floor(wallMs), (earlier.at(-1)?.atMs ?? 0) + 1);
   return {
     ...wanted,
-    // The clock of the last signer may be ahead of this one.
-    atMs: Math.max(Math.floor(wallMs), (earlier.at(-1)?.atMs ?? 0) + 1),
+    atMs,
     removed: trusted.filter((key) => !hasKey(listed, key)),
     conditions: [
-      ...members.length > 0 ? [{ members, keys: usual }] : [],
+      ...members.length > 0 ? [{ members, keys: usual, atMs }] : [],
       ...carryConditions(credible, unknown).slice(0, CARRIED_MAX),
     ],
   };
@@ -165,7 +166,7 @@ function carryConditions(
   return [...byList].flatMap(([last, some]) => {
     const names = new Set(some.map(({ name }) => name));
     return (last?.conditions ?? [])
-      .map(({ members, keys }) => ({ members: members.filter((name) => names.has(name)), keys }))
+      .map((each) => ({ ...each, members: each.members.filter((name) => names.has(name)) }))
       .filter(({ members }) => members.length > 0);
   });
 }

@@ -97,6 +97,20 @@ Deno.test("a member with fewer keys gains none unless it is named, also if it is
   assertEquals(listTrusted([web, db, downDb]), ["ada+di+ed+flo", "ada+di", "ada"]);
 });
 
+Deno.test("a member that root has restricted since the last list gains no key while it is down", async () => {
+  using world = await startCluster(["ada", "ada", "ada"]);
+  const [n0, , db] = world.daemons;
+  await stop(world, db);
+  await must(n0, "keys trust ada+bo -sign ada -yes", { status: 3 });
+  await start(world, db);
+  assertEquals(listTrusted([db]), ["ada+bo"]);
+  await editKeys(world, db, formatKeys("ada"));
+  await stop(world, db);
+  await must(n0, "keys trust ada+bo+cy -sign ada -yes", { status: 3 });
+  await start(world, db);
+  assertEquals(listTrusted(world.daemons), ["ada+bo+cy", "ada+bo+cy", "ada"]);
+});
+
 Deno.test("a member outside the target keeps its keys, and a new one follows the target", async () => {
   using world = await startCluster(["ada+bo", "ada+bo"]);
   const [n0] = world.daemons;
