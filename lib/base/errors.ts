@@ -221,6 +221,12 @@ export class StoreError extends GossipcheckError {
   }
 }
 
+/** The file of a durable store is corrupt, or is no database. */
+export class DamagedStoreError extends StoreError {}
+
+/** A durable store could not be flushed, or its file was removed. It stores nothing until it is opened again. */
+export class StoreFlushError extends StoreError {}
+
 /**
  * This node's identity is in conflict: another machine has its name, or its state was written on another
  * machine.

@@ -1,5 +1,5 @@
 /**
- * Finds the thresholds that the fields of a check set for one of its measured values.
+ * Finds what one of the measured values of a check is, and the thresholds that its fields set for it.
  * @module
  */
 import { isObject } from "../base/data_formats/json_values.ts";
@@ -28,7 +28,7 @@ export function findThresholds(
 ): ValueThreshold[] {
   const type = checkType(name);
   if (type?.listThresholds !== undefined) return type.listThresholds(fields);
-  const field = label.replace(/^.* /s, "").replace(/_percent$/, "");
+  const field = findField(label);
   const kind = type?.fields[field]?.kind;
   if (kind?.name !== "comparison") return [];
   const [compared, factor = 1] = UNITS.get(unit) ?? [];
@@ -44,6 +44,22 @@ export function findThresholds(
         ...operator === "!=" && { isInverted: true },
       }))
   );
+}
+
+/** What a value is: `Time since the last boot`. By default, that is the first clause of its field's summary. */
+export function describeValue(
+  { type: name, fields }: Pick<Check, "type" | "fields">,
+  { label }: { readonly label: string },
+): string | undefined {
+  const type = checkType(name);
+  const field = findField(label);
+  const definition = type?.fields[field];
+  if (definition?.kind?.name !== "comparison") return undefined;
+  return type!.describeValue?.(field, fields) ?? definition.summary.split(/[:.]|, such as/)[0];
+}
+
+function findField(label: string): string {
+  return label.replace(/^.* /s, "").replace(/_percent$/, "");
 }
 
 function readComparisons(

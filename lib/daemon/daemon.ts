@@ -42,7 +42,7 @@ import { openClusterState } from "./cluster_state.ts";
 import { Core, type Resources } from "./core.ts";
 import type { DaemonEvents } from "./events.ts";
 import { FactWatch } from "./fact_watch.ts";
-import { startGraphs } from "./graphs.ts";
+import { type DaemonGraphs, startGraphs } from "./graphs.ts";
 import { GuardedRuns } from "./batches/guarded_runs.ts";
 import { serveAgentCheck } from "../operations/drains/agent_check.ts";
 import { serveHealth } from "../operations/drains/member_health.ts";
@@ -67,6 +67,7 @@ export class Daemon {
   readonly #runner: Runner;
   readonly #artifacts: Artifacts | undefined;
   readonly #deployments: Deployments;
+  readonly #graphs: DaemonGraphs;
   readonly #ackReviews: AckReviews;
   readonly #batches: Batches;
   readonly #guarded: GuardedRuns;
@@ -200,7 +201,7 @@ export class Daemon {
     this.#deployments = deployments;
     this.schedules = schedules;
     this.fleet = fleet;
-    const readGraphs = startGraphs(core, {
+    this.#graphs = startGraphs(core, {
       catalog: stores.catalog,
       schedules,
       values: running.values,
@@ -281,7 +282,7 @@ export class Daemon {
       replaced: replacedFiles,
       secrets: stores.secrets,
       deployments,
-      readGraphs,
+      readGraphs: this.#graphs.read,
       notices: this.#notices,
     });
     events.on("trust_changed", () => this.#reconsiderTrust());
@@ -415,7 +416,8 @@ export class Daemon {
   /** Waits until the state is on the disk, unless the disk takes too long. */
   async #closeState(): Promise<void> {
     const { runtime: { timers, log }, state } = this.#core.resources;
-    if (await within(state.close(), STATE_GRACE_MS, timers)) return;
+    const closed = Promise.all([this.#graphs.close(), state.close()]);
+    if (await within(closed, STATE_GRACE_MS, timers)) return;
     const seconds = STATE_GRACE_MS / 1_000;
     const what = `the disk has not stored the state of this node after ${seconds} s: stopping`;
     log.write("error", "state_not_written", what);

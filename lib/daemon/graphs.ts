@@ -5,14 +5,22 @@
  * no values, and a threshold that comes from a secret or from the daemon's environment is left out.
  * @module
  */
-import { findThresholds } from "../checks/thresholds.ts";
+import { describeValue, findThresholds } from "../checks/thresholds.ts";
 import { fillPlainFields, type NodeValues } from "../checks/variables/node.ts";
 import { type Check, type CheckResult, listReferencedNames } from "../model/check.ts";
-import { serveValues } from "../monitoring/collectors/graphs/calls.ts";
-import { gatherGraphs, type GraphsReader } from "../monitoring/collectors/graphs/gather.ts";
+import { hashChecks } from "../model/encoded_checks.ts";
+import { matchesTarget } from "../model/target.ts";
+import { serveValues, type ValueMeaning } from "../monitoring/collectors/graphs/calls.ts";
+import {
+  gatherGraphs,
+  gatherMemberGraphs,
+  type GraphsReader,
+} from "../monitoring/collectors/graphs/gather.ts";
+import { ValueArchive } from "../monitoring/collectors/graphs/value_archive.ts";
 import { type StoredValue, ValueStore } from "../monitoring/collectors/graphs/value_store.ts";
 import { fleetMembers } from "../monitoring/collectors/members.ts";
-import type { Catalog } from "../operations/schedules/catalog.ts";
+import { definitionForMember } from "../operations/schedules/versions.ts";
+import type { Catalog, Schedule } from "../operations/schedules/catalog.ts";
 import type { Schedules } from "../operations/schedules/schedules.ts";
 import type { Core } from "./core.ts";
 
@@ -23,20 +31,73 @@ export interface GraphSources {
   readonly values: () => NodeValues;
 }
 
-/** Begins to record values and to answer other members. Returns the function that asks them. */
-export function startGraphs(
-  { node: { peers }, events, common: { calls, clock, members } }: Core,
-  { catalog, schedules, values }: GraphSources,
-): GraphsReader {
-  const store = new ValueStore(clock);
-  const listGraphed = (schedule: string) => {
-    const applies = schedules.applies(schedule, members.asTarget());
-    const checks = applies ? catalog.get(schedule)!.definition.checks : [];
-    return new Map(checks.filter(({ fields }) => !fields.secret).map((each) => [each.name, each]));
+/** The graphs of a running daemon. */
+export interface DaemonGraphs {
+  readonly read: GraphsReader;
+  /** Saves the last values. Never rejects. */
+  close(): Promise<void>;
+}
+
+/** Restores the stored values, and begins to record values and to answer other members. */
+export function startGraphs(core: Core, sources: GraphSources): DaemonGraphs {
+  const { node: { peers }, common, resources: { name, runtime } } = core;
+  const { calls, clock, members } = common;
+  const { catalog, schedules, values } = sources;
+  const store = new ValueStore(clock, runtime.machine?.bootId);
+  const archive = new ValueArchive({ ...common, store, open: runtime.graphStore?.({ name }) });
+  const listOwn = (schedule: string) =>
+    schedules.applies(schedule, members.asTarget()) ? catalog.get(schedule)!.definition.checks : [];
+  recordValues(core, { store, catalog, listOwn });
+  markDeploys(core, store, catalog);
+  serveValues(calls, {
+    store,
+    archive,
+    listChecks: () =>
+      catalog.all().flatMap(({ name: schedule }) =>
+        listOwn(schedule).filter(isGraphed).map(({ name: check }) => ({ schedule, check }))
+      ),
+    findMeanings({ schedule, check: name }) {
+      const check = listOwn(schedule).find((each) => each.name === name);
+      if (check === undefined || !isGraphed(check)) return undefined;
+      const filled = fillPlainFields(withoutPrivateFields(check), values());
+      return (value) => findMeaning(value, filled);
+    },
+  });
+  const read: GraphsReader = (query) => {
+    const all = fleetMembers(peers);
+    if ("node" in query) {
+      const member = all.find(({ name }) => name === query.node);
+      const absent = { name: query.node, state: "left" as const };
+      return gatherMemberGraphs(query, { calls, clock, members: [member ?? absent] });
+    }
+    const targeted = all.filter((peer) => {
+      const member = peer.name === peers.self.name ? members.asTarget() : peer;
+      return peer.state !== "left" && schedules.applies(query.schedule, member);
+    });
+    return gatherGraphs(query, { calls, clock, members: targeted });
   };
+  return { read, close: () => archive.close() };
+}
+
+/** What connects the store with the schedules. */
+interface Recording {
+  readonly store: ValueStore;
+  readonly catalog: Catalog;
+  /** The checks of a schedule that this member runs. */
+  readonly listOwn: (schedule: string) => readonly Check[];
+}
+
+function isGraphed({ fields }: Check): boolean {
+  return !fields.secret;
+}
+
+function recordValues(
+  { events, common: { clock } }: Core,
+  { store, catalog, listOwn }: Recording,
+): void {
   const record = (schedule: string, results: readonly CheckResult[], durationMs: number) => {
     const gapMs = catalog.get(schedule)?.timetable.overdueAfterMs(clock.wallMs(), durationMs) ?? 0;
-    const graphed = listGraphed(schedule);
+    const graphed = new Set(listOwn(schedule).filter(isGraphed).map(({ name }) => name));
     for (const result of results) {
       if (graphed.has(result.check)) store.record(schedule, result, gapMs);
     }
@@ -45,28 +106,47 @@ export function startGraphs(
     const fresh = results.filter(({ check }) => !pending?.has(check) && !repeated?.has(check));
     record(schedule, fresh, durationMs);
   });
-  // The result of the run has only the value after the repair, and not the peak that has caused it.
+  // The result of the run has only the value after the repair, and not the failure that has caused it.
   events.on("repair_started", ({ schedule, result }) => {
-    if (result.performance !== undefined) record(schedule, [result], result.durationMs);
+    record(schedule, [result], result.durationMs);
   });
-  const dropUnused = () => store.retain(listGraphed);
-  catalog.onChange(dropUnused);
-  events.on("tags_changed", dropUnused);
-
-  serveValues(calls, ({ schedule, check: name }) => {
-    const check = listGraphed(schedule).get(name);
-    const stored = store.read(schedule, name);
-    if (check === undefined || stored === undefined) return undefined;
-    const filled = fillPlainFields(withoutPrivateFields(check), values());
-    return { ...stored, values: stored.values.map((value) => withThresholds(value, filled)) };
-  });
-  return (query) => {
-    const targeted = fleetMembers(peers).filter((peer) => {
-      const member = peer.name === peers.self.name ? members.asTarget() : peer;
-      return peer.state !== "left" && schedules.applies(query.schedule, member);
+  const review = () => {
+    const bySchedule = new Map<string, ReadonlyMap<string, Check>>();
+    store.review(({ schedule, check: name }) => {
+      const checks = bySchedule.get(schedule) ??
+        new Map(listOwn(schedule).map((it) => [it.name, it]));
+      bySchedule.set(schedule, checks);
+      const check = checks.get(name);
+      if (check === undefined) return "removed";
+      return isGraphed(check) ? "scheduled" : "secret";
     });
-    return gatherGraphs(query, { calls, clock, members: targeted });
   };
+  review();
+  catalog.onChange(review);
+  events.on("tags_changed", review);
+}
+
+/** Marks the time at which a change reaches this member, and not the start of its deployment. */
+function markDeploys(
+  { events, common: { members } }: Core,
+  store: ValueStore,
+  catalog: Catalog,
+): void {
+  const hashOwnChecks = (schedule: Schedule | undefined) => {
+    const self = members.asTarget();
+    const definition = schedule && definitionForMember(schedule.versions, self.name);
+    const isOwn = definition !== undefined && matchesTarget(definition.target, self);
+    return isOwn ? hashChecks(definition.checks) : undefined;
+  };
+  catalog.onChange(({ entry: { key: schedule }, before, after }) => {
+    if (before?.versions === after?.versions) return;
+    if (hashOwnChecks(before) === hashOwnChecks(after)) return;
+    const isRollback = catalog.findStage(schedule)?.isWithdrawn || after?.versions.isRollback;
+    store.mark(isRollback ? "rollback" : "deploy", schedule);
+  });
+  events.on("repair_ended", ({ schedule, deployment }) => {
+    if (deployment !== undefined) store.mark("deploy", schedule);
+  });
 }
 
 /** A check without the fields that name a secret or a variable of the daemon's environment. */
@@ -80,9 +160,9 @@ function withoutPrivateFields({ action: _action, onlyIf: _onlyIf, ...check }: Ch
 }
 
 /** Adds the thresholds of the check's fields. With `severity: warning`, none is critical. */
-function withThresholds(value: StoredValue, check: Check): StoredValue {
+function findMeaning(value: StoredValue, check: Check): ValueMeaning {
   const thresholds = [...value.thresholds, ...findThresholds(check, value)].map((each) =>
     check.severity === "warning" ? { ...each, level: "warning" as const } : each
   );
-  return { ...value, thresholds };
+  return { thresholds, description: describeValue(check, value) };
 }

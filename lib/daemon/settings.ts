@@ -15,6 +15,7 @@ import type { PageFiles } from "../base/platform/page.ts";
 import { needsProcesses as needsProcessesFor } from "../operations/security/node_policy.ts";
 import type { TrustRuntime } from "../operations/security/trust.ts";
 import type { ChunkFiles, FolderThread, ReadSmallFiles } from "../base/platform/folders.ts";
+import type { OpenGraphStore } from "../base/platform/runtime.ts";
 import type { SecretStore } from "../base/platform/secret_store.ts";
 
 /** The settings of one daemon, without those that `lib/daemon/startup` turns into its runtime. */
@@ -48,6 +49,8 @@ export interface DaemonRuntime extends NodeRuntime, TrustRuntime, StateRuntime {
   readonly readSecrets?: ReadSecrets;
   /** The values of `gcheck secret set` on the node `name`; undefined without a state directory. */
   readonly secretStore?: (options: { name: string }) => SecretStore | undefined;
+  /** For the measured values of the node `name`; undefined without a state directory. */
+  readonly graphStore?: (options: { name: string }) => OpenGraphStore | undefined;
   /** The absolute paths of the daemon's keys, tokens, configuration, secrets and state. */
   readonly ownPaths?: () => readonly string[];
   /** For `-token-group`. */

@@ -64,6 +64,23 @@ const BASE_UNITS: ReadonlyMap<string, readonly [string, number]> = new Map<
   ]),
 ]);
 
+/** Further units that graphs convert. The metrics do not, because scripts know their values as they are. */
+const GRAPH_UNITS: typeof BASE_UNITS = new Map<string, readonly [string, number]>([
+  ...BASE_UNITS,
+  ["h", ["seconds", 3_600]],
+  ["min", ["seconds", 60]],
+  ["\u00b5s", ["seconds", 1e-6]],
+  ["\u03bcs", ["seconds", 1e-6]],
+  ["ns", ["seconds", 1e-9]],
+  ["kB", ["bytes", 1e3]],
+  ["kiB", ["bytes", 1_024]],
+  ["PB", ["bytes", 1e15]],
+  ["PiB", ["bytes", 1_024 ** 5]],
+]);
+
+/** The unit of a total that only rises, such as the bytes that an interface has sent. */
+export const COUNTER_UNIT = "c";
+
 /** The known values of performance data, in `seconds`, `bytes` or as a `ratio`; other units stay. */
 export function measurementsOf(text: string): { name: string; unit: string; value: number }[] {
   return parsePerformance(text).flatMap(({ label: name, value, unit = "" }) => {
@@ -76,7 +93,7 @@ export function measurementsOf(text: string): { name: string; unit: string; valu
 
 /** The unit in which a graph has a value, and the factor that converts to it: `s` for times, `B` for sizes. */
 export function findGraphUnit(unit = ""): { unit: string; factor: number } {
-  const [base, factor = 1] = BASE_UNITS.get(unit) ?? [];
+  const [base, factor = 1] = GRAPH_UNITS.get(unit) ?? [];
   if (base === "seconds") return { unit: "s", factor };
   return base === "bytes" ? { unit: "B", factor } : { unit, factor: 1 };
 }

@@ -3,10 +3,13 @@ import { assert, assertEquals, assertLess, assertMatch } from "@std/assert";
 import { print } from "../../scripts/print.ts";
 import { hasChromium, startBrowser } from "../support/browser.ts";
 import { TestCluster } from "../support/cluster.ts";
+import { pause } from "../support/faults/soak_batches.ts";
 import { freePort } from "../support/free_port.ts";
 import { audit, press, see, TIMEOUT_MS } from "../support/page_steps.ts";
 import { eventually, TestProcess } from "../support/process.ts";
 import { commandOf } from "../support/programs.ts";
+
+const [BLUE, GREEN] = ["#3b82f6", "#1f9d63"];
 
 if (!hasChromium()) print("skipped: the graphs: chromium is not installed");
 
@@ -26,7 +29,9 @@ Deno.test({ name: "graphs and deploys in Chromium", ignore: !hasChromium() }, as
   };
   // The plugin prints the file `once` a single time.
   const once = cluster.path("once-$GOSSIPCHECK_NODE");
-  const command = `cat ${once} 2>/dev/null && rm ${once} || echo 'OK | <marquee>=12ms;200;300'`;
+  const command =
+    `line=$(cat ${once} 2>/dev/null) && rm ${once} || line='OK | <marquee>=12ms;200;300'
+    echo "$line"; case $line in CRITICAL*) exit 2;; esac`;
   const printOnce = async (line: string) => {
     Deno.writeTextFileSync(cluster.path("next"), line);
     Deno.renameSync(cluster.path("next"), cluster.path("once-web-2"));
@@ -57,13 +62,23 @@ Deno.test({ name: "graphs and deploys in Chromium", ignore: !hasChromium() }, as
   await using chromium = await startBrowser();
   const page = await chromium.browser.newPage({ hasTouch: true });
   page.setDefaultTimeout(TIMEOUT_MS);
+  const readLegend = () =>
+    page.locator(".graph-legend li").evaluateAll((all) =>
+      all.map(({ children: [swatch, name, value] }) => [
+        name.textContent,
+        value.textContent,
+        swatch.style.getPropertyValue("--tone"),
+      ])
+    );
   const errors: string[] = [];
   page.on("pageerror", (error) => errors.push(String(error)));
   page.on("console", (line) => /Security Policy/.test(line.text()) && errors.push(line.text()));
 
+  let peakMs = 0;
   await t.step("a peak of one run is read with the pointer, a finger and the keys", async () => {
     await until(async () => assertEquals((await readLines("shop")).length, 2));
     await printOnce("OK | <marquee>=187.125ms;200;300");
+    peakMs = Date.now();
     await printOnce("OK without a value");
     const segments = await until(async () => {
       const { segments } = (await readLines("shop"))[1];
@@ -192,12 +207,44 @@ Deno.test({ name: "graphs and deploys in Chromium", ignore: !hasChromium() }, as
   });
 
   await t.step("a member that does not answer is named, and delays only the details", async () => {
+    // A crash may lose the last minute.
+    await pause(peakMs + 60_000 - Date.now());
     await cluster.node(1).kill();
     await page.route(/\/status\?schedule=/, () => {});
     await page.goto(`${origin}#/check/base/shop`);
     await see(page, "On 2 members");
-    await see(page, "No answer: web-2.");
-    assertEquals(await page.locator(".graph-legend a").allTextContents(), ["web-1"]);
+    await see(page, "web-2 does not answer.");
+    await see(page, /^Last result: +passing, at \d\d:\d\d/);
+    assertEquals(await readLegend(), [["web-1", "12 ms", BLUE], ["web-2", "no answer", GREEN]]);
+    await audit(page);
+  });
+
+  await t.step("its line returns with it, with the peak from before its crash", async () => {
+    await page.unrouteAll({ behavior: "ignoreErrors" });
+    await cluster.restart(1);
+    await until(async () =>
+      assertEquals(await readLegend(), [["web-1", "12 ms", BLUE], ["web-2", "12 ms", GREEN]])
+    );
+    assert((await readLines("shop"))[1].segments.some(({ values }) => values.includes(0.187125)));
+  });
+
+  await t.step("a member's view has all its graphs on one axis, with their marks", async () => {
+    await printOnce("CRITICAL | <marquee>=1234.5ms;200;300");
+    await page.goto(`${origin}#/members/web-2`);
+    await page.getByLabel("Graphs of the last").selectOption("30 days");
+    await see(page, "The number that the command prints");
+    await page.locator(".graph-marks summary").click();
+    await see(page, /^shop failing on web-2 /);
+    await see(page, /^Deploy of app on web-2 at /);
+    await until(async () => {
+      const boxes = await page.locator(".u-over").evaluateAll((all) =>
+        all.map((each) => `${each.offsetLeft} ${each.offsetWidth}`)
+      );
+      assertEquals([boxes.length, new Set(boxes).size], [3, 1]);
+    });
+    await page.locator(".plot").first().hover();
+    await until(async () => assertEquals(await page.locator(".cursor").count(), 3));
+    await audit(page);
     assertEquals(errors, []);
   });
 });

@@ -158,6 +158,15 @@ export interface Store {
   close(): Promise<void>;
 }
 
+/**
+ * Opens and locks the database of a node's measured values. With `isReplaced`,
+ * an empty one replaces the present one. It never uses the space that the journal has reserved.
+ * Raises `StoreError`.
+ */
+export type OpenGraphStore = (
+  options: { schema: readonly string[]; maxLayout: number; isReplaced: boolean },
+) => Store;
+
 export interface CommitOptions {
   readonly lazy?: boolean;
   /** Default: none. */

@@ -135,6 +135,7 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
   detached: { prepare: makeDetachedStart, describe: ({ command }) => COMMAND_LINE.read(command!) },
   warnOfAction,
   addition: { fieldsOf: (command) => ({ command }), observed: ["status"] },
+  describeValue: () => "The number that the command prints",
   example: { command: "nginx -t" },
   async probe(fields, context) {
     const { command, plugin, secret } = fields;

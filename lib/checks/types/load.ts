@@ -29,6 +29,8 @@ export const LOAD: CheckType = defineCheckType({
   readsFiles: () => false,
   atLeastOneOf: ["load1", "load5", "load15"],
   runs: { program: "own" },
+  describeValue: (_, { per_core }) =>
+    per_core === false ? "Load of all CPU cores together" : "Load per CPU core; at 1 all are busy",
   example: { load5: "<2" },
   async probe({ per_core, ...expected }, context) {
     const averages = await kernelText("/proc/loadavg", context);

@@ -34,6 +34,7 @@ import {
   defaultStateDirectory,
   DenoNodeDirectories,
   nodeDirectory,
+  openGraphStore,
   openNodeStore,
 } from "../../base/deno/storage/state_directory.ts";
 import { AUDIT_FILES_KEPT } from "../../base/limits.ts";
@@ -157,6 +158,8 @@ export function createRuntime(
     ...(root === undefined
       ? {}
       : { nodeDirectories: new DenoNodeDirectories({ root }), machine: readMachine() }),
+    graphStore: ({ name }) =>
+      root === undefined ? undefined : (options) => openGraphStore({ root, name }, options),
     checkVariables: readVariables(settings.checkVariables),
     secretDirectories: secrets,
     readSecrets: secretsReader(secrets),

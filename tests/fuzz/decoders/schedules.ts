@@ -62,7 +62,13 @@ import {
   RUN_SAMPLE,
 } from "../../support/samples/fleet_samples.ts";
 import { type Subject, subject } from "../subject.ts";
-import { MARGIN, VALUES } from "../../../lib/monitoring/collectors/graphs/calls.ts";
+import {
+  MARGIN,
+  MARKS,
+  MEASURING,
+  VALUES,
+} from "../../../lib/monitoring/collectors/graphs/calls.ts";
+import { SAVED_VALUES } from "../../../lib/monitoring/collectors/graphs/saved_values.ts";
 import { HOST_FIGURES } from "../../../lib/monitoring/collectors/host_figures.ts";
 import { RECEIVER_STATES } from "../../../lib/monitoring/collectors/receiver_states.ts";
 import { REPLACED_FILES } from "../../../lib/monitoring/collectors/replaced_files.ts";
@@ -188,6 +194,30 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
     thresholds: [{ level: "critical", low: 1, high: 2.5, isInverted: true }],
     segments: [{ agesMs: [9, 0], values: [1.5, -2] }],
   }]),
+  call(MARKS, { schedule: "a", check: "b", spanMs: 9 }, {
+    isStored: true,
+    marks: [{ kind: "deploy", fromAgeMs: 9, toAgeMs: 9, schedule: "a" }],
+  }),
+  call(MEASURING, { spanMs: 9 }, [{ schedule: "a", check: "b", values: 2 }]),
+  values(
+    "saved values",
+    [encodeMessage(SAVED_VALUES, {
+      clock: { lastMs: 900, skewMs: 0 },
+      nextId: 2,
+      marks: [{ kind: "reboot", fromMs: 5, toMs: 5 }],
+      droppedIds: [0],
+      checks: [{
+        ...{ schedule: "a", check: "b", severity: 3, ranMs: 900, run: 2, measuringRun: 2 },
+        failures: [{ kind: "failure", fromMs: 800, toMs: 900 }],
+        values: [{
+          ...{ id: 1, key: '["lag","s"]', ranges: '[1,"5",null]', run: 2 },
+          samples: [800, 900].map((atMs) => ({ atMs, value: 1.5, followsGap: false })),
+        }],
+      }],
+    })],
+    (bytes) => decodeMessage(bytes, { codec: SAVED_VALUES, what: "the saved values" }),
+    (saved) => encodeMessage(SAVED_VALUES, saved),
+  ),
   call(RECEIVER_STATES, {}, [{ name: "ops", kind: "webhook", queued: 0, sent: 2, failed: 1 }]),
   call(REPLACED_FILES, { query: QUERY_SAMPLE, before: 9 }, {
     files: [{ node: "a", atMs: 5, path: "/a", check: "a", cause: "drift", difference: "-a" }],

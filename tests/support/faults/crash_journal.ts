@@ -43,7 +43,7 @@ function readCopy(stateDirectory: string, sql: string): Record<string, SQLOutput
   const copy = Deno.makeTempDirSync({ prefix: "gossipcheck-journal-" });
   try {
     const files = Array.from(Deno.readDirSync(stateDirectory), ({ name }) => name)
-      .filter((name) => /\.db(-wal)?$/.test(name));
+      .filter((name) => /^state\.db(-wal)?$/.test(name));
     for (const name of files) Deno.copyFileSync(join(stateDirectory, name), join(copy, name));
     const main = files.find((name) => name.endsWith(".db"));
     if (main === undefined) throw new Error(`no database is in ${stateDirectory}`);

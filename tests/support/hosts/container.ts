@@ -39,6 +39,7 @@ const SUPERVISOR = `
         SYSTEMD_NSPAWN_LOCK=0 exec systemd-nspawn --quiet --directory=/run/root --private-network \\
           --register=no --keep-unit --console=passive --link-journal=no --machine=test "$@"
       ) &
+      echo # A crash leaves the last line of the console unfinished.
       echo $! | tee /run/nspawn.pid
       wait $!
       [ $? = 133 ] && [ ! -e /run/ending ] || exit

@@ -6,7 +6,7 @@ import { dirname, join } from "@std/path";
 import { errorText, StoreError, UsageError } from "../../errors.ts";
 import { unexpandedPart } from "../../paths.ts";
 import { WRITES_DIRECTORY } from "../../platform/folders.ts";
-import type { NodeDirectories, NodeDirectory } from "../../platform/runtime.ts";
+import type { NodeDirectories, NodeDirectory, OpenGraphStore } from "../../platform/runtime.ts";
 import { exists } from "./exists.ts";
 import { directoryFault, pathFault } from "./own_files.ts";
 import { writeWholeFile } from "./staged_file.ts";
@@ -14,6 +14,8 @@ import { SqliteStore, type SqliteStoreOptions } from "./store.ts";
 
 /** File name of the database. */
 const DATABASE = "state.db";
+/** File name of the database of measured values. */
+const GRAPHS_DATABASE = "graphs.db";
 /** Matches the names of the database's files. */
 const DATABASE_FILES = /^state\.db/;
 /** File name of the node's identity. It is separate from the database, which a running node locks. */
@@ -75,11 +77,28 @@ export function openNodeStore(
   attempt(`state directory ${directory} cannot be created`, () => {
     Deno.mkdirSync(directory, { recursive: true, mode: 0o700 });
   });
+  return openDatabase({ ...options, path });
+}
+
+/** Opens the database of measured values of the node `name`, whose own database is open. Raises `StoreError`. */
+export function openGraphStore(
+  { root, name }: { readonly root: string; readonly name: string },
+  { isReplaced, ...options }: Parameters<OpenGraphStore>[0],
+): SqliteStore {
+  const directory = nodeDirectory({ root, name });
+  const path = join(directory, GRAPHS_DATABASE);
+  for (const file of isReplaced ? [`${path}-wal`, path] : []) {
+    attempt(`${file} cannot be removed`, () => exists(file) && Deno.removeSync(file));
+  }
+  return openDatabase({ ...options, path, yieldsTo: join(directory, DATABASE) });
+}
+
+function openDatabase(options: SqliteStoreOptions): SqliteStore {
   // SQLite would report a vague error, and create a file that other users can read.
-  attempt(`state database ${path} cannot be written`, () => {
-    Deno.openSync(path, { write: true, create: true, mode: 0o600 }).close();
+  attempt(`state database ${options.path} cannot be written`, () => {
+    Deno.openSync(options.path, { write: true, create: true, mode: 0o600 }).close();
   });
-  return new SqliteStore({ ...options, path });
+  return new SqliteStore(options);
 }
 
 /** The directories of the nodes below one state directory. */

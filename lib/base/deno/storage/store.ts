@@ -13,7 +13,8 @@
  */
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import type { CommitOptions, Store, StoreValue } from "../../platform/runtime.ts";
-import { errorText, StoreError } from "../../errors.ts";
+import { DamagedStoreError, errorText, StoreError, StoreFlushError } from "../../errors.ts";
+import { statusAt } from "./exists.ts";
 import { SpaceReserve } from "./space_reserve.ts";
 import { WalFiles } from "./wal_files.ts";
 import { startTimer } from "../runtime.ts";
@@ -45,6 +46,7 @@ const RESERVE_BYTES = 4 * 1024 * 1024;
 
 /** SQLite's errors can be distinguished only by their text. */
 const DISK_FULL = /disk is full/;
+const DAMAGED = /malformed|not a database/;
 
 /** Offset of `user_version` in a database file (SQLite's "Database File Format", section 1.3). */
 const USER_VERSION_OFFSET = 60;
@@ -61,6 +63,11 @@ export interface SqliteStoreOptions {
    * would be lost if the process were killed.
    */
   readonly emptyAfterMs?: number;
+  /**
+   * The path of a more important database on the same disk. This one then has no reserve, and takes space only
+   * while the reserve of the other is whole.
+   */
+  readonly yieldsTo?: string;
   /** Opens the files that are flushed. Default: a `WalFiles`. */
   readonly openFiles?: (path: string) => WalFiles;
 }
@@ -98,6 +105,7 @@ export class SqliteStore implements Store {
   readonly #database: DatabaseSync;
   readonly #files: WalFiles | undefined;
   readonly #reserve: SpaceReserve | undefined;
+  readonly #yieldsTo: string | undefined;
   readonly #statements = new Map<string, StatementSync>();
   #flushes = false;
   /** Commits that wait while the log is copied to the database. */
@@ -122,18 +130,21 @@ export class SqliteStore implements Store {
   /** Opens, locks and checks the database. Raises `StoreError`; the database is then closed. */
   constructor(options: SqliteStoreOptions) {
     this.#path = options.path;
+    this.#yieldsTo = options.yieldsTo;
     this.#emptyAfterMs = options.emptyAfterMs ?? EMPTY_AFTER_MS;
     const isFile = options.path !== ":memory:";
     let database: DatabaseSync | undefined;
     try {
       // Check the header before SQLite opens the file, since closing a database would copy its log into it.
       if (isFile) mustBeKnown(layoutInHeader(options.path), options);
+      const reason = statusAt(options.path)?.size ? undefined : this.#restoreOtherReserve();
+      if (reason !== undefined) throw new Error(reason);
       database = new DatabaseSync(options.path);
       database.exec("PRAGMA locking_mode=EXCLUSIVE");
       // The log may hold a later layout than the header. This read also takes the lock.
       mustBeKnown(Number(database.prepare("PRAGMA user_version").get()?.user_version), options);
-      if (isFile) {
-        this.#reserve = new SpaceReserve({ path: `${options.path}-reserve`, bytes: RESERVE_BYTES });
+      if (isFile && options.yieldsTo === undefined) {
+        this.#reserve = openReserve(options.path);
         // The writes of the start may need the space.
         this.#reserve.release();
       }
@@ -214,8 +225,11 @@ export class SqliteStore implements Store {
     this.#cancelIdle();
     this.#statements.clear();
     // After a failure, the log may contain data that the database lacks. Leave both for the next daemon to
-    // read.
-    if (!this.#database.isOpen || this.#failure !== undefined) return;
+    // read. A less important database takes that risk, so that this process can open it again.
+    if (!this.#database.isOpen) return;
+    if (this.#failure !== undefined && this.#yieldsTo === undefined) return;
+    // Closing may grow the database, which must not take the space of the other's reserve.
+    this.#restoreOtherReserve();
     // Closing empties the log, now in the order that SQLite itself keeps.
     this.#database.exec("PRAGMA synchronous=FULL");
     this.#database.close();
@@ -258,10 +272,15 @@ export class SqliteStore implements Store {
 
   /** Reserves space for essential writes. Returns an error if there is none: no other write is made then. */
   #fullDisk(): StoreError | undefined {
-    const reason = this.#reserve?.take();
+    const reason = this.#reserve?.take() ?? this.#restoreOtherReserve();
     if (reason === undefined) return undefined;
     const what = /no space/i.test(reason) ? "disk is full" : `cannot reserve space: ${reason}`;
     return storeError(this.#path, { cause: new Error(what) });
+  }
+
+  /** Returns why the reserve of `yieldsTo` is not whole. Its owner may have spent it since the last call. */
+  #restoreOtherReserve(): string | undefined {
+    return this.#yieldsTo === undefined ? undefined : openReserve(this.#yieldsTo).take();
   }
 
   #attemptEssential(write: () => void, isSparing = false): StoreError | undefined {
@@ -323,7 +342,8 @@ export class SqliteStore implements Store {
   #copyLog(): boolean {
     try {
       if (this.#isFull && this.#findGrowthBytes() <= RESERVE_BYTES) this.#reserve?.release();
-      const result = this.query("PRAGMA wal_checkpoint(PASSIVE)")[0];
+      const mayGrow = this.#restoreOtherReserve() === undefined;
+      const result = mayGrow ? this.query("PRAGMA wal_checkpoint(PASSIVE)")[0] : undefined;
       if (result?.busy === 0 && result.log === result.checkpointed) return true;
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
@@ -343,7 +363,7 @@ export class SqliteStore implements Store {
 
   #failed(cause: unknown): void {
     const text = errorText(cause);
-    this.#failure ??= new StoreError(
+    this.#failure ??= new StoreFlushError(
       `state database ${this.#path}: the disk did not store what was written (${text}): ` +
         "nothing more is recorded; restart this daemon when the disk works again",
       { cause },
@@ -366,6 +386,10 @@ export class SqliteStore implements Store {
       throw storeError(this.#path, { cause });
     }
   }
+}
+
+function openReserve(databasePath: string): SpaceReserve {
+  return new SpaceReserve({ path: `${databasePath}-reserve`, bytes: RESERVE_BYTES });
 }
 
 function catchStoreError(operation: () => void): StoreError | undefined {
@@ -403,7 +427,8 @@ function mustBeKnown(layout: number, { maxLayout = Infinity }: SqliteStoreOption
 function storeError(path: string, options: { cause: unknown }): StoreError {
   const message = options.cause instanceof Error ? options.cause.message : String(options.cause);
   const text = message.replaceAll(/\s+/g, " ");
-  return new StoreError(`state database ${path}: ${text}${advice(text)}`, options);
+  const Class = DAMAGED.test(text) ? DamagedStoreError : StoreError;
+  return new Class(`state database ${path}: ${text}${advice(text)}`, options);
 }
 
 function advice(text: string): string {
@@ -414,7 +439,7 @@ function advice(text: string): string {
   if (/readonly|unable to open/.test(text)) {
     return "; the directory must exist and be writable by this user, or choose another -state-dir";
   }
-  if (/malformed|not a database/.test(text)) {
+  if (DAMAGED.test(text)) {
     return "; restore it from a backup, or move it away: batches that have not expired may then run again";
   }
   return "";

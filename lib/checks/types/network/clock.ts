@@ -62,6 +62,7 @@ export const CLOCK: CheckType = defineCheckType({
   runs: { program: "none" },
   readsFiles: () => false,
   comparedWith: { tools: ["chrony 4.3"], notTried: ["ntpd", "the time service of Windows"] },
+  describeValue: () => "Difference from the clock of the time server",
   example: { server: "pool.ntp.org", offset: "<500ms" },
   whyIgnored: (field, { server }) =>
     server === undefined && field === "within" ? 'without "server"' : undefined,

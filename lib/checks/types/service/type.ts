@@ -195,6 +195,7 @@ export const SERVICE: CheckType = defineCheckType({
     notTried: ["OpenRC as PID 1", "runit, s6 and Upstart, which are not supported"],
   },
   repair: SERVICE_REPAIR,
+  describeValue: (field) => field === "succeeded" ? "Time since the last run" : undefined,
   example: { name: "nginx", running: true, enabled: true },
   probe: probeService,
 });

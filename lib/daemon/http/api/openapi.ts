@@ -29,7 +29,7 @@ const PARAMETERS: Readonly<Record<keyof Query, readonly [object, string]>> = {
   offset: [{ type: "integer", minimum: 0 }, "The number of graphs to skip. Default 0."],
   period: [
     { enum: ["hour", "day", "week", "month"] },
-    "The period, in 30 steps of 2 minutes, 24 of an hour, 28 of 6 hours, or 30 of a day. Default day.",
+    "The period. Availability has it in 30 steps of 2 minutes, 24 of an hour, 28 of 6 hours, or 30 of a day. Default day.",
   ],
   schedule: [TEXT, "Only this schedule."],
   check: [

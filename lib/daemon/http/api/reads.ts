@@ -143,8 +143,7 @@ export async function hosts(client: CallerClient, query: Query): Promise<HostsRe
 
 /** One member, which is asked for all its checks. */
 export async function member(client: CallerClient, name: string): Promise<MemberDetailRecord> {
-  const info = (await client.members()).find((each) => each.name === name);
-  if (info === undefined) throw new HttpError("not_found", `no member is named ${quote(name)}`);
+  const info = await findMember(client, name);
   const fleet = await client.status({ nodes: [name] });
   const summary = fleet.members.find((each) => each.name === name);
   const status = summary && await client.withDetails(summary, isBusy);
@@ -272,12 +271,28 @@ export async function availability(
 
 /** A page of the graphs of one check. */
 export async function graphs(client: CallerClient, query: Query): Promise<GraphsRecord> {
-  const { schedule, check, offset = 0 } = query;
+  const { schedule, check, period = "day", offset = 0 } = query;
   if (schedule === undefined || check === undefined) {
     throw new HttpError("bad_request", "the parameters schedule and check are required");
   }
   mustKnowCheck(query, await client.schedules());
-  return await client.context.readGraphs({ schedule, check, offset });
+  return await client.context.readGraphs({ schedule, check, period, offset });
+}
+
+/** A page of the graphs of all checks of one member. */
+export async function memberGraphs(
+  client: CallerClient,
+  node: string,
+  { period = "day", offset = 0 }: Query,
+): Promise<GraphsRecord> {
+  await findMember(client, node);
+  return await client.context.readGraphs({ node, period, offset });
+}
+
+async function findMember(client: CallerClient, name: string): Promise<MemberInfo> {
+  const info = (await client.members()).find((each) => each.name === name);
+  if (info === undefined) throw new HttpError("not_found", `no member is named ${quote(name)}`);
+  return info;
 }
 
 function mustKnowCheck({ schedule, check }: Query, schedules: readonly ScheduleInfo[]): void {

@@ -1,36 +1,46 @@
 /**
- * The measured values of a check over time, as the HTTP API returns them.
+ * The measured values of a check or a member over time, as the HTTP API returns them.
  * @module
  */
 import type { Integer, Time } from "./json_types.ts";
 
-/** The values that a check has measured in the last 24 hours. */
+/** The values that a check has measured in a period, or all checks of one member. */
 export interface GraphsRecord {
   /** When the members were asked. */
   readonly at: Time;
-  /** At most 12, from `offset` on. The current values come first, and then those with a threshold. */
+  /** At most 12, from `offset` on. Within a check, the current values come first, and then those with a threshold. */
   readonly graphs: readonly GraphRecord[];
   /** The number of all graphs. */
   readonly total: Integer;
   /** The members in the graphs: at most the ten that are nearest to failing. */
   readonly nodes: readonly string[];
+  /** What has happened to those members in the period. */
+  readonly marks: readonly GraphMarkRecord[];
   /** The number of further members that have values. */
   readonly left_out: Integer;
   /** The members on which the check has measured nothing. */
   readonly no_values: readonly string[];
   /** The members that have no room for some values of the check. */
   readonly full: readonly string[];
+  /** The members that have left out a value because its label or unit is longer than 255 bytes. */
+  readonly long_labels: readonly string[];
+  /** The members in the graphs that do not store their values on disk, and keep them for 24 hours. */
+  readonly not_stored: readonly string[];
   /** The members that are down, or did not respond. */
   readonly unanswered: readonly string[];
-  /** The members whose release keeps no values. */
+  /** The members whose release cannot answer this request. */
   readonly too_old: readonly string[];
 }
 
 /** One measured value. */
 export interface GraphRecord {
+  readonly schedule: string;
+  readonly check: string;
   readonly label: string;
-  /** Times are converted to `s`, and sizes to `B`. Empty for a plain number. */
+  /** Times are converted to `s`, and sizes to `B`. Empty for a plain number, and `c` for the total of a counter. */
   readonly unit: string;
+  /** What the value is, if the type of the check knows that. */
+  readonly description?: string;
   readonly lines: readonly GraphLineRecord[];
 }
 
@@ -49,6 +59,23 @@ export interface GraphSegmentRecord {
   /** The Unix time of each value. */
   readonly times_ms: readonly Integer[];
   readonly values: readonly number[];
+}
+
+/** An event on one member. */
+export interface GraphMarkRecord {
+  readonly node: string;
+  /**
+   * `failure`: the outcome of the check was `fail` or `error`. `deploy`, `rollback`: the checks of a schedule have
+   * changed on the member, or a deploy has repaired one. `reboot`: the daemon has started in a new boot.
+   */
+  readonly kind: "failure" | "deploy" | "rollback" | "reboot";
+  /** In Unix time. Only a failure has a duration. */
+  readonly from_ms: Integer;
+  readonly to_ms: Integer;
+  /** Absent for a reboot. */
+  readonly schedule?: string;
+  /** Only for a failure. */
+  readonly check?: string;
 }
 
 /** A range of good values. */

@@ -14,32 +14,41 @@ import {
   optional,
   row,
   text,
+  trailing,
 } from "../../../base/msgpack_codec.ts";
 import { serveAsDelegate } from "../../../gossip/transport/delegated_calls.ts";
 import type { Method, PeerCalls } from "../../../gossip/transport/peer_calls.ts";
 import { SCHEDULE_NAME } from "../../../model/schedule_codec.ts";
 import { computeMargin, type ValueThreshold } from "../../../model/thresholds.ts";
-import { SAMPLES_MAX, type Segment } from "./time_series.ts";
+import { RETENTION_MS } from "./graph_clock.ts";
+import { MARK_KINDS, MARKS_MAX, type TimeMark } from "./marks.ts";
+import { listSegments, type Segment } from "./samples.ts";
+import { DAY_MS } from "./time_series.ts";
+import { LONG_SAMPLES_MAX, type ValueArchive } from "./value_archive.ts";
 import {
   encodeValueName,
+  type GraphedCheck,
   LABEL_MAX_BYTES,
-  type MeasuredCheck,
+  type StoredValue,
   type ValueName,
   VALUES_MAX,
+  type ValueStore,
 } from "./value_store.ts";
 
 /** Maximum number of values whose samples one call reads. */
 export const GRAPHS_PER_PAGE = 12;
 /** Maximum number of thresholds of a value. */
 const THRESHOLDS_MAX = 8;
-/** How bad an outcome is. All others count as 0. */
-const SEVERITIES: Readonly<Record<string, number>> = { warning: 1, error: 2, fail: 3 };
+const DESCRIPTION_MAX_BYTES = 255;
 
-/** One check of a schedule. */
-export interface GraphedCheck {
-  readonly schedule: string;
-  readonly check: string;
+/** How far a request reaches back. */
+export interface GraphSpan {
+  /** Default: 24 hours. 0.12.0 ignores it. */
+  readonly spanMs?: number | undefined;
 }
+
+/** Asks about one check. */
+export interface GraphedCheckSpan extends GraphedCheck, GraphSpan {}
 
 /** How near a check is to failing on a member. */
 export interface FailureMargin {
@@ -52,24 +61,52 @@ export interface FailureMargin {
   readonly margin?: number | undefined;
   /** Its first current value, which ranks the members of a check without thresholds. */
   readonly latest?: number | undefined;
+  /** As in `MeasuredCheck`. */
+  readonly hasLongLabel?: boolean | undefined;
 }
 
 /** Asks for the values of a check, with the samples of those in `sampled`. */
-export interface ValuesRequest extends GraphedCheck {
+export interface ValuesRequest extends GraphedCheckSpan {
   readonly sampled: readonly ValueName[];
 }
 
+/** What the definition of a check says about one of its values. */
+export interface ValueMeaning {
+  readonly thresholds: readonly ValueThreshold[];
+  readonly description?: string | undefined;
+}
+
 /** One value on one member. */
-export interface MemberValue extends ValueName {
+export interface MemberValue extends ValueName, ValueMeaning {
   /** Whether the last run has measured it. */
   readonly isCurrent: boolean;
-  readonly thresholds: readonly ValueThreshold[];
   /** Empty unless they were asked for. */
   readonly segments: readonly Segment[];
 }
 
+/** A `TimeMark` with ages in place of times. */
+export interface AgedMark extends Pick<TimeMark, "kind" | "schedule"> {
+  readonly fromAgeMs: number;
+  readonly toAgeMs: number;
+}
+
+/** The marks of the graphs of one check on one member. */
+export interface MemberMarks {
+  /** Whether the member keeps samples for more than 24 hours. */
+  readonly isStored: boolean;
+  readonly marks: readonly AgedMark[];
+}
+
+/** A check that has measured something on a member. */
+export interface MeasuringCheck extends GraphedCheck {
+  /** The number of its values. */
+  readonly values: number;
+}
+
 const CHECK = { schedule: SCHEDULE_NAME, check: text({ max: CHECK_NAME_MAX_BYTES }) };
+const SPAN = { spanMs: trailing(count(RETENTION_MS)) };
 const NAME = { label: text({ max: LABEL_MAX_BYTES }), unit: text({ max: LABEL_MAX_BYTES }) };
+const AGE = count(2 ** 32);
 const THRESHOLD = row<ValueThreshold>({
   level: oneOf(["warning", "critical"]),
   low: optional(number),
@@ -77,7 +114,7 @@ const THRESHOLD = row<ValueThreshold>({
   isInverted: optional(boolean),
 });
 const SEGMENT = checked(
-  row<Segment>({ agesMs: list(count(2 ** 32), SAMPLES_MAX), values: list(number, SAMPLES_MAX) }),
+  row<Segment>({ agesMs: list(AGE, LONG_SAMPLES_MAX), values: list(number, LONG_SAMPLES_MAX) }),
   (segment, at) => {
     if (segment.values.length > 0 && segment.values.length === segment.agesMs.length) {
       return segment;
@@ -87,40 +124,89 @@ const SEGMENT = checked(
 );
 
 /** Reads how near a member is to failing. All members of a schedule are asked, so the response is small. */
-export const MARGIN: Method<GraphedCheck, FailureMargin> = {
+export const MARGIN: Method<GraphedCheckSpan, FailureMargin> = {
   name: "fleet.margin",
-  request: row<GraphedCheck>(CHECK),
+  request: row<GraphedCheckSpan>({ ...CHECK, ...SPAN }),
   response: row<FailureMargin>({
     hasValues: boolean,
     isFull: boolean,
     severity: count(),
     margin: optional(number),
     latest: optional(number),
+    hasLongLabel: trailing(boolean),
   }),
 };
 
 /** Reads the values of a check on a member. */
 export const VALUES: Method<ValuesRequest, readonly MemberValue[]> = {
   name: "fleet.values",
-  request: row<ValuesRequest>({ ...CHECK, sampled: list(row<ValueName>(NAME), GRAPHS_PER_PAGE) }),
+  request: row<ValuesRequest>({
+    ...CHECK,
+    sampled: list(row<ValueName>(NAME), GRAPHS_PER_PAGE),
+    ...SPAN,
+  }),
   response: list(
     row<MemberValue>({
       ...NAME,
       isCurrent: boolean,
       thresholds: list(THRESHOLD, THRESHOLDS_MAX),
-      segments: list(SEGMENT, SAMPLES_MAX),
+      segments: list(SEGMENT, LONG_SAMPLES_MAX),
+      description: trailing(text({ max: DESCRIPTION_MAX_BYTES })),
     }),
     VALUES_MAX,
   ),
 };
 
-/** Answers other members. `read` gives the values of a check with all their thresholds. */
+/** Reads the marks of the graphs of a check on a member. */
+export const MARKS: Method<GraphedCheckSpan, MemberMarks> = {
+  name: "fleet.marks",
+  request: row<GraphedCheckSpan>({ ...CHECK, ...SPAN }),
+  response: row<MemberMarks>({
+    isStored: boolean,
+    marks: list(
+      row<AgedMark>({
+        kind: oneOf(MARK_KINDS),
+        fromAgeMs: AGE,
+        toAgeMs: AGE,
+        schedule: optional(SCHEDULE_NAME),
+      }),
+      MARK_KINDS.length * MARKS_MAX,
+    ),
+  }),
+};
+
+/** Lists the checks that have graphs on a member. */
+export const MEASURING: Method<GraphSpan, readonly MeasuringCheck[]> = {
+  name: "fleet.measuring",
+  request: row<GraphSpan>(SPAN),
+  response: list(row<MeasuringCheck>({ ...CHECK, values: count(VALUES_MAX) }), VALUES_MAX),
+};
+
+/** What a member answers from. */
+export interface ServedValues {
+  readonly store: ValueStore;
+  readonly archive: Pick<ValueArchive, "isStored" | "listSamples">;
+  /** The checks that may have graphs on this member, in their order. */
+  readonly listChecks: () => readonly GraphedCheck[];
+  /** Returns the function that explains the values of a check; undefined if it may have no graphs. */
+  readonly findMeanings: (
+    check: GraphedCheck,
+  ) => ((value: StoredValue) => ValueMeaning) | undefined;
+}
+
+/** Answers other members. */
 export function serveValues(
   calls: PeerCalls,
-  read: (check: GraphedCheck) => MeasuredCheck | undefined,
+  { store, archive, listChecks, findMeanings }: ServedValues,
 ): void {
+  const findStartMs = ({ spanMs = DAY_MS }: GraphSpan) => store.clock.read() - spanMs;
+  const read = (request: GraphedCheckSpan) => {
+    const explain = findMeanings(request);
+    const stored = explain && store.read(request, findStartMs(request));
+    return { ...stored, values: stored?.values.map((it) => ({ ...it, ...explain!(it) })) ?? [] };
+  };
   calls.serve(MARGIN, (request) => {
-    const { status = "pass", values = [], isFull = false } = read(request) ?? {};
+    const { severity = 0, values, isFull = false, hasLongLabel } = read(request);
     const current = values.filter(({ latest }) => latest !== undefined);
     const margins = current.flatMap(({ latest, thresholds }) =>
       computeMargin(latest!, thresholds) ?? []
@@ -128,20 +214,42 @@ export function serveValues(
     return {
       hasValues: values.length > 0,
       isFull,
-      severity: SEVERITIES[status] ?? 0,
+      severity,
       margin: margins.length > 0 ? Math.min(...margins) : undefined,
       latest: current[0]?.latest,
+      hasLongLabel,
     };
   });
   serveAsDelegate(calls, MARGIN);
   calls.serve(VALUES, (request) => {
     const sampled = new Set(request.sampled.map(encodeValueName));
-    return (read(request)?.values ?? []).map((value) => ({
+    return read(request).values.map((value) => ({
       label: value.label,
       unit: value.unit,
       isCurrent: value.latest !== undefined,
       thresholds: value.thresholds.slice(0, THRESHOLDS_MAX),
-      segments: sampled.has(encodeValueName(value)) ? value.listSegments() : [],
+      segments: sampled.has(encodeValueName(value))
+        ? listSegments(archive.listSamples(value, request.spanMs ?? DAY_MS), store.clock.read())
+        : [],
+      description: value.description,
     }));
+  });
+  calls.serve(MARKS, (request) => {
+    const startMs = findStartMs(request);
+    const marks = findMeanings(request) ? store.listMarks(request, startMs) : [];
+    const nowMs = store.clock.read();
+    const findAge = (timeMs: number) => Math.max(0, Math.floor(nowMs - Math.max(startMs, timeMs)));
+    return {
+      isStored: archive.isStored,
+      marks: marks.map(({ kind, schedule, fromMs, toMs }) => (
+        { kind, schedule, fromAgeMs: findAge(fromMs), toAgeMs: findAge(toMs) }
+      )),
+    };
+  });
+  calls.serve(MEASURING, (request) => {
+    const startMs = findStartMs(request);
+    return listChecks()
+      .map((check) => ({ ...check, values: store.read(check, startMs)?.values.length ?? 0 }))
+      .filter(({ values }) => values > 0);
   });
 }

@@ -1,6 +1,7 @@
 /**
  * Gathers the graphs of a check. It asks all members how near they are to failing, the nearest ten for the names
- * of their values, and then those for the samples of one page of graphs.
+ * of their values, and then those for the samples and marks of one page of graphs. The graphs of a member are
+ * those of its checks, one after the other.
  *
  * Members send ages and not times, so the lines fit together even if the clocks differ.
  * @module
@@ -9,32 +10,42 @@ import type { Clock } from "../../../base/platform/runtime.ts";
 import { askThroughDelegates } from "../../../gossip/transport/delegated_calls.ts";
 import { askEach } from "../../../gossip/transport/parallel_calls.ts";
 import type { CallFailure, PeerCalls } from "../../../gossip/transport/peer_calls.ts";
+import { type Period, PERIODS } from "../../../model/views/availability.ts";
 import { compareNames, sortNames } from "../../../model/views/name_list.ts";
 import { isUp } from "../../../model/views/read_model.ts";
-import type { GraphLineRecord, GraphsRecord } from "../../../model/views/records/graph_records.ts";
+import type {
+  GraphLineRecord,
+  GraphMarkRecord,
+  GraphsRecord,
+} from "../../../model/views/records/graph_records.ts";
 import { isoTime } from "../../../model/views/text/times.ts";
 import type { FleetPeer } from "../members.ts";
 import {
   type FailureMargin,
-  type GraphedCheck,
+  type GraphedCheckSpan,
   GRAPHS_PER_PAGE,
   MARGIN,
+  MARKS,
+  MEASURING,
   type MemberValue,
   VALUES,
 } from "./calls.ts";
-import { encodeValueName, type ValueName } from "./value_store.ts";
+import { encodeValueName, type GraphedCheck, type ValueName } from "./value_store.ts";
 
 /** Maximum number of members in the graphs of a check. */
 const LINES_MAX = 10;
 
-/** Selects a page of the graphs of a check. */
-export interface GraphsQuery extends GraphedCheck {
+/** Selects a page of graphs. */
+export interface GraphsPage {
+  readonly period: Period;
   /** The number of graphs to skip. */
   readonly offset: number;
 }
 
-/** Asks the members of a schedule for the graphs of one of its checks. */
-export type GraphsReader = (query: GraphsQuery) => Promise<GraphsRecord>;
+/** Asks the members of a schedule for the graphs of one of its checks, or one member for all its graphs. */
+export type GraphsReader = (
+  query: GraphsPage & (GraphedCheck | { readonly node: string }),
+) => Promise<GraphsRecord>;
 
 /** What `gatherGraphs` needs of its node. */
 export interface GraphsGatherer {
@@ -51,17 +62,22 @@ interface ReceivedValues {
   readonly atMs: number;
 }
 
-/** One page of graphs. Each member is either counted as measuring, or named with the reason why it is not. */
+/**
+ * One page of the graphs of a check. Each member is either counted as measuring, or named with the reason why it
+ * is not.
+ */
 export async function gatherGraphs(
-  { offset, ...check }: GraphsQuery,
+  query: GraphedCheck & GraphsPage & { readonly limit?: number },
   gatherer: GraphsGatherer,
 ): Promise<GraphsRecord> {
+  const { schedule, check, period, offset, limit = GRAPHS_PER_PAGE } = query;
   const { calls, clock } = gatherer;
-  const { margins, failures } = await gatherMargins(check, gatherer);
+  const request = { schedule, check, spanMs: findSpanMs(period) };
+  const { margins, failures } = await gatherMargins(request, gatherer);
   const ranked = [...margins].filter(([, { hasValues }]) => hasValues).sort(compareMargins);
   const readValues = async (nodes: readonly string[], sampled: readonly ValueName[]) => {
     const all = await Promise.all(nodes.map(async (node): Promise<ReceivedValues[]> => {
-      const result = await calls.call(node, VALUES, { ...check, sampled });
+      const result = await calls.call(node, VALUES, { ...request, sampled });
       if (result.ok) return [{ node, values: result.response, atMs: Math.floor(clock.wallMs()) }];
       failures.set(node, result.failure);
       return [];
@@ -70,37 +86,124 @@ export async function gatherGraphs(
   };
   const listed = await readValues(sortNames(ranked.slice(0, LINES_MAX).map(([node]) => node)), []);
   const names = listValueNames(listed);
-  const page = names.slice(offset, offset + GRAPHS_PER_PAGE);
-  const received = await readValues(listed.map(({ node }) => node), page);
+  const page = names.slice(offset, offset + limit);
+  const asked = listed.map(({ node }) => node);
+  const [received, marked] = await Promise.all([
+    readValues(asked, page),
+    Promise.all(asked.map((node) => readMarks(node, request, gatherer))),
+  ]);
+  for (const { node, isAnswered } of marked) if (!isAnswered) failures.set(node, "unanswered");
+  const shown = received.filter(({ node }) => !failures.has(node));
   const select = <T>(all: ReadonlyMap<string, T>, isSelected: (each: T) => boolean) =>
     sortNames([...all].filter(([, each]) => isSelected(each)).map(([node]) => node));
   return {
     at: isoTime(clock.wallMs()),
     graphs: page.map((name) => ({
+      schedule,
+      check,
       ...name,
-      lines: received.flatMap((each) => buildLine(each, name) ?? []),
+      lines: shown.flatMap((each) => buildLine(each, name) ?? []),
+      description: findDescription(shown, name),
     })),
     total: names.length,
-    nodes: received.map(({ node }) => node),
+    nodes: shown.map(({ node }) => node),
+    marks: marked.flatMap(({ node, marks }) => failures.has(node) ? [] : marks),
     left_out: Math.max(0, ranked.length - LINES_MAX),
-    no_values: select(margins, ({ hasValues, isFull }) => !hasValues && !isFull),
+    no_values: select(margins, (it) => !it.hasValues && !it.isFull && !it.hasLongLabel),
     full: select(margins, ({ isFull }) => isFull),
+    long_labels: select(margins, ({ hasLongLabel }) => hasLongLabel === true),
+    not_stored: marked.filter((it) => it.isAnswered && !it.isStored).map(({ node }) => node),
     unanswered: select(failures, (failure) => failure === "unanswered"),
     too_old: select(failures, (failure) => failure === "unsupported"),
   };
 }
 
+/** One page of the graphs of the only member of `gatherer`, check by check. */
+export async function gatherMemberGraphs(
+  { period, offset }: GraphsPage,
+  gatherer: GraphsGatherer,
+): Promise<GraphsRecord> {
+  const { calls, clock, members } = gatherer;
+  const { name } = members[0]!;
+  const failure = findObstacle(members[0]!);
+  const result = failure === undefined
+    ? await calls.call(name, MEASURING, { spanMs: findSpanMs(period) })
+    : { ok: false as const, failure };
+  const requests: Promise<GraphsRecord>[] = [];
+  let total = 0;
+  for (const { values, ...check } of result.ok ? result.response : []) {
+    const start = Math.max(0, offset - total);
+    const limit = Math.min(values, offset + GRAPHS_PER_PAGE - total) - start;
+    if (limit > 0) {
+      requests.push(gatherGraphs({ ...check, period, offset: start, limit }, gatherer));
+    }
+    total += values;
+  }
+  const parts = await Promise.all(requests);
+  const join = (
+    read: (part: GraphsRecord) => readonly string[],
+  ) => [...new Set(parts.flatMap(read))];
+  const nameIf = (isNamed: boolean) => isNamed ? [name] : [];
+  return {
+    at: isoTime(clock.wallMs()),
+    graphs: parts.flatMap(({ graphs }) => graphs),
+    total,
+    nodes: join(({ nodes }) => nodes),
+    // Each part has the marks of the member.
+    marks: parts.flatMap(({ marks }, index) => marks.filter(({ check }) => check || index === 0)),
+    left_out: 0,
+    no_values: nameIf(result.ok && total === 0),
+    full: join(({ full }) => full),
+    long_labels: join(({ long_labels }) => long_labels),
+    not_stored: join(({ not_stored }) => not_stored),
+    unanswered: result.ok ? join((it) => it.unanswered) : nameIf(result.failure === "unanswered"),
+    too_old: nameIf(!result.ok && result.failure === "unsupported"),
+  };
+}
+
+function findSpanMs(period: Period): number {
+  return PERIODS[period].stepMs * PERIODS[period].steps;
+}
+
+/** Why a member is not asked at all. */
+function findObstacle(member: GraphsGatherer["members"][number]): CallFailure | undefined {
+  if (!isUp(member)) return "unanswered";
+  return member.unsupported ? "unsupported" : undefined;
+}
+
+/** A member of 0.12.0 has no marks, and stores nothing. */
+async function readMarks(
+  node: string,
+  request: GraphedCheckSpan,
+  { calls, clock }: GraphsGatherer,
+): Promise<{ node: string; isAnswered: boolean; isStored: boolean; marks: GraphMarkRecord[] }> {
+  const result = await calls.call(node, MARKS, request);
+  if (!result.ok) {
+    return { node, isAnswered: result.failure === "unsupported", isStored: false, marks: [] };
+  }
+  const atMs = Math.floor(clock.wallMs());
+  const { schedule, check } = request;
+  const marks = result.response.marks.map((mark) => ({
+    node,
+    kind: mark.kind,
+    from_ms: atMs - mark.fromAgeMs,
+    to_ms: atMs - mark.toAgeMs,
+    ...mark.kind === "failure" ? { schedule, check } : { schedule: mark.schedule },
+  }));
+  return { node, isAnswered: true, isStored: result.response.isStored, marks };
+}
+
 async function gatherMargins(
-  check: GraphedCheck,
+  check: GraphedCheckSpan,
   { calls, members }: GraphsGatherer,
 ): Promise<{ margins: Map<string, FailureMargin>; failures: Map<string, CallFailure> }> {
   const margins = new Map<string, FailureMargin>();
   const failures = new Map<string, CallFailure>();
   const asked: string[] = [];
   for (const member of members) {
-    if (!isUp(member)) failures.set(member.name, "unanswered");
-    else if (member.unsupported) failures.set(member.name, "unsupported");
-    else asked.push(member.name);
+    const failure = findObstacle(member);
+    if (failure === undefined) asked.push(member.name);
+    else failures.set(member.name, failure);
   }
   const onResponse = (node: string, margin: FailureMargin) => void margins.set(node, margin);
   const delegation = { calls, method: MARGIN, request: () => check, onResponse };
@@ -137,11 +240,21 @@ function listValueNames(members: readonly ReceivedValues[]): ValueName[] {
   return [...names.values()];
 }
 
+/** Undefined if the members disagree, as they may during a deploy. */
+function findDescription(members: readonly ReceivedValues[], name: ValueName): string | undefined {
+  const all = new Set(members.flatMap(({ values }) => findValue(values, name)?.description ?? []));
+  return all.size === 1 ? [...all][0] : undefined;
+}
+
+function findValue(values: readonly MemberValue[], name: ValueName): MemberValue | undefined {
+  return values.find(({ label, unit }) => label === name.label && unit === name.unit);
+}
+
 function buildLine(
   { node, values, atMs }: ReceivedValues,
   name: ValueName,
 ): GraphLineRecord | undefined {
-  const value = values.find(({ label, unit }) => label === name.label && unit === name.unit);
+  const value = findValue(values, name);
   if (value === undefined || value.segments.length === 0) return undefined;
   return {
     node,

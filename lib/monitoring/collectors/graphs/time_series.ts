@@ -1,41 +1,38 @@
 /**
- * The samples of one measured value in the last 24 hours, in a fixed amount of memory.
- *
- * When the buffer is full, it is downsampled: the latest samples stay, and of the others the lowest and the
- * highest of each step.
- *
- * Invariants:
- * - Every sample was measured, at its time. Nothing is averaged or interpolated.
- * - The lowest and the highest sample of each step stay for 24 hours.
- * - Downsampling may widen a gap, but never closes one.
+ * The samples of one measured value in the last 24 hours, in a fixed amount of memory. When the buffer is full,
+ * it is downsampled: the latest samples stay, and of the others the peaks of every 15 minutes.
  * @module
  */
+import { downsample, type Sample } from "./samples.ts";
 
-/** How long a sample is kept. */
-export const RETENTION_MS: number = 24 * 3_600_000;
+/** How long a sample is kept in memory. */
+export const DAY_MS: number = 24 * 3_600_000;
 /** Maximum number of samples. Each takes 13 bytes. */
 export const SAMPLES_MAX = 300;
+/** The unit of the stored times. 32 bits of it last for 13 years. */
+export const TICK_MS = 100;
 /** The latest samples, which are not downsampled. */
 const RECENT_SAMPLES = 60;
-/** The unit of the stored times. 32 bits of it last for 13 years. */
-const TICK_MS = 100;
-const STEP_TICKS = 15 * 60_000 / TICK_MS;
+const STEP_MS = 15 * 60_000;
 /** Downsampling frees at least this many places, so that it is rare. */
 const FREED_MIN = 20;
 
-/** Samples without a gap between them, the oldest first. */
-export interface Segment {
-  readonly agesMs: readonly number[];
-  readonly values: readonly number[];
-}
-
-/** One value over time. All times are milliseconds since a fixed start, by the monotonic clock. */
+/** One value over time. All times are by the `GraphClock`. */
 export class TimeSeries {
   readonly #values = new Float64Array(SAMPLES_MAX);
+  /** Since `#firstTick`. */
   readonly #ticks = new Uint32Array(SAMPLES_MAX);
   /** 1 for a sample that follows a gap. */
   readonly #gaps = new Uint8Array(SAMPLES_MAX);
+  #firstTick = 0;
   #length = 0;
+
+  /** Whether the value is a total that only rises, and whose rate is of interest. */
+  readonly isCounter: boolean;
+
+  constructor({ isCounter }: { readonly isCounter: boolean }) {
+    this.isCounter = isCounter;
+  }
 
   /** The value of the latest sample. */
   get latest(): number {
@@ -44,76 +41,51 @@ export class TimeSeries {
 
   /** The time of the latest sample. */
   get latestMs(): number {
-    return (this.#ticks[this.#length - 1] ?? -Infinity) * TICK_MS;
+    return this.#length === 0 ? -Infinity : this.#readTime(this.#length - 1);
   }
 
-  /** Adds a sample. */
+  /** Adds a sample. A counter that was reset gets a gap. */
   add(atMs: number, value: number, { followsGap }: { readonly followsGap: boolean }): void {
     const tick = Math.floor(Math.max(atMs, this.latestMs + TICK_MS) / TICK_MS);
-    if (this.#length === SAMPLES_MAX) {
-      this.#downsample(atMs, { keepsEdges: true });
-      if (this.#length > SAMPLES_MAX - FREED_MIN) this.#downsample(atMs, { keepsEdges: false });
+    const isReset = this.isCounter && value < this.latest;
+    if (this.#length === SAMPLES_MAX) this.#downsample(atMs);
+    this.#append(tick, value, followsGap || isReset);
+  }
+
+  /** The samples from `fromMs` on, the oldest first. */
+  list(fromMs = -Infinity): Sample[] {
+    let first = this.#length;
+    while (first > 0 && this.#readTime(first - 1) >= fromMs) first--;
+    const samples: Sample[] = [];
+    for (let index = first; index < this.#length; index++) {
+      const followsGap = this.#gaps[index] === 1;
+      samples.push({ atMs: this.#readTime(index), value: this.#values[index]!, followsGap });
     }
+    return samples;
+  }
+
+  #readTime(index: number): number {
+    return (this.#firstTick + this.#ticks[index]!) * TICK_MS;
+  }
+
+  #append(tick: number, value: number, followsGap: boolean): void {
+    if (this.#length === 0) this.#firstTick = tick;
     this.#values[this.#length] = value;
-    this.#ticks[this.#length] = tick;
-    this.#gaps[this.#length] = Number(followsGap);
+    this.#ticks[this.#length] = tick - this.#firstTick;
+    // Whatever came before the first sample is gone.
+    this.#gaps[this.#length] = Number(followsGap || this.#length === 0);
     this.#length++;
   }
 
-  /** The samples of the 24 hours before `nowMs`. */
-  listSegments(nowMs: number): Segment[] {
-    const segments: { agesMs: number[]; values: number[] }[] = [];
-    for (let index = this.#findFirst(nowMs); index < this.#length; index++) {
-      if (segments.length === 0 || this.#gaps[index]) segments.push({ agesMs: [], values: [] });
-      const { agesMs, values } = segments.at(-1)!;
-      agesMs.push(Math.max(0, Math.floor(nowMs - this.#ticks[index]! * TICK_MS)));
-      values.push(this.#values[index]!);
-    }
-    return segments;
-  }
-
-  /** The index of the first sample that has not expired. */
-  #findFirst(nowMs: number): number {
-    let index = 0;
-    while (index < this.#length && nowMs - this.#ticks[index]! * TICK_MS > RETENTION_MS) index++;
-    return index;
-  }
-
-  /** With `keepsEdges`, the samples on both sides of each gap stay too. */
-  #downsample(nowMs: number, { keepsEdges }: { readonly keepsEdges: boolean }): void {
-    const first = this.#findFirst(nowMs);
-    const recent = this.#length - RECENT_SAMPLES;
-    const extremes = this.#findExtremes(first, recent);
-    let length = 0;
-    let gap = 0;
-    for (let index = first; index < this.#length; index++) {
-      gap |= this.#gaps[index]!;
-      const isEdge = index === first || this.#gaps[index] || this.#gaps[index + 1];
-      if (index < recent && !extremes.has(index) && !(keepsEdges && isEdge)) continue;
-      this.#values[length] = this.#values[index]!;
-      this.#ticks[length] = this.#ticks[index]!;
-      this.#gaps[length] = gap;
-      gap = 0;
-      length++;
-    }
-    this.#length = length;
-  }
-
-  /** The indexes of the lowest and the highest sample of each step, among those from `start` to before `end`. */
-  #findExtremes(start: number, end: number): Set<number> {
-    const extremes = new Set<number>();
-    const values = this.#values;
-    const findStep = (index: number) => Math.floor(this.#ticks[index]! / STEP_TICKS);
-    for (let index = start; index < end;) {
-      const step = findStep(index);
-      let lowest = index;
-      let highest = index;
-      for (; index < end && findStep(index) === step; index++) {
-        if (values[index]! < values[lowest]!) lowest = index;
-        if (values[index]! > values[highest]!) highest = index;
-      }
-      extremes.add(lowest).add(highest);
-    }
-    return extremes;
+  #downsample(nowMs: number): void {
+    const fromMs = Math.min(nowMs - DAY_MS, this.#readTime(this.#length - RECENT_SAMPLES));
+    const kept = downsample(this.list(fromMs), {
+      stepMs: STEP_MS,
+      max: SAMPLES_MAX - FREED_MIN,
+      recent: RECENT_SAMPLES,
+      isCounter: this.isCounter,
+    });
+    this.#length = 0;
+    for (const { atMs, value, followsGap } of kept) this.#append(atMs / TICK_MS, value, followsGap);
   }
 }

@@ -89,6 +89,11 @@ Deno.test("the API shows and steers a cluster", (t) =>
         ["free", 2],
         ["free_percent", 2],
       ]);
+      const own = await api.ok("GET", "/members/n01/graphs?period=month");
+      assertEquals(own.graphs.map(({ check, description }: Json) => [check, description])[0], [
+        "disk",
+        "Free space",
+      ]);
       assertEquals(await api.ok("GET", "/receivers"), { receivers: [] });
       assertEquals((await api.ok("GET", "/history/files?since=1h&check=base")).files, []);
       const { nodes } = await api.ok("GET", "/status?passing=false&nodes=n01");

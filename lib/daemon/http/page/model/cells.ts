@@ -24,6 +24,15 @@ export interface GridCell {
   readonly label: string;
   /** Absent if the status only counts the check. */
   readonly result?: CheckStateRecord;
+  /** Absent if the member has none. */
+  readonly last?: LastResult;
+}
+
+/** The last known result of a check on a member, however old. */
+export interface LastResult {
+  readonly tone: Tone;
+  /** The start of its run. */
+  readonly at: string;
 }
 
 /** The checks of a schedule, plus the new checks of a version that is being rolled out. */
@@ -70,7 +79,7 @@ export function cellOf(member: MemberStatusRecord, column: GridColumn): GridCell
     }
   }
   const tone = result === undefined ? "pass" : outcomeTone(result);
-  const known = result && { result };
+  const known = { ...result && { result }, last: { tone, at: run.ran_at } };
   const lastKnown = `last known: ${TONES[tone]}`;
   if (member.stale) return { tone: "unknown", label: lastKnown, ...known };
   if (result && isRepairing(member, result)) return { tone: "busy", label: TONES.busy, result };

@@ -2,6 +2,7 @@
  * What a graph shows: its ranges, its thresholds, the samples under the pointer, and the notes about its members.
  * @module
  */
+import { COUNTER_UNIT } from "../../../../model/performance.ts";
 import type {
   GraphLineRecord,
   GraphRecord,
@@ -15,6 +16,9 @@ const THRESHOLD_REACH = 4;
 /** A sample this near to the pointer is preferred to the time under the pointer, so that a peak is easy to hit. */
 const SNAP_PX = 12;
 const EXACT_DIGITS = 15;
+/** The times of samples are rounded, so a rate has few exact digits. */
+const RATE_DIGITS = 3;
+const RATE_UNIT = "/s";
 const EXACT_FORMAT = new Intl.NumberFormat("en", { maximumSignificantDigits: EXACT_DIGITS });
 
 /** One measurement. */
@@ -40,15 +44,56 @@ export interface SharedThreshold extends ThresholdRecord {
   readonly nodes: readonly string[];
 }
 
-/** The samples of a line, the oldest first. */
-export function listSamples({ node, segments }: GraphLineRecord): GraphSample[] {
-  return segments.flatMap(({ times_ms, values }) =>
-    times_ms.map((atMs, index) => ({ node, atMs, value: values[index]! }))
-  );
+/** The graph as it is drawn. A counter becomes its rate between two samples, to which no threshold applies. */
+export function toDrawnGraph(graph: GraphRecord): GraphRecord {
+  if (graph.unit !== COUNTER_UNIT) return graph;
+  const lines = graph.lines.map((line) => ({
+    ...line,
+    thresholds: [],
+    segments: line.segments.flatMap(({ times_ms, values }) => {
+      const rates: { times_ms: number[]; values: number[] }[] = [];
+      values.forEach((value, index) => {
+        const seconds = (times_ms[index]! - times_ms[index - 1]!) / 1_000;
+        const rate = (value - values[index - 1]!) / seconds;
+        // A counter that was reset has no rate.
+        if (!(rate >= 0 && rate < Infinity)) return void rates.push({ times_ms: [], values: [] });
+        rates.at(-1)!.times_ms.push(times_ms[index]!);
+        rates.at(-1)!.values.push(Number(rate.toPrecision(RATE_DIGITS)));
+      });
+      return rates.filter(({ values }) => values.length > 0);
+    }),
+  }));
+  return { ...graph, unit: RATE_UNIT, lines: lines.filter(({ segments }) => segments.length > 0) };
+}
+
+/** The samples of a line from `fromMs` to `toMs`, the oldest first. */
+export function listSamples(
+  { node, segments }: GraphLineRecord,
+  [fromMs, toMs]: AxisRange = [-Infinity, Infinity],
+): GraphSample[] {
+  return segments.flatMap(({ times_ms, values }) => {
+    const samples: GraphSample[] = [];
+    for (let at = findIndex(times_ms, fromMs); (times_ms[at] ?? NaN) <= toMs; at++) {
+      samples.push({ node, atMs: times_ms[at]!, value: values[at]! });
+    }
+    return samples;
+  });
+}
+
+/** The index of the first of some ordered times that is not before `timeMs`, by binary search. */
+function findIndex(timesMs: readonly number[], timeMs: number): number {
+  let [low, high] = [0, timesMs.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (timesMs[middle]! < timeMs) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
 
 /** The time of the oldest sample; `Infinity` if there is none. */
-export function findStartMs(lines: readonly GraphLineRecord[]): number {
+export function findStartMs(graphs: readonly GraphRecord[]): number {
+  const lines = graphs.flatMap(({ lines }) => lines);
   return Math.min(...lines.map(({ segments }) => segments[0]!.times_ms[0]!));
 }
 
@@ -77,10 +122,8 @@ export function describeThreshold(threshold: ThresholdRecord, unit: string): str
 }
 
 /** The vertical axis. It leaves out a threshold that is so far away that the lines would be flat. */
-export function findValueAxis(graph: GraphRecord, fromMs: number): ValueAxis {
-  const all = graph.lines.flatMap(listSamples);
-  const shown = all.filter(({ atMs }) => atMs >= fromMs);
-  const values = (shown.length > 0 ? shown : all).map(({ value }) => value);
+export function findValueAxis(graph: GraphRecord): ValueAxis {
+  const values = graph.lines.flatMap(({ segments }) => segments.flatMap(({ values }) => values));
   const [least, most] = [Math.min(...values), Math.max(...values)];
   const reach = THRESHOLD_REACH * Math.max(Math.abs(least), Math.abs(most)) || Infinity;
   const bounds = listThresholds(graph).flatMap(listBounds)
@@ -102,7 +145,12 @@ export function findSampleAt(
   const segments = line.segments.filter(({ times_ms }) =>
     times_ms[0]! - slackMs <= timeMs && timeMs <= times_ms.at(-1)! + slackMs
   );
-  return findLowest(listSamples({ ...line, segments }), ({ atMs }) => Math.abs(atMs - timeMs));
+  const neighbours = segments.flatMap(({ times_ms, values }) => {
+    const next = findIndex(times_ms, timeMs);
+    return [next - 1, next].filter((at) => at in values)
+      .map((at) => ({ node: line.node, atMs: times_ms[at]!, value: values[at]! }));
+  });
+  return findLowest(neighbours, ({ atMs }) => Math.abs(atMs - timeMs));
 }
 
 /** The sample that a pointer selects; undefined if no line has one at its time. */
@@ -113,7 +161,7 @@ export function pickSample(
   const { timeMs, value, msPerPx, valuePerPx } = pointer;
   const slackMs = SNAP_PX * msPerPx;
   const near = lines.flatMap((line) => [
-    ...listSamples(line).filter(({ atMs }) => Math.abs(atMs - timeMs) <= slackMs),
+    ...listSamples(line, [timeMs - slackMs, timeMs + slackMs]),
     ...[findSampleAt(line, timeMs, slackMs) ?? []].flat(),
   ]);
   return findLowest(
@@ -149,17 +197,18 @@ function formatExactly(value: number, unit: string): string {
   return `${number} ${unit}`.trim();
 }
 
-/** Says which members the graphs lack, and why. */
-export function listGraphNotes(record: GraphsRecord): string[] {
-  const { nodes, left_out, unanswered, too_old, no_values, full } = record;
+/** Says what the graphs lack of the members that have answered, and why. `isLong`: they span more than a day. */
+export function listGraphNotes(record: GraphsRecord, { isLong }: { isLong: boolean }): string[] {
+  const { nodes, left_out, too_old, no_values, full, long_labels, not_stored } = record;
   const name = (names: readonly string[], head: string) =>
     names.length === 0 ? [] : [`${head}: ${listText(names)}.`];
   const all = counted(nodes.length + left_out, "member");
   return [
     ...left_out > 0 ? [`Showing the ${nodes.length} of ${all} that are nearest to failing.`] : [],
-    ...name(unanswered, "No answer"),
-    ...name(too_old, "Too old for graphs, upgrade to 0.12.0 or later"),
+    ...name(too_old, "Too old for these graphs, upgrade"),
     ...name(no_values, "No values"),
     ...name(full, "No room for some values"),
+    ...name(long_labels, "Values with a label of more than 255 bytes are left out"),
+    ...name(isLong ? not_stored : [], "Not stored on disk, so at most 24 hours"),
   ];
 }

@@ -5,7 +5,9 @@ import {
   findValueAxis,
   listGraphNotes,
   pickSample,
+  toDrawnGraph,
 } from "./graphs.ts";
+import { assignColors } from "./graph_marks.ts";
 import { valueText } from "./words.ts";
 
 const SEGMENTS = [
@@ -21,7 +23,7 @@ Deno.test("the pointer selects a peak that is near, and nothing in a gap", () =>
 });
 
 Deno.test("the axis includes a threshold, unless that would flatten the lines", () => {
-  const range = (high: number) => findValueAxis(makeGraph({ level: "critical", high }), 0).range;
+  const range = (high: number) => findValueAxis(makeGraph({ level: "critical", high })).range;
   assertEquals([range(110), range(1_000)], [[0, 120], [6, 54]]);
 });
 
@@ -52,17 +54,47 @@ Deno.test("extreme values are short, never 0, and have an axis", () => {
   assertEquals(valueText({ value: null }), "out of range");
   for (const values of [[-1.7e308, 1.7e308], [1e-300, 2e-300], [0, Number.MIN_VALUE]]) {
     const lines = [{ thresholds: [], segments: [{ times_ms: [0, 1], values }] }];
-    const { scale, range: [low, high] } = findValueAxis({ lines }, 0);
+    const { scale, range: [low, high] } = findValueAxis({ lines });
     assert(low <= values[0] / scale && values[1] / scale < high, `${values}`);
     assert(high - low > 1 && high - low < 30, `${values}`);
   }
 });
 
 Deno.test("the notes say that members are left out, and name those that are missing", () => {
-  const record = { nodes: Array(10), left_out: 2, no_values: [], full: [] };
-  assertEquals(listGraphNotes({ ...record, unanswered: ["a"], too_old: ["b"] }), [
+  const lists = { no_values: [], full: [], long_labels: [], too_old: ["b"], not_stored: ["c"] };
+  const record = { nodes: Array(10), left_out: 2, ...lists };
+  assertEquals(listGraphNotes(record, { isLong: true }), [
     "Showing the 10 of 12 members that are nearest to failing.",
-    "No answer: a.",
-    "Too old for graphs, upgrade to 0.12.0 or later: b.",
+    "Too old for these graphs, upgrade: b.",
+    "Not stored on disk, so at most 24 hours: c.",
   ]);
+  assertEquals(listGraphNotes(record, { isLong: false }).length, 2);
+});
+
+Deno.test("a counter is drawn as its rate, with a gap where it was reset", () => {
+  const segment = { times_ms: [0, 2_000, 4_000, 6_000, 8_000], values: [10, 30, 31, 0, 8] };
+  const lines = [
+    { node: "a", thresholds: [{ level: "critical", high: 99 }], segments: [segment] },
+    { node: "new", thresholds: [], segments: [{ times_ms: [0], values: [1] }] },
+  ];
+  const segments = [
+    { times_ms: [2_000, 4_000], values: [10, 0.5] },
+    { times_ms: [8_000], values: [4] },
+  ];
+  assertEquals(toDrawnGraph({ unit: "c", lines }), {
+    unit: "/s",
+    lines: [{ node: "a", thresholds: [], segments }],
+  });
+});
+
+Deno.test("a member keeps its colour when another goes down, and no two lines share one", () => {
+  const all = Array.from({ length: 30 }, (_, at) => `n${at}`);
+  const colorOfLast = (shown: string[]) => assignColors(shown, all, new Map()).get("n2");
+  assertEquals(colorOfLast(["n1", "n2", "n0"]), colorOfLast(["n0", "n1", "n2"]));
+  const shown = ["n0", "n10", "n20", "n1", "n11", "n21", "n2", "n12", "n22", "n3"];
+  const before = assignColors(shown, all, new Map());
+  const next = ["n29", ...shown.slice(1)];
+  const after = assignColors([...next, "n0"], all, before);
+  assertEquals(shown.map((node) => after.get(node)), [...before.values()]);
+  assertEquals(new Set(next.map((node) => after.get(node))).size, 10);
 });

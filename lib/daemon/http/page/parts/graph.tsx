@@ -3,16 +3,20 @@
  * @module
  */
 import {
+  Fragment,
   h,
   useEffect,
   useLayoutEffect,
+  useMemo,
   useRef,
   useState,
   type VNode,
 } from "../../../../base/npm/preact.ts";
 import type { UPlot } from "../../../../base/npm/uplot.ts";
+import type { GraphLineRecord } from "../../../../model/views/records/graph_records.ts";
 import { href } from "../data/route.ts";
 import { watchTheme } from "../data/theme.ts";
+import { describeMarksAt, selectMarks } from "../model/graph_marks.ts";
 import {
   describeThreshold,
   describeValue,
@@ -24,11 +28,22 @@ import {
   listThresholds,
   pickSample,
 } from "../model/graphs.ts";
-import { clockText, escaped, listText, valueName, widestPx } from "../model/words.ts";
-import { drawPlot, findLineColor, type PlotInput } from "./plot.ts";
+import {
+  clockText,
+  compareNaturally,
+  escaped,
+  listText,
+  valueName,
+  widestPx,
+} from "../model/words.ts";
+import { CheckName } from "./layout.tsx";
+import { drawPlot, type PlotInput } from "./plot.ts";
 
 /** The legend shows a member's value up to this share of the time axis beyond the end of its line. */
 const SLACK_SHARE = 0.01;
+/** A mark this near to the selected time is described. */
+const MARK_SLACK_PX = 14;
+const UNIT_SUFFIXES = new Map([["%", " (%)"], ["/s", " per second"]]);
 
 /** The selected time, and the sample at that time, unless all lines have a gap there. */
 interface Selection {
@@ -36,28 +51,73 @@ interface Selection {
   readonly sample?: GraphSample | undefined;
 }
 
+/** What the graphs of a card have in common, so that they can be read together. */
+export interface SharedAxes extends Pick<PlotInput, "times" | "labelLength" | "fitLabels"> {
+  /** The time that is selected in any of them. */
+  readonly cursorMs: number | undefined;
+  readonly moveCursor: (atMs: number | undefined) => void;
+}
+
+interface GraphInput extends Pick<PlotInput, "graph" | "marks" | "colors"> {
+  readonly axes: SharedAxes;
+  /** The members that do not answer. */
+  readonly absent: readonly string[];
+  /** Whether it is among the graphs of one member, and must name its check. */
+  readonly ofMember: boolean;
+}
+
 /** One graph. Its legend has the values at the selected time, or else those of the last run. */
-export function Graph(input: PlotInput): VNode {
-  const { graph, nodes, times: [fromMs, toMs] } = input;
+export function Graph(
+  { graph, marks: allMarks, colors, axes, absent, ofMember }: GraphInput,
+): VNode {
+  const { times: [fromMs, toMs], cursorMs, moveCursor } = axes;
+  const axis = useMemo(() => findValueAxis(graph), [graph]);
+  const marks = useMemo(() => selectMarks(allMarks, graph), [graph, allMarks]);
+  const input: PlotInput = { ...axes, graph, axis, marks, colors };
   const element = useRef<HTMLDivElement>(null);
   const plot = usePlot(element, input);
-  const [selected, setSelected] = useState<Selection>();
+  const [own, setOwn] = useState<Selection>();
+  const selected = own?.atMs === cursorMs ? own : undefined;
+  const select = (selection: Selection | undefined) => {
+    if (selection !== undefined || selected !== undefined) moveCursor(selection?.atMs);
+    setOwn(selection);
+  };
   // A disk has a graph of its free bytes too.
-  const name = valueName(graph) + (graph.unit === "%" ? " (%)" : "");
+  const name = valueName(graph) + (UNIT_SUFFIXES.get(graph.unit) ?? "");
   const latest = graph.lines.map(({ segments }) =>
     formatValue(segments.at(-1)!.values.at(-1)!, graph.unit)
   );
-  const point = (event: PointerEvent) => setSelected(plot && selectAt(plot, input, event));
+  const point = (event: PointerEvent) => select(plot && selectAt(plot, input, event));
   const press = (event: KeyboardEvent) => {
     const sample = selectByKey(input, selected?.sample, event.key);
     if (sample === undefined) return;
     event.preventDefault();
-    setSelected({ atMs: sample.atMs, sample });
+    select({ atMs: sample.atMs, sample });
   };
+  const readValue = (line: GraphLineRecord) => {
+    if (cursorMs !== undefined) return findSampleAt(line, cursorMs, SLACK_SHARE * (toMs - fromMs));
+    return line.current ? findSampleAt(line, line.segments.at(-1)!.times_ms.at(-1)!, 0) : undefined;
+  };
+  const entries = [
+    ...graph.lines.map((line) => ({ node: line.node, sample: readValue(line), lack: "no value" })),
+    ...absent.map((node) => ({ node, sample: undefined, lack: "no answer" })),
+  ].sort((a, b) => compareNaturally(a.node, b.node));
+  const widths = absent.length > 0 ? [...latest, "no answer"] : latest;
   return (
     <figure class="graph">
       <figcaption class="inline">
-        <h3>{name}</h3>
+        <div class="inline">
+          <h3>
+            {ofMember && (
+              <>
+                <CheckName schedule={graph.schedule} check={graph.check} />
+                {": "}
+              </>
+            )}
+            {name}
+          </h3>
+          {graph.description && <span class="muted">{graph.description}</span>}
+        </div>
         <span class="counts">
           {listThresholds(graph).map((each, index) => (
             <span key={index} class={each.level === "warning" ? "warning" : "fail"}>
@@ -69,35 +129,32 @@ export function Graph(input: PlotInput): VNode {
         </span>
       </figcaption>
       <div
-        class="plot"
+        class={ofMember ? "plot low" : "plot"}
         role="application"
         aria-label={escaped(`Graph of ${name}; the arrow keys select a value`)}
         tabIndex={0}
         onPointerDown={point}
         onPointerMove={point}
         // The value under a finger can be read only after the finger is lifted.
-        onPointerLeave={({ pointerType }) => pointerType === "mouse" && setSelected(undefined)}
-        onBlur={() => setSelected(undefined)}
+        onPointerLeave={({ pointerType }) => pointerType === "mouse" && select(undefined)}
+        onBlur={() => select(undefined)}
         onKeyDown={press}
       >
         <div ref={element} />
-        <div role="status">{plot && selected && <Cursor {...{ plot, input, selected }} />}</div>
+        <div role="status">
+          {plot && cursorMs !== undefined && (
+            <Cursor {...{ plot, input, selected }} atMs={cursorMs} />
+          )}
+        </div>
       </div>
-      <ul class="graph-legend" style={{ "--value-width": `${widestPx(latest)}px` }}>
-        {graph.lines.map((line) => {
-          const { node } = line;
-          const last = line.current ? listSamples(line).at(-1) : undefined;
-          const sample = selected
-            ? findSampleAt(line, selected.atMs, SLACK_SHARE * (toMs - fromMs))
-            : last;
-          return (
-            <li key={node} title={sample && `At ${clockText(sample.atMs, toMs)}`}>
-              <span class="swatch" style={{ "--tone": findLineColor(nodes, node) }} />
-              <a class="one-line" href={href({ view: "members", name: node })}>{node}</a>
-              <b>{sample ? formatValue(sample.value, graph.unit) : "no value"}</b>
-            </li>
-          );
-        })}
+      <ul class="graph-legend" style={{ "--value-width": `${widestPx(widths)}px` }}>
+        {entries.map(({ node, sample, lack }) => (
+          <li key={node} title={sample && `At ${clockText(sample.atMs, toMs)}`}>
+            <span class="swatch" style={{ "--tone": colors.get(node) }} />
+            <a class="one-line" href={href({ view: "members", name: node })}>{node}</a>
+            <b>{sample ? formatValue(sample.value, graph.unit) : lack}</b>
+          </li>
+        ))}
       </ul>
     </figure>
   );
@@ -120,23 +177,24 @@ function usePlot(element: { current: HTMLElement | null }, input: PlotInput): UP
     // uPlot computes its scales in a microtask.
     queueMicrotask(() => setPlot(drawn));
     return () => drawn.destroy();
-  }, [input.graph, ...input.times, width, themeChanges]);
+  }, [input.graph, ...input.times, input.labelLength, width, themeChanges]);
   return plot;
 }
 
-/** A line at the selected time, and the exact value of the selected sample. */
+/** A line at the selected time. The graph with the selection also has the exact value, and the marks there. */
 function Cursor(
-  { plot, input: { graph, nodes, times }, selected: { atMs, sample } }: {
+  { plot, input: { graph, axis: { scale }, marks, colors, times }, atMs, selected }: {
     plot: UPlot;
     input: PlotInput;
-    selected: Selection;
+    atMs: number;
+    selected: Selection | undefined;
   },
 ): VNode {
-  const [left, top, height] = [plot.bbox.left, plot.bbox.top, plot.bbox.height]
-    .map((px) => px / devicePixelRatio) as [number, number, number];
+  const { sample } = selected ?? {};
+  const [left, top, height, width] = (["left", "top", "height", "width"] as const)
+    .map((side) => plot.bbox[side] / devicePixelRatio) as [number, number, number, number];
   const x = left + plot.valToPos(Math.max(times[0], atMs), "x");
-  const { scale } = findValueAxis(graph, times[0]);
-  const tone = sample && findLineColor(nodes, sample.node);
+  const slackMs = MARK_SLACK_PX * (times[1] - times[0]) / width;
   // The label moves from the right of the line to its left, so that it never leaves the graph.
   const shift = `${-100 * x / plot.width}%`;
   return (
@@ -144,22 +202,35 @@ function Cursor(
       {sample && (
         <span
           class="dot"
-          style={{ top: `${plot.valToPos(sample.value / scale, "y")}px`, "--tone": tone }}
+          style={{
+            top: `${plot.valToPos(sample.value / scale, "y")}px`,
+            "--tone": colors.get(sample.node),
+          }}
         />
       )}
-      <p class="readout" style={{ translate: shift }}>
-        {sample && `${sample.node}: `}
-        <b>{sample ? describeValue(sample.value, graph.unit) : "No value"}</b>{" "}
-        <span class="muted">at {clockText(atMs, times[1])}</span>
-      </p>
+      {selected && (
+        <div class="readout" style={{ translate: shift }}>
+          <p>
+            {sample && `${sample.node}: `}
+            <b>{sample ? describeValue(sample.value, graph.unit) : "No value"}</b>{" "}
+            <span class="muted">at {clockText(atMs, times[1])}</span>
+          </p>
+          {describeMarksAt(marks, { atMs, slackMs, nowMs: times[1] }).map((line) => (
+            <p key={line}>{line}</p>
+          ))}
+        </div>
+      )}
     </div>
   );
 }
 
-function selectAt(plot: UPlot, { graph, times }: PlotInput, event: PointerEvent): Selection {
+function selectAt(
+  plot: UPlot,
+  { graph, axis: { scale }, times }: PlotInput,
+  event: PointerEvent,
+): Selection {
   const { left, top, width } = plot.over.getBoundingClientRect();
   const timeMs = plot.posToVal(Math.min(width, Math.max(0, event.clientX - left)), "x");
-  const { scale } = findValueAxis(graph, times[0]);
   const sample = pickSample(graph, {
     timeMs,
     value: scale * plot.posToVal(event.clientY - top, "y"),

@@ -1,98 +1,218 @@
 /**
- * The card with the graphs of a check.
+ * The card with the graphs of a check or of a member. All its graphs have one time axis and one cursor.
  * @module
  */
-import { Fragment, h, useState, type VNode } from "../../../../base/npm/preact.ts";
-import type { GraphsRecord } from "../../../../model/views/records/graph_records.ts";
+import {
+  Fragment,
+  h,
+  useEffect,
+  useMemo,
+  useRef,
+  useState,
+  type VNode,
+} from "../../../../base/npm/preact.ts";
+import type {
+  GraphMarkRecord,
+  GraphsRecord,
+} from "../../../../model/views/records/graph_records.ts";
 import { type ApiResource, useResource } from "../data/resource.ts";
-import { withQuery } from "../data/route.ts";
-import { type AxisRange, findStartMs, listGraphNotes } from "../model/graphs.ts";
-import { clockText, numberText } from "../model/words.ts";
-import { Graph } from "./graph.tsx";
-import { Card, Loaded } from "./layout.tsx";
+import { href, type PageQuery, type Route, withQuery } from "../data/route.ts";
+import type { LastResult } from "../model/cells.ts";
+import { assignColors, describeMarks, MARK_LABELS } from "../model/graph_marks.ts";
+import { findStartMs, listGraphNotes, toDrawnGraph } from "../model/graphs.ts";
+import { TONES } from "../model/tones.ts";
+import { clockText, compareNaturally, numberText } from "../model/words.ts";
+import { Graph, type SharedAxes } from "./graph.tsx";
+import { Range, rangeOf } from "./history.tsx";
+import { Card, Loaded, Some } from "./layout.tsx";
+import { Mark } from "./marks.tsx";
+import { Clock } from "./time.tsx";
 
-/** The pause between two requests, for a check with graphs and for one without. */
+/** The pause between two requests: for graphs of up to a day, for longer ones, and without graphs. */
 const POLL_MS = 10_000;
+const POLL_IF_LONG_MS = 60_000;
 const POLL_IF_EMPTY_MS = 30_000;
 /** A request queries every member, so the pause is at least this long for each. */
 const POLL_MS_PER_MEMBER = 50;
-const HOUR_MS = 3_600_000;
 /** The shortest time axis. */
 const SPAN_MIN_MS = 60_000;
+/** The labels of a vertical axis have room for at least this many characters. */
+const LABEL_LENGTH_MIN = 6;
+/** A member's view loads this many graphs without a click. */
+const MEMBER_GRAPHS = 48;
+/** The number of members without an answer that a card lists at first. */
+const ABSENT_MAX = 5;
 
-interface CheckQuery {
-  readonly schedule: string;
-  readonly check: string;
+/** The route of the API that has the graphs, with its parameters. */
+interface GraphsSource {
+  readonly path: string;
+  readonly query: PageQuery;
 }
 
-function useGraphs(query: CheckQuery, offset: number): ApiResource<GraphsRecord> {
-  const path = withQuery("graphs", { ...query, offset: offset === 0 ? undefined : `${offset}` });
-  return useResource<GraphsRecord>(path, ["schedules"], (record) => {
-    const { total, left_out, no_values, too_old } = record;
+interface CardInput {
+  readonly route: Route;
+  /** The members that may have lines, each with its last result if there is one. */
+  readonly members: ReadonlyMap<string, LastResult | undefined>;
+  /** Whether the status has a value. */
+  readonly isMeasuring: boolean;
+}
+
+/** The graphs of a check. Shows nothing if it measures nothing. */
+export function CheckGraphs(
+  { schedule, check, ...input }: CardInput & { schedule: string; check: string },
+): VNode {
+  return <GraphsCard {...input} path="graphs" query={{ schedule, check }} ofMember={false} />;
+}
+
+/** The graphs of all checks of a member. Shows nothing if they measure nothing. */
+export function MemberGraphs({ name, ...input }: CardInput & { name: string }): VNode {
+  const path = `members/${encodeURIComponent(name)}/graphs`;
+  return <GraphsCard {...input} path={path} query={{}} ofMember />;
+}
+
+function useGraphs({ path, query }: GraphsSource, offset: number): ApiResource<GraphsRecord> {
+  const url = withQuery(path, { ...query, offset: offset === 0 ? undefined : `${offset}` });
+  return useResource<GraphsRecord>(url, ["schedules"], (record) => {
+    const { total, left_out, no_values, too_old, unanswered } = record;
     const members = left_out + no_values.length + too_old.length;
-    return Math.max(total > 0 ? POLL_MS : POLL_IF_EMPTY_MS, members * POLL_MS_PER_MEMBER);
+    const usualMs = total === 0 ? POLL_IF_EMPTY_MS : isLong(query) ? POLL_IF_LONG_MS : POLL_MS;
+    return Math.max(unanswered.length > 0 ? POLL_MS : usualMs, members * POLL_MS_PER_MEMBER);
   });
 }
 
-/** Shows nothing for a check that measures nothing. `isMeasuring`: whether the status has a value of the check. */
-export function Graphs(
-  { isMeasuring, ...query }: CheckQuery & { isMeasuring: boolean },
-): VNode | null {
-  const resource = useGraphs(query, 0);
-  const [isZoomed, setZoomed] = useState(false);
+function isLong({ period }: PageQuery): boolean {
+  return period === "week" || period === "month";
+}
+
+function GraphsCard(input: CardInput & GraphsSource & { ofMember: boolean }): VNode | null {
+  const { route, members, isMeasuring, ofMember } = input;
+  const { period } = rangeOf(route);
+  const source = { path: input.path, query: { ...input.query, period } };
+  const resource = useGraphs(source, 0);
   const { data } = resource;
-  if (!data?.total && !isMeasuring) return null;
-  const toMs = Date.parse(data?.at ?? "");
-  const startMs = findStartMs(data?.graphs.flatMap(({ lines }) => lines) ?? []);
-  const fromMs = Math.max(Math.min(startMs, toMs - SPAN_MIN_MS), isZoomed ? toMs - HOUR_MS : 0);
-  const aside = startMs < Infinity && (
-    <span class="inline muted">
-      Values since {clockText(startMs, toMs)}
-      {toMs - startMs > HOUR_MS && (
-        <button
-          type="button"
-          class="link"
-          onClick={() => setZoomed(!isZoomed)}
-        >
-          {isZoomed ? "Show all" : "Show the last hour"}
-        </button>
-      )}
-    </span>
-  );
+  const colors = useColors(data, members);
+  // The card must not vanish with its control when a period has no values.
+  const isShown = useRef(false);
+  const isUnknown = !!data?.unanswered.length && data.no_values.length === 0;
+  isShown.current ||= isMeasuring || !!data?.total || isUnknown;
+  if (!isShown.current) return null;
   return (
-    <Card title="Measured values" aside={aside}>
+    <Card title="Measured values" aside={<Range route={route} label="Graphs of the last" />}>
       <Loaded resource={resource}>
-        {(record) => {
-          const notes = listGraphNotes(record);
-          return (
-            <div class="rows">
-              {notes.length > 0 && <p class="muted">{notes.join(" ")}</p>}
-              <GraphPage {...{ query, record }} offset={0} times={[fromMs, toMs]} />
-            </div>
-          );
-        }}
+        {(record) => (
+          <div class="rows">
+            <Some of={record.unanswered} first={ABSENT_MAX}>
+              {(node) => (
+                <Absent key={node} node={node} color={colors.get(node)} last={members.get(node)} />
+              )}
+            </Some>
+            <Plots key={period} {...{ source, record, colors, ofMember }} />
+          </div>
+        )}
       </Loaded>
     </Card>
   );
 }
 
-interface PageInput {
-  readonly query: CheckQuery;
-  readonly offset: number;
-  readonly times: AxisRange;
+/** The colours of the members with lines, and of those without an answer. */
+function useColors(
+  record: GraphsRecord | undefined,
+  members: CardInput["members"],
+): ReadonlyMap<string, string> {
+  const colors = useRef<ReadonlyMap<string, string>>(new Map());
+  return useMemo(() => {
+    if (record === undefined) return colors.current;
+    const shown = [...record.nodes, ...record.unanswered.slice(0, ABSENT_MAX)];
+    const all = [...new Set([...members.keys(), ...shown])].sort(compareNaturally);
+    colors.current = assignColors(shown, all, colors.current);
+    return colors.current;
+  }, [record]);
 }
 
-/** The graphs of one response, and a button that loads the next ones. */
-function GraphPage({ record, query, offset, times }: PageInput & { record: GraphsRecord }): VNode {
-  const [isContinued, setContinued] = useState(false);
-  const next = offset + record.graphs.length;
-  const rest = record.graphs.length === 0 ? 0 : record.total - next;
+/** A member that does not answer. Its values are on its own disk. */
+function Absent(
+  { node, color, last }: { node: string; color: string | undefined; last: LastResult | undefined },
+): VNode {
+  return (
+    <p class="inline absent">
+      <Mark tone="down" />
+      <span>
+        {color && <span class="swatch" style={{ "--tone": color }} />}{" "}
+        <a href={href({ view: "members", name: node })}>{node}</a> <b>does not answer.</b>{" "}
+        Its graphs return with it.
+      </span>
+      {last && (
+        <span>
+          Last result: <Mark tone={last.tone} /> {TONES[last.tone]}, at <Clock at={last.at} />
+        </span>
+      )}
+    </p>
+  );
+}
+
+interface PlotsInput {
+  readonly source: GraphsSource;
+  readonly colors: ReadonlyMap<string, string>;
+  readonly ofMember: boolean;
+}
+
+/** The time axis begins with the oldest sample of all pages. */
+function Plots({ record, ...input }: PlotsInput & { record: GraphsRecord }): VNode {
+  const [laterStartMs, setLaterStartMs] = useState<Record<number, number>>({});
+  const [labelLength, setLabelLength] = useState(LABEL_LENGTH_MIN);
+  const [cursorMs, setCursorMs] = useState<number>();
+  const toMs = Date.parse(record.at);
+  const startMs = Math.min(findStartMs(record.graphs), ...Object.values(laterStartMs));
+  const axes: SharedAxes = {
+    times: [Math.min(startMs, toMs - SPAN_MIN_MS), toMs],
+    labelLength,
+    fitLabels: (length) => setLabelLength((most) => Math.max(most, length)),
+    cursorMs,
+    moveCursor: setCursorMs,
+  };
+  const onStart = (offset: number, atMs: number) =>
+    setLaterStartMs((all) => ({ ...all, [offset]: atMs }));
+  const notes = [
+    ...startMs < Infinity ? [`Values since ${clockText(startMs, toMs)}.`] : [],
+    ...listGraphNotes(record, { isLong: isLong(input.source.query) }),
+  ];
   return (
     <>
-      {record.graphs.filter(({ lines }) => lines.length > 0).map((graph) => (
-        <Graph key={`${graph.label} ${graph.unit}`} {...{ graph, times }} nodes={record.nodes} />
+      {notes.length > 0 && <p class="muted">{notes.join(" ")}</p>}
+      <GraphPage {...input} {...{ record, axes, onStart }} offset={0} />
+    </>
+  );
+}
+
+interface PageInput extends PlotsInput {
+  readonly offset: number;
+  readonly axes: SharedAxes;
+  /** Takes the time of the oldest sample of a further page. */
+  readonly onStart: (offset: number, atMs: number) => void;
+}
+
+/** The graphs of one response with their marks, and a button that loads the next ones. */
+function GraphPage({ record, ...input }: PageInput & { record: GraphsRecord }): VNode {
+  const { offset, axes, colors, ofMember } = input;
+  const next = offset + record.graphs.length;
+  const [isContinued, setContinued] = useState(ofMember && next < MEMBER_GRAPHS);
+  const rest = record.graphs.length === 0 ? 0 : record.total - next;
+  const graphs = useMemo(
+    () => record.graphs.map(toDrawnGraph).filter(({ lines }) => lines.length > 0),
+    [record],
+  );
+  const { marks, unanswered } = record;
+  const absent = unanswered.slice(0, ABSENT_MAX);
+  return (
+    <>
+      {(offset === 0 || ofMember) && <MarkList {...{ marks, axes }} onlyFailures={offset > 0} />}
+      {graphs.map((graph) => (
+        <Graph
+          key={JSON.stringify([graph.schedule, graph.check, graph.label, graph.unit])}
+          {...{ graph, marks, axes, colors, absent, ofMember }}
+        />
       ))}
-      {rest > 0 && isContinued && <NextPage {...{ query, times }} offset={next} />}
+      {rest > 0 && isContinued && <NextPage {...input} offset={next} />}
       {rest > 0 && !isContinued && (
         <button
           type="button"
@@ -107,7 +227,44 @@ function GraphPage({ record, query, offset, times }: PageInput & { record: Graph
 }
 
 function NextPage(input: PageInput): VNode {
-  const resource = useGraphs(input.query, input.offset);
-  if (resource.data !== undefined) return <GraphPage {...input} record={resource.data} />;
+  const resource = useGraphs(input.source, input.offset);
+  const { data } = resource;
+  useEffect(() => data && input.onStart(input.offset, findStartMs(data.graphs)), [data]);
+  if (data !== undefined) return <GraphPage {...input} record={data} />;
   return <Loaded resource={resource}>{() => null}</Loaded>;
+}
+
+/** The key to the marks, which opens to their list, the newest first. A member's later pages add only failures. */
+function MarkList(
+  { marks, onlyFailures, axes: { times: [fromMs, toMs] } }: {
+    onlyFailures: boolean;
+    marks: readonly GraphMarkRecord[];
+    axes: SharedAxes;
+  },
+): VNode | null {
+  return useMemo(() => {
+    const shown = marks.filter(({ kind, to_ms }) =>
+      to_ms >= fromMs && (kind === "failure" || !onlyFailures)
+    )
+      .sort((a, b) => b.from_ms - a.from_ms);
+    if (shown.length === 0) return null;
+    const kinds = new Set<string>(shown.map(({ kind }) => kind));
+    return (
+      <details class="graph-marks">
+        <summary>
+          Marks:
+          {Object.entries(MARK_LABELS).filter(([kind]) => kinds.has(kind)).map(([kind, label]) => (
+            <span key={kind}>
+              <span class={`key key-${kind}`} /> {label}
+            </span>
+          ))}
+        </summary>
+        <div class="lines">
+          <Some of={shown} first={10}>
+            {(mark) => <p key={JSON.stringify(mark)}>{describeMarks([mark], toMs)}</p>}
+          </Some>
+        </div>
+      </details>
+    );
+  }, [marks, fromMs, toMs]);
 }

@@ -100,15 +100,15 @@ export function useHistory(route: Route, query: PageQuery): ApiResource<HistoryR
   return useResource(path, ["status", "batches"], HISTORY_PAUSE_MS);
 }
 
-/** Chooses how far a history and the bars reach back. */
-export function Range({ route }: { route: Route }): VNode {
+/** Chooses how far a history, the bars and the graphs reach back. */
+export function Range({ route, label }: { route: Route; label?: string }): VNode {
   const options = RANGES.map(({ since, label }) => [since, label] as const);
   const value = rangeOf(route).since;
   return (
     <Choice
       route={route}
       name="since"
-      label={route.query.until ? "Over" : "Last"}
+      label={label ?? (route.query.until ? "Over" : "Last")}
       value={value}
       options={options}
     />

@@ -1,36 +1,34 @@
 /**
- * Draws the lines, the axes and the thresholds of a graph with uPlot.
+ * Draws the lines, the axes, the thresholds and the marks of a graph with uPlot.
  * @module
  */
 import { UPlot } from "../../../../base/npm/uplot.ts";
 import type {
   GraphLineRecord,
+  GraphMarkRecord,
   GraphRecord,
 } from "../../../../model/views/records/graph_records.ts";
 import {
   type AxisRange,
-  findValueAxis,
   formatValue,
   listBounds,
   listThresholds,
   type ValueAxis,
 } from "../model/graphs.ts";
+import { MARK_LABELS } from "../model/graph_marks.ts";
 import { escaped } from "../model/words.ts";
 
-/** The colours of the members. They suit both themes, and differ from those of the thresholds. */
-const LINE_COLORS = [
-  "#3b82f6",
-  "#1f9d63",
-  "#a855f7",
-  "#12b0c9",
-  "#e361b0",
-  "#8a9a1b",
-  "#a9744f",
-  "#8790a0",
-  "#6558e8",
-  "#5fc9a0",
-];
 const THRESHOLD_COLORS = { warning: "#f0a51a", critical: "#e03e45" };
+/** The same colours are in `page.css`, for the key. */
+const FAILURE_COLORS = { band: "#e03e4526", edge: "#e03e45" };
+const EVENT_STYLES = {
+  reboot: { color: "#8790a0", dashes: [] },
+  rollback: { color: "#5c73e6", dashes: [2, 3] },
+  deploy: { color: "#5c73e6", dashes: [] },
+} as const;
+/** The room above the lines for the labels of marks. */
+const TOP_PX = 16;
+const FAILURE_MIN_PX = 3;
 /** The mode of `UPlot.join` in which a gap lasts until the line's own next sample, and not another line's. */
 const EXPAND_GAPS = 2;
 const GRID = { stroke: "#8790a033", width: 1 };
@@ -40,23 +38,24 @@ const BYTE_STEPS = Array.from({ length: 60 }, (_, power) => 2 ** power);
 const TIME_STEPS = [1, 2, 5, 10, 30, 60, 120, 360, 720].map((minutes) => 60 * minutes)
   .concat([1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 10_000].map((days) => 86_400 * days));
 
-/** A graph, with what it shares with the other graphs of its check. */
+/** A graph, with what it shares with the other graphs of its card. */
 export interface PlotInput {
   readonly graph: GraphRecord;
-  /** The members of all graphs. A member's position decides its colour. */
-  readonly nodes: readonly string[];
+  readonly axis: ValueAxis;
+  readonly marks: readonly GraphMarkRecord[];
+  /** By member. */
+  readonly colors: ReadonlyMap<string, string>;
   /** In Unix milliseconds. */
   readonly times: AxisRange;
-}
-
-/** The colour of a member's line. */
-export function findLineColor(nodes: readonly string[], node: string): string {
-  return LINE_COLORS[nodes.indexOf(node)]!;
+  /** The number of characters for which the vertical axis has room. */
+  readonly labelLength: number;
+  /** Takes the length of its longest label. */
+  readonly fitLabels: (length: number) => void;
 }
 
 /** Draws a graph that fills an element, with labels in that element's colour. The caller must destroy it. */
-export function drawPlot(element: HTMLElement, { graph, nodes, times }: PlotInput): UPlot {
-  const { scale, range } = findValueAxis(graph, times[0]);
+export function drawPlot(element: HTMLElement, input: PlotInput): UPlot {
+  const { graph, axis: { scale, range }, marks, colors, times, labelLength, fitLabels } = input;
   const columns = graph.lines.map((line) => toColumns(line, scale));
   const data = UPlot.join(columns, graph.lines.map(() => [0, EXPAND_GAPS]));
   const label = (value: number) =>
@@ -69,7 +68,7 @@ export function drawPlot(element: HTMLElement, { graph, nodes, times }: PlotInpu
       width: element.clientWidth,
       height: element.clientHeight,
       ms: 1,
-      padding: [8, 16, 0, 0],
+      padding: [TOP_PX, 16, 0, 0],
       legend: { show: false },
       cursor: { show: false },
       scales: { x: { range: times }, y: { range } },
@@ -77,7 +76,12 @@ export function drawPlot(element: HTMLElement, { graph, nodes, times }: PlotInpu
         { ...axis, size: 30, space: 70, values: (_, splits) => labelTimes(splits) },
         {
           ...axis,
-          size: (_, labels) => 20 + 6.5 * Math.max(5, ...(labels ?? []).map((it) => it.length)),
+          space: 22,
+          size: (_, labels) => {
+            const length = Math.max(labelLength, ...(labels ?? []).map((it) => it.length));
+            if (length > labelLength) fitLabels(length);
+            return 20 + 6.5 * length;
+          },
           values: (_, splits) => splits.map((split) => label(split * scale)),
           ...isSize && { incrs: BYTE_STEPS },
           ...isLong && { incrs: TIME_STEPS },
@@ -86,7 +90,7 @@ export function drawPlot(element: HTMLElement, { graph, nodes, times }: PlotInpu
       series: [
         {},
         ...graph.lines.map((line): UPlot.Series => {
-          const stroke = findLineColor(nodes, line.node);
+          const stroke = colors.get(line.node)!;
           // A sample between two gaps has no line, so it is drawn as a dot.
           const single = line.segments.filter(({ values }) => values.length === 1)
             .map(({ times_ms }) => data[0].indexOf(times_ms[0]!));
@@ -94,7 +98,14 @@ export function drawPlot(element: HTMLElement, { graph, nodes, times }: PlotInpu
           return { stroke, width: 1.5, points };
         }),
       ],
-      hooks: { drawAxes: [(plot) => drawThresholds(plot, graph, { scale, range })] },
+      hooks: {
+        drawAxes: [(plot) => {
+          const shown = marks.filter(({ to_ms }) => to_ms >= times[0]);
+          drawFailures(plot, shown);
+          drawEvents(plot, shown, axis.stroke);
+          drawThresholds(plot, graph, { scale, range });
+        }],
+      },
     },
     data,
     element,
@@ -114,10 +125,70 @@ function toColumns({ segments }: GraphLineRecord, scale: number): UPlot.AlignedD
   ];
 }
 
-/** `14:05` in the local zone, with seconds if the labels need them. */
+/** `14:05` in the local zone, with seconds if the labels need them. Midnight is the date: `Jan 31`. */
 function labelTimes(timesMs: readonly number[]): string[] {
   const length = timesMs.some((timeMs) => timeMs % 60_000 !== 0) ? 8 : 5;
-  return timesMs.map((timeMs) => new Date(timeMs).toTimeString().slice(0, length));
+  return timesMs.map((timeMs) => {
+    const time = new Date(timeMs);
+    const clock = time.toTimeString();
+    return clock.startsWith("00:00:00") ? time.toDateString().slice(4, 10) : clock.slice(0, length);
+  });
+}
+
+/** The place of a time on the canvas, within the axis. */
+function findX(plot: UPlot, timeMs: number): number {
+  const { left, width } = plot.bbox;
+  return Math.min(left + width, Math.max(left, plot.valToPos(timeMs, "x", true)));
+}
+
+/** A red band for each failure. They are one path, so the bands of many members are no darker than one. */
+function drawFailures(plot: UPlot, marks: readonly GraphMarkRecord[]): void {
+  const { ctx, bbox: { top, height } } = plot;
+  const leastPx = FAILURE_MIN_PX * devicePixelRatio;
+  const [bands, edges] = [new Path2D(), new Path2D()];
+  for (const { kind, from_ms, to_ms } of marks) {
+    if (kind !== "failure") continue;
+    const left = findX(plot, from_ms);
+    const width = Math.max(leastPx, findX(plot, to_ms) - left);
+    bands.rect(left, top, width, height);
+    edges.rect(left, top + height, width, leastPx);
+  }
+  ctx.save();
+  ctx.fillStyle = FAILURE_COLORS.band;
+  ctx.fill(bands);
+  ctx.fillStyle = FAILURE_COLORS.edge;
+  ctx.fill(edges);
+  ctx.restore();
+}
+
+/** A vertical line for each reboot, rollback and deploy. They get labels in this order, while there is room. */
+function drawEvents(plot: UPlot, marks: readonly GraphMarkRecord[], textColor: string): void {
+  const { ctx, bbox: { top, height } } = plot;
+  const labelled: AxisRange[] = [];
+  ctx.save();
+  ctx.lineWidth = 1.5 * devicePixelRatio;
+  ctx.font = FONT.replace(/^\d+/, (size) => `${Number(size) * devicePixelRatio}`);
+  ctx.textAlign = "left";
+  ctx.textBaseline = "bottom";
+  ctx.fillStyle = textColor;
+  for (const kind of Object.keys(EVENT_STYLES) as (keyof typeof EVENT_STYLES)[]) {
+    const { color, dashes } = EVENT_STYLES[kind];
+    const { width } = ctx.measureText(`${MARK_LABELS[kind]} `);
+    ctx.strokeStyle = color;
+    ctx.setLineDash(dashes.map((px) => px * devicePixelRatio));
+    ctx.beginPath();
+    for (const { from_ms } of marks.filter((mark) => mark.kind === kind)) {
+      const x = findX(plot, from_ms);
+      ctx.moveTo(x, top);
+      ctx.lineTo(x, top + height);
+      const left = Math.min(x - width / 2, ctx.canvas.width - width);
+      if (labelled.some(([start, end]) => left < end && start < left + width)) continue;
+      labelled.push([left, left + width]);
+      ctx.fillText(MARK_LABELS[kind], left, top - 2 * devicePixelRatio);
+    }
+    ctx.stroke();
+  }
+  ctx.restore();
 }
 
 function drawThresholds(

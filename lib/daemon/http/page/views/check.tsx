@@ -18,7 +18,7 @@ import { compareTones, type Tone } from "../model/tones.ts";
 import { counted, describeTarget, groupsOf, timingText } from "../model/words.ts";
 import { Bar, Legend, useAvailability } from "../parts/availability.tsx";
 import { LatestChanges } from "../parts/changes.tsx";
-import { Graphs } from "../parts/graphs.tsx";
+import { CheckGraphs } from "../parts/graphs.tsx";
 import { ChangesBefore, CheckHistory, Range } from "../parts/history.tsx";
 import { JobRuns } from "../parts/jobs.tsx";
 import { Card, Empty, Fields, Heading, Loaded, Members, Output, Some } from "../parts/layout.tsx";
@@ -31,7 +31,7 @@ import {
   SilenceBadges,
   Silences,
 } from "../parts/silences.tsx";
-import { Since } from "../parts/time.tsx";
+import { Clock, Since } from "../parts/time.tsx";
 import { RunNow, ScheduleNotice } from "./schedules.tsx";
 
 /** A longer value of a field gets lines of its own. */
@@ -97,7 +97,9 @@ export function CheckView(
                 {description && <Description text={description} />}
                 <MemberGroups cells={cells} failures={failures} />
                 <ScheduleNotice schedule={schedule} />
-                <Graphs
+                <CheckGraphs
+                  route={route}
+                  members={new Map(cells.map(({ member, last }) => [member.node, last]))}
                   key={`${name}/${check}`}
                   schedule={name}
                   check={check}
@@ -175,6 +177,7 @@ function Group(
   const own = failures.filter(({ node }) => names.has(node));
   const since = own.flatMap(({ result }) => result.since ?? []).sort()[0];
   const reason = reasonOf(cells[0]);
+  const lastAt = tone === "unknown" && cells.flatMap(({ last }) => last?.at ?? []).sort().at(-1);
   const detailed = cells.filter(({ result }) => result?.output || result?.action?.output);
   const measured = cells.filter(({ result }) => result?.performance?.length);
   return (
@@ -188,6 +191,11 @@ function Group(
           <Members names={[...names]} />
           <span class="muted">
             {label} <Since at={since} />
+            {lastAt && !since && (
+              <>
+                at <Clock at={lastAt} />
+              </>
+            )}
           </span>
           {since && <ChangesBefore since={since} />}
         </div>

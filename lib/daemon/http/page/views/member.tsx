@@ -1,5 +1,5 @@
 /**
- * One member: its checks with their values, its facts, and its timeline.
+ * One member: its checks with their values and graphs, its facts, and its timeline.
  * @module
  */
 import { findDrainingBatch } from "../../../../model/views/display_patterns.ts";
@@ -34,6 +34,7 @@ import {
 import { describeWork, spanText } from "../model/words.ts";
 import { Action } from "../parts/actions.tsx";
 import { Changes } from "../parts/changes.tsx";
+import { MemberGraphs } from "../parts/graphs.tsx";
 import { Events, Gaps, Range, Timeline, useHistory } from "../parts/history.tsx";
 import { JobRuns } from "../parts/jobs.tsx";
 import {
@@ -98,6 +99,14 @@ export function MemberView({ name, route }: { name: string; route: Route }): VNo
                   <Card title="Checks">
                     <Empty>No schedule has results on this member.</Empty>
                   </Card>
+                )}
+                {status && (
+                  <MemberGraphs
+                    route={route}
+                    name={name}
+                    members={new Map()}
+                    isMeasuring={status.results.some(({ performance }) => performance?.length)}
+                  />
                 )}
                 {status && (
                   <Card title="Changes" aside={<Range route={route} />}>
