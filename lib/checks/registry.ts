@@ -8,6 +8,7 @@ import { COPY_TRAITS, isCopy } from "./repairs/copy.ts";
 import { CERT_FILE } from "./types/network/cert_file.ts";
 import { CLOCK } from "./types/network/clock.ts";
 import { COMMAND_TYPE } from "./types/command.ts";
+import { COMPOSE } from "./types/compose/type.ts";
 import { DATA_FILES } from "./types/data_file/types.ts";
 import { DISK } from "./types/disk.ts";
 import { DNS } from "./types/network/dns.ts";
@@ -64,6 +65,7 @@ export const CHECK_TYPES: readonly CheckType[] = [
   GROUP,
   PACKAGE,
   SERVICE,
+  COMPOSE,
   FAILED_UNITS,
   LISTENING,
   INTERFACE,

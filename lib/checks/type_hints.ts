@@ -34,6 +34,7 @@ export const TYPE_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   '"kernel_param"': ["sysctl"],
   '"package"': ["apt", "dnf", "yum", "zypper", "pkg", "packages"],
   '"service"': ["systemd", "systemd_service", "unit"],
+  '"compose"': ["docker_compose", "docker_compose_v2"],
   '"user" with ssh_keys': ["authorized_key", "ssh_key", "ssh_authorized_key"],
   '"command" as the test, with an action that makes the change': ["shell", "exec", "cmd", "script"],
   '"process_running"': ["process", "procs"],

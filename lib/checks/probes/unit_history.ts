@@ -69,6 +69,16 @@ export function uptimeMs(unit: UnitProperties, context: ProbeContext): number | 
   return Number.isNaN(ms) ? undefined : Math.max(0, ms);
 }
 
+/** Whether `isRestartingOften` can be true after this number of automatic restarts, and a run of this time. */
+export function mayBeInCrashLoop(restarts: number, ranMs: number): boolean {
+  return restarts >= 2 && ranMs < 2 * LOOP_PERIOD_MAX_MS;
+}
+
+/** The rule for a crash loop, from the time between the last two restarts and the time since the last. */
+export function isRestartingOften(periodMs: number, ranMs: number): boolean {
+  return periodMs <= LOOP_PERIOD_MAX_MS && ranMs < Math.max(STABLE_MS, 2 * periodMs);
+}
+
 /**
  * Whether systemd keeps restarting a running unit. `NRestarts` has no timestamps, so they are read from the
  * journal. If the journal has none, a recently started unit is watched until it restarts again or is stable.
@@ -76,11 +86,10 @@ export function uptimeMs(unit: UnitProperties, context: ProbeContext): number | 
 export async function isInCrashLoop(unit: UnitProperties, context: ProbeContext): Promise<boolean> {
   const restarts = Number(unit.NRestarts);
   const ranMs = uptimeMs(unit, context) ?? Infinity;
-  if (!(restarts >= 2) || ranMs >= 2 * LOOP_PERIOD_MAX_MS) return false;
+  if (!mayBeInCrashLoop(restarts, ranMs)) return false;
   const [before, last] = (await messagesOf(unit, [RESTART_SCHEDULED], context)).slice(-2);
   if (before !== undefined && last !== undefined) {
-    const periodMs = last.atMs - before.atMs;
-    return periodMs <= LOOP_PERIOD_MAX_MS && ranMs < Math.max(STABLE_MS, 2 * periodMs);
+    return isRestartingOften(last.atMs - before.atMs, ranMs);
   }
   const watchMs = Math.min(STABLE_MS - ranMs, (context.timeoutMs ?? CHECK_TIMEOUT_MS) / 2);
   for (let watchedMs = 0; watchedMs < watchMs; watchedMs += 1_000) {

@@ -18,6 +18,7 @@ import type { CheckResult } from "../../model/check.ts";
 import type { StampedBytes } from "../../model/file_stamp.ts";
 import type { FileOperation } from "../writer/operations.ts";
 import type { FieldProblem, FieldValues, ProbeContext, ProbeOutcome } from "../probe_context.ts";
+import type { ProjectSpec } from "../probes/compose/spec.ts";
 import type { ArtifactPull } from "../artifact_access.ts";
 
 /**
@@ -103,6 +104,8 @@ export interface RepairPlan {
   readonly notInLists?: { readonly refusal?: string };
   /** What the reload of systemd after the operations restarts. */
   readonly movedSockets?: readonly MovedSocket[];
+  /** Why there are no operations, and what the user can do. */
+  readonly whyIdle?: string;
   /** Lines that a dry run shows beside the words of the operations. */
   readonly details?: string;
   /** The diff of the file, which a dry run shows to tokens with `admin` permissions. */
@@ -143,7 +146,7 @@ export interface OwedAction {
 
 /** What a change needs to know of a service that subscribes to other checks. */
 export interface ServiceTraits {
-  /** The name of its unit, as the check has it. */
+  /** The name of its unit, as the check has it, or the name of its project. */
   readonly name: string;
   /** The shell command that must accept its files before it reads them. */
   readonly validate: string | undefined;
@@ -153,6 +156,8 @@ export interface ServiceTraits {
   readonly mustRun: boolean;
   /** Whether it exits by design, so that an automatic restart is no crash. */
   readonly allowsRestarts: boolean;
+  /** Present if it is a Compose project, and not a unit of systemd. */
+  readonly project?: ProjectSpec;
 }
 
 /** Which ids a new account takes: the `fixed` one of its check, or the next `free` one. */
@@ -185,6 +190,8 @@ export interface RepairTraits {
   readonly provesItself?: boolean;
   /** Present for a type that adds the steps validate, restart and verify to a change. */
   service?(fields: FieldValues): ServiceTraits;
+  /** The files of a service that subscribes to their checks without naming them. The fields may have variables. */
+  listOwnFiles?(fields: FieldValues): readonly string[];
   /** Repairs with the same queue run one at a time on a node, and each reads the state again first. */
   readonly queue?: string;
   /** Present if it creates accounts. The fields may be invalid. */

@@ -4,6 +4,7 @@
  */
 import { findChangeGroups } from "../../model/change_groups.ts";
 import type { Check } from "../../model/check.ts";
+import { unitName } from "../probes/service_managers.ts";
 import { checkType } from "../registry.ts";
 import type { ServiceTraits } from "./repair.ts";
 import { followingAction } from "./traits.ts";
@@ -11,6 +12,12 @@ import { followingAction } from "./traits.ts";
 /** The service that a check is about, with or without a repair. */
 export function findServiceTraits({ type, fields }: Check): ServiceTraits | undefined {
   return checkType(type)?.repair?.service?.(fields);
+}
+
+/** The name by which the record of a change knows the service of a check. */
+export function findUnit(check: Check): string | undefined {
+  const service = findServiceTraits(check);
+  return service && (service.project ? service.name : unitName(service.name));
 }
 
 /** The checks of the services that start, restart or reload when a check is repaired. */

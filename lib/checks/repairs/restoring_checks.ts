@@ -16,10 +16,9 @@ import {
 } from "../../model/change_groups.ts";
 import type { Check } from "../../model/check.ts";
 import { findNamedPath, hasSecretFile } from "../file_fields.ts";
-import { unitName } from "../probes/service_managers.ts";
 import { namesSecret } from "../secrets/named.ts";
 import { type ManagedPath, NO_COMMAND } from "./repair.ts";
-import { findServiceTraits, hasRestartAction } from "./restarts.ts";
+import { findUnit, hasRestartAction } from "./restarts.ts";
 import { findManagedPath, findRepair } from "./traits.ts";
 
 /** The versions of a schedule between which a rollback moves. */
@@ -188,11 +187,6 @@ function subscribe(
 function toTemporary(service: Check, names: Set<string>): Check {
   const name = claimName(service.name, names);
   return { ...service, name, dependsOn: [], after: undefined, severity: "warning" };
-}
-
-function findUnit(check: Check): string | undefined {
-  const service = findServiceTraits(check);
-  return service && unitName(service.name);
 }
 
 /** Adds a name to `names`, with a number if it is taken. */

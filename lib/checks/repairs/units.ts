@@ -58,7 +58,26 @@ exit 1`,
 /** What a change does to a unit. */
 export type UnitCommand = Verb | "start" | "stop";
 
-/** The state of a unit at one moment. */
+/** A container of a Compose project. The optional fields are absent if Compose cannot read its files. */
+export interface UnitPart {
+  readonly id: string;
+  /** The name of its service. */
+  readonly name: string;
+  /** It changes with each start. */
+  readonly invocation: string;
+  /** The number of automatic restarts that count as crashes. */
+  readonly restarts: number;
+  readonly exitCode: number;
+  /** False for a one-shot service. */
+  readonly isLasting?: boolean;
+  /** Whether it has ended although it should run, or has failed as a one-shot service. */
+  readonly isDown?: boolean;
+  readonly isLooping?: boolean;
+  /** Why it does no work, such as `is unhealthy`. */
+  readonly fault?: string | undefined;
+}
+
+/** The state of a unit, or of a Compose project, at one moment. */
 export interface UnitState {
   readonly unit: string;
   /** `crashed`: it has failed, or waits for an automatic restart. */
@@ -76,6 +95,8 @@ export interface UnitState {
   readonly isOneshot: boolean;
   /** Whether its last reload is still running, or has timed out. */
   readonly hasOpenReload: boolean;
+  /** Present for a project, which has no `invocation` and no `restarts` of its own. */
+  readonly parts?: readonly UnitPart[];
 }
 
 /** A unit just before its change. */

@@ -73,7 +73,8 @@ export class ActiveRun implements Disposable {
     const calls = new SharedCalls(pipeline.timers, { isDryRun: mode === "dry_run" });
     this.#shared = { mode, checks, dependencies, calls };
     this.#redactor = new RunRedactor(this.#listAllChecks);
-    this.#forecast = new ServiceForecast(checks, pipeline.units);
+    const taskOf = (name: string) => this.#getTask(this.#indexes.get(name)!);
+    this.#forecast = new ServiceForecast({ checks, taskOf }, pipeline.units);
     this.#reviews = new ReviewedWrites(checks);
     const ordered = this.#order.map((index) => checks[index]!);
     const undecided = ordered.filter(({ name }) => !this.#earlier.has(name));
@@ -83,7 +84,6 @@ export class ActiveRun implements Disposable {
     for (const index of this.#order) {
       if (!this.#shortcut.applies(checks[index]!)) this.#tasks[index] = this.#makeTask(index);
     }
-    const taskOf = (name: string) => this.#getTask(this.#indexes.get(name)!);
     this.#groups = new GroupChanges({ ...this.#shared, taskOf });
     this.#secretTemplates = checks.filter(hasSecretTemplate).map(({ name }) => taskOf(name));
   }
@@ -178,7 +178,7 @@ export class ActiveRun implements Disposable {
       managedPaths: () => listManagedPaths(this.#listAllChecks()),
       precedesRestart: run.mode === "repair" && precedesRestart(check, this.#upgradeSteps),
       leavesRestarts: leavesRestarts(check, this.#checks),
-      describeServiceSteps: () => this.#forecast.describe(check),
+      describeServiceSteps: (plan) => this.#forecast.describe(check, plan),
     });
   }
 

@@ -66,7 +66,7 @@ export async function makePlan(
           reason: `it may pass after the changes before it: ${embedReason(found.outcome)}`,
         };
       }
-      return { status: "fail", reason: "the repair has no step for this" };
+      return { status: "fail", reason: plan.whyIdle ?? "the repair has no step for this" };
     } catch (error) {
       if (error instanceof RepairRefusal) return { status: "fail", reason: error.message };
       throw error;
@@ -119,7 +119,7 @@ export async function previewAction(
   assumed: readonly string[],
 ): Promise<ActionResult> {
   const sparesServices = needsNoRestart(plan?.operations ?? []);
-  const serviceSteps = sparesServices ? "" : await describeServiceSteps?.() ?? "";
+  const serviceSteps = sparesServices ? "" : await describeServiceSteps?.(plan) ?? "";
   const command = revealed.reason(actionText(check) ?? "");
   if (plan === undefined && assumed.length === 0 && !serviceSteps) return plannedAction(command);
   const names = assumed.map((name) => JSON.stringify(name)).join(" and ");

@@ -33,6 +33,7 @@ import type { ActionPolicy } from "./authorize.ts";
 import type { UnendedChanges, UnendedChangesOptions } from "./change/changes.ts";
 import type { RecordedService } from "./change/states.ts";
 import type { Units } from "./change/units.ts";
+import type { RepairPlan } from "../repairs/repair.ts";
 import type { CheckMemories } from "./check_memories.ts";
 import type { TaskLocks } from "./locks.ts";
 import type { DetachedRunner } from "./actions/detached.ts";
@@ -142,7 +143,7 @@ export interface Task {
   /** All checks of the check file, including those that are not in this run. */
   readonly allChecks?: () => readonly Check[];
   /** In a dry run: what its services would do after its repair, such as `, then reload nginx`. */
-  readonly describeServiceSteps?: () => Promise<string>;
+  readonly describeServiceSteps?: (plan: RepairPlan | undefined) => Promise<string>;
   /** In a dry run: whether a check that it subscribes to would be repaired. */
   followsChange?: boolean;
   /** Whether its action was started in an earlier boot. */

@@ -14,7 +14,7 @@ export const COLLECTION_ADVICE = 'write toJson, join "," or range';
 
 /** The functions that write each argument as text. */
 const WRITES_ARGUMENTS = new Set(
-  "json url envfile quote squote cat print println printf html js urlquery".split(" "),
+  "json url envfile dotenv quote squote cat print println printf html js urlquery".split(" "),
 );
 
 /** The functions whose result is a list or a map, whatever their arguments are. */

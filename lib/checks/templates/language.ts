@@ -135,7 +135,7 @@ function encoder(encoding: Encoding): FunctionTable[string] {
     if (value.expression.encoding === undefined) {
       return new Secret({ ...value.expression, encoding });
     }
-    throw new UsageError(`a secret takes one of json, url and envfile, at the end`);
+    throw new UsageError(`a secret takes one of json, url, envfile and dotenv, at the end`);
   });
 }
 
@@ -149,6 +149,7 @@ const FILTERS: FunctionTable = {
   json: encoder("json"),
   url: encoder("url"),
   envfile: encoder("envfile"),
+  dotenv: encoder("dotenv"),
 };
 
 /** The functions and names of one run of a template. */
@@ -213,7 +214,7 @@ class TemplateLanguage {
     }
     if (values.some((value) => value instanceof Secret) && !Object.hasOwn(FILTERS, name)) {
       throw new UsageError(
-        `${name} gets a secret, which can only be written: as it is, or with default, json, url or envfile`,
+        `${name} gets a secret, which can only be written: as it is, or with default, json, url, envfile or dotenv`,
       );
     }
     const [first] = values;

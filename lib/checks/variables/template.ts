@@ -34,6 +34,8 @@ export const ENCODINGS = {
   url: (text: string): string => percentEncoded(text, /[^\w.~-]/gu),
   /** The inside of double quotes in an `EnvironmentFile` (systemd.exec(5)), or in a file that a shell sources. */
   envfile: (text: string): string => text.replace(/["$\\`]/g, "\\$&"),
+  /** The inside of double quotes in an env file of Docker Compose, which would drop a bare carriage return. */
+  dotenv: (text: string): string => text.replace(/["$\\]/g, "\\$&").replaceAll("\r", "\\r"),
 } as const;
 
 /** A key of `ENCODINGS`. */
@@ -58,7 +60,7 @@ export const BRACES = `{{"{{"}}`;
  */
 const TERM =
   /\s*(?:("(?:[^"\\]|\\.)*"|-?\d+(?:\.\d+)?(?![\w.])|(?:true|false)(?![\w.]))|'([^']*)'|([A-Za-z_]\w{0,99}(?:\.[^\s|{}"']{1,199})?))\s*/y;
-const NEXT = /\|\s*default(?=[\s"'])|(?:\|\s*(json|url|envfile|omit)\s*)?\}\}/y;
+const NEXT = /\|\s*default(?=[\s"'])|(?:\|\s*(json|url|envfile|dotenv|omit)\s*)?\}\}/y;
 const VALUES = new RegExp(String.raw`${MEMBER_VALUES_PATTERN}\s*`, "y");
 
 /** The first words of names: where their values come from. */

@@ -94,3 +94,14 @@ Deno.test("a negated condition that misreads a fact gets a warning", async () =>
   assertMatch(`${await review("facts.default_address!=10.8.0.0/24")}`, /not with a network/);
   assertEquals(await review("facts.hostname!=b, role!=db"), []);
 });
+
+Deno.test("a member of 0.12.0 is named for the type compose and the filter dotenv", async () => {
+  const checks = [
+    check("a", { type: "compose", fields: { path: "/a/compose.yaml" } }),
+    check("b", { type: "file_equals", fields: { content: 'A="{{secrets.a | dotenv}}"' } }),
+  ];
+  assertEquals(await reviewForMembers(checks, {}, [member("old", "0.12.0")], checkType), [
+    'check "a" has the type compose, which needs gossipcheckd 0.13.0 or later: upgrade old',
+    'check "b" has the filter dotenv, which needs gossipcheckd 0.13.0 or later: upgrade old',
+  ]);
+});

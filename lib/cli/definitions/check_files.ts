@@ -21,7 +21,7 @@ export const CHECK_FILE_COMMANDS = {
       "in the host's current state. For example, `gcheck add service nginx` generates a check " +
       "for the service nginx. If the named item does not exist, the check expects it to be " +
       "absent, and gcheck prints a notice.\n\n" +
-      "TYPE is one of file, process, service, package, user, group, port, listening, mount, " +
+      "TYPE is one of file, process, service, compose, package, user, group, port, listening, mount, " +
       "interface, kernel_param, http, dns, cert_file and command.\n\n" +
       "By default, the checks are printed. With -file, they are appended to that file, which is " +
       "created if necessary. The existing content of the file is not changed. No daemon is " +
@@ -51,7 +51,7 @@ export const CHECK_FILE_COMMANDS = {
         brief: "write a role that keeps a member as it is",
         on: true,
         meaning: "Describe the member that -nodes names, with checks that repair. TYPE is then " +
-          "package, service, user, group or file. The contents of files are saved in `files/` " +
+          "package, service, compose, user, group or file. The contents of files are saved in `files/` " +
           "beside the check file, and those of confidential files in `secrets/`. This needs a " +
           "daemon, and the permissions of `gcheck fetch`.",
       },

@@ -31,10 +31,13 @@ const DEFAULT_HOST = "web-1";
 const MAX_HOSTS = 5;
 /** Begins a part of a page that does not depend on the commands before it. */
 const NEW_HOSTS = "<!-- new hosts -->";
+/** Marks a page whose commands `tests/repairs/compose/` runs. */
+const NEEDS_DOCKER = "<!-- on a host with Docker -->";
 
 const PAGES = pagesIn(ROOT)
   .flatMap((path) => {
-    const parts = Deno.readTextFileSync(ROOT + path).split(NEW_HOSTS);
+    const page = Deno.readTextFileSync(ROOT + path);
+    const parts = page.includes(NEEDS_DOCKER) ? [] : page.split(NEW_HOSTS);
     // The last part runs first, so that `--update` does not move the lines of the others.
     return parts.map((part, index) => {
       const linesBefore = parts.slice(0, index).join("").replace(/.+/g, "");

@@ -5,6 +5,7 @@ import { findAll, type SourceModule } from "./sources.ts";
 /** The types that are written as JSON. The types that they refer to are found from these. */
 const ROOT_TYPES = {
   stored: [
+    "AppliedProject",
     "Deferred",
     "FileTemplate",
     "HeldSecret",

@@ -115,8 +115,9 @@ export async function bootDockerHosts<const Names extends readonly string[]>(
 export async function startMembers(hosts: readonly Container[], flags = ""): Promise<void> {
   for (const [index, host] of hosts.entries()) {
     const address = hosts.length === 1 ? "127.0.0.1" : `192.0.2.${index + 1}`;
+    const security = flags.includes("-keyring-file") ? "" : "-insecure";
     const peers = index === 0 ? "" : "-peers 192.0.2.1:3505";
-    await host.sh(`systemd-run --quiet --unit member -p KillMode=mixed gossipcheckd -insecure \\
+    await host.sh(`systemd-run --quiet --unit member -p KillMode=mixed gossipcheckd ${security} \\
       -name "$(hostname)" -bind ${address}:3505 -state-dir /var/lib/member ${peers} ${flags}`);
   }
   for (const host of hosts) {

@@ -17,6 +17,7 @@ import { isPattern } from "../../../model/node_patterns.ts";
 import { canMatch } from "../common.ts";
 import type { FieldProblem } from "../../fields/fields.ts";
 import { findType } from "../../registry.ts";
+import { findRepair, managesPartOf } from "../../repairs/traits.ts";
 
 /** An error in a field of a check. */
 export interface SubscriptionProblem extends FieldProblem {
@@ -26,7 +27,8 @@ export interface SubscriptionProblem extends FieldProblem {
 /**
  * Sets `isFollowed` on the checks that a service subscribes to. Patterns skip checks that allow no subscription.
  */
-export function markSubscribed(checks: readonly Check[]): readonly Check[] {
+export function markSubscribed(written: readonly Check[]): readonly Check[] {
+  const checks = written.map((check) => withOwnFiles(check, written));
   const patterns = checks.flatMap((check) => VERBS.flatMap((verb) => listPatterns(check, verb)));
   if (patterns.length === 0) return checks;
   const names = new Set(checks.map(({ name }) => name));
@@ -35,6 +37,19 @@ export function markSubscribed(checks: readonly Check[]): readonly Check[] {
       ? { ...check, isFollowed: true }
       : check
   );
+}
+
+/** Adds the checks that manage the files of a service, such as a Compose file, to its `reload_after`. */
+function withOwnFiles(service: Check, checks: readonly Check[]): Check {
+  const paths = findRepair(service)?.listOwnFiles?.(service.fields) ?? [];
+  if (paths.length === 0) return service;
+  const named = listPatterns(service, "reload");
+  const added = checks.filter((check) =>
+    !named.includes(check.name) && !findObstacle(check) &&
+    paths.some((path) => managesPartOf(check, path))
+  ).map(({ name }) => name);
+  if (added.length === 0) return service;
+  return { ...service, fields: { ...service.fields, reload_after: [...named, ...added] } };
 }
 
 /** Validates the checks that `markSubscribed` has returned. See `expandDependencies` for `unmade`. */

@@ -61,6 +61,6 @@ export async function findFault(
 }
 
 async function runsAgain(service: ChangedService): Promise<boolean> {
-  const now = await service.task.pipeline.units.read(service.unit).catch(() => undefined);
+  const now = await service.task.pipeline.units.readService(service).catch(() => undefined);
   return now !== undefined && isWorking(service, now) && !hasCrashedSince(service, now);
 }

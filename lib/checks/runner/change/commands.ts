@@ -5,6 +5,7 @@
 import { HostError } from "../../../base/errors.ts";
 import { ACTION_OUTPUT_MAX_BYTES } from "../../../base/limits.ts";
 import { environmentOf } from "../../environment.ts";
+import { formatConfigCommand } from "../../probes/compose/spec.ts";
 import { type RepairCall, runCall } from "../../repairs/calls.ts";
 import { endText } from "../../../model/check.ts";
 import { hasSucceeded, resultOfAction } from "../actions/ended_action.ts";
@@ -89,7 +90,9 @@ export async function validateService(
   limits: Pick<ChangeCommand, "id" | "timeoutMs">,
 ): Promise<void> {
   const { run, check, revealed } = task;
-  const [line, shell] = [check, revealed.real].map((each) => findServiceTraits(each)?.validate);
+  const { validate, project } = findServiceTraits(check) ?? {};
+  const line = project ? formatConfigCommand(project) : validate;
+  const shell = findServiceTraits(revealed.real)?.validate;
   if (line === undefined || shell === undefined) return;
   run.audit?.before({ event: "action_started", check: check.name, command: line });
   const command = { ...limits, call: { shell }, name: "validate", source: "validate", line };

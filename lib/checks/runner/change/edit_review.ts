@@ -67,9 +67,9 @@ function findOwner(files: readonly Task[], path: string): Task | undefined {
  */
 async function areStable(services: readonly Task[]): Promise<boolean> {
   const { units, timers, closing } = services[0]!.pipeline;
-  const names = services.flatMap(({ revealed }) => findServiceTraits(revealed.real) ?? [])
-    .flatMap(({ name, allowsRestarts }) => allowsRestarts ? [] : name);
-  const read = () => Promise.all(names.map((name) => units.read(name)));
+  const watched = services.flatMap(({ revealed }) => findServiceTraits(revealed.real) ?? [])
+    .flatMap(({ name, project, allowsRestarts }) => allowsRestarts ? [] : { unit: name, project });
+  const read = () => Promise.all(watched.map((each) => units.readService(each)));
   const before = await read();
   if (!closing.aborted) await pause(SETTLE_MS, timers, closing);
   return (await read()).every((now, index) =>

@@ -2,33 +2,49 @@
  * Says in a dry run what the subscribed services would do after a repair.
  * @module
  */
-import { HostError } from "../../../base/errors.ts";
+import { HostError, ignoreHostError } from "../../../base/errors.ts";
 import { unitName } from "../../probes/service_managers.ts";
 import { listDependents } from "../../probes/unit_relations.ts";
 import { findServiceTraits } from "../../repairs/restarts.ts";
 import { findChangeGroups } from "../../../model/change_groups.ts";
 import type { Check } from "../../../model/check.ts";
+import { findUserProgram } from "../../probe_runs.ts";
+import { findType } from "../../registry.ts";
+import type { RepairPlan } from "../../repairs/repair.ts";
+import { findManagedPath } from "../../repairs/traits.ts";
+import { checkProblem } from "../authorize.ts";
+import { forecastProject, type ProjectCause } from "./project_forecast.ts";
 import type { Units } from "./units.ts";
+import type { RunChecks } from "./verification.ts";
 
 /** The forecast for the checks of one dry run. */
 export class ServiceForecast {
   readonly #checks: readonly Check[];
+  readonly #taskOf: RunChecks["taskOf"];
   readonly #units: Units;
   readonly #dependents = new Map<string, Promise<string[]>>();
 
-  constructor(checks: readonly Check[], units: Units) {
+  constructor({ checks, taskOf }: RunChecks, units: Units) {
+    this.#taskOf = taskOf;
     this.#checks = checks;
     this.#units = units;
   }
 
   /** Such as `, then reload nginx`, or `, then restart db with shop.service`. */
-  async describe({ name, isFollowed }: Check): Promise<string> {
+  async describe(check: Check, plan: RepairPlan | undefined): Promise<string> {
+    const { name, isFollowed } = check;
     const groups = isFollowed ? findChangeGroups(this.#checks) : [];
     let text = "";
     for (const [service, verbs] of groups.flatMap((each) => [...each.services])) {
       const traits = findServiceTraits(this.#checks.find((each) => each.name === service)!);
       const verb = verbs.get(name);
       if (verb === undefined || traits === undefined) continue;
+      if (traits.project) {
+        const cause = { verb, path: findManagedPath(check)?.path, plan };
+        const steps = traits.mayRun ? await this.#describeProject(service, cause) : "";
+        text += `, then ${traits.mayRun ? "update" : "validate"} ${traits.name}${steps}`;
+        continue;
+      }
       const along = verb === "restart" ? await this.#listDependents(unitName(traits.name)) : [];
       text += `, then ${
         traits.validate === undefined ? "" : "validate and "
@@ -36,6 +52,19 @@ export class ServiceForecast {
       if (along.length > 0) text += ` with ${along.join(" and ")}`;
     }
     return text;
+  }
+
+  /** Compose reads the user's file, so this needs the same permission as the project's own check. */
+  async #describeProject(service: string, cause: ProjectCause): Promise<string> {
+    const { pipeline: { policy }, run, check, revealed } = await this.#taskOf(service);
+    if (check.skip || check.confinedTo || run.refusal || checkProblem(revealed, policy)) return "";
+    const command = findUserProgram(findType(check))!.formatCommand(check.fields);
+    run.audit?.before({ event: "command_started", check: check.name, command });
+    const project = findServiceTraits(revealed.real)!.project!;
+    // The check of the project reports a Docker that does not answer.
+    return await ignoreHostError(
+      this.#units.askDocker((context) => forecastProject(project, cause, context)),
+    ) ?? "";
   }
 
   #listDependents(unit: string): Promise<string[]> {

@@ -150,7 +150,7 @@ export class RetainedFiles {
     const { units, owed } = this.#parts;
     const restarts: RecordedService[] = [];
     for (const service of services) {
-      const { state, invocation } = await units.read(service.unit);
+      const { state, invocation } = await units.readService(service);
       if (!service.wasDown || state !== "stopped") restarts.push({ ...service, invocation });
     }
     await restartServices({ ...newLimits(), services, restarts }, this.#parts);

@@ -19,6 +19,7 @@ import { hasSucceeded } from "../actions/ended_action.ts";
 import type { Owed } from "../actions/owed.ts";
 import type { BootView } from "../actions/reboots.ts";
 import type { ReplacedFiles } from "../replaced_files.ts";
+import type { ProjectRunner } from "./projects.ts";
 import {
   type ChangeEvent,
   type ChangeRecord,
@@ -27,6 +28,7 @@ import {
   isWorking,
   listRollbackRestarts,
   listUnits,
+  type RecordedService,
 } from "./states.ts";
 import { type RunUnitCommand, SETTLE_MS, sortForRestart, type Units } from "./units.ts";
 
@@ -93,9 +95,11 @@ export async function restoreFiles(
     const reload = forFiles(RELOAD_UNITS, { restored, subscribers: record.restarts });
     await runProgram(record, parts, reload, "systemctl daemon-reload");
   }
+  const read = (unit: string) =>
+    parts.units.readService(record.services.find((it) => it.unit === unit) ?? { unit });
   const states = new Map(
     await Promise.all(
-      listUnits(record).map(async (it) => [it, await parts.units.read(it)] as const),
+      listUnits(record).map(async (it) => [it, await read(it)] as const),
     ),
   );
   return { type: "restored", restarts: listRollbackRestarts(record, states, parts.boot?.id) };
@@ -112,24 +116,33 @@ export async function restartServices(
   const { units, timers, closing } = parts;
   const run: RunUnitCommand = (command, unit) =>
     runProgram(record, parts, unitProgram(command, unit), `the ${command} of ${unit}`);
+  const runSteps = ({ unit }: RecordedService): ProjectRunner => (
+    { run: (step) => runProgram(record, parts, step, `the update of ${unit}`) }
+  );
   if (record.stopsServices) {
-    for (const { unit, wasDown } of record.restarts) {
-      if (wasDown && (await units.read(unit)).state !== "stopped") await run("stop", unit);
+    for (const service of record.restarts.filter(({ wasDown }) => wasDown)) {
+      const { unit, project } = service;
+      if (project) await units.projects.stop(project, runSteps(service));
+      else if ((await units.read(unit)).state !== "stopped") await run("stop", unit);
     }
     return { type: "restarted" };
   }
   const errors: unknown[] = [];
   await units.recoverSockets(record.services, run).catch((error) => errors.push(error));
   for (const service of sortForRestart(record.restarts)) {
-    if (hasStartedSince(service, await units.read(service.unit))) continue;
-    await units.recover(service, run).catch((error) => service.wasDown || errors.push(error));
+    if (hasStartedSince(service, await units.readService(service))) continue;
+    const recovered = service.project
+      ? units.projects.bringUp(service.project, runSteps(service))
+      : units.recover(service, run);
+    await recovered.catch((error) => service.wasDown || errors.push(error));
   }
   if (errors.length > 0) throw errors[0];
   await units.startDependents(record.restarts, run);
   if (record.restarts.length > 0 && !closing.aborted) await pause(SETTLE_MS, timers, closing);
   for (const service of record.restarts) {
-    const now = await units.read(service.unit);
+    const now = await units.readService(service);
     const isComing = now.state === "starting" || now.isAwaitingRestart;
+    if (service.project?.mayRun === false) continue;
     if (service.wasDown || isWorking(service, now) || isComing) continue;
     throw new HostError(`${service.unit} does not run with the old files`);
   }

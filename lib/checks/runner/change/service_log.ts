@@ -1,11 +1,12 @@
 /**
- * Reads the journal of a service that has crashed after a change.
+ * Reads the log of a service that has crashed after a change.
  * @module
  */
 import { truncateUtf8 } from "../../../base/utf8.ts";
 import { decodeJournalField } from "../../probes/logs/journal_log.ts";
 import { endText } from "../../../model/check.ts";
 import { ServiceOutput, type SortedOutput } from "../service_output.ts";
+import { readContainerLog } from "./project_log.ts";
 import type { ChangedService } from "./services.ts";
 
 const LINES_MAX = 20;
@@ -53,13 +54,30 @@ export async function readServiceLog(
   const newest = crash ? Math.max(0, newestFirst.indexOf(crash) - ENTRIES_AFTER_CRASH) : 0;
   const entries = newestFirst.slice(newest, newest + LINES_MAX).reverse();
   const messages = entries.map((entry) => decodeJournalField(entry.MESSAGE));
-  // Redact first, because a secret that is cut may not be recognized.
-  const lines = redactor.text(messages.join("\n")).split("\n").filter(Boolean).slice(-LINES_MAX);
-  const text = lines.map((line) => `${truncateUtf8(line, LINE_MAX_BYTES).text}\n`).join("");
   return {
-    output: new ServiceOutput(unit, text),
+    output: new ServiceOutput(unit, keepLastLines(redactor.text(messages.join("\n")))),
     exit: crash && `${redactor.text(unit)} ended with ${describeExit(crash)}`,
   };
+}
+
+/** Reads the log of a project's failed container, before a rollback replaces it. Never rejects. */
+export async function readProjectLog(
+  service: ChangedService,
+  sinceMs: number,
+): Promise<ServiceLog | undefined> {
+  const log = await readContainerLog(service, { sinceMs, lines: LINES_MAX }).catch(() => {});
+  if (log === undefined) return undefined;
+  const { source, text, exitCode: code } = log;
+  return {
+    output: new ServiceOutput(source, keepLastLines(service.task.redactor.text(text))),
+    exit: code === undefined ? code : `${source} ended with ${endText({ type: "exited", code })}`,
+  };
+}
+
+/** The text must be redacted already, because a secret that is cut may not be recognized. */
+function keepLastLines(text: string): string {
+  return text.split("\n").filter(Boolean).slice(-LINES_MAX)
+    .map((line) => `${truncateUtf8(line, LINE_MAX_BYTES).text}\n`).join("");
 }
 
 /** Leaves out a last line that the timeout has cut. */

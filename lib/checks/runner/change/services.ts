@@ -9,6 +9,9 @@ import type { Verb } from "../../../model/change_groups.ts";
 import { pause } from "../../../base/platform/on_abort.ts";
 import type { Task } from "../task.ts";
 import { isWorking, type RecordedService } from "./states.ts";
+import type { ProjectSpec } from "../../probes/compose/spec.ts";
+import { NO_PATH } from "../../repairs/compose/plan.ts";
+import { findManagedPath } from "../../repairs/traits.ts";
 import { findServiceTraits } from "../../repairs/restarts.ts";
 
 /** A service counts as stable if it has not crashed for this time. */
@@ -24,6 +27,8 @@ export interface ChangedService extends UnitBefore {
   readonly verbs: ReadonlyMap<string, Verb>;
   /** Whether the service is a oneshot unit that runs after each change, and is inactive in between. */
   readonly runsOnce: boolean;
+  /** As in `ServiceTraits`. */
+  readonly project?: ProjectSpec | undefined;
 }
 
 /**
@@ -35,12 +40,16 @@ export async function readService(
   verbs: ChangedService["verbs"],
   { waitsForStart }: { readonly waitsForStart: boolean },
 ): Promise<ChangedService> {
-  const { name } = findServiceTraits(task.revealed.real)!;
+  const { name, project } = findServiceTraits(task.revealed.real)!;
   const { clock, timers, units } = task.pipeline;
   const untilMs = clock.nowMs() + (task.check.timeoutMs ?? CHECK_TIMEOUT_MS);
   for (;;) {
-    const before = await units.ask((context) => readUnitBefore(name, [...verbs.values()], context));
-    if (!before.isStarting) return { ...before, task, verbs, runsOnce: isRunOnce(task, before) };
+    const before = project
+      ? await units.projects.read(name, project)
+      : await units.ask((context) => readUnitBefore(name, [...verbs.values()], context));
+    if (!before.isStarting) {
+      return { ...before, task, verbs, project, runsOnce: isRunOnce(task, before) };
+    }
     if (!waitsForStart || task.stopping.aborted || clock.nowMs() >= untilMs) {
       throw new HostError(`${before.unit} is still starting`);
     }
@@ -65,16 +74,28 @@ export function chooseVerb(
   return all.includes("restart") ? "restart" : all[0];
 }
 
-/** Whether a service was running stably before the change, so that a later crash points to the change. */
+/**
+ * Whether a service was running stably before the change, so that a later crash points to the change. A project is
+ * left to the rule of its check for a crash loop.
+ */
 export function wasStable({ task, state, restarts, uptimeMs = 0 }: ChangedService): boolean {
-  const { allowsRestarts, mayRun } = findServiceTraits(task.check)!;
-  return mayRun && !allowsRestarts && state === "running" &&
+  const { allowsRestarts, mayRun, project } = findServiceTraits(task.check)!;
+  return !project && mayRun && !allowsRestarts && state === "running" &&
     (restarts === 0 || uptimeMs >= STABLE_MS);
 }
 
-/** Converts a service to the form that the record of a change stores. */
-export function recordService(service: ChangedService, verb: Verb): RecordedService {
+/** Converts a service to the form that the record of a change stores. `causes` are the changed checks. */
+export function recordService(
+  service: ChangedService,
+  verb: Verb,
+  causes: readonly string[] = [...service.verbs.keys()],
+): RecordedService {
   const { unit, invocation, changedAt, dependents, runsOnce, sockets } = service;
   const wasDown = !isWorking(service, service);
-  return { unit, verb, wasDown, invocation, changedAt, dependents, runsOnce, sockets };
+  const recorded = { unit, verb, wasDown, invocation, changedAt, dependents, runsOnce, sockets };
+  if (service.project === undefined) return recorded;
+  const names = causes.filter((name) => verb === "restart" && service.verbs.get(name) === verb);
+  const changed = (service.task.allChecks?.() ?? []).filter(({ name }) => names.includes(name))
+    .map((check) => findManagedPath(check)?.path ?? NO_PATH);
+  return { ...recorded, project: { ...service.project, changed } };
 }

@@ -29,10 +29,11 @@ import {
   trailing,
 } from "../../../base/msgpack_codec.ts";
 import { truncateUtf8 } from "../../../base/utf8.ts";
-import type { UnitState } from "../../repairs/units.ts";
+import type { UnitPart, UnitState } from "../../repairs/units.ts";
 import type { UnrestoredFiles } from "../../../base/platform/writer.ts";
 import { type Verb, VERBS } from "../../../model/change_groups.ts";
 import { markQuotes } from "../../../model/reason_patterns.ts";
+import type { RecordedProject } from "./projects.ts";
 
 /** The recorded state of a service in a change. Release 0.6.0 stored only the first two fields. */
 export interface RecordedService extends Pick<UnitState, "unit" | "invocation" | "changedAt"> {
@@ -45,6 +46,8 @@ export interface RecordedService extends Pick<UnitState, "unit" | "invocation" |
   readonly runsOnce?: boolean | undefined;
   /** As in `UnitBefore`. */
   readonly sockets?: readonly string[] | undefined;
+  /** Present if it is a Compose project. `unit` is then only a name for it. */
+  readonly project?: RecordedProject | undefined;
 }
 
 /** The durable record of a change. Release 0.6.0 stored the fields up to `boot`. */
@@ -101,7 +104,7 @@ export type ChangeEvent =
   | { readonly type: "restored"; readonly restarts: readonly RecordedService[] }
   | { readonly type: "verified" | "kept" | "restarted" | "superseded" };
 
-const UNIT = text({ max: 1024 });
+const UNIT = text({ max: 8192 });
 const ID = text({ max: 64 });
 /** The encoding of recorded services. */
 export const RECORDED_SERVICES: Codec<readonly RecordedService[]> = list(row<RecordedService>({
@@ -113,6 +116,14 @@ export const RECORDED_SERVICES: Codec<readonly RecordedService[]> = list(row<Rec
   dependents: optional(list(UNIT)),
   runsOnce: optional(boolean),
   sockets: optional(list(UNIT)),
+  project: trailing(row<RecordedProject>({
+    paths: list(UNIT),
+    profiles: list(UNIT),
+    name: optional(UNIT),
+    restarting: list(UNIT),
+    mayRun: boolean,
+    changed: list(UNIT),
+  })),
 }));
 
 /** The encoding of a record. */
@@ -243,5 +254,29 @@ export function hasStartedSince(service: RecordedService, now: UnitState): boole
  * counter.
  */
 export function hasCrashedSince(before: UnitState, now: UnitState): boolean {
+  if (now.parts) return findCrashedPart(before, now) !== undefined;
   return now.isAwaitingRestart || (now.restarts > 0 && now.invocation !== before.invocation);
+}
+
+/**
+ * Finds a container that has crashed since a change. One that the change has kept may be restarted once, for example
+ * because it has lost its database for a moment. If it was failing before and was not started, it does not count.
+ */
+export function findCrashedPart(before: UnitState, now: UnitState): UnitPart | undefined {
+  return now.parts?.find(({ id, invocation, restarts, isDown }) => {
+    const old = before.parts?.find((each) => each.id === id);
+    if (old === undefined) return isDown || restarts > 0;
+    // A manual start resets Docker's counter.
+    const isReset = restarts < old.restarts ||
+      (old.restarts === 0 && invocation !== old.invocation);
+    if ((old.isDown || old.isLooping) && !isReset) return false;
+    return isDown || restarts - (isReset ? 0 : old.restarts) > 1;
+  });
+}
+
+/** Finds a container that does no work, and that is new or did work before a change. */
+export function findFaultyPart(before: UnitState, now: UnitState): UnitPart | undefined {
+  return now.parts?.find(({ id, fault }) =>
+    fault !== undefined && !before.parts?.some((old) => old.id === id && old.fault !== undefined)
+  );
 }

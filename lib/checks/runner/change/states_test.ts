@@ -58,3 +58,23 @@ Deno.test("only a verified change ends the rollbacks that it supersedes", () => 
     [["ended", ["earlier"]], ["ended", []], ["ended", []]],
   );
 });
+
+Deno.test("a new container may not crash, and a kept one may be restarted once", () => {
+  const part = (more) => ({ parts: [{ id: "a", invocation: "1", restarts: 0, ...more }] });
+  const again = (more) => ({ invocation: "2", ...more });
+  const rows = [
+    ["new", {}, { id: "b" }, false],
+    ["new, and restarted", {}, { id: "b", restarts: 1 }, true],
+    ["new, and ended", {}, { id: "b", isDown: true }, true],
+    ["kept, with old restarts", { restarts: 7 }, { restarts: 7 }, false],
+    ["kept, and restarted once", { restarts: 7 }, again({ restarts: 8 }), false],
+    ["kept, and restarted twice", { restarts: 7 }, again({ restarts: 9 }), true],
+    ["kept, and ended", {}, { isDown: true }, true],
+    ["looping as before", { restarts: 7, isLooping: true }, again({ restarts: 12 }), false],
+    ["looping after its restart", { restarts: 7, isLooping: true }, again({ restarts: 2 }), true],
+    ["started, and ended again", { isDown: true }, again({ isDown: true }), true],
+  ];
+  for (const [name, before, now, hasCrashed] of rows) {
+    assertEquals(hasCrashedSince(part(before), part(now)), hasCrashed, name);
+  }
+});

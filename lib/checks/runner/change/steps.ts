@@ -6,8 +6,9 @@
  */
 import { quote } from "../../../base/quote.ts";
 import { messageOf } from "../../outcomes.ts";
+import type { ProjectStep } from "../../repairs/compose/plan.ts";
 import { planCall } from "../../repairs/calls.ts";
-import { programShell } from "../../repairs/plan_text.ts";
+import { describeCall, programShell } from "../../repairs/plan_text.ts";
 import { needsNoRestart, type Operation, type ProgramOperation } from "../../repairs/repair.ts";
 import { actionText, findRepair, followingAction } from "../../repairs/traits.ts";
 import {
@@ -40,9 +41,15 @@ import {
 } from "./commands.ts";
 import { planAgain } from "./preparing.ts";
 import type { EditReview } from "./rollback.ts";
-import { readServiceLog, type ServiceLog } from "./service_log.ts";
+import { readProjectLog, readServiceLog, type ServiceLog } from "./service_log.ts";
 import { type ChangedService, chooseVerb, isRunOnce, recordService } from "./services.ts";
-import { type ChangeRecord, hasCrashedSince, type RecordedService } from "./states.ts";
+import {
+  type ChangeRecord,
+  findCrashedPart,
+  findFaultyPart,
+  hasCrashedSince,
+  type RecordedService,
+} from "./states.ts";
 import { type RunUnitCommand, SETTLE_MS, sortForRestart } from "./units.ts";
 import type { Verification } from "./verification.ts";
 import { announceAction, announceRepair, isLasting } from "./retained.ts";
@@ -228,7 +235,7 @@ export class ChangeSteps {
     const { changes, clock, units } = this.#first.pipeline;
     const affected = sortForRestart(this.#listAffected());
     // The repairs may have changed a unit, and a package may have started one.
-    const readStates = () => Promise.all(affected.map(({ unit }) => units.read(unit)));
+    const readStates = () => Promise.all(affected.map((each) => units.readService(each)));
     let states = await readStates();
     if (states.some(({ needsUnitReload }) => needsUnitReload)) {
       const subject = this.#listChangedSubjects()[0]!;
@@ -247,7 +254,7 @@ export class ChangeSteps {
     const restarted: RecordedService[] = [];
     for (const [index, service] of affected.entries()) {
       const recorded = {
-        ...recordService(service, chooseVerb(service, this.#listCauses())!),
+        ...recordService(service, chooseVerb(service, this.#listCauses())!, this.#listCauses()),
         // The change may have installed the unit, or changed its type.
         runsOnce: isRunOnce(service.task, states[index]!),
       };
@@ -271,6 +278,10 @@ export class ChangeSteps {
     const { task, task: { check, pipeline: { changes, units } } } = service;
     const { name, mayRun } = findServiceTraits(check)!;
     const announce = () => changes.record(this.#change, { type: "restarting", service: recorded });
+    if (recorded.project) {
+      const run = (step: ProjectStep) => this.#runProjectStep(service, step);
+      return await units.projects.bringUp(recorded.project, { run, announce });
+    }
     if (isUp || !recorded.wasDown || recorded.runsOnce) {
       await announce();
       if (!recorded.wasDown && !recorded.runsOnce) this.#running.add(service);
@@ -282,6 +293,13 @@ export class ChangeSteps {
     if (mayRun) await announce();
     await this.#carryOut(task, operations);
     if (followingAction(check)) await this.#runAction(task);
+  }
+
+  async #runProjectStep({ task, unit }: ChangedService, step: ProjectStep): Promise<void> {
+    const name = step.words ? `the step "${step.words}" of ${unit}` : `the update of ${unit}`;
+    const line = task.revealed.output(describeCall(step));
+    await this.#runAudited(task, { call: { shell: programShell(step) }, name, line, source: unit });
+    if (step.done) this.#done.push(step.done);
   }
 
   /**
@@ -313,10 +331,16 @@ export class ChangeSteps {
       }
       // The service's check is not required to pass if it failed before for another reason, such as
       // `enabled`. The service must still be running.
-      for (const [service, { state, isAwaitingRestart }] of after) {
+      for (const [service, now] of after) {
+        const { state, isAwaitingRestart } = now;
+        const { unit, task: { check } } = service;
+        const part = findFaultyPart(service, now);
+        if (part) {
+          const message = `afterwards ${part.name} of ${unit} ${part.fault}`;
+          throw StepError.with(message, { check: check.name });
+        }
         const isDown = state === "stopped" || (state === "crashed" && !isAwaitingRestart);
         if (!isDown || !this.#running.has(service)) continue;
-        const { unit, task: { check } } = service;
         throw StepError.with(`afterwards ${unit} did not run`, { check: check.name });
       }
       return await this.#verifyDependents([...after.keys()]);
@@ -335,15 +359,18 @@ export class ChangeSteps {
     }
   }
 
-  /** Asks systemd about the restarted services. Rejects with `StepError` if one has crashed since. */
+  /** Reads the restarted services. Rejects with `StepError` if one has crashed since. */
   async #readRestarted(): Promise<Map<ChangedService, UnitState>> {
     const states = new Map<ChangedService, UnitState>();
     for (const service of this.#listAffected()) {
       const { unit, task: { check, pipeline: { units } } } = service;
       if (!this.#change.record.restarts.some((each) => each.unit === unit)) continue;
-      const now = await units.read(unit);
+      const now = await units.readService(service);
       if (hasCrashedSince(service, now) && !findServiceTraits(check)!.allowsRestarts) {
-        const message = `afterwards ${unit} crashed, and systemd had to restart it`;
+        const part = findCrashedPart(service, now);
+        const message = part
+          ? `afterwards ${part.name} of ${unit} crashed`
+          : `afterwards ${unit} crashed, and systemd had to restart it`;
         throw StepError.with(message, { check: check.name });
       }
       states.set(service, now);
@@ -361,6 +388,12 @@ export class ChangeSteps {
     const change = this.#change;
     const step = this.#step;
     const affected = this.#listAffected();
+    // A dependent check may have failed because of a project, too.
+    const project = affected.find(({ task }) => task.check.name === error?.check) ??
+      affected.find(({ project }) => project);
+    const projectLog = error && project?.project && change.record.restarts.length > 0
+      ? await readProjectLog(project, period.sinceMs)
+      : undefined;
     const failed = { cause, lasting: this.#lasting };
     let end: Pick<ChangeFailure, "state" | "problem" | "fault">;
     const { hasWorked, verification } = this.#order;
@@ -386,7 +419,7 @@ export class ChangeSteps {
       end = { state: "left", fault: { of: "host" } };
     }
     if (error === undefined) return { ...failed, ...end };
-    const { exit, ...texts } = await this.#explain(error, step, period);
+    const { exit, ...texts } = await this.#explain(error, step, period, projectLog);
     return { ...failed, ...end, ...texts, ...exit && { cause: `${cause}; ${exit}` } };
   }
 
@@ -395,6 +428,7 @@ export class ChangeSteps {
     { isRefusal, output, quoted, check }: StepError,
     step: ChangeStep,
     period: Parameters<typeof readServiceLog>[1],
+    projectLog: ServiceLog | undefined,
   ): Promise<Explanation> {
     const service = this.#listAffected().find(({ task }) => task.check.name === check);
     const task = service?.task ?? this.#first;
@@ -404,7 +438,7 @@ export class ChangeSteps {
       const { text, errorLine } = sort(quoted);
       return { validateOutput: text, errorLine };
     }
-    const log = service && await readServiceLog(service, period);
+    const log = service && !service.project ? await readServiceLog(service, period) : projectLog;
     const written = step === "verify" ? log?.output : quoted;
     if (written) {
       const { text, errorLine } = sort(written);

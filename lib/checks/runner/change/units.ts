@@ -1,15 +1,18 @@
 /**
- * Reads and restarts the units of systemd, for changes and for their rollbacks.
+ * Reads and restarts the units of systemd and the projects of Compose, for changes and for their rollbacks.
  * @module
  */
 import { HostError } from "../../../base/errors.ts";
 import { CHECK_TIMEOUT_MS } from "../../../base/limits.ts";
 import type { ProbeContext } from "../../check_type.ts";
+import type { ProjectSpec } from "../../probes/compose/spec.ts";
 import { listDown } from "../../probes/unit_relations.ts";
 import { readUnit, type UnitCommand, type UnitState } from "../../repairs/units.ts";
 import type { Host } from "../../../base/platform/host.ts";
 import { within } from "../../../base/platform/on_abort.ts";
 import type { Timers } from "../../../base/platform/runtime.ts";
+import type { CheckMemories } from "../check_memories.ts";
+import { Projects } from "./projects.ts";
 import type { RecordedService } from "./states.ts";
 
 /**
@@ -21,12 +24,22 @@ export const SETTLE_MS = 3_000;
 /** Runs `systemctl COMMAND UNIT`. Rejects if it fails. */
 export type RunUnitCommand = (command: UnitCommand, unit: string) => Promise<void>;
 
+/** What `Units` needs of its node. `memories` is absent without a daemon. */
+export interface UnitsOptions {
+  readonly host: Host;
+  readonly timers: Timers;
+  readonly memories?: CheckMemories;
+}
+
 /** The units of one host. Its methods reject with `HostError`. */
 export class Units {
   readonly #host: Host;
   readonly #timers: Timers;
+  readonly #memories: CheckMemories | undefined;
+  readonly projects: Projects = new Projects((question) => this.askDocker(question));
 
-  constructor({ host, timers }: { readonly host: Host; readonly timers: Timers }) {
+  constructor({ host, timers, memories }: UnitsOptions) {
+    this.#memories = memories;
     this.#host = host;
     this.#timers = timers;
   }
@@ -42,6 +55,19 @@ export class Units {
     const error = new HostError(`${name} did not answer within ${CHECK_TIMEOUT_MS / 1_000} s`);
     ended.abort(error);
     throw error;
+  }
+
+  /** Like `ask`, with what the checks remember of their projects. */
+  askDocker<T>(question: (context: ProbeContext) => Promise<T>): Promise<T> {
+    const memory = this.#memories?.forCheck(undefined, "");
+    return this.ask((context) => question({ ...context, memory }), { name: "Docker" });
+  }
+
+  /** Reads a unit or a project. */
+  readService(
+    { unit, project }: { readonly unit: string; readonly project?: ProjectSpec | undefined },
+  ): Promise<UnitState> {
+    return project ? this.projects.read(unit, project) : this.read(unit);
   }
 
   read(unit: string): Promise<UnitState> {

@@ -22,6 +22,7 @@ import {
 const LEFT_OUT: Readonly<Record<string, string>> = {
   package: "its version, its repository and its configuration files",
   service: "its unit file and its configuration files",
+  compose: "its Compose files and the files that they name",
   user: "its password, its SSH keys and the files in its home",
   group: "its members",
 };

@@ -4,8 +4,7 @@
  * @module
  */
 import { isWithin } from "../../../base/paths.ts";
-import { unitName } from "../../../checks/probes/service_managers.ts";
-import { findServiceTraits, hasRestartAction } from "../../../checks/repairs/restarts.ts";
+import { findServiceTraits, findUnit, hasRestartAction } from "../../../checks/repairs/restarts.ts";
 import {
   findManagedPath,
   findRepair,
@@ -127,6 +126,5 @@ function listManagers(path: string | undefined, old: readonly Check[]): Check[] 
 }
 
 function isAbout(check: Check, unit: string): boolean {
-  const service = findServiceTraits(check);
-  return service !== undefined && unitName(service.name) === unit;
+  return findUnit(check) === unit;
 }

@@ -1,0 +1,176 @@
+/**
+ * Lets Compose resolve the files of a project, and reads the result. That result has the values of env files, so
+ * only the names of services may leave the member.
+ * @module
+ */
+import { createHash } from "node:crypto";
+import type { ProbeContext } from "../../probe_context.ts";
+import { nonBlankLines } from "../programs.ts";
+import type { ComposeContainer } from "./containers.ts";
+import { parseOutput, runDocker } from "./docker.ts";
+import { findFolder, type ProjectSpec, selectProject } from "./spec.ts";
+
+type ByName<T> = Readonly<Record<string, T>>;
+
+/** The parts of a service in the output of `docker compose config` that are read here. */
+export interface ServiceConfig {
+  readonly image?: string;
+  readonly build?: { readonly context?: string };
+  readonly profiles?: readonly string[];
+  readonly scale?: number;
+  readonly deploy?: { readonly replicas?: number };
+  readonly depends_on?: ByName<{ readonly condition?: string }>;
+  /** Only if the variables are not resolved. */
+  readonly env_file?: readonly (string | { readonly path: string })[];
+  readonly volumes?: readonly { type?: string; source?: string; read_only?: boolean }[];
+  readonly configs?: readonly { readonly source: string }[];
+  readonly secrets?: readonly { readonly source: string }[];
+  readonly network_mode?: string;
+  readonly ipc?: string;
+  readonly pid?: string;
+  readonly volumes_from?: readonly string[];
+}
+
+/** The output of `docker compose config`. It has only the active services. */
+export interface ProjectConfig {
+  readonly name: string;
+  readonly services: ByName<ServiceConfig>;
+  readonly volumes?: ByName<{ readonly name?: string } | null>;
+  readonly configs?: ByName<{ readonly file?: string }>;
+  readonly secrets?: ByName<{ readonly file?: string }>;
+}
+
+/** The future content of one Compose file, in a dry run. */
+export interface ComposeDraft {
+  readonly path: string;
+  readonly text: string;
+}
+
+/** How the files are read. */
+export interface ConfigOptions {
+  readonly draft?: ComposeDraft | undefined;
+  /** Whether variables and env files stay unresolved. */
+  readonly isRaw?: boolean;
+}
+
+/** The fields by which a service joins a namespace of another one. */
+const NAMESPACES = ["network_mode", "ipc", "pid"] as const;
+
+function runConfig(
+  spec: ProjectSpec,
+  flags: readonly string[],
+  context: ProbeContext,
+  draft: ComposeDraft | undefined,
+) {
+  const folder = findFolder(spec);
+  const paths = spec.paths.map((path) => path === draft?.path ? "-" : path);
+  const args = [...selectProject({ ...spec, paths }), `--project-directory=${folder}`];
+  return runDocker([...args, "config", ...flags], context, { folder, stdin: draft?.text });
+}
+
+/** Resolves with `undefined` if Compose does not accept the files. Rejects with `HostError`. */
+export async function readConfig(
+  spec: ProjectSpec,
+  context: ProbeContext,
+  { draft, isRaw }: ConfigOptions = {},
+): Promise<ProjectConfig | undefined> {
+  const flags = ["--format=json", ...isRaw ? ["--no-interpolate"] : []];
+  const { code, stdout } = await runConfig(spec, flags, context, draft);
+  if (code !== 0) return undefined;
+  const config = parseOutput<ProjectConfig>(stdout);
+  return { ...config, services: config.services ?? {} };
+}
+
+/** The services of all profiles; `undefined` if Compose cannot list them. Rejects with `HostError`. */
+export async function listAllServices(
+  spec: ProjectSpec,
+  context: ProbeContext,
+  draft: ComposeDraft | undefined,
+): Promise<string[] | undefined> {
+  const output = await runConfig({ ...spec, profiles: ["*"] }, ["--services"], context, draft);
+  return output.code === 0 ? nonBlankLines(output.stdout) : undefined;
+}
+
+/**
+ * By service: the hash that Compose would give its containers now. Empty if Compose cannot say. Rejects with
+ * `HostError`.
+ *
+ * `config --hash` on the files differs from `up`: it ignores env files, and does not replace the names of joined
+ * services by the ids of their containers. So it gets the resolved configuration. Some releases also hash the
+ * dependencies that `up` has selected, which do not affect a container. Each service keeps those of its container.
+ */
+export async function hashServices(
+  config: ProjectConfig,
+  containers: readonly ComposeContainer[],
+  context: ProbeContext,
+): Promise<ReadonlyMap<string, string>> {
+  const find = (service: string) => containers.find((each) => each.service === service);
+  const services = Object.entries(config.services).map(([name, service]) => {
+    const dependencies = Object.entries(service.depends_on ?? {})
+      .filter(([on]) => on in config.services && find(name)?.dependencies.includes(on));
+    const namespaces = NAMESPACES.flatMap((field) => {
+      const joined = find(findJoined(service[field]) ?? "");
+      return joined ? [[field, `container:${joined.id}`]] : [];
+    });
+    const depends_on = Object.fromEntries(dependencies);
+    return [name, { ...service, depends_on, ...Object.fromEntries(namespaces) }];
+  });
+  const stdin = JSON.stringify({ ...config, services: Object.fromEntries(services) });
+  const args = ["compose", "--file=-", "--profile=*", "config", "--no-normalize", "--hash=*"];
+  const { code, stdout } = await runDocker(args, context, { stdin });
+  const lines = nonBlankLines(code === 0 ? stdout : "");
+  return new Map(lines.map((line) => line.split(" ") as [string, string]));
+}
+
+function findJoined(mode: string | undefined): string | undefined {
+  return /^service:(.+)/.exec(mode ?? "")?.[1];
+}
+
+/** The services whose namespaces a service joins. Its containers do not outlast theirs. */
+export function listJoined(service: ServiceConfig): string[] {
+  return NAMESPACES.flatMap((field) => findJoined(service[field]) ?? []);
+}
+
+/** The definitions of the configs and secrets that a service gets. Compose's hash leaves them out. */
+export function listGranted(
+  config: ProjectConfig,
+  service: ServiceConfig,
+): { readonly file?: string }[] {
+  return (["configs", "secrets"] as const).flatMap((kind) =>
+    (service[kind] ?? []).flatMap(({ source }) => config[kind]?.[source] ?? [])
+  );
+}
+
+/** The image of a service with its tag, which keeps Docker from taking it for the name of a container. */
+export function nameImage(config: ProjectConfig, service: string): string {
+  const image = config.services[service]!.image ?? `${config.name}-${service}`;
+  return /:[^/]+$/.test(image) ? image : `${image}:latest`;
+}
+
+/** Docker's names for the named volumes of the services. */
+export function listVolumes({ services, volumes }: ProjectConfig): string[] {
+  return Object.values(services).flatMap((service) => service.volumes ?? [])
+    .flatMap(({ type, source = "" }) => type === "volume" ? volumes?.[source]?.name ?? [] : []);
+}
+
+/** The services that another one awaits by `service_completed_successfully`. */
+export function listOneShots({ services }: ProjectConfig): string[] {
+  const awaited = Object.values(services).flatMap(({ depends_on = {} }) =>
+    Object.keys(depends_on)
+      .filter((name) => depends_on[name]?.condition === "service_completed_successfully")
+  );
+  return Object.keys(services).filter((name) => awaited.includes(name));
+}
+
+/** A digest of a part of a configuration. It ignores how releases of Compose differ in printing it. */
+export function digestConfig(value: unknown): string {
+  return createHash("sha256").update(JSON.stringify(normalize(value) ?? null)).digest("hex");
+}
+
+function normalize(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(normalize);
+  if (typeof value !== "object" || value === null) return value;
+  const entries = Object.entries(value).filter(([key]) => key !== "create_host_path")
+    .map(([key, each]) => [key, normalize(each)] as const).filter(([, each]) => each !== undefined);
+  return entries.length === 0 ? undefined : entries.sort(([a], [b]) => a < b ? -1 : 1);
+}

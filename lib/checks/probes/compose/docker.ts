@@ -1,0 +1,106 @@
+/**
+ * Asks the programs `docker` and `docker compose`. Their output may contain secrets, so errors quote only what
+ * Docker says about its own state.
+ * @module
+ */
+import { HostError } from "../../../base/errors.ts";
+import { CHECK_TIMEOUT_MS } from "../../../base/limits.ts";
+import { quoteWord } from "../../../base/quote.ts";
+import { encodeUtf8 } from "../../../base/utf8.ts";
+import type { ProbeContext } from "../../probe_context.ts";
+import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
+import { programError, type ProgramOutput } from "../programs.ts";
+
+/** The oldest supported release of Compose: its major and its minor version. */
+const OLDEST_COMPOSE = [2, 24] as const;
+const OUTPUT_MAX_BYTES = 16 * 1024 * 1024;
+/** The part of a check's timeout that one call may take, so that the error can name Docker. */
+const TIMEOUT_SHARE = 0.8;
+const [NOT_INSTALLED, STOPPED] = [127, 123];
+
+/**
+ * Shell commands that enter the folder `$1`, and shift it. Compose files may use `$PWD` and `$HOME`, which must be
+ * the same in each call.
+ */
+export const ENTER_PROJECT = `${TOOL_ENVIRONMENT}
+cd -- "$1" 2>/dev/null || cd /
+shift
+[ -n "\${HOME:-}" ] || HOME=$(getent passwd "$(id -u)" | cut -d : -f 6)
+export HOME COMPOSE_IGNORE_ORPHANS=1`;
+
+/** A connection to Docker's socket would start a Docker that somebody has stopped. */
+const REQUIRE_STARTED = `
+if [ -d /run/systemd/system ] && systemctl -q is-active docker.socket; then
+  case $(systemctl is-active docker.service) in inactive | failed | deactivating) exit ${STOPPED} ;; esac
+fi`;
+
+/** How `docker` is run. */
+export interface DockerCall {
+  readonly folder?: string;
+  readonly stdin?: string | undefined;
+}
+
+/** Runs `docker`, which may fail. Rejects with `HostError` if it is missing, stopped or does not answer. */
+export async function runDocker(
+  args: readonly string[],
+  context: ProbeContext,
+  { folder = "/", stdin }: DockerCall = {},
+): Promise<ProgramOutput> {
+  const timeoutMs = Math.round(TIMEOUT_SHARE * (context.timeoutMs ?? CHECK_TIMEOUT_MS));
+  const script = `set -- ${[folder, ...args].map(quoteWord).join(" ")}
+${ENTER_PROJECT}
+command -v docker >/dev/null || exit ${NOT_INSTALLED}
+${args[0] === "compose" ? "" : REQUIRE_STARTED}
+exec docker "$@" ${stdin === undefined ? "" : "<&6 6<&-"}`;
+  const { end, output, errors, droppedBytes } = await context.host.runShell(script, {
+    id: crypto.randomUUID(),
+    environment: {},
+    timeoutMs,
+    signal: context.signal,
+    outputLimitBytes: OUTPUT_MAX_BYTES,
+    separateErrors: true,
+    ...stdin !== undefined && { inputs: { 6: encodeUtf8(stdin) } },
+  });
+  if (end.type === "signaled") throw new HostError(`docker was ended by ${end.signal}`);
+  if (end.type !== "exited") {
+    throw new HostError(`docker did not answer within ${timeoutMs / 1_000} s`);
+  }
+  if (end.code === NOT_INSTALLED) throw new HostError("the program docker is not installed");
+  if (end.code === STOPPED) throw new HostError("docker.service is stopped; start it");
+  if (droppedBytes > 0) throw new HostError(`docker printed more than ${OUTPUT_MAX_BYTES} bytes`);
+  return { code: end.code, stdout: output, stderr: errors?.output ?? "" };
+}
+
+/** Resolves with the output of a command of Docker itself. Rejects with `HostError` if it fails. */
+export async function askDocker(args: readonly string[], context: ProbeContext): Promise<string> {
+  const output = await runDocker(args, context);
+  if (output.code !== 0) throw programError(`docker ${args[0]} failed`, output);
+  return output.stdout;
+}
+
+/** Whether a version of Compose is not supported. A build without a number, such as `dev`, is taken as new. */
+export function isOldCompose(version: string): boolean {
+  const [, major, minor] = /^v?(\d+)\.(\d+)/.exec(version) ?? [];
+  return (Number(major) - OLDEST_COMPOSE[0] || Number(minor) - OLDEST_COMPOSE[1]) < 0;
+}
+
+/** Rejects with `HostError` if Compose is missing or too old. */
+export async function requireCompose(context: ProbeContext): Promise<void> {
+  const { code, stdout } = await runDocker(["compose", "version", "--short"], context);
+  const needed = `${OLDEST_COMPOSE.join(".")} or later`;
+  if (code !== 0) {
+    throw new HostError(`"docker compose" is not installed; install the Compose plugin, ${needed}`);
+  }
+  if (isOldCompose(stdout)) {
+    throw new HostError(`docker compose ${stdout.trim()} is too old; install ${needed}`);
+  }
+}
+
+/** Parses what Docker has printed. The error of the parser would quote it. Raises `HostError`. */
+export function parseOutput<T>(text: string): T {
+  try {
+    return JSON.parse(text);
+  } catch {
+    throw new HostError("docker printed something other than JSON");
+  }
+}

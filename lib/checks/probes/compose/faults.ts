@@ -1,0 +1,78 @@
+/**
+ * Says what is wrong with the services of a Compose project.
+ * @module
+ */
+import type { ProjectSpec } from "./spec.ts";
+import { isOutdated, type Project, type ProjectService, type ServiceContainer } from "./project.ts";
+
+/** One clause for each service that does not run as its files say, such as `web is unhealthy`. */
+export function listFaults(project: Project): string[] {
+  const orphans = new Set(project.orphans.map(({ service }) => service));
+  return [
+    ...project.services.flatMap((service) => {
+      const fault = findFault(service, project);
+      return fault === undefined ? [] : `${service.name} ${fault}`;
+    }),
+    ...orphans.values().map((name) => `${name} has left the file, but still has a container`),
+  ];
+}
+
+function findFault(service: ProjectService, { spec, isApplied }: Project): string | undefined {
+  const { containers, replicas, run } = service;
+  if (containers.some(isOutdated) && !(run && isApplied)) return "has an outdated configuration";
+  if (run === "pending") return "has not run";
+  if (run === "running") return "is still running";
+  if (run === "failed") return describeEnd(containers.find(({ exitCode }) => exitCode !== 0)!);
+  if (run === "done") return undefined;
+  if (containers.length === 0 && replicas > 0) return "has no container";
+  if (containers.length !== replicas) {
+    return `has ${containers.length} containers, expected ${replicas}`;
+  }
+  return containers.values().map((each) => describeState(each, spec)).find(Boolean);
+}
+
+function describeEnd({ exitCode }: ServiceContainer): string {
+  return `ended with exit ${exitCode}`;
+}
+
+/** Why the container of a lasting service does no work; `undefined` if it does. */
+export function describeState(
+  container: ServiceContainer,
+  { restarting }: ProjectSpec,
+): string | undefined {
+  const { service, status, health, exitCode, restarts, isLooping } = container;
+  switch (status) {
+    case "running":
+      if (isLooping) return `is in a crash loop (${restarts} restarts)`;
+      if (health === "starting") return restarting.includes(service) ? undefined : "is starting";
+      return health === "unhealthy" ? "is unhealthy" : undefined;
+    case "restarting":
+      if (restarting.includes(service) && exitCode === 0) return undefined;
+      return `${describeEnd(container)}, and is restarting (${restarts} restarts)`;
+    case "exited":
+      return `is stopped (exit ${exitCode})`;
+    case "created":
+      return "has not started";
+    default:
+      return `is ${status}`;
+  }
+}
+
+/** One clause for each service that runs, but perhaps not as its files say. No repair acts on these. */
+export function listDoubts({ services }: Project): string[] {
+  return services.filter(({ run }) => !run).flatMap(({ name, containers }) => {
+    if (containers.some(({ hasMovedTag }) => hasMovedTag)) {
+      return `${name} runs another image than its tag names now`;
+    }
+    return containers.some(({ difference }) => difference === "doubtful")
+      ? `${name} has another hash than Compose computes, although it was brought up with these files`
+      : [];
+  });
+}
+
+/** The services that have a container which is not stopped. */
+export function listRunning({ services, orphans }: Project): string[] {
+  const running = [...services.flatMap(({ containers }) => containers), ...orphans]
+    .filter(({ status }) => ["running", "restarting", "paused"].includes(status));
+  return [...new Set(running.map(({ service }) => service))];
+}

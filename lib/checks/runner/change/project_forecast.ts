@@ -1,0 +1,73 @@
+/**
+ * Says in a dry run what a Compose project would do after the repair of one of its files. Compose reads the new
+ * content from a pipe, and nothing is pulled or started.
+ * @module
+ */
+import { Buffer } from "node:buffer";
+import type { Verb } from "../../../model/change_groups.ts";
+import type { ProbeContext } from "../../check_type.ts";
+import { type ComposeDraft, readConfig } from "../../probes/compose/config.ts";
+import type { ProjectSpec } from "../../probes/compose/spec.ts";
+import { readProject } from "../../probes/compose/project.ts";
+import { listEnvFiles, listReaders, NO_PATH, planProject } from "../../repairs/compose/plan.ts";
+import { describeRisks } from "../../repairs/compose/risks.ts";
+import type { RepairPlan } from "../../repairs/repair.ts";
+
+/** The repair of a check that a project subscribes to. */
+export interface ProjectCause {
+  readonly verb: Verb;
+  /** The path that the check manages. */
+  readonly path: string | undefined;
+  readonly plan: RepairPlan | undefined;
+}
+
+/** Such as `: create cache, replace web`, to follow the name of the project. Rejects with `HostError`. */
+export async function forecastProject(
+  spec: ProjectSpec,
+  { verb, path = NO_PATH, plan }: ProjectCause,
+  context: ProbeContext,
+): Promise<string> {
+  const draft = spec.paths.includes(path) ? findDraft(path, plan) : undefined;
+  const project = await readProject(spec, context, draft);
+  const raw = await readConfig(spec, context, { draft, isRaw: true });
+  if (project.config === undefined) {
+    // An env file may still be missing, so only the names of the services are known.
+    if (draft === undefined) return "";
+    if (raw === undefined) return " (warning: Compose rejects it with the present files)";
+    const present = new Set(project.containers.map(({ service }) => service));
+    const wanted = Object.keys(raw.services).filter((name) => !raw.services[name]!.profiles);
+    return join([
+      phrase("create", wanted.filter((name) => !present.has(name))),
+      phrase("remove", [...present].filter((name) => !(name in raw.services))),
+    ]) + describeRisks(raw, project.containers);
+  }
+  const containers = project.services.flatMap((service) => service.containers);
+  const risks = describeRisks(project.config, containers);
+  if (draft !== undefined) {
+    const { preparations, changes } = planProject(project, { isChange: true });
+    const steps = join([...preparations, ...changes].map(({ words }) => words));
+    return steps ? steps + risks : ", which changes no container";
+  }
+  if (spec.paths.includes(path)) return "";
+  const replaced = project.services.filter(({ name, run }) =>
+    !run && listEnvFiles(raw, name).includes(path)
+  ).map(({ name }) => name);
+  const readers = verb === "restart" ? listReaders(project, [path], raw) : [];
+  const restarted = readers.filter((name) => !replaced.includes(name));
+  return join([phrase("replace", replaced), phrase("restart", restarted)]);
+}
+
+function findDraft(path: string, plan: RepairPlan | undefined): ComposeDraft | undefined {
+  const write = plan?.operations.find((each) => each.kind === "write");
+  if (write === undefined || !("base64" in write.content)) return undefined;
+  return { path, text: Buffer.from(write.content.base64, "base64").toString() };
+}
+
+function phrase(verb: string, services: readonly string[]): string | undefined {
+  return services.length > 0 ? `${verb} ${services.join(" and ")}` : undefined;
+}
+
+function join(phrases: readonly (string | undefined)[]): string {
+  const text = phrases.filter(Boolean).join(", ");
+  return text && `: ${text}`;
+}

@@ -1,0 +1,151 @@
+/**
+ * Reads Compose projects and brings them up, for changes and for their rollbacks. To a change, a project looks like
+ * a unit that has parts.
+ * @module
+ */
+import { HostError } from "../../../base/errors.ts";
+import type { ProbeContext } from "../../check_type.ts";
+import { readConfig } from "../../probes/compose/config.ts";
+import type { ComposeContainer } from "../../probes/compose/containers.ts";
+import type { ProjectSpec } from "../../probes/compose/spec.ts";
+import { describeState } from "../../probes/compose/faults.ts";
+import {
+  listExisting,
+  type Project,
+  readProject,
+  rememberProject,
+  type UnreadProject,
+} from "../../probes/compose/project.ts";
+import {
+  listReaders,
+  planProject,
+  planRestart,
+  planStop,
+  type ProjectStep,
+} from "../../repairs/compose/plan.ts";
+import { awaitProgram } from "../../repairs/compose/programs.ts";
+import type { UnitBefore, UnitPart } from "../../repairs/units.ts";
+
+/** A project in the record of a change. */
+export interface RecordedProject extends ProjectSpec {
+  /** The paths of the changed checks in its `restart_after`. */
+  readonly changed: readonly string[];
+}
+
+/** Asks Docker a question, with a timeout. */
+export type AskDocker = <T>(question: (context: ProbeContext) => Promise<T>) => Promise<T>;
+
+/** How the steps for a project are run. */
+export interface ProjectRunner {
+  /** Rejects if the step fails. */
+  run(step: ProjectStep): Promise<void>;
+  /** Is awaited before the first step that touches a container. */
+  announce?(): Promise<void>;
+}
+
+/** The Compose projects of one host. Its methods reject with `HostError`. */
+export class Projects {
+  readonly #ask: AskDocker;
+
+  constructor(ask: AskDocker) {
+    this.#ask = ask;
+  }
+
+  /** The project runs if any of its lasting containers does, since it then has a state to roll back to. */
+  async read(unit: string, spec: ProjectSpec): Promise<UnitBefore> {
+    const project = await this.#read(spec);
+    const parts = listParts(project);
+    const containers = project.config
+      ? project.services.flatMap(({ run, containers }) => run ? [] : containers)
+      : project.containers;
+    const runs = containers.some(({ status }) => status === "running");
+    const isAwaitingRestart = !runs && containers.some(({ status }) => status === "restarting");
+    return {
+      ...{ unit, parts, isAwaitingRestart, restarts: 0, uptimeMs: undefined },
+      state: runs ? "running" : isAwaitingRestart ? "crashed" : "stopped",
+      isStarting: !!project.config &&
+        project.services.some(({ containers }) => containers.some((it) => it.isStarting)),
+      ...{ needsUnitReload: false, isOneshot: false, hasOpenReload: false },
+      ...{ dependents: [], sockets: [], hasOutsideSource: false },
+    };
+  }
+
+  /** Makes the containers match the files, and restarts those that read a changed path. It is safe to repeat. */
+  async bringUp(recorded: RecordedProject, { run, announce }: ProjectRunner): Promise<void> {
+    if (!recorded.mayRun) return;
+    let before = await this.#require(recorded);
+    const { preparations } = planProject(before, { isChange: true });
+    for (const step of preparations) await run(step);
+    if (preparations.length > 0) before = await this.#require(recorded);
+    await announce?.();
+    for (const step of planProject(before, { isChange: true }).changes) await run(step);
+    const after = await this.#require(recorded);
+    await this.#ask((context) => rememberProject(after, context));
+    for (const step of planRestart(after, await this.#listUnrestarted(recorded, before, after))) {
+      await run(step);
+    }
+    await run(awaitProgram(after, 0));
+  }
+
+  /** Stops the containers. A rollback may have removed the files by then. */
+  async stop(spec: ProjectSpec, { run }: ProjectRunner): Promise<void> {
+    const project = await this.#read(spec);
+    if (project.config) {
+      for (const step of planStop(project)) await run(step);
+    } else if (project.containers.length > 0) {
+      const ids = project.containers.map(({ id }) => id);
+      await run({ kind: "run", command: ["docker", "stop", ...ids] });
+    }
+  }
+
+  async #listUnrestarted(
+    { changed }: RecordedProject,
+    before: Project,
+    after: Project,
+  ): Promise<string[]> {
+    if (changed.length === 0) return [];
+    const raw = await this.#ask((context) => readConfig(after.spec, context, { isRaw: true }));
+    const starts = new Set(listParts(before).map(({ invocation }) => invocation));
+    const untouched = listParts(after).filter(({ invocation }) => starts.has(invocation));
+    return listReaders(after, changed, raw)
+      .filter((name) => untouched.some((part) => part.name === name));
+  }
+
+  /** Leaves out the override files that a change has yet to write, or that its rollback has removed. */
+  #read(spec: ProjectSpec): Promise<Project | UnreadProject> {
+    return this.#ask(async (context) => {
+      const paths = [spec.paths[0]!, ...await listExisting(spec.paths.slice(1), context)];
+      return await readProject({ ...spec, paths }, context);
+    });
+  }
+
+  async #require(spec: ProjectSpec): Promise<Project> {
+    const project = await this.#read(spec);
+    if (project.config) return project;
+    const { missing } = project;
+    throw new HostError(missing ? `${missing} does not exist` : `Compose rejects ${spec.paths[0]}`);
+  }
+}
+
+function listParts(project: Project | UnreadProject): UnitPart[] {
+  const identify = ({ id, service, startedMs, restarts, exitCode }: ComposeContainer) => (
+    { id, name: service, invocation: `${id} ${startedMs}`, restarts, exitCode }
+  );
+  if (project.config === undefined) return project.containers.map(identify);
+  const { spec } = project;
+  return project.services.flatMap(({ name, run, containers }) =>
+    containers.map((container) => {
+      const { status, exitCode, isLooping } = container;
+      const mayRestart = run !== undefined || spec.restarting.includes(name);
+      const hasEnded = status === "exited" || (status === "restarting" && !mayRestart);
+      return {
+        ...identify(container),
+        ...mayRestart && { restarts: 0 },
+        isDown: run ? status === "exited" && exitCode !== 0 : hasEnded,
+        isLooping,
+        isLasting: !run,
+        fault: run ? undefined : describeState(container, spec),
+      };
+    })
+  );
+}

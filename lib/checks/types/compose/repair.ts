@@ -1,0 +1,82 @@
+/**
+ * The repair of `compose`, for drift and for files that no check of the role manages. `runner/change/projects.ts`
+ * takes the same steps when managed files change.
+ * @module
+ */
+import { literalPath } from "../../../base/paths.ts";
+import type { FieldValue } from "../../../model/check.ts";
+import type { FieldValues } from "../../check_type.ts";
+import { findFolder, type ProjectSpec } from "../../probes/compose/spec.ts";
+import { needsWholeUp, type Project, type UnreadProject } from "../../probes/compose/project.ts";
+import { planProject, planStop } from "../../repairs/compose/plan.ts";
+import { awaitProgram, formatValidation } from "../../repairs/compose/programs.ts";
+import { describeRisks } from "../../repairs/compose/risks.ts";
+import { type RepairPlan, type RepairTraits } from "../../repairs/repair.ts";
+
+/** The wait after a start, so that the recheck sees a container that ends at once. */
+const SETTLE_SECONDS = 3;
+
+/** Reads the fields of a check, which may have variables. */
+export function readSpec(fields: FieldValues): ProjectSpec {
+  const list = (value: FieldValue | undefined) => [value ?? []].flat().map(String);
+  return {
+    paths: list(fields.path).map(literalPath),
+    profiles: list(fields.profiles),
+    name: fields.project === undefined ? undefined : String(fields.project),
+    restarting: list(fields.allow_restarts),
+    mayRun: fields.running !== false,
+  };
+}
+
+/** Names a project without reading its files: `compose /srv/shop/compose.yaml`. */
+export function nameProject({ name, paths }: ProjectSpec): string {
+  return `compose ${name ?? paths[0]}`;
+}
+
+/** The traits of the repair. */
+export const COMPOSE_REPAIR: RepairTraits = {
+  // It may pull images, and wait for a migration.
+  defaults: { action_timeout: "15m" },
+  subject: (fields) => nameProject(readSpec(fields)),
+  manages: () => undefined,
+  service(fields) {
+    const project = readSpec(fields);
+    return {
+      name: nameProject(project),
+      validate: formatValidation(project),
+      mayRun: project.mayRun,
+      mustRun: project.mayRun,
+      allowsRestarts: false,
+      project,
+    };
+  },
+  listOwnFiles(fields) {
+    const spec = readSpec(fields);
+    return [...spec.paths, `${findFolder(spec)}/.env`];
+  },
+};
+
+/** Plans the repair. */
+export function planRepair(project: Project | UnreadProject): RepairPlan {
+  if (project.config === undefined) return planWithoutFiles(project);
+  if (!project.spec.mayRun) return { operations: planStop(project) };
+  const { preparations, changes } = planProject(project, { isChange: false });
+  const failed = project.services.find(({ run }) => run === "failed");
+  if (changes.length > 0) {
+    const containers = project.services.flatMap((service) => service.containers);
+    const risks = needsWholeUp(project) ? describeRisks(project.config, containers).trim() : "";
+    const operations = [...preparations, ...changes, awaitProgram(project, SETTLE_SECONDS)];
+    return { operations, ...risks && { details: risks } };
+  }
+  if (failed === undefined) return { operations: [] };
+  const whyIdle = `the one-shot service ${failed.name} runs again only when the files change; ` +
+    'to repeat it, run "docker compose up -d"';
+  return { operations: [], whyIdle };
+}
+
+/** In a dry run, an earlier repair may write the missing file. */
+function planWithoutFiles({ missing }: UnreadProject): RepairPlan {
+  if (missing === undefined) return { operations: [] };
+  const lacks = [{ kind: "path", name: missing, refusal: `${missing} does not exist` } as const];
+  return { operations: [{ kind: "run", command: ["false"], words: "bring it up", lacks }] };
+}
