@@ -20,7 +20,8 @@
 #                         rules: "filter" them like the ports of the host, leave them "open", or
 #                         leave them open and "warn" of those that are not listed. Default: warn.
 #   container_interfaces  The bridges of local containers, which may use the host's DNS server and
-#                         all published ports. Add "br-*" for the networks of Docker Compose.
+#                         all published ports. docker0 also opens those ports to Docker's other
+#                         bridges, such as those of Compose.
 #   ssh                   "closed" if the rules block sshd on purpose. Default: open.
 defaults:
   ssh: open
@@ -97,6 +98,20 @@ firewall is in force:
   command: [/usr/local/sbin/gossipcheck-firewall, compare]
   action: systemctl reload gossipcheck-firewall
   depends_on: firewall runs
+
+firewall has a unit for Docker:
+  type: file_equals
+  path: /etc/systemd/system/gossipcheck-firewall-docker.service
+  source: templates/firewall-docker.service
+  mode: "0644"
+  repair: true
+  depends_on: firewall has a script
+
+firewall follows Docker:
+  type: command
+  command: "! systemctl -q is-active docker || systemctl -q is-active gossipcheck-firewall-docker"
+  action: systemctl enable --now gossipcheck-firewall-docker
+  depends_on: [firewall is in force, firewall has a unit for Docker]
 
 # Up to gossipcheck 0.7.0, this role wrote its rules to /etc/nftables.conf. The unit nftables is not
 # stopped, because that would flush the rules of other programs.

@@ -10,11 +10,45 @@ fail() {
   exit 1
 }
 
-list_table() { nft --stateless list table inet firewall 2>/dev/null; }
+# Leaves out the rules of sync_docker.
+list_table() {
+  table=$(nft --stateless list table inet firewall 2>/dev/null) || return
+  printf '%s\n' "$table" | grep -v ' comment "docker"$'
+}
+
+# Lets containers reach the ports that Docker publishes now, each only at its published address.
+sync_docker() {
+  nft list chain inet firewall docker_ports >/dev/null 2>&1 || return 0
+  ports= bridges=
+  if systemctl -q is-active docker; then
+    ports=$(timeout 10 docker ps --format '{{.Ports}}') || return
+    bridges=$(timeout 10 docker network ls --quiet --filter driver=bridge) || return
+  fi
+  {
+    printf 'flush chain inet firewall docker_%s\n' ports input forward
+    {
+      echo "$ports" | tr -d ' []' | tr , '\n' | sort -u |
+        sed -En 's/^(.*):([0-9-]+)->.*\/(tcp|udp)$/\1 \3 \2/p' | while read -r address protocol port; do
+          case $address in
+            0.0.0.0) to='meta nfproto ipv4' ;;
+            ::) to='meta nfproto ipv6' ;;
+            *:*) to="ip6 daddr $address" ;;
+            *) to="ip daddr $address" ;;
+          esac
+          echo "docker_ports $to $protocol dport $port accept"
+        done
+      for id in $bridges; do
+        echo "docker_input iifname br-$id jump docker_ports"
+        echo "docker_forward iifname br-$id accept"
+      done
+    } | sed 's/.*/add rule inet firewall & comment "docker"/'
+  } | nft -f -
+}
 
 load() {
   nft -f "$rules"
   list_table >"$state/loaded"
+  sync_docker || echo 'cannot read the published ports; try "docker ps"' >&2
 }
 
 # Prints the rules of all programs.
@@ -84,6 +118,13 @@ case ${1-} in
   # A table that the start has replaced comes back, so that a rollback does not open the host.
   stop) printf '%s table inet firewall\n' add delete | cat - "$state/previous" | nft -f - ;;
   recover) [ ! -e "$state/loaded" ] || list_table >/dev/null || load ;;
+  follow)
+    since=$(date +%s)
+    sync_docker
+    docker events --since "$since" --format . --filter event=start --filter event=die \
+      --filter event=create --filter event=destroy | while read -r _; do sync_docker; done
+    ;;
+  sync) sync_docker ;;
   compare)
     [ -s "$state/loaded" ] && [ "$(list_table)" = "$(cat "$state/loaded")" ] && exit
     fail "the loaded rules were flushed or edited"
@@ -99,7 +140,7 @@ case ${1-} in
     ;;
   ssh) [ "${2-open}" = closed ] || require_ssh "${3-$rules}" ;;
   *)
-    echo "usage: $0 start|load|stop|recover|compare|published|ssh" >&2
+    echo "usage: $0 start|load|stop|recover|follow|sync|compare|published|ssh" >&2
     exit 2
     ;;
 esac
