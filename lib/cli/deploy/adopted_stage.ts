@@ -63,6 +63,11 @@ export class AdoptedStage {
     return this.keepers.filter((node) => this.#fixed.has(node));
   }
 
+  /** Whether a member is a keeper, and could do without its version. */
+  mayRelease(node: string): boolean {
+    return !this.#fixed.has(node) && this.#versions.some(({ nodes }) => nodes.includes(node));
+  }
+
   /** Notes that the current version fails on these members. */
   noteFixed(nodes: readonly string[]): void {
     this.#fixed = this.#fixed.union(new Set(nodes));
@@ -96,7 +101,5 @@ export class AdoptedStage {
 }
 
 function isSame(one: Definition, other: Definition): boolean {
-  const nameSecrets = ({ secrets = [] }: Definition) =>
-    secrets.map(({ name, version }) => `${name} ${version}`).sort().join();
-  return diffDefinitions(one, other).length === 0 && nameSecrets(one) === nameSecrets(other);
+  return diffDefinitions(one, other).length === 0;
 }

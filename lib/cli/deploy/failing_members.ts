@@ -38,6 +38,8 @@ export interface StepFacts {
   readonly hit: readonly string[];
   /** The members that an earlier version has fixed. Their baselines are from before it. */
   readonly keepers: readonly string[];
+  /** The members that keep another version of an unfinished deployment. It has not harmed them. */
+  readonly waiting: readonly string[];
 }
 
 /** The members of one step. Checks are named `SCHEDULE/CHECK`, since any schedule may show a failure. */
@@ -90,13 +92,17 @@ export class FailingMembers {
 
   /** Whether a member has nothing to lose by the step. A rollback may end its damage, but not that of a migration. */
   isPastHarm(node: string): boolean {
-    return this.#isDamaged(node) && (this.#facts.hit.includes(node) || !this.#isIrreversible);
+    return this.#isDamaged(node) && (this.#isHit(node) || !this.#isIrreversible);
   }
 
   /** Whether an earlier step, or an earlier try, has broken a member. */
   #isDamaged(node: string): boolean {
-    const { index, hit } = this.#facts;
-    return this.#listOpen(node).some(({ since }) => since < index || hit.includes(node));
+    return this.#listOpen(node).some(({ since }) => since < this.#facts.index || this.#isHit(node));
+  }
+
+  /** Whether a try that has failed, or that this deployment repeats, has reached a member. */
+  #isHit(node: string): boolean {
+    return this.#facts.hit.includes(node) && !this.#facts.waiting.includes(node);
   }
 
   /** Whether a member fails in a way that the step has fixed elsewhere. */
@@ -191,7 +197,7 @@ export class FailingMembers {
     if (condition === "drained") return 0;
     // A member that an earlier step could not fix cannot show whether this one works.
     if (this.#facts.judge.unfixed.some((failure) => failure.node === node)) return 4;
-    if (condition === "damaged" && this.#facts.hit.includes(node)) return 1;
+    if (condition === "damaged" && this.#isHit(node)) return 1;
     const isAffected = this.#listOld(node).some((failure) => this.#isAffected(failure));
     if (condition === "out of service" || isAffected) return 2;
     return condition === "damaged" ? 3 : 4;
@@ -210,13 +216,13 @@ export class FailingMembers {
 
   /** The open failures that a member has, or may cause. */
   #listOpen(node: string): OpenFailure[] {
-    const { session: { deployment: { open = [], observers } }, index, hit } = this.#facts;
+    const { session: { deployment: { open = [], observers } }, index } = this.#facts;
     return open.filter((failure) => {
       const { nodes: sample = [] } = observers.find((it) => it.schedule === failure.schedule) ?? {};
       const failing = sample.filter((it) => failure.nodes.includes(it) && this.#changing.has(it));
       // If a whole sample of the step's members fails, the others presumably do.
       const isHit = failure.nodes.includes(node) || failing.length === OBSERVERS_MAX;
-      return spansStep(failure, index) && (isHit || (failure.isIrreversible && hit.includes(node)));
+      return spansStep(failure, index) && (isHit || (failure.isIrreversible && this.#isHit(node)));
     });
   }
 }

@@ -80,6 +80,15 @@ export interface Obstacle {
   readonly mayReturn: boolean;
 }
 
+/** The versions that members keep from an unfinished deployment until their turn. */
+export interface KeptVersions {
+  isKept(node: string, schedule: string): boolean;
+  /** Whether a member has got this deployment's very version from the unfinished one. */
+  isAdopted(node: string, schedule: string): boolean;
+  /** Rolls them back if they fail. */
+  review(): Promise<void>;
+}
+
 /** One poll for a decision. */
 interface Inquiry extends Omit<PollOrder, "definition">, Pick<Situation, "awaited"> {
   /** Ends the poll without a decision. */
@@ -124,8 +133,8 @@ export class DeploymentJudge {
   readonly thresholds: Map<string, number> = new Map();
   /** As in the record, from which a daemon of 0.12.0 drops it. */
   mayReturn: boolean;
-  /** Ends failures that the deployment has not caused, if it can. Resolves with whether it has tried. */
-  mitigate?: (failures: readonly DeployFailure[]) => Promise<boolean>;
+  /** Present if members keep the versions of an unfinished deployment. */
+  kept: KeptVersions | undefined;
 
   /** `listSteps` returns the steps that have work left. */
   constructor(session: DeploymentSession, listSteps: () => readonly LaterStep[] = () => []) {
@@ -225,17 +234,17 @@ export class DeploymentJudge {
     return passed!.unjudged;
   }
 
-  /**
-   * Inspects the members of the adopted stages before anything changes. `step` is the last one with such a stage. If
-   * anything fails, they are no state to return to.
-   */
-  async inspectAdopted(step: number): Promise<void> {
-    const hasFailed = await this.#compare({ step, nodes: [], ends: "stage" }, {}).then(
-      (passed) => passed!.members.some(({ report }) => report?.regressions.length),
-      (error) => error instanceof DeploymentFailed || Promise.reject(error),
+  /** Has members run the checks of a schedule, or of all. Resolves with their reports, which end at a failure. */
+  async survey(nodes: readonly string[], schedule?: string): Promise<Participant[]> {
+    const round = ++this.#round;
+    return await awaitEach(
+      this.#session,
+      { parts: assignPart(nodes, "changed"), query: { round, schedule }, isQuiet: true },
+      ({ report }) => {
+        const hasFailed = report!.unfinished?.round === round && report!.regressions.length > 0;
+        return report!.round === round || hasFailed ? undefined : "it runs the checks";
+      },
     );
-    this.#last = undefined;
-    if (hasFailed) await this.forbidReturn();
   }
 
   /** Makes a failure roll back the adopted stages too. */
@@ -269,6 +278,7 @@ export class DeploymentJudge {
   /** Compares the changed members and the observers with their baselines. On a terminal, it asks about warnings. */
   async inspect(stage: JudgedStage, { withWarnings = false } = {}): Promise<PassedStage> {
     const { interactive, settings } = this.#session.context;
+    if (stage.ends !== "rollback") await this.kept?.review();
     const passed = (await this.#compare(stage, { withWarnings }))!;
     if (stage.ends === "rollback") return passed;
     const news = this.#notices.print(passed);
@@ -440,7 +450,7 @@ export class DeploymentJudge {
       if (ends !== "rollback") this.requireOwn(view);
       if (isOver?.(answers)) return { type: "over" } as const;
       if (answers.some(isAwaitedBack)) absentMs = clock.nowMs() - startMs;
-      const members = answers.map((each) =>
+      const members = answers.map((each) => this.#withoutKept(each)).map((each) =>
         each.part === "changed" ? { ...each, lastStep: this.changed.get(each.node) } : each
       );
       // A member that has returned during this stage is due at the next roll call.
@@ -457,14 +467,20 @@ export class DeploymentJudge {
     if (decision.type === "over") return undefined;
     if (decision.type === "unverified") throw new DeploymentUnverified({ ...decision, from: step });
     if (decision.type !== "abort") return decision;
-    if (decision.mayRecover && isPatient?.()) {
-      await pause(RETRY_MS, timers, interrupted);
-      return undefined;
-    }
-    // Only an inspection can be repeated.
-    const mayRepeat = isPatient !== undefined && ends !== "rollback";
-    if (mayRepeat && await this.mitigate?.(decision.failures)) return undefined;
-    throw new DeploymentFailed(decision);
+    if (!decision.mayRecover || !isPatient?.()) throw new DeploymentFailed(decision);
+    await pause(RETRY_MS, timers, interrupted);
+    return undefined;
+  }
+
+  /** A report without the versions that the member only keeps. They are no changes of this deployment. */
+  #withoutKept(member: Participant): Participant {
+    const { node, report } = member;
+    if (this.kept === undefined || report === undefined) return member;
+    // The checks have passed with what an adopted member has changed, so no failure is blamed on that.
+    const isProven = (schedule: string) => this.mayReturn && this.kept!.isAdopted(node, schedule);
+    const schedules = report.schedules.filter((it) => !this.kept!.isKept(node, it.schedule))
+      .map((it) => isProven(it.schedule) ? { ...it, isIrreversible: false } : it);
+    return { ...member, report: { ...report, schedules } };
   }
 }
 

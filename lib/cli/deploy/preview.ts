@@ -152,7 +152,9 @@ async function dryRunSchedule(
   const before = plan.versions.present?.target;
   const isRollback = draft.restores !== undefined;
   const isKnown = isAdmin && !isRollback && mayBeStored(plan, schedules);
-  const rotated = secrets.filter(({ isSame }) => isSame === false).map(({ secret }) => secret.name);
+  // An unfinished deployment may have written its staged value already.
+  const rotated = secrets.filter(({ isSame, secret }) => isSame === false && !secret.stagedVersion)
+    .map(({ secret }) => secret.name);
   const listAdopted = (member: MemberInfo) =>
     adopted.filter((it) => isTargeted(member, it.target)).map((it) => it.placeholder);
   const groups = Map.groupBy(

@@ -59,6 +59,7 @@ import {
 } from "../../operations/deployments/record.ts";
 import { AdoptedStage, takeOverStage } from "./adopted_stage.ts";
 import { describeLeftOutVictim } from "./lost_canaries.ts";
+import { findStep } from "../../operations/deployments/lineage.ts";
 import { awaitRollback } from "./ending.ts";
 import type { Recovery } from "../../operations/deployments/recovery.ts";
 import { withReturned } from "../../operations/schedules/kept_versions.ts";
@@ -190,19 +191,28 @@ export class ScheduleStep {
 
   /** The members that keep such a version until their turn, and could do without it. */
   get waiting(): string[] {
-    const { keepers, fixed } = this.#adopted;
-    return keepers.filter((node) => !this.#staged.has(node) && !fixed.includes(node));
+    return this.#adopted.keepers.filter((node) => this.isWaiting(node));
   }
 
   /** The members that have its version from this deployment, or from one that this one repeats. */
   get changed(): string[] {
-    const nodes = [...this.#staged].filter((node) => !this.#adopted.adopted.includes(node));
+    const nodes = [...this.#staged].filter((node) => !this.isAdopted(node));
     return this.state === "staged" ? nodes : [];
   }
 
   /** The members that have its version, once its turn has begun. */
   get tried(): string[] {
     return this.#failing && this.state === "staged" ? [...this.#staged] : [];
+  }
+
+  /** Whether a member has its very version from another deployment, and keeps it if this one fails. */
+  isAdopted(node: string): boolean {
+    return this.#adopted.adopted.includes(node);
+  }
+
+  /** Whether a member is one of `waiting`. */
+  isWaiting(node: string): boolean {
+    return this.#adopted.mayRelease(node) && !this.#staged.has(node);
   }
 
   /** Takes over the stage that an interrupted command has left, so that an abort withdraws it too. */
@@ -220,10 +230,11 @@ export class ScheduleStep {
     const { changed, inherited } = running.judge;
     // This version may be why one of its members is down. A corrected version must not wait for that member.
     const { forces }: ContextWith<"forces">["settings"] = context.settings;
-    const suspects = forces ? [] : this.#resumed.filter((it) => this.preview.targeted.includes(it));
-    for (const node of stage.nodes) {
-      if (this.#present.has(node) || suspects.includes(node)) changed.set(node, this.#index);
+    const isSuspect = (node: string) => !forces && this.preview.targeted.includes(node);
+    for (const node of this.#resumed) {
+      if (this.#present.has(node) || isSuspect(node)) changed.set(node, this.#index);
     }
+    if (earlier) this.#warnOfLostSecrets(earlier, running.session.deployment);
     if (left.deployment !== undefined) return;
     const everywhere = [...findOldFailures(this.preview)];
     const failures = new Map(everywhere.filter(([node]) => stage.nodes.includes(node)));
@@ -238,6 +249,9 @@ export class ScheduleStep {
     const adopted = this.#adopted;
     if (adopted.keepers.length === 0) return;
     adopted.noteFixed(running.judge.listFixed(this.#index, adopted.keepers));
+    for (const node of this.#present.intersection(new Set(adopted.fixed))) {
+      running.judge.changed.set(node, this.#index);
+    }
     const largest = { definition: this.#definition, nodes: this.preview.targeted };
     if (fitsStage(this.plan, adopted.makeStage(largest))) return;
     const { waiting, fixed } = this;
@@ -371,6 +385,21 @@ export class ScheduleStep {
     return true;
   }
 
+  /** A secret has only one staged value. */
+  #warnOfLostSecrets(earlier: Deployment, { secrets: staged }: Deployment): void {
+    const { context, name: schedule } = this.plan;
+    const { keepers } = this.#adopted;
+    for (const { name, version } of keepers.length > 0 ? earlier.secrets : []) {
+      const isKept = staged.some((it) => it.name === name && it.version === version);
+      if (isKept || !findStep(earlier, schedule)?.secrets.includes(name)) continue;
+      const names = listNames(keepers, context);
+      warn(
+        context,
+        `the staged value of secret ${name} is replaced, so schedule ${schedule} uses the old one on ${names} until their turn`,
+      );
+    }
+  }
+
   /** The members that the new target drops, and those that have left it after they were changed. */
   #listLeavers(): string[] {
     const dropped = (this.plan.leaving ?? []).map(({ name }) => name);
@@ -383,7 +412,7 @@ export class ScheduleStep {
   }
 
   async #begin(running: RunningDeployment): Promise<void> {
-    const { plan, preview, fixed: keepers, members: { due } } = this;
+    const { plan, preview, fixed: keepers, waiting, members: { due } } = this;
     const { name, versions: { stage }, next: { present } } = plan;
     const { failWhen, brakes } = present!;
     const index = this.#index;
@@ -395,7 +424,14 @@ export class ScheduleStep {
     this.#passedStage = 0;
     this.#needsCanary = true;
     const hit = listHitMembers(running.history, running.session.deployment, index);
-    const failing = await FailingMembers.read({ ...running, index, preview, hit, keepers });
+    const failing = await FailingMembers.read({
+      ...running,
+      index,
+      preview,
+      hit,
+      keepers,
+      waiting,
+    });
     this.#failing = failing;
     const hasLaterFix = (node: string) =>
       running.steps.slice(index + 1).some((step) => step.#failing?.hasOldFailureFixed(node));

@@ -52,7 +52,8 @@ import { withSecretsAsStage } from "./adoption.ts";
 import { type AbortOrder, abortTransaction } from "./abort.ts";
 import { toFailureRecords } from "./verified_rollback.ts";
 import { describeLaterStep } from "./later_step.ts";
-import { dropFailingVersions, returnToUnfinished } from "./unfinished_versions.ts";
+import { KeptVersionWatch } from "./kept_versions.ts";
+import { returnToUnfinished } from "./return.ts";
 import { stopTransaction } from "./stop.ts";
 import type { DeployFailure, LaterStep } from "../../operations/deployments/judge/situation.ts";
 import {
@@ -238,10 +239,10 @@ export class DeployTransaction {
   async #keepVersions(running: RunningDeployment): Promise<void> {
     const { steps, judge } = running;
     for (const step of steps) await step.keepVersions(running);
-    judge.mitigate = (failures) => dropFailingVersions({ ...running, turn: this.#turn }, failures);
-    // A fix stays whatever an inspection finds, and its correction must not wait.
-    if (steps.every(({ inherited, fixed }) => inherited.length === fixed.length)) return;
-    await judge.inspectAdopted(steps.findLastIndex(({ state }) => state === "staged"));
+    if (!steps.some(({ inherited }) => inherited.length > 0)) return;
+    const watch = new KeptVersionWatch(running);
+    judge.kept = watch;
+    await watch.begin();
   }
 
   /** Resolves with false if it has stopped at a new version that no member could test. */

@@ -131,7 +131,9 @@ function countTries({ tries, triedWarning }: History, isWarning: boolean): numbe
  */
 function findRequest(schedule: Schedule): string | undefined {
   const { isWithdrawn, hasReturned, entry } = schedule;
-  return isWithdrawn || hasReturned ? entry.hash : findDeployment(schedule);
+  if (isWithdrawn) return entry.hash;
+  // An abort may follow the return, without another entry.
+  return hasReturned ? entry.hash.slice(1) : findDeployment(schedule);
 }
 
 function isRequested(schedule: Schedule, { request }: History): boolean {

@@ -13,6 +13,7 @@
 import { createHmac, timingSafeEqual } from "node:crypto";
 import { PATH_MAX_BYTES } from "../../base/limits.ts";
 import {
+  boolean,
   bytes,
   type Codec,
   count,
@@ -21,6 +22,7 @@ import {
   optional,
   row,
   text,
+  trailing,
   tryDecode,
 } from "../../base/msgpack_codec.ts";
 import { isBinarySecret, SECRET_MAX_BYTES } from "../../base/secret_text.ts";
@@ -75,6 +77,8 @@ export interface SecretComparison {
   readonly name: string;
   readonly salt: Uint8Array;
   readonly commitment: Uint8Array;
+  /** Whether it asks about the staged value. A member of 0.12.0 compares the current one all the same. */
+  readonly isOfStaged?: boolean | undefined;
 }
 
 /** An encoded `SecretComparison`, and its signature, which is empty if it is not signed. */
@@ -98,6 +102,7 @@ const COMPARISON = row<SecretComparison & { readonly context: typeof COMPARISON_
   name: ENTRY_NAME,
   salt: DIGEST,
   commitment: DIGEST,
+  isOfStaged: trailing(boolean),
 });
 
 /** A value in a request and in a call. Its errors do not quote it. */

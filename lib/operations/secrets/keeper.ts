@@ -397,9 +397,9 @@ export class SecretKeeper {
     const { map, trust } = this.#options;
     const comparison = readComparison(signed);
     if (comparison === undefined || trust.judgeEntry(signed).refusal) return undefined;
-    const { name, salt, commitment } = comparison;
+    const { name, salt, commitment, isOfStaged } = comparison;
     const entry = map.get(name);
-    const held = this.#findCommitted(entry, "current");
+    const held = this.#findCommitted(entry, isOfStaged ? "staged" : "current");
     if (!entry || !held || this.#refusal(entry)) return undefined;
     return matchesCommitment({ salt, value: held.value }, commitment);
   }

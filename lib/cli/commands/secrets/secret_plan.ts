@@ -35,7 +35,13 @@ import type { CommandContext, ContextWith } from "../context.ts";
 import { apiOf, describeServer, Forbidden } from "../daemon_replies.ts";
 import { needsSignature, writerOf } from "../entries.ts";
 import { askSecrets } from "./secret_requests.ts";
-import { type Companions, ValueSender, type WantedSecret } from "./value_sender.ts";
+import {
+  type Companions,
+  endStagedSecret,
+  refuseChangedSecret,
+  ValueSender,
+  type WantedSecret,
+} from "./value_sender.ts";
 
 /** What the cluster has now. */
 export interface SecretFacts {
@@ -151,6 +157,12 @@ export async function planSecret(
     return unsent({ change: "skipped", secret: { ...secret, members }, version: secret.version });
   }
   const stages = wanted.stages && isSame === false;
+  const { stagedVersion, members: holding = [] } = present ?? {};
+  const mayStay = stages && stagedVersion !== undefined && hasTarget(present!, wanted.target) &&
+    !holding.some(({ state }) => state === "lacking" || state === "refused");
+  if (mayStay && await compareValue(context, wanted, signer, { isOfStaged: true })) {
+    return planStagedValue(context, { ...planned, version: stagedVersion }, signer);
+  }
   const sender = new ValueSender(context, wanted, { current, signer, isSame });
   const sent = async (change: SecretChange["change"], secret: Promise<SecretInfo>) => (
     { ...planned, change, secret: await secret }
@@ -166,6 +178,35 @@ export async function planSecret(
     send: () => sent("staged", sender.stage()),
     promote: (companions) => sent("changed", sender.promote(companions)),
     drop: async () => ({ ...await sent("dropped", sender.drop()), version: present!.version }),
+  };
+}
+
+/**
+ * Plans a value that an unfinished deployment has staged already. Staging it again would give it a new version,
+ * and so take it from the members whose schedules name this one.
+ */
+function planStagedValue(
+  context: CommandContext,
+  planned: SecretChange,
+  signer: Signer | undefined,
+): SecretPlan {
+  const { secret: { name, version: current }, version } = planned;
+  const read = async (change: SecretChange["change"]) => (
+    { ...planned, change, secret: (await askSecrets(context, name))[0]! }
+  );
+  const end = (isPromoted: boolean) =>
+    endStagedSecret(context, { name, version }, { isPromoted, signer });
+  return {
+    ...planned,
+    send: () => read("staged"),
+    async promote() {
+      if (!await end(true)) throw refuseChangedSecret(name);
+      return await read("changed");
+    },
+    async drop() {
+      await end(false);
+      return { ...await read("dropped"), version: current };
+    },
   };
 }
 
@@ -292,10 +333,16 @@ async function compareValue(
   context: ContextWith<"dryRun">,
   { name, value }: WantedSecret,
   signer: Signer | undefined,
+  { isOfStaged }: { readonly isOfStaged?: true } = {},
 ): Promise<boolean | undefined> {
   if (value === undefined || !isPrivate(context)) return undefined;
   const salt = context.random.bytes(SALT_BYTES);
-  const content = encodeComparison({ name, salt, commitment: commitTo({ salt, value }) });
+  const content = encodeComparison({
+    name,
+    salt,
+    commitment: commitTo({ salt, value }),
+    isOfStaged,
+  });
   const comparison = { content, signature: await signer?.key.sign(content) ?? new Uint8Array() };
   try {
     return (await apiOf(context).ask({ type: "compare_secret", comparison })).isSame;

@@ -80,12 +80,7 @@ export class ValueSender {
   /** Makes the staged value the current one. Raises `UsageError` if it is no longer staged. */
   async promote(companions: Companions): Promise<SecretInfo> {
     const current = await this.#readStaged();
-    if (current === undefined) {
-      throw new UsageError(
-        `secret ${this.#wanted.name} was changed during the deploy: see "gcheck secret list", ` +
-          "and repeat the command",
-      );
-    }
+    if (current === undefined) throw refuseChangedSecret(this.#wanted.name);
     const version = current.entry!.counter;
     return await this.#put(current, { ...this.#asCurrent(), ...companions, version });
   }
@@ -152,4 +147,11 @@ export async function endStagedSecret(
   );
   await writerOf(context, signer).write(current, { collection: SECRETS, key, value });
   return true;
+}
+
+/** The error for a staged value that somebody has replaced before its promotion. */
+export function refuseChangedSecret(name: string): UsageError {
+  return new UsageError(
+    `secret ${name} was changed during the deploy: see "gcheck secret list", and repeat the command`,
+  );
 }

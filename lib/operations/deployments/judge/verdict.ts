@@ -72,6 +72,11 @@ export function readFacts(
     const isReplaced = ends !== "rollback" && index <= step && !!steps[index]?.isChanged;
     // Without a client, no further member gets the secret that the old version lacks.
     const staysLockedOut = ends === "abandoned" && !!steps[index]?.secrets.length;
+    // A member with the new secret is no longer locked out, and a rollback would end the failure of the others.
+    const isLockOut = entry?.until === step && !entry.isIrreversible && entry.since < step &&
+      steps[step]!.secrets.some((name) => steps[entry.since]!.secrets.includes(name));
+    const outlastsLockOut = isLockOut && index === step && !!failure.isOfOwnService &&
+      hasVersion(member, schedule);
     const needsAll = !!entry?.isShared && index !== step;
     const hasRegressed = !isNew &&
       member.report!.regressions.map(nameCheck).includes(nameCheck(failure));
@@ -81,9 +86,10 @@ export function readFacts(
       isOfOldVersion: isReplaced && !staysLockedOut && !hasVersion(member, failure.schedule),
       isOfLateMember: behind.has(node) && !hasVersion(member, failure.schedule),
       hasLaterStep: entry !== undefined && later.some((each) => each.index <= entry.until),
-      hasUnfixedMembers: entry?.until === step && (needsAll ? pending.length > 0 : hasBrokenLeft),
+      hasUnfixedMembers: !outlastsLockOut && entry?.until === step &&
+        (needsAll ? pending.length > 0 : hasBrokenLeft),
       refutesFix: hasVersion(member, schedule) && !isFixProven && !needsAll,
-      mayBeLocal: broken.has(node) && member.part !== "observer" &&
+      mayBeLocal: !outlastsLockOut && broken.has(node) && member.part !== "observer" &&
         (!hasRegressed || (trustsFix && isUnfinishedFix)),
       goesForward,
     };

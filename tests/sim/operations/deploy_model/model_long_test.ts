@@ -71,6 +71,10 @@ const ROUNDS: Record<string, Partial<Round>> = {
     disturbances: dies(),
     staysAway: true,
   },
+  "a release follows a cancelled one with a new password": {
+    edits: ["release"],
+    followsCancelled: cancelled(9, ["release", "password"]),
+  },
   "a bad database follows a cancelled release": {
     flaw: "local database",
     followsCancelled: cancelled(0),

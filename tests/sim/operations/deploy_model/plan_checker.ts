@@ -3,23 +3,31 @@
  * @module
  */
 import type { Violation } from "./checker.ts";
-import { NEW_NAME } from "./fleet.ts";
+import { includes, NEW_NAME } from "./fleet.ts";
+import { findService } from "./queries.ts";
 import type { Trace } from "./trace.ts";
 
 /** Compares the first command of a round with its plan. */
 export function* checkPlan(
-  { commands: [first, ...others], before, applied = before, facts }: Trace,
+  { commands: [first, ...others], before, applied = before, facts, cancelled, old: deployed }:
+    Trace,
 ): Generator<Violation> {
   const { record, end, startMs } = first!;
   if (record === undefined) return;
   const [certain, possible] = [new Set<string>(), new Set<string>()];
   for (const { schedule, steps } of record.plan.schedules) {
-    for (const { kind, check, nodes, restarts } of steps.filter((it) => it.kind !== "failing")) {
+    for (
+      const { kind, check, nodes, restarts, description } of steps.filter((it) =>
+        it.kind !== "failing"
+      )
+    ) {
       const subjects = [
         ...restarts,
         ...listSubjects(schedule === NEW_NAME ? "keys" : schedule, check),
       ];
-      const planned = kind === "change" ? certain : possible;
+      // A plan cannot compare a file with the secret that a cancelled deploy may have written there.
+      const isUnsure = cancelled && description.includes("unless the file already has");
+      const planned = kind === "change" && !isUnsure ? certain : possible;
       for (const node of nodes) subjects.forEach((it) => planned.add(`${node} ${it}`));
     }
   }
@@ -37,6 +45,18 @@ export function* checkPlan(
         .map((name) => `${node} ${schedule}/${nameCheck(name)}`);
     }),
   ]);
+  // The rollback of a cancelled deploy is in no plan. `checkTurns` judges it.
+  for (const { node, schedule } of cancelled ? end.services : []) {
+    const left = findService(applied, node, schedule)!.files;
+    const isRolledBack = !includes(left, deployed[schedule]) &&
+      facts.some((it) =>
+        it.isChange && it.node === node && it.schedule === schedule &&
+        includes(it.files, deployed[schedule])
+      );
+    for (const subject of isRolledBack ? done : []) {
+      if (`${subject}/`.startsWith(`${node} ${schedule}/`)) possible.add(subject);
+    }
+  }
   const findAllowance = (detail: string) => {
     const [node, subject] = detail.split(" ");
     if (facts.some((it) => it.type === "disturbance" && it.node === node)) {

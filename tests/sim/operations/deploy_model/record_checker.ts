@@ -39,12 +39,17 @@ function* listErrors(trace: Trace): Generator<string> {
 }
 
 /** The files of the newest deployment that says `deployed`, or else the old ones. Undefined if none has sent any. */
-function findRecorded({ records, commands, old }: Trace, schedule: string): Source | undefined {
+function findRecorded(
+  { records, commands, old, cancelled }: Trace,
+  schedule: string,
+): Source | undefined {
   const names = schedule === "keys" ? [NEW_NAME, schedule] : [schedule];
   const says = (state: string) => (record: DeploymentRecord) =>
     record.schedules.some((each) => names.includes(each.schedule) && each.state === state);
   const deployed = records!.find(says("deployed"));
-  if (!deployed) return records!.some(says("rolled_back")) ? old : undefined;
+  // A stage that is newer than the last rollback may have stayed.
+  const isStaged = cancelled && says("staged")(records![0]!);
+  if (!deployed) return records!.some(says("rolled_back")) && !isStaged ? old : undefined;
   // Only the first command can end without a result.
   const command = commands.find(({ record }) => record?.deployment === deployed.id) ?? commands[0];
   return command!.source;

@@ -160,4 +160,53 @@ export const STORED_STORIES: Record<string, Story> = {
       sequel: "old files",
     }],
   },
+  "a cancelled release does not count as harm when a port moves": {
+    seed: 13235,
+    size: 3,
+    limit: "max-failures",
+    balancer: "each",
+    hasThreshold: true,
+    restartsItself: true,
+    installer: "script",
+    rounds: [{
+      followsCancelled: [{
+        edits: ["release"],
+        end: { kind: "Ctrl-C", at: "restart", skips: 3, afterMs: 38 },
+      }],
+      edits: ["release", "port"],
+      disturbances: [],
+    }],
+  },
+  "a cancelled migration does not make a bad release a fix": {
+    seed: 13145,
+    size: 3,
+    limit: "max-repairing",
+    rounds: [{
+      followsCancelled: [{
+        edits: ["release", "migration"],
+        end: { kind: "client dies", at: "restart", skips: 1, afterMs: 3188 },
+      }],
+      edits: ["release", "password"],
+      flaw: "second member",
+      disturbances: [],
+      staysAway: true,
+    }],
+  },
+  "a cancelled change of the password goes on": {
+    seed: 13225,
+    size: 3,
+    drains: true,
+    limit: "max-repairing",
+    hasThreshold: true,
+    restartsItself: true,
+    rounds: [{
+      followsCancelled: [{
+        edits: ["release", "port"],
+        end: { kind: "client dies", at: "restart", skips: 1, afterMs: 5077 },
+      }, { edits: ["release", "password"], end: { kind: "Ctrl-C", at: "restart", afterMs: 379 } }],
+      edits: ["release"],
+      disturbances: [],
+      staysAway: true,
+    }],
+  },
 };
