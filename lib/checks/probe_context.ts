@@ -124,6 +124,8 @@ export interface ProbeContext {
   readonly graceMs?: number;
   /** Called if the probe is blocked, so that other checks can run in the meantime. See `HostCall`. */
   stalled?(): void;
+  /** As in `Services`. The wait does not count towards the timeout of the check. */
+  awaitTurn?(): Promise<void>;
   /** Called if a program of the check was killed or could not start. Raising `ProcessError` does the same. */
   onProcessFault?(): void;
   /** Called if the checked service is starting. No action may interrupt that start. */

@@ -73,6 +73,11 @@ export interface Services {
   /** Measures how long a service takes. */
   readonly clock: Clock;
   /**
+   * Resolves when a check may begin to use the network without the work for other checks adding to its
+   * response time, or to theirs. `ended` must abort at the end of the check. Never rejects.
+   */
+  awaitTurn(ended: AbortSignal): Promise<void>;
+  /**
    * Opens a TCP connection to the first address that accepts. The failure of a TLS handshake may show
    * only at the first write.
    */

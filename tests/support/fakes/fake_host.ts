@@ -43,6 +43,11 @@ export class FakeServices implements Services {
   /** What `connect` gives. Default: an error. */
   answer: () => Promise<ServiceStream> = () => Promise.reject(new HostError("there is no network"));
 
+  /** Resolves at once. */
+  awaitTurn(): Promise<void> {
+    return Promise.resolve();
+  }
+
   /** Gives `answer`. */
   connect(): Promise<ServiceStream> {
     return this.answer();

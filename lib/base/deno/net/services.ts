@@ -16,10 +16,11 @@ import { firstAnswer } from "./datagrams.ts";
 import { firstConnection } from "./first_connection.ts";
 import { openTunnel } from "./http_tunnel.ts";
 import { NameLookups } from "./names.ts";
-import { DenoClock } from "../runtime.ts";
+import { DenoClock, startTimer } from "../runtime.ts";
 import { DenoSocket, openTcp, type ServiceSocket } from "./service_socket.ts";
 import { tlsError } from "./tls_errors.ts";
 import { encrypt, systemCertificates } from "./tls_socket.ts";
+import { ProbeTurns } from "./probe_turns.ts";
 
 /** Errors of a connection that are the fault of this host: it lacks descriptors, ports or memory. */
 const OWN_CODES = new Set(["EMFILE", "ENFILE", "ENOBUFS", "ENOMEM", "EADDRNOTAVAIL"]);
@@ -32,6 +33,12 @@ export class DenoServices implements Services {
   /** The clock of this host. */
   readonly clock = new DenoClock();
   readonly #names = new NameLookups();
+  readonly #turns = new ProbeTurns({ after: startTimer });
+
+  /** Waits until the checks that have started before have ended, or only wait for their servers. */
+  awaitTurn(ended: AbortSignal): Promise<void> {
+    return this.#turns.take(ended);
+  }
 
   /**
    * Opens a TCP connection to the first address that accepts. Rejects with `ServiceError`, or with
@@ -40,17 +47,20 @@ export class DenoServices implements Services {
   async connect(to: HostPort, options: ServiceOptions): Promise<ServiceStream> {
     const { tls, proxy, prepare, ...call } = options;
     const end = new CallEnd(formatAddress(to), call);
+    const onTraffic = () => this.#turns.noteTraffic();
     const use = async (connection: Deno.TcpConn) => {
+      onTraffic();
       if (proxy !== undefined) await openTunnel(connection, to, proxy, end);
       const local = connection.localAddr.hostname;
-      const plain = new DenoServiceStream(new DenoSocket(connection), end, local);
+      const open = (socket: ServiceSocket) => new DenoServiceStream(socket, end, local, onTraffic);
+      const plain = open(new DenoSocket(connection));
       const wish = await prepare?.(plain).catch((error) => {
         plain.close();
         throw error;
       });
       if (tls === undefined || wish === "plain") return plain;
       plain.release();
-      return new DenoServiceStream(await encrypt(connection, tls, end), end, local);
+      return open(await encrypt(connection, tls, end));
     };
     return await this.#reach(proxy ?? to, { end, use });
   }
@@ -122,10 +132,12 @@ export class DenoServices implements Services {
 class DenoServiceStream implements ServiceStream {
   readonly #socket: ServiceSocket;
   readonly #end: CallEnd;
+  readonly #onTraffic: () => void;
   #closed = false;
   readonly localAddress: string;
 
-  constructor(socket: ServiceSocket, end: CallEnd, localAddress: string) {
+  constructor(socket: ServiceSocket, end: CallEnd, localAddress: string, onTraffic: () => void) {
+    this.#onTraffic = onTraffic;
     this.localAddress = localAddress;
     this.#socket = socket;
     this.#end = end;
@@ -154,8 +166,11 @@ class DenoServiceStream implements ServiceStream {
   }
 
   async #run<T>(call: Promise<T>): Promise<T> {
+    this.#onTraffic();
     try {
-      return await this.#end.race(call);
+      const result = await this.#end.race(call);
+      this.#onTraffic();
+      return result;
     } catch (error) {
       throw this.#end.signal.aborted ? this.#end.signal.reason : brokenBy(error, this.#end);
     }

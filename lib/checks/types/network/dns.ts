@@ -106,6 +106,7 @@ export const DNS: CheckType = defineCheckType({
     absent === true && field === "answers" ? 'with "absent"' : undefined,
   async probe({ name, record: type, answers, absent, ...expected }, context) {
     const { clock } = context.host.services;
+    await context.awaitTurn?.();
     const probe = async () => {
       const startMs = clock.nowMs();
       const records = await recordsOf({ name, type }, { ...expected, context });

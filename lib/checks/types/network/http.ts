@@ -139,16 +139,19 @@ export const HTTP: CheckType = defineCheckType({
     const url = withoutUser(fields.url);
     const { method, request_body: body } = fields;
     const first = { url, method, body, headers: requestHeaders(fields) };
+    const further = ca_file === undefined ? [] : await requiredCertificates(ca_file, context);
+    const client = cert_file === undefined
+      ? undefined
+      : await clientFiles(cert_file, key_file ?? cert_file, context);
+    await context.awaitTurn?.();
     const sender = new HttpSender({
       services,
       first,
       address,
       proxy,
       verify,
-      further: ca_file === undefined ? [] : await requiredCertificates(ca_file, context),
-      client: cert_file === undefined
-        ? undefined
-        : await clientFiles(cert_file, key_file ?? cert_file, context),
+      further,
+      client,
       call: sharedCalls(context, fields.within),
     });
     return await judgeService(async () => {

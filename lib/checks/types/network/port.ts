@@ -73,6 +73,7 @@ export const PORT: CheckType = defineCheckType({
     const connect = () => services.connect(to, serviceCall(context, within));
     const subject = formatAddress(to);
     if (!open) return await judgeClosed(subject, connect);
+    await context.awaitTurn?.();
     return await judgeService(async () => {
       const startMs = services.clock.nowMs();
       const stream = await connect();

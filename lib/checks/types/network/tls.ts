@@ -104,6 +104,7 @@ export const TLS: CheckType = defineCheckType({
     const to = { hostname: host, port };
     const further = ca_file === undefined ? [] : await requiredCertificates(ca_file, context);
     const trust = { services, further };
+    await context.awaitTurn?.();
     const call = sharedCalls(context, within);
     const name = (fields.server_name ?? host).replace(/%.*/, "");
     const punycode = toPunycode(name);

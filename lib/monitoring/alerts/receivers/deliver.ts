@@ -122,6 +122,7 @@ export function receiverClient(
 function askAfterConnect(services: Services, isStillDue: IsStillDue): Services {
   return {
     clock: services.clock,
+    awaitTurn: (ended) => services.awaitTurn(ended),
     trustedCertificates: () => services.trustedCertificates(),
     addresses: (hostname, call) => services.addresses(hostname, call),
     ask: (to, question) => services.ask(to, question),
