@@ -135,6 +135,8 @@ export const RECHECK_FIRST_PAUSE_MS = 100;
 export const RECHECK_PAUSE_MAX_MS = 5_000;
 /** Default of a check's `timeout`. */
 export const CHECK_TIMEOUT_MS = 30_000;
+/** Maximum total size of the names of a check's failing disks or units that a member reports. */
+export const PART_NAMES_MAX_BYTES = 4_096;
 /** How long a check waits for a network service, as the plugins of Nagios do. */
 export const SERVICE_TIMEOUT_MS = 10_000;
 /** Status line and headers of an answer that a check reads. */

@@ -6,6 +6,7 @@ import { formatPeer } from "../base/peers.ts";
 import { fillChecks, fillPlainFields } from "../checks/variables/node.ts";
 import { Deployments } from "../operations/deployments/deployments.ts";
 import type { Check } from "../model/check.ts";
+import { listUnacceptedParts } from "../model/views/fleet/accepted.ts";
 import { Fleet } from "../monitoring/collectors/fleet.ts";
 import type { ServiceLock } from "../operations/drains/service_guard.ts";
 import { Rechecks } from "../monitoring/silences/rechecks.ts";
@@ -35,8 +36,13 @@ export function startWatching(
   const { node, events, common, forgotten, resources: { name, runtime, state, trust } } = core;
   logRepairs(events, common.log);
   const fill = (checks: readonly Check[]) => fillChecks(checks, values());
-  const isAccepted = (schedule: string, check: string) =>
-    silences.matches({ node: name, schedule, check }, "accept");
+  // The schedules may ask before the fleet exists.
+  let findCheck: Fleet["findCheck"] = () => undefined;
+  const isAccepted = (schedule: string, check: string) => {
+    const subject = { node: name, schedule, check };
+    return silences.matches(subject, "accept") &&
+      listUnacceptedParts(findCheck(schedule, check), subject, silences.own("accept")).length === 0;
+  };
   const schedules = new Schedules({
     ...common,
     catalog,
@@ -90,6 +96,7 @@ export function startWatching(
     listRefused: trackRefusedSchedules(core, () => fleet.holdsChanged()),
     schedules,
   });
+  findCheck = (schedule, check) => fleet.findCheck(schedule, check);
   state.watchCommits?.(({ errors }) => errors > 0 && fleet.writeFailed());
   for (const type of STATUS_EVENTS) events.on(type, (event) => fleet.notice(event));
   events.on("member_changed", ({ name }) => fleet.memberChanged(name));

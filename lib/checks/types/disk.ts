@@ -95,6 +95,7 @@ export const DISK: CheckType = defineCheckType({
     const field = path !== undefined ? "path" : mount !== undefined ? "mount" : undefined;
     return field && all === true ? { field, message: "excludes all; give one of them" } : undefined;
   },
+  hasParts: ({ path }) => path === undefined,
   probe: (fields, context) =>
     fields.path === undefined ? judgeAll(fields, context) : judgePath(fields.path, fields, context),
 });

@@ -17,6 +17,7 @@ export const FAILED_UNITS: CheckType = defineCheckType({
     except: optional(listOf(SERVICE_NAME), "Units to ignore, such as fwupd or logrotate.timer."),
   },
   readsFiles: () => false,
+  hasParts: () => true,
   runs: { program: "own" },
   comparedWith: {
     tools: ["systemd 252", "OpenRC 0.45"],

@@ -7,10 +7,10 @@ import { EXIT_CODE } from "../../base/errors.ts";
 import type { ClusterPart } from "../../model/views/clusters/cluster_part.ts";
 import type { SilenceInfo } from "../../model/views/silence_model.ts";
 import type { ContextOf } from "../commands/context.ts";
-import { apiOf } from "../commands/daemon_replies.ts";
 import type { ChangePlanner } from "../commands/planned_change.ts";
 import {
   findSilence,
+  listSilences,
   planRemoval,
   planSilence,
   silencesOutput,
@@ -38,7 +38,7 @@ export async function silenceClusters(context: ContextOf<"silence">): Promise<nu
     const parts = await changeWithOutputs(context, { ...selection, planner }, indentBelow);
     return printWithVerdict(context, parts);
   }
-  const lists = await askDistinct(sites, (own) => apiOf(own).silences());
+  const lists = await askDistinct(sites, listSilences);
   const all = lists.flatMap(({ cluster, report = [] }) =>
     report.map((each) => ({ ...each, cluster }))
   );

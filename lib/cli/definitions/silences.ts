@@ -214,6 +214,7 @@ export const SILENCE_COMMANDS = {
       "The check still runs. However, its failure raises no alert, is not repaired, and does not " +
       "make `gcheck status` fail. The status lists the failure as accepted, together with your " +
       "comment. To end the acceptance early, use `gcheck silence remove`.\n\n" +
+      "For a check of several disks or units, only those that fail now are accepted.\n\n" +
       `${COMPARISON}`,
     exitCodes: CHANGE_EXIT_CODES,
     examples: [

@@ -42,6 +42,7 @@ import {
   row,
   tagged,
   text,
+  trailing,
 } from "../../base/msgpack_codec.ts";
 import { ENTRY_NAME } from "../../gossip/replication/entry.ts";
 import { SUMMARY_FIELDS, TIME } from "../../monitoring/collectors/codec.ts";
@@ -286,6 +287,7 @@ const SCHEDULED_CHECKS = list(row<ScheduledCheck>({
     tag: optional(text({ max: CHECK_NAME_MAX_BYTES })),
     path: optional(text({ max: SAME_PATH_MAX_BYTES })),
   })),
+  hasParts: trailing(boolean),
 }));
 
 /** A schedule's settings and state, and the names of its checks. */

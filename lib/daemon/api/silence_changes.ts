@@ -26,6 +26,7 @@ import {
   type SilenceScope,
   withEffect,
 } from "../../model/views/silence_model.ts";
+import { listWhollyAccepted, scopeOfAccept } from "../../monitoring/silences/accepted_parts.ts";
 import { scopeOfAck } from "../../monitoring/silences/acks.ts";
 import { findUnmatchedScope, problemsIn, resolveScope } from "../../monitoring/silences/scope.ts";
 import { type From, fromTimeMs } from "../../model/views/since.ts";
@@ -34,7 +35,7 @@ import { isoTime } from "../../model/views/text/times.ts";
 import type { ApiClient } from "./api_client.ts";
 import type { EntryWriter } from "./entry_changes.ts";
 
-export { newSilenceId };
+export { listWhollyAccepted, newSilenceId };
 
 const DAY_MS = 86_400_000;
 /** The duration of a silence that is given none. */
@@ -134,6 +135,7 @@ export class SilenceChanges {
     // A script may silence a member or a schedule that it is about to add.
     for (const problem of findUnmatchedScope(scope, members, schedules)) warn(problem);
     if (kind === "ack") scope = await this.#withProblem(scope);
+    if (kind === "accept") scope = scopeOfAccept(scope, await api.status());
     const fields = { ...scope, ...times, kind: kind === "silence" ? undefined : kind, hold };
     return () => this.#write({ ...fields, comment }, id);
   }

@@ -170,13 +170,19 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   RunState: {
     open: "schedule atMs durationMs omitted outcomes provisional isRestored awaitsTurn criticals",
     parts: { version: "Version", counts: "RunCounts", checks: "CheckState" },
-    admin: { compared: "all", jobSinceS: "all", firstPasses: "all" },
+    admin: {
+      compared: "all",
+      jobSinceS: "all",
+      firstPasses: "all",
+      improved: "all",
+      unaccepted: "all",
+    },
   },
   RunCounts: { open: "pass repaired warning fail error skipped" },
   CheckState: {
-    open: "sinceMs runs recent flapping held repairs failedRepairs lastRepairAtMs",
+    open: "sinceMs runs recent flapping held repairs failedRepairs lastRepairAtMs failingParts",
     parts: { result: "Result", critical: "Series", lastFailure: "Outcome" },
-    admin: { news: "all", parts: "all" },
+    admin: { news: "all", parts: "all", improvedAtMs: "all" },
   },
   Series: { open: "runs recent flapping" },
   Repair: { open: "schedule atMs deployment isRolledBack", parts: { result: "Result" } },
@@ -218,7 +224,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   Same: { open: "tag path" },
   ScheduledCheck: {
     parts: { same: "Same" },
-    open: "name type title severity hasAction description",
+    open: "name type title severity hasAction description hasParts",
   },
   Deployment: {
     open:
@@ -253,9 +259,10 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   Silence: {
     open: "id nodes schedule check createdAtMs endsAtMs author comment kind hold target " +
       "startsAtMs matched nextAtMs untilMs",
-    parts: { windows: "Windows", problems: "Problem" },
+    parts: { windows: "Windows", problems: "Problem", parts: "AcceptedParts" },
   },
   Windows: { open: "cron zone durationMs" },
+  AcceptedParts: { open: "schedule check names nodes" },
   Problem: { open: "schedule check nodes severity" },
 
   Address: { open: "host ip port" },

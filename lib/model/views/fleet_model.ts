@@ -47,7 +47,14 @@ export interface CheckState {
   readonly parts?: readonly FailedPart[];
   /** The latest failure of a check that flaps or is skipped, unless `result` is that failure. */
   readonly lastFailure?: Outcome | undefined;
+  /** When the last run began, if it is the first in a row that is no worse than a warning. */
+  readonly improvedAtMs?: number | undefined;
+  /** The names of the parts that have failed in the last run. It may include `UNNAMED_PART`. */
+  readonly failingParts?: readonly string[] | undefined;
 }
+
+/** Stands for a failure of the whole check, or for the parts that are too many to list. */
+export const UNNAMED_PART = "";
 
 /** One of the `parts` of the results of a check, at one severity. */
 export interface FailedPart {
@@ -122,6 +129,10 @@ export interface RunState {
   readonly jobSinceS?: number;
   /** The `comparedKey` of each acknowledged check that has passed only once; see `fleet/first_passes.ts`. */
   readonly firstPasses?: readonly number[] | undefined;
+  /** Likewise, each check that is acknowledged as critical, and has been no worse than a warning for long enough. */
+  readonly improved?: readonly number[] | undefined;
+  /** Likewise, each accepted check of which a part that is not accepted has failed for long enough to alert. */
+  readonly unaccepted?: readonly number[] | undefined;
 }
 
 /** A repair that runs or has ended. */

@@ -22,6 +22,8 @@ export interface ScheduledCheck {
   /** Present if it is compared across members. */
   readonly same?: Same;
   readonly description?: string;
+  /** Set if its failures name parts, such as disks. Absent before 0.13.0. */
+  readonly hasParts?: boolean | undefined;
 }
 
 /** Pausing and resuming keep the version; `add` makes a new one. */

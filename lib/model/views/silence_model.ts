@@ -58,6 +58,19 @@ export interface AcknowledgedProblemRecord {
   readonly severity?: "warning";
 }
 
+/** The parts of one check, such as disks or units, that failed when the check was accepted. */
+export interface AcceptedPartsRecord {
+  readonly schedule: string;
+  readonly check: string;
+  /** Mount points or units. */
+  readonly names: readonly string[];
+  /**
+   * Present if different parts failed on different members: the members that had these. On a member that no
+   * record lists, the parts of all records are accepted.
+   */
+  readonly nodes?: readonly string[];
+}
+
 /** The scope of a silence that a node has listed. */
 export interface ListedScope extends SilenceScope {
   /**
@@ -65,6 +78,8 @@ export interface ListedScope extends SilenceScope {
    * only these problems.
    */
   readonly problems?: readonly AcknowledgedProblemRecord[];
+  /** For an `accept`: the only parts of some checks that it covers. It covers all parts of any other check. */
+  readonly parts?: readonly AcceptedPartsRecord[];
   /** If `target` is present: the members that currently match both `target` and `nodes`. */
   readonly matched?: readonly string[];
 }
@@ -83,6 +98,7 @@ export interface Silence extends SilenceScope {
   /** Restricts the silence to this effect. Default: all effects of its kind. */
   readonly hold?: Hold;
   readonly problems?: readonly AcknowledgedProblemRecord[];
+  readonly parts?: readonly AcceptedPartsRecord[];
   readonly createdAtMs: number;
   /** Default: at once. */
   readonly startsAtMs?: number;
@@ -217,6 +233,7 @@ export function silenceRecord(silence: SilenceInfo): SilenceRecord {
     active: nextAtMs === undefined,
     ...{ nodes, target, matched, schedule, check, author, comment },
     ...(silence.problems && { problems: silence.problems }),
+    ...(silence.parts && { parts: silence.parts }),
     created_at: isoTime(createdAtMs),
     starts_at: nextAtMs === undefined ? undefined : isoTime(nextAtMs),
     ends_at: isoTime(untilMs),

@@ -8,7 +8,12 @@ import { SILENCE_EDIT_KINDS, type SilenceEdit } from "../../model/silence_edit.t
 import { AUTHOR } from "../../model/sender.ts";
 import type { AvailabilityRow, Bar, Period } from "../../model/views/availability.ts";
 import { NODE_PATTERNS } from "../../model/target.ts";
-import { CHECK_NAME_MAX_BYTES, CHECKS_MAX, REASON_MAX_BYTES } from "../../base/limits.ts";
+import {
+  CHECK_NAME_MAX_BYTES,
+  CHECKS_MAX,
+  PART_NAMES_MAX_BYTES,
+  REASON_MAX_BYTES,
+} from "../../base/limits.ts";
 import {
   boolean,
   bytes,
@@ -73,6 +78,8 @@ export const CHECK_STATE: Codec<CheckState> = row<CheckState>({
     list(row<FailedPart>({ id: count(), runs: count(), goodRuns: optional(count()) }), PARTS_MAX),
   ),
   lastFailure: trailing(OUTCOME),
+  improvedAtMs: trailing(TIME),
+  failingParts: trailing(list(text({ max: PART_NAMES_MAX_BYTES }), PARTS_MAX)),
 });
 
 /** The last run of one schedule. */
@@ -111,6 +118,8 @@ export const RUN_STATE: Codec<RunState> = row<RunState>({
   criticals: optional(bytes({ max: CHECKS_MAX })),
   jobSinceS: optional(count()),
   firstPasses: trailing(list(count(), CHECKS_MAX)),
+  improved: trailing(list(count(), CHECKS_MAX)),
+  unaccepted: trailing(list(count(), CHECKS_MAX)),
 });
 
 /** One repair. */

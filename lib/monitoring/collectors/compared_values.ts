@@ -3,7 +3,8 @@
  * @module
  */
 import type { Clock } from "../../base/platform/runtime.ts";
-import { comparedKey, hashValue } from "../../model/views/fleet/differences.ts";
+import { comparedKey } from "../../model/views/fleet/compared_key.ts";
+import { hashValue } from "../../model/views/fleet/differences.ts";
 import type { ComparedValue, OwnState, RunState } from "../../model/views/fleet_model.ts";
 import type { ScheduleInfo, ScheduleRan, ScheduleView } from "../../model/views/schedule_model.ts";
 

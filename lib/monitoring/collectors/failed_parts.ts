@@ -2,9 +2,12 @@
  * Detects when a failure gets another _part_, such as a second full disk, so that its alert is updated.
  * @module
  */
+import { PART_NAMES_MAX_BYTES } from "../../base/limits.ts";
 import { weightOf } from "../../base/rendezvous.ts";
+import { utf8Length } from "../../base/utf8.ts";
 import { type CheckResult, isSuccess } from "../../model/check.ts";
-import type { CheckState, FailedPart } from "../../model/views/fleet_model.ts";
+import { hashPart } from "../../model/views/fleet/accepted.ts";
+import { type CheckState, type FailedPart, UNNAMED_PART } from "../../model/views/fleet_model.ts";
 import { isCritical } from "../../model/views/outcomes.ts";
 
 /** Maximum parts that a check remembers. */
@@ -30,16 +33,14 @@ export interface PartsRun {
  */
 export function nextParts(
   before: CheckState | undefined,
-  { result: { outcome, parts: names }, atMs, runs, alertAfter }: PartsRun,
-): Pick<CheckState, "news" | "parts"> {
-  if (isSuccess(outcome) || (names === undefined && before?.parts === undefined)) return {};
+  { result: { outcome, parts: found }, atMs, runs, alertAfter }: PartsRun,
+): Pick<CheckState, "news" | "parts" | "failingParts"> {
+  if (isSuccess(outcome) || (found === undefined && before?.parts === undefined)) return {};
+  // A check that was skipped for its dependency has found nothing.
+  const names = limitNames(found ?? (outcome.status === "skipped" ? [] : [UNNAMED_PART]));
   // A critical part also counts as a warning, so it is not reported again if it improves to a warning.
-  const severities = isCritical(outcome) ? ["critical", "warning"] : ["warning"];
-  const failing = new Set(
-    names?.slice(0, PARTS_MAX / 2).flatMap((name) =>
-      severities.map((it) => weightOf(it, name) * 2 ** 32)
-    ),
-  );
+  const severities = isCritical(outcome) ? ["critical", "warning"] as const : ["warning"] as const;
+  const failing = new Set(names.flatMap((name) => severities.map((it) => hashPart(name, it))));
   const earlier = new Map(before?.parts?.map((part) => [part.id, part]));
   // The alert is raised now, and includes these parts. Assume the same for an alert that began under an
   // earlier release, which did not track parts.
@@ -58,5 +59,16 @@ export function nextParts(
   const known = earlier.values().flatMap(({ id, goodRuns = KNOWN_RUNS }) =>
     failing.has(id) || goodRuns >= KNOWN_RUNS ? [] : [{ id, runs: 0, goodRuns: goodRuns + 1 }]
   );
-  return { parts: [...present, ...known].slice(0, PARTS_MAX), ...(news !== undefined && { news }) };
+  return {
+    parts: [...present, ...known].slice(0, PARTS_MAX),
+    failingParts: names,
+    ...(news !== undefined && { news }),
+  };
+}
+
+/** The names that a state has room for. `UNNAMED_PART` stands for the others. */
+function limitNames(names: readonly string[]): readonly string[] {
+  const kept = names.slice(0, PARTS_MAX / 2 - 1);
+  while (utf8Length(kept.join("")) > PART_NAMES_MAX_BYTES) kept.pop();
+  return kept.length < names.length ? [...kept, UNNAMED_PART] : names;
 }

@@ -20,6 +20,7 @@ import type { Lag } from "../../base/platform/lag.ts";
 import type { OpenRecords } from "../../base/platform/records.ts";
 import type { Runtime } from "../../base/platform/runtime.ts";
 import type {
+  CheckState,
   Drain,
   FleetStatus,
   FleetView,
@@ -328,6 +329,11 @@ export class Fleet implements FleetView {
   /** This node, as the status shows it. */
   #shown(): OwnState {
     return this.#pending.mark(this.own());
+  }
+
+  /** The state of one of this node's checks, without the effects of silences. */
+  findCheck(schedule: string, check: string): CheckState | undefined {
+    return this.#own.findCheck(schedule, check);
   }
 
   /** To be called when `accepted`, `acks`, `heldBy` or `isRollingOut` may answer differently. */

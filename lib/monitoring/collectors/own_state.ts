@@ -2,7 +2,7 @@
  * The state of the scheduled checks on this node, and which of its changes go into the history.
  * @module
  */
-import { type CheckResult, isFailure, isSuccess, type Outcome } from "../../model/check.ts";
+import { type CheckResult, isFailure, isSuccess } from "../../model/check.ts";
 import { findCode } from "../../model/reason_patterns.ts";
 import { encodeMessage, tryDecode } from "../../base/msgpack_codec.ts";
 import type { Records } from "../../base/platform/records.ts";
@@ -26,23 +26,25 @@ import {
   type ScheduleRan,
 } from "../../model/views/schedule_model.ts";
 import { dueResult } from "../../model/views/fleet/due.ts";
-import { criticalSeries, isCritical, isRestore } from "../../model/views/outcomes.ts";
+import { isRestore } from "../../model/views/outcomes.ts";
 import { cutResult, REPAIRS, RUN_STATE } from "./codec.ts";
 import { nextCompared } from "./compared_values.ts";
 import type { CrashLoops } from "./crash_loops.ts";
 import { nextParts } from "./failed_parts.ts";
+import { noteImprovement } from "../../model/views/fleet/first_passes.ts";
 import { withLastFailure } from "../../model/views/fleet/last_failure.ts";
 import type { Past, Spans } from "./own_availability.ts";
 import { RepairNotes } from "./repair_notes.ts";
+import {
+  countLines,
+  countRun,
+  findLongGapMs,
+  forgetChanges,
+  forgetFailures,
+  hasSameVerdict,
+} from "./run_counts.ts";
 import { isWithdrawn } from "./withdrawn.ts";
 
-/** The runs that decide whether a check flaps. */
-const RECENT_RUNS = 20;
-/**
- * A check starts flapping at this many changes in the recent runs, and stops at `STEADY_CHANGES` or fewer.
- */
-const FLAPPING_CHANGES = 6;
-const STEADY_CHANGES = 1;
 /** Minimum time for which a failure of a `log` check is shown, so that a sender of alerts polls it twice. */
 const LINES_SHOWN_MS = 5_000;
 /** A node reads its state every 15 seconds. A gap of this length means that its process was suspended. */
@@ -209,6 +211,11 @@ export class OwnChecks {
     return { runs, ...late, repairing: this.#repairing, repairs: this.#repairs, ...noted };
   }
 
+  /** The state of one check. */
+  findCheck(schedule: string, check: string): CheckState | undefined {
+    return this.#runs.get(schedule)?.checks.find(({ result }) => result.check === check);
+  }
+
   /** What availability needs of a schedule, besides the events. */
   past(schedule: string): Pick<Past, "checks" | "spans" | "added"> {
     const { spans } = this.#options;
@@ -257,12 +264,14 @@ export class OwnChecks {
     const { schedule, version, atMs, durationMs, results, pending, due } = event;
     const last = this.#runs.get(schedule);
     const info = this.#applied.get(schedule)?.info;
-    const earlier = new Map(last?.checks.map((state) => [state.result.check, state]));
+    const followsGap = last !== undefined && this.#followsLongGap(last, event);
+    const states = followsGap ? last.checks.map(forgetChanges) : last?.checks;
+    const earlier = new Map(states?.map((state) => [state.result.check, state]));
     const repairs = Map.groupBy(this.#uncounted.get(schedule) ?? [], ({ result }) => result.check);
     const alertAfter = info?.alertAfter ?? 1;
     const countsAnew = last !== undefined && isWithdrawn(last, info);
     const ended = { event, holds: findShownHolds(event), repairs, alertAfter, countsAnew };
-    let isChanged = this.#beforeBoot.delete(schedule) || repairs.size > 0;
+    let isChanged = this.#beforeBoot.delete(schedule) || repairs.size > 0 || followsGap;
     const checks = results.map((found) => {
       const next = this.#advanceCheck(earlier.get(found.check), found, ended);
       isChanged ||= next.isChanged;
@@ -369,7 +378,12 @@ export class OwnChecks {
     const parts = nextParts(past, { result, atMs, runs: counted.runs, alertAfter });
     const held = run.holds.get(check);
     const repairs = run.repairs.get(check) ?? [];
-    const next = { ...nextState(before, result, { atMs, held, repairs }), ...counted, ...parts };
+    const next = {
+      ...nextState(before, result, { atMs, held, repairs }),
+      ...counted,
+      ...parts,
+      ...noteImprovement(past, result, atMs),
+    };
     const state = withLastFailure(next, past);
     const type = eventType(before, state);
     if (type !== undefined) {
@@ -379,6 +393,15 @@ export class OwnChecks {
     const isChanged = type !== undefined || state.runs === 1 || state.critical?.runs === 1 ||
       state.news !== before?.news;
     return { state, isChanged };
+  }
+
+  /** Whether a run is the first after a long absence of this node, or after a long pause. */
+  #followsLongGap(last: RunState, { schedule, atMs, durationMs }: ScheduleRan): boolean {
+    const info = this.#applied.get(schedule)?.info;
+    const gapMs = atMs - last.atMs;
+    if (info === undefined || gapMs <= findLongGapMs(info)) return false;
+    const runMs = Math.max(last.durationMs, durationMs);
+    return gapMs > this.#options.overdueAfterMs(schedule, runMs);
   }
 
   #awaitsFirstRun(state: CheckState | undefined): boolean {
@@ -509,11 +532,6 @@ function isOutdated(stored: RunState | undefined, { version, atMs }: RunState): 
   return stored?.version.hash !== version.hash || Math.abs(atMs - stored.atMs) >= STORE_EVERY_MS;
 }
 
-/** A check that was skipped for its dependency has neither succeeded nor failed. */
-function verdictOf(outcome: Outcome): "success" | "failure" | "unknown" {
-  return isSuccess(outcome) ? "success" : outcome.status === "skipped" ? "unknown" : "failure";
-}
-
 /**
  * The state of a check whose failure is shown but not counted as a run. `runs` is 0 unless it failed before.
  */
@@ -543,19 +561,14 @@ function probedState(
     const isSame = before.result.outcome.status === result.outcome.status;
     return isSame ? before : pendingState(before, result, atMs);
   }
-  const bits = Math.min(forgets, RECENT_RUNS);
-  const forget = (series: Series) => {
-    const recent = series.recent >> bits << bits;
-    const isSteady = recent !== series.recent && changesIn(recent) < FLAPPING_CHANGES;
-    return { recent, flapping: series.flapping && !isSteady };
-  };
-  const series = forget(before);
+  const series = forgetFailures(before, forgets);
   if (wasWell && series.recent === before.recent) return before;
   const next = {
     ...nextState(before, result, { atMs, held: undefined, repairs: [] }),
     ...series,
+    ...noteImprovement(before, result, atMs),
     runs: wasWell ? before.runs : 1,
-    ...before.critical && { critical: { ...forget(before.critical), runs: 0 } },
+    ...before.critical && { critical: { ...forgetFailures(before.critical, forgets), runs: 0 } },
   };
   return withLastFailure(next, before);
 }
@@ -585,61 +598,6 @@ function nextState(
     failedRepairs: (before?.failedRepairs ?? 0) + repairs.length - helped,
     ...(lastRepairAtMs !== undefined && { lastRepairAtMs }),
   };
-}
-
-function hasSameVerdict(before: CheckState, { outcome }: CheckResult): boolean {
-  return verdictOf(outcome) === verdictOf(before.result.outcome);
-}
-
-/** Updates the counts of a check after a run, both with and without its warnings. */
-function countRun(
-  before: CheckState | undefined,
-  result: CheckResult,
-): Series & Pick<CheckState, "critical"> {
-  const verdict = verdictOf(result.outcome);
-  const advance = (series: Series | undefined, isBad: boolean) => {
-    // The first run counts as if all earlier runs had the same outcome.
-    const earlier = series?.recent ?? (isBad ? -1 : 0);
-    const shifted = verdict === "unknown" ? earlier : earlier << 1 | Number(isBad);
-    const recent = shifted & (2 ** RECENT_RUNS - 1);
-    const changes = changesIn(recent);
-    const flapping = series?.flapping ? changes > STEADY_CHANGES : changes >= FLAPPING_CHANGES;
-    return { recent, flapping };
-  };
-  const last = before && criticalSeries(before);
-  const fails = isCritical(result.outcome);
-  const critical = { runs: fails ? (last?.runs ?? 0) + 1 : 0, ...advance(last, fails) };
-  const { recent, flapping } = advance(before, verdict === "failure");
-  const runs = before && hasSameVerdict(before, result) ? before.runs + 1 : 1;
-  const all = { runs, recent, flapping: flapping || critical.flapping };
-  const usual = criticalSeries({ ...all, result });
-  const isUsual = usual.runs === critical.runs && usual.recent === critical.recent &&
-    usual.flapping === critical.flapping;
-  return isUsual ? all : { ...all, critical };
-}
-
-/**
- * Like `countRun`, for a check that has found lines in its log. Lines are events, so they do not count as
- * flapping when they appear and expire. They count as at least `leastRuns` runs.
- */
-function countLines(
-  before: CheckState | undefined,
-  result: CheckResult,
-  leastRuns: number,
-): ReturnType<typeof countRun> {
-  const { runs, critical } = countRun(before, result);
-  const steady = (runs: number) => ({
-    runs: runs && Math.max(runs, leastRuns),
-    recent: 0,
-    flapping: false,
-  });
-  return { ...steady(runs), ...(critical && { critical: steady(critical.runs) }) };
-}
-
-function changesIn(recent: number): number {
-  let changes = 0;
-  for (let run = 1; run < RECENT_RUNS; run++) changes += (recent >> run ^ recent >> run - 1) & 1;
-  return changes;
 }
 
 /** What a run adds to the history of a check. A repair that helped has its own event. */

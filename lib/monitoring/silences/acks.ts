@@ -1,10 +1,12 @@
 /**
  * Computes what an acknowledgement covers. It starts with the problems that exist when it is given, and loses
- * each problem that is resolved or has become more severe. All functions are pure.
+ * each problem that is resolved or has become more severe. A critical problem that has improved to a warning
+ * stays only as that. All functions are pure.
  * @module
  */
 import { decodeMessage, encodeMessage, row } from "../../base/msgpack_codec.ts";
 import { isPattern } from "../../model/node_patterns.ts";
+import { isImproved } from "../../model/views/fleet/first_passes.ts";
 import type { FleetStatus } from "../../model/views/fleet_model.ts";
 import type {
   AcknowledgedProblemRecord,
@@ -12,13 +14,7 @@ import type {
   Silenced,
 } from "../../model/views/silence_model.ts";
 import { SILENCE_INFO_FIELDS } from "./codec.ts";
-import { problemsIn } from "./scope.ts";
-
-/**
- * Maximum size of an acknowledgement's lists, so that they fit in its entry. A larger one is stored in less
- * detail, and so covers more.
- */
-const ACK_MAX_BYTES = 12_000;
+import { fitsInEntry, problemsIn } from "./scope.ts";
 
 /** What an acknowledgement still covers. It has ended if `problems` is empty. */
 export type OpenProblems = Pick<ListedScope, "nodes" | "problems">;
@@ -47,16 +43,13 @@ export function scopeOfAck(scope: ListedScope, found: readonly Silenced[]): List
   const problems = group((each) => `${isWarning(each)} ${subjectOf(each)}`)
     .map((same) => ({ ...recordOf(same), nodes: same.map(({ node }) => node) }));
   const subjects = group(subjectOf).map(recordOf);
-  const isOneCheck = [schedule, check].every((name) => name !== undefined && !isPattern(name));
-  const choices: ListedScope[] = isOneCheck && !found.some(isWarning) ? [listed] : [
+  const choices: ListedScope[] = isOfOneCheck(scope) && !found.some(isWarning) ? [listed] : [
     { ...listed, problems },
     { ...listed, problems: subjects },
     { ...scope, problems: subjects },
     listed,
   ];
-  const fits = (each: ListedScope) =>
-    new TextEncoder().encode(JSON.stringify({ ...each, matched: [] })).length <= ACK_MAX_BYTES;
-  return choices.find(fits) ?? scope;
+  return choices.find(fitsInEntry) ?? scope;
 }
 
 /**
@@ -78,7 +71,45 @@ export function narrowAck(ack: ListedScope, status: FleetStatus): OpenProblems {
     const left = problem.nodes?.filter((name) => having.has(name));
     return (left?.length ?? having.size) === 0 ? [] : [{ ...problem, nodes: left }];
   });
-  return (problems?.length ?? names.size) === 0 ? { problems: [] } : { nodes, problems };
+  if ((problems?.length ?? names.size) === 0) return { problems: [] };
+  return { nodes, problems: lowerImproved({ ...ack, problems }, [...found, ...unknown], status) };
+}
+
+/** The problems of an acknowledgement, with the `open` ones that have improved marked as warnings. */
+function lowerImproved(
+  ack: ListedScope,
+  open: readonly Silenced[],
+  { members }: FleetStatus,
+): OpenProblems["problems"] {
+  const improving = members.filter(({ runs }) => runs.some(({ improved }) => improved));
+  if (improving.length === 0) return ack.problems;
+  const whole = isOfOneCheck(ack) ? [{ schedule: ack.schedule, check: ack.check }] : [];
+  const given: readonly AcknowledgedProblemRecord[] = ack.problems ?? whole;
+  const next = given.flatMap((problem): AcknowledgedProblemRecord[] => {
+    const { schedule, check } = problem;
+    if (check === undefined || isWarning(problem)) return [problem];
+    const same = open.filter((it) => it.schedule === schedule && (it.check ?? check) === check);
+    const improved = new Set(
+      improving.filter(({ runs }) => isImproved(runs.find((it) => it.schedule === schedule), check))
+        .map(({ name }) => name),
+    );
+    // With `same`, a check fails by the results of other members.
+    for (const { node, severity } of same) if (severity === "critical") improved.delete(node);
+    const all = new Set(problem.nodes ?? same.map(({ node }) => node));
+    const [critical, lowered] = [[...all.difference(improved)], [...all.intersection(improved)]];
+    if (lowered.length === 0) return [problem];
+    if (critical.length === 0) return [{ ...problem, severity: "warning" }];
+    const parts = [
+      { ...problem, nodes: critical },
+      { ...problem, nodes: lowered, severity: "warning" as const },
+    ];
+    return problem.nodes || fitsInEntry({ problems: parts }) ? parts : [problem];
+  });
+  return next.some(isWarning) ? next : ack.problems;
+}
+
+function isOfOneCheck({ schedule, check }: ListedScope): boolean {
+  return [schedule, check].every((name) => name !== undefined && !isPattern(name));
 }
 
 /**

@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { comparedKey } from "../../model/views/fleet/compared_key.ts";
 import { narrowAck, scopeOfAck, withSeverities } from "./acks.ts";
 import { problemsIn } from "./scope.ts";
 
@@ -7,7 +8,7 @@ const checks = [{ name: "disk", severity: "critical" }, { name: "motd", severity
 const BASE = { name: "base", version, checks, alertAfter: 1 };
 const DISK = { schedule: "base", check: "disk" };
 
-/** A fleet from `{ member: "CHECK=OUTCOME …" }`. The word `down` makes a member failed. */
+/** A fleet from `{ member: "CHECK=OUTCOME …" }`. The words `down` and `improved` describe the member and its disk. */
 function statusOf(members: Record<string, string>) {
   return {
     schedules: [BASE],
@@ -16,7 +17,8 @@ function statusOf(members: Record<string, string>) {
       const checks = Array.from(text.matchAll(/(\w+)=(\w+)/g), ([, check, status]) => (
         { result: { check, outcome: { status } }, runs: 1, flapping: false }
       ));
-      const runs = [{ schedule: "base", version, checks }];
+      const improved = text.includes("improved") ? [comparedKey("disk")] : undefined;
+      const runs = [{ schedule: "base", version, checks, improved }];
       const state = stale ? "failed" : "alive";
       return { name, state, stale, runs, overdue: [], waiting: [], schedules: ["base"] };
     }),
@@ -43,6 +45,10 @@ Deno.test("an acknowledgement keeps a problem until it is resolved or more sever
     [DISK, allFail, { a: "", b: "" }, allFail, ""],
     [DISK, allFail, { a: "down", b: "" }, allFail, "a/disk"],
     [DISK, allFail, allWarn, allFail, "a/disk b/disk"],
+    [DISK, allFail, { a: "disk=warning improved", b: "disk=warning" }, allFail, "b/disk"],
+    [DISK, allFail, { a: "disk=warning improved", b: "disk=fail" }, allWarn, "a/disk b/disk"],
+    [DISK, allFail, { a: "disk=fail improved", b: "" }, allFail, "a/disk"],
+    [{ nodes: ["a"] }, allFail, { a: "disk=warning improved motd=fail" }, allFail, "a/motd"],
     [DISK, allWarn, allWarn, allWarn, "a/disk b/disk"],
     [DISK, allWarn, allWarn, allFail, ""],
     [DISK, allWarn, { a: "disk=error", b: "disk=warning" }, allWarn, "b/disk"],

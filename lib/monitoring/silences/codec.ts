@@ -6,11 +6,22 @@ import {
   CHECK_NAME_MAX_BYTES,
   COMMENT_MAX_BYTES,
   NAME_MAX_BYTES,
+  PART_NAMES_MAX_BYTES,
   TARGET_MAX_BYTES,
 } from "../../base/limits.ts";
-import { count, type Fields, list, oneOf, optional, row, text } from "../../base/msgpack_codec.ts";
+import {
+  count,
+  type Fields,
+  list,
+  oneOf,
+  optional,
+  row,
+  text,
+  trailing,
+} from "../../base/msgpack_codec.ts";
 import { NODE_PATTERNS } from "../../model/target.ts";
 import {
+  type AcceptedPartsRecord,
   type AcknowledgedProblemRecord,
   HOLDS,
   type Silence,
@@ -46,6 +57,13 @@ export const SILENCE_FIELDS: Fields<Silence> = {
     check: optional(CHECK),
     nodes: optional(list(NAME)),
     severity: optional(oneOf(["warning"])),
+  }))),
+  // A member before 0.13.0 ignores this, and accepts all parts.
+  parts: trailing(list(row<AcceptedPartsRecord>({
+    schedule: NAME,
+    check: CHECK,
+    names: list(text({ max: PART_NAMES_MAX_BYTES })),
+    nodes: optional(list(NAME)),
   }))),
 };
 

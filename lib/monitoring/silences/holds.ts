@@ -10,6 +10,7 @@
  */
 import type { Severity } from "../../model/check.ts";
 import type { Clock } from "../../base/platform/runtime.ts";
+import { isUnaccepted } from "../../model/views/fleet/accepted.ts";
 import type { MemberStatus } from "../../model/views/fleet_model.ts";
 import {
   covers,
@@ -61,10 +62,18 @@ export function findHold(
       : hold.nextAtMs === undefined;
     if (!isInEffect || !covers(hold, problem)) continue;
     const effects = effectsOf(hold);
+    if (hold.parts && !hold.hasEnded && hasUnacceptedPart(member, problem)) continue;
     if (effects.includes("alerts")) return "alerts";
     if (effects.includes("reminders")) held = "reminders";
   }
   return held;
+}
+
+function hasUnacceptedPart(
+  member: MemberStatus | undefined,
+  { schedule, check = "" }: HeldProblem,
+): boolean {
+  return isUnaccepted(member?.runs.find((run) => run.schedule === schedule), check);
 }
 
 export interface SenderHoldsOptions {

@@ -3,6 +3,7 @@
  * @module
  */
 import { withNearest } from "../../base/near_word.ts";
+import { utf8Length } from "../../base/utf8.ts";
 import { isSuccess, isTolerated, type Severity } from "../../model/check.ts";
 import { matchesPattern } from "../../model/node_patterns.ts";
 import type { FleetStatus, MemberStatus } from "../../model/views/fleet_model.ts";
@@ -20,6 +21,14 @@ import {
   type SilenceScope,
 } from "../../model/views/silence_model.ts";
 import { findNearestName, findNearMiss } from "../../model/views/target_review.ts";
+
+/** Maximum size of a scope's lists, so that they fit in the entry of a silence. */
+const LISTS_MAX_BYTES = 12_000;
+
+/** Whether a scope can be stored. A larger one is stored in less detail, and so covers more. */
+export function fitsInEntry(scope: ListedScope): boolean {
+  return utf8Length(JSON.stringify({ ...scope, matched: [] })) <= LISTS_MAX_BYTES;
+}
 
 /**
  * Splits a check of the form `SCHEDULE/CHECK` into a schedule and a check. A check's name may contain a slash

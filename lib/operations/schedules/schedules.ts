@@ -13,6 +13,7 @@
  * - An upgrade alone changes no host (`release_marks.ts`).
  * @module
  */
+import { checkType } from "../../checks/registry.ts";
 import { CATCH_UP_MAX_MS } from "../../gossip/replication/catch_up.ts";
 import type { StartPhase } from "../../model/start_phase.ts";
 import type { Check } from "../../model/check.ts";
@@ -674,6 +675,7 @@ function scheduledCheck(check: Check): ScheduledCheck {
     severity,
     hasAction: action !== undefined,
     ...(same && { same }),
+    ...(checkType(type)?.hasParts?.(check.fields) && { hasParts: true }),
     ...(description !== undefined && { description }),
   };
 }

@@ -104,19 +104,13 @@ Deno.test("the judge lets a recovery wait only for flapping that is true and was
   assertMatch(judged(failing("a"), [start], { receivers }), /^untold/);
 });
 
-Deno.test("the judge lets a check flap by the last runs of a forgotten host that is back", () => {
+Deno.test("the judge lets no check flap by the old runs of a forgotten host that is back", () => {
   const HOUR = 3_600_000;
-  const isUntrue = (state, starts, forgottenMs = 20) => {
-    const failures = starts.map((fromMs) => ({ ...FAILURE, fromMs, untilMs: fromMs + 1 }));
-    const members = [{ node: "a", fromMs: 0, untilMs: forgottenMs }, { node: "a", fromMs: HOUR }];
-    const notices = [notice(HOUR + 20, state, ["a"])];
-    return verdict({ failures, members, notices, calms: [calm(HOUR - 10)] })
-      .some((text) => text.endsWith("which is not so on a"));
-  };
-  assertEquals(isUntrue("flapping", [10, 12, 14]), false);
-  assertEquals(isUntrue("flapping", [12, 14]), true);
-  assertEquals(isUntrue("firing", [10, 12, 14]), true);
-  assertEquals(isUntrue("flapping", [10, 12, 14], HOUR / 2), true);
+  const failures = [10, 12, 14].map((fromMs) => ({ ...FAILURE, fromMs, untilMs: fromMs + 1 }));
+  const members = [{ node: "a", fromMs: 0, untilMs: 20 }, { node: "a", fromMs: HOUR }];
+  const notices = [notice(HOUR + 20, "flapping", ["a"])];
+  const texts = verdict({ failures, members, notices, calms: [calm(HOUR - 10)] });
+  assertMatch(texts.join("\n"), /which is not so on a$/m);
 });
 
 Deno.test("the judge wants the recovery of an alert whose sender died as it sent it", () => {

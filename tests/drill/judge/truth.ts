@@ -101,20 +101,6 @@ export class Truth {
     return Math.min(this.lastKnownMs(item, atMs), atMs - lagMs);
   }
 
-  /**
-   * Like `earliestMs`, for a notice that a check flaps. That is counted in runs, and a forgotten host keeps
-   * its last ones, so the time until it has joined again does not count.
-   */
-  earliestFlapMs(item: Case, atMs: number): number {
-    let sinceMs = this.earliestMs(item, atMs);
-    if (!this.mayFlap(item, atMs)) return sinceMs;
-    const stays = this.#evidence.members.filter((it) => it.node === item.node && it.fromMs <= atMs);
-    for (let index = stays.length - 1; index > 0 && stays[index]!.fromMs >= sinceMs; index--) {
-      sinceMs -= stays[index]!.fromMs - stays[index - 1]!.untilMs!;
-    }
-    return sinceMs;
-  }
-
   /** Whether a check has failed on a member so often that it can be flapping. */
   mayFlap(item: Case, atMs: number): boolean {
     return this.failures(item).filter(({ fromMs }) => fromMs <= atMs).length >= FLAPPING_FAILURES;

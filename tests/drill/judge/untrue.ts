@@ -3,7 +3,7 @@
  * @module
  */
 import type { Allowance } from "./allowances.ts";
-import { Beliefs, DOWN_KINDS, saysFlapping, subjectText } from "./beliefs.ts";
+import { Beliefs, DOWN_KINDS, subjectText } from "./beliefs.ts";
 import { type Evidence, type Notice, overlaps, type Span, type Violation } from "./evidence.ts";
 import { type Case, Truth } from "./truth.ts";
 
@@ -52,9 +52,7 @@ function flawsOfAlert(claim: Claim): Flaw[] {
   const isNew = (node: string) => !told.get(notice)?.named.has(node);
   const flaws = nodes.flatMap((node): Flaw[] => {
     const item = { ...notice, node };
-    const sinceMs = saysFlapping(notice)
-      ? truth.earliestFlapMs(item, notice.atMs)
-      : truth.earliestMs(item, notice.atMs);
+    const sinceMs = truth.earliestMs(item, notice.atMs);
     const causes = truth.causes(item).filter((each) => overlaps(each, sinceMs, notice.atMs));
     if (causes.length === 0) {
       const allowance = MEMBERSHIP_KINDS.includes(kind) ? whyUnreached(node, claim) : undefined;

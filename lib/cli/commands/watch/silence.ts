@@ -5,6 +5,7 @@
 import {
   checkOrder,
   findUnaccepted,
+  listWhollyAccepted,
   SilenceChanges,
   type SilenceOrder,
 } from "../../../daemon/api/silence_changes.ts";
@@ -20,6 +21,7 @@ import {
   silenceRecord,
 } from "../../../model/views/silence_model.ts";
 import {
+  describeAcceptedParts,
   describeSilencedMembers,
   silenceOnScreen,
   silenceText,
@@ -49,7 +51,7 @@ export async function silence(context: ContextOf<"silence">): Promise<number> {
   if (step === "add") return await (await planSilence(context)).send();
   if (step === "list") {
     await withUnaccepted(context, "silence", async () => {
-      printOutput(context, silencesOutput(context, await apiOf(context).silences()));
+      printOutput(context, silencesOutput(context, await listSilences(context)));
     });
     return EXIT_CODE.ok;
   }
@@ -109,7 +111,7 @@ async function planNamed(
 ): Promise<PlannedChange> {
   const context = sendAhead(
     given,
-    (api) => [api.members(), name && api.schedules(), kind === "ack" && api.status()],
+    (api) => [api.members(), name && api.schedules(), kind !== "silence" && api.status()],
   );
   const isSchedule = kind !== "accept" && name !== undefined &&
     (await apiOf(context).schedules()).some((schedule) => schedule.name === name);
@@ -134,11 +136,19 @@ async function planOrder(
   }
   const changes = await openSilenceChanges(context, (problem) => refuseOrWarn(context, problem));
   const add = await changes.plan(order, id);
+  const schedules = given.kind === "accept" ? await apiOf(context).schedules() : [];
   return {
     needs: "operator",
     async send() {
       const done = await add();
       const status = printChange(context, done);
+      for (const check of listWhollyAccepted(done.silence, schedules)) {
+        warn(
+          context,
+          `this covers all disks or units of ${check}, also those that fail later: to leave out ` +
+            'only some, list them in the field "except" of the check',
+        );
+      }
       if (given.kind === "silence" && hold !== "repairs" && given.check !== undefined) {
         // The silence has been added, so ignore any error while computing the warning.
         await warnOfUnwatched(context, done.silence).catch((error) => {
@@ -150,10 +160,22 @@ async function planOrder(
   };
 }
 
+/** A silence, and for an acceptance its `listWhollyAccepted`. */
+export type ListedSilence = SilenceInfo & { readonly whollyAccepted?: readonly string[] };
+
+/** Asks for the silences, for `silencesOutput`. */
+export async function listSilences(context: CommandContext): Promise<ListedSilence[]> {
+  const api = apiOf(context);
+  const [silences, schedules] = await Promise.all([api.silences(), api.schedules()]);
+  return silences.map((each) =>
+    each.kind === "accept" ? { ...each, whollyAccepted: listWhollyAccepted(each, schedules) } : each
+  );
+}
+
 /** The output of `silence list`. Silences of several clusters have a column for theirs. */
 export function silencesOutput(
   context: CommandContext,
-  silences: readonly (SilenceInfo & { readonly cluster?: string })[],
+  silences: readonly (ListedSilence & { readonly cluster?: string })[],
 ): Output {
   const { terminal } = context;
   const until = (timeMs: number) => {
@@ -180,7 +202,7 @@ export function silencesOutput(
       schedule,
       check,
     ]
-      .concat(author, comment).map((text) => ({ text: printable(text) }));
+      .concat(author, comment + formatParts(silence)).map((text) => ({ text: printable(text) }));
   });
   const heads = [
     ...context.clusters ? ["CLUSTER"] : [],
@@ -208,6 +230,16 @@ function formatCovered(silence: SilenceInfo, field: "schedule" | "check"): strin
   if (silence.problems === undefined) return silence[field] ?? "*";
   const names = [...new Set(silence.problems.map((each) => each[field] ?? "-"))];
   return names.slice(0, 3).join(",") + (names.length > 3 ? ",…" : "");
+}
+
+/** Which disks or units an acceptance covers, to follow its comment. */
+function formatParts(silence: ListedSilence): string {
+  const { parts, whollyAccepted = [] } = silence;
+  const texts = [
+    ...parts ? [`only ${describeAcceptedParts(silence)}`] : [],
+    ...whollyAccepted.map((check) => `all parts of ${check}, also those that fail later`),
+  ];
+  return texts.length > 0 ? ` (${texts.join("; ")})` : "";
 }
 
 /** Empty for a plain silence, so that a list of those has no such column in a pipe. */

@@ -12,6 +12,7 @@ import { weightOf } from "../../../base/rendezvous.ts";
 import { truncateUtf8 } from "../../../base/utf8.ts";
 import { DIGEST_MARK, findMajority } from "../../same.ts";
 import { withAccepted } from "./accepted.ts";
+import { comparedKey } from "./compared_key.ts";
 import type {
   CheckState,
   ComparedValue,
@@ -48,11 +49,6 @@ interface Ballot {
 
 /** The failures that the comparison adds, by member and then by schedule. */
 export type Differences = ReadonlyMap<string, ReadonlyMap<string, readonly CheckState[]>>;
-
-/** The hash that replaces a check's name in a summary. It is part of the protocol between nodes. */
-export function comparedKey(check: string): number {
-  return weightOf("same", check) * 2 ** 32;
-}
 
 /** The hash that replaces a member's earlier value. It is part of the protocol between nodes. */
 export function hashValue(value: string): number {

@@ -21,6 +21,8 @@ export function fingerprintOf(
     run.compared?.map(({ key, value, vote, settling }) => [key, value, vote, settling > 0]),
     run.jobSinceS,
     run.firstPasses,
+    run.improved,
+    run.unaccepted,
     counts,
     outcomes?.toBase64(),
     run.criticals?.toBase64(),

@@ -59,7 +59,10 @@ function describeEffect(
   const members = isShort && named === "*" && kind !== "ack" ? "all members" : named;
   const scope = `${schedule}/${check} on ${members}`;
   if (kind === "maintenance") return { verb: "keeps", object: members };
-  if (kind === "accept") return { verb: "accepts", object: scope };
+  if (kind === "accept") {
+    const only = silence.parts ? ` (only ${describeAcceptedParts(silence)})` : "";
+    return { verb: "accepts", object: scope + only };
+  }
   if (kind === "ack") {
     return { verb: "acknowledges", object: problems ? problemsText(silence) : scope };
   }
@@ -74,6 +77,20 @@ function describeEffect(
     : `holds ${effects.join(" and ")}`;
   const verb = `${what} ${preposition}`;
   return { verb, object: isAll ? members : scope, preposition };
+}
+
+/** The first parts that an acceptance covers: `/backup`, or `/backup on db-1; /srv on web-2`. */
+export function describeAcceptedParts(silence: SilenceInfo): string {
+  const { parts = [] } = silence;
+  const texts = parts.slice(0, NOTES_MAX).map(({ check, names, nodes }) =>
+    [
+      names.slice(0, NOTES_MAX).join(", "),
+      ...andMore(Math.max(0, names.length - NOTES_MAX)),
+      ...check === silence.check ? [] : [`of ${check}`],
+      ...nodes ? [`on ${describeSilencedMembers({ nodes })}`] : [],
+    ].join(" ")
+  );
+  return [texts.join("; "), ...andMore(parts.length - texts.length)].join(" ");
 }
 
 function withComment({ comment }: SilenceInfo, text: string): string {

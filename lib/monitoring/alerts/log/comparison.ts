@@ -327,12 +327,16 @@ function findAbsentState(
     return { state: isSuppressed ? "held" : "unknown", endsWhenSettled };
   }
   if (resolution === "passed" && !isEvent(subject)) {
-    if (proofs.awaitsSecondPass(subject, node)) return { state: "held" };
+    const mayBeLuck = proofs.awaitsSecondPass(subject, node) &&
+      observation.isAcknowledged(subject, node!, proofs.severity);
+    if (mayBeLuck) return { state: "held" };
     if (belongsToOtherSide(record, node, observation)) return { state: "held" };
   }
   // If it ended, a relapse would be a new alert for a receiver that gets no warnings.
   const isDowngraded = resolution === "still_warning" && node !== undefined;
-  if (isDowngraded && observation.isAcknowledged(subject, node)) return { state: "held" };
+  if (isDowngraded && observation.isAcknowledged(subject, node, "critical")) {
+    return { state: "held" };
+  }
   if (!mayEventReturn(subject, resolution, age)) return { state: "ending", resolution, isHeld };
 
   const maySend = !isHeld && proofs.selects(subject, node);

@@ -10,7 +10,9 @@ import {
   findStartMs,
   findWorst,
   FLAP_WINDOW_MS,
+  type Incident,
 } from "../alert.ts";
+import { RECHECK_MS } from "../../silences/holds.ts";
 import { findRules, isEvent } from "../kinds.ts";
 import { isAboutLines, type Observation } from "../observe/observation.ts";
 import { isFinal, type Resolution } from "../observe/proofs.ts";
@@ -324,6 +326,9 @@ function findUpdate(
     : message;
   const state = reason === "repeat_elapsed" ? "reminder" : "update";
   const due = makeMessage(compared, { state, reason }, unsent, record);
+  if (reason === "repeat_elapsed" && awaitsNewRuns(compared, context)) {
+    return { ...due, delayMs: Math.max(RECHECK_MS, context.waitMs) };
+  }
   // These wait like a new alert, because the first run after a pause or a silence may end the problem.
   const mustWait = reason === "stopped_flapping" || reason === "repeat_elapsed";
   return mustWait ? { ...due, delayMs: context.waitMs } : due;
@@ -386,8 +391,23 @@ function needsReminder(
   if (isEvent(subject)) return false;
   if (repeatMs === 0) return false;
   if (ageMs < repeatMs - waitMs) return false;
+  return hasUnacknowledged(groups);
+}
+
+/** Whether a reminder would rest only on old results, of members that are about to run the check again. */
+function awaitsNewRuns({ groups }: ComparedAlert, { observation }: MessageContext): boolean {
+  return !hasUnacknowledged(
+    groups,
+    ({ isStale, node }) => !isStale || observation.proofs.findState(node) === "failed",
+  );
+}
+
+function hasUnacknowledged(
+  groups: readonly IncidentGroup[],
+  matches: (incident: Incident) => boolean = () => true,
+): boolean {
   return groups.some(({ state, incidents }) =>
-    state === "shown" && incidents.some(({ isAcknowledged }) => !isAcknowledged)
+    state === "shown" && incidents.some((each) => !each.isAcknowledged && matches(each))
   );
 }
 

@@ -43,6 +43,7 @@ function observe(states, checks = ["disk"]) {
       resolve: (_, { node }) => states[node] === undefined ? "passed" : undefined,
       stampAll() {},
       awaitsSecondPass: () => false,
+      findState: () => "alive",
       findName: (id) => NAMES.get(id),
     },
     isHeld: () => false,

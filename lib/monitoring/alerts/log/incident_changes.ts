@@ -384,7 +384,7 @@ function withdrawUnselected(
 /** Deletes the closed incidents that no message needs, and updates the open ones. */
 function tidyIncidents(
   compared: ComparedAlert,
-  { observation: { isIsolated }, sendsEachIncident }: ChangeContext,
+  { observation, sendsEachIncident }: ChangeContext,
 ): RecordEdits {
   const { subject, message, messageVersions, groups } = compared;
   const isKnownOpen = ({ state, record }: IncidentGroup) => {
@@ -393,13 +393,15 @@ function tidyIncidents(
   };
   const keepsFiring = message?.state === "firing" && groups.some(isKnownOpen);
   const needsNoEnd = !sendsEachIncident && (isEvent(subject) || isQuiet(message) || keepsFiring);
-  const isUncertain = isIsolated && findRules(subject).isAbsence;
+  const isUncertain = observation.isIsolated && findRules(subject).isAbsence;
   const put = [] as IncidentRecord[];
   const drop = [] as IncidentRecord[];
   for (const group of groups) {
     const { record, state, incidents: [first] } = group;
     if (state === "closed" && !isOwed(record.delivery) && needsNoEnd) drop.push(record);
-    if (state === "closed" || first === undefined) continue;
+    const lowered = lowerAcknowledged(compared, group, { observation, sendsEachIncident });
+    if (lowered !== undefined) put.push(lowered);
+    if (state === "closed" || first === undefined || lowered !== undefined) continue;
     const next = findNews(record, first, sendsEachIncident) ??
       (sendsEachIncident ? undefined : reviewFlapping(compared, group));
     if (next !== undefined) put.push(next);
@@ -408,6 +410,29 @@ function tidyIncidents(
     }
   }
   return { put, drop };
+}
+
+/**
+ * The record of the critical incidents in a group that are now acknowledged only as warnings. No reminder will
+ * report their improvement, so this record makes a relapse news.
+ */
+function lowerAcknowledged(
+  { subject }: ComparedAlert,
+  { record, state, severity, incidents }: IncidentGroup,
+  { observation, sendsEachIncident }: Pick<ChangeContext, "observation" | "sendsEachIncident">,
+): IncidentRecord | undefined {
+  if (sendsEachIncident || record.severity !== "critical" || isOwed(record.delivery)) {
+    return undefined;
+  }
+  const { proofs, isAcknowledged } = observation;
+  const findName = (id: number) => record.node || proofs.findName(id);
+  const improved = state === "held"
+    ? listIds(record).filter((id) => proofs.awaitsSecondPass(subject, findName(id)))
+    : state === "shown" && severity === "warning"
+    ? incidents.filter((each) => each.isAcknowledged).map(({ id }) => id)
+    : [];
+  const ids = improved.filter((id) => !isAcknowledged(subject, findName(id)!, "critical"));
+  return ids.length > 0 ? { ...narrowRecord(record, ids), severity: "warning" } : undefined;
 }
 
 /** The next record of the incidents in a group that have begun or ceased to flap. */

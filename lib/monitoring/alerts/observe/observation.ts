@@ -74,8 +74,8 @@ export interface Observation {
   readonly status: FleetStatus;
   /** Whether a silence or drain suppresses an incident, even one that the status no longer shows. */
   readonly isHeld: (subject: AlertSubject, node: string) => boolean;
-  /** Whether an incident is acknowledged as critical, even one that is only a warning now. */
-  readonly isAcknowledged: (subject: AlertSubject, node: string) => boolean;
+  /** Whether an incident is acknowledged at a severity, whatever its present one is. */
+  readonly isAcknowledged: (subject: AlertSubject, node: string, severity: Severity) => boolean;
   /** As in `Isolation`. */
   readonly isIsolated: boolean;
   /** As in `Isolation`. */
@@ -97,6 +97,8 @@ export interface AlertContext {
   readonly late: Readonly<Record<string, readonly string[]>>;
   /** By schedule: the members that were failed, and still show the run from before that. */
   readonly woken: Readonly<Record<string, readonly string[]>>;
+  /** The schedules that were removed recently. */
+  readonly removed?: readonly string[];
   /** Whether this node is returning from isolation, so that it cannot say yet who is absent. */
   readonly isReturning: boolean;
   readonly deploymentEnds?: readonly DeploymentEnd[] | undefined;
@@ -114,6 +116,9 @@ export function findAlerts(
     ...finder.findOfMembers(),
     finder.findOfEnds(),
     ...verdict.status.schedules.flatMap((info) => finder.findOfSchedule(info)),
+    ...(context.removed ?? []).flatMap((name) =>
+      finder.findOfRepairs(name, verdict.status.members)
+    ),
   ].filter(({ incidents, held }) => incidents.length + held.length > 0);
 }
 
@@ -215,14 +220,18 @@ class AlertFinder {
       ...lacksMajority(info) ? [this.#makeQuorumAlert(info)] : [],
       ...this.#findOfDeployment(info),
     ];
-    const repairs = info.job ? [] : members.flatMap((member) => listRepairs(schedule, member));
     return [
       ...paused ? alerts.map(suppressAll) : alerts,
-      ...Array.from(
-        Map.groupBy(repairs, ({ check }) => check),
-        ([check, incidents]) => this.#group({ kind: "repair", schedule, check }, incidents),
-      ),
+      ...info.job ? [] : this.findOfRepairs(schedule, members),
     ];
+  }
+
+  findOfRepairs(schedule: string, members: readonly MemberStatus[]): Alert[] {
+    const repairs = members.flatMap((member) => listRepairs(schedule, member));
+    return Array.from(
+      Map.groupBy(repairs, ({ check }) => check),
+      ([check, incidents]) => this.#group({ kind: "repair", schedule, check }, incidents),
+    );
   }
 
   /**

@@ -28,6 +28,7 @@ import type { Isolation } from "./isolation.ts";
 import { KeptIncidents } from "./kept_incidents.ts";
 import { type AlertContext, findAlerts, type Observation } from "./observation.ts";
 import { Proofs } from "./proofs.ts";
+import { RemovedSchedules } from "./removed_schedules.ts";
 import { RunDeadlines } from "./run_deadlines.ts";
 import { StoredWaits } from "./stored_waits.ts";
 import { WokenMembers } from "./woken_members.ts";
@@ -100,6 +101,7 @@ export class Observer {
   readonly #startMs: number;
   readonly #kept = new KeptIncidents();
   readonly #woken = new WokenMembers();
+  readonly #removed = new RemovedSchedules();
   readonly #waits: Readonly<Record<"left" | "runs" | "leases" | "booting", StoredWaits>>;
   readonly #deadlines: RunDeadlines;
   readonly #booting: BootingMembers;
@@ -180,8 +182,8 @@ export class Observer {
         const problem = { ...about, severity: "critical", isEvent: isEvent(subject) } as const;
         return findHold(context.silences, byName.get(node), problem) === "alerts";
       },
-      isAcknowledged({ schedule, check }, node) {
-        const problem = { schedule, check, node, severity: "critical" } as const;
+      isAcknowledged({ schedule, check }, node, severity) {
+        const problem = { schedule, check, node, severity };
         return context.silences.some((each) => each.kind === "ack" && covers(each, problem));
       },
       isIsolated,
@@ -209,6 +211,7 @@ export class Observer {
       repairing: this.#repairing(status),
       late: this.#deadlines.findLate(status, (name) => fleet.overdueAfterMs(name), clock.nowMs()),
       woken: this.#woken.findUnconfirmed(status.members, clock.nowMs()),
+      removed: this.#removed.list(status.schedules, clock.nowMs()),
       isReturning: this.#isolation.isReturning,
       deploymentEnds: this.#options.deploymentEnds?.(),
     };

@@ -108,6 +108,11 @@ export class Proofs {
     return new Proofs(this.#verdict, { ...this.#options, ...selection });
   }
 
+  /** The least severity that the receiver gets. */
+  get severity(): Severity {
+    return this.#options.severity ?? "warning";
+  }
+
   /** The name of a present or former member, by the id of its incidents. */
   findName(id: number): string | undefined {
     this.#names ??= new Map(

@@ -20,6 +20,9 @@ import type { Level, Outcome, Receiver, TimedFact } from "./trace.ts";
 /** A check flaps from six changes in 20 runs, until at most one is left. */
 const FLAPPING = { runs: 20, begins: 6, ends: 1 };
 
+/** Earlier runs do not count towards flapping after a gap of 20 intervals or 10 minutes, if a run was overdue. */
+const LONG_GAP = { intervals: 20, ms: 600_000, timeoutMs: 30_000 };
+
 /** The lines of a log count for at least this long. */
 const LINES_MIN_MS = 5_000;
 
@@ -87,6 +90,12 @@ class Series {
     this.flaps = this.flaps ? changes > FLAPPING.ends : changes >= FLAPPING.begins;
   }
 
+  /** Keeps only the last outcome. */
+  forgetChanges(): void {
+    this.#recent = this.#recent.slice(-1);
+    this.flaps = false;
+  }
+
   /** The lines of a log never flap, and count as at least so many runs. */
   addLines(hasLines: boolean, leastRuns: number): void {
     this.runs = hasLines ? Math.max(this.runs + 1, leastRuns) : 0;
@@ -100,6 +109,10 @@ interface CheckState {
   readonly series: Record<1 | 2, Series>;
   /** The start of its last run, if that is a pass after another outcome. */
   readonly firstPassMs?: number | undefined;
+  /** The start of its last run, if that is no worse than a warning, and follows a failure. */
+  readonly improvedMs?: number | undefined;
+  /** The start of its last run. */
+  readonly runMs: number;
   /** Whether its repair has run since it reached a repair limit, or may run after its back-off. */
   isRepaired: boolean;
   /** Set from the end of a repair until its result is published, which waits for a run that is under way. */
@@ -153,7 +166,10 @@ export class Truth {
     this.#reviewAcks();
   }
 
-  /** An acknowledgement ends where the status shows the problem no more, or as worse. */
+  /**
+   * An acknowledgement ends where the status shows the problem no more, or as worse. After a lasting
+   * improvement, it covers only the warning.
+   */
   #reviewAcks(): void {
     for (const { acknowledged, check } of this.#holds.values()) {
       for (const [node, level] of acknowledged) {
@@ -166,8 +182,14 @@ export class Truth {
           (last > 0 && this.#hasFirstPass(scheduleOf(check!)));
         const isOver = shown === 0 && !state.series[1].flaps && !isLucky;
         if (isOver || shown > level) acknowledged.delete(node);
+        else if (this.#hasImproved(state)) acknowledged.set(node, 1);
       }
     }
+  }
+
+  /** Whether a check has been no worse than a warning for as long as would end an incident after a pass. */
+  #hasImproved({ last, series, improvedMs = -Infinity }: CheckState): boolean {
+    return last.level < 2 && !series[2].flaps && this.nowMs - improvedMs >= FIRST_PASS_MS;
   }
 
   /** Whether an acknowledged check has passed only once on a member. */
@@ -279,19 +301,19 @@ export class Truth {
       return isUp ? { is: "over", how: "accepted" } : UNDECIDED;
     }
     const flaps = ([1, 2] as const).some((it) => it >= receiver.level && series[it].flaps);
-    if (this.#awaitsSecondPass(node, check) && (kind === "brake" || !flaps)) return UNDECIDED;
+    // One good run may be luck: a pass, or a warning for a receiver that gets only failures.
+    const mayBeLuck = receiver.level === 1
+      ? this.#awaitsSecondPass(node, check)
+      : last.level < 2 && this.nowMs - (state.improvedMs ?? -Infinity) < FIRST_PASS_MS &&
+        this.#holds.values().some((it) => it.check === check && it.acknowledged.get(node) === 2);
+    if (mayBeLuck && (kind === "brake" || !flaps)) return isUp || !last.level ? UNDECIDED : unknown;
     if (kind === "brake" && (last.level === 0 || state.isRepaired)) return PASSED;
     const isHeldLog = receiver.level === 1 && isLog(this.#story, subject) &&
       this.#isHeld(node, check);
     if (last.level === 0 && isHeldLog) return { is: "over", how: "passed", isHeld: true };
     if (last.level === 0 && !flaps) return PASSED;
     if (!isUp) return unknown;
-    if (last.level < receiver.level && !flaps) {
-      const isAcknowledgedAsCritical = this.#holds.values().some((it) =>
-        it.check === check && it.acknowledged.get(node) === 2
-      );
-      return isAcknowledgedAsCritical ? UNDECIDED : ENDED;
-    }
+    if (last.level < receiver.level && !flaps) return ENDED;
     const counts = { 1: this.#count(check, 1), 2: this.#count(check, 2) };
     // A member that has joined or booted during a pause has no results, and may be failing too.
     const hasUnknown = isPaused && this.#members.values()
@@ -438,7 +460,9 @@ export class Truth {
       if (last.content !== undefined) {
         content.add(last.content, version.alertAfter, this.#isInMaintenance(node));
       }
+      const followsGap = run.startMs - (before?.runMs ?? Infinity) > findLongGapMs(version);
       for (const level of [1, 2] as const) {
+        if (followsGap) series[level].forgetChanges();
         if (!isLog(this.#story, `check ${check}`)) series[level].add(last.level >= level);
         else series[level].addLines(last.level > 0, version.isDefault ? version.alertAfter : 1);
       }
@@ -447,6 +471,8 @@ export class Truth {
         last,
         sinceMs,
         firstPassMs: last.level === 0 && before?.last.level ? run.startMs : undefined,
+        improvedMs: last.level < 2 && (before?.last.level ?? 2) === 2 ? run.startMs : undefined,
+        runMs: run.startMs,
         series,
         content,
         isRepaired: last.held === "back_off" || (isRepaired && last.held !== "max_repairs"),
@@ -535,6 +561,11 @@ function covers(silence: Scope, node: string, check: string | undefined): boolea
 /** The worst level at which a check flaps, or that it has had in `alertAfter` runs in a row. */
 function findLevel({ series }: CheckState, alertAfter: number): Level {
   return ([2, 1] as const).find((it) => series[it].flaps || series[it].runs >= alertAfter) ?? 0;
+}
+
+function findLongGapMs({ everyMs }: Version): number {
+  const { intervals, ms, timeoutMs } = LONG_GAP;
+  return Math.max(Math.min(intervals * everyMs, ms), 2 * everyMs + timeoutMs);
 }
 
 function scheduleOf(check: string): string {

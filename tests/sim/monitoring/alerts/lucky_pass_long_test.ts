@@ -1,4 +1,4 @@
-/** An acknowledged alert outlasts a single pass. */
+/** An acknowledged alert outlasts a single good run, but not a lasting improvement. */
 import { assertEquals } from "@std/assert";
 import { HostError } from "../../../../lib/base/errors.ts";
 import { parseReceivers } from "../../../../lib/monitoring/alerts/receiver_settings.ts";
@@ -89,9 +89,9 @@ for (const flag of ["-alert-when", "-fail-when"]) {
 }
 
 /** One daemon that has just started. `base/disk` warns from 50 bytes, fails from 100, and its alert is acknowledged. */
-async function acknowledgedAlone(ackFlags = "") {
+async function acknowledgedAlone({ ack = "base/disk", every = "10s", pager = {} } = {}) {
   const receivers = parseReceivers(JSON.stringify([
-    { name: "pager", webhook: WEBHOOK, severity: "critical", repeat: "2m" },
+    { name: "pager", webhook: WEBHOOK, severity: "critical", repeat: "2m", ...pager },
     { name: "am", alertmanager: ALERTMANAGER, severity: "critical" },
   ]));
   const world = await DaemonWorld.of(1, { settings: { receivers } });
@@ -103,17 +103,18 @@ async function acknowledgedAlone(ackFlags = "") {
     Promise.resolve({ type: "file", mode: 0o644, userId: 0, groupId: 0, sizeBytes });
   await n0.addSchedule(
     "base",
-    "-every 10s",
+    `-every ${every}`,
     check("disk", { size: "<100", warn: { size: "<50" } }),
   );
   await world.pass(MINUTE);
-  await n0.gcheck(`ack base/disk ${ackFlags}`.trim());
+  await n0.gcheck(`ack ${ack}`);
   return Object.assign(world, {
-    /** What the receivers get while the file has a size. */
-    async listSent(size, ms = MINUTE) {
+    /** What the receivers get while the file has a size. With `runsOnce`, the check runs by hand. */
+    async listSent(size, ms = MINUTE, { runsOnce = every !== "10s" } = {}) {
       const posted = alertmanager.changes.length;
       world.web.take();
       sizeBytes = size;
+      if (runsOnce) await n0.gcheck("schedule run base");
       await world.pass(ms);
       return [
         ...world.web.notifications.flatMap(({ alerts }) => alerts).map((it) =>
@@ -125,18 +126,54 @@ async function acknowledgedAlone(ackFlags = "") {
   });
 }
 
-Deno.test("an acknowledged critical alert outlasts a warning, also for a pager", async () => {
-  using world = await acknowledgedAlone();
-  assertEquals(await world.listSent(60, 7 * MINUTE), []);
-  assertEquals(await world.listSent(100, 3 * MINUTE), []);
-  assertEquals(await world.listSent(60), []);
-  assertEquals(await world.listSent(0), ENDED);
+const WARNS = ["it is still a warning", "am ends"];
+const FIRES = ["firing", "am fires"];
+
+for (const ack of ["base/disk", "-nodes n0"]) {
+  Deno.test(`after "ack ${ack}", a pager is called again only after two better runs`, async () => {
+    using world = await acknowledgedAlone({ ack, every: "24h" });
+    for (const size of [60, 100, 60]) assertEquals(await world.listSent(size), []);
+    assertEquals(await world.listSent(60), WARNS);
+    assertEquals(await world.listSent(100), FIRES);
+  });
+}
+
+Deno.test("one warning ends an acknowledged critical incident after 10 minutes", async () => {
+  using world = await acknowledgedAlone({ every: "24h" });
+  assertEquals(await world.listSent(60, 9 * MINUTE), []);
+  assertEquals(await world.listSent(60, 2 * MINUTE, { runsOnce: false }), WARNS);
+  assertEquals(await world.listSent(100), FIRES);
 });
 
-Deno.test("a warning ends the alert of a pager when its acknowledgement expires", async () => {
-  using world = await acknowledgedAlone("-for 2m");
+Deno.test("a warning and a pass end an acknowledged critical incident too", async () => {
+  using world = await acknowledgedAlone({ every: "24h" });
   assertEquals(await world.listSent(60), []);
-  assertEquals(await world.listSent(60, 2 * MINUTE), ["it is still a warning", "am ends"]);
+  assertEquals(await world.listSent(0), ENDED);
+  assertEquals(await world.listSent(100), FIRES);
+});
+
+for (const second of [60, 0]) {
+  Deno.test(`a receiver of warnings gets a relapse after the sizes 60 and ${second}`, async () => {
+    using world = await acknowledgedAlone({
+      every: "24h",
+      pager: { severity: "warning", repeat: "never" },
+    });
+    const listSent = async (...given) =>
+      (await world.listSent(...given)).filter((it) => !it.startsWith("am "));
+    for (const size of [60, 100, 60, second]) assertEquals(await listSent(size), []);
+    assertEquals(await listSent(100), ["update"]);
+  });
+}
+
+Deno.test("the warning that is left of an acknowledged failure has no reminders", async () => {
+  using world = await acknowledgedAlone({ pager: { severity: "warning" } });
+  assertEquals(await world.listSent(60, 10 * MINUTE), ["am ends"]);
+});
+
+Deno.test("a first warning ends the alert of a pager when its acknowledgement expires", async () => {
+  using world = await acknowledgedAlone({ ack: "base/disk -for 2m", every: "24h" });
+  assertEquals(await world.listSent(60), []);
+  assertEquals(await world.listSent(60, 2 * MINUTE, { runsOnce: false }), WARNS);
 });
 
 Deno.test("a single daemon ends an acknowledgement in the first minutes after its start", async () => {
