@@ -106,6 +106,20 @@ export interface ClientSettings
   readonly rollout?: RolloutOptions;
 }
 
+/** The settings of `-stage-delay` and `-canary-watch`, which exclude each other. */
+export type WatchSetting = "watchMs" | "canaryWatchMs";
+
+/** Those settings of the command line, or if it has neither, the `others`. */
+export function chooseWatchSettings(
+  given: Pick<ClientSettings, WatchSetting>,
+  others: Pick<ClientSettings, WatchSetting>,
+): Pick<ClientSettings, WatchSetting> {
+  const { watchMs, canaryWatchMs } = (given.watchMs ?? given.canaryWatchMs) === undefined
+    ? others
+    : given;
+  return { watchMs, canaryWatchMs };
+}
+
 /** The settings that the parser derives from a flag, by the name of the flag. */
 interface DerivedFields {
   "batch-size": "rollout";

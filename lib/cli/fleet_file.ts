@@ -13,6 +13,7 @@ import { schemaOfTable } from "../daemon/config/schema.ts";
 import { SCHEDULES_MAX } from "../operations/schedules/definition.ts";
 import { nameProblem } from "../model/schedule_codec.ts";
 import { CLIENT_FLAGS, type ClientSettings } from "./client_flags.ts";
+import { CANARY_WATCH, checkWatchFlags } from "./definitions/deploy.ts";
 import { checkScheduleFlags, SCHEDULE_FLAGS } from "./definitions/schedules.ts";
 import { failureCount, rolloutOptions } from "./flag_values.ts";
 import { mustCompile, type Target } from "../model/target.ts";
@@ -63,6 +64,7 @@ const FLEET_KEYS = {
   vars: writtenAs("path", CLIENT_FLAGS.vars),
   "vars-inline": writtenAs("json", CLIENT_FLAGS["vars-inline"]),
   ...SCHEDULE_FLAGS,
+  "canary-watch": CANARY_WATCH,
 } as const;
 
 const VARIABLE_NAME: ValueKind<string> = {
@@ -241,6 +243,7 @@ export async function parseFleetFile(
         throw new UsageError(`expected file, and either every or cron, as in ${EXAMPLE}`);
       }
       checkScheduleFlags(texts, others);
+      checkWatchFlags(texts);
       return {
         ...others,
         target: { ...(where && { where }), ...(targetNodes && { nodes: targetNodes }) },

@@ -86,15 +86,18 @@ Deno.test("every key takes its value as the flag of that name does", async () =>
   for (const key of Object.keys(properties)) {
     const others = Object.entries({ file: "a.yaml", every: "1m", ...beside[key] })
       .filter(([name, text]) => text !== undefined && name !== key);
+    const isOfDeploy = key === "canary-watch";
+    const command = isOfDeploy ? ["deploy", "a.yaml"] : ["schedule", "add", "a"];
     let accepted = 0;
     const values = [...TEXTS.map((text) => [text, text]), ...Object.entries(MAPS[key] ?? {})];
     for (const [inFile, asFlag] of values) {
       const lines = [...others, [key, inFile]].map(([name, text]) => `    ${name}: ${text}\n`);
       const source = new SourceText(`schedules:\n  a:\n${lines.join("")}`);
-      const flags = [...others, [key, asFlag]].map(([name, text]) => `-${name}=${text}`);
+      const flags = [...others.filter(([name]) => !isOfDeploy || name !== "file"), [key, asFlag]]
+        .map(([name, text]) => `-${name}=${text}`);
       const [ofFile, ofFlags] = await Promise.all([
         async () => (await parseFleetFile("fleet.yaml", source, () => {}))[0].settings,
-        () => parseClientArguments(["schedule", "add", "a", ...flags]),
+        () => parseClientArguments([...command, ...flags]),
       ].map(async (read) => {
         try {
           const settings = await read();
@@ -125,6 +128,8 @@ Deno.test("a mistake neither widens a target nor prunes a schedule", async () =>
     [web('every: 1m\n    target: ""')]: ":5: target",
     [web("every: 1m\n    nodes: []")]: ":5: nodes",
     [web("every: 1m\n    targets: a=b")]: "did you mean target?",
+    [web("every: 1m\n    canary-watch: 9s\n    stage-delay: 9s")]:
+      ":2: schedule web: -canary-watch cannot be combined",
     [web("every: 30")]: ":4: every",
     [web("target: a=b")]: ":2: schedule web: expected file, and either every or cron",
     "schedules:\n  web: { file: a.yaml, every: 1m, target: role=web, zone=a }": '"zone=a"',

@@ -116,6 +116,7 @@ export function startWatching(
     runner,
     drains,
     boot,
+    isActionAlive: runtime.isActionAlive ?? (() => Promise.resolve(false)),
     isInMaintenance: (member) => silences.isInMaintenance(member),
     isSecretStaged: (secret) => secrets.keeper.isStaged(secret),
     recordRestore: (event) => fleet.notice(event),

@@ -37,6 +37,7 @@ export const PARTS: Readonly<Record<string, TestPart>> = {
   release: { folders: inTests("release") },
   distributions: { folders: inTests("distributions") },
   repairs: { folders: inTests("repairs") },
+  matrix: { folders: inTests("matrix") },
   roles: { folders: inTests("profiles", "recipes", "roles") },
   month: { folders: inTests("month") },
   vm: { folders: inTests("vm") },

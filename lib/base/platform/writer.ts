@@ -62,6 +62,8 @@ export interface WriterAnswer {
   /** From a failed `restore` step: the paths whose saved file is missing. */
   readonly lost?: readonly string[];
   readonly unrestored?: UnrestoredFiles;
+  /** Set if a shell step has failed, and the files of the order were restored for that. */
+  readonly isRestored?: boolean;
   /**
    * An optional order that only speeds up later work. The daemon sends it after a delay, and ignores its
    * answer.

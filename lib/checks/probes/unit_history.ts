@@ -7,6 +7,7 @@
 import { CHECK_TIMEOUT_MS } from "../../base/limits.ts";
 import type { ProbeContext } from "../check_type.ts";
 import { nonBlankLines } from "./programs.ts";
+import type { WorkloadEnd } from "./workloads/workload.ts";
 
 /** Properties of a unit, as `systemctl show` prints them in UTC; `Uptime` is that of the machine. */
 export type UnitProperties = Readonly<Record<string, string | undefined>>;
@@ -101,6 +102,17 @@ export async function isInCrashLoop(unit: UnitProperties, context: ProbeContext)
     if (Number(/^NRestarts=(\d+)/m.exec(output)?.[1]) > restarts) return true;
   }
   return false;
+}
+
+/** The last ends of a unit that the journal has, the oldest first. */
+export async function listUnitEnds(name: string, context: ProbeContext): Promise<WorkloadEnd[]> {
+  const ids = [UNIT_STOPPING, UNIT_SUCCESS, UNIT_FAILURE];
+  const messages = await messagesOf({ Id: name }, ids, context);
+  return messages.flatMap(({ id, atMs }, index) => {
+    if (id === UNIT_STOPPING) return [];
+    if (messages[index - 1]?.id === UNIT_STOPPING) return { atMs, how: "requested" };
+    return { atMs, how: id === UNIT_SUCCESS ? "clean" : "error" };
+  });
 }
 
 /** How a run of a unit ended. */

@@ -29,6 +29,16 @@ export function listRestarted(checks: readonly Check[], { name }: Pick<Check, "n
   );
 }
 
+/** The checks of the services that some repairs have started, restarted or reloaded. */
+export function listStartedServices(
+  checks: readonly Check[],
+  repaired: ReadonlySet<string>,
+): Check[] {
+  const changed = checks.filter(({ name }) => repaired.has(name));
+  const causes = changed.filter((check) => check.isFollowed || wantsRunningService(check));
+  return [...new Set(causes.flatMap((check) => listRestarted(checks, check)))];
+}
+
 /** Whether a check demands that a service runs. */
 export function wantsRunningService(check: Check): boolean {
   return findServiceTraits(check)?.mustRun === true;

@@ -2,18 +2,41 @@
  * Reads the services of this host outside a run, for the watches that follow a change or a deployment.
  * @module
  */
+import { ignoreHostError } from "../../base/errors.ts";
 import { withChangeOrder } from "../../model/change_groups.ts";
-import { listServiceStarts, type ServiceStarts } from "../probes/service_starts.ts";
 import { readUnitPorts, type UnitPorts } from "../probes/sockets.ts";
+import { DOCKER, readContainerLog } from "../probes/workloads/docker.ts";
+import { SYSTEMD } from "../probes/workloads/systemd.ts";
+import {
+  describeWorkload,
+  type Supervisor,
+  type Workload,
+  type WorkloadEnd,
+  type WorkloadKind,
+  type WorkloadName,
+} from "../probes/workloads/workload.ts";
 import type { UnitState } from "../repairs/units.ts";
-import { type CrashLog, readServiceLog } from "./change/service_log.ts";
+import {
+  type CrashLog,
+  readServiceLog,
+  type ServiceLog,
+  toServiceOutput,
+} from "./change/service_log.ts";
 import { listUnits } from "./change/states.ts";
 import { RunRedactor } from "./redaction.ts";
-import type { RunnerParts } from "./task.ts";
+import type { RunnerParts, Task } from "./task.ts";
 import type { TaskFactory } from "./task_factory.ts";
 import type { Run } from "./types.ts";
 
-/** Reads units, their ports and their journals. It changes nothing. */
+const SUPERVISORS: Readonly<Record<WorkloadKind, Supervisor>> = {
+  service: SYSTEMD,
+  container: DOCKER,
+};
+
+/** Docker may store the last lines of a container after its end. */
+const LOG_DELAY_MS = 50;
+
+/** Reads units and containers, their ports and their logs. It changes nothing. */
 export class HostServiceReader {
   readonly #tasks: TaskFactory;
   readonly #pipeline: RunnerParts;
@@ -28,9 +51,17 @@ export class HostServiceReader {
     return this.#pipeline.units.ask((context) => readUnitPorts(unit, context));
   }
 
-  /** The last start and the number of restarts of some units; by default of all services. */
-  listServiceStarts(units: readonly string[] = ["*.service"]): Promise<ServiceStarts> {
-    return this.#pipeline.units.ask((context) => listServiceStarts(units, context));
+  /** As `Supervisor.list`. */
+  listWorkloads(kind: WorkloadKind, names?: readonly string[]): Promise<Workload[]> {
+    const supervisor = SUPERVISORS[kind];
+    return this.#pipeline.units.ask((context) => supervisor.list(names, context), supervisor);
+  }
+
+  /** As `Supervisor.listEnds`; empty if they cannot be read. */
+  async listEnds({ kind, name }: WorkloadName): Promise<WorkloadEnd[]> {
+    const supervisor = SUPERVISORS[kind];
+    const ends = this.#pipeline.units.ask((it) => supervisor.listEnds(name, it), supervisor);
+    return await ignoreHostError(ends) ?? [];
   }
 
   /** The state of a unit; `undefined` during its change or rollback. Rejects with `HostError`. */
@@ -42,10 +73,13 @@ export class HostServiceReader {
     return isChanging() ? undefined : state;
   }
 
-  /** The journal of the service of one of a run's checks since a Unix time, redacted as in its change. */
+  /**
+   * The log of a workload up to its last crash since a Unix time. It is redacted like the output of the `check` that
+   * has started it.
+   */
   async readCrashLog(
     run: Omit<Run, "mode">,
-    { check, unit, sinceMs }: { check: string; unit: string; sinceMs: number },
+    { check, workload, sinceMs }: { check: string; workload: WorkloadName; sinceMs: number },
   ): Promise<CrashLog> {
     const checks = withChangeOrder(run.checks);
     const redactor = new RunRedactor(() => checks);
@@ -54,7 +88,28 @@ export class HostServiceReader {
     const tasks = await Promise.all(checks.map((each) => this.#tasks.makeIdle(parts, each)));
     const task = tasks.find((each) => each.check.name === check)!;
     const untilMs = this.#pipeline.clock.wallMs();
-    const { output, exit } = await readServiceLog({ task, unit }, { sinceMs, untilMs });
-    return { ...redactor.serviceOutput(task, redactor.audience([task]), output), unit, exit };
+    const { output, exit } = workload.kind === "service"
+      ? await readServiceLog({ task, unit: workload.name }, { sinceMs, untilMs })
+      : await this.#readContainerLog(task, workload, sinceMs);
+    const sorted = redactor.serviceOutput(task, redactor.audience([task]), output);
+    return { ...sorted, exit, workload: { ...workload, name: redactor.text(workload.name) } };
+  }
+
+  async #readContainerLog(
+    task: Task,
+    workload: WorkloadName,
+    sinceMs: number,
+  ): Promise<ServiceLog> {
+    const ends = await this.listEnds(workload);
+    const end = ends.findLast(({ atMs, how }) => atMs >= sinceMs && how !== "requested");
+    const untilMs = (end?.atMs ?? Infinity) + LOG_DELAY_MS;
+    const lines = await ignoreHostError(
+      this.#pipeline.units.ask((it) => readContainerLog(workload.name, untilMs, it), DOCKER),
+    );
+    const source = describeWorkload(workload);
+    return {
+      output: toServiceOutput(task, source, lines ?? []),
+      exit: end && `${task.redactor.text(source)} ended with exit ${end.exitCode}`,
+    };
   }
 }

@@ -46,6 +46,7 @@ export interface WriteContext {
     edited?: readonly string[];
     changed?: Required<WriterAnswer>["changed"];
     unrestored?: Required<WriterAnswer>["unrestored"];
+    isRestored?: boolean;
     followUp?: Required<WriterAnswer>["followUp"];
   };
 }

@@ -160,6 +160,7 @@ async function runShell(
     if (id !== undefined) findings.unrestored = { id, changesUnits: afterUndo !== undefined };
     throw error;
   });
+  findings.isRestored = true;
   if (afterUndo !== undefined) await system.run(afterUndo);
   system.print("the action has failed, so the write was rolled back");
   return status;

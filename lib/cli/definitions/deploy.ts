@@ -3,6 +3,7 @@
  * @module
  */
 import { formatDuration } from "../../base/duration.ts";
+import { UsageError } from "../../base/errors.ts";
 import { anyText } from "../flag_values.ts";
 import { defineCommand } from "./command.ts";
 import { NO_DAEMON } from "./exit_codes.ts";
@@ -12,9 +13,9 @@ import type { ValueKind } from "../../base/flags/flag_table.ts";
 
 /** The interval of a role that becomes a new schedule. */
 export const ROLE_EVERY_MS = 300_000;
-/** How long `deploy` watches a canary that has restarted or reloaded a service, or has run an action. */
+/** The default of `-canary-watch`. */
 export const CANARY_WATCH_MS = 60_000;
-/** The longest time for which it watches the last stage after such a change. */
+/** With `-stage-delay`, the longest time for which the last stage is watched. */
 export const LAST_WATCH_MS = 30_000;
 
 const { "batch-size": _size, "stage-delay": _delay, ...SETTINGS } = SCHEDULE_FLAGS;
@@ -66,6 +67,27 @@ const SELECTING = {
   },
 } as const;
 
+/** `-canary-watch`, which is also a key of a fleet file. */
+export const CANARY_WATCH = {
+  field: "canaryWatchMs",
+  brief: "how long to watch the canary",
+  value: SHARED_FLAGS["stage-delay"].value,
+  unset: `the value in the fleet file, or else ${formatDuration(CANARY_WATCH_MS)}`,
+  meaning: "How long `deploy` watches the canary if its change has started a service or a " +
+    "container, or has run an action. The last stage is then watched for half of that time, and " +
+    "the stages in between are not watched. It cannot be combined with -stage-delay.",
+} as const;
+
+/** Raises `UsageError` if both flags or keys for the watch are given. */
+export function checkWatchFlags(
+  given: { has(name: "canary-watch" | "stage-delay"): boolean },
+): void {
+  if (!given.has("canary-watch") || !given.has("stage-delay")) return;
+  throw new UsageError(
+    "-canary-watch cannot be combined with -stage-delay, which watches every stage: give only one",
+  );
+}
+
 /** The flags that `deploy` and `rollback` share. */
 const ROLLING = {
   yes: {
@@ -115,17 +137,14 @@ const ROLLING = {
     tradeOff: undefined,
     unset: "the value in the fleet file, or else `1,25%`",
   },
+  "canary-watch": CANARY_WATCH,
   "stage-delay": {
     ...SHARED_FLAGS["stage-delay"],
-    brief: "how long to monitor a stage",
-    meaning: "How long to monitor the members of a stage for failures before the next stage " +
-      "starts. The first stage is monitored even if it is the only stage. The last stage is " +
-      `monitored for at most ${
-        formatDuration(LAST_WATCH_MS)
-      }, if it has run an action, or restarted or reloaded a service.`,
-    unset: "the value in the fleet file. If the file sets no delay, the first stage is " +
-      `monitored for ${formatDuration(CANARY_WATCH_MS)} if it has done one of these. ` +
-      "The stages between the first and the last are then not monitored",
+    brief: "how long to watch every stage",
+    meaning: "How long to watch each stage for failures before the next one starts, whatever it " +
+      "has changed. The first stage is watched even if it is the only stage. The last stage is " +
+      `watched for at most ${formatDuration(LAST_WATCH_MS)}, if -canary-watch would watch it.`,
+    unset: "the value in the fleet file, or else -canary-watch applies",
   },
   "confirm-canary": {
     field: "confirmsCanary",
@@ -199,6 +218,7 @@ export const DEPLOY_COMMANDS = {
     examples: [
       "deploy fleet.yaml",
       "deploy web.yaml -target role=web",
+      "deploy fleet.yaml -yes -canary-watch 20s",
       "deploy fleet.yaml -yes -batch-size 1,50% -stage-delay 5m",
     ],
     argument: "FILE",
@@ -206,6 +226,7 @@ export const DEPLOY_COMMANDS = {
     onClusters: "change",
     describesSchedule: true,
     hasDefaultStages: true,
+    validate: ({ given }) => checkWatchFlags(given),
     flags: {
       ...ROLLING,
       ...SELECTING,
@@ -238,8 +259,8 @@ export const DEPLOY_COMMANDS = {
       "repeat it. With -to, it restores the versions of that deployment, however often you " +
       "repeat it. With neither, it offers to take back the last deployment, which needs a " +
       "terminal. It needs no local files, restores no secret, and removes no schedule.\n\n" +
-      "Without -batch-size and -stage-delay, it uses those of the deployment that it takes " +
-      "back. Members that are failing come first.",
+      "Without -batch-size, -canary-watch and -stage-delay, it uses those of the deployment that " +
+      "it takes back. Members that are failing come first.",
     exitCodes: {
       0: "The older versions are deployed.",
       1: "The rollback failed, or its plan was refused.",
@@ -254,6 +275,7 @@ export const DEPLOY_COMMANDS = {
     argument: "[SCHEDULE]",
     completes: "schedules",
     hasDefaultStages: true,
+    validate: ({ given }) => checkWatchFlags(given),
     flags: {
       to: {
         field: "rollsBackTo",

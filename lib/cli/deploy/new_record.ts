@@ -130,7 +130,7 @@ export function describeChange({ name, versions: { present: old }, next }: Plan)
 
 function makeStep(plan: Plan, { secrets, file }: FileComparison): DeploymentStep {
   const { name, current, versions: { present: old }, next: { present } } = plan;
-  const { rollout, watchMs } = plan.context.settings;
+  const { rollout, watchMs, canaryWatchMs } = plan.context.settings;
   const staged = secrets?.toStage.map((it) => it.name) ?? [];
   const oldHashes = new Set(old?.checks.map(hashCheck));
   const changed = present?.checks.filter((check) => !oldHashes.has(hashCheck(check))) ?? [];
@@ -143,6 +143,7 @@ function makeStep(plan: Plan, { secrets, file }: FileComparison): DeploymentStep
     secrets: staged.filter((it) => present && mayUseSecret(present, it)),
     batchSizes: rollout && [...rollout.firstSizes ?? [], rollout.size],
     stageDelayMs: watchMs && Math.ceil(watchMs),
+    canaryWatchMs: canaryWatchMs && Math.ceil(canaryWatchMs),
     restoredKey: file.wanted.find(({ draft }) => draft.name === name)?.restoredKey,
     changedChecks: changed.slice(0, CHANGED_CHECKS_MAX).map((check) => check.name),
   };

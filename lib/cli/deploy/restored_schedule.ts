@@ -10,7 +10,7 @@ import { findWaiting } from "../../model/change_groups.ts";
 import type { Target } from "../../model/target.ts";
 import type { Definition } from "../../operations/schedules/definition.ts";
 import { diffDefinitions } from "../../operations/schedules/difference.ts";
-import type { SettingsFor } from "../client_flags.ts";
+import { chooseWatchSettings, type SettingsFor, type WatchSetting } from "../client_flags.ts";
 import { rolloutOptions } from "../flag_values.ts";
 import { warn } from "../safety_checks.ts";
 import type { CommandContext, ContextOf } from "../commands/context.ts";
@@ -82,18 +82,21 @@ function findKeptTarget(
 
 /** The flags that are given, or else those of the last deployment that is taken back and has changed the checks. */
 function chooseStages(
-  { rollout, watchMs }: SettingsFor<"rollback">,
+  given: SettingsFor<"rollback">,
   { schedule, version, later }: RollbackGoal,
-): Pick<SettingsFor<"rollback">, "rollout" | "watchMs"> {
+): Pick<SettingsFor<"rollback">, "rollout" | WatchSetting> {
   const steps = later.flatMap(({ deployment }) =>
     (deployment && findStep(deployment, schedule)) || []
   );
   // `apply` leaves no record, so the stages of the restored version are the best that is known.
   const step = steps.findLast(({ from, to }) => from !== to) ?? steps.at(-1) ??
     (version.deployment && findStep(version.deployment, schedule));
-  const { batchSizes = [], stageDelayMs } = step ?? {};
+  const { batchSizes = [], stageDelayMs: watchMs, canaryWatchMs } = step ?? {};
   const recorded = batchSizes.length > 0 ? rolloutOptions(batchSizes, 0, undefined) : undefined;
-  return { rollout: rollout ?? recorded, watchMs: watchMs ?? stageDelayMs };
+  return {
+    rollout: given.rollout ?? recorded,
+    ...chooseWatchSettings(given, { watchMs, canaryWatchMs }),
+  };
 }
 
 function warnOfActions(

@@ -504,7 +504,7 @@ export class ScheduleStep {
     const own = members.filter(({ part }) => part === "stage");
     printOriginals(context, name, own);
     const hasRestarted = own.some((member) => findProgress(member, name)?.hasRestarted);
-    const watchMs = chooseWatchMs({ isFirst, isLast, hasRestarted }, context.settings.watchMs);
+    const watchMs = chooseWatchMs({ isFirst, isLast, hasRestarted }, context.settings);
     const changed = { ...stage, nodes };
     const passed = await this.#watch!.judge(changed, { isFirst, watchMs, waiting });
     this.leaveOutUnjudged(passed.unjudged);

@@ -18,18 +18,18 @@ export function listJudged({ nodes }: JudgedStage, { unjudged }: PassedStage): s
 }
 
 /**
- * Inspects again and again. The wait for an absent member does not count as watching. Ends early if no member of the
+ * Inspects again and again, for the time that `flag` sets. The wait for an absent member does not count as watching. Ends early if no member of the
  * stage is left, or if `isCutShort`. Resolves with the last inspection, if there was one.
  */
 export async function watchStage(
   { judge, session }: { readonly judge: DeploymentJudge; readonly session: DeploymentSession },
   stage: JudgedStage,
-  durationMs: number,
+  { durationMs, flag }: { readonly durationMs: number; readonly flag: string },
   isCutShort?: (passed: PassedStage) => boolean,
 ): Promise<PassedStage | undefined> {
   if (durationMs <= 0) return undefined;
   const { context, context: { clock, timers, interrupted } } = session;
-  const hint = context.terminal ? " (-stage-delay)" : "";
+  const hint = context.terminal ? ` (${flag})` : "";
   session.announce(
     `  watching ${listNames(stage.nodes, context)} for ${formatDuration(durationMs)}${hint}`,
   );

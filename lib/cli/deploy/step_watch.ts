@@ -4,12 +4,14 @@
  * has locked out with a new secret do wait for the canary: a rollback ends their failure too.
  * @module
  */
+import { formatDuration } from "../../base/duration.ts";
 import { printable } from "../../base/printable.ts";
 import { findSecretSpan } from "../../operations/deployments/judge/failure_spans.ts";
 import type { Plan } from "../commands/schedules/schedule_plan.ts";
 import type { FailingMembers, StepFacts } from "./failing_members.ts";
 import type { JudgedStage, PassedStage } from "./judge.ts";
 import { listNames } from "./plan_output.ts";
+import { hasNewDefinition } from "./planned_versions.ts";
 import { listJudged, watchStage } from "./stage_watch.ts";
 
 type Running = Pick<StepFacts, "session" | "judge">;
@@ -73,7 +75,7 @@ export class StepWatch {
     this.#open = undefined;
     const seconds = Math.ceil((endMs - this.#plan.context.clock.nowMs()) / 1_000);
     const stage = { ...now, nodes, watched: this.#plan.name };
-    const passed = await watchStage(this.#running, stage, seconds * 1_000);
+    const passed = await this.#watchFor(stage, seconds * 1_000);
     const isJudged = passed === undefined || listJudged(stage, passed).length > 0;
     this.#hasWatched ||= isJudged;
     return isJudged;
@@ -87,9 +89,9 @@ export class StepWatch {
       this.#failing.noteRecoveries(last);
       return this.#findHurry(stage, order, last) !== undefined;
     };
-    const passed = isPutOff(first)
-      ? first
-      : await watchStage(this.#running, stage, watchMs, isPutOff) ?? first;
+    const isDue = !isPutOff(first) && watchMs > 0;
+    if (isDue && stage.ends === "step" && hasNewDefinition(this.#plan)) this.#announceServing();
+    const passed = isDue ? await this.#watchFor(stage, watchMs, isPutOff) ?? first : first;
     const hurry = watchMs > 0 ? this.#findHurry(stage, order, passed) : undefined;
     if (hurry !== undefined) this.#open = { nodes: stage.nodes, endMs };
     else this.#hasWatched ||= listJudged(stage, passed).length > 0;
@@ -101,6 +103,25 @@ export class StepWatch {
       );
     }
     return passed;
+  }
+
+  #watchFor(
+    stage: JudgedStage,
+    durationMs: number,
+    isCutShort?: (passed: PassedStage) => boolean,
+  ): Promise<PassedStage | undefined> {
+    const flag = this.#plan.context.settings.watchMs === undefined
+      ? "-canary-watch"
+      : "-stage-delay";
+    return watchStage(this.#running, stage, { durationMs, flag }, isCutShort);
+  }
+
+  /** The release is out now, and the last watch can only take it back. */
+  #announceServing(): void {
+    const { session } = this.#running;
+    const tookMs = session.context.clock.wallMs() - session.deployment.author.atMs;
+    const took = formatDuration(Math.max(1, Math.round(tookMs / 1_000)) * 1_000);
+    session.announce(`  the last member serves the new version after ${took}`);
   }
 
   #listAwaitingFix({ step, pending = [] }: Pick<JudgedStage, "step" | "pending">): string[] {

@@ -12,8 +12,15 @@ Deno.test("a canary has its full watch, and a last stage that has restarted at m
   ];
   for (const [stage, seconds] of rows) {
     assertEquals(
-      [undefined, 0, 10_000, 300_000].map((ms) => chooseWatchMs(stage, ms) / 1_000),
+      [undefined, 0, 10_000, 300_000].map((ms) => chooseWatchMs(stage, { watchMs: ms }) / 1_000),
       seconds,
     );
   }
+});
+
+Deno.test("-canary-watch sets the canary's watch, and half of it that of the last stage", () => {
+  const choose = (stage) => chooseWatchMs(stage, { canaryWatchMs: 100_000 }) / 1_000;
+  const stages = [{ isFirst: true }, {}, { isLast: true }];
+  assertEquals(stages.map((stage) => choose({ ...stage, hasRestarted: true })), [100, 0, 50]);
+  assertEquals(stages.map(choose), [0, 0, 0]);
 });

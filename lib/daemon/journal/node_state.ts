@@ -80,6 +80,8 @@ export interface StateRuntime {
    * remain.
    */
   readonly endActions?: (ids: readonly string[]) => ReadonlyMap<string, string>;
+  /** Whether a process that an action has started still runs, or may. Never rejects. By default, none does. */
+  readonly isActionAlive?: (id: string) => Promise<boolean>;
 }
 
 /** The cluster states in a store, from which one can be chosen before it is read. */

@@ -12,7 +12,7 @@ import { RotatingFile } from "../../base/deno/storage/append_file.ts";
 import { DenoDetachedActions } from "../../base/deno/process/detached.ts";
 import { DenoHost } from "../../base/deno/host/host.ts";
 import { readMachine } from "../../base/deno/host/machine.ts";
-import { endActionsSync } from "../../base/deno/process/marked_processes.ts";
+import { endActionsSync, isActionAlive } from "../../base/deno/process/marked_processes.ts";
 import { StderrLog } from "../../base/deno/log.ts";
 import type { SocketOptions } from "../../base/deno/net/socket_options.ts";
 import { DenoNetwork } from "../../base/deno/net/network.ts";
@@ -151,6 +151,7 @@ export function createRuntime(
     folderThread: new DenoFolderThread(),
     writerCommand: ownCommand(WRITE_FILES),
     endActions: endActionsSync,
+    isActionAlive,
     readSmallFiles: readSmallFilesBy(ownCommand(READ_FILES)),
     openAppendFile: (path, reservePath) =>
       new RotatingFile({ path, reservePath, keep: AUDIT_FILES_KEPT }),

@@ -66,9 +66,11 @@ export function explainRepair(
   return makeEvidence([error, (text || validateOutput) && OUTPUT_HINT], { text, errorLine });
 }
 
-/** Adds the end of a service to the public `summary` of a check that it has caused to fail. */
+/** Adds the end of a workload to the public `summary` of a failure that it has caused. */
 export function explainCrash(summary: string, crash: CrashLog): FailureEvidence {
-  return makeEvidence([crash.exit, summary, `see "journalctl -u ${crash.unit}"`], crash);
+  const { kind, name } = crash.workload;
+  const command = kind === "service" ? `journalctl -u ${name}` : `docker logs ${name}`;
+  return makeEvidence([crash.exit, summary, `see "${command}"`], crash);
 }
 
 function describeRepairError(failed: CheckResult): string | undefined {

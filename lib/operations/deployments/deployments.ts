@@ -11,7 +11,7 @@
  * @module
  */
 import { within } from "../../base/platform/on_abort.ts";
-import { findDeployment } from "../schedules/catalog.ts";
+import { findDeployment, type Schedule } from "../schedules/catalog.ts";
 import { TimerSet } from "../../base/platform/timer_set.ts";
 import type { DeploymentEnd, RepairEvent, ScheduleRan } from "../../model/views/schedule_model.ts";
 import { UNATTENDED_MS, UnattendedGuard } from "./member/guard.ts";
@@ -20,6 +20,8 @@ import { BASELINE_RECORDS } from "./member/inspector.ts";
 import { StepOrder } from "./member/order.ts";
 import { RecentRuns } from "./member/recent_runs.ts";
 import { Reporter } from "./member/reporter.ts";
+import { Watches } from "./member/watch/watches.ts";
+import type { Watch } from "./member/watch/watch.ts";
 import { type Deployment, DEPLOYMENTS, isIgnored, shortenId } from "./record.ts";
 import {
   ASK_REPORT,
@@ -50,6 +52,7 @@ export class Deployments {
   readonly #runs: RecentRuns;
   readonly #order: StepOrder;
   readonly #undo: StageUndo;
+  readonly #watches: Watches;
   readonly #upkeep: UpkeepAnnouncer;
   readonly #reporters = new Map<string, Reporter>();
   readonly #guards = new Map<string, UnattendedGuard>();
@@ -67,6 +70,17 @@ export class Deployments {
       this.#runs,
       (id, name) => this.#order.awaitEarlierRollbacks(id, name),
     );
+    this.#watches = new Watches(host, {
+      listRepaired: (name) =>
+        new Set([
+          ...this.#undo.findChanges(name)?.checks ?? [],
+          ...this.#runs.of(name).repairs.keys(),
+        ]),
+      isRegular: (name, check) => this.#runs.of(name).failedAtMs.has(check),
+      isOutOfService: () =>
+        this.#upkeep.isRunning || findAbsenceReason(host, host.members.self) !== undefined,
+      isDeploying: () => this.#isDeploying(),
+    });
     host.schedules.attach({
       findBlock: (schedule) => this.#order.findBlock(schedule),
       findOrigin: ({ entry }) => findOrigin(host.origins, entry),
@@ -89,13 +103,14 @@ export class Deployments {
         if (rollback !== undefined) return rollback.state === "pending";
         return deployment !== undefined && host.store.isLive(deployment);
       },
-      retain: async (schedule, repair) => {
-        const id = await this.#undo.retain(schedule, repair);
-        const deployment = host.store.get(findDeployment(schedule) ?? "");
-        if (deployment) {
-          await this.#reporter(deployment).watches.beforeRepair(schedule, repair.check);
-        }
-        return id;
+      retain: (schedule, repair) => this.#undo.retain(schedule, repair),
+      beforeRepair: (schedule, found) =>
+        this.#watches.beforeRepair(this.#openWatch(schedule), found),
+      afterRepair: (name, result, actionId) => {
+        const schedule = host.schedules.findActive(name);
+        const hasLeftProcess = async () => !actionId || await host.isActionAlive(actionId);
+        if (schedule) this.#openWatch(schedule)?.afterRepair(result, hasLeftProcess);
+        void this.#watches.poll();
       },
     });
     host.calls.serve(
@@ -103,26 +118,32 @@ export class Deployments {
       async (query, from) => ({ report: await this.#report(query, from) }),
     );
     this.#upkeep = new UpkeepAnnouncer(host, () => this.#isDeploying());
-    host.runner.upkeep.onUpkeep(() => this.holdsChanged());
+    host.runner.upkeep.onUpkeep(() => void this.#watches.poll());
     host.store.onChange((deployment) => this.#update(deployment));
     for (const deployment of host.store.all()) this.#guard(deployment);
   }
 
   /** To be called with each run and repair of this node. */
   notice(event: ScheduleRan | RepairEvent): void {
+    this.#watches.dropOutdated(event.schedule);
     if (event.type === "schedule_ran") {
       this.#runs.noteRun(event, () => this.#isDeploying());
-      return this.#order.noteRun(event.schedule);
+      this.#order.noteRun(event.schedule);
+    } else {
+      this.#runs.noteRepair(event, () => this.#isDeploying());
+      for (const reporter of this.#reporters.values()) reporter.noteRepair(event);
     }
-    this.#runs.noteRepair(event, () => this.#isDeploying());
-    for (const reporter of this.#reporters.values()) reporter.noteRepair(event);
+    const schedule = this.#host.schedules.findActive(event.schedule);
+    if (schedule && event.type !== "repair_started") this.#review(schedule);
   }
 
-  /** To be called when a maintenance or a drain of this node may have begun. */
+  /** To be called when a maintenance or a drain may have begun or ended. */
   holdsChanged(): void {
+    const { catalog, schedules } = this.#host;
     if (this.#reporters.size === 0) return;
-    if (!this.#upkeep.isRunning && !findAbsenceReason(this.#host, this.#host.members.self)) return;
-    for (const reporter of this.#reporters.values()) reporter.watches.forgetStarts();
+    for (const schedule of catalog.all().flatMap(({ name }) => schedules.findActive(name) ?? [])) {
+      this.#review(schedule);
+    }
   }
 
   /** The deployments that have a client or a stage, and the newest one; or `all`. The newest comes first. */
@@ -188,6 +209,20 @@ export class Deployments {
     );
   }
 
+  /** The reporters that may watch a schedule, the newest first. That of its stage is created if needed. */
+  #listReporters(schedule: Schedule): Reporter[] {
+    const staging = this.#host.store.get(findDeployment(schedule) ?? "");
+    return staging ? [this.#reporter(staging)] : [...this.#reporters.values()].reverse();
+  }
+
+  #openWatch(schedule: Schedule): Watch | undefined {
+    return this.#listReporters(schedule).values().map((it) => it.openWatch(schedule)).find(Boolean);
+  }
+
+  #review(schedule: Schedule): void {
+    for (const reporter of this.#listReporters(schedule)) void reporter.review(schedule);
+  }
+
   /** The deployment that is changing a schedule, also on a member that gets its version late. */
   #findChanger(name: string): Deployment | undefined {
     const { store, catalog } = this.#host;
@@ -202,7 +237,11 @@ export class Deployments {
     const deployment = store.get(query.id);
     if (deployment === undefined) return undefined;
     const reporter = this.#reporter(deployment);
-    await within(reporter.inspect(query), ANSWER_WAIT_MS, this.#timers);
+    await within(
+      Promise.all([reporter.inspect(query), this.#watches.idle]),
+      ANSWER_WAIT_MS,
+      this.#timers,
+    );
     reporter.advance(query);
     const report = await reporter.report(query);
     // A daemon that stops skips its checks, and would report its schedules as absent.
@@ -212,9 +251,9 @@ export class Deployments {
   }
 
   #reporter(deployment: Deployment): Reporter {
-    const continued = deployment.continues.flatMap((id) => this.#reporters.get(id) ?? []).at(-1);
+    const past = { runs: this.#runs, undo: this.#undo, watches: this.#watches };
     const reporter = this.#reporters.get(deployment.id) ??
-      new Reporter(deployment, this.#host, { runs: this.#runs, undo: this.#undo, continued });
+      new Reporter(deployment, this.#host, past);
     this.#reporters.set(deployment.id, reporter);
     return reporter;
   }
@@ -226,6 +265,7 @@ export class Deployments {
       this.list().filter(isUnfinished).flatMap(({ deployment: it }) => [it.id, ...it.continues]),
     );
     for (const id of this.#reporters.keys()) if (!needed.has(id)) this.#reporters.delete(id);
+    this.#watches.keepOnly(needed);
     const baselines = this.#host.records(BASELINE_RECORDS);
     for (const [id] of baselines.list()) {
       if (!needed.has(id)) void baselines.put(id, undefined, { lazy: true });

@@ -55,9 +55,10 @@ export interface DeploymentStep {
   readonly newKey?: string | undefined;
   /** Its stages so far, for people. */
   readonly stages?: readonly DeploymentStageRecord[] | undefined;
-  /** Its `-batch-size` and `-stage-delay`, if they were given. Its rollback uses them too. */
+  /** Its `-batch-size`, `-stage-delay` and `-canary-watch`, if they were given. Its rollback uses them too. */
   readonly batchSizes?: readonly Amount[] | undefined;
   readonly stageDelayMs?: number | undefined;
+  readonly canaryWatchMs?: number | undefined;
   /** If a rollback restores a version with a later target: the key of that version with its own target. */
   readonly restoredKey?: string | undefined;
   /** If it has taken over a stage whose members have no baseline: the checks that fail without that stage. */
@@ -171,6 +172,7 @@ export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
     oldFailures: trailing(list(text({ max: CHECK_NAME_MAX_BYTES }))),
     changedChecks: trailing(list(text({ max: CHECK_NAME_MAX_BYTES }))),
     targeted: trailing(count()),
+    canaryWatchMs: trailing(count()),
   })),
   secrets: NAMED_VERSIONS,
   observers: list(row<Observers>({ schedule: SCHEDULE_NAME, nodes: list(MEMBER) })),

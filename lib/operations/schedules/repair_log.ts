@@ -344,6 +344,10 @@ export class RepairLog {
     if (isRolledBack && findRequest(schedule) === undefined) {
       startsMs.splice(0, startsMs.length - (definition.brakes.maxRepairs - 1));
     }
+    // The entry that ends the rollback of a deployment changes nothing, and must not repeat its attempt.
+    const endsRollback = history.request === history.version &&
+      findRequest(schedule) === undefined &&
+      history.digest === digestVersion(definition);
     return {
       ...none,
       startsMs,
@@ -353,7 +357,7 @@ export class RepairLog {
       request: history.request,
       digest: history.digest,
       wasInterrupted: history.wasInterrupted,
-      tries: history.version === entry.hash ? history.tries : 0,
+      tries: history.version === entry.hash || endsRollback ? history.tries : 0,
       endMs: history.endMs,
     };
   }

@@ -76,6 +76,10 @@ export interface DeploymentHooks {
   isUndoing(name: string): boolean;
   /** As in `Run`, for the stage of a deployment. */
   retain(schedule: Schedule, repair: StartingRepair): Promise<string | undefined>;
+  /** To be awaited just before each repair, with what its check has found. Never rejects. */
+  beforeRepair(schedule: Schedule, found: CheckResult): Promise<unknown> | undefined;
+  /** To be called after each repair, with the id that marks the processes of its action, if that is known. */
+  afterRepair(schedule: string, result: CheckResult, actionId: string | undefined): void;
 }
 
 /** The dependencies of a run on its node. */
@@ -380,6 +384,7 @@ export class ScheduledRun {
     if (error !== undefined) {
       throw new HostError(`not started: this node could not record the start: ${error.message}`);
     }
+    await this.#host.deployments()?.beforeRepair(this.#schedule, found);
     if (this.#isOutdated()) throw new HostError("not started: the schedule was changed");
     const lease = this.#plan.lease.lease();
     if (lease && !leases.covers(lease, repairMs(check))) {
@@ -473,6 +478,8 @@ function endRepair(
   if (hasFailed(check, found, result)) { for (const lease of leases) host.leases.fail(lease); }
   host.repairs.recordEnd(schedule, result);
   if (isDetached(check)) void host.detached?.remove(detachedId(runId, index));
+  const id = actionId({ node: host.self, batchId: runId, check: check.name });
+  host.deployments()?.afterRepair(schedule, result, isDetached(check) ? undefined : id);
   const deployment = host.deployments()?.findRequester(schedule);
   host.publish({
     type: "repair_ended",

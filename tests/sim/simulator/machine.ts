@@ -83,6 +83,7 @@ export class WorldMachine extends FakeHost {
 
   constructor(node: string, time: Schedule) {
     super();
+    this.inspections.set("*.service", ""); // It has no systemd, unless a test adds one.
     this.#node = node;
     this.#time = time;
     this.folders.put("/srv", { type: "directory", mode: 0o755 });

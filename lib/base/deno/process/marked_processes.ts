@@ -132,6 +132,12 @@ done
 printf %s "$left"
 `;
 
+/** Prints the files in /proc that show the mark `$1`. */
+const FIND_SCRIPT = `
+grep -lEs "^Max file locks +$1 " /proc/[0-9]*/limits
+timeout -s KILL 1 grep -alFs "GOSSIPCHECK_MARK=$1" /proc/[0-9]*/environ
+`;
+
 /** The mark of an action: a hash of its id, so that the session after a crash can compute it. */
 export function markOf(id: string): string {
   return String(parseInt(createHash("sha256").update(id).digest("hex").slice(0, MARK_DIGITS), 16));
@@ -152,6 +158,12 @@ export async function endMarked(
   } catch (error) {
     return `${UNKNOWN}: ${errorText(error)}`;
   }
+}
+
+/** Whether a process that an action has started still runs; true if that cannot be found out. Never rejects. */
+export async function isActionAlive(id: string): Promise<boolean> {
+  const options = { args: [markOf(id)], outputLimitBytes: LIST_MAX_BYTES };
+  return await runHelper(FIND_SCRIPT, options).then(({ stdout }) => stdout.length > 0, () => true);
 }
 
 /**

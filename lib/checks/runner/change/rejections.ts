@@ -88,7 +88,7 @@ export async function rollBackRejected(
     const state = edited.has(write) ? "edited" : problem ? "broken" : "rolled_back";
     const lasting = together.flatMap(listLasting);
     const reason = describeFailure(
-      { cause: write.finding!.problem, state, problem, lasting },
+      { cause: write.finding!.problem, state, problem, lasting, isStaged: !!write.task.run.retain },
       names,
     );
     write.end = { reason, isUndone: state === "rolled_back" };

@@ -37,6 +37,9 @@ export function describeFailure(
   const subject = nameChange(names);
   if (state === "left") return `${subject} stays, since its service did not run before: ${cause}`;
   if (state === "edited") return `${subject} stays, since a file was edited meanwhile: ${cause}`;
+  if (state === "rolled_back" && failure.isStaged && lasting.length > 0) {
+    return `${subject} has failed: ${cause}`;
+  }
   const rest = lasting.length === 0 ? "" : `; not undone: ${listSome(lasting, NAMED_MAX)}`;
   const extent = lasting.length === 0 ? "" : " in part";
   if (state === "rolled_back") return `${subject} was undone${extent}: ${cause}${rest}`;

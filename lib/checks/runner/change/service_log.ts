@@ -4,6 +4,7 @@
  */
 import { truncateUtf8 } from "../../../base/utf8.ts";
 import { decodeJournalField } from "../../probes/logs/journal_log.ts";
+import type { WorkloadName } from "../../probes/workloads/workload.ts";
 import { endText } from "../../../model/check.ts";
 import { ServiceOutput, type SortedOutput } from "../service_output.ts";
 import { readContainerLog } from "./project_log.ts";
@@ -38,7 +39,9 @@ export interface ServiceLog {
 }
 
 /** A `ServiceLog` that may leave the member. */
-export type CrashLog = SortedOutput & Pick<ServiceLog, "exit"> & { readonly unit: string };
+export type CrashLog = SortedOutput & Pick<ServiceLog, "exit"> & {
+  readonly workload: WorkloadName;
+};
 
 /** Reads the journal between two Unix times. The output is empty if it cannot be read. Never rejects. */
 export async function readServiceLog(
@@ -55,9 +58,21 @@ export async function readServiceLog(
   const entries = newestFirst.slice(newest, newest + LINES_MAX).reverse();
   const messages = entries.map((entry) => decodeJournalField(entry.MESSAGE));
   return {
-    output: new ServiceOutput(unit, keepLastLines(redactor.text(messages.join("\n")))),
+    output: toServiceOutput(task, unit, messages),
     exit: crash && `${redactor.text(unit)} ended with ${describeExit(crash)}`,
   };
+}
+
+/** The last lines of a log, redacted and cut. */
+export function toServiceOutput(
+  { redactor }: ChangedService["task"],
+  source: string,
+  messages: readonly string[],
+): ServiceOutput {
+  // Redact first, because a secret that is cut may not be recognized.
+  const lines = redactor.text(messages.join("\n")).split("\n").filter(Boolean).slice(-LINES_MAX);
+  const text = lines.map((line) => `${truncateUtf8(line, LINE_MAX_BYTES).text}\n`).join("");
+  return new ServiceOutput(source, text);
 }
 
 /** Reads the log of a project's failed container, before a rollback replaces it. Never rejects. */
@@ -69,15 +84,9 @@ export async function readProjectLog(
   if (log === undefined) return undefined;
   const { source, text, exitCode: code } = log;
   return {
-    output: new ServiceOutput(source, keepLastLines(service.task.redactor.text(text))),
+    output: toServiceOutput(service.task, source, [text]),
     exit: code === undefined ? code : `${source} ended with ${endText({ type: "exited", code })}`,
   };
-}
-
-/** The text must be redacted already, because a secret that is cut may not be recognized. */
-function keepLastLines(text: string): string {
-  return text.split("\n").filter(Boolean).slice(-LINES_MAX)
-    .map((line) => `${truncateUtf8(line, LINE_MAX_BYTES).text}\n`).join("");
 }
 
 /** Leaves out a last line that the timeout has cut. */

@@ -7,10 +7,11 @@
  * fails too, `changes.ts` retries the rollback as it does for any other change.
  * @module
  */
+import { ignoreHostError } from "../../../base/errors.ts";
 import { refusedAction } from "../../outcomes.ts";
 import type { Probe } from "../../probe.ts";
 import { isProgram, type RepairPlan } from "../../repairs/repair.ts";
-import { findRepair } from "../../repairs/traits.ts";
+import { findRepair, hasOwnAction } from "../../repairs/traits.ts";
 import type { CheckResult } from "../../../model/check.ts";
 import { act, endAction, sweep } from "../actions/acting.ts";
 import { type EndedAction, hasSucceeded } from "../actions/ended_action.ts";
@@ -19,6 +20,7 @@ import { rebootOptions, staysUpFor } from "../actions/reboots.ts";
 import { type FailedResult, makeProbe, type Task } from "../task.ts";
 import type { Change } from "./changes.ts";
 import { endBlocked, planWithNewLists, prepare } from "./preparing.ts";
+import { announceAction } from "./retained.ts";
 
 /** A plan that changes files is made again if it is older than this, as after a long fetch or a drain. */
 const PLAN_MAX_AGE_MS = 5_000;
@@ -88,6 +90,10 @@ export async function actAlone(
   await locks.slot.take(stopping);
   const change = await beginAlone(task);
   const action = await act(task, probe, { found, plan });
+  // The action has run with files that are gone again, so the rollback of a deployment must run the old one.
+  if (action?.answer?.isRestored && hasOwnAction(check)) {
+    await ignoreHostError(announceAction(task));
+  }
   if (action !== undefined) await endAlone(task, change, action);
   task.share?.[Symbol.dispose]();
   locks.endAction();

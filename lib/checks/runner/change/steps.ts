@@ -70,7 +70,9 @@ export interface ChangeOrder extends Pick<ChangeRecord, "subjects" | "digest" | 
   /** The timeout for all steps before the verification together. Each step of a rollback gets it again. */
   readonly timeoutMs: number;
   /** Called when a rollback begins, if the change itself may be at fault. Must not reject. */
-  onRollback(failure: Pick<ChangeFailure, "cause" | "lasting">): Promise<void> | undefined;
+  onRollback(
+    failure: Pick<ChangeFailure, "cause" | "lasting" | "isStaged">,
+  ): Promise<void> | undefined;
 }
 
 /** What a change has done for one check. */
@@ -94,6 +96,8 @@ export interface ChangeFailure {
   readonly problem?: string | undefined;
   /** The steps that cannot be rolled back, such as the installation of a package. */
   readonly lasting: readonly string[];
+  /** Whether it belongs to a deployment, whose rollback may still undo those steps, and names what stays. */
+  readonly isStaged?: boolean;
   readonly fault: ChangeFault;
   /** The output of the `validate` command that refused the files. */
   readonly validateOutput?: string | undefined;
@@ -327,7 +331,8 @@ export class ChangeSteps {
       if (isDisturbed && round < VERIFICATIONS_MAX) continue;
       if (regression) {
         const { reason, check, isLockout = false } = regression;
-        throw StepError.with(`afterwards ${reason}`, { check, isLockout });
+        const advice = isLockout ? "" : this.#adviseSlowStart(after);
+        throw StepError.with(`afterwards ${reason}${advice}`, { check, isLockout });
       }
       // The service's check is not required to pass if it failed before for another reason, such as
       // `enabled`. The service must still be running.
@@ -345,6 +350,15 @@ export class ChangeSteps {
       }
       return await this.#verifyDependents([...after.keys()]);
     }
+  }
+
+  /** In a deployment: the advice for a failed check, if the restarted services have not crashed. */
+  #adviseSlowStart(restarted: ReadonlyMap<ChangedService, UnitState>): string {
+    const [first] = restarted.keys();
+    const areUp = restarted.values()
+      .every(({ state, restarts }) => ["running", "starting"].includes(state) && restarts === 0);
+    if (first === undefined || !areUp || this.#first.run.retain === undefined) return "";
+    return `; if it is only slow to start, raise "recheck" of ${quote(first.task.check.name)}`;
   }
 
   /** Rejects with `StepError` if a unit that ran with one of these services, as by `PartOf=`, has failed. */
@@ -394,7 +408,11 @@ export class ChangeSteps {
     const projectLog = error && project?.project && change.record.restarts.length > 0
       ? await readProjectLog(project, period.sinceMs)
       : undefined;
-    const failed = { cause, lasting: this.#lasting };
+    const failed = {
+      cause,
+      lasting: this.#lasting,
+      isStaged: this.#first.run.retain !== undefined,
+    };
     let end: Pick<ChangeFailure, "state" | "problem" | "fault">;
     const { hasWorked, verification } = this.#order;
     // A failed check or command may hide a lockout.

@@ -2,6 +2,7 @@
  * Reads a fleet file together with the checks and secrets that it names.
  * @module
  */
+import { chooseWatchSettings, type WatchSetting } from "../../client_flags.ts";
 import { CheckFileError, UsageError } from "../../../base/errors.ts";
 import { type ValueSource, withSource } from "../../../base/flag_errors.ts";
 import { shownPath } from "../../../base/paths.ts";
@@ -81,7 +82,7 @@ export async function readFleetFile(
  * check files. Raises `UsageError`.
  */
 export async function readFleet(
-  context: ContextWith<"rollout" | "watchMs">,
+  context: ContextWith<"rollout" | WatchSetting>,
   path: string,
   source: SourceText,
 ): Promise<Wanted[] | undefined> {
@@ -89,9 +90,10 @@ export async function readFleet(
   const wanted: Wanted[] = [];
   const sharedVariables = new SharedVariables();
   for (const { name, place, settings } of listed) {
-    const { rollout = settings.rollout, watchMs = settings.watchMs } = context.settings;
+    const { rollout = settings.rollout } = context.settings;
+    const watch = chooseWatchSettings(context.settings, settings);
     const own = deriveContext(context, {
-      settings: { ...context.settings, ...settings, rollout, watchMs },
+      settings: { ...context.settings, ...settings, rollout, ...watch },
       loadChecks: (options) => context.loadChecks({ ...options, sharedVariables }),
     });
     const read = await withSource(place, () => readSchedule(own, { name, place }));

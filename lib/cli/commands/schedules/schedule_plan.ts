@@ -115,7 +115,13 @@ export interface Plan extends Stored {
   readonly isOnlySigned?: true;
   /** A context with the settings of this schedule. */
   readonly context: ContextWith<
-    "awaitsResults" | "confirmsCanary" | "dryRun" | "ignored" | "rollout" | "watchMs"
+    | "awaitsResults"
+    | "confirmsCanary"
+    | "dryRun"
+    | "ignored"
+    | "rollout"
+    | "watchMs"
+    | "canaryWatchMs"
   >;
   readonly change: ScheduleChange;
   /** The versions afterwards; without `present` if the schedule is removed. */

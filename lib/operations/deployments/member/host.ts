@@ -53,6 +53,8 @@ export interface DeploymentHost extends Pick<Runtime, "clock" | "timers" | "rand
     /** All members in any state. */
     all(): readonly TargetedMember[];
   };
+  /** As in `StateRuntime`. */
+  readonly isActionAlive: (id: string) => Promise<boolean>;
   readonly drains: Pick<Drains, "of" | "status">;
   readonly boot: Pick<Boot, "isBooting">;
   /** Whether a staged value is neither promoted nor dropped. */

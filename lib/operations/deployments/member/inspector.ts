@@ -69,6 +69,7 @@ export class Inspector {
   readonly #deployment: Deployment;
   readonly #host: DeploymentHost;
   readonly #runs: RecentRuns;
+  readonly #hasLeftNothing: (schedule: string, check: string) => boolean;
   readonly #records: Records;
   readonly #baselines = new Map<string, ScheduleBaseline>();
   /** The failures in scheduled runs whose checks have since passed an inspection. */
@@ -83,8 +84,17 @@ export class Inspector {
   /** Why the last write of the baseline has failed. The member could then record no repair either. */
   storeError: string | undefined;
 
-  /** Reads the stored baseline, or that of a deployment that this one continues. Raises `StoreError`. */
-  constructor(deployment: Deployment, host: DeploymentHost, runs: RecentRuns) {
+  /**
+   * Reads the stored baseline, or that of a deployment that this one continues. `hasLeftNothing` is as in `Watch`.
+   * Raises `StoreError`.
+   */
+  constructor(
+    deployment: Deployment,
+    host: DeploymentHost,
+    runs: RecentRuns,
+    hasLeftNothing: (schedule: string, check: string) => boolean,
+  ) {
+    this.#hasLeftNothing = hasLeftNothing;
     this.#deployment = deployment;
     this.#host = host;
     this.#runs = runs;
@@ -138,6 +148,11 @@ export class Inspector {
   /** Whether this member runs a version of this deployment. */
   isStaged(schedule: Schedule): boolean {
     return findDeployment(schedule) === this.#deployment.id;
+  }
+
+  /** Whether the baseline of a schedule has been taken. */
+  hasBaseline(name: string): boolean {
+    return this.#baselines.has(name);
   }
 
   /** Whether a check did not pass in the baseline, and the deployment has left it as it was. */
@@ -211,10 +226,14 @@ export class Inspector {
     const { checks } = schedule.definition;
     const services = checks.filter(wantsRunningService).map((check) => check.name);
     const ofServices = findWaiting(checks, services);
+    const cleanUps = failed.filter((it) => this.#isCleanUp(schedule, it)).map((it) => it.check);
+    const behindCleanUps = findWaiting(checks, cleanUps);
     const found = failed.flatMap(
       ({ check, outcome, details = outcome.reason ?? "", evidence, isRejected }): NewFailure[] => {
         if (isIgnored(this.#deployment, name, check) && !isRejected) return [];
         if (this.#host.isAccepted(name, check)) return [];
+        if (cleanUps.includes(check)) return [];
+        if (outcome.status === "skipped" && behindCleanUps.has(check)) return [];
         const change = this.#compare(schedule, check);
         // The baseline of a retry has the damage of the try before it.
         const isOpen = this.#isOpen(name, check);
@@ -324,6 +343,12 @@ export class Inspector {
   /** The record as it is now. */
   get #record(): Deployment {
     return this.#host.store.get(this.#deployment.id) ?? this.#deployment;
+  }
+
+  /** Whether a new check only needs its action again, and that action starts nothing that could have died. */
+  #isCleanUp(schedule: Schedule, { check, outcome, evidence }: JudgedResult): boolean {
+    return outcome.status === "fail" && evidence?.error === undefined &&
+      this.#hasLeftNothing(schedule.name, check) && this.#compare(schedule, check) === "added";
   }
 
   /** Whether the record says that the deployment has broken a check on this member. */
@@ -472,10 +497,16 @@ export class Inspector {
     return results.values().flatMap(({ check, outcome }) => {
       const isLost = outcome.status === "skipped" && outcome.planned &&
         this.#hasVerified(schedule, check);
-      if ((outcome.status !== "warning" && !isLost) || old.has(check)) return [];
+      const isCleanUp = this.#isCleanUp(schedule, { check, outcome });
+      if ((outcome.status !== "warning" && !isLost && !isCleanUp) || old.has(check)) return [];
       if (isIgnored(this.#deployment, name, check) || this.#host.isAccepted(name, check)) return [];
       const isNew = this.#compare(schedule, check) === "added";
-      const text = `${isLost ? "it no longer runs: " : ""}${outcome.reason}`;
+      const prefix = isLost
+        ? "it no longer runs: "
+        : isCleanUp
+        ? "it needs its action again: "
+        : "";
+      const text = `${prefix}${outcome.reason}`;
       const reason = truncateUtf8(text, REASON_BYTES).text;
       return warned || isNew ? [{ schedule: name, check, reason, isNew }] : [];
     }).take(FAILURES_MAX).toArray();

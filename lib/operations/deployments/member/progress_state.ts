@@ -13,7 +13,7 @@
  * After it:
  * - `silenced`: a silence has blocked a repair, so the version was not tried.
  * - `failed`: the run has a failure that no further run can end.
- * - `relapsed`: it had passed, and a service has crashed or needed a repair since.
+ * - `relapsed`: the watch has seen an action fail, or what the change has started crash or need a repair.
  * - `recovering`: it is still drained, and has the rest of `-healthy-timeout` to pass its checks.
  * - `stays drained`: its checks pass, but its drain has failed.
  * - `passed`: only an inspection can find a failure now.
@@ -46,9 +46,9 @@ export interface ProgressFacts {
   readonly awaitsHealth: boolean;
   /** Its drain has failed after a repair of this deployment. */
   readonly hasFailedDrain: boolean;
-  /** An earlier run of this version has passed, and its services are watched since. */
+  /** An earlier run of this version has passed. */
   readonly hasPassed: boolean;
-  /** That watch has seen a service crash, or need a repair. */
+  /** The watch has a failure. */
   readonly hasRelapse: boolean;
   /** A check with a repair, or of a log, has failed in the last run. */
   readonly hasFinalFailure: boolean;
@@ -76,6 +76,7 @@ export function judgeProgress(facts: ProgressFacts): ProgressState {
   }
   if (facts.isSilenced) return "silenced";
   if (facts.hasFinalFailure) return "failed";
+  if (facts.hasRelapse) return "relapsed";
   if (isRecovering) return "recovering";
   // A failing check says more than the failed drain, so it is left to the inspection.
   const staysDrained = facts.hasFailedDrain && !facts.hasUnconfirmedFailure && !facts.isRolledBack;

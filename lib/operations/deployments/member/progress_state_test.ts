@@ -48,6 +48,7 @@ Deno.test("a drained member gets its timeout unless its service is broken, and f
   assertStates([
     ["finished", ["awaitsHealth", "hasUnconfirmedFailure"], "recovering"],
     ["finished", ["awaitsHealth", "hasUnconfirmedFailure", "hasBrokenService"], "passed"],
+    ["finished", ["awaitsHealth", "hasUnconfirmedFailure", "hasRelapse"], "relapsed"],
     ["finished", ["hasFailedDrain"], "stays drained"],
     ["finished", ["hasFailedDrain", "hasUnconfirmedFailure"], "passed"],
     ["finished", ["hasFailedDrain", "isRolledBack"], "passed"],

@@ -2,25 +2,28 @@
  * A member's part in one deployment, and its reports. `inspect` and `advance` start work; `report` only reads.
  * @module
  */
-import { listRestarted, wantsRunningService } from "../../../checks/repairs/restarts.ts";
+import { listStartedServices } from "../../../checks/repairs/restarts.ts";
 import { hasOwnAction } from "../../../checks/repairs/traits.ts";
-import type { Check } from "../../../model/check.ts";
+import { isFailure } from "../../../model/check.ts";
 import type { RepairEvent } from "../../../model/views/schedule_model.ts";
 import { isUnderWay } from "../../drains/states.ts";
+import { digestVersion } from "../../schedules/version_digest.ts";
 import type { Schedule } from "../../schedules/catalog.ts";
-import { type Deployment, isIgnored } from "../record.ts";
+import { type Deployment, findStepIndex, isIgnored } from "../record.ts";
 import type { DeploymentReport, NewFailure, ReportQuery, ScheduleProgress } from "../report.ts";
 import { isIrreversible } from "../undo/scope.ts";
 import type { StageUndo } from "../undo/stage_undo.ts";
 import type { StagedChanges } from "../undo/staged_changes.ts";
 import { type DeploymentHost, sleep } from "./host.ts";
 import { CONFIRM_MS, type InspectionFindings, Inspector } from "./inspector.ts";
+import { adviseSlowStart } from "./slow_start.ts";
 import { findLostPorts } from "./listeners.ts";
 import type { RecentRuns } from "./recent_runs.ts";
 import { InspectionRounds } from "./rounds.ts";
 import { readOutcome, type RunOutcome } from "./run_outcome.ts";
 import { Sightings } from "./sightings.ts";
-import { DeploymentWatches } from "./watches.ts";
+import type { Watch } from "./watch/watch.ts";
+import type { Watches } from "./watch/watches.ts";
 
 /** A report names this many old failures. */
 const OLD_FAILURES_MAX = 100;
@@ -34,16 +37,17 @@ type ReportScope = Pick<ReportQuery, "schedule" | "prepares" | "lookout">;
 interface MemberPast {
   readonly runs: RecentRuns;
   readonly undo: StageUndo;
-  /** The reporter of an interrupted deployment that this one continues. */
-  readonly continued?: Reporter | undefined;
+  readonly watches: Watches;
 }
 
 /** The part of this member in one deployment. */
 export class Reporter {
+  readonly #deployment: Deployment;
   readonly #id: string;
   readonly #host: DeploymentHost;
   readonly #runs: RecentRuns;
   readonly #undo: StageUndo;
+  readonly #watches: Watches;
   readonly #inspector: Inspector;
   readonly #rounds: InspectionRounds;
   readonly #sightings: Sightings;
@@ -52,16 +56,20 @@ export class Reporter {
   /** The last write by which `advance` has tested the disk. */
   #testWrite: Promise<void> | undefined;
 
-  readonly watches: DeploymentWatches;
-
   /** Raises `StoreError`. */
-  constructor(deployment: Deployment, host: DeploymentHost, { runs, undo, continued }: MemberPast) {
+  constructor(deployment: Deployment, host: DeploymentHost, { runs, undo, watches }: MemberPast) {
     this.#undo = undo;
+    this.#deployment = deployment;
     this.#id = deployment.id;
     this.#host = host;
     this.#runs = runs;
-    this.#inspector = new Inspector(deployment, host, runs);
-    this.watches = new DeploymentWatches(host, runs, continued?.watches);
+    this.#inspector = new Inspector(
+      deployment,
+      host,
+      runs,
+      (name, check) => this.#findWatch(name)?.hasLeftNothing(check) ?? false,
+    );
+    this.#watches = watches;
     this.#sightings = new Sightings(this.#inspector);
     this.#rounds = new InspectionRounds({
       prepare: (query) => this.#inspector.prepare(query),
@@ -77,8 +85,8 @@ export class Reporter {
   }
 
   /**
-   * Starts what the reported schedules need next: a run after a restart of the daemon, the watch over the services
-   * of a version that has passed, and a test of the disk. To be called just before `report`.
+   * Starts what the reported schedules need next: a run after a restart of the daemon, and a test of the disk. To be
+   * called just before `report`.
    */
   advance(query: ReportScope): void {
     if (query.lookout !== undefined) return;
@@ -119,10 +127,34 @@ export class Reporter {
   }
 
   /** To be called for each start and end of a repair. */
-  noteRepair(event: RepairEvent): void {
-    const { schedule } = event;
+  noteRepair({ schedule }: RepairEvent): void {
     if (isUnderWay(this.#host.schedules.findDrain(schedule))) this.#drained.add(schedule);
-    this.watches.noteRepair(event);
+  }
+
+  /** The watch of a schedule that runs for this deployment: in a stage, or to repair its drift. */
+  openWatch(schedule: Schedule): Watch | undefined {
+    const { name, definition } = schedule;
+    const { steps } = this.#deployment;
+    const mayRepairDrift = this.#host.store.isLive(this.#id) && this.#inspector.hasBaseline(name) &&
+      steps[findStepIndex(this.#deployment, name)]?.to === digestVersion(definition);
+    const isOwn = this.#inspector.isStaged(schedule) || mayRepairDrift;
+    if (schedule.isWithdrawn) return undefined;
+    return isOwn ? this.#watches.open(schedule, this.#deployment) : this.#findWatch(name);
+  }
+
+  /** Tells the watch of a schedule how far the member is. To be called after each run, repair and drain. */
+  async review(schedule: Schedule): Promise<void> {
+    const { name } = schedule;
+    const watch = this.#inspector.isStaged(schedule)
+      ? this.openWatch(schedule)
+      : this.#findWatch(name);
+    if (watch === undefined || this.#runs.readPhase(schedule).phase !== "finished") return;
+    if (watch.record.change !== undefined) await watch.endChange();
+    if (this.#readOutcome(schedule).state === "passed") watch.notePass();
+  }
+
+  #findWatch(name: string): Watch | undefined {
+    return this.#watches.find(name, this.#deployment);
   }
 
   /** The schedule of the query, and those that this member has in a stage or is rolling back. */
@@ -139,37 +171,36 @@ export class Reporter {
 
   /** `advance` for one schedule. */
   #advanceSchedule(schedule: Schedule): void {
-    const { name, definition: { checks } } = schedule;
+    const { name } = schedule;
     this.#runs.ensureRun(name);
-    this.watches.dropOutdated(schedule);
-    const { state, outcome } = this.#readOutcome(schedule);
-    const repaired = this.#listRepaired(name);
+    const { failures } = this.#readOutcome(schedule).outcome;
     // A member that cannot write its state starts no repair, which is no fault of the version.
-    if (outcome.failures.length > 0 && repaired.size === 0) {
+    if (failures.length > 0 && this.#listRepaired(name).size === 0) {
       this.#testWrite = this.#inspector.store();
     }
-
-    const hasNewlyPassed = state === "passed" && this.watches.find(name) === undefined;
-    if (!hasNewlyPassed || schedule.isWithdrawn) return;
-    const isAffected = this.#inspector.isStaged(schedule) || this.#runs.of(name).repairs.size > 0;
-    if (isAffected) this.watches.start(schedule, listStartedServices(checks, repaired));
   }
 
   /** Runs the checks of a schedule, and adds what the watches and the ports of its services show. */
   async #inspect(schedule: Schedule, query: ReportQuery): Promise<InspectionFindings> {
     if (query.runsOnce) return await this.#inspector.runOnce(schedule, query);
     const found = await this.#inspector.inspect(schedule, query);
-    await this.watches.poll(schedule.name);
+    const { name } = schedule;
+    const watch = this.#findWatch(name);
+    await watch?.poll();
     if (found.failures.length > 0) {
-      return { ...found, failures: await this.#explain(schedule.name, found.failures) };
+      const failures = await this.#explain(name, found.failures);
+      return { ...found, failures: watch?.isUp ? adviseSlowStart(schedule, failures) : failures };
     }
-    if (!this.#inspector.isStaged(schedule)) return found;
-    return { ...found, warnings: [...await this.#findLostPorts(schedule.name), ...found.warnings] };
+    const watched = (watch?.record.warnings ?? [])
+      .filter(({ check }) => !isIgnored(this.#deployment, name, check))
+      .map(({ check, summary: reason }) => ({ schedule: name, check, reason }));
+    const lost = this.#inspector.isStaged(schedule) ? await this.#findLostPorts(name) : [];
+    return { ...found, warnings: [...lost, ...watched, ...found.warnings] };
   }
 
   /** Adds the journal of a crashed service to its failure. */
   async #explain(name: string, failures: readonly NewFailure[]): Promise<readonly NewFailure[]> {
-    return await this.watches.find(name)?.explain(failures) ?? failures;
+    return await this.#findWatch(name)?.explain(failures) ?? failures;
   }
 
   /** The ports on which a changed service no longer listens, confirmed by a second reading. */
@@ -208,7 +239,8 @@ export class Reporter {
       runs,
       repairs: repaired.size,
       isRepairing: repairing.size > 0,
-      hasRestarted: listStartedServices(checks, repaired).length > 0 || changed.some(hasOwnAction),
+      hasRestarted: !!this.#findWatch(name)?.hasStartedWorkload || changed.some(hasOwnAction) ||
+        listStartedServices(checks, repaired).length > 0,
       drain: this.#readDrain(name),
       fixed: hasRegression ? [] : this.#inspector.listFixed(name),
       isIrreversible: changed.some((check) => isIrreversible(check, oldChecks)),
@@ -230,13 +262,15 @@ export class Reporter {
   }
 
   #readOutcome(schedule: Schedule): ReturnType<typeof readOutcome> {
-    const { name } = schedule;
+    const { name, definition: { guard } } = schedule;
+    const health = guard && this.#runs.of(guard.schedule).last;
     return readOutcome({
       schedule,
       run: this.#runs.readPhase(schedule),
       repairs: this.#runs.of(name).repairs,
       drain: this.#host.schedules.findDrain(name),
-      relapses: this.watches.find(name)?.relapses,
+      watch: this.#findWatch(name)?.record,
+      unhealthy: health?.results.find(({ outcome }) => isFailure(outcome)),
       baseline: this.#inspector,
     });
   }
@@ -256,11 +290,4 @@ export class Reporter {
     const changes = this.#undo.findChanges(name);
     return changes?.deployment === this.#id ? changes : undefined;
   }
-}
-
-/** The checks of the services that some repairs have started, restarted or reloaded. */
-function listStartedServices(checks: readonly Check[], repaired: ReadonlySet<string>): Check[] {
-  const changed = checks.filter(({ name }) => repaired.has(name));
-  const causes = changed.filter((check) => check.isFollowed || wantsRunningService(check));
-  return [...new Set(causes.flatMap((check) => listRestarted(checks, check)))];
 }

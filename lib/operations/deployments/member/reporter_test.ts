@@ -31,32 +31,36 @@ function bench() {
     isAccepted: () => false,
   };
   const runs = new RecentRuns(host);
-  const reporter = new Reporter(deployment, host, { runs, undo: { findChanges() {} } });
+  const reporter = new Reporter(deployment, host, {
+    runs,
+    undo: { findChanges() {} },
+    watches: { find() {} },
+  });
   const finish = (...results) =>
     runs.noteRun({ schedule: "app", version, results, held: [] }, () => true);
   const readPhase = async () => (await reporter.report({})).schedules[0].phase;
   return { reporter, started, finish, readPhase };
 }
 
-Deno.test("asking for a report starts no run, no write and no watch", async () => {
-  const { reporter, started, finish, readPhase } = bench();
+Deno.test("asking for a report starts no run and no write", async () => {
+  const { started, finish, readPhase } = bench();
   assertEquals(await readPhase(), "running");
   finish({ check: "conf", outcome: { status: "fail", reason: "missing" } });
   assertEquals(await readPhase(), "finished");
   finish();
   assertEquals(await readPhase(), "finished");
-  assertEquals([started, reporter.watches.find("app")], [[], undefined]);
+  assertEquals(started, []);
 });
 
-Deno.test("advancing starts one run, tests the disk after an untried failure, and watches a pass", () => {
+Deno.test("advancing starts one run, and tests the disk after an untried failure", () => {
   const { reporter, started, finish } = bench();
   const advance = () => {
     reporter.advance({});
-    return [started.splice(0), reporter.watches.find("app") !== undefined];
+    return started.splice(0);
   };
-  assertEquals([advance(), advance()], [[["run"], false], [[], false]]);
+  assertEquals([advance(), advance()], [["run"], []]);
   finish({ check: "conf", outcome: { status: "fail", reason: "missing" } });
-  assertEquals(advance(), [["write"], false]);
+  assertEquals(advance(), ["write"]);
   finish();
-  assertEquals(advance(), [[], true]);
+  assertEquals(advance(), []);
 });

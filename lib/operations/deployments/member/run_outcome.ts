@@ -4,6 +4,7 @@
  * @module
  */
 import { formatDuration } from "../../../base/duration.ts";
+import type { CheckResult } from "../../../model/check.ts";
 import { countsLines, type ScheduleRan } from "../../../model/views/schedule_model.ts";
 import { describeStageFailure } from "../../../model/views/stage_failure.ts";
 import { isUnderWay, type StoredDrain } from "../../drains/states.ts";
@@ -13,8 +14,10 @@ import type { NewFailure, ScheduleProgress } from "../report.ts";
 import type { Inspector } from "./inspector.ts";
 import { judgeProgress, type ProgressFacts, type ProgressState } from "./progress_state.ts";
 import type { RunMemory, RunPhase } from "./recent_runs.ts";
+import type { WatchRecord } from "./watch/record.ts";
 
 const DRAINING = "it is drained, and lets the load balancer notice that (-drain)";
+const COMPARING = "it finds out which services and containers the change has started";
 const STAYS_DRAINED = "the member stays drained";
 
 /** The part of a `ScheduleProgress` that follows from the state. */
@@ -26,8 +29,9 @@ export interface RunEvidence {
   readonly run: RunPhase;
   readonly repairs: RunMemory["repairs"];
   readonly drain: StoredDrain | undefined;
-  /** By check: why its service has failed again since the version passed. Absent until it has passed. */
-  readonly relapses: ReadonlyMap<string, string> | undefined;
+  readonly watch: Pick<WatchRecord, "change" | "steady" | "failures"> | undefined;
+  /** A check of the schedule in `-healthy` that has failed in its last run. */
+  readonly unhealthy: CheckResult | undefined;
   /** Leaves out the failures that do not count, such as old and ignored ones. */
   readonly baseline: Pick<Inspector, "judge" | "hasFailedBefore" | "listFixed">;
 }
@@ -45,8 +49,10 @@ interface RunFailures {
 const NO_FAILURES: RunFailures = { reported: [], unconfirmed: [], isSilenced: false };
 
 /** The state of a member's work on a schedule, and what its report says of that. */
-export function readOutcome(evidence: RunEvidence): { state: ProgressState; outcome: RunOutcome } {
-  const { run } = evidence;
+export function readOutcome(given: RunEvidence): { state: ProgressState; outcome: RunOutcome } {
+  const isComparing = given.run.phase === "finished" && given.watch?.change !== undefined;
+  const run = isComparing ? { phase: "running", activity: COMPARING } as const : given.run;
+  const evidence = { ...given, run };
   const failures = run.phase === "finished" ? divideFailures(evidence, run.ran) : NO_FAILURES;
   const relapses = listRelapses(evidence);
   const state = judgeProgress(readFacts(evidence, failures, relapses));
@@ -66,7 +72,7 @@ function readFacts(
     isDraining: drain?.state === "draining",
     awaitsHealth: schedule.definition.guard !== undefined && isUnderWay(drain),
     hasFailedDrain: drain?.state === "failed" && repairs.size > 0,
-    hasPassed: evidence.relapses !== undefined,
+    hasPassed: evidence.watch?.steady !== undefined,
     hasRelapse: relapses.length > 0,
     hasFinalFailure: reported.length > 0,
     isSilenced,
@@ -97,7 +103,7 @@ function describeState(
     case "silenced":
       return { phase: "blocked", failures: reported };
     case "failed":
-      return { phase: "finished", failures: reported };
+      return { phase: "finished", failures: mergeFailures(reported, relapses) };
     case "relapsed":
       return { phase: "finished", failures: relapses };
     case "recovering":
@@ -109,13 +115,24 @@ function describeState(
   }
 }
 
-/** The relapses that count, as failures. */
-function listRelapses({ schedule, relapses, baseline }: RunEvidence): NewFailure[] {
-  const results = Array.from(
-    relapses ?? [],
-    ([check, reason]) => ({ check, outcome: { status: "fail", reason } as const }),
-  );
+/** The failures of the watch that count. Until the version has passed, they wait for the end of its run. */
+function listRelapses({ schedule, run, watch, baseline }: RunEvidence): NewFailure[] {
+  if (watch === undefined || (run.phase !== "finished" && watch.steady === undefined)) return [];
+  const results = watch.failures.map((
+    { check, summary: reason, details = reason, ...evidence },
+  ) => (
+    { check, outcome: { status: "fail", reason } as const, details, evidence }
+  ));
   return baseline.judge(schedule, results, { hasRepaired: true });
+}
+
+/** One failure for each check. A crash with its log says more than the check that it has caused to fail. */
+function mergeFailures(
+  reported: readonly NewFailure[],
+  relapses: readonly NewFailure[],
+): NewFailure[] {
+  const all = [...relapses.filter(({ log }) => log), ...reported, ...relapses];
+  return Array.from(Map.groupBy(all, ({ check }) => check).values(), ([first]) => first!);
 }
 
 /** Divides the failures of a run into those to report at once, and those that an inspection must confirm. */
@@ -153,11 +170,17 @@ function divideFailures(
   };
 }
 
-function describeRecovery({ schedule }: RunEvidence, [failure]: readonly NewFailure[]): string {
+function describeRecovery(
+  { schedule, unhealthy }: RunEvidence,
+  [failure]: readonly NewFailure[],
+): string {
   const guard = schedule.definition.guard!;
   const timeout = formatDuration(guard.timeoutMs);
-  const why = failure
-    ? `while check ${failure.check} fails: ${failure.reason}`
+  const [check, reason] = failure
+    ? [failure.check, failure.reason]
+    : [unhealthy && `${guard.schedule}/${unhealthy.check}`, unhealthy?.outcome.reason];
+  const why = check
+    ? `while check ${check} fails: ${reason}`
     : `until schedule ${guard.schedule} passes`;
   return `it stays drained for up to ${timeout} (-healthy-timeout) ${why}`;
 }

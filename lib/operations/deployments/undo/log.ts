@@ -69,7 +69,7 @@ export interface UndoEntry {
   readonly services: readonly RecordedService[];
   /** Its action for people. */
   readonly action?: string | undefined;
-  /** Whether that action has started in the change of a service. */
+  /** Whether that action has started with new files that the member may have restored at once. */
   readonly hasActed?: boolean | undefined;
   /** A check that always runs that action, if the action restarts or reloads something. */
   readonly restart?: Check | undefined;

@@ -58,6 +58,11 @@ export class UndoSteps {
     return this.#log.entries.filter((entry) => isReverted(entry, this.#old));
   }
 
+  /** Also those of a failed change, which has restored its own files, but not what its actions have made of them. */
+  get #restoredEntries(): UndoEntry[] {
+    return this.#log.entries.filter((entry) => entry.hasActed || isReverted(entry, this.#old));
+  }
+
   /** The files and folders that `restore` puts back. */
   get restoredPaths(): string[] {
     return this.#reverted.map(({ path }) => path!);
@@ -77,11 +82,7 @@ export class UndoSteps {
     }
     const reverted = this.#reverted;
     const { own, owing } = this.#divideRestarts();
-    // A failed change has restored its own files, but not what its actions have built from them.
-    const rebuilding = this.#log.entries.filter(({ hasActed }) => hasActed)
-      .flatMap((entry) => listOldActions(entry, old)).filter(({ isFollowed }) => isFollowed);
-    const following = reverted.flatMap((entry) => listOldActions(entry, old));
-    for (const check of new Set([...following, ...rebuilding])) {
+    for (const check of new Set(this.#restoredEntries.flatMap((it) => listOldActions(it, old)))) {
       // A full disk must not keep the files from being restored.
       await retained.oweAction(check).catch(() => {});
     }
@@ -203,7 +204,9 @@ export class UndoSteps {
   /** A restored file needs the restart in the failed version's action, if the old version has no action for it. */
   async #repeatRestartActions(): Promise<void> {
     const { runner, schedules, fill } = this.#host;
-    const due = this.#reverted.filter((entry) => listOldActions(entry, this.#old).length === 0)
+    const due = this.#restoredEntries.filter((entry) =>
+      listOldActions(entry, this.#old).length === 0
+    )
       .flatMap(({ restart }) => restart ?? []);
     for (const [check] of Map.groupBy(due, ({ action }) => action).values()) {
       const context = schedules.createRunContext(this.#log.schedule);

@@ -92,7 +92,11 @@ export function describeLasting(
   },
 ): string | undefined {
   const { check, path, writes, lasting, action, restart } = entry;
-  const isRedone = (isReverted(entry, old) && (restart || listOldActions(entry, old).length > 0)) ||
+  const oldActions = listOldActions(entry, old);
+  const isRepeated = oldActions.length > 0
+    ? isReverted(entry, old) || oldActions.some((each) => repaired.includes(each))
+    : restart !== undefined && (entry.hasActed || isReverted(entry, old));
+  const isRedone = isRepeated ||
     repaired.some((each) => each.name === check && followingAction(each));
   const run = action === undefined || isRedone ? "" : `run: ${hiddenCommand(action)}`;
   if (isReinstated(entry, repaired)) return run || undefined;

@@ -83,7 +83,7 @@ Deno.test("a service that an action has restarted is watched without a health ch
   });
   using shop = await startShop(2, role);
   const text = await shop.send("deploy", 1, "late");
-  assertMatch(text, /its action has restarted shop.service, which has crashed since/);
+  assertMatch(text, /check libraries: a crash after the change: shop.service ended/);
   assertEquals([shop.fetched(), shop.running()], ["late one", "one one"]);
 });
 

@@ -14,7 +14,7 @@ async function returnMidway(lateFails = false) {
   await site.install(roles("one"));
   await late.shutDown();
   const client = await site.deploy(roles("two"), "-stage-delay 20s");
-  await client.printed(/canary of app.*\n.*\n {2}watching/);
+  await client.printed(/canary of app.*\n.*\n.*serves.*\n {2}watching/);
   await late.start();
   return Object.assign(site, { client });
 }
@@ -57,7 +57,7 @@ Deno.test("a canary that leaves the target proves nothing, and another takes its
   using site = await startTagged();
   await site.run(`tags set role=spare -nodes ${site.canary.name}`);
   const text = await site.client.end(0);
-  assertMatch(text, /no longer targets it\ncanary of app.*\n.*\n {2}watching/);
+  assertMatch(text, /no longer targets it\ncanary of app.*\n.*\n.*serves.*\n {2}watching/);
   assertMatch(text, /schedule app deployed to 1 member,/);
   assertMatch(text, new RegExp(`schedule app no longer runs on ${site.canary.name}\n`));
 });
@@ -74,7 +74,7 @@ Deno.test("a canary that returns to the target gets another stage, and is not ca
   using site = await startTagged();
   const { name } = site.canary;
   await site.run(`tags set role=spare -nodes ${name}`);
-  await site.client.printed(/no longer targets it\ncanary of app.*\n.*\n {2}watching/);
+  await site.client.printed(/no longer targets it\ncanary of app.*\n.*\n.*serves.*\n {2}watching/);
   await site.run(`tags set role=web -nodes ${name}`);
   assertMatch(listStages(await site.client.end(0)), new RegExp(`, stage 3 of app: ${name}$`));
 });

@@ -81,7 +81,7 @@ Deno.test("a release that dies on the last member soon after its restart is roll
   lab.files["shop.json"] = shopRole({ ...OLD, a: "two" });
   assertMatch(
     await lab.run("deploy fleet.json", 1),
-    /stage 2.*\n(?: {2}n\d: .*\n)+ {2}watching n\d for 30s\nfailed/,
+    /stage 2.*\n(?: {2}n\d: .*\n)+.*serves.*\n {2}watching n\d for 30s\nfailed/,
   );
   assertEquals(states(lab), Array(2).fill("one one/one one"));
 });

@@ -33,10 +33,11 @@ Deno.test("a terminal gets a line for each member, and no waiting line stays", a
   const rows = [
     "canary of shop: n\\d",
     member,
-    "  watching n\\d for 1m \\(-stage-delay\\)",
+    "  watching n\\d for 1m \\(-canary-watch\\)",
     "stage 2 of shop: n\\d",
     member,
-    "  watching n\\d for 30s \\(-stage-delay\\)",
+    "  the last member serves the new version after 1m\\d+s",
+    "  watching n\\d for 30s \\(-canary-watch\\)",
     "schedule shop deployed to 2 members, version \\d",
     "(?:.*\n)*deployment \\w{7} took 2m\\d+s",
     "Deploy complete\\.\n$",

@@ -1,0 +1,85 @@
+/**
+ * A _workload_ is a program that a supervisor runs: a systemd service or a Docker container. Both are described
+ * alike, so that one rule finds their crashes.
+ * @module
+ */
+import type { ProbeContext } from "../../check_type.ts";
+
+/** The kinds of workloads, one for each supervisor. */
+export const WORKLOAD_KINDS = ["service", "container"] as const;
+
+/** One of `WORKLOAD_KINDS`. */
+export type WorkloadKind = typeof WORKLOAD_KINDS[number];
+
+/**
+ * - `running`: also while it starts or reloads.
+ * - `stopping`: it has begun to end.
+ * - `restarting`: it has ended, and its supervisor is going to start it again.
+ * - `failed`: it has ended with an error, and stays down.
+ * - `ended`: it has ended well, or was stopped or removed.
+ */
+export const WORKLOAD_STATES = ["running", "stopping", "restarting", "failed", "ended"] as const;
+
+/** Identifies a workload on its host. */
+export interface WorkloadName {
+  readonly kind: WorkloadKind;
+  /** The id of the unit, or the name of the container. */
+  readonly name: string;
+}
+
+/** The state of a workload at one moment. */
+export interface WorkloadRun {
+  readonly state: typeof WORKLOAD_STATES[number];
+  /** Differs for each start. */
+  readonly start: string;
+  /** The number of automatic starts since the last requested one. */
+  readonly restarts: number;
+}
+
+/** A workload as its supervisor shows it. */
+export interface Workload extends WorkloadName, WorkloadRun {
+  /** The id of a container, which changes when the container is replaced. */
+  readonly instance?: string | undefined;
+  /** The other names of a unit. */
+  readonly aliases?: readonly string[] | undefined;
+  /** The service of a Compose project that a container belongs to. */
+  readonly compose?: { readonly files: readonly string[]; readonly service: string } | undefined;
+  /** The time since its last start, if that is known. */
+  readonly uptimeMs?: number | undefined;
+  /**
+   * Present if it may start without any change of the host.
+   * - `task`: it does one piece of work, as the job of a timer or a container with `--rm` does.
+   * - `on demand`: a socket or the bus starts it when it is needed.
+   */
+  readonly trigger?: "task" | "on demand" | undefined;
+}
+
+/** A past end of a workload. */
+export interface WorkloadEnd {
+  /** In Unix milliseconds. */
+  readonly atMs: number;
+  /** `requested`: somebody has stopped it. The other two ends came by themselves. */
+  readonly how: "requested" | "clean" | "error";
+  /** Known only for a container. */
+  readonly exitCode?: number | undefined;
+}
+
+/** Reads the workloads of one kind. The methods change nothing, and reject with `HostError`. */
+export interface Supervisor {
+  /** Its name in messages. */
+  readonly name: string;
+  /** All workloads that have started, or those of `names`. One that has `ended` may be missing. */
+  list(names: readonly string[] | undefined, context: ProbeContext): Promise<Workload[]>;
+  /** The last ends that the supervisor remembers, the oldest first. */
+  listEnds(name: string, context: ProbeContext): Promise<WorkloadEnd[]>;
+}
+
+/** Names a workload for people: `shop.service`, or `container shop-web-1`. */
+export function describeWorkload({ kind, name }: WorkloadName): string {
+  return kind === "service" ? name : `container ${name}`;
+}
+
+/** Whether two names mean the same workload. */
+export function isSameWorkload(a: WorkloadName, b: WorkloadName): boolean {
+  return a.kind === b.kind && a.name === b.name;
+}

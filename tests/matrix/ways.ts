@@ -1,0 +1,184 @@
+/**
+ * The ways in which a team installs a release of a small web service. Each way has its own name and port, so that
+ * several share a host.
+ * @module
+ */
+import { makeImage, writeFile } from "../support/hosts/docker_host.ts";
+
+/** One release of the service. */
+export interface Release {
+  /** A number, which rises. */
+  readonly version: number;
+  /** Shell code that serves on `$port`. */
+  readonly program: string;
+  /** A command that ends the installation. */
+  readonly hook: string;
+}
+
+/** One way, for the service of a name on a port. */
+export interface Way {
+  /** Shell commands that put a release where each host can get it. */
+  publish(release: Release): string;
+  /** The checks that install it. The last one is named `release`. */
+  checks(release: Release): Record<string, object>;
+}
+
+const managed = (path: string, content: string) => (
+  { type: "file_equals", path, content, mode: "0644", repair: true }
+);
+
+function writeUnit(name: string, program: string): string {
+  const unit = `[Service]\nExecStart=/bin/sh ${program}\nRestart=on-failure\nRestartSec=1\n`;
+  return `${writeFile(`/etc/systemd/system/${name}.service`, unit)}systemctl daemon-reload\n`;
+}
+
+const restart = (name: string) => `systemctl reset-failed ${name}; systemctl restart ${name}`;
+
+/** The containers note their starts in the same folder as the services. */
+function composeFile(name: string, port: number, { version }: Release, more = {}): string {
+  const web = {
+    ...{ image: `${name}:${version}`, restart: "always", stop_grace_period: "1s" },
+    ...{ ports: [`${port}:${port}`], volumes: ["/var/tmp/seen:/var/tmp/seen"], ...more },
+  };
+  return JSON.stringify({ services: { web } });
+}
+
+const image = (name: string, { version, program }: Release) =>
+  makeImage(`${name}:${version}`, { before: program });
+
+/** The ways by their names. */
+export const WAYS: Record<string, (name: string, port: number) => Way> = {
+  "restart-after": (name) => ({
+    publish: () => writeUnit(name, `/srv/${name}/app`),
+    checks: ({ version, program, hook }) => ({
+      app: managed(`/srv/${name}/app`, program),
+      schema: {
+        ...{ type: "command", command: `grep -qx ${version} /srv/${name}/schema`, after: "app" },
+        action: `echo ${version} >/srv/${name}/schema && ${hook}`,
+      },
+      release: {
+        type: "service",
+        name,
+        running: true,
+        repair: true,
+        restart_after: ["app", "schema"],
+        recheck: "5s",
+      },
+    }),
+  }),
+  "file-action": (name) => ({
+    publish: () => writeUnit(name, `/srv/${name}/app`),
+    checks: ({ program, hook }) => ({
+      release: { ...managed(`/srv/${name}/app`, program), action: `${restart(name)} && ${hook}` },
+    }),
+  }),
+  script: (name) => ({
+    publish: ({ version, program, hook }) =>
+      writeUnit(name, `/srv/${name}/app`) + writeFile(
+        `/releases/${name}/${version}/install`,
+        `${writeFile(`/srv/${name}/app`, program)}echo ${version} >/srv/${name}/version\n` +
+          `${restart(name)} && ${hook}\n`,
+      ),
+    checks: ({ version }) => ({
+      release: {
+        ...{ type: "command", command: `grep -qx ${version} /srv/${name}/version` },
+        action: `sh /releases/${name}/${version}/install`,
+      },
+    }),
+  }),
+  git: (name) => ({
+    publish: ({ version, program }) =>
+      writeUnit(name, `/srv/${name}/app`) + writeFile(`/releases/${name}/app`, program) + `
+        git init -q /srv/${name}; cd /releases/${name}; git init -q; git add app
+        git -c user.name=test -c user.email=test@example.com commit -qm release; git tag v${version}`,
+    checks: ({ version, hook }) => ({
+      release: {
+        ...{
+          type: "command",
+          command: `cd /srv/${name} && git describe --tags | grep -qx v${version}`,
+        },
+        action:
+          `cd /srv/${name} && git fetch -q --tags /releases/${name} && git checkout -q v${version} && ` +
+          `{ ${restart(name)}; } && ${hook}`,
+      },
+    }),
+  }),
+  pip: (name) => ({
+    publish({ version, program }) {
+      const [folder, info] = [`/releases/${name}/${version}`, `${name}-${version}.dist-info`];
+      return [
+        writeUnit(name, `/srv/${name}/bin/app`),
+        writeFile(`${folder}/${name}-${version}.data/scripts/app`, program),
+        writeFile(
+          `${folder}/${info}/METADATA`,
+          `Metadata-Version: 2.1\nName: ${name}\nVersion: ${version}\n`,
+        ),
+        writeFile(
+          `${folder}/${info}/WHEEL`,
+          "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
+        ),
+        writeFile(`${folder}/${info}/RECORD`, ""),
+        `cd ${folder}; python3 -m zipfile -c ../${name}-${version}-py3-none-any.whl *\n`,
+        `[ -e /srv/${name}/bin/pip ] || python3 -m venv /srv/${name}`,
+      ].join("");
+    },
+    checks: ({ version, hook }) => ({
+      release: {
+        ...{
+          type: "command",
+          command: `test -d /srv/${name}/lib/*/*/${name}-${version}.dist-info`,
+        },
+        action:
+          `/srv/${name}/bin/pip install -q --no-index -f /releases/${name} ${name}==${version} && ` +
+          `{ ${restart(name)}; } && ${hook}`,
+      },
+    }),
+  }),
+  deb: (name) => ({
+    publish({ version, program, hook }) {
+      const folder = `/releases/${name}/${version}`;
+      const control =
+        `Package: ${name}\nVersion: ${version}\nArchitecture: all\nMaintainer: test\nDescription: test\n`;
+      return [
+        writeUnit(name, `/usr/lib/${name}/app`),
+        writeFile(`${folder}/DEBIAN/control`, control),
+        writeFile(`${folder}/DEBIAN/postinst`, `#!/bin/sh\n${restart(name)} && ${hook}\n`),
+        writeFile(`${folder}/usr/lib/${name}/app`, program),
+        writeFile("/etc/apt/sources.list", `deb [trusted=yes] file:/releases/${name} ./\n`),
+        `cd /releases/${name}; chmod +x ${version}/DEBIAN/postinst; dpkg-deb -Znone -b ${version} ${version}.deb
+        { cat ${version}/DEBIAN/control; echo "Filename: ./${version}.deb"; stat -c 'Size: %s' ${version}.deb
+          echo "SHA256: $(sha256sum <${version}.deb | cut -c-64)"; echo; } >>Packages
+        apt-get -qq update`,
+      ].join("");
+    },
+    checks: ({ version }) => ({
+      release: {
+        type: "package",
+        name,
+        version: `${version}`,
+        allow_downgrade: true,
+        repair: true,
+      },
+    }),
+  }),
+  "docker-run": (name, port) => ({
+    publish: (release) => image(name, release),
+    checks: ({ version, hook }) => ({
+      release: {
+        ...{ type: "command", command: `docker ps -a | grep -q ' ${name}:${version} '` },
+        action:
+          `docker rm -f ${name}; docker run -d --name ${name} --restart always -p ${port}:${port} ` +
+          `-v /var/tmp/seen:/var/tmp/seen ${name}:${version} && ${hook}`,
+      },
+    }),
+  }),
+  "compose-up": (name, port) => ({
+    publish: (release) => image(name, release),
+    checks: (release) => ({
+      release: {
+        ...managed(`/srv/${name}/compose.yaml`, composeFile(name, port, release)),
+        action: `cd /srv/${name} && docker compose up -d && ${release.hook}`,
+      },
+    }),
+  }),
+};

@@ -1,0 +1,231 @@
+/** The watch over what a change has started, and the failures of actions. */
+import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { SimulatedLinux } from "../../simulator/linux/linux.ts";
+import { UNIT_FOLDER } from "../../simulator/linux/systemd.ts";
+import { serveFileActions } from "../deploy_model/file_actions.ts";
+import { fleetOf, managed, startLab } from "./deploy_lab.ts";
+
+const FAST = "-canary-watch 0s";
+
+/** The action installs a release, and then runs `start`. */
+const scripted = (release: string, start = "systemctl restart shop") => ({
+  release: { type: "command", command: `has ${release}`, action: `put ${release} && ${start}` },
+});
+
+/** The service reads /srv/release at its start. A `late` release dies after 25 s, and `end` ends any. */
+function equip(member, world) {
+  const linux = SimulatedLinux.under(member, world);
+  serveFileActions(member, linux, world);
+  const host = { linux, started: [], actions: [], end() {}, refused: ["refused"] };
+  const unit = "[Service]\nExecStart=serve\nRestart=always\nRestartSec=2\n";
+  linux.write("/srv/release", "one");
+  linux.write(`${UNIT_FOLDER}/shop.service`, unit);
+  Object.assign(linux.programs, {
+    has: ({ args: [release] }) => Number(linux.read("/srv/release") !== release),
+    put: ({ args: [release] }) => linux.write("/srv/release", release) ?? 0,
+    end: () => host.end() ?? 0,
+    answers: () => Number(host.started.at(-1) === "late"),
+    load() {
+      host.actions.push(linux.read("/srv/release"));
+      return Number(host.refused.includes(host.actions.at(-1)));
+    },
+    async serve({ signal, print }) {
+      host.started.push(linux.read("/srv/release"));
+      const ended = new Promise((resolve) => {
+        host.end = () => resolve(1);
+      });
+      await Promise.race([
+        ended,
+        linux.sleep(host.started.at(-1) === "late" ? 25_000 : Infinity, signal),
+      ]);
+      print("no such table\n");
+      return 1;
+    },
+  });
+  void linux.systemd.boot();
+  return host;
+}
+
+async function startShop(size: number, role = scripted, keys = {}) {
+  const lab = await startLab(size, { hasService: false });
+  const hosts = lab.world.daemons.map((member) => equip(member, lab.world));
+  lab.files["fleet.json"] = fleetOf({ shop: keys });
+  const deploy = (checks: object, code: number, flags = "") => {
+    lab.files["shop.json"] = checks;
+    return lab.run(`deploy fleet.json ${flags}`, code);
+  };
+  await lab.world.pass(1_000);
+  await deploy(role("one"), 0, FAST);
+  const reached = (release) => hosts.filter(({ started }) => started.includes(release)).length;
+  /** Does something after a time, while a command runs. */
+  const later = (ms: number, event) => lab.world.network.schedule.after(ms, event);
+  return Object.assign(lab, { hosts, deploy, reached, later });
+}
+
+Deno.test("a single earlier restart exempts nothing, and the crash comes with its log", async () => {
+  using shop = await startShop(2);
+  for (const host of shop.hosts) host.end();
+  await shop.world.pass(5_000);
+  const text = await shop.deploy(scripted("late"), 1);
+  assertMatch(text, /a crash after the change: shop.service ended[^]*\| no such table/);
+  assertEquals([shop.reached("late"), ...shop.hosts.map((it) => it.started.at(-1))], [
+    1,
+    "one",
+    "one",
+  ]);
+});
+
+Deno.test("a service that starts for the first time is watched", async () => {
+  using shop = await startShop(2);
+  for (const { linux } of shop.hosts) await linux.run("systemctl stop shop");
+  await shop.deploy(scripted("late"), 1);
+  assertEquals(shop.reached("late"), 1);
+});
+
+Deno.test("the watch survives a restart of the canary's daemon", async () => {
+  using shop = await startShop(3, scripted, { nodes: "n1,n2" });
+  shop.later(10_000, () => {
+    const canary = shop.world.daemons[shop.hosts.findIndex((it) => it.started.includes("late"))];
+    canary.kill();
+    void canary.start();
+  });
+  assertMatch(await shop.deploy(scripted("late"), 1), /a crash after the change/);
+  assertEquals(shop.reached("late"), 1);
+});
+
+Deno.test("the restart that an action causes is no crash, but the next one is", async () => {
+  using shop = await startShop(2);
+  await shop.deploy(scripted("two", "end"), 0);
+  assertEquals(shop.reached("two"), 2);
+  await shop.world.pass(600_000);
+  await shop.deploy(scripted("late", "end"), 1);
+  assertEquals(shop.reached("late"), 1);
+});
+
+Deno.test("a restart by another schedule or by an operator is no crash", async () => {
+  using shop = await startShop(1);
+  const [{ linux, started }] = shop.hosts;
+  linux.write("/srv/rotated", "");
+  linux.programs.rotate = () => linux.write("/srv/rotated", "") ?? 0;
+  shop.files["logs.json"] = {
+    logs: { type: "file_exists", path: "/srv/rotated", action: "rotate; end" },
+  };
+  await shop.run("schedule add logs -file logs.json -every 5s -nodes n0");
+  shop.later(10_000, () => linux.run("rm /srv/rotated"));
+  shop.later(40_000, () => linux.run("systemctl restart shop"));
+  await shop.deploy(scripted("two"), 0);
+  assertEquals(started, ["one", "two", "two", "two"]);
+});
+
+Deno.test("an old crash loop counts only if the deploy restarts its service", async () => {
+  using shop = await startShop(1);
+  await shop.hosts[0].linux.run("put late; systemctl restart shop");
+  await shop.world.pass(70_000);
+  const slow = { slow: { type: "command", command: "test -e /a", action: "sleep 30; echo >/a" } };
+  await shop.deploy({ ...scripted("late"), ...slow }, 0);
+  const action = "systemctl restart shop; echo >/b";
+  await shop.deploy({ release: { type: "command", command: "test -e /b", action } }, 1);
+});
+
+Deno.test("an action that fails half-way fails its stage, and does not run again", async () => {
+  using shop = await startShop(2);
+  const text = await shop.deploy(scripted("refused", "load"), 1);
+  assertMatch(text, /check release: .*its action ended with exit 1/);
+  assertEquals(shop.hosts.flatMap(({ actions }) => actions), ["refused"]);
+  await shop.deploy(scripted("refused", "load"), 0, `${FAST} -ignore shop/release`);
+});
+
+const loaded = (release: string) => ({
+  release: managed("/srv/release", release, { action: "load" }),
+});
+
+Deno.test("a file that its failed action has restored gets its old action once", async () => {
+  using shop = await startShop(1, loaded);
+  assertNotMatch(await shop.deploy(loaded("refused"), 1), /not rolled back|not recovered/);
+  await shop.world.pass(7_200_000);
+  assertEquals(shop.hosts[0].actions, ["refused", "one"]);
+});
+
+Deno.test("if the old action fails too, the member has not recovered", async () => {
+  using shop = await startShop(1, loaded);
+  shop.hosts[0].refused.push("one");
+  assertMatch(await shop.deploy(loaded("refused"), 1), /check release: [^]*not recovered/);
+  assertEquals(shop.hosts[0].actions, ["refused", "one"]);
+});
+
+Deno.test("a file that validate refuses gets no action at all", async () => {
+  const role = (release) => ({ release: { ...loaded(release).release, validate: "false %s" } });
+  using shop = await startShop(1, role);
+  await shop.deploy(role("two"), 1);
+  assertEquals(shop.hosts[0].actions, []);
+});
+
+for (const every of ["1h", "5s"]) {
+  Deno.test(`a new clean-up that is needed again only warns, with runs every ${every}`, async () => {
+    using shop = await startShop(1, scripted, { every, "max-repairs": 1_000 });
+    const { linux } = shop.hosts[0];
+    let sweptAtMs = -Infinity;
+    linux.programs["is-clean"] = () => Number(shop.world.nowMs - sweptAtMs > 4_000);
+    linux.programs.sweep = () => {
+      sweptAtMs = shop.world.nowMs;
+      return 0;
+    };
+    const clean = (action) => ({ type: "command", command: "is-clean", action });
+    const starting = { ...scripted("one"), clean: clean("sweep; systemctl restart shop") };
+    await shop.deploy(starting, 1);
+    const text = await shop.deploy({ ...scripted("one"), clean: clean("sweep") }, 0);
+    if (every === "1h") assertMatch(text, /warning: shop\/clean .*it needs its action again/);
+  });
+}
+
+Deno.test("a crash ends the wait of a drained canary, and the wait names its check", async () => {
+  const role = (release) => ({
+    ...scripted(release),
+    answers: { type: "command", command: "answers", depends_on: "release" },
+  });
+  using shop = await startShop(2, role, { drain: "1s", "healthy-timeout": "10m" });
+  const startMs = shop.world.nowMs;
+  const text = await shop.deploy(role("late"), 1);
+  assertMatch(text, /up to 10m \(-healthy-timeout\) while check answers fails/);
+  assertMatch(text, /a crash after the change/);
+  assert(shop.world.nowMs - startMs < 60_000, text);
+});
+
+Deno.test("a release that may be slow to start is told the setting", async () => {
+  const role = (release) => ({
+    ...scripted(release),
+    answers: { type: "command", command: "has one", depends_on: "release" },
+  });
+  using shop = await startShop(1, role);
+  assertMatch(await shop.deploy(role("two"), 1), /only slow to start, .*"retry"/);
+  const runs = {
+    type: "service",
+    name: "shop",
+    running: true,
+    repair: true,
+    restart_after: "file",
+  };
+  const changed = (release) => ({
+    file: managed("/srv/release", release),
+    runs,
+    answers: { type: "command", command: "has one", depends_on: "runs" },
+  });
+  await shop.deploy(changed("one"), 0, FAST);
+  assertMatch(
+    await shop.deploy(changed("two"), 1),
+    /only slow to start, raise "recheck" of "runs"/,
+  );
+});
+
+Deno.test("-canary-watch sets both watches, also as a key and for the rollback", async () => {
+  using shop = await startShop(3, scripted, { "canary-watch": "40s" });
+  const listWatches = (text) => text.match(/(?<=watching \S+ for )\w+|last member serves/g);
+  const watches = (first, last) => [first, "last member serves", last];
+  assertEquals(listWatches(await shop.deploy(scripted("two"), 0)), watches("40s", "20s"));
+  const text = await shop.deploy(scripted("three"), 0, "-canary-watch 20s");
+  assertEquals(listWatches(text), watches("20s", "10s"));
+  assertEquals(listWatches(await shop.run("rollback shop -yes")), watches("20s", "10s"));
+  assertEquals(listWatches(await shop.deploy(scripted("four"), 0, "-stage-delay 0s")), null);
+  const both = await shop.deploy(scripted("five"), 2, "-canary-watch 9s -stage-delay 9s");
+  assertMatch(both, /-canary-watch cannot be combined with -stage-delay/);
+});
