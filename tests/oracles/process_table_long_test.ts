@@ -119,7 +119,7 @@ const TABLE = {
   },
   "Python with the title of a Celery worker": {
     start: "cp $N.py shop/$N; echo 'print(flush=True); open(3).read()' >start.py; " +
-      'PYTHONHOME=/usr exec -a "[tasks: $N@web-1:MainProcess] -active-" python3 3<&0 <start.py',
+      'PYTHONHOME=/usr exec -a "[celeryd: $N@web-1:MainProcess] -active-" python3 3<&0 <start.py',
     doubts: ["shop/$N"],
     misses: ["bin/$N"],
   },

@@ -9,6 +9,7 @@ const VERSIONS_SCRIPT = 'apt-cache -o APT::Cmd::Pattern-Only=true policy -- "$@"
 
 /** Prints a line for each pin: its file, `Package`, `Pin` and `Pin-Priority`, separated by tabs. */
 const PINS_SCRIPT = `
+  main='' parts=''
   eval "$(apt-config shell main Dir::Etc::Preferences/f parts Dir::Etc::PreferencesParts/d)"
   for file in "$main" "$parts"*; do
     case \${file##*/} in *.pref) ;; *[.~]*) continue ;; esac
