@@ -35,12 +35,22 @@ function writeUnit(name: string, program: string): string {
 const restart = (name: string) => `systemctl reset-failed ${name}; systemctl restart ${name}`;
 
 /** The containers note their starts in the same folder as the services. */
-function composeFile(name: string, port: number, { version }: Release, more = {}): string {
-  const web = {
-    ...{ image: `${name}:${version}`, restart: "always", stop_grace_period: "1s" },
-    ...{ ports: [`${port}:${port}`], volumes: ["/var/tmp/seen:/var/tmp/seen"], ...more },
+function composeFile(
+  name: string,
+  port: number,
+  release: Release,
+  { migrates = false } = {},
+): string {
+  const common = { image: `${name}:${release.version}`, volumes: ["/var/tmp/seen:/var/tmp/seen"] };
+  const web = { ...common, restart: "always", stop_grace_period: "1s", ports: [`${port}:${port}`] };
+  if (!migrates) return JSON.stringify({ services: { web } });
+  // A container cannot make the noise of a hook on the host.
+  const migrate = {
+    ...common,
+    command: ["sh", "-c", release.hook.includes("false") ? release.hook : "true"],
   };
-  return JSON.stringify({ services: { web } });
+  const depends_on = { migrate: { condition: "service_completed_successfully" } };
+  return JSON.stringify({ services: { migrate, web: { ...web, depends_on } } });
 }
 
 const image = (name: string, { version, program }: Release) =>
@@ -180,5 +190,15 @@ export const WAYS: Record<string, (name: string, port: number) => Way> = {
         action: `cd /srv/${name} && docker compose up -d && ${release.hook}`,
       },
     }),
+  }),
+  "compose-type": (name, port) => ({
+    publish: (release) => image(name, release),
+    checks(release) {
+      const path = `/srv/${name}/compose.yaml`;
+      return {
+        file: managed(path, composeFile(name, port, release, { migrates: true })),
+        release: { type: "compose", path, repair: true, depends_on: "file", recheck: "5s" },
+      };
+    },
   }),
 };

@@ -93,15 +93,19 @@ async function inspect(
   throw programError("docker inspect failed", output);
 }
 
+/** The Compose files that a container was created from. `label` reads one of its labels below `LABEL`. */
+export function listComposeFiles(label: (name: string) => string): string[] {
+  return label("project.config_files").split(/,(?=\/)/).filter(Boolean)
+    .map((path) => resolve("/", label("project.working_dir"), path));
+}
+
 function toContainer({ Config, State, ...inspected }: Inspected): ComposeContainer {
   const label = (name: string) => Config.Labels[`${LABEL}.${name}`] ?? "";
-  const folder = label("project.working_dir");
   return {
     id: inspected.Id,
     project: label("project"),
     service: label("service"),
-    files: label("project.config_files").split(/,(?=\/)/).filter(Boolean)
-      .map((path) => resolve("/", folder, path)),
+    files: listComposeFiles(label),
     hash: label("config-hash"),
     version: label("version"),
     dependencies: label("depends_on").split(",").map((each) => each.split(":")[0]!),

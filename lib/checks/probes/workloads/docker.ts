@@ -5,6 +5,8 @@
  */
 import { HostError } from "../../../base/errors.ts";
 import type { ProbeContext } from "../../check_type.ts";
+import { LABEL, listComposeFiles } from "../compose/containers.ts";
+import { parseOutput } from "../compose/docker.ts";
 import { nonBlankLines } from "../programs.ts";
 import type { Supervisor, Workload, WorkloadEnd } from "./workload.ts";
 
@@ -65,7 +67,7 @@ export const DOCKER: Supervisor = {
   async list(names, context) {
     const nowMs = context.host.services.clock.wallMs();
     const lines = await askDocker(LIST_SCRIPT, names ?? [], context);
-    return lines.map(parseInspected)
+    return lines.map(parseOutput<Inspected>)
       .filter(([, , status]) => status !== "created").map((each) => toWorkload(each, nowMs));
   },
   async listEnds(name, context) {
@@ -114,23 +116,19 @@ async function askDocker(
   return nonBlankLines(output);
 }
 
-function parseInspected(line: string): Inspected {
-  try {
-    return JSON.parse(line);
-  } catch {
-    throw new HostError("docker inspect has printed something other than JSON");
-  }
-}
-
 function toWorkload(container: Inspected, nowMs: number): Workload {
   const [name, id, status, startedAt, , restartCount, isAutoRemoved, , labels] = container;
-  const label = (key: string) => labels?.[`com.docker.compose.${key}`];
-  const [service, files] = [label("service"), label("project.config_files")?.split(",")];
+  const label = (key: string) => labels?.[`${LABEL}.${key}`] ?? "";
+  const compose = {
+    project: label("project"),
+    service: label("service"),
+    files: listComposeFiles(label),
+  };
   return {
     kind: "container",
     name: name.replace(/^\//, ""),
     instance: id,
-    compose: service && files ? { service, files } : undefined,
+    compose: label("oneoff") === "False" ? compose : undefined,
     state: readState(container),
     start: startedAt,
     // Docker counts a restart as soon as it plans one.

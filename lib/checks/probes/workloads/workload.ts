@@ -43,7 +43,11 @@ export interface Workload extends WorkloadName, WorkloadRun {
   /** The other names of a unit. */
   readonly aliases?: readonly string[] | undefined;
   /** The service of a Compose project that a container belongs to. */
-  readonly compose?: { readonly files: readonly string[]; readonly service: string } | undefined;
+  readonly compose?: {
+    readonly project: string;
+    readonly files: readonly string[];
+    readonly service: string;
+  } | undefined;
   /** The time since its last start, if that is known. */
   readonly uptimeMs?: number | undefined;
   /**

@@ -2,6 +2,7 @@
  * Finds what the checks of a member say of a workload.
  * @module
  */
+import { normalize } from "@std/path";
 import { unitName } from "../../../../checks/probes/service_managers.ts";
 import type { Workload } from "../../../../checks/probes/workloads/workload.ts";
 import { findServiceTraits, listStartedServices } from "../../../../checks/repairs/restarts.ts";
@@ -10,14 +11,12 @@ import type { Schedule } from "../../../schedules/catalog.ts";
 import type { DeploymentHost } from "../host.ts";
 import type { WorkloadRole } from "./verdict.ts";
 
-type Named = Pick<Workload, "kind" | "name" | "aliases" | "compose">;
-
 /** Returns the function that gives the roles for a schedule whose `repaired` checks have been changed. */
 export function readRoles(
   { catalog, schedules, fillPlain }: DeploymentHost,
   { definition: { checks } }: Schedule,
   repaired: ReadonlySet<string>,
-): (workload: Named) => WorkloadRole {
+): (workload: Workload) => WorkloadRole {
   const listServices = (some: readonly Check[]) => fillPlain(some.filter(findServiceTraits));
   const own = listServices(checks);
   const all = listServices(
@@ -28,15 +27,25 @@ export function readRoles(
     const naming = own.filter((check) => isAbout(check, workload)).map(({ name }) => name);
     return {
       check: naming.find((name) => changed.has(name)) ?? naming[0],
-      isChanged: naming.some((name) => changed.has(name)),
-      allowsRestarts: all.some((it) =>
-        isAbout(it, workload) && findServiceTraits(it)!.allowsRestarts
+      // The change of a project leaves some of its containers alone.
+      isChanged: workload.kind === "service" && naming.some((name) => changed.has(name)),
+      allowsRestarts: all.some((check) =>
+        isAbout(check, workload) && allowsRestarts(check, workload)
       ),
     };
   };
 }
 
-function isAbout(check: Check, { kind, name, aliases = [] }: Named): boolean {
-  return kind === "service" &&
-    [name, ...aliases].includes(unitName(findServiceTraits(check)!.name));
+function isAbout(check: Check, { kind, name, aliases = [], compose }: Workload): boolean {
+  const { name: unit, project } = findServiceTraits(check)!;
+  if (project === undefined) {
+    return kind === "service" && [name, ...aliases].includes(unitName(unit));
+  }
+  return compose !== undefined && compose.files.includes(normalize(project.paths[0]!)) &&
+    (project.name ?? compose.project) === compose.project;
+}
+
+function allowsRestarts(check: Check, { compose }: Workload): boolean {
+  const { allowsRestarts, project } = findServiceTraits(check)!;
+  return project ? project.restarting.includes(compose!.service) : allowsRestarts;
 }

@@ -18,7 +18,7 @@ import {
   WORKLOAD_KINDS,
   type WorkloadKind,
 } from "../../../../checks/probes/workloads/workload.ts";
-import { listStartedServices } from "../../../../checks/repairs/restarts.ts";
+import { findServiceTraits, listStartedServices } from "../../../../checks/repairs/restarts.ts";
 import { findRepair, hasOwnAction } from "../../../../checks/repairs/traits.ts";
 import { hasSucceeded } from "../../../../checks/runner/actions/ended_action.ts";
 import type { CrashLog } from "../../../../checks/runner/change/service_log.ts";
@@ -144,12 +144,12 @@ export class Watch {
 
   /** To be called when the version has passed. */
   notePass(): void {
-    const { steady, actions, workloads } = this.#record;
+    const { steady, actions } = this.#record;
     if (steady !== undefined) return;
     const { checks } = this.#schedule.definition;
     const services = [
       ...listStartedServices(checks, this.#parts.listRepaired()).map(({ name }) => name),
-      ...workloads.filter((it) => !it.isOldLoop).flatMap((it) => this.#readRoles()(it).check ?? []),
+      ...this.#listNamed().map(({ check }) => check),
     ];
     const dependents = findWaiting(checks, services, { inGroups: false }).keys();
     const acted = actions.map(({ check }) => check).filter((it) => !this.#parts.isRegular(it));
@@ -164,9 +164,9 @@ export class Watch {
 
   /** If a watched workload is down, adds its log to the first failure, unless one has a log already. */
   async explain(failures: readonly NewFailure[]): Promise<readonly NewFailure[]> {
-    const { workloads, failures: own } = this.#record;
+    const own = this.#record.failures;
     const [first, ...others] = failures;
-    const down = workloads.find((it) => it.state !== "running" && this.#readRoles()(it).check);
+    const down = this.#listNamed().find(({ state }) => state !== "running");
     const isExplained = failures.some(({ log }) => log) || own.some(({ log }) => log);
     if (first === undefined || first.error !== undefined || isExplained) return failures;
     if (down !== undefined && this.#clue === undefined) {
@@ -295,6 +295,12 @@ export class Watch {
 
   #readRoles(): ReturnType<typeof readRoles> {
     return readRoles(this.#host, this.#schedule, this.#parts.listRepaired());
+  }
+
+  /** The started workloads that belong to the check of a service or of a Compose project. */
+  #listNamed(): WatchedWorkload[] {
+    return this.#record.workloads
+      .filter(({ check, isOldLoop }) => !isOldLoop && findServiceTraits(this.#findCheck(check)!));
   }
 
   #findCheck(name: string): Check | undefined {
