@@ -18,6 +18,7 @@ import { WireError } from "../../lib/base/errors.ts";
 const UNREAD = {
   "trust.refusals_since": "the last release does not open it",
   "fleet.test_writes": "no version reads it",
+  "deployments.watches": "the last release does not open it",
   "order.latest_start":
     "the last release does not open it, and an older value only skips fewer stages",
 };

@@ -2,7 +2,7 @@
  * Finds what the checks of a member say of a workload.
  * @module
  */
-import { normalize } from "@std/path";
+import { resolve } from "@std/path";
 import { unitName } from "../../../../checks/probes/service_managers.ts";
 import type { Workload } from "../../../../checks/probes/workloads/workload.ts";
 import { findServiceTraits, listStartedServices } from "../../../../checks/repairs/restarts.ts";
@@ -41,7 +41,7 @@ function isAbout(check: Check, { kind, name, aliases = [], compose }: Workload):
   if (project === undefined) {
     return kind === "service" && [name, ...aliases].includes(unitName(unit));
   }
-  return compose !== undefined && compose.files.includes(normalize(project.paths[0]!)) &&
+  return compose !== undefined && compose.files.includes(resolve("/", project.paths[0]!)) &&
     (project.name ?? compose.project) === compose.project;
 }
 
