@@ -33,8 +33,8 @@ fail() {
 platform() {
   system=$(uname -s)
   machine=$(uname -m)
-  [ "$system" = Linux ] ||
-    fail "$system is not supported: executables exist for Linux only; run from source with Deno"
+  [ "$system" = Linux ] || [ "$system" = Darwin ] ||
+    fail "$system is not supported: executables exist for Linux and macOS only; run from source with Deno"
   case $machine in
     x86_64 | amd64)
       machine=x86_64
@@ -46,6 +46,10 @@ platform() {
       ;;
     *) fail "the processor $machine is not supported: executables exist for x86_64 and aarch64" ;;
   esac
+  if [ "$system" = Darwin ]; then
+    printf '%s-apple-darwin\n' "$machine"
+    return
+  fi
   [ -e "$loader" ] ||
     fail "$loader does not exist: the executable needs glibc (musl, as on Alpine, is not supported)"
   printf '%s-unknown-linux-gnu\n' "$machine"
@@ -96,17 +100,14 @@ fetch_verified() {
 # Whether the file is a script, or a program for this processor. A shell that cannot execute a file would
 # run it as a script.
 is_executable() {
-  case $(head -c 4 "$work/gossipcheck") in
-    '#!'*) return 0 ;;
-    *ELF) ;;
+  # "#!", or else the magic number and the low byte of cputype in Mach-O, or of e_machine in ELF.
+  header=$(od -An -v -tx1 -N19 "$work/gossipcheck" | tr -d ' \n')
+  case $target:$header in
+    *:2321*) ;;
+    x86_64-apple-*:cffaedfe07* | aarch64-apple-*:cffaedfe0c*) ;;
+    x86_64-*-linux-*:7f454c46*3e | aarch64-*-linux-*:7f454c46*b7) ;;
     *) return 1 ;;
   esac
-  # The low byte of e_machine, see elf(5).
-  case $target in
-    x86_64*) expected='>' ;;
-    *) expected=$(printf '\267') ;;
-  esac
-  [ "$(head -c 19 "$work/gossipcheck" | tail -c 1)" = "$expected" ]
 }
 
 # start NAME: starts the verified file by a name, which it must print with its version
@@ -117,7 +118,7 @@ start() {
   else
     "$work/$1" -version >"$work/said" 2>&1 </dev/null || status=$?
   fi
-  said=$(head -c 4096 "$work/said" | tr -c '[:print:]\n' '?')
+  said=$(head -c 4096 "$work/said" | LC_ALL=C tr -c ' -~\n' '?')
   case $status:$said in
     "0:$1 "*) ;;
     *) fail "$1 cannot be started: $(reason "$1"): nothing was installed" ;;
@@ -316,7 +317,11 @@ install_programs() {
   if [ -d "$bundles" ]; then remove_bundles "$installed"; fi
   if [ "$directory" = /usr/local/bin ]; then link_for_sudo; fi
 
-  printf 'installed %s and %s\n' "$directory/gossipcheckd" "$directory/gcheck"
+  if [ "$(uname -s)" = Darwin ]; then
+    printf 'installed %s; the daemon runs only on Linux\n' "$directory/gcheck"
+  else
+    printf 'installed %s and %s\n' "$directory/gossipcheckd" "$directory/gcheck"
+  fi
   case :${PATH:-}: in
     *":$directory:"*) ;;
     *)

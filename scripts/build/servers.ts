@@ -5,6 +5,7 @@
  * @module
  */
 import { join } from "@std/path";
+import { IS_LINUX } from "../../lib/base/deno/startup/system.ts";
 import { print, printError } from "../print.ts";
 import { type Target, TARGETS } from "../release/targets.ts";
 import { compileFor, EXECUTABLE, NoRuntimeError, writeBundle } from "./compile.ts";
@@ -31,7 +32,9 @@ async function writeArchive(target: Target): Promise<string> {
   }
   await Deno.copyFile("scripts/install.sh", join(work, "install.sh"));
   const archive = join(SERVERS, `${target.triple}.tar.gz`);
-  await outputOf("tar", ["-czf", archive, "-C", work, "install.sh", "build"]);
+  // Apple's tar would add extended attributes, of which GNU tar warns, and `._` files.
+  const flags = [...IS_LINUX ? [] : ["--no-xattrs"], "-czf", archive, "-C", work];
+  await outputOf("tar", [...flags, "install.sh", "build"], { COPYFILE_DISABLE: "1" });
   return archive;
 }
 

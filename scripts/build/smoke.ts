@@ -1,11 +1,12 @@
 /**
- * The smoke test of a build: two members, a repair and the web UI. A build contains the runtime of whichever
+ * The smoke test of a build: two members, a repair and the web UI; on macOS, only the client. A build contains the runtime of whichever
  * Deno made it, so it is tried before it is installed or packaged. The test uses only loopback and a temporary
  * folder, and reads no configuration of this host.
  * @module
  */
 import { join, resolve } from "@std/path";
 import { TextLineStream } from "@std/streams/text-line-stream";
+import { IS_LINUX } from "../../lib/base/deno/startup/system.ts";
 import { errorText } from "../../lib/base/errors.ts";
 import { BuildError } from "./steps.ts";
 
@@ -19,13 +20,13 @@ const CONTENT = "repaired\n";
 /** Tries an executable or a launcher. Raises `BuildError` that names the step that has failed. */
 export async function smokeTest(program: string): Promise<void> {
   await using trial = new SmokeTrial(resolve(program));
-  const steps = {
+  const steps = !IS_LINUX ? { "validate a role": () => trial.validateRole() } : {
     "start two members": () => trial.startMembers(),
     "repair a file": () => trial.repairFile(),
     "serve the web UI": () => trial.loadWebUi(),
   };
   for (const [step, run] of Object.entries(steps)) {
-    await run().catch((cause) => {
+    await run().catch((cause: unknown) => {
       throw new BuildError(
         `the build of Deno ${Deno.version.deno} cannot ${step}: ${errorText(cause)}; ` +
           'try a version under "Tested runtimes" in docs/reference/install.md',
@@ -58,6 +59,13 @@ class SmokeTrial {
     while (JSON.parse(await this.#ask("list-members", "-output=json")).members.length < 2) {
       await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     }
+  }
+
+  async validateRole(): Promise<void> {
+    await this.#outputOf(["keygen", "-sign"]);
+    const role = 'valid: { type: file_contains, path: /etc/hosts, regex: "^[0-9]+" }\n';
+    await Deno.writeTextFile(join(this.#folder, "role.yaml"), role);
+    await this.#outputOf(["validate", "role.yaml"]);
   }
 
   /** The second check needs the worker thread. */

@@ -17,13 +17,27 @@ export const TARGETS: readonly Target[] = [
     variable: "DENORT_BIN_X86_64",
     deb: "amd64",
     rpm: "x86_64",
-    elfMachine: 62,
+    processorByte: { offset: 18, value: 62 },
   },
   {
     triple: "aarch64-unknown-linux-gnu",
     variable: "DENORT_BIN_AARCH64",
     deb: "arm64",
     rpm: "aarch64",
-    elfMachine: 183,
+    processorByte: { offset: 18, value: 183 },
+  },
+];
+
+/** The platforms that get only the executable, for its `gcheck`. */
+export const CLIENT_TARGETS: readonly CrossTarget[] = [
+  {
+    triple: "x86_64-apple-darwin",
+    variable: "DENORT_BIN_MACOS_X86_64",
+    processorByte: { offset: 4, value: 7 },
+  },
+  {
+    triple: "aarch64-apple-darwin",
+    variable: "DENORT_BIN_MACOS_AARCH64",
+    processorByte: { offset: 4, value: 12 },
   },
 ];

@@ -47,6 +47,25 @@ Deno.test(
     }),
 );
 
+Deno.test({ name: "downloads the executable for the processor of a Mac", ignore }, async () => {
+  for (
+    const [machine, triple] of [["arm64", "aarch64-apple-darwin"], [
+      "x86_64",
+      "x86_64-apple-darwin",
+    ]]
+  ) {
+    const rename = (text) => text.replace(TARGET, triple);
+    const files = new Map([...release("1")].map((entry) => entry.map(rename)));
+    await inWorld(files, async (world) => {
+      const uname = `case $1 in -s) echo Darwin;; *) echo ${machine};; esac`;
+      const PATH = `${await pathWith(world.directory, { uname })}:/usr/bin:/bin`;
+      const { code, output } = await world.install({ PATH });
+      assertEquals(code, 0, output);
+      assertStringIncludes(output, "gcheck; the daemon runs only on Linux");
+    });
+  }
+});
+
 Deno.test({ name: "replaces an older version, also one that is running", ignore }, async () => {
   const files = release("1");
   await inWorld(files, async (world) => {
@@ -323,6 +342,7 @@ const TOOLS = [
   "mkdir",
   "mktemp",
   "mv",
+  "od",
   "rm",
   "tail",
   "tr",

@@ -12,6 +12,7 @@ import { runHelperSync } from "./helper.ts";
  */
 const SCRIPT = `
   pid=$1
+  [ -e "/proc/$pid/stat" ] || exit 0
   while read -r stat <"/proc/$pid/stat" || exit 1; do
     set -- \${stat##*) }
     read -r parent <"/proc/$2/comm" || break
@@ -20,7 +21,10 @@ const SCRIPT = `
   [ "$6" = "$pid" ]
 `;
 
-/** Whether this program leads the foreground process group of its terminal. Starts a shell. */
+/**
+ * Whether this program leads the foreground process group of its terminal. True without `/proc`, as on macOS: a
+ * refused script does less harm than a typed mistake. Starts a shell.
+ */
 export function leadsForeground(): boolean {
   return runHelperSync(SCRIPT, [String(Deno.pid)]) !== undefined;
 }
