@@ -16,7 +16,7 @@ import { writeShopPem } from "../support/hosts/shop.ts";
 /** Options of `eventually` for what the company does. */
 export const WAIT = { timeoutMs: 240_000, intervalMs: 2_000 };
 /** A host as its provider delivers it: with a repository, a kernel, and a library for nginx. */
-const DELIVERED = `${MAKE_DEBS}
+export const DELIVERED = `${MAKE_DEBS}
   ${makeLibrary("web", 1)}; ${makeKernel(0)}; publish
   echo 'deb [trusted=yes] copy:/repository ./' >/etc/apt/sources.list
   dpkg -i /repository/libweb.deb /repository/linux-image-*.deb; rm /run/reboot-required

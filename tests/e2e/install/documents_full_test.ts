@@ -1,7 +1,8 @@
 /**
  * Runs the commands of the user documents on hosts of their own, and compares the output with the
  * one that the document shows: that of a terminal in the guide and on a page with the comment
- * `output of a terminal`, and that of a pipe elsewhere.
+ * `output of a terminal`, and that of a pipe elsewhere. A page whose setup has `connect-laptop` is typed on a
+ * laptop, against a cluster that is set up as in the README's quick start.
  * `deno test -A tests/e2e/install/documents_full_test.ts -- --update`
  * writes the real output into the documents: read the difference. Paths after `--`, such as
  * `docs/guide/schedules.md`, select pages.
@@ -26,9 +27,7 @@ import { inTemporaryFolder } from "../../support/temporary_folder.ts";
 const ROOT = fromFileUrl(new URL("../../../", import.meta.url));
 const UPDATE = Deno.args.includes("--update");
 const SELECTED = Deno.args.filter((arg) => arg.endsWith(".md"));
-/** The host of a prompt without a name. */
-const DEFAULT_HOST = "web-1";
-const MAX_HOSTS = 5;
+const MAX_HOSTS = 6;
 /** Begins a part of a page that does not depend on the commands before it. */
 const NEW_HOSTS = "<!-- new hosts -->";
 /** Marks a page whose commands `tests/repairs/compose/` runs. */
@@ -70,9 +69,13 @@ async function runPage(path: string, { steps, network, tools }: {
   readonly network: TestNetwork;
   readonly tools: string;
 }): Promise<void> {
-  const named = steps.flatMap((step) => step.type === "command" ? [step.host ?? DEFAULT_HOST] : []);
-  const names = [...new Set([DEFAULT_HOST, ...named])].sort();
+  const isQuickStart = steps.some(({ command }) => command?.startsWith("connect-laptop "));
+  /** The host of a prompt without a name. */
+  const ownHost = isQuickStart ? "laptop" : "web-1";
+  const named = steps.flatMap((step) => step.type === "command" ? [step.host ?? ownHost] : []);
+  const names = [...new Set([ownHost, ...named])].sort();
   await using hosts = await DocumentHosts.start(names, { network, tools });
+  if (isQuickStart) await hosts.prepareQuickStart();
   const showsTerminal = path.startsWith("docs/guide/") ||
     Deno.readTextFileSync(ROOT + path).includes("<!-- output of a terminal -->");
   const wrong: string[] = [];
@@ -85,8 +88,8 @@ async function runPage(path: string, { steps, network, tools }: {
     const isTyped = showsTerminal && step.output !== undefined &&
       /\bgcheck /.test(command);
     const actual = isTyped
-      ? withoutWaits(await hosts.type(command, { host: step.host ?? DEFAULT_HOST }))
-      : await outputOf({ ...step, command }, hosts);
+      ? withoutWaits(await hosts.type(command, { host: step.host ?? ownHost }))
+      : await outputOf({ ...step, command, host: step.host ?? ownHost }, hosts);
     ids.learn(actual, step.output ?? []);
     if (isOutput(actual, step.output ?? [])) continue;
     changes.push({ step, actual: actual.map((line) => ids.toShown(line)) });
@@ -102,7 +105,7 @@ async function runPage(path: string, { steps, network, tools }: {
 
 /** The output of a command; of a daemon those lines of its log that the page shows, once they are there. */
 async function outputOf(step: DocumentCommand, hosts: DocumentHosts): Promise<readonly string[]> {
-  const host = step.host ?? DEFAULT_HOST;
+  const host = step.host!;
   const isDaemon = /^gossipcheckd(?!.*-check-config)/.test(step.command);
   if (!isDaemon) return await hosts.run(step.command, { host });
   const { stderr } = await hosts.startDaemon(step.command, { host });

@@ -6,11 +6,12 @@
 import { join } from "@std/path";
 import { type NetworkHost, TestNetwork } from "./namespaces.ts";
 import { type CommandLine, runCommand, TestProcess } from "../process.ts";
-import { commandOf, elsewhere } from "../programs.ts";
+import { commandOf, elsewhere, PROJECT } from "../programs.ts";
 import { TerminalSession } from "../terminal.ts";
 
 /** How long a command may take. */
 const TIMEOUT_MS = 60_000;
+const DENO_DIR = Deno.env.get("DENO_DIR") ?? `${Deno.env.get("HOME")}/.cache/deno`;
 /** The home directory of all hosts. It is empty at first. */
 const HOME = "/srv";
 
@@ -45,6 +46,21 @@ for _ in $(seq 300); do
   sleep 0.1
 done
 gcheck list-members; exit 1
+`;
+
+/** Logs in to another host as ssh does. It has no configuration. */
+const SSH = `#!/bin/sh -eu
+[ "$1" != -G ] || exit 0
+while [ "$1" != -- ]; do shift; done
+unset GOSSIPCHECK_SERVER
+exec nsenter -t "$(cat "$(dirname "$0")/$2.pid")" --mount --uts --net sh -c "cd ${HOME}; $3"
+`;
+
+/** Waits for this number of members, and then types the command of the README that saves the cluster. */
+const CONNECT_LAPTOP = `#!/bin/sh -eu
+GOSSIPCHECK_SERVER=ssh://web-1 await-members "$1"
+export HOME=${HOME}
+${/^\$ (gcheck connect .*)/m.exec(Deno.readTextFileSync(`${PROJECT}README.md`))![1]} >/dev/null
 `;
 
 /** Waits until a file contains a text. */
@@ -104,6 +120,21 @@ export class DocumentHosts implements AsyncDisposable {
     );
     for (const [index, name] of names.entries()) await hosts.#add(name, network.host(index));
     return hosts;
+  }
+
+  /** Gives `laptop` an SSH key, and the other hosts the settings that the quick start writes. */
+  async prepareQuickStart(): Promise<void> {
+    const key = ".ssh/id_ed25519";
+    const [trusted] = await this.run(
+      `mkdir .ssh; ssh-keygen -qt ed25519 -N '' -C ada -f ${key}; cat ${key}.pub`,
+      { host: "laptop" },
+    );
+    const script = `umask 077; mkdir -p /etc/gossipcheck/config.d; cd /etc/gossipcheck
+      echo '${
+      crypto.getRandomValues(new Uint8Array(32)).toBase64()
+    }' >key; echo '${trusted}' >trusted-keys
+      echo '{ keyring-file: ../key, trusted-keys: ../trusted-keys, allow-member-lists: true }' >config.d/cluster.yaml`;
+    for (const host of this.#hosts.keys()) if (host !== "laptop") await this.run(script, { host });
   }
 
   /** Writes a file on all hosts, with the directories above it. */
@@ -184,8 +215,10 @@ export async function writeTools(folder: string): Promise<void> {
   };
   const tools = {
     "gossipcheckd": `#!/bin/sh\necho $$ >${HOME}/.daemon.pid\n${start("gossipcheckd")}`,
-    "gcheck": `#!/bin/sh\n${start("gcheck")}`,
+    "gcheck": `#!/bin/sh\nexport DENO_DIR='${DENO_DIR}'\n${start("gcheck")}`,
     "scp": SCP,
+    "ssh": SSH,
+    "connect-laptop": CONNECT_LAPTOP,
     "add-receiver": ADD_RECEIVER,
     "await-members": AWAIT_MEMBERS,
     "await-text": AWAIT_TEXT,

@@ -6,8 +6,9 @@
 #   - runners that have gcheck installed, and can reach a daemon that runs with -cli-tls-cert;
 #   - the repository variables GOSSIPCHECK_SERVER (tls://HOST) and GOSSIPCHECK_CA (the certificate);
 #   - the repository secret TOKEN: a token with the role "view";
-#   - the environment "production", limited to the main branch, with two secrets: TOKEN (a token with
-#     the role "admin") and SHOP_PEM (the certificate and the private key of the shop).
+#   - the environment "production", limited to the main branch, with three secrets: TOKEN (a token
+#     with the role "admin"), SIGNING_KEY (a private key that is listed in the file "operators") and
+#     SHOP_PEM (the certificate and the private key of the shop).
 #
 # A pull request runs its own versions of ci.sh and of this file. Its code could stay on a runner,
 # and read the admin token of a later job. The jobs therefore use separate runners on separate
@@ -46,4 +47,5 @@ jobs:
       - run: ./ci.sh deploy -yes -comment="$(git log -1 --format='%h %an, %s')"
         env:
           TOKEN: ${{ secrets.TOKEN }}
+          SIGNING_KEY: ${{ secrets.SIGNING_KEY }}
           SHOP_PEM: ${{ secrets.SHOP_PEM }}
