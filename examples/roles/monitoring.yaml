@@ -2,7 +2,8 @@
 # Monitors the disks, memory, load, units, clock and security updates of any host. It changes
 # nothing, and contacts no other server. A failure is critical; the rest are warnings.
 #
-# It has no parameters. To change a threshold, edit your copy.
+# It has no parameters. To change a threshold, edit your copy. Add it with "gcheck schedule add",
+# because "gcheck deploy" rolls it back if a host already has one of these problems.
 disks:
   type: disk
   all: true
