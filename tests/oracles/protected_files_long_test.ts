@@ -96,12 +96,16 @@ containerTest("repairs of keys, links and immutable files", async (host, test) =
         append: /it is append-only.*chattr -a/,
         inside: /the directory is immutable/,
       });
-      await writeRole("fixed", { write: file("/srv/a") });
-      const output = await deploy("fixed", 1);
+      await host.sh("systemd-run -q --unit=web sleep 1d");
+      const web = { type: "service", name: "web", restart_after: ["first", "write"] };
+      const write = { ...file("/srv/a"), depends_on: "first" };
+      await writeRole("fixed", { first: file("/srv/first"), write, web });
+      const output = await gcheck("check /fixed.json", 1);
       assertMatch(output, named);
-      assertMatch(output, /: reverted /);
+      assertMatch(output, /the change of "first", "write" was undone: /);
+      await host.sh("test ! -e /srv/first");
     } finally {
       await host.sh("cd /srv; chattr -ia a b c d sealed");
     }
   });
-});
+}, { boot: true });
