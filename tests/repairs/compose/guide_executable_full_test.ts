@@ -34,5 +34,5 @@ dockerTest("the guide to Compose does what it shows", async () => {
     const { stdout } = await tryShell(host, script);
     assert(isOutput(stdout.split("\n").slice(0, -1), step.output), `$ ${step.command}\n${stdout}`);
   }
-  assertEquals(await host.sh("docker exec shop-web-1 printenv PGPASSWORD"), PASSWORD);
+  assertEquals(await host.sh(`docker exec shop-web-1 sh -c 'printf %s "$PGPASSWORD"'`), PASSWORD);
 });

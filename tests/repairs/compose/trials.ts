@@ -68,7 +68,7 @@ export const MAIN_TRIALS: Record<string, (project: TestProject) => Promise<void>
   },
 };
 
-/** The further trials of the full run. A number names a public report about another tool. */
+/** The further trials of the full run. A comment names the public reports about other tools that one repeats. */
 export const FURTHER_TRIALS: typeof MAIN_TRIALS = {
   // docker/compose#14001, #10907, #10077 and #9211; community.docker#191.
   async "a project that was started by hand passes, with four calls of docker"(project) {
@@ -133,7 +133,7 @@ export const FURTHER_TRIALS: typeof MAIN_TRIALS = {
     assertEquals(await project.host.sh(list), starts);
   },
 
-  // ansible/ansible#26937; docker/compose#8432.
+  // ansible/ansible#26937.
   async "only the containers of services that have left the file are removed"(project) {
     const debug = { image: "shop:1", profiles: ["debug"] };
     const old = { image: "shop:1", ports: ["8080:80"], volumes: ["data:/data"] };
@@ -149,7 +149,7 @@ export const FURTHER_TRIALS: typeof MAIN_TRIALS = {
     );
   },
 
-  // docker/compose#10596 and #11808.
+  // docker/compose#10596.
   async "each kind of bad release leaves the old one serving"(project) {
     await project.release(shop("shop:1"));
     const unhealthy = { healthcheck: { test: ["CMD", "false"], interval: "1s", retries: 1 } };
@@ -206,7 +206,7 @@ export const FURTHER_TRIALS: typeof MAIN_TRIALS = {
     await release("b", "A=1");
     assertEquals(await project.page(), "b");
     await release("b", "A=2");
-    assertEquals(await project.host.sh("docker exec shop-web-1 printenv A"), "2");
+    assertEquals(await project.host.sh("docker exec shop-web-1 sh -c 'echo $A'"), "2");
     assertEquals(await project.starts("db"), db);
   },
 
@@ -243,6 +243,7 @@ export const FURTHER_TRIALS: typeof MAIN_TRIALS = {
     await eventually(() => project.expect(/^pass/), WAIT);
   },
 
+  // community.docker#802.
   async "a registry serves a missing image, and a tag that moves there changes nothing"(project) {
     await startRegistry(project.host);
     const image = `${REGISTRY}/shop:latest`;
@@ -368,7 +369,7 @@ export const FURTHER_TRIALS: typeof MAIN_TRIALS = {
   },
 };
 
-/** A trial for a Compose that can build without the plugin buildx. */
+/** A trial for a Compose that can build without the plugin buildx. See community.docker#1005 and #1098. */
 export async function tryBuild(project: TestProject): Promise<void> {
   const release = (page, flags) =>
     project.release({ services: { web: { build: ".", ports: ["8080:80"] } } }, {
@@ -377,6 +378,7 @@ export async function tryBuild(project: TestProject): Promise<void> {
       flags,
     });
   assertMatch((await release("a", "-dry-run")).all, /cannot restore the image that web builds/);
+  assertEquals(await project.host.sh("docker images -q shop-web"), "");
   for (const page of ["a", "b"]) {
     const { recipe, shop } = await release(page);
     assertMatch(recipe, /^repaired/);

@@ -33,7 +33,7 @@ function everyField(url: string): Record<string, unknown> {
     if (type === "command") Object.assign(base, { command: "false" });
     // The client reads a source or a template, and in a script the secret would be code.
     const names = Object.keys(fields).filter((name) =>
-      !/^(source|template|script|warn|repair|validate|create|replace_link)$/.test(name) &&
+      !/^(source|template|script|warn|repair|validate|create|replace_(link|file))$/.test(name) &&
       // The client refuses these without a repair, or without the name of a check.
       !/^(system|create_home|end_processes|recommends|(reload|restart)_after)$/.test(name) &&
       name !== "allow_downgrade" &&
