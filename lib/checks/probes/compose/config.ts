@@ -56,6 +56,9 @@ export interface ConfigOptions {
 /** The fields by which a service joins a namespace of another one. */
 const NAMESPACES = ["network_mode", "ipc", "pid"] as const;
 
+/** The characters that JSON has as they are, and that Compose's parser of YAML refuses or changes. */
+const NOT_YAML = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
+
 function runConfig(
   spec: ProjectSpec,
   flags: readonly string[],
@@ -115,7 +118,8 @@ export async function hashServices(
     const depends_on = Object.fromEntries(dependencies);
     return [name, { ...service, depends_on, ...Object.fromEntries(namespaces) }];
   });
-  const stdin = JSON.stringify({ ...config, services: Object.fromEntries(services) });
+  const stdin = JSON.stringify({ ...config, services: Object.fromEntries(services) })
+    .replace(NOT_YAML, (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`);
   const args = ["compose", "--file=-", "--profile=*", "config", "--no-normalize", "--hash=*"];
   const { code, stdout } = await runDocker(args, context, { stdin });
   const lines = nonBlankLines(code === 0 ? stdout : "");

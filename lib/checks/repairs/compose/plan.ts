@@ -51,9 +51,11 @@ function forServices(
 /** Plans the repair of a project. With `isChange`, its files have just been written or restored. */
 export function planProject(project: Project, { isChange }: { isChange: boolean }): ProjectPlan {
   const { services, isApplied } = project;
+  const needsUp = ({ run, containers, config }: ProjectService) =>
+    run === "failed" ||
+    containers.some((each) => isOutdated(each) || (config.build && each.hasMovedTag));
   const isWhole = needsWholeUp(project) ||
-    (isChange && (isApplied === false ||
-      services.some(({ run, containers }) => run === "failed" || containers.some(isOutdated))));
+    (isChange && (isApplied === false || services.some(needsUp)));
   const lasting = services.filter(({ run }) => !run);
   const paused = lasting.filter((it) => it.containers.some(({ status }) => status === "paused"));
   const { created, steps } = isWhole ? planUp(project) : planDrift(project);
