@@ -1,10 +1,9 @@
 /** A release of a Compose project on three members behind HAProxy. */
-import { assertEquals, assertGreater } from "@std/assert";
+import { assertEquals, assertGreater, assertMatch } from "@std/assert";
 import {
   bootDockerHosts,
   dockerTest,
   startMembers,
-  tryShell,
   writeFile,
 } from "../../support/hosts/docker_host.ts";
 import { eventually, runCommand, TestProcess } from "../../support/process.ts";
@@ -41,12 +40,11 @@ dockerTest("a good release of drained members loses no request", async () => {
       shop: { type: "compose", path: TestProject.PATH, repair: true, depends_on: "file" },
       site: { type: "http", url: "http://localhost:8080/", depends_on: "shop" },
     };
-    const { code, stdout } = await tryShell(
-      first,
-      `${writeFile("/shop.json", JSON.stringify(role))}
-       gcheck deploy /shop.json -nodes 'web-*' -yes -stage-delay 0s ${flags} 2>&1`,
-    );
-    assertEquals(code, 0, stdout);
+    const command = `gcheck deploy /shop.json -nodes 'web-*' -yes -stage-delay 0s ${flags}`;
+    await first.sh(writeFile("/shop.json", JSON.stringify(role)));
+    const line = first.inside({ program: "/bin/sh", args: ["-c", `${command} 2>&1`] });
+    const { stdout } = await runCommand(line, { timeoutMs: 600_000 });
+    assertMatch(stdout, /^Deploy complete/m);
   };
   await deploy("shop:1", "");
   await inTemporaryFolder(async (folder) => {
