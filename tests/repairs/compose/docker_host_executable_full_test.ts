@@ -43,7 +43,7 @@ data: { type: mount, path: /var/lib/docker }`,
         cp -p $path $path.new; mv $path.new $path
       done`);
     const { stdout } = await tryShell(host, "gcheck -timeout 170s patch -restart 2>&1");
-    assertMatch(stdout, /old code runs until a reboot: .*docker/);
+    assertMatch(stdout, /a reboot is required by containerd .*, docker/);
     assertEquals(await host.sh(starts), before, stdout);
   });
 
