@@ -204,7 +204,7 @@ async function measureDrawing(cluster: TestCluster, tell: (figure: Figure) => vo
       await page.goto("about:blank");
       const startMs = performance.now();
       await page.goto(`${url}?since=${since}`);
-      await page.waitForFunction(`document.querySelectorAll(".plot canvas").length === 12`);
+      await page.locator(".plot canvas").nth(11).waitFor();
       await page.evaluate("new Promise((painted) => requestAnimationFrame(painted))");
       timesMs.push(performance.now() - startMs);
     }

@@ -245,6 +245,13 @@ Deno.test({ name: "graphs and deploys in Chromium", ignore: !hasChromium() }, as
     await page.locator(".plot").first().hover();
     await until(async () => assertEquals(await page.locator(".cursor").count(), 3));
     await audit(page);
+  });
+
+  await t.step("a member that has left, as for a reboot, stays in the legend too", async () => {
+    await cluster.node(1).leave();
+    await page.goto(`${origin}#/check/base/shop`);
+    await see(page, "web-2 does not answer.");
+    await until(async () => assertEquals((await readLegend())[1], ["web-2", "no answer", GREEN]));
     assertEquals(errors, []);
   });
 });

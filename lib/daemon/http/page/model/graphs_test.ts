@@ -7,7 +7,7 @@ import {
   pickSample,
   toDrawnGraph,
 } from "./graphs.ts";
-import { assignColors } from "./graph_marks.ts";
+import { assignColors, describeMarksAt, selectMarks } from "./graph_marks.ts";
 import { valueText } from "./words.ts";
 
 const SEGMENTS = [
@@ -97,4 +97,22 @@ Deno.test("a member keeps its colour when another goes down, and no two lines sh
   const after = assignColors([...next, "n0"], all, before);
   assertEquals(shown.map((node) => after.get(node)), [...before.values()]);
   assertEquals(new Set(next.map((node) => after.get(node))).size, 10);
+});
+
+Deno.test("the pointer names the marks near it, without the failures of other checks", () => {
+  const at = (second: number) => new Date(2025, 0, 1, 12, 0, second).getTime();
+  const mark = (node, kind, [from, to = from], rest = {}) => (
+    { node, kind, from_ms: at(from), to_ms: at(to), schedule: "s", ...rest }
+  );
+  const marks = selectMarks([
+    mark("a", "failure", [0, 30], { check: "c" }),
+    mark("b", "failure", [0, 30], { check: "other" }),
+    mark("a", "deploy", [19]),
+    mark("b", "deploy", [21]),
+    mark("a", "reboot", [40]),
+  ], { schedule: "s", check: "c" });
+  assertEquals(describeMarksAt(marks, { atMs: at(20), slackMs: 2_000, nowMs: at(50) }), [
+    "Deploy of s on a, b at 12:00:19",
+    "c failing on a from 12:00:00 to 12:00:30",
+  ]);
 });

@@ -53,6 +53,8 @@ interface CardInput {
   readonly route: Route;
   /** The members that may have lines, each with its last result if there is one. */
   readonly members: ReadonlyMap<string, LastResult | undefined>;
+  /** Those that have left the cluster, as for a reboot. The daemon does not ask them. */
+  readonly left?: readonly string[];
   /** Whether the status has a value. */
   readonly isMeasuring: boolean;
 }
@@ -85,15 +87,18 @@ function isLong({ period }: PageQuery): boolean {
 }
 
 function GraphsCard(input: CardInput & GraphsSource & { ofMember: boolean }): VNode | null {
-  const { route, members, isMeasuring, ofMember } = input;
+  const { route, members, left = [], isMeasuring, ofMember } = input;
   const { period } = rangeOf(route);
   const source = { path: input.path, query: { ...input.query, period } };
   const resource = useGraphs(source, 0);
   const { data } = resource;
-  const colors = useColors(data, members);
+  const absent = [...new Set([...data?.unanswered ?? [], ...left])]
+    .filter((node) => !data?.nodes.includes(node));
+  const listed = absent.slice(0, ABSENT_MAX);
+  const colors = useColors(data && [...data.nodes, ...listed], members);
   // The card must not vanish with its control when a period has no values.
   const isShown = useRef(false);
-  const isUnknown = !!data?.unanswered.length && data.no_values.length === 0;
+  const isUnknown = absent.length > 0 && data?.no_values.length === 0;
   isShown.current ||= isMeasuring || !!data?.total || isUnknown;
   if (!isShown.current) return null;
   return (
@@ -101,12 +106,12 @@ function GraphsCard(input: CardInput & GraphsSource & { ofMember: boolean }): VN
       <Loaded resource={resource}>
         {(record) => (
           <div class="rows">
-            <Some of={record.unanswered} first={ABSENT_MAX}>
+            <Some of={absent} first={ABSENT_MAX}>
               {(node) => (
                 <Absent key={node} node={node} color={colors.get(node)} last={members.get(node)} />
               )}
             </Some>
-            <Plots key={period} {...{ source, record, colors, ofMember }} />
+            <Plots key={period} {...{ source, record, colors, ofMember }} absent={listed} />
           </div>
         )}
       </Loaded>
@@ -116,17 +121,16 @@ function GraphsCard(input: CardInput & GraphsSource & { ofMember: boolean }): VN
 
 /** The colours of the members with lines, and of those without an answer. */
 function useColors(
-  record: GraphsRecord | undefined,
+  shown: readonly string[] | undefined,
   members: CardInput["members"],
 ): ReadonlyMap<string, string> {
   const colors = useRef<ReadonlyMap<string, string>>(new Map());
   return useMemo(() => {
-    if (record === undefined) return colors.current;
-    const shown = [...record.nodes, ...record.unanswered.slice(0, ABSENT_MAX)];
+    if (shown === undefined) return colors.current;
     const all = [...new Set([...members.keys(), ...shown])].sort(compareNaturally);
     colors.current = assignColors(shown, all, colors.current);
     return colors.current;
-  }, [record]);
+  }, [JSON.stringify(shown)]);
 }
 
 /** A member that does not answer. Its values are on its own disk. */
@@ -134,8 +138,7 @@ function Absent(
   { node, color, last }: { node: string; color: string | undefined; last: LastResult | undefined },
 ): VNode {
   return (
-    <p class="inline absent">
-      <Mark tone="down" />
+    <p class="inline no-answer">
       <span>
         {color && <span class="swatch" style={{ "--tone": color }} />}{" "}
         <a href={href({ view: "members", name: node })}>{node}</a> <b>does not answer.</b>{" "}
@@ -153,6 +156,7 @@ function Absent(
 interface PlotsInput {
   readonly source: GraphsSource;
   readonly colors: ReadonlyMap<string, string>;
+  readonly absent: readonly string[];
   readonly ofMember: boolean;
 }
 
@@ -193,7 +197,7 @@ interface PageInput extends PlotsInput {
 
 /** The graphs of one response with their marks, and a button that loads the next ones. */
 function GraphPage({ record, ...input }: PageInput & { record: GraphsRecord }): VNode {
-  const { offset, axes, colors, ofMember } = input;
+  const { offset, axes, colors, absent, ofMember } = input;
   const next = offset + record.graphs.length;
   const [isContinued, setContinued] = useState(ofMember && next < MEMBER_GRAPHS);
   const rest = record.graphs.length === 0 ? 0 : record.total - next;
@@ -201,8 +205,7 @@ function GraphPage({ record, ...input }: PageInput & { record: GraphsRecord }): 
     () => record.graphs.map(toDrawnGraph).filter(({ lines }) => lines.length > 0),
     [record],
   );
-  const { marks, unanswered } = record;
-  const absent = unanswered.slice(0, ABSENT_MAX);
+  const { marks } = record;
   return (
     <>
       {(offset === 0 || ofMember) && <MarkList {...{ marks, axes }} onlyFailures={offset > 0} />}

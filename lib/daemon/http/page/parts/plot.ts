@@ -19,12 +19,14 @@ import { MARK_LABELS } from "../model/graph_marks.ts";
 import { escaped } from "../model/words.ts";
 
 const THRESHOLD_COLORS = { warning: "#f0a51a", critical: "#e03e45" };
-/** The same colours are in `page.css`, for the key. */
-const FAILURE_COLORS = { band: "#e03e4526", edge: "#e03e45" };
+/** The key in `page.css` has the same styles. A narrow band is darker, so that a short failure is seen. */
+const FAILURE_COLORS = { band: "#e03e4526", narrow: "#e03e4570", edge: "#e03e45" };
+const FAILURE_NARROW_PX = 8;
+/** Events are grey, so that they are not taken for the line of a member. */
 const EVENT_STYLES = {
-  reboot: { color: "#8790a0", dashes: [] },
-  rollback: { color: "#5c73e6", dashes: [2, 3] },
-  deploy: { color: "#5c73e6", dashes: [] },
+  reboot: { width: 1.5, dashes: [] },
+  rollback: { width: 1.5, dashes: [1.5, 3] },
+  deploy: { width: 1, dashes: [5, 4] },
 } as const;
 /** The room above the lines for the labels of marks. */
 const TOP_PX = 16;
@@ -145,37 +147,42 @@ function findX(plot: UPlot, timeMs: number): number {
 function drawFailures(plot: UPlot, marks: readonly GraphMarkRecord[]): void {
   const { ctx, bbox: { top, height } } = plot;
   const leastPx = FAILURE_MIN_PX * devicePixelRatio;
-  const [bands, edges] = [new Path2D(), new Path2D()];
+  const paths = { band: new Path2D(), narrow: new Path2D(), edge: new Path2D() };
   for (const { kind, from_ms, to_ms } of marks) {
     if (kind !== "failure") continue;
     const left = findX(plot, from_ms);
     const width = Math.max(leastPx, findX(plot, to_ms) - left);
-    bands.rect(left, top, width, height);
-    edges.rect(left, top + height, width, leastPx);
+    paths[width < FAILURE_NARROW_PX * devicePixelRatio ? "narrow" : "band"].rect(
+      left,
+      top,
+      width,
+      height,
+    );
+    paths.edge.rect(left, top + height, width, leastPx);
   }
   ctx.save();
-  ctx.fillStyle = FAILURE_COLORS.band;
-  ctx.fill(bands);
-  ctx.fillStyle = FAILURE_COLORS.edge;
-  ctx.fill(edges);
+  for (const part of ["band", "narrow", "edge"] as const) {
+    ctx.fillStyle = FAILURE_COLORS[part];
+    ctx.fill(paths[part]);
+  }
   ctx.restore();
 }
 
 /** A vertical line for each reboot, rollback and deploy. They get labels in this order, while there is room. */
-function drawEvents(plot: UPlot, marks: readonly GraphMarkRecord[], textColor: string): void {
+function drawEvents(plot: UPlot, marks: readonly GraphMarkRecord[], color: string): void {
   const { ctx, bbox: { top, height } } = plot;
   const labelled: AxisRange[] = [];
   ctx.save();
-  ctx.lineWidth = 1.5 * devicePixelRatio;
+  ctx.strokeStyle = color;
   ctx.font = FONT.replace(/^\d+/, (size) => `${Number(size) * devicePixelRatio}`);
   ctx.textAlign = "left";
   ctx.textBaseline = "bottom";
-  ctx.fillStyle = textColor;
+  ctx.fillStyle = color;
   for (const kind of Object.keys(EVENT_STYLES) as (keyof typeof EVENT_STYLES)[]) {
-    const { color, dashes } = EVENT_STYLES[kind];
+    const style = EVENT_STYLES[kind];
     const { width } = ctx.measureText(`${MARK_LABELS[kind]} `);
-    ctx.strokeStyle = color;
-    ctx.setLineDash(dashes.map((px) => px * devicePixelRatio));
+    ctx.lineWidth = style.width * devicePixelRatio;
+    ctx.setLineDash(style.dashes.map((px) => px * devicePixelRatio));
     ctx.beginPath();
     for (const { from_ms } of marks.filter((mark) => mark.kind === kind)) {
       const x = findX(plot, from_ms);

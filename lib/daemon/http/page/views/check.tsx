@@ -100,6 +100,9 @@ export function CheckView(
                 <CheckGraphs
                   route={route}
                   members={new Map(cells.map(({ member, last }) => [member.node, last]))}
+                  left={cells.flatMap(({ member }) =>
+                    member.standing === "left" ? member.node : []
+                  )}
                   key={`${name}/${check}`}
                   schedule={name}
                   check={check}
@@ -199,6 +202,7 @@ function Group(
           </span>
           {since && <ChangesBefore since={since} />}
         </div>
+        {tone === "unknown" && cells.length === 1 && <Reason of={cells[0].result ?? {}} />}
         <Remedies failures={own} />
         <Some of={measured} first={10}>
           {({ member: { node }, result }) => (
