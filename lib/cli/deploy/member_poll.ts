@@ -131,7 +131,9 @@ export async function pollMembers<T extends { readonly type: string }>(
       const shown = waits.filter(({ activity }) => activities.has(activity));
       say(await explain(session, schedule, { members, waits, shown }));
     }
-    await pause(pauseMs + 2 * members.length, timers, interrupted);
+    // A member that is being changed delays its answer instead.
+    const leftMs = Math.max(0, pauseMs - (isChanging ? nowMs - askedAtMs : 0));
+    await pause(leftMs + 2 * members.length, timers, interrupted);
   }
 }
 

@@ -2,6 +2,7 @@
  * A member's part in one deployment, and its reports. `inspect` and `advance` start work; `report` only reads.
  * @module
  */
+import { within } from "../../../base/platform/on_abort.ts";
 import { listStartedServices } from "../../../checks/repairs/restarts.ts";
 import { hasOwnAction } from "../../../checks/repairs/traits.ts";
 import { isFailure } from "../../../model/check.ts";
@@ -27,6 +28,9 @@ import type { Watches } from "./watch/watches.ts";
 
 /** A report names this many old failures. */
 const OLD_FAILURES_MAX = 100;
+
+/** As long as the client's pause between two polls, which this wait replaces. */
+const CHANGE_WAIT_MS = 500;
 
 const NOT_TARGETED: RunOutcome = { phase: "absent", failures: [] };
 
@@ -55,6 +59,8 @@ export class Reporter {
   readonly #drained = new Set<string>();
   /** The last write by which `advance` has tested the disk. */
   #testWrite: Promise<void> | undefined;
+  /** Resolves when the next run of a watched schedule has finished. */
+  #reviewed = Promise.withResolvers<void>();
 
   /** Raises `StoreError`. */
   constructor(deployment: Deployment, host: DeploymentHost, { runs, undo, watches }: MemberPast) {
@@ -78,9 +84,13 @@ export class Reporter {
     }, host.clock);
   }
 
-  /** Starts the inspection that a query asks for. Resolves when it has ended, or has found a failure. */
+  /**
+   * Starts the inspection that a query asks for. Resolves when it has ended, or has found a failure. Without one, it
+   * waits a moment for the end of a change, so that the next stage need not wait for another poll.
+   */
   inspect(query: ReportQuery): Promise<void> {
     if (query.lookout !== undefined) return this.#sightings.start(query);
+    if (query.round === undefined) return this.#awaitChange(query.schedule ?? "");
     return this.#rounds.start(query);
   }
 
@@ -151,6 +161,13 @@ export class Reporter {
     if (watch === undefined || this.#runs.readPhase(schedule).phase !== "finished") return;
     if (watch.record.change !== undefined) await watch.endChange();
     if (this.#readOutcome(schedule).state === "passed") watch.notePass();
+    this.#reviewed.resolve();
+    this.#reviewed = Promise.withResolvers();
+  }
+
+  async #awaitChange(name: string): Promise<void> {
+    if (this.#findWatch(name)?.record.change === undefined) return;
+    await within(this.#reviewed.promise, CHANGE_WAIT_MS, this.#host.timers);
   }
 
   #findWatch(name: string): Watch | undefined {
