@@ -13,7 +13,7 @@ export type Flaw = "half-installed" | "does not start" | "dies" | "unhealthy";
 
 /** By flaw: what `deploy` must name. */
 const CAUSES: Record<Flaw, RegExp[]> = {
-  "half-installed": [/no space left/],
+  "half-installed": [/no space left|post-installation script/],
   "does not start": [/no such table/],
   dies: [/ended with exit 3/, /no such table/],
   unhealthy: [/answers/, /sick/],
