@@ -170,7 +170,7 @@ Deno.test("a deploy that is refused before any change is recorded with the reaso
 Deno.test("a resumed deploy numbers its stages as its record does, and repeats no change", async () => {
   using site = await startSite(3);
   await site.install({ app: app("one") });
-  const first = await site.deploy({ app: app("two") }, "-batch-size 1");
+  const first = await site.deploy({ app: app("two") }, "-batch-size 1 -stage-delay 5s");
   await first.printed(/stage 2 of app: .*\n.*changed 1 check/);
   first.interrupt();
   await first.end(130);
