@@ -1,0 +1,134 @@
+/**
+ * Types the recipes of `docs/guide/team.md` on the cluster of the quick start, with real systemd and sshd. Two
+ * operators and CI deploy; one leaves while a member is down; a server joins afterwards.
+ */
+import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { exists } from "../../lib/base/deno/storage/exists.ts";
+import { missingForContainer } from "../support/hosts/container.ts";
+import { isOutput, stepsOf } from "../support/hosts/document.ts";
+import { awaitMembers, WAIT } from "../support/hosts/service_hosts.ts";
+import { bootSshHosts, type } from "../support/hosts/ssh_hosts.ts";
+import { eventually } from "../support/process.ts";
+import { PROJECT } from "../support/programs.ts";
+import { TerminalSession } from "../support/terminal.ts";
+
+/** The commands of each block of a page that a test types. */
+function readBlocks(page) {
+  return Deno.readTextFileSync(PROJECT + page).matchAll(/types it -->\s*(```console[^`]*```)/g)
+    .map(([, block]) => stepsOf(block)).toArray();
+}
+
+const [ADD, CONNECT, CI_KEY, CI_JOB, REMOVE, LOST] = readBlocks("docs/guide/team.md");
+const [_BUILD, KEY, ...QUICK_START] = readBlocks("README.md")
+  .find(([first]) => first.command.endsWith("task build")).slice(0, -1);
+
+const ROLE = "mark:\n  type: command\n  command: date +%s%N >/srv/ran\n";
+const RECEIVER = 'notify: [{ name: ops, command: "cat >>/pages", severity: critical }]';
+
+const missing = await missingForContainer() ??
+  (exists(`${PROJECT}dist/servers`) ? undefined : "deno task build");
+
+Deno.test(`a team changes its keys, and nothing stops${missing ? ` (needs ${missing})` : ""}`, {
+  ignore: missing !== undefined,
+}, async (test) => {
+  await using hosts = await bootSshHosts(["laptop", "web-1", "web-2", "db-1", "web-3"], [PROJECT]);
+  const [laptop, ...members] = hosts.all;
+  const [web, down, , late] = members;
+  const must = async (directory, line, status = 0) => {
+    const { code, stdout, stderr } = await type(laptop, directory, `${KEY.command}; ${line}`);
+    assertEquals(code, status, `$ ${line}\n${stdout}${stderr}`);
+    return stdout + stderr;
+  };
+  const asBo = (line) => `export HOME=/bo; ${line}`;
+  /** Types a block on a terminal in the repository, and answers each question with yes. */
+  const typeBlock = async (block, { wrap = (line) => line, lastStatus = 0 } = {}) => {
+    for (const step of block) {
+      const args = ["-c", wrap(step.command)];
+      const environment = { TERM: "xterm", LANG: "C.UTF-8" };
+      await using session = new TerminalSession(
+        laptop.inside({ program: "sh", args, directory: "/root/fleet", environment }),
+        { columns: 200 },
+      );
+      let answered = 0;
+      const timer = setInterval(() => {
+        if (session.screen.split("[y/N]").length - 1 === answered) return;
+        answered++;
+        session.type("y\n");
+      }, 100);
+      const { code, screen } = await session.ended(3 * WAIT.timeoutMs)
+        .finally(() => clearInterval(timer));
+      const lines = screen.replaceAll(/SHA256:\S+/g, "SHA256:…").split("\n").slice(0, -1);
+      const shown = `$ ${step.command}\n${screen}`;
+      assertEquals(code, step === block.at(-1) ? lastStatus : 0, shown);
+      assertEquals(isOutput(lines, step.output), true, shown);
+    }
+  };
+  const listKeys = (host) => host.sh("cut -d ' ' -f 1 /etc/gossipcheck/trusted-keys | tail -n +2");
+  const assertRuns = async (servers) => {
+    for (const host of servers) {
+      await host.sh("rm -f /srv/ran");
+      await eventually(() => host.sh("test -e /srv/ran"), WAIT);
+    }
+    await eventually(async () => {
+      assertEquals(JSON.parse(await must("/", "gcheck status -o json")).notices, undefined);
+    }, WAIT);
+  };
+
+  // In place of "deno task install", which would build the programs again.
+  await must(PROJECT, "scripts/install-ssh.sh laptop");
+  for (const { command } of QUICK_START) await must(PROJECT, command);
+  await web.sh(
+    `echo '${RECEIVER}' >/etc/gossipcheck/config.yaml; chmod 600 /etc/gossipcheck/config.yaml
+    systemctl reload gossipcheck; touch /pages`,
+  );
+  await laptop.sh(`mkdir -p /bo/.ssh; ssh-keygen -q -t ed25519 -N '' -f /bo/.ssh/id_ed25519
+    cp /bo/.ssh/id_ed25519.pub ~/bo.pub; printf '%s' '${ROLE}' >~/fleet/web.yaml`);
+
+  await test.step("a colleague and CI get keys, and deploy each other's role", async () => {
+    await typeBlock(ADD);
+    await typeBlock(CONNECT, { wrap: asBo });
+    await typeBlock(CI_KEY);
+    const deploy = "gcheck deploy web.yaml -target role=web -every 5s -stage-delay 1s -yes";
+    await must("/root/fleet", asBo(deploy));
+    await typeBlock(CI_JOB, { wrap: (line) => `XDG_CONFIG_HOME=/nowhere ${line}` });
+    await must("/", "echo hunter2 | gcheck secret set db -target role=web");
+    assertEquals(await web.sh("stat -c %a /etc/gossipcheck/trusted-keys"), "644");
+  });
+
+  await test.step("she leaves while a member is down, and a server joins with the old list", async () => {
+    await down.sh("systemctl stop gossipcheck");
+    await typeBlock(REMOVE, { lastStatus: 3 });
+    assertEquals(await listKeys(down), "bo\nci");
+    await down.sh("systemctl start gossipcheck");
+    await awaitMembers(web, 3);
+    const join = "scripts/install-ssh.sh web-3 join web-1 -tags role=web -trusted-keys";
+    const said = await must(PROJECT, `${join} ~/fleet/operators.old`);
+    assertMatch(
+      said,
+      /warning: secret db on web-3: lacks .*"gcheck secret set db -target 'role=web'/,
+    );
+    assertNotMatch(said, /trusted|accepted/);
+    await must("/", "echo hunter2 | gcheck secret set db -target role=web");
+    await assertRuns([web, down, late]);
+    assertEquals(await Promise.all(members.map(listKeys)), Array(4).fill("ci"));
+  });
+
+  await test.step("her key runs nothing anywhere", async () => {
+    for (const name of ["web-1", "web-2", "db-1", "web-3"]) {
+      const line = `gcheck -server ssh://${name} -sign /bo/.ssh/id_ed25519 run touch /by-bo`;
+      assertMatch(await must("/", line, 4), /is not a key in this node's trusted keys/);
+    }
+    for (const host of members) await host.sh("test ! -e /by-bo");
+  });
+
+  await test.step("root brings in a new key when all are lost", async () => {
+    await typeBlock(LOST);
+    await assertRuns([web, down, late]);
+    for (const host of members) {
+      assertMatch(await host.sh("cat /etc/gossipcheck/trusted-keys"), /^new \S+ \S+$/);
+    }
+  });
+
+  assertEquals(await web.sh("cat /pages"), "");
+  await web.sh("gcheck notify test; test -s /pages");
+});
