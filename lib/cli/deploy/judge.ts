@@ -239,10 +239,14 @@ export class DeploymentJudge {
     const round = ++this.#round;
     return await awaitEach(
       this.#session,
-      { parts: assignPart(nodes, "changed"), query: { round, schedule }, isQuiet: true },
+      { parts: assignPart(nodes, "changed"), query: { round, schedule } },
       ({ report }) => {
-        const hasFailed = report!.unfinished?.round === round && report!.regressions.length > 0;
-        return report!.round === round || hasFailed ? undefined : "it runs the checks";
+        const isCurrent = (report!.round ?? report!.unfinished?.round) === round;
+        if (isCurrent && report!.regressions.length > 0) return undefined;
+        // Only the end of a run shows that the member has undone its change.
+        const { activity = "it runs the checks", phase } =
+          report!.schedules.find((it) => it.phase === "running") ?? {};
+        return report!.round === round && phase === undefined ? undefined : activity;
       },
     );
   }

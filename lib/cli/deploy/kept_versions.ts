@@ -41,7 +41,9 @@ export class KeptVersionWatch implements KeptVersions {
     const nodes = steps.flatMap(({ inherited, fixed }) =>
       inherited.filter((it) => !fixed.includes(it))
     );
-    if (nodes.length === 0 || this.#isInRotation) return;
+    // A repeated command has changed members already, and its first try has made this inspection.
+    const isRepeat = steps.some(({ changed }) => changed.length > 0);
+    if (nodes.length === 0 || isRepeat || this.#isInRotation) return;
     const members = await judge.survey([...new Set(nodes)]);
     const hasFailed = members.some(({ report }) => report?.regressions.some((it) => !it.isNew));
     if (hasFailed) await judge.forbidReturn();

@@ -26,7 +26,11 @@ import { isSilenced } from "./steps.ts";
 import { findKey } from "./stored_versions.ts";
 import { findRecordedOrigin } from "../commands/schedules/origins.ts";
 import { isTooOld } from "../../base/features.ts";
-import { inheritFailures, type StepDigests } from "../../operations/deployments/failed_tries.ts";
+import {
+  inheritFailures,
+  repeats,
+  type StepDigests,
+} from "../../operations/deployments/failed_tries.ts";
 import { hashCheck } from "../../operations/schedules/repair_log.ts";
 
 /** The most unchanged members that run the checks of one schedule for the judge. */
@@ -84,15 +88,17 @@ export function makeDeployment(
     judgesAll,
     hasPlainCause: true,
     continues: continued.flatMap(({ id, continues }) => [...continues, id]),
-    ...continued.length > 0 &&
-      { mayReturn: continued.every((it) => hasSettledSecrets(it, plans, compared)) },
     turn: 0,
     state: "running",
     rolledBack: [],
   };
   const open = inheritFailures(all, deployment);
   const damaged = new Set(open.flatMap(({ nodes }) => nodes));
-  return { ...deployment, open, observers: chooseObservers(compared, { changing, damaged }) };
+  const observers = chooseObservers(compared, { changing, damaged });
+  const mayReturn = continued.every((earlier) =>
+    repeats(deployment, earlier) ? earlier.mayReturn : hasSettledSecrets(earlier, plans, compared)
+  );
+  return { ...deployment, open, observers, ...continued.length > 0 && { mayReturn } };
 }
 
 /**

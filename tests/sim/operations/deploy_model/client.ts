@@ -102,7 +102,9 @@ export async function startClient(
 /** Notes the stages that the record of a deployment announces. */
 function noteTurns(command: Command, entry, nowMs: number): void {
   const value = entry.collection === DEPLOYMENTS && entry.value;
-  for (const { schedule, stages = [] } of (value && tryDecode(DEPLOYMENT, value))?.steps ?? []) {
+  const { state, steps } = (value && tryDecode(DEPLOYMENT, value)) || {};
+  // A client also writes the end of the deployment that it takes over.
+  for (const { schedule, stages = [] } of state === "running" ? steps : []) {
     command.turns ??= {};
     for (const node of stages.flatMap(({ nodes }) => nodes)) {
       command.turns[`${schedule} ${node}`] ??= nowMs;

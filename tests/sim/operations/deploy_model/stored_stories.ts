@@ -209,4 +209,41 @@ export const STORED_STORIES: Record<string, Story> = {
       staysAway: true,
     }],
   },
+  "no member returns to a cancelled version that it has undone": {
+    seed: 13405,
+    size: 3,
+    limit: "max-failures",
+    hasThreshold: true,
+    restartsItself: true,
+    rounds: [{
+      followsCancelled: [{
+        edits: ["release"],
+        flaw: "no answer",
+        end: { kind: "Ctrl-C", at: "restart", skips: 1, afterMs: 3439 },
+      }],
+      edits: ["release", "migration"],
+      flaw: "no answer",
+      disturbances: [],
+      staysAway: true,
+      retries: 1,
+    }],
+  },
+  "a repeated bad release still returns to the cancelled one before it": {
+    seed: 13415,
+    size: 3,
+    limit: "max-failures",
+    restartsItself: true,
+    rounds: [{
+      followsCancelled: [{
+        edits: ["release", "password"],
+        end: { kind: "Ctrl-C", at: "restart", skips: 9, afterMs: 4998 },
+      }, {
+        edits: ["release", "takeover"],
+        end: { kind: "client dies", at: "restart", afterMs: 5741 },
+      }],
+      edits: ["release", "migration"],
+      flaw: "no answer",
+      disturbances: [{ kind: "Ctrl-C", at: "restart", afterMs: 129 }],
+    }],
+  },
 };
