@@ -114,8 +114,9 @@ function hasSettledSecrets(
   const isKept = (secret: NamedVersion) =>
     toStage.some(({ name, version }) => name === secret.name && version === secret.version);
   const hasReachedAll = ({ schedule }: DeploymentStep) => {
-    const { versions, change } = plans.find(({ name }) => name === schedule) ?? {};
-    return !!change?.runsOn?.every((node) => versions!.stage?.nodes.includes(node));
+    const { stage } = plans.find(({ name }) => name === schedule)?.versions ?? {};
+    return !!stage && selectMembers(compared.facts.members, stage.definition.target)
+      .every((member) => !isUp(member) || stage.nodes.includes(member.name));
   };
   const users = steps.filter((step) => step.secrets.length > 0);
   const hasBegun = users.some(({ schedule }) =>
