@@ -85,7 +85,11 @@ function* checkBystanders(trace: Trace, { services, secret }: Snapshot): Generat
       yield { guarantee: 3, rule: "secret set is overridden", detail: `${node}: ${token}` };
     }
   }
-  if (trace.before.secret !== undefined && secret !== services[0]!.files.key) {
+  // A new value becomes current only with a commit, which a cancelled deploy has not reached.
+  const isStaged = trace.cancelled && trace.commands.at(-1)!.record?.stopped &&
+    isAsCancelled(trace, services[0]!);
+  const expected = isStaged ? trace.applied!.secret : services[0]!.files.key;
+  if (trace.before.secret !== undefined && secret !== expected) {
     yield { guarantee: 3, rule: "the secret is not that of the database", detail: `${secret}` };
   }
 }
