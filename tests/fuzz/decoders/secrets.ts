@@ -22,6 +22,8 @@ import {
   decodeStoredToken,
   encodeStoredToken,
 } from "../../../lib/operations/security/tokens/token_entry.ts";
+import { decodeMessage } from "../../../lib/base/msgpack_codec.ts";
+import { encodeKeyList, KEY_LIST } from "../../../lib/operations/security/key_list.ts";
 import { readSignature } from "../../../lib/operations/security/ssh_agent.ts";
 import { parseSshKey } from "../../../lib/operations/security/ssh_keys.ts";
 import { SSH_ED25519, sshNumber, sshString } from "../../../lib/operations/security/ssh_wire.ts";
@@ -227,6 +229,24 @@ export const SECRET_DECODERS: readonly Subject[] = [
     ],
     decode: decodeStoredToken,
     again: (token) => decodeStoredToken(encodeStoredToken(token)),
+    errors: [WireError],
+  }),
+  subject({
+    name: "lists of operators",
+    form: "msgpack",
+    samples: [
+      encodeKeyList({
+        cluster: "0123456789abcdef",
+        atMs: 5,
+        signedBy: KEY,
+        signers: [{ name: "ada", publicKey: KEY }],
+        removed: [KEY],
+        target: { where: "role=web", nodes: ["web-*"] },
+        conditions: [{ members: ["db-1"], keys: [KEY], atMs: 4 }],
+      }).value,
+    ],
+    decode: (bytes) => decodeMessage(bytes, { codec: KEY_LIST, what: "a list" }),
+    again: (list) => decodeMessage(encodeKeyList(list).value, { codec: KEY_LIST, what: "a list" }),
     errors: [WireError],
   }),
   subject({
