@@ -130,6 +130,15 @@ const REBOOTING = {
   },
 } as const;
 
+/** For a command that needs no signature. Its help says so, since users expect a change to need one. */
+const UNUSED_SIGN = {
+  sign: {
+    ...SHARED_FLAGS.sign,
+    brief: "ignored",
+    meaning: "Ignored, because this command needs no signature.",
+  },
+} as const;
+
 /** The commands of this group, in the order in which help lists them. */
 export const BATCH_COMMANDS = {
   check: defineCommand({
@@ -653,7 +662,7 @@ export const BATCH_COMMANDS = {
     examples: ["cancel 01JG", "cancel 01JG -cluster production"],
     argument: "ID",
     completes: "batches",
-    flags: ASKING,
+    flags: { ...UNUSED_SIGN, ...ASKING },
   }),
   pause: defineCommand({
     brief: "pause a roll-out",
@@ -672,7 +681,7 @@ export const BATCH_COMMANDS = {
     examples: ["pause 01JG", "pause 01JG -cluster production"],
     argument: "ID",
     completes: "batches",
-    flags: ASKING,
+    flags: { ...UNUSED_SIGN, ...ASKING },
   }),
   resume: defineCommand({
     brief: "resume a roll-out",
@@ -690,7 +699,7 @@ export const BATCH_COMMANDS = {
     examples: ["resume 01JG", "resume 01JG -no-wait"],
     argument: "ID",
     completes: "batches",
-    flags: { ...shared("no-wait", "quiet", "v"), ...ASKING },
+    flags: { ...shared("no-wait", "quiet", "v"), ...UNUSED_SIGN, ...ASKING },
     validate: checkNoWait,
   }),
 };
