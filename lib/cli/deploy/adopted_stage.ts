@@ -3,6 +3,7 @@
  * and return to it if that fails.
  * @module
  */
+import type { NamedVersion } from "../../model/secret_versions.ts";
 import type { Definition } from "../../operations/schedules/definition.ts";
 import { diffDefinitions } from "../../operations/schedules/difference.ts";
 import {
@@ -61,6 +62,15 @@ export class AdoptedStage {
   /** Those of them that must not lose it, because the current version fails there. */
   get fixed(): string[] {
     return this.keepers.filter((node) => this.#fixed.has(node));
+  }
+
+  /** The keepers whose version names one of these staged secrets. */
+  listUsers(staged: readonly NamedVersion[]): string[] {
+    const isStaged = ({ name, version }: NamedVersion) =>
+      staged.some((it) => it.name === name && it.version === version);
+    return this.#versions.flatMap(({ definition, nodes }) =>
+      definition.secrets?.some(isStaged) ? nodes : []
+    );
   }
 
   /** Whether a member is a keeper, and could do without its version. */

@@ -40,6 +40,8 @@ export interface StepFacts {
   readonly keepers: readonly string[];
   /** The members that keep another version of an unfinished deployment. It has not harmed them. */
   readonly waiting: readonly string[];
+  /** The members whose kept version has the new secret already. The others may be locked out, so they come first. */
+  readonly rotated: readonly string[];
 }
 
 /** The members of one step. Checks are named `SCHEDULE/CHECK`, since any schedule may show a failure. */
@@ -147,6 +149,7 @@ export class FailingMembers {
       // A member that has missed the plan takes its baseline late, which exempts what earlier steps have broken.
       Number(!judge.hasFirstBaseline(node)),
       Number(needsCanary && this.isBroken(node)),
+      Number(this.#facts.rotated.includes(node)),
       hit.includes(node) && this.#changing.has(node) ? hit.indexOf(node) : hit.length,
       // A failure that all members share must not hide the one that is down.
       this.isUrgent(node) ? -this.#listOld(node).filter((it) => this.#canFix(it)).length : 0,

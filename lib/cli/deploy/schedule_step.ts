@@ -424,6 +424,7 @@ export class ScheduleStep {
     this.#passedStage = 0;
     this.#needsCanary = true;
     const hit = listHitMembers(running.history, running.session.deployment, index);
+    const rotated = this.#adopted.listUsers(running.session.deployment.secrets);
     const failing = await FailingMembers.read({
       ...running,
       index,
@@ -431,6 +432,7 @@ export class ScheduleStep {
       hit,
       keepers,
       waiting,
+      rotated,
     });
     this.#failing = failing;
     const hasLaterFix = (node: string) =>

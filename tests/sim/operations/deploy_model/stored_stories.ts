@@ -246,4 +246,23 @@ export const STORED_STORIES: Record<string, Story> = {
       disturbances: [{ kind: "Ctrl-C", at: "restart", afterMs: 129 }],
     }],
   },
+  "the members that a cancelled password has locked out come before the last server": {
+    seed: 13435,
+    size: 3,
+    drains: true,
+    balancer: "random",
+    hasThreshold: true,
+    sharesFile: true,
+    rounds: [{
+      followsCancelled: [{
+        edits: ["release"],
+        end: { kind: "Ctrl-C", at: "restart", afterMs: 3779 },
+      }, {
+        edits: ["release", "password"],
+        end: { kind: "client dies", at: "restart", skips: 1, afterMs: 6477 },
+      }],
+      edits: ["release", "tuning"],
+      disturbances: [],
+    }],
+  },
 };
