@@ -204,14 +204,19 @@ export class DeployTransaction {
     const names = this.#steps.map(({ plan }) => plan.name);
     const views = await readOpenDeployments(this.#context);
     if (!findRunning(views, names, session.deployment.id)) return;
-    await this.#recordRefusal(session, "another deploy came first");
+    await this.#recordRefusal(session, "another deploy came first", { hasGivenWay: true });
     throw new DeploymentCollision();
   }
 
   /** Ends a deployment that has changed no schedule, so that it does not count as interrupted. */
-  async #recordRefusal(session: DeploymentSession, cause: string): Promise<void> {
+  async #recordRefusal(
+    session: DeploymentSession,
+    cause: string,
+    more: { readonly hasGivenWay?: true } = {},
+  ): Promise<void> {
     const { steps } = session.deployment;
     await session.write({
+      ...more,
       state: "aborted",
       cause: truncateUtf8(cause, CAUSE_MAX_BYTES).text,
       // A stage is noted before it is sent.

@@ -137,6 +137,8 @@ export interface Deployment {
   readonly rollbackEnd?: RollbackEnd | undefined;
   /** When a later deploy has found that the failures of `rollbackEnd` have ended. Absent in 0.11.0. */
   readonly recoveredAtMs?: number | undefined;
+  /** Whether it has ended before any change, because another client had begun. Its command then starts over. */
+  readonly hasGivenWay?: boolean | undefined;
   /** Present if it was committed, and has left something undone. */
   readonly commitEnd?: CommitEnd | undefined;
 }
@@ -196,6 +198,7 @@ export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
   hasOutage: optional(boolean),
   hasPlainCause: optional(boolean),
   recoveredAtMs: optional(count(8.64e15)),
+  hasGivenWay: optional(boolean),
   mayReturn: optional(boolean),
   hasReturned: optional(boolean),
 });

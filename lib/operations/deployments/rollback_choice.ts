@@ -175,7 +175,9 @@ function hasMissedMember({ schedule, deployment, obstacle }: LastChange): boolea
 /** Whether a deployment has tried to change a schedule or its secrets. A failed rollback may be tried again. */
 function isChangeOf(deployment: Deployment, schedule: string): boolean {
   const step = findStep(deployment, schedule);
-  if (step === undefined || deployment.state === "continued") return false;
+  if (step === undefined || deployment.state === "continued" || deployment.hasGivenWay) {
+    return false;
+  }
   if (deployment.isRollback && deployment.rolledBack.includes(schedule)) return false;
   return changesVersion(step) || step.from !== step.to || step.secrets.length > 0;
 }
