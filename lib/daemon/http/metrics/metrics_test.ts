@@ -62,7 +62,11 @@ function nodeWith(severities = { motd: "critical" }) {
   const metrics = new Metrics(source, schedules);
   const setAll = (infos) => {
     node.infos = infos;
-    own.setSchedules(infos, new Set(infos.map(({ name }) => name)));
+    const timing = { type: "every", everyMs: 60_000 };
+    own.setSchedules(
+      infos.map((info) => ({ timing, ...info })),
+      new Set(infos.map(({ name }) => name)),
+    );
     events.publish({ type: "schedules_changed" });
   };
   const define = (severities, { counter = 1, paused = false } = {}) => {
