@@ -19,8 +19,6 @@ const UNREAD = {
   "trust.refusals_since": "the last release does not open it",
   "fleet.test_writes": "no version reads it",
   "deployments.watches": "the last release does not open it",
-  "order.latest_start":
-    "the last release does not open it, and an older value only skips fewer stages",
 };
 
 /** The kinds that the story does not store, and why the last release cannot misread them. */
