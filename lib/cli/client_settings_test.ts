@@ -53,6 +53,11 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     judgesAll: true,
     confirmsCanary: true,
   }],
+  [["deploy", "f", "-canary-watch=20s"], {
+    command: "deploy",
+    argument: "f",
+    canaryWatchMs: 20_000,
+  }],
   [["rollback", "web", "-to=4f9k2xq"], {
     command: "rollback",
     argument: "web",
