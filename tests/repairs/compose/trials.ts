@@ -360,7 +360,7 @@ export const FURTHER_TRIALS: typeof MAIN_TRIALS = {
     await project.expect(/^error: the program docker is not installed$/)
       .finally(() => host.sh("mv /tmp/docker /usr/bin"));
     await host.sh("systemctl kill -s STOP --kill-whom main docker");
-    await project.expect(/^error: docker did not answer within 8 s$/, { timeout: "10s" })
+    await project.expect(/^error: docker did not answer within \d+ s$/, { timeout: "10s" })
       .finally(() => host.sh("systemctl kill -s CONT --kill-whom main docker"));
     await host.sh("systemctl stop docker.service");
     await project.expect(/^error: docker.service is stopped/, REPAIR);

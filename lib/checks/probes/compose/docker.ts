@@ -14,7 +14,7 @@ import { programError, type ProgramOutput } from "../programs.ts";
 /** The oldest supported release of Compose: its major and its minor version. */
 const OLDEST_COMPOSE = [2, 24] as const;
 const OUTPUT_MAX_BYTES = 16 * 1024 * 1024;
-/** The part of a check's timeout that one call may take, so that the error can name Docker. */
+/** The part of a check's remaining time that one call may take, so that the error can name Docker. */
 const TIMEOUT_SHARE = 0.8;
 const [NOT_INSTALLED, STOPPED] = [127, 123];
 
@@ -28,7 +28,7 @@ shift
 [ -n "\${HOME:-}" ] || HOME=$(getent passwd "$(id -u)" | cut -d : -f 6)
 export HOME COMPOSE_IGNORE_ORPHANS=1`;
 
-/** A connection to Docker's socket would start a Docker that somebody has stopped. */
+/** A connection to Docker's socket would start a Docker that somebody has stopped. Even `compose config` connects. */
 const REQUIRE_STARTED = `
 if [ -d /run/systemd/system ] && systemctl -q is-active docker.socket; then
   case $(systemctl is-active docker.service) in inactive | failed | deactivating) exit ${STOPPED} ;; esac
@@ -38,6 +38,18 @@ fi`;
 export interface DockerCall {
   readonly folder?: string;
   readonly stdin?: string | undefined;
+}
+
+/** The context of a probe, whose `timeoutMs` is the time that remains of it. */
+export function withRemainingTime(context: ProbeContext): ProbeContext {
+  const { clock } = context.host.services;
+  const endMs = clock.nowMs() + (context.timeoutMs ?? CHECK_TIMEOUT_MS) + (context.graceMs ?? 0);
+  return {
+    ...context,
+    get timeoutMs() {
+      return Math.max(2, endMs - clock.nowMs());
+    },
+  };
 }
 
 /** Runs `docker`, which may fail. Rejects with `HostError` if it is missing, stopped or does not answer. */
@@ -50,7 +62,7 @@ export async function runDocker(
   const script = `set -- ${[folder, ...args].map(quoteWord).join(" ")}
 ${ENTER_PROJECT}
 command -v docker >/dev/null || exit ${NOT_INSTALLED}
-${args[0] === "compose" ? "" : REQUIRE_STARTED}
+${REQUIRE_STARTED}
 exec docker "$@" ${stdin === undefined ? "" : "<&6 6<&-"}`;
   const { end, output, errors, droppedBytes } = await context.host.runShell(script, {
     id: crypto.randomUUID(),
@@ -63,7 +75,7 @@ exec docker "$@" ${stdin === undefined ? "" : "<&6 6<&-"}`;
   });
   if (end.type === "signaled") throw new HostError(`docker was ended by ${end.signal}`);
   if (end.type !== "exited") {
-    throw new HostError(`docker did not answer within ${timeoutMs / 1_000} s`);
+    throw new HostError(`docker did not answer within ${Math.ceil(timeoutMs / 1_000)} s`);
   }
   if (end.code === NOT_INSTALLED) throw new HostError("the program docker is not installed");
   if (end.code === STOPPED) throw new HostError("docker.service is stopped; start it");

@@ -18,7 +18,7 @@ import {
 } from "../../check_type.ts";
 import { BOOLEAN, type Kind, listOf, NAME, PATH } from "../../fields/kinds.ts";
 import { discoverProject } from "../../probes/compose/discover.ts";
-import { requireCompose } from "../../probes/compose/docker.ts";
+import { requireCompose, withRemainingTime } from "../../probes/compose/docker.ts";
 import { formatConfigCommand, type ProjectSpec } from "../../probes/compose/spec.ts";
 import { listDoubts, listFaults, listRunning } from "../../probes/compose/faults.ts";
 import {
@@ -112,7 +112,8 @@ export const COMPOSE: CheckType = defineCheckType({
     plan: (_fields, seen) => planRepair(seen as Project | UnreadProject),
   },
   example: { path: "/srv/shop/compose.yaml" },
-  async probe(_fields, context, given) {
+  async probe(_fields, whole, given) {
+    const context = withRemainingTime(whole);
     const spec = readSpec(given);
     const project = await readStarted(spec, context);
     context.keepSeen?.(project);
