@@ -1,4 +1,4 @@
-/** Repairs that remove a last key, replace a file by a link, or meet an immutable file, on a real host. */
+/** Repairs that remove a last key, replace a file by a link, or meet an immutable file or a full /tmp, on a real host. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { containerTest } from "../support/hosts/container_checks.ts";
 import { assertRole, sshKey, startDaemon } from "../support/hosts/roles.ts";
@@ -78,6 +78,16 @@ containerTest("repairs of keys, links and immutable files", async (host, test) =
     assertEquals([await describe(), await host.sh("cat /srv/stub")], [original, "stub"]);
   });
 
+  await test.step("a script can free a full /tmp", async () => {
+    await host.sh("echo 'rm -v /tmp/fill' >/clean.sh; mount -t tmpfs -o size=8k full /tmp");
+    try {
+      await host.sh("! cat /dev/zero >/tmp/fill");
+      assertMatch(await gcheck("run -script /clean.sh"), /removed .\/tmp\/fill/);
+    } finally {
+      await host.sh("umount -l /tmp");
+    }
+  });
+
   await test.step("an immutable file is named, and its rollback succeeds", async () => {
     await host.sh("cd /srv; mkdir sealed; for name in a b c d; do echo old >$name; done");
     await host.sh("cd /srv; chattr +i a b c sealed; chattr +a d");
@@ -96,6 +106,8 @@ containerTest("repairs of keys, links and immutable files", async (host, test) =
         append: /it is append-only.*chattr -a/,
         inside: /the directory is immutable/,
       });
+      await writeRole("sealed", { inside: file("/srv/sealed/a") });
+      assertMatch(await gcheck("check /sealed.json -dry-run", 1), /it may be immutable/);
       await host.sh("systemd-run -q --unit=web sleep 1d");
       const web = { type: "service", name: "web", restart_after: ["first", "write"] };
       const write = { ...file("/srv/a"), depends_on: "first" };

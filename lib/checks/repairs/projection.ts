@@ -136,8 +136,11 @@ async function requireDestination(
     const script = '[ -w "$1" ] || echo "user $(id -un 2>/dev/null)"';
     const { output } = await context.host.inspect(script, { ...context, args: [directory] });
     if (output !== "") {
-      const problem =
-        `the directory ${directory} is not writable for the daemon's ${output.trim()}`;
+      const user = output.trim();
+      const cause = user === "user root"
+        ? "; it may be immutable (chattr +i), or mounted read-only"
+        : "";
+      const problem = `the directory ${directory} is not writable for the daemon's ${user}${cause}`;
       throw new RepairRefusal(problem);
     }
   }

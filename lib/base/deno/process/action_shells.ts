@@ -46,16 +46,27 @@ function shellScript(hasErrorPipe: boolean): string {
     'if [ "$2" ]; then LC_ALL=${2#=}; else unset LC_ALL; fi; shift 2; eval "$1"';
 }
 
+/** Where an input is stored; the first that has room is used. A script may be what frees a full disk. */
+const INPUT_DIRECTORIES = '"${TMPDIR:-/tmp}" /run /dev/shm';
+
 /**
  * Copies the next bytes from the daemon into an unlinked temporary file, which leaves nothing behind, and
- * opens it for reading. Exits the shell if the file is incomplete.
+ * opens it for reading. Exits the shell if the file is incomplete. The bytes can be read only once, so zeros
+ * first test whether a directory has room.
  */
 function inputScript(descriptor: string, length: number): string {
   const file = `/proc/self/fd/${descriptor}`;
-  const copy = `dd bs=${length} count=1 iflag=fullblock status=none <&3 >${file} && `;
-  return `GOSSIPCHECK_START=$(mktemp) && exec ${descriptor}<"$GOSSIPCHECK_START" && ` +
-    `rm "$GOSSIPCHECK_START" && ${length === 0 ? "" : copy}` +
-    `[ $(wc -c <${file}) = ${length} ] || exit; `;
+  const copy = (source: string) =>
+    length === 0
+      ? ""
+      : `dd bs=${length} count=1 iflag=fullblock status=none ${source} >${file} && `;
+  const refusal = `echo "cannot store ${length} bytes of input in any of" ${INPUT_DIRECTORIES} >&2`;
+  return `for GOSSIPCHECK_START in ${INPUT_DIRECTORIES} ""; do ` +
+    `[ "$GOSSIPCHECK_START" ] || { ${refusal}; exit 1; }; ` +
+    "GOSSIPCHECK_START=$(TMPDIR=$GOSSIPCHECK_START mktemp 2>/dev/null) && " +
+    `exec ${descriptor}<"$GOSSIPCHECK_START" && rm "$GOSSIPCHECK_START" && ` +
+    `${copy("</dev/zero 2>/dev/null")}break; done; ` +
+    `${copy("<&3")}[ $(wc -c <${file}) = ${length} ] || exit; `;
 }
 
 const ACTION_SCRIPT = shellScript(false);

@@ -205,3 +205,11 @@ Deno.test("an action keeps the end of a long output if it is asked to", async ()
   const { lastOutput } = await run("seq 200000; echo fatal >&2", { keepsLastOutput: true });
   assertEquals([lastOutput?.length, lastOutput?.slice(-13)], [48 * 1024, "200000\nfatal\n"]);
 });
+
+Deno.test("an input arrives whole if the temporary directory is unusable", async () => {
+  const { end, output } = await run("cat <&6; cat <&7; echo $TMPDIR", {
+    environment: { TMPDIR: "/proc/missing" },
+    inputs: { 6: new TextEncoder().encode("input\n"), 7: new Uint8Array() },
+  });
+  assertEquals([end, output], [{ type: "exited", code: 0 }, "input\n/proc/missing\n"]);
+});
