@@ -1,6 +1,6 @@
 /**
- * Finds out whether the `path` of a `process_running` check has matched only other programs than it names.
- * That gives a warning, and never changes the outcome.
+ * Finds out whether the `path` of a `process_running` check has matched only other programs than it names, or
+ * whether a title hides a process from its `comm`. That gives a warning, and never changes the outcome.
  * @module
  */
 import { dirname } from "@std/path";
@@ -19,7 +19,8 @@ export async function describeBroadMatch(
   { found, hasPassed }: { readonly found: readonly ProcessEntry[]; readonly hasPassed: boolean },
   { view, context }: { readonly view: ProcessView; readonly context: ProbeContext },
 ): Promise<string | undefined> {
-  const { path, exact } = wanted;
+  const { path, exact, comm } = wanted;
+  if (comm !== undefined && found.length === 0) return describeTitles(comm, wanted, view);
   if (!path?.startsWith("/") || path.endsWith("/")) return undefined;
   const names = new ProcessSearch(wanted, view.listed).nameOtherPrograms(found);
   if (names === undefined) return undefined;
@@ -38,6 +39,19 @@ export async function describeBroadMatch(
   if (link?.type !== "symlink") return undefined;
   return `only processes that were started by another path match ${path}, a link to ${real}: ` +
     `pid ${pidsOf(whole)}; give the path of the script instead`;
+}
+
+/** Names the processes that would match, if a title such as `gunicorn: worker` had not replaced their name. */
+function describeTitles(
+  comm: string,
+  wanted: WantedProcess,
+  view: ProcessView,
+): string | undefined {
+  const titled = new ProcessSearch({ ...wanted, comm: undefined }, view.listed).findCertain()
+    .filter(({ name }) => name.startsWith(`${comm}: `) || name.startsWith(`${comm} `));
+  if (titled.length === 0) return undefined;
+  return `"comm" does not match pid ${pidsOf(titled)}, whose name is the title ` +
+    `${JSON.stringify(titled[0]!.name)}; use "check" instead`;
 }
 
 /** Whether the first argument of a process names the link at `path`. */

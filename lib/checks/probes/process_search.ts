@@ -152,8 +152,8 @@ export class ProcessSearch {
       {
         processes: unclear.length,
         reason: `pid ${pidsOf(unclear)} may be ${JSON.stringify(this.#wanted.path)}: it shows ` +
-          "that name, but its directory or title has changed; start it by its absolute path, " +
-          'or use "check" or "comm" instead of "path"',
+          'that name, but its directory or title has changed; use "check" instead of "path", ' +
+          "or, if it has no title, start it by its absolute path",
       },
       {
         processes: ambiguous.filter((process) => !hidden.includes(process)).length,

@@ -496,3 +496,26 @@ Deno.test("after a link has moved, the reason names the release that still runs"
     assertEquals(await probe(host, { path, absent: true }), { status: "pass", reason: note });
   }
 });
+
+Deno.test("process_running warns if a title hides a process from comm", async () => {
+  const host = new FakeHost();
+  host.running.push(
+    processEntry({ pid: 1, name: "gunicorn: maste", command: "gunicorn: master [shop]" }),
+    processEntry({ pid: 2, name: "sidekiq 7.1.2 s", command: "sidekiq 7.1.2 shop" }),
+    processEntry({ pid: 3, name: "ssh-agent", command: "ssh-agent" }),
+  );
+  const warning = (pid, title) =>
+    `"comm" does not match pid ${pid}, whose name is the title "${title}"; use "check" instead`;
+  for (
+    const [fields, ...expected] of [
+      [{ comm: "gunicorn", absent: true }, "pass", warning(1, "gunicorn: maste")],
+      [{ comm: "sidekiq" }, "fail", warning(2, "sidekiq 7.1.2 s")],
+      [{ comm: "sidekiq", check: "blog" }, "fail", undefined],
+      [{ comm: "ssh", absent: true }, "pass", undefined],
+      [{ comm: "gunicorn: master" }, "pass", undefined],
+    ]
+  ) {
+    const { status, codes } = await probe(host, fields);
+    assertEquals([status, codes?.[0].text], expected, JSON.stringify(fields));
+  }
+});
