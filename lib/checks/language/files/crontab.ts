@@ -1,6 +1,7 @@
 /**
- * Guesses whether a job in `/etc/crontab` or `/etc/cron.d` lacks its user, as when it was copied from a user's
- * crontab. The client does not know the accounts of the members, so it judges the words.
+ * Finds the jobs of a crontab that cron will not run as they are written. A job in `/etc/crontab` or
+ * `/etc/cron.d` may also lack its user, as when it was copied from a user's crontab. The client does not know the
+ * accounts of the members, so it guesses that from the words.
  * @module
  */
 
@@ -17,8 +18,66 @@ const PROGRAM = new RegExp(
     "(?:php|python)[\\d.]*|.+\\.(?:sh|py|pl|php))$",
 );
 
-/** Describes the first job that has no user; undefined if there is none. */
+/** The five fields of a job's dates. */
+const DATE_FIELDS = [
+  { what: "minute", min: 0, max: 59, names: "" },
+  { what: "hour", min: 0, max: 23, names: "" },
+  { what: "day of the month", min: 1, max: 31, names: "" },
+  { what: "month", min: 1, max: 12, names: "jan feb mar apr may jun jul aug sep oct nov dec" },
+  { what: "day of the week", min: 0, max: 7, names: "sun mon tue wed thu fri sat" },
+] as const;
+
+const NICKNAMES = "@reboot @hourly @daily @midnight @weekly @monthly @yearly @annually".split(" ");
+
+/** An unescaped `%` in the arguments of date(1). Elsewhere it may be meant to begin the input of the job. */
+const DATE_FORMAT = /^[ \t]*-?[\d*@].*\bdate[ \t][^#)`|;&]*(?<!\\)%/;
+
+/** Describes the first fault that any crontab can have; undefined if there is none. */
+export function judgeCrontab(text: string): string | undefined {
+  for (const [index, line] of text.replace(/\{\{.*?\}\}/g, "{{}}").split("\n").entries()) {
+    const where = `in line ${index + 1}`;
+    if (line.endsWith("\r") && !line.trimStart().startsWith("#")) {
+      return `has the line end of Windows (CR LF) ${where}, which cron misreads; convert it to LF`;
+    }
+    const expected = judgeDates(line.trim().replace(/^-/, "").split(/[ \t]+/));
+    if (expected !== undefined) {
+      return `has a wrong time ${where}, so cron ignores the job, and on Debian the whole file; ` +
+        `expected ${expected}`;
+    }
+    if (DATE_FORMAT.test(line)) {
+      return `has "%" in the format of date ${where}, where cron ends the command; write "\\%"`;
+    }
+  }
+  return undefined;
+}
+
+/** What is expected in place of the first wrong field. Words from a reference on are unknown. */
+function judgeDates(words: readonly string[]): string | undefined {
+  const [first = ""] = words;
+  if (/^@\w+$/.test(first)) {
+    return NICKNAMES.includes(first) ? undefined : `one of ${NICKNAMES.join(", ")}`;
+  }
+  if (!/^[\d*][^=]*$/.test(first)) return undefined;
+  for (const [index, { what, min, max, names }] of DATE_FIELDS.entries()) {
+    const word = words[index] ?? "";
+    if (word.includes("{{")) return undefined;
+    const isRight = (value: string) =>
+      /^\d+$/.test(value)
+        ? Number(value) >= min && Number(value) <= max
+        : names.split(" ").includes(value.slice(0, 3).toLowerCase());
+    // Only the values are judged, since the programs differ in their operators, such as `~` of cronie.
+    const values = word.replace(/[/#]\d+/g, "").split(/[-,~*]/).filter((value) => value !== "");
+    if (word === "" || !values.every(isRight)) {
+      return `the ${what} (${min} to ${max}) in field ${index + 1}`;
+    }
+  }
+  return undefined;
+}
+
+/** Like `judgeCrontab`, and also describes the first job that has no user. */
 export function judgeSystemCrontab(text: string): string | undefined {
+  const fault = judgeCrontab(text);
+  if (fault !== undefined) return fault;
   const index = text.split("\n").findIndex(lacksUser);
   if (index === -1) return undefined;
   return `has no user in line ${index + 1}, so cron ignores the job; ` +

@@ -12,7 +12,7 @@ import type { Check, FieldValue } from "../../../model/check.ts";
 import { INPUT } from "../../probes/command_input.ts";
 import { findManagedPath } from "../../repairs/traits.ts";
 import { isPackedTemplate, unpackTemplate } from "../../templates/packed.ts";
-import { judgeSystemCrontab } from "./crontab.ts";
+import { judgeCrontab, judgeSystemCrontab } from "./crontab.ts";
 
 /** A program that reads the files of some paths, and what it demands of them. */
 interface FileReader {
@@ -67,6 +67,7 @@ const READERS: readonly FileReader[] = [{
   path: /^\/var\/spool\/cron\/crontabs\/[^/]+$/,
   judgeMode: (mode) => mode === 0o600 ? undefined : 'a crontab must have "0600"',
   needsLastNewline: true,
+  judgeText: judgeCrontab,
 }, {
   program: "sudo",
   path: /^\/etc\/(?:sudoers|sudoers\.d\/([^/]+))$/,

@@ -17,9 +17,8 @@ async function listWarned(fields: object): Promise<string> {
       Promise.resolve(new TextEncoder().encode(FILES[path] ?? JSON.stringify({ check }))),
     list: () => Promise.resolve(undefined),
   });
-  return warned.filter(({ message }) => /ignores the (file|job)/.test(message)).map(({ field }) =>
-    field
-  )
+  return warned.filter(({ message }) => /ignores the (file|job)|cron (misreads|ends)/.test(message))
+    .map(({ field }) => field)
     .join();
 }
 
@@ -97,6 +96,38 @@ Deno.test("a job of cron.d without a user gets a warning", async () => {
   assertEquals(await listWarned({ ...edit, lines: [JOB, { line }] }), "lines");
   const own = { path: "/var/spool/cron/crontabs/app", mode: "0600", content: `${line}\n` };
   assertEquals(await listWarned(own), "");
+});
+
+Deno.test("a job that cron will reject or cut gets a warning", async () => {
+  const jobs = {
+    content: [
+      ...["60 * * * *", "0 24 * * *", "0-59/5 0-24 * * *", "0 0 0 * *", "0 0 * 13 *", "0 0 * * 8"],
+      ...["0 0 ? * *", "0 0 L * *", "0 3 * *", "@dayly", "@DAILY", "0 24 {{tags.day}} * *"],
+    ].map((time) => `${time} root true`).concat(
+      "0 0 * * * root true\r",
+      "0 0 * * * root tar cf /$(date +%F).tar /etc",
+      "@daily root date '+\\%Y-%m' >/month",
+    ),
+    "": [
+      ...["*/90 * * * *", "09,39 22-2 31 DEC 7", "0 0 * jan-mar Mon-Fri", "0~30 ~ * * 1#2"],
+      ...["@midnight", "0 {{tags.hour}} * * *", "{{tags.minute}} 0 * * *"],
+    ].map((time) => `${time} root true`).concat(
+      "# 0 24 * * * root date +%F\r",
+      "0 0 * * * root tar cf /$(date +\\%F).tar /etc",
+      '0 0 * * * root mail -s "$(date -I)" root%Hello',
+    ),
+  };
+  for (const [expected, lines] of Object.entries(jobs)) {
+    for (const line of lines) {
+      for (const path of ["/etc/cron.d/job", "/var/spool/cron/crontabs/app"]) {
+        assertEquals(
+          await listWarned({ path, mode: "0600", content: `${line}\n` }),
+          expected,
+          line,
+        );
+      }
+    }
+  }
 });
 
 Deno.test("a file that apt will ignore gets a warning, and no other does", async () => {
