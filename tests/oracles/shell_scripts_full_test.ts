@@ -19,7 +19,7 @@ const IGNORED_RULES = {
 
 /** The variables that may be unquoted (SC2086): lists of words, and then numbers and fixed words. */
 const UNQUOTED = `
-  automatic batch brought exclude GOSSIPCHECK_PACKAGES installs left level line marks old omitted
+  automatic batch brought exclude GOSSIPCHECK_PACKAGES ids installs left level line marks old omitted
   others package_file packages planned purges removals request scope stat holds lifted unholds unlocked
   command GOSSIPCHECK_FOLLOW marked native operation pid process signal status
 `.trim().split(/\s+/);

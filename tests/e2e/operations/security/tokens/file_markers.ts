@@ -86,6 +86,7 @@ const ARGUMENTS = {
   "keys remove": "-key-file=@/key",
   "keys list": "",
   "keys sign": "-sign=@/signer.key",
+  "keys trust": "@/signer.key.pub -sign=@/signer.key -dry-run",
 };
 
 /** A line for each command and step; a new one fails here until it has its arguments. */
