@@ -3,12 +3,11 @@
  * @module
  */
 import { isSameWorkload, type Workload } from "../../../../checks/probes/workloads/workload.ts";
-import type { EarlierWorkload, WatchedWorkload } from "./record.ts";
+import type { WatchedChange, WatchedWorkload } from "./record.ts";
 import { judgeChange, type WorkloadRole } from "./verdict.ts";
 
 /** The workloads to compare. */
-export interface ComparedWorkloads {
-  readonly before: readonly EarlierWorkload[];
+export interface ComparedWorkloads extends Pick<WatchedChange, "before" | "isShared"> {
   readonly now: readonly Workload[];
   /** Those that are watched since an earlier repair. */
   readonly watched: readonly WatchedWorkload[];
@@ -26,7 +25,7 @@ export interface WorkloadComparison {
 
 /** Compares the workloads after the repair of the check `repaired`. */
 export function compareWorkloads(
-  { before, now, watched }: ComparedWorkloads,
+  { before, isShared, now, watched }: ComparedWorkloads,
   repaired: string,
   findRole: (workload: Workload) => WorkloadRole,
 ): WorkloadComparison {
@@ -35,7 +34,7 @@ export function compareWorkloads(
     const old = before.find((it) => isSameWorkload(it, workload));
     const known = watched.find((it) => isSameWorkload(it, workload));
     const role = findRole(workload);
-    const effect = judgeChange(old, workload, role);
+    const effect = judgeChange(old, workload, role, isShared);
     // The check of a service in a crash loop has an old failure, which would exempt a new crash.
     const named = old?.isLooping && !role.isChanged ? undefined : role.check;
     const entry: WatchedWorkload = {

@@ -48,6 +48,8 @@ export interface WatchedChange {
   readonly before: readonly EarlierWorkload[];
   /** The kinds that are missing in `before`, because their supervisor has not answered. */
   readonly unread: readonly WorkloadKind[];
+  /** Whether another schedule has repaired meanwhile, and may have started something. */
+  readonly isShared: boolean;
   /** The check of the last repair, until the workloads have been compared after it. */
   readonly uncompared?: string | undefined;
 }
@@ -112,6 +114,7 @@ export const WATCH_RECORD: Codec<WatchRecord> = record<WatchRecord>({
   change: optional(record<WatchedChange>({
     before: list(record<EarlierWorkload>({ ...RUN, instance: optional(TEXT), isLooping: boolean })),
     unread: list(oneOf(WORKLOAD_KINDS)),
+    isShared: boolean,
     uncompared: optional(TEXT),
   })),
   workloads: list(record<WatchedWorkload>({

@@ -26,7 +26,7 @@ export interface WorkloadRole {
  * - `noise`: it has started for a reason of its own.
  * - `finished`: it has done its work, and ended well.
  * - `never ran`: it has failed before the change has ended, and did not run before. That only warns.
- * - `looping`: it is restarted all the time, and the change has not touched it. It starts no watch.
+ * - `looping`: it was broken or is restarted all the time, and the change has not touched it. It starts no watch.
  * - `down`: it ran before, and its new start has failed.
  */
 export type WorkloadEffect =
@@ -48,11 +48,15 @@ export function rememberWorkload(workload: Workload): EarlierWorkload {
   return { kind, name, instance, state, start, restarts, isLooping };
 }
 
-/** Compares a workload before and after a change. `before` is absent if it had ended, or did not exist. */
+/**
+ * Compares a workload before and after a change. `before` is absent if it had ended, or did not exist. `isShared` is
+ * as in `WatchedChange`.
+ */
 export function judgeChange(
   before: EarlierWorkload | undefined,
   now: Workload,
   role: WorkloadRole,
+  isShared = false,
 ): WorkloadEffect {
   const wasUp = before !== undefined && isUp(before);
   // An action may end a service, and leave its start to the supervisor.
@@ -63,6 +67,9 @@ export function judgeChange(
   if (isIncidental && role.check === undefined) return "noise";
   if (now.state === "ended") return "finished";
   if (before?.isLooping && !role.isChanged && !isRequestedStart(before, now)) return "looping";
+  // The schedule that keeps a broken service running tries to start it again and again.
+  const wasBroken = before?.isLooping || before?.state === "failed";
+  if (wasBroken && isShared && role.check === undefined) return "looping";
   if (now.state === "failed") return wasUp ? "down" : "never ran";
   return "started";
 }

@@ -39,6 +39,15 @@ Deno.test("a change is credited with what has started, unless that has a reason 
   }
 });
 
+Deno.test("a broken service that another schedule may have started is none of the change's", () => {
+  const judge = (before, role, isShared) =>
+    judgeChange(rememberWorkload(run(before)), run("running b 0"), role, isShared);
+  assertEquals(judge("failed a 4", {}, true), "looping");
+  assertEquals(judge("failed a 4", {}, false), "started");
+  assertEquals(judge("failed a 4", { check: "runs" }, true), "started");
+  assertEquals(judge("running a 0", {}, true), "started");
+});
+
 Deno.test("each end counts once, and a requested restart is none", () => {
   const rows = [
     ["running a 1", "running a 1", 0],

@@ -98,12 +98,16 @@ export class Watch {
     return this.#enqueue(async () => {
       await this.#follow();
       this.#update({ workloads: this.#record.workloads.map((it) => ({ ...it, mayEnd: true })) });
-      if (found === undefined) return;
-      this.#noteRelapse(found);
       const { beganAtMs = Math.floor(this.#host.clock.wallMs()), change } = this.#record;
+      if (found === undefined) {
+        return this.#update({ change: change && { ...change, isShared: true } });
+      }
+      this.#noteRelapse(found);
+      const isShared = !!change?.isShared ||
+        this.#listRepairing().some((it) => it !== this.#schedule.name);
       const { workloads, unread } = change ? { workloads: [], ...change } : await this.#read();
       const before = change?.before ?? workloads.map(rememberWorkload);
-      this.#update({ beganAtMs, change: { before, unread, uncompared: found.check } });
+      this.#update({ beganAtMs, change: { before, unread, isShared, uncompared: found.check } });
     });
   }
 
@@ -194,7 +198,7 @@ export class Watch {
       kinds: WORKLOAD_KINDS.filter((it) => !change!.unread.includes(it)),
     });
     const { workloads: watched, actions } = this.#record;
-    const sides = { before: change!.before, now: now.workloads, watched };
+    const sides = { ...change!, now: now.workloads, watched };
     const { started, neverRan, hasLeftWorkload } = compareWorkloads(
       sides,
       repaired,
@@ -218,8 +222,8 @@ export class Watch {
   /** Judges the ends since the last reading, unless a change is open and stays so. */
   async #follow({ endsChange = false } = {}): Promise<void> {
     if (this.#record.change !== undefined && !endsChange) return;
-    const { catalog, schedules } = this.#host;
-    const isRepairing = catalog.all().some(({ name }) => schedules.isRepairing(name));
+    const { schedules } = this.#host;
+    const isRepairing = this.#listRepairing().length > 0;
     const wasOutOfService = this.#parts.isOutOfService();
     const { workloads: found, unread } = await this.#read({ only: this.#record.workloads });
     const isJudged = !wasOutOfService && !this.#parts.isOutOfService() && !schedules.isStopping;
@@ -291,6 +295,11 @@ export class Watch {
     };
     const sinceMs = this.#record.beganAtMs ?? 0;
     return runner.services.readCrashLog(run, { check: workload.check, workload, sinceMs });
+  }
+
+  #listRepairing(): string[] {
+    const { catalog, schedules } = this.#host;
+    return catalog.all().map(({ name }) => name).filter((name) => schedules.isRepairing(name));
   }
 
   #readRoles(): ReturnType<typeof readRoles> {

@@ -70,7 +70,8 @@ export class Watches {
 
   /** To be awaited before each repair on this member. `own` is the watch of the repairing schedule, if it has one. */
   beforeRepair(own: Watch | undefined, found: CheckResult): Promise<unknown> | undefined {
-    const others = this.#listWithWorkloads().filter((watch) => watch !== own);
+    const others = this.#listCurrent()
+      .filter((it) => it !== own && (it.record.change || it.record.workloads.length > 0));
     if (own === undefined && others.length === 0) return undefined;
     return Promise.all([own?.beforeRepair(found), ...others.map((it) => it.beforeRepair())]);
   }
