@@ -38,7 +38,10 @@ export async function stopTransaction(
   const withdrawn: string[] = [];
   for (const step of steps.slice(Math.min(turn, fixed.step)).toReversed()) {
     const except = steps.indexOf(step) <= fixed.step ? fixed.nodes : [];
-    const nodes = step.tried.filter((node) => !except.includes(node));
+    // The version that a repeated command has continued may fail before its step has had its turn.
+    const hasFailed = order.failures?.some(({ schedule }) => schedule === step.plan.name);
+    const tried = step.tried.length === 0 && hasFailed ? step.changed : step.tried;
+    const nodes = tried.filter((node) => !except.includes(node));
     const recovery = await step.withdraw(running, nodes);
     if (recovery === undefined) continue;
     withdrawn.push(...nodes);

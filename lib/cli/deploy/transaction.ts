@@ -295,7 +295,10 @@ export class DeployTransaction {
       const isOpen = index === this.#turn || !this.#isDone(step);
       const isTested = hasNewDefinition(plan) && runsAtOnce(preview.draft);
       if (!isOpen || !isTested) return [];
-      return { ...describeLaterStep(index, preview), reached: new Set(step.record.reached) };
+      return {
+        ...describeLaterStep(index, preview),
+        reached: new Set([...step.record.reached, ...step.changed]),
+      };
     });
   }
 
