@@ -11,6 +11,7 @@ Deno.test("each exit code is the one that the documents give", () => {
     unreachable: 4,
     identity: 5,
     interrupted: 130,
+    terminated: 143,
   });
 });
 

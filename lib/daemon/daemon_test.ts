@@ -75,7 +75,9 @@ Deno.test("a batch that its origin cannot store is not sent, and gcheck gets the
   fillDisk(one);
   const asked = one.ask(checkOn(["one", "other"]));
   await world.pass(30_000);
-  assertEquals(await asked, [{ type: "error", code: "internal", message: "the disk is full" }]);
+  const message = "the batch was not sent: the disk is full; another member can send it, " +
+    'and "gcheck run" from there still runs on this one';
+  assertEquals(await asked, [{ type: "error", code: "internal", message }]);
   for (const daemon of [one, other]) {
     assertEquals([audited(daemon), daemon.machine.asked], [[], []]);
   }

@@ -21,7 +21,11 @@ export async function editFile(name: string, given: object, before?: string, sen
     );
   }
   let seen;
-  const outcome = await new Prober({ host, timers: { after: () => () => {} } }).outcome({
+  const outcome = await new Prober({
+    host,
+    clock: { nowMs: () => 0 },
+    timers: { after: () => () => {} },
+  }).outcome({
     check: { name, type: name, fields, action: ":", sentWith, longIntegers },
     type,
     stopping: new AbortController().signal,

@@ -178,7 +178,7 @@ const BAD_CHECKS: readonly (readonly [string, string])[] = [
   ],
   [
     '{"type": "file_exists", "path": "/x", "actoin": "true"}',
-    'column 55: check "a": field "actoin": is unknown for type file_exists; the nearest known field is "action" (all: path, home, newest, age, filetype, mode, owner, group, uid, gid, size, linked_to, content, secret, md5, sha256, sha512, same, follow, recursive, create, purge, absent, repair, warn, type, action, action_user, action_timeout, recheck, serial, detach, timeout, retry, severity, only_if, depends_on, after, for, skip, title, description)',
+    'column 55: check "a": field "actoin": is unknown for type file_exists; the nearest known field is "action" (all: path, home, newest, age, filetype, mode, owner, group, uid, gid, size, linked_to, replace_file, content, secret, md5, sha256, sha512, same, follow, recursive, create, purge, absent, repair, warn, type, action, action_user, action_timeout, recheck, serial, detach, timeout, retry, severity, only_if, depends_on, after, for, skip, title, description)',
   ],
   [
     '{"type": "file_exists", "path": "/x", "path": "/y"}',
