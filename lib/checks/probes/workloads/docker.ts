@@ -28,7 +28,8 @@ const PRELUDE = `
 /** Leaves out the rest of the configuration, which has the environment with its secrets. */
 const FORMAT = "[{{json .Name}},{{json .Id}},{{json .State.Status}},{{json .State.StartedAt}}," +
   "{{json .State.ExitCode}},{{json .RestartCount}},{{json .HostConfig.AutoRemove}}," +
-  "{{json .HostConfig.RestartPolicy.Name}},{{json .Config.Labels}}]";
+  "{{json .HostConfig.RestartPolicy.Name}},{{json .Config.Labels}}," +
+  '{{with index .State "Health"}}{{json .Status}},{{json .FailingStreak}}{{else}}null,0{{end}}]';
 
 /** A line of `FORMAT`. */
 type Inspected = [
@@ -41,6 +42,8 @@ type Inspected = [
   isAutoRemoved: boolean,
   policy: string,
   labels: Readonly<Record<string, string>> | null,
+  health: string | null,
+  failingStreak: number,
 ];
 
 const LIST_SCRIPT = `${PRELUDE}
@@ -117,7 +120,8 @@ async function askDocker(
 }
 
 function toWorkload(container: Inspected, nowMs: number): Workload {
-  const [name, id, status, startedAt, , restartCount, isAutoRemoved, , labels] = container;
+  const [name, id, status, startedAt, , restartCount, isAutoRemoved, , labels, health, streak] =
+    container;
   const label = (key: string) => labels?.[`${LABEL}.${key}`] ?? "";
   const compose = {
     project: label("project"),
@@ -133,6 +137,7 @@ function toWorkload(container: Inspected, nowMs: number): Workload {
     start: startedAt,
     // Docker counts a restart as soon as it plans one.
     restarts: Math.max(0, restartCount - Number(status === "restarting")),
+    failedProbes: status === "running" && health === "unhealthy" ? streak : undefined,
     uptimeMs: nowMs - Date.parse(startedAt),
     trigger: isAutoRemoved || label("oneoff") === "True" ? "task" : undefined,
   };

@@ -8,7 +8,7 @@ import { listUnitEnds, type UnitProperties, uptimeMs } from "../unit_history.ts"
 import type { Supervisor, Workload } from "./workload.ts";
 
 const PROPERTIES = "Id,Names,InvocationID,NRestarts,ActiveState,SubState,ActiveEnterTimestamp," +
-  "Transient,TriggeredBy,BusName,Slice";
+  "Transient,TriggeredBy,BusName,Slice,StateChangeTimestampMonotonic";
 
 /** Each unit costs a call on the bus, so a pattern leaves out the inactive ones. */
 const SHOW_SCRIPT = `
@@ -40,6 +40,9 @@ function toWorkload(unit: UnitProperties, context: ProbeContext): Workload {
     state: readState(unit),
     start: unit.InvocationID!,
     restarts: Number(unit.NRestarts) || 0,
+    load: ["active", "reloading"].includes(unit.ActiveState!)
+      ? unit.StateChangeTimestampMonotonic
+      : undefined,
     uptimeMs: uptimeMs(unit, context),
     trigger: readTrigger(unit),
   };

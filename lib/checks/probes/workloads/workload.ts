@@ -40,6 +40,10 @@ export interface WorkloadRun {
 export interface Workload extends WorkloadName, WorkloadRun {
   /** The id of a container, which changes when the container is replaced. */
   readonly instance?: string | undefined;
+  /** Present if a unit has finished its start. It differs after each reload. */
+  readonly load?: string | undefined;
+  /** Present if a container is unhealthy: the number of times in a row that its health check has failed. */
+  readonly failedProbes?: number | undefined;
   /** The other names of a unit. */
   readonly aliases?: readonly string[] | undefined;
   /** The service of a Compose project that a container belongs to. */

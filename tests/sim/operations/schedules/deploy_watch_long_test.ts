@@ -12,18 +12,23 @@ const scripted = (release: string, start = "systemctl restart shop") => ({
   release: { type: "command", command: `has ${release}`, action: `put ${release} && ${start}` },
 });
 
-/** The service reads /srv/release at its start. A `late` release dies after 25 s, and `end` ends any. */
+/** The service reads /srv/release at its start. A `late` release dies after 25 s, and `end` ends any. `swap` loads a release into the running process. */
 function equip(member, world) {
   const linux = SimulatedLinux.under(member, world);
   serveFileActions(member, linux, world);
   const host = { linux, started: [], actions: [], end() {}, refused: ["refused"] };
-  const unit = "[Service]\nExecStart=serve\nRestart=always\nRestartSec=2\n";
+  const unit = "[Service]\nExecStart=serve\nExecReload=swap\nRestart=always\nRestartSec=2\n";
   linux.write("/srv/release", "one");
   linux.write(`${UNIT_FOLDER}/shop.service`, unit);
   Object.assign(linux.programs, {
     has: ({ args: [release] }) => Number(linux.read("/srv/release") !== release),
     put: ({ args: [release] }) => linux.write("/srv/release", release) ?? 0,
     end: () => host.end() ?? 0,
+    swap() {
+      host.started.push(linux.read("/srv/release"));
+      if (host.started.at(-1) === "late") world.network.schedule.after(25_000, host.end);
+      return 0;
+    },
     answers: () => Number(host.started.at(-1) === "late"),
     load() {
       host.actions.push(linux.read("/srv/release"));
@@ -80,6 +85,31 @@ Deno.test("a service that starts for the first time is watched", async () => {
   for (const { linux } of shop.hosts) await linux.run("systemctl stop shop");
   await shop.deploy(scripted("late"), 1);
   assertEquals(shop.reached("late"), 1);
+});
+
+Deno.test("a service that an action has reloaded is watched", async () => {
+  using shop = await startShop(2);
+  const reloading = (release) => scripted(release, "systemctl reload shop");
+  assertNotMatch(await shop.deploy(reloading("two"), 0), /warning/);
+  assertMatch(await shop.deploy(reloading("late"), 1), /a crash after the change: shop.service/);
+  assertEquals(shop.reached("late"), 1);
+});
+
+Deno.test("the crash of a service that an action has only signalled counts if a check names it", async () => {
+  const role = (release) => ({
+    ...scripted(release, "swap"),
+    runs: { type: "service", name: "shop", running: true },
+  });
+  using shop = await startShop(2, role);
+  assertNotMatch(await shop.deploy(role("two"), 0), /warning/);
+  assertMatch(await shop.deploy(role("late"), 1), /check runs: a crash after the change/);
+  assertEquals(shop.reached("late"), 1);
+});
+
+Deno.test("the crash of a service that nothing ties to the change only warns", async () => {
+  using shop = await startShop(1);
+  const text = await shop.deploy(scripted("late", "swap"), 0);
+  assertMatch(text, /warning: .*shop.service has crashed after the change/);
 });
 
 Deno.test("the watch survives a restart of the canary's daemon", async () => {
@@ -173,7 +203,8 @@ for (const every of ["1h", "5s"]) {
     const clean = (action) => ({ type: "command", command: "is-clean", action });
     const starting = { ...scripted("one"), clean: clean("sweep; systemctl restart shop") };
     await shop.deploy(starting, 1);
-    const text = await shop.deploy({ ...scripted("one"), clean: clean("sweep") }, 0);
+    const reloading = { ...scripted("one"), clean: clean("sweep; systemctl reload shop") };
+    const text = await shop.deploy(reloading, 0);
     if (every === "1h") assertMatch(text, /warning: shop\/clean .*it needs its action again/);
   });
 }

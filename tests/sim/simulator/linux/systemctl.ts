@@ -111,6 +111,7 @@ function describeUnit(systemd: Systemd, unit: SimulatedUnit): Record<string, unk
     NeedDaemonReload: systemd.needsReload(unit) ? "yes" : "no",
     ActiveState: state[0],
     SubState: state[1],
+    StateChangeTimestampMonotonic: unit.stateChanges,
     Result: unit.result,
     ReloadResult: unit.reloadResult,
     ConsistsOf: systemd.listParts(unit).map((each) => each.id).join(" "),

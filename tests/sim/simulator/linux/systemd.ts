@@ -26,6 +26,8 @@ export class SimulatedUnit {
   modifiedMs = 0;
   /** Its `ActiveState` and its `SubState`. */
   state: readonly [string, string] = ["inactive", "dead"];
+  /** Rises with each change of `state`. */
+  stateChanges = 0;
   result = "success";
   reloadResult = "success";
   /** How often a stop has cancelled its jobs. */
@@ -306,6 +308,7 @@ export class Systemd {
 
   #enter(unit: SimulatedUnit, active: string, sub: string): void {
     unit.state = [active, sub];
+    unit.stateChanges++;
     this.#host.onChange();
   }
 }

@@ -29,16 +29,33 @@ export interface EarlierWorkload extends WorkloadName, WorkloadRun {
   readonly instance?: string | undefined;
   /** Whether its supervisor was restarting it again and again. */
   readonly isLooping: boolean;
+  /** Whether it was up, and has no trigger that starts it only when it is needed. */
+  readonly isLasting: boolean;
+  /** As in `Workload`. */
+  readonly load?: string | undefined;
+  readonly isUnhealthy: boolean;
 }
 
-/** A workload that a change has started, with its state at the last reading. */
+/**
+ * Why a workload is watched. Only the first reason starts the watch of a stage.
+ * - `started`: the change has started or reloaded it.
+ * - `looping`: as in `WorkloadEffect`.
+ * - `bystander`: it ran before, and shows no new start. An action may still have changed it, as by a signal.
+ */
+export const WATCH_REASONS = ["started", "looping", "bystander"] as const;
+
+/** A workload that a change may have affected, with its state at the last reading. */
 export interface WatchedWorkload extends WorkloadName, WorkloadRun {
   /** The check that names it, or else the one whose repair has started it. */
   readonly check: string;
   /** Its `restarts` before the change. */
   readonly restartsBefore: number;
-  /** Whether it was `looping`. */
-  readonly isOldLoop: boolean;
+  readonly reason: typeof WATCH_REASONS[number];
+  /** As in `EarlierWorkload`. */
+  readonly wasLasting: boolean;
+  readonly wasUnhealthy: boolean;
+  /** As in `Workload`. It is read only once the version has passed. */
+  readonly failedProbes?: number | undefined;
   /** Whether a repair may have asked for its next end. */
   readonly mayEnd: boolean;
 }
@@ -112,7 +129,16 @@ export const WATCH_RECORD: Codec<WatchRecord> = record<WatchRecord>({
   version: TEXT,
   beganAtMs: optional(count()),
   change: optional(record<WatchedChange>({
-    before: list(record<EarlierWorkload>({ ...RUN, instance: optional(TEXT), isLooping: boolean })),
+    before: list(
+      record<EarlierWorkload>({
+        ...RUN,
+        instance: optional(TEXT),
+        isLooping: boolean,
+        isLasting: boolean,
+        load: optional(TEXT),
+        isUnhealthy: boolean,
+      }),
+    ),
     unread: list(oneOf(WORKLOAD_KINDS)),
     isShared: boolean,
     uncompared: optional(TEXT),
@@ -121,7 +147,10 @@ export const WATCH_RECORD: Codec<WatchRecord> = record<WatchRecord>({
     ...RUN,
     check: TEXT,
     restartsBefore: count(),
-    isOldLoop: boolean,
+    reason: oneOf(WATCH_REASONS),
+    wasLasting: boolean,
+    wasUnhealthy: boolean,
+    failedProbes: optional(count()),
     mayEnd: boolean,
   })),
   actions: list(record<PastAction>({ check: TEXT, hasLeftProcess: boolean })),

@@ -38,35 +38,51 @@ export type WorkloadEffect =
   | "down"
   | "started";
 
-/** Only `crash` counts against a release. */
-export type EndVerdict = "crash" | "allowed" | "requested" | "routine" | "old crash loop";
+/** Only `crash` counts against a release. `suspect` is a crash that nothing ties to the change, and only warns. */
+export type EndVerdict =
+  | "crash"
+  | "suspect"
+  | "allowed"
+  | "requested"
+  | "routine"
+  | "old crash loop";
 
 /** What the watch keeps of a workload from before a change. */
 export function rememberWorkload(workload: Workload): EarlierWorkload {
   const { kind, name, instance, state, start, restarts, uptimeMs = Infinity } = workload;
   const isLooping = state === "restarting" ? restarts >= 1 : restarts >= 2 && uptimeMs < STABLE_MS;
-  return { kind, name, instance, state, start, restarts, isLooping };
+  return {
+    ...{ kind, name, instance, state, start, restarts, isLooping, load: workload.load },
+    isLasting: isUp(workload) && workload.trigger === undefined,
+    isUnhealthy: workload.failedProbes !== undefined,
+  };
 }
 
 /**
  * Compares a workload before and after a change. `before` is absent if it had ended, or did not exist. `isShared` is
  * as in `WatchedChange`.
+ * `hasNewSupervisor` says that its supervisor has restarted, which resets the counter as a requested start does.
  */
 export function judgeChange(
   before: EarlierWorkload | undefined,
   now: Workload,
   role: WorkloadRole,
-  isShared = false,
+  { isShared = false, hasNewSupervisor = false } = {},
 ): WorkloadEffect {
   const wasUp = before !== undefined && isUp(before);
   // An action may end a service, and leave its start to the supervisor.
   const isAboutToStart = before?.state === "running" && isUp(now) && now.state !== "running";
   const hasStarted = now.start !== before?.start || isAboutToStart;
-  if (!hasStarted && !role.isChanged) return "untouched";
+  const hasReloaded = !hasStarted && !!before?.load && !!now.load && now.load !== before.load;
+  const isChanged = role.isChanged || hasReloaded;
+  if (!hasStarted && !isChanged) return "untouched";
   const isIncidental = now.trigger === "task" || (now.trigger === "on demand" && !wasUp);
   if (isIncidental && role.check === undefined) return "noise";
   if (now.state === "ended") return "finished";
-  if (before?.isLooping && !role.isChanged && !isRequestedStart(before, now)) return "looping";
+  if (before?.isLooping && !isChanged && now.instance === before.instance) {
+    const isCounterReset = now.start !== before.start && now.restarts <= before.restarts;
+    if (!isCounterReset || hasNewSupervisor) return "looping";
+  }
   // The schedule that keeps a broken service running tries to start it again and again.
   const wasBroken = before?.isLooping || before?.state === "failed";
   if (wasBroken && isShared && role.check === undefined) return "looping";
@@ -106,17 +122,29 @@ export function judgeEnd(
   const earlier = ends.filter(({ atMs }) => atMs < beganAtMs).filter(isOwn).slice(-2);
   const wasWorker = Math.max(earlier.length, watched.restartsBefore) >= 2 && earlier.every(isClean);
   const own = recent.filter(isOwn);
-  if (wasWorker && own.length > 0 && own.every(isClean)) return "routine";
+  const isBystander = watched.reason === "bystander";
+  if ((wasWorker || isBystander) && own.length > 0 && own.every(isClean)) return "routine";
+  if (isBystander && role.check === undefined) return "suspect";
   // A worker that has always ended cleanly was in no crash loop.
   const wasHealthy = earlier.length > 0 && earlier.every(isClean);
-  return watched.isOldLoop && !wasHealthy ? "old crash loop" : "crash";
+  return watched.reason === "looping" && !wasHealthy ? "old crash loop" : "crash";
+}
+
+/** Whether a workload that has `ended` was restarted since a Unix time, and has then ended by itself. */
+export function hasQuit(ends: readonly WorkloadEnd[], sinceMs: number): boolean {
+  const recent = ends.filter(({ atMs }) => atMs >= sinceMs);
+  return recent.at(-1)?.how === "clean" && recent.some(({ how }) => how === "requested");
+}
+
+/**
+ * Whether the change has made a container unhealthy. Its health check must have failed once more since the last
+ * reading, because Docker may be late to notice the end of a slow start.
+ */
+export function hasBecomeUnhealthy(last: WatchedWorkload, now: Workload): boolean {
+  return last.reason === "started" && !last.wasUnhealthy && last.start === now.start &&
+    (now.failedProbes ?? 0) > (last.failedProbes ?? Infinity);
 }
 
 function isUp({ state }: WorkloadRun): boolean {
   return state !== "ended" && state !== "failed";
-}
-
-function isRequestedStart(before: EarlierWorkload, now: Workload): boolean {
-  return now.instance !== before.instance ||
-    (now.start !== before.start && now.restarts <= before.restarts);
 }

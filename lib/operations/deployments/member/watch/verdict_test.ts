@@ -13,6 +13,21 @@ Deno.test("a change is credited with what has started, unless that has a reason 
     [run("running a 0"), run("running a 0"), {}, "untouched"],
     [run("running a 0"), run("running a 0"), { isChanged: true }, "started"],
     [undefined, run("running a 0"), {}, "started"],
+    [run("running a 0", { load: "1" }), run("running a 0", { load: "1" }), {}, "untouched"],
+    [run("running a 0", { load: "1" }), run("running a 0", { load: "2" }), {}, "started"],
+    [run("running a 5", recent), run("running a 5", { load: "2" }), {}, "untouched"],
+    [
+      run("running a 5", { ...recent, load: "1" }),
+      run("running a 5", { load: "2" }),
+      {},
+      "started",
+    ],
+    [
+      run("running a 5", { ...recent, load: "1" }),
+      run("running b 6", { load: "2" }),
+      {},
+      "looping",
+    ],
     [run("running a 1", recent), run("running b 2"), {}, "started"],
     [run("running a 0"), run("restarting a 0"), {}, "started"],
     [run("running a 0"), run("stopping a 0"), {}, "started"],
@@ -41,7 +56,7 @@ Deno.test("a change is credited with what has started, unless that has a reason 
 
 Deno.test("a broken service that another schedule may have started is none of the change's", () => {
   const judge = (before, role, isShared) =>
-    judgeChange(rememberWorkload(run(before)), run("running b 0"), role, isShared);
+    judgeChange(rememberWorkload(run(before)), run("running b 0"), role, { isShared });
   assertEquals(judge("failed a 4", {}, true), "looping");
   assertEquals(judge("failed a 4", {}, false), "started");
   assertEquals(judge("failed a 4", { check: "runs" }, true), "started");
@@ -88,7 +103,10 @@ Deno.test("an end is a crash unless it is allowed, requested, or as before the c
   assertEquals(judge("|c", { restartsBefore: 9 }), "routine");
   assertEquals(judge("c|c", { restartsBefore: 1 }), "crash");
   assertEquals(judge("rr|c"), "crash");
-  assertEquals(judge("cc|ce", { isOldLoop: true }), "crash");
-  assertEquals(judge("ee|e", { isOldLoop: true }), "old crash loop");
+  assertEquals(judge("cc|ce", { reason: "looping" }), "crash");
+  assertEquals(judge("ee|e", { reason: "looping" }), "old crash loop");
+  assertEquals(judge("|e", { reason: "bystander" }), "suspect");
+  assertEquals(judge("|e", { reason: "bystander" }, { check: "runs" }), "crash");
+  assertEquals(judge("|c", { reason: "bystander" }, { check: "runs" }), "routine");
   assertEquals(judge("ee|re"), "crash");
 });

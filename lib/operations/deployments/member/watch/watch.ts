@@ -1,7 +1,8 @@
 /**
  * The watch over one version of a schedule on this member. A release may die some time after its start, and its
  * supervisor may start it again before any check sees it down. So the watch compares the host's workloads before and
- * after the change, whatever kind of change that is, and then follows those that have started (`verdict.ts`).
+ * after the change, whatever kind of change that is, and then follows those that it may have affected
+ * (`verdict.ts`).
  *
  * Invariants:
  * - The workloads from before a repair are stored before it starts, so a restart of the daemon loses nothing.
@@ -33,7 +34,7 @@ import type { DeploymentHost } from "../host.ts";
 import { compareWorkloads } from "./comparison.ts";
 import type { WatchedWorkload, WatchFinding, WatchRecord } from "./record.ts";
 import { readRoles } from "./roles.ts";
-import { countEnds, judgeEnd, rememberWorkload } from "./verdict.ts";
+import { countEnds, hasBecomeUnhealthy, hasQuit, judgeEnd, rememberWorkload } from "./verdict.ts";
 
 /** What a watch needs beside its node. */
 export interface WatchParts {
@@ -78,14 +79,14 @@ export class Watch {
 
   /** Whether the change has started a workload that must keep running. */
   get hasStartedWorkload(): boolean {
-    return this.#record.workloads.some(({ isOldLoop }) => !isOldLoop);
+    return this.#record.workloads.some(isStarted);
   }
 
   /** Whether there are such workloads, and all of them have run since the change. */
   get isUp(): boolean {
     const { workloads, failures } = this.#record;
     return this.hasStartedWorkload && failures.length === 0 &&
-      workloads.every(({ state, isOldLoop }) => isOldLoop || state === "running");
+      workloads.filter(isStarted).every(({ state }) => state === "running");
   }
 
   /** Whether a check has run its action with success, and nothing that the action has started was running then. */
@@ -198,9 +199,12 @@ export class Watch {
       kinds: WORKLOAD_KINDS.filter((it) => !change!.unread.includes(it)),
     });
     const { workloads: watched, actions } = this.#record;
-    const sides = { ...change!, now: now.workloads, watched };
-    const { started, neverRan, hasLeftWorkload } = compareWorkloads(
-      sides,
+    const unread = [...change!.unread, ...now.unread];
+    const before = change!.before.filter(({ kind }) => !unread.includes(kind));
+    const hasRunAction = this.#schedule.definition.checks
+      .some((it) => hasOwnAction(it) && this.#parts.listRepaired().has(it.name));
+    const { watched: compared, neverRan, hasLeftWorkload } = compareWorkloads(
+      { ...change!, before, now: now.workloads, watched, hasRunAction },
       repaired,
       this.#readRoles(),
     );
@@ -208,10 +212,9 @@ export class Watch {
       const summary = `${describeWorkload(workload)} was started by the change, and has failed`;
       this.#add("warnings", { check, summary });
     }
-    const unread = [...change!.unread, ...now.unread];
     for (const kind of unread) this.#add("warnings", { check: repaired, summary: UNREAD[kind] });
     this.#update({
-      workloads: [...watched.filter(({ kind }) => unread.includes(kind)), ...started],
+      workloads: [...watched.filter(({ kind }) => unread.includes(kind)), ...compared],
       actions: actions.map((it) =>
         it.check === repaired && hasLeftWorkload ? { ...it, hasLeftProcess: true } : it
       ),
@@ -234,8 +237,14 @@ export class Watch {
       const ends = countEnds(last, { state, start, restarts });
       const mayEnd = !isJudged ||
         (last.mayEnd && ends === 0 && (isRepairing || state === "stopping"));
-      const now = { ...last, state, start, restarts, mayEnd };
-      if (isJudged && ends > Number(last.mayEnd)) await this.#judgeEnd(now, workload!);
+      // Until the version has passed, its own checks decide how long a start may take.
+      const isSettled = isJudged && !isRepairing && this.#record.steady !== undefined;
+      const failedProbes = isSettled ? workload?.failedProbes : undefined;
+      const now = { ...last, state, start, restarts, mayEnd, failedProbes };
+      if (!isJudged) return now;
+      if (ends > Number(last.mayEnd)) await this.#judgeEnd(now, workload!);
+      else if (state === "ended" && last.state !== state) await this.#noteQuit(now);
+      else if (failedProbes && hasBecomeUnhealthy(last, workload!)) await this.#noteUnhealthy(now);
       return now;
     }));
     this.#update({ workloads, change: undefined });
@@ -246,15 +255,42 @@ export class Watch {
     const { failures, beganAtMs = 0 } = this.#record;
     if (failures.some((it) => it.check === check && it.log)) return;
     const ends = await this.#host.runner.services.listEnds(watched);
-    if (judgeEnd(watched, { ends, beganAtMs, role: this.#readRoles()(workload) }) !== "crash") {
-      return;
+    const verdict = judgeEnd(watched, { ends, beganAtMs, role: this.#readRoles()(workload) });
+    if (verdict === "suspect") {
+      const summary = `${describeWorkload(watched)} has crashed after the change, which has not ` +
+        "restarted it; if it belongs to this schedule, add a check of it, so that a crash rolls back";
+      this.#add("warnings", { check, summary });
     }
+    if (verdict !== "crash") return;
     const log = await this.#readLog(watched);
     const what = describeWorkload(log.workload);
     const exit = ends.at(-1)?.how === "clean"
       ? `${what} ended with exit 0 (if it exits by design, set allow_restarts in its check)`
       : log.exit ?? `${what} ended`;
     const evidence = explainCrash("", { ...log, exit: `a crash after the change: ${exit}` });
+    this.#add("failures", { check, summary: evidence.error!, ...evidence });
+  }
+
+  /** An end without an error may be by design, so it only warns. */
+  async #noteQuit(watched: WatchedWorkload): Promise<void> {
+    if (!watched.wasLasting) return;
+    const ends = await this.#host.runner.services.listEnds(watched);
+    if (!hasQuit(ends, this.#record.beganAtMs ?? 0)) return;
+    const summary = `${
+      describeWorkload(watched)
+    } ran before the change, and has ended with exit 0 after its restart`;
+    this.#add("warnings", { check: watched.check, summary });
+  }
+
+  async #noteUnhealthy(watched: WatchedWorkload): Promise<void> {
+    const { check } = watched;
+    // The check of a Compose project judges the health of its containers.
+    const isJudged = findServiceTraits(this.#findCheck(check)!)?.project !== undefined;
+    if (isJudged || this.#record.failures.some((it) => it.check === check)) return;
+    const log = await this.#readLog(watched);
+    const exit = `${describeWorkload(log.workload)} is unhealthy after the change ` +
+      "(if it is only slow to start, raise the start period of its health check)";
+    const evidence = explainCrash("", { ...log, exit });
     this.#add("failures", { check, summary: evidence.error!, ...evidence });
   }
 
@@ -309,7 +345,7 @@ export class Watch {
   /** The started workloads that belong to the check of a service or of a Compose project. */
   #listNamed(): WatchedWorkload[] {
     return this.#record.workloads
-      .filter(({ check, isOldLoop }) => !isOldLoop && findServiceTraits(this.#findCheck(check)!));
+      .filter(isStarted).filter(({ check }) => findServiceTraits(this.#findCheck(check)!));
   }
 
   #findCheck(name: string): Check | undefined {
@@ -332,6 +368,10 @@ const UNREAD: Readonly<Record<WorkloadKind, string>> = {
   service: "systemd has not answered, so no crash of a service is noticed",
   container: "Docker has not answered, so no crash of a container is noticed",
 };
+
+function isStarted({ reason }: WatchedWorkload): boolean {
+  return reason === "started";
+}
 
 /** An action that a reboot or a restart of the daemon has cut short has not failed: its check decides. */
 function hasActionFailed({ action, outcome }: CheckResult): boolean {
