@@ -40,7 +40,7 @@ import type { Clock, Timers } from "../../base/platform/runtime.ts";
 import type { Trust } from "../../operations/security/trust.ts";
 import { AwayReports } from "./away_reports.ts";
 import type { DaemonEvents } from "../events.ts";
-import type { EarlierBatches } from "./earlier_batches.ts";
+import type { EarlierBatches, Refusal } from "./earlier_batches.ts";
 import type { SilenceInfo } from "../../model/views/silence_model.ts";
 import { withSilenceNotes } from "../../monitoring/silences/report_notes.ts";
 import type { GuardedRun, GuardedRuns } from "./guarded_runs.ts";
@@ -303,7 +303,7 @@ export class BatchRuns {
     if (!changesHost(body)) {
       using gate = this.#makeGate(batch, body, { signal, refusal });
       const outcome = refusal && await refusal;
-      if (outcome !== undefined) return uniformReport(body, outcome);
+      if (outcome !== undefined) return refusalReport(body, outcome);
       const isEarly = body.type === "checks" && queue.status().waiting > 0;
       const report = await this.#execute(batch, body, { signal, gate });
       return withNotes(report, isEarly && report && !reportPassed(report) ? [RAN_EARLY] : []);
@@ -318,10 +318,11 @@ export class BatchRuns {
     if (turn.type !== "start") {
       // As in `begin`, nothing is reported before the origin has answered.
       const refused = await refusal;
-      if (refused === undefined && turn.type === "skip") {
+      if (refused !== undefined) return refusalReport(body, refused);
+      if (turn.type === "skip") {
         return withNotes(uniformReport(body, turn.outcome), turn.notes ?? []);
       }
-      return uniformReport(body, refused ?? { status: "skipped", reason: String(signal.reason) });
+      return uniformReport(body, { status: "skipped", reason: String(signal.reason) });
     }
     if (signal.reason === EXPIRED) return expired();
     const failure = await (mayRestart(body) ? start.endWaiting() : start.begin());
@@ -595,6 +596,10 @@ function withNotes(report: Report | undefined, notes: readonly string[]): Report
 /** Whether a check, or the action that it needs, has not run. */
 function isLeftUndone({ outcome, action }: CheckResult): boolean {
   return action?.end.type === "refused" || (outcome.status === "skipped" && !isSettled(outcome));
+}
+
+function refusalReport(body: ReadBody, { report, ...outcome }: Refusal): Report {
+  return report ?? uniformReport(body, outcome);
 }
 
 /** A report with the same outcome for all checks of a batch. */

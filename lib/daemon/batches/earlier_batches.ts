@@ -5,16 +5,18 @@
  * @module
  */
 import { RESULTS_COUNTS } from "../api/origin_results.ts";
-import { count, decodeMessage, encodeMessage, oneOf } from "../../base/msgpack_codec.ts";
+import { WireError } from "../../base/errors.ts";
+import { bytes, count, decodeMessage, encodeMessage, oneOf } from "../../base/msgpack_codec.ts";
 import type { Dissemination } from "../../gossip/batches/dissemination.ts";
 import type { PeerView } from "../../gossip/batches/types.ts";
-import type { Method, PeerCalls } from "../../gossip/transport/peer_calls.ts";
+import { CALL_MAX_BYTES, type Method, type PeerCalls } from "../../gossip/transport/peer_calls.ts";
 import type { Batch } from "../../model/batch.ts";
 import { changesHost } from "../../checks/effects.ts";
 import { type ReadBody, readBody } from "../../model/body.ts";
 import type { Outcome } from "../../model/check.ts";
 import type { BatchId } from "../../model/id.ts";
 import { BATCH_ID } from "../../model/id_codec.ts";
+import { decodeReport, type Report } from "../../model/report.ts";
 import type { Records } from "../../base/platform/records.ts";
 import type { Clock } from "../../base/platform/runtime.ts";
 import { isUp } from "../../model/views/read_model.ts";
@@ -33,6 +35,19 @@ const REPORTED: Method<BatchId, Reported> = {
   request: BATCH_ID,
   response: oneOf(REPORTS),
 };
+
+/** Leaves room for the envelope of a response. */
+const LOST_REPORT_MAX_BYTES = CALL_MAX_BYTES - 1024;
+
+/** Asks the origin of a batch for the caller's own report. Empty if there is none, or if it is too large. */
+const LOST_REPORT: Method<BatchId, Uint8Array> = {
+  name: "batch.lost_report",
+  request: BATCH_ID,
+  response: bytes({ max: LOST_REPORT_MAX_BYTES }),
+};
+
+/** Why a batch must not run: the outcome of all its checks, unless the origin has returned this node's `report`. */
+export type Refusal = Outcome & { readonly report?: Report | undefined };
 
 const TOO_OLD: Outcome = {
   status: "skipped",
@@ -91,28 +106,46 @@ export class EarlierBatches {
       this.#lifeMs = () => clock.wallMs() - atMs;
     }
     calls.serve(REPORTED, (id, from) => this.#answer(id, from));
+    calls.serve(LOST_REPORT, (id, from) => {
+      const progress = options.node.dissemination.progress(id)?.get(from);
+      const fits = progress?.state === "done" && progress.report.length <= LOST_REPORT_MAX_BYTES;
+      return fits ? progress.report : new Uint8Array();
+    });
   }
 
   /**
    * Returns undefined for a batch that may run without asking, such as one issued during this session.
-   * Otherwise returns a promise, which resolves with the outcome for all checks if the batch must not run.
+   * Otherwise returns a promise, which resolves with a refusal if the batch must not run.
    * `wasQueued` means that the journal shows the batch as not started.
    */
   findRefusal(
     batch: Batch,
     body: ReadBody,
     { wasQueued = false } = {},
-  ): Promise<Outcome | undefined> | undefined {
-    const { node: { dissemination }, clock } = this.#options;
+  ): Promise<Refusal | undefined> | undefined {
+    const { node: { dissemination }, clock, hasLostState } = this.#options;
     const ageMs = dissemination.ageMs(batch.id) ?? 0;
     // No need to ask: the origin starts a held batch only on members without a report, and every node needs
     // the keys.
     if (ageMs <= clock.nowMs() - this.#startMs || batch.held || body.type === "keys") return;
     if (ageMs > this.#lifeMs()) return Promise.resolve(TOO_OLD);
     if (body.type !== "checks") return;
-    return this.#ask(batch).then((reported) =>
-      wasQueued && reported === "start" ? undefined : NOT_AGAIN[reported]
-    );
+    return this.#ask(batch).then(async (reported) => {
+      const outcome = wasQueued && reported === "start" ? undefined : NOT_AGAIN[reported];
+      // A node with a new state may be another machine, of which the report is not true.
+      if (outcome === undefined || reported !== "end" || hasLostState()) return outcome;
+      return { ...outcome, report: await this.#fetchReport(batch) };
+    });
+  }
+
+  async #fetchReport({ id, origin }: Batch): Promise<Report | undefined> {
+    const asked = await this.#options.node.calls.call(origin.name, LOST_REPORT, id, UP_TIMEOUT_MS);
+    try {
+      return asked.ok && asked.response.length > 0 ? decodeReport(asked.response) : undefined;
+    } catch (error) {
+      if (error instanceof WireError) return undefined;
+      throw error;
+    }
   }
 
   /** A member that has lost a provisional report may run checks again, but not a batch that changes hosts. */
