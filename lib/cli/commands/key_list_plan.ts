@@ -92,6 +92,10 @@ export function formatPlan(plan: ShownPlan, { isStolen }: { readonly isStolen?: 
       "no answer; takes the list when it returns, but gains no key if it has fewer than the others",
     ),
     ...select(
+      (it) => isStolen && it.isSelected && !it.before && it.requiresSignatures !== false,
+      "may take a list of the thief instead; replace its trusted keys as root before it returns",
+    ),
+    ...select(
       (it) => it.isSelected && it.requiresSignatures === false,
       "requires no signatures, and ignores the list",
     ),

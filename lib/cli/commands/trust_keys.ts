@@ -12,6 +12,7 @@ import { NAME_MAX_BYTES } from "../../base/limits.ts";
 import { printable } from "../../base/printable.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import type { MemberReceipt } from "../../daemon/api/message_parts.ts";
+import { FORGOTTEN } from "../../gossip/identity/forgotten.ts";
 import type { Entry } from "../../gossip/replication/entry.ts";
 import { matchesTarget, mustCompile } from "../../model/target.ts";
 import { describeNames } from "../../model/views/name_list.ts";
@@ -53,6 +54,8 @@ type Context = ContextOf<"keys">;
 /** How long members that have stored the list may take to put it in force. */
 const IN_FORCE_MS = 10_000;
 const POLL_MS = 200;
+/** Maximum forgotten members that a list names. The others count as new if they return. */
+const FORGOTTEN_MAX = 500;
 
 /** What the command has found out, and is about to do. */
 interface TrustPlan {
@@ -71,8 +74,11 @@ export async function trustKeys(context: Context): Promise<number> {
   const { dryRun, isConfirmed, isStolen, output } = context.settings;
   const plan = await makePlan(context);
   const { signer, entries, affected } = plan;
-  const hasChanges = plan.members.some(({ isSelected, isChanged }) => isSelected && isChanged);
-  const stored = hasChanges ? undefined : findEqualList(plan);
+  // A member that has not answered may have taken the stored list, and have other keys by now.
+  const mayChange = plan.members.some(({ isSelected, isChanged, before, requiresSignatures }) =>
+    isSelected && (isChanged || (!before && requiresSignatures !== false))
+  );
+  const stored = mayChange ? undefined : findEqualList(plan);
   const asks = !dryRun && !isConfirmed && stored === undefined;
   const shown = formatPlan(plan, { isStolen });
   if (output === "text") context.print(shown);
@@ -88,17 +94,18 @@ export async function trustKeys(context: Context): Promise<number> {
     return report(context, plan, { chosen, receipts });
   }
   const chosen = await review();
-  if (affected.some((each) => each.state === "active" && !chosen.has(each))) {
+  if (affected.some((each) => isNeeded(each) && !chosen.has(each))) {
     const ending = "nothing was changed, because the entries above would stop; -stolen removes " +
       "the key anyway";
     return report(context, plan, { chosen: new Set(), declined: chosen, ending });
   }
+  if (context.interactive && !isConfirmed) await requireNoNewEntries(context, plan);
   if (chosen.size > 0) await countersign(context, signer, chosen, entries);
   return report(context, plan, { chosen, receipts: await putInForce(context, plan, stored) });
 }
 
 async function makePlan(context: Context): Promise<TrustPlan> {
-  const { target, isStolen } = context.settings;
+  const { target } = context.settings;
   mustCompile(target);
   const signer = await requireSigner(context);
   const signedBy = signer.key.publicKey;
@@ -113,29 +120,69 @@ async function makePlan(context: Context): Promise<TrustPlan> {
   const known = all.filter(({ runsGossipcheck }) => runsGossipcheck).map(toMember);
   requireReady(context, known, { survey, signedBy });
   const answered = new Set(groups.flatMap(({ members }) => members));
+  const absent = known.filter(({ name, requiresSignatures }) =>
+    !answered.has(name) && requiresSignatures !== false
+  );
+  const lists = entries.flatMap((entry) => verifyKeyList(entry) ?? [])
+    .filter((each) => each.cluster === cluster);
   const list = draftList({ cluster, signedBy, signers, target }, {
     groups,
-    absent: known.filter(({ name, requiresSignatures }) =>
-      !answered.has(name) && requiresSignatures !== false
-    ),
-    lists: entries.flatMap((entry) => verifyKeyList(entry) ?? []),
+    absent,
+    forgotten: listForgotten(entries, known),
+    lists,
     wallMs: context.clock.wallMs(),
   });
   const members = planMembers(list, known, survey);
+  const plan = { signer, list, members, survey, entries };
+  return { ...plan, affected: await listAffected(context, plan) };
+}
+
+async function listAffected(
+  context: Context,
+  { list, members, survey, entries }: Omit<TrustPlan, "affected">,
+): Promise<SigningCandidate[]> {
   // A stolen key may be in the file of -trusted-keys, so no signature counts as verified then.
   const candidates = await listCandidates(context, {
     entries,
     survey,
-    publicKey: signedBy,
-    verifies: !isStolen,
+    publicKey: list.signedBy,
+    verifies: !context.settings.isStolen,
   });
   const losing = members.filter(({ isSelected, before }) => isSelected && before);
-  const affected = candidates.filter(({ signers }) =>
+  return candidates.filter(({ signers }) =>
     losing.some(({ before, after }) =>
       signers.some((key) => hasKey(before!, key)) && !signers.some((key) => hasKey(after!, key))
     )
   );
-  return { signer, list, members, survey, entries, affected };
+}
+
+/** Whether an entry must stay accepted. A member that has missed a removal keeps what that has ended. */
+function isNeeded({ state, refusedBy }: SigningCandidate): boolean {
+  return state === "active" || (state === "removal" && refusedBy.length === 0);
+}
+
+/** Raises `UsageError` if a key that is about to be removed has signed more while the user was asked. */
+async function requireNoNewEntries(context: Context, plan: TrustPlan): Promise<void> {
+  if (plan.list.removed.length === 0) return;
+  const shown = new Set(plan.affected.map(({ entry }) => entry.hash));
+  const affected = await listAffected(context, {
+    ...plan,
+    entries: await readStoredEntries(context),
+  });
+  const added = affected.find((each) => isNeeded(each) && !shown.has(each.entry.hash));
+  if (added === undefined) return;
+  throw new UsageError(
+    `nothing was changed: a key that you remove has signed ${printable(added.title)} meanwhile; ` +
+      "repeat the command",
+  );
+}
+
+/** The members that were forgotten last, and have not returned. */
+function listForgotten(entries: readonly Entry[], known: readonly { name: string }[]): string[] {
+  const names = new Set(known.map(({ name }) => name));
+  return entries.filter(({ collection, key }) => collection === FORGOTTEN && !names.has(key))
+    .sort((a, b) => (b.author?.atMs ?? 0) - (a.author?.atMs ?? 0))
+    .slice(0, FORGOTTEN_MAX).map(({ key }) => key);
 }
 
 /** A member as targets see it. */
@@ -296,6 +343,6 @@ function report(context: Context, plan: TrustPlan, outcome: TrustOutcome): numbe
       (ending ? `${ending}\n` : receiptsText("the list is in force", receipts, options)),
     document: record,
   });
-  const hasStopped = signing.not_signed.some(({ state }) => state === "active");
+  const hasStopped = decided.some((each) => isNeeded(each) && !chosen!.has(each));
   return hasStopped ? EXIT_CODE.failed : receiptsStatus(receipts);
 }

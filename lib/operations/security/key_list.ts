@@ -49,7 +49,7 @@ export interface KeyList {
   readonly signedBy: Uint8Array;
   /** The keys to trust. */
   readonly signers: readonly AllowedSigner[];
-  /** The keys that members trusted when it was signed, and that it leaves out. */
+  /** The keys that it leaves out, and that members trusted or that had signed a list when it was signed. */
   readonly removed: readonly Uint8Array[];
   readonly target: Target;
   /** For the members that had fewer keys than the others, or could not be asked. */

@@ -44,7 +44,7 @@ const FILE_WAIT_MS = 2_000;
 
 export interface KeyListFollowerOptions {
   readonly trust: Pick<Trust, "trustedKeys" | "readKeysFile" | "writeKeysFile">;
-  readonly replication: Pick<Replication, "map" | "synced">;
+  readonly replication: Pick<Replication, "map" | "synced" | "isCurrent">;
   /** This member as targets see it. */
   readonly self: () => TargetedMember;
   /** The id of its cluster. */
@@ -144,7 +144,9 @@ export class KeyListFollower {
       keys: trust.trustedKeys,
       taken: this.#taken,
       wallMs: clock.wallMs(),
-      catchesUpSinceMs: this.#hasAllLists || replication.synced ? undefined : this.#startedAtMs,
+      isCurrent: ({ id, atMs }) =>
+        this.#hasAllLists || replication.synced ||
+        (atMs >= this.#startedAtMs && replication.isCurrent(this.#map.get(id)!)),
     };
   }
 

@@ -11,9 +11,10 @@
  * 5. The list is not from the future. Otherwise one list could be newer than all that follow it.
  * 6. The member trusts the signer now. (`verifyKeyList` has checked the signature, and that the signer is on the
  *    list. So a member is never left without a key.)
- * 7. No older list that passes rules 1 to 6 has removed the signer. That removal comes first.
- * 8. The member has caught up with the stored lists, or the list was signed after the member's start. Otherwise an
- *    old list that arrives first could bring back a removed key.
+ * 7. No older list that passes rules 1 to 6 has removed the signer. That removal comes first. This orders
+ *    honest operators; a thief can backdate a list.
+ * 8. The member has caught up with the stored lists, or the list was signed and sent after the member's start.
+ *    Otherwise a list that arrives first could bring back a removed key. Its date alone is the signer's word.
  *
  * Of the lists that pass, it takes the newest, and then looks again. So a new member skips the keys of the past.
  *
@@ -24,7 +25,12 @@
 import { SIGNED_CLOCK_TOLERANCE_MS } from "../../base/limits.ts";
 import { matchesTarget, type TargetedMember } from "../../model/target.ts";
 import { type AllowedSigner, digestKeys, hasKey } from "./allowed_signers.ts";
-import type { GainCondition, KeyList, StoredKeyList } from "./key_list.ts";
+import {
+  type GainCondition,
+  type KeyList,
+  LISTED_KEYS_MAX,
+  type StoredKeyList,
+} from "./key_list.ts";
 import type { TrustingMembers } from "./key_survey.ts";
 
 /** Maximum conditions that a list takes over from earlier lists. Without them, a member may gain too few keys. */
@@ -44,8 +50,8 @@ export interface ListReader {
   readonly taken: ListPosition | undefined;
   /** Its present Unix time. */
   readonly wallMs: number;
-  /** The Unix time of its start, as long as it has not caught up. */
-  readonly catchesUpSinceMs: number | undefined;
+  /** Whether a list passes rule 8. */
+  readonly isCurrent: (list: ListPosition) => boolean;
 }
 
 /** Why a member cannot take a list that is meant for it. */
@@ -58,9 +64,9 @@ export function chooseList(
 ): StoredKeyList | undefined {
   const valid = listPending(verified, reader).filter((each) => !findObstacle(each, reader));
   // Rules 7 and 8.
-  return valid.findLast(({ signedBy, atMs }, index) =>
-    !valid.slice(0, index).some(({ removed }) => hasKey(removed, signedBy)) &&
-    atMs >= (reader.catchesUpSinceMs ?? 0)
+  return valid.findLast((list, index) =>
+    !valid.slice(0, index).some(({ removed }) => hasKey(removed, list.signedBy)) &&
+    reader.isCurrent(list)
   );
 }
 
@@ -103,7 +109,9 @@ export interface ClusterKeys {
   readonly groups: readonly TrustingMembers[];
   /** The members that are down, or have not answered. */
   readonly absent: readonly TargetedMember[];
-  /** The stored lists, verified. */
+  /** The names of forgotten members, which may return. */
+  readonly forgotten: readonly string[];
+  /** The stored lists of this cluster, verified. */
   readonly lists: readonly StoredKeyList[];
   /** The client's present Unix time. */
   readonly wallMs: number;
@@ -113,35 +121,47 @@ export interface ClusterKeys {
  * Completes the list that an operator asks for.
  *
  * A member that has fewer keys than the others gets a condition that it does not meet, unless the target has its
- * exact name. An absent member gets the same condition, and tests it itself. A member that joins later has none.
+ * exact name. An absent or forgotten member gets the same condition, and tests it itself. A member that joins
+ * later has none.
  */
 export function draftList(
   wanted: Pick<KeyList, "cluster" | "signedBy" | "signers" | "target">,
-  { groups, absent, lists, wallMs }: ClusterKeys,
+  { groups, absent, forgotten, lists, wallMs }: ClusterKeys,
 ): KeyList {
   const listed = wanted.signers.map(({ publicKey }) => publicKey);
-  const trusted = distinctKeys(groups.flatMap(({ keys }) => keys));
+  // A member may claim any number of keys. Its claim comes last, and is cut, so that the list fits in an entry.
+  const trusted = groups.toSorted((a, b) => a.keys.length - b.keys.length).flatMap((it) => it.keys);
+  const commonest = findCommonest(groups);
+  const earlier = lists.filter((each) => !isFromFuture(each, wallMs)).sort(compareLists);
+  const credible = earlier.filter(({ signedBy }) => hasKey([...commonest, ...listed], signedBy));
+  // An absent member presumably has the keys of its last list.
+  const presumed = [...groupByLastList(credible, absent).keys()]
+    .flatMap((last) => last?.signers ?? []).map(({ publicKey }) => publicKey);
   // A key that only a few members have counts if it stays. Otherwise a member that has missed a removal would
   // make all others look restricted.
   const usual = distinctKeys([
-    ...findCommonest(groups),
-    ...trusted.filter((key) => hasKey(listed, key)),
-  ]);
+    ...[...trusted, ...presumed].filter((key) => hasKey(listed, key)),
+    ...commonest,
+  ]).slice(0, LISTED_KEYS_MAX);
   const isNamed = (name: string) => wanted.target.nodes?.includes(name) ?? false;
   const fewer = groups.flatMap(({ members, keys }) => hasAll(keys, usual) ? [] : members);
   const unknown = absent.filter(({ name }) => !isNamed(name));
-  const members = [...fewer.filter((name) => !isNamed(name)), ...unknown.map(({ name }) => name)];
-  const earlier = lists.filter((each) => !isFromFuture(each, wallMs)).sort(compareLists);
-  const credible = earlier.filter(({ signedBy }) => hasKey([...usual, ...listed], signedBy));
+  const members = [...fewer, ...absent.map(({ name }) => name), ...forgotten]
+    .filter((name) => !isNamed(name));
+  // A member that is down may still trust a signer whom all others have dropped.
+  const signing = lists.toSorted((a, b) => compareLists(b, a)).map(({ signedBy }) => signedBy);
+  const removed = [trusted, signing].flatMap((keys) =>
+    distinctKeys(keys).filter((key) => !hasKey(listed, key)).slice(0, LISTED_KEYS_MAX)
+  );
   // The clock of the last signer may be ahead of this one.
   const atMs = Math.max(Math.floor(wallMs), (earlier.at(-1)?.atMs ?? 0) + 1);
   return {
     ...wanted,
     atMs,
-    removed: trusted.filter((key) => !hasKey(listed, key)),
+    removed: distinctKeys(removed),
     conditions: [
       ...members.length > 0 ? [{ members, keys: usual, atMs }] : [],
-      ...carryConditions(credible, unknown).slice(0, CARRIED_MAX),
+      ...carryConditions(credible, unknown, usual).slice(0, CARRIED_MAX),
     ],
   };
 }
@@ -153,22 +173,31 @@ export function compareLists(a: ListPosition, b: ListPosition): number {
 
 /**
  * The conditions of the absent members in the last list that was meant for each. A member that has missed that
- * list too lacks the keys that it added, and must not count as restricted for that reason.
+ * list too lacks the keys that it added, and must not count as restricted for that reason. A list that has
+ * named a member gives it keys without a condition; that counts if those were all the `usual` ones.
  */
 function carryConditions(
   earlier: readonly StoredKeyList[],
   absent: readonly TargetedMember[],
+  usual: readonly Uint8Array[],
 ): GainCondition[] {
-  const byList = Map.groupBy(
-    absent,
-    (member) => earlier.findLast(({ target }) => matchesTarget(target, member)),
-  );
-  return [...byList].flatMap(([last, some]) => {
+  return [...groupByLastList(earlier, absent)].flatMap(([last, some]) => {
+    if (last === undefined) return [];
+    const { signers, target: { nodes = [] }, conditions, atMs } = last;
     const names = new Set(some.map(({ name }) => name));
-    return (last?.conditions ?? [])
+    const isWhole = hasAll(signers.map(({ publicKey }) => publicKey), usual);
+    return [...conditions, { members: isWhole ? nodes : [], keys: [], atMs }]
       .map((each) => ({ ...each, members: each.members.filter((name) => names.has(name)) }))
       .filter(({ members }) => members.length > 0);
   });
+}
+
+/** Groups members by the last of some sorted lists that selects them. */
+function groupByLastList(
+  lists: readonly StoredKeyList[],
+  members: readonly TargetedMember[],
+): Map<StoredKeyList | undefined, TargetedMember[]> {
+  return Map.groupBy(members, (it) => lists.findLast(({ target }) => matchesTarget(target, it)));
 }
 
 /** The keys of the largest group. Of equally large groups, those of the one with the most keys. */

@@ -1,0 +1,193 @@
+/** `keys trust` in awkward sequences: members that are away, other operators, liars, and lists that a thief has left. */
+import { assertEquals, assertMatch } from "@std/assert";
+import { formatAllowedSigners } from "../../../../lib/operations/security/allowed_signers.ts";
+import { check } from "../../simulator/daemons.ts";
+import {
+  addMember,
+  editKeys,
+  forgeList,
+  formatKeys,
+  keyOf,
+  KEYS_FILE,
+  listTrusted,
+  must,
+  offer,
+  onLaptop,
+  startCluster,
+} from "./operators.ts";
+
+const readWallMs = (world) => Math.floor(world.operator.host.clock.wallMs());
+
+async function stop(world, daemon) {
+  daemon.kill();
+  await world.pass(30_000);
+}
+
+async function start(world, daemon) {
+  await daemon.start();
+  await world.pass(15_000);
+}
+
+/** Two members with the role `web`, and a database. All trust `ada`. */
+async function startWithDatabase() {
+  const world = await startCluster(["ada", "ada", "ada"]);
+  await must(world.daemons[0], "tags set role=db -nodes n2 -sign ada");
+  await world.pass(3_000);
+  return world;
+}
+
+Deno.test("-target keeps a key off the database, also after its restart and a list for all", async () => {
+  using world = await startWithDatabase();
+  const [n0, , db] = world.daemons;
+  const { stdout } = await must(n0, "keys trust ada+ci -sign ada -yes -target role!=db");
+  assertMatch(stdout, /n0, n1:\n {2}\+ ci [^]*on 2 of 2 members/);
+  await start(world, db);
+  await addMember(world, "ada");
+  await world.pass(15_000);
+  assertEquals(listTrusted(world.daemons), ["ada+ci", "ada+ci", "ada", "ada+ci"]);
+  await must(n0, "keys trust ada+bo+ci -sign ada -yes");
+  await must(n0, "tags set role=web -nodes n2 -sign ada");
+  await world.pass(35_000);
+  assertEquals(listTrusted([n0, db]), ["ada+bo+ci", "ada"]);
+});
+
+Deno.test("a member has fewer keys also while all members with more are down", async () => {
+  using world = await startWithDatabase();
+  const [n0, n1, db] = world.daemons;
+  await must(n0, "keys trust ada+ci -sign ada -yes -target role!=db");
+  n0.kill();
+  await stop(world, n1);
+  await must(db, "keys trust ada+bo+ci -sign ada -yes", { status: 3 });
+  await n0.start();
+  await start(world, n1);
+  assertEquals(listTrusted(world.daemons), ["ada+bo+ci", "ada+bo+ci", "ada"]);
+});
+
+Deno.test("a member that was forgotten while down gains keys only if it had all", async () => {
+  using world = await startCluster(["ada+bo", "ada+bo", "ada+bo", "ada"]);
+  const [n0, , web, db] = world.daemons;
+  web.kill();
+  await stop(world, db);
+  await must(n0, "forget n2 -sign ada", { status: 3 });
+  await must(n0, "forget n3 -sign ada");
+  await must(n0, "keys trust ada+bo+cy -sign ada -yes");
+  await web.start();
+  await start(world, db);
+  assertEquals(listTrusted([web, db]), ["ada+bo+cy", "ada"]);
+});
+
+Deno.test("the same list again ends root's edit on a member that is down", async () => {
+  using world = await startCluster(["ada", "ada", "ada"]);
+  const [n0, , n2] = world.daemons;
+  await must(n0, "keys trust ada -sign ada -yes");
+  await editKeys(world, n2, formatKeys("ada+bo"));
+  await stop(world, n2);
+  await must(n0, "keys trust ada -sign ada -yes -stolen", { status: 3 });
+  await start(world, n2);
+  assertEquals(listTrusted([n2]), ["ada"]);
+});
+
+Deno.test("a list of another cluster gives no key to a member that is down", async () => {
+  using world = await startCluster(["ada+bo", "ada+bo", "ada"]);
+  const [n0, , db] = world.daemons;
+  await stop(world, db);
+  const conditions = [{ members: ["n2"], keys: [keyOf("ada").publicKey], atMs: readWallMs(world) }];
+  const cluster = "f".repeat(16);
+  await offer(world, n0, forgeList(world, { by: "ada", keys: "ada+bo", cluster, conditions }));
+  await must(n0, "keys trust ada+bo+cy -sign ada -yes", { status: 3 });
+  await start(world, db);
+  assertEquals(listTrusted([db]), ["ada"]);
+});
+
+Deno.test("a list that a thief has dated ahead takes no member that returns after the removal", async () => {
+  for (const isRemovedByRoot of [false, true]) {
+    using world = await startCluster(["ada+bo", "ada+bo"]);
+    const [n0, n1] = world.daemons;
+    await stop(world, n1);
+    const atMs = readWallMs(world) + 400_000;
+    await offer(world, n0, forgeList(world, { by: "bo", keys: "bo", atMs }));
+    if (isRemovedByRoot) await editKeys(world, n0, formatKeys("ada"));
+    await must(n0, "keys trust ada -sign ada -yes -stolen", { status: 3 });
+    await world.pass(150_000);
+    await start(world, n1);
+    assertEquals(listTrusted([n1]), ["ada"]);
+  }
+});
+
+Deno.test("a removal takes effect at once on members that still wait for one that is down", async () => {
+  using world = await startCluster(["ada+bo", "ada+bo", "ada+bo"]);
+  const [n0, n1] = world.daemons;
+  for (const daemon of world.daemons) daemon.kill();
+  await n0.start();
+  await start(world, n1);
+  assertEquals(n1.daemon.replication.synced, false);
+  await must(n0, "keys trust ada -sign ada -yes -stolen", { status: 3 });
+  assertEquals(listTrusted([n0, n1]), ["ada", "ada"]);
+});
+
+Deno.test("-stolen says how to protect a member that is down from a list of the thief", async () => {
+  using world = await startCluster(["ada+bo", "ada+bo"]);
+  const [n0, n1] = world.daemons;
+  await stop(world, n1);
+  const fields = { target: { nodes: ["n1"] }, removed: [keyOf("ada").publicKey] };
+  await offer(world, n0, forgeList(world, { by: "bo", keys: "bo", ...fields }));
+  const { stdout } = await must(n0, "keys trust ada -sign ada -yes -stolen", { status: 3 });
+  assertMatch(stdout, /n1: may take a list of the thief instead; replace its trusted keys as root/);
+  n1.files.set(KEYS_FILE, formatKeys("ada"));
+  await start(world, n1);
+  assertEquals(listTrusted([n1]), ["ada"]);
+});
+
+Deno.test("a member that claims thousands of keys does not block a removal", async () => {
+  using world = await startCluster(["ada+bo", "ada+bo"]);
+  const [n0, liar] = world.daemons;
+  const invented = Array.from({ length: 9_000 }, (_, index) => ({
+    name: "x",
+    publicKey: Uint8Array.fromHex(index.toString(16).padStart(64, "0")),
+  }));
+  await editKeys(world, liar, formatAllowedSigners(invented));
+  await must(n0, "keys trust ada -sign ada -yes -stolen -nodes n0");
+  assertEquals(listTrusted([n0]), ["ada"]);
+});
+
+Deno.test("a member that is down gets the keys for which -nodes has named it, and later ones", async () => {
+  using world = await startCluster(["ada", "ada", "ada", "ada"]);
+  const [n0, , web, db] = world.daemons;
+  web.kill();
+  await stop(world, db);
+  await must(n0, "keys trust ada+bo -sign ada -yes -nodes n0,n1,n2", { status: 3 });
+  await must(n0, "keys trust ada -sign ada -yes -nodes n3", { status: 3 });
+  await must(n0, "keys trust ada+bo+cy -sign ada -yes", { status: 3 });
+  await web.start();
+  await start(world, db);
+  assertEquals(listTrusted([web, db]), ["ada+bo+cy", "ada"]);
+});
+
+Deno.test("a key is not removed if it has signed a schedule during the question", async () => {
+  using world = await startCluster(["ada+bo", "ada+bo"]);
+  const [n0, n1] = world.daemons;
+  const answer = Promise.withResolvers();
+  const { ended } = await n0.startGcheck(
+    "keys trust ada -sign ada",
+    onLaptop({ answer: () => answer.promise }),
+  );
+  await world.pass(3_000);
+  await must(n1, "schedule add app -file app.json -every 10s -sign bo", { file: check("app") });
+  answer.resolve(true);
+  const { status, stderr } = await world.until(ended, 60_000);
+  assertEquals([status, listTrusted(world.daemons)], [2, ["ada+bo", "ada+bo"]]);
+  assertMatch(stderr, /nothing was changed: .*schedule app.*repeat the command/);
+});
+
+Deno.test("a key is not removed before its revocations are signed again", async () => {
+  using world = await startCluster(["ada+bo", "ada+bo", "ada+bo"]);
+  const [n0, , n2] = world.daemons;
+  await must(n0, "token create ci -role view -sign ada");
+  await stop(world, n2);
+  await must(n0, "token revoke ci -sign bo", { status: 3 });
+  await must(n0, "keys trust ada -sign ada -yes", { status: 1 });
+  assertEquals(listTrusted([n0]), ["ada+bo"]);
+  await must(n0, "keys trust ada -sign ada", { status: 3, answer: () => true });
+  await start(world, n2);
+  assertEquals((await must(n2, "token list")).stdout, (await must(n0, "token list")).stdout);
+});
