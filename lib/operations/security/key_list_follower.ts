@@ -39,6 +39,8 @@ const TAKEN_KEY = "last";
 const POSITION = row<ListPosition>({ atMs: count(), id: text({ max: 64 }) });
 /** The pause before a member tries a list again that it could not take. */
 const RETRY_MS = 30_000;
+/** The pause after a list has arrived. A member that was cut off gets several in a row, and must judge them together. */
+const SETTLE_MS = 500;
 /** How long replication waits for the file of the keys, whose file system may hang. */
 const FILE_WAIT_MS = 2_000;
 
@@ -87,7 +89,7 @@ export class KeyListFollower {
     for (const entry of this.#map.entries()) this.#add(entry);
     this.#map.onChange((entry) => {
       this.#add(entry);
-      this.review();
+      this.#timers.after(SETTLE_MS, () => this.review());
     });
     this.#map.onDistrust(() => this.#onReview());
     this.#timers.after(0, () => this.review());

@@ -114,6 +114,20 @@ Deno.test("a list that a thief has dated ahead takes no member that returns afte
   }
 });
 
+Deno.test("a member that was cut off judges the lists that it has missed together", async () => {
+  using world = await startCluster(["ada+bo", "ada+bo"]);
+  const [n0, n1] = world.daemons;
+  world.partition([n1]);
+  await world.pass(30_000);
+  const atMs = readWallMs(world) + 400_000;
+  await offer(world, n0, forgeList(world, { by: "bo", keys: "bo", atMs }));
+  await must(n0, "keys trust ada -sign ada -yes -stolen", { status: 3 });
+  await world.pass(150_000);
+  world.heal();
+  await world.pass(90_000);
+  assertEquals(listTrusted([n1]), ["ada"]);
+});
+
 Deno.test("a removal takes effect at once on members that still wait for one that is down", async () => {
   using world = await startCluster(["ada+bo", "ada+bo", "ada+bo"]);
   const [n0, n1] = world.daemons;
