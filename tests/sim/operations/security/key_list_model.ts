@@ -180,20 +180,24 @@ class Story {
   /** Checks promises 1 and 2 at each write of a member's file. */
   #watch(daemon) {
     const { files } = daemon;
-    const taken = new Set();
-    let round = 0;
+    // Two lists can give a member the same keys, so keep each sequence of lists that explains its writes.
+    let histories = [[]];
     files.set = (path, text) => {
       if (path === KEYS_FILE) {
         const [before, after] = [keysOf(daemon), new Set(parseNames(text).split("+"))];
-        const list = this.#lists.find((each) =>
-          each.round >= round && !taken.has(each) && before.has(each.by) &&
+        const fitting = this.#lists.filter((each) =>
+          before.has(each.by) &&
           [each.keys, each.keys.intersection(before)].some((keys) => join(keys) === join(after))
         );
-        if (list === undefined) {
+        histories = histories.flatMap((taken) =>
+          fitting.filter((each) =>
+            each.round >= (taken.at(-1)?.round ?? 0) && !taken.includes(each)
+          )
+            .map((each) => [...taken, each])
+        );
+        if (histories.length === 0) {
           this.#broken.push(`${daemon.name}: ${join(before)} to ${join(after)}`);
         }
-        round = list?.round ?? round;
-        taken.add(list);
         this.changes++;
       }
       return Map.prototype.set.call(files, path, text);
