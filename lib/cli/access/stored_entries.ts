@@ -98,7 +98,7 @@ async function confirmParts(context: Context, entry: Entry, asked: AskedEntry): 
 }
 
 /** Whether `gcheck keys sign` has listed an entry with one of these keys. */
-async function isCountersigned(
+export async function isCountersigned(
   context: Context,
   entry: Entry,
   keys: readonly Uint8Array[],

@@ -418,8 +418,8 @@ export class ScheduleStep {
     const index = this.#index;
     if (failWhen) running.judge.thresholds.set(name, resolveAmount(failWhen, due.length));
     if (this.isNew) warnOfForeignVersion(plan, this.#signer);
-    // The file has the version from before an interrupted roll-out, whose members must first return to it.
-    else if (stage && this.state === "unsent") await this.store();
+    // The members must first return from an interrupted roll-out, or get the signature without which they run nothing.
+    else if ((stage || plan.isOnlySigned) && this.state === "unsent") await this.store();
     this.#staged = new Set(this.#resumed);
     this.#passedStage = 0;
     this.#needsCanary = true;

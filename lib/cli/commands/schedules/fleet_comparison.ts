@@ -23,6 +23,7 @@ import {
   verifySchedule,
   withSignature,
 } from "./schedule_plan.ts";
+import { findSchedulesToSign } from "./schedules_to_sign.ts";
 import { stagedMembers } from "./schedule_rollout.ts";
 import { deriveContext } from "../derived_context.ts";
 import { sendAhead } from "../send_ahead.ts";
@@ -93,13 +94,13 @@ export async function compareFleet(
       fleet,
       stages: isDeployed,
     });
-  const writes = plans.map((plan) => secrets?.bind(plan) ?? plan).map((plan): FleetStep => {
-    // Do not sign a trusted schedule again: several operators may apply one file, each with another trusted
-    // key.
-    const isTrusted = cluster.schedules.some(({ name, signer }) => name === plan.name && signer);
-    const members = isDeployed ? [] : stagedMembers(plan, cluster);
-    return { name: plan.name, plan: isTrusted ? plan : withSignature(plan, signer), members };
-  });
+  const bound = plans.map((plan) => secrets?.bind(plan) ?? plan);
+  const refused = await findSchedulesToSign(context, bound, { cluster, signer });
+  const writes = bound.map((plan): FleetStep => ({
+    name: plan.name,
+    plan: refused.has(plan) ? withSignature(plan, signer) : plan,
+    members: isDeployed ? [] : stagedMembers(plan, cluster),
+  }));
   const steps = withinLimit(writes, removals, cluster).map((step): FleetStep => {
     const before = { name: step.name, target: step.plan.versions.present?.target };
     const otherChecks = listCoveringChecks(before, remaining, cluster.members);
