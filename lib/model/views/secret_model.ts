@@ -118,11 +118,17 @@ export function describeSecretMember(
       return "a newer change replaces it";
     case "unreached":
     case "left":
-      return `${state === "left" ? left : unreached}; when it returns, it ` +
-        (secret.target ? "gets the value from the other members" : "deletes its value");
+      return `${state === "left" ? left : unreached}; when it returns, ${describeReturn(secret)}`;
     case "too_old":
       return TOO_OLD;
   }
+}
+
+/** How a member that is down catches up. Members that require signatures pass on no values. */
+function describeReturn(secret: SecretInfo): string {
+  if (!secret.target) return "it deletes its value";
+  if (secret.signer === undefined) return "it gets the value from the other members";
+  return `repeat "${formatRepeatCommand(secret)}" if it lacks the value`;
 }
 
 /** Lines such as `web-3: lacks version 2`. Members with the same problem share a line. */
