@@ -40,7 +40,7 @@ import type { Clock, Timers } from "../../base/platform/runtime.ts";
 import type { Trust } from "../../operations/security/trust.ts";
 import { AwayReports } from "./away_reports.ts";
 import type { DaemonEvents } from "../events.ts";
-import type { EarlierBatches, Refusal } from "./earlier_batches.ts";
+import type { EarlierBatches, RerunRefusal } from "./earlier_batches.ts";
 import type { SilenceInfo } from "../../model/views/silence_model.ts";
 import { withSilenceNotes } from "../../monitoring/silences/report_notes.ts";
 import type { GuardedRun, GuardedRuns } from "./guarded_runs.ts";
@@ -598,7 +598,7 @@ function isLeftUndone({ outcome, action }: CheckResult): boolean {
   return action?.end.type === "refused" || (outcome.status === "skipped" && !isSettled(outcome));
 }
 
-function refusalReport(body: ReadBody, { report, ...outcome }: Refusal): Report {
+function refusalReport(body: ReadBody, { report, ...outcome }: RerunRefusal): Report {
   return report ?? uniformReport(body, outcome);
 }
 

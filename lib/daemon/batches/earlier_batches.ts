@@ -47,7 +47,7 @@ const LOST_REPORT: Method<BatchId, Uint8Array> = {
 };
 
 /** Why a batch must not run: the outcome of all its checks, unless the origin has returned this node's `report`. */
-export type Refusal = Outcome & { readonly report?: Report | undefined };
+export type RerunRefusal = Outcome & { readonly report?: Report | undefined };
 
 const TOO_OLD: Outcome = {
   status: "skipped",
@@ -122,7 +122,7 @@ export class EarlierBatches {
     batch: Batch,
     body: ReadBody,
     { wasQueued = false } = {},
-  ): Promise<Refusal | undefined> | undefined {
+  ): Promise<RerunRefusal | undefined> | undefined {
     const { node: { dissemination }, clock, hasLostState } = this.#options;
     const ageMs = dissemination.ageMs(batch.id) ?? 0;
     // No need to ask: the origin starts a held batch only on members without a report, and every node needs
