@@ -500,6 +500,7 @@ export class Fleet implements FleetView {
 
   #tickLater(): void {
     this.#timers.after(TICK_MS, () => {
+      this.#own.storeProblemTimes();
       this.#publishChanges();
       this.#tickLater();
     });

@@ -102,9 +102,14 @@ export class Spans {
     this.store(schedule);
   }
 
-  /** Stores the spans of a schedule, without waiting for the disk. */
-  store(schedule: string): void {
-    const spans = this.#spans.get(schedule);
+  /**
+   * Stores the spans of a schedule, without waiting for the disk. On the disk, the open span lasts at least until
+   * `toMs`.
+   */
+  store(schedule: string, toMs = 0): void {
+    const open = this.#openSpan(schedule);
+    const spans = this.#spans.get(schedule)
+      ?.map((span) => span === open ? { ...span, toMs: Math.max(span.toMs, toMs) } : span);
     void this.#records.put(schedule, spans && encodeMessage(SPANS, spans), { lazy: true });
   }
 

@@ -59,6 +59,8 @@ const OUTPUT_MAX_BYTES = 512;
 const CHECK_OUTPUT_MAX_BYTES = 2 * 1024;
 /** A run that changes no outcome is stored only if the stored run is older than this. */
 const STORE_EVERY_MS = 10 * 60_000;
+/** How often the availability of a schedule with a problem is stored. A crash loses less than a minute of it. */
+const STORE_PROBLEMS_MS = 45_000;
 /** The blocks that go into the history, because they last until somebody acts or a long time has passed. */
 const RECORDED_HOLDS: readonly (HoldReason | undefined)[] = ["silence", "max_repairs", "halted"];
 
@@ -122,6 +124,8 @@ export class OwnChecks {
   #applied = new Map<string, AppliedSchedule>();
   /** When the state was last read, by the monotonic clock. */
   #readMs = Infinity;
+  /** When `storeProblemTimes` has last written, by the monotonic clock. */
+  #problemsStoredMs = -Infinity;
   #repairing: readonly Repair[] = [];
   #repairs: readonly Repair[] = [];
   /** The repairs of each schedule that have ended since its last run ended. */
@@ -329,13 +333,28 @@ export class OwnChecks {
     return true;
   }
 
+  /**
+   * To be called every few seconds. Stores that failures and warnings still last, so that a crash does not turn
+   * their time into unknown time. A member whose checks pass writes nothing.
+   */
+  storeProblemTimes(): void {
+    const nowMs = this.#options.clock.nowMs();
+    if (nowMs - this.#problemsStoredMs < STORE_PROBLEMS_MS) return;
+    this.#problemsStoredMs = nowMs;
+    for (const [name, { checks }] of this.#runs) {
+      const hasProblem = checks.some(({ result, flapping }) =>
+        flapping || !isSuccess(result.outcome)
+      );
+      if (hasProblem && this.#isCurrent(name)) this.#storeSpans(name);
+    }
+  }
+
   /** Stores the runs that are not stored yet, before an orderly stop. */
   flush(): void {
     this.#options.crashes.retain(() => false);
     for (const [name, run] of this.#runs) {
-      if (this.#isCurrent(name)) this.#options.spans.extend(name, this.#wallMs());
       if (this.#stored.get(name) !== run) this.#store(run);
-      else this.#options.spans.store(name);
+      else this.#storeSpans(name);
     }
   }
 
@@ -511,8 +530,12 @@ export class OwnChecks {
     void this.#options.records.put(schedule + REPAIRS_SUFFIX, undefined, { lazy: true });
   }
 
+  #storeSpans(schedule: string): void {
+    this.#options.spans.store(schedule, this.#isCurrent(schedule) ? this.#wallMs() : 0);
+  }
+
   #store(run: RunState): void {
-    this.#options.spans.store(run.schedule);
+    this.#storeSpans(run.schedule);
     this.#stored.set(run.schedule, run);
     void this.#options.records.put(run.schedule, encodeMessage(RUN_STATE, run), { lazy: true });
   }

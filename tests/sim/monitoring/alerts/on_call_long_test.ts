@@ -105,6 +105,33 @@ Deno.test("availability counts failures, and no time without knowledge as good",
   assertEquals([alone, unanswered], [[15, 0, 0, 4], ["n1"]]);
 });
 
+for (const every of ["10s", "5m"]) {
+  Deno.test(`availability keeps the failure before a crash, with a run every ${every}`, async () => {
+    using world = await DaemonWorld.of(1);
+    const [n0] = world.daemons;
+    const readSeconds = async () => {
+      const [{ rows }] = await world.until(
+        n0.ask({ type: "availability", period: "week" }),
+        10_000,
+      );
+      return [2, 3].map((at) => rows[0].bar.reduce((all, step) => all + step[at], 0));
+    };
+    n0.break("disk");
+    await n0.addSchedule("base", `-every ${every}`, check("disk"));
+    await world.pass(9 * 60_000);
+    const [before] = await readSeconds();
+    assert(before > 200, `${before}`);
+    n0.kill();
+    await world.pass(20 * 60_000);
+    n0.fix("disk");
+    await n0.start();
+    await world.pass(6 * 60_000);
+    const [failing, unknown] = await readSeconds();
+    assertAlmostEquals(failing, before - 29, 31);
+    assert(unknown >= 20 * 60, `${unknown}`);
+  });
+}
+
 Deno.test("availability keeps an outage through tags, a wrong clock and the check's removal", async () => {
   using world = await DaemonWorld.of(1);
   const [n0] = world.daemons;
