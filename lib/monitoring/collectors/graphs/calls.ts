@@ -199,7 +199,7 @@ export function serveValues(
   calls: PeerCalls,
   { store, archive, listChecks, findMeanings }: ServedValues,
 ): void {
-  const findStartMs = ({ spanMs = DAY_MS }: GraphSpan) => store.clock.read() - spanMs;
+  const findStartMs = ({ spanMs = DAY_MS }: GraphSpan) => store.clock.findStartMs(spanMs);
   const read = (request: GraphedCheckSpan) => {
     const explain = findMeanings(request);
     const stored = explain && store.read(request, findStartMs(request));

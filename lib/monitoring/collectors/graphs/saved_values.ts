@@ -99,7 +99,7 @@ const MARKS = list(row<TimeMark>({
 
 /** One row of the log of changes. */
 export const SAVED_VALUES: Codec<SavedValues> = row<SavedValues>({
-  clock: row<ClockState>({ lastMs: number, skewMs: number }),
+  clock: row<ClockState>({ lastMs: number, skewMs: number, shownFromMs: optional(number) }),
   bootId: optional(text({ max: TEXT_MAX_BYTES })),
   nextId: count(),
   marks: MARKS,

@@ -120,7 +120,7 @@ export class ValueArchive {
 
   /** The samples of a value in the last `spanMs`. Of more than a day, only the peaks of one or more hours. */
   listSamples({ id, series }: ValueSeries, spanMs: number): Sample[] {
-    const fromMs = this.#options.store.clock.read() - spanMs;
+    const fromMs = this.#options.store.clock.findStartMs(spanMs);
     if (spanMs <= DAY_MS) return series.list(fromMs);
     let older: Sample[] = [];
     try {

@@ -219,6 +219,36 @@ test("a wrong system clock neither reorders nor expires samples", async (member)
   assertEquals(draw(member), "");
 });
 
+test("a start with the clock far ahead hides the samples only until the clock is set", async (member) => {
+  await measure(member, [1, 2], 2 * DAY_MS);
+  member.clockErrorMs = 400 * DAY_MS;
+  for (const value of [3, 4]) {
+    await member.archive.close();
+    member.start();
+    member.store.review(() => "scheduled");
+    await measure(member, [value]);
+  }
+  assertEquals(draw(member), "3 4");
+  member.clockErrorMs = 0;
+  await measure(member, [5]);
+  assertEquals(draw(member).replaceAll("| ", ""), "1 2 3 4 5");
+  assertEquals(member.store.clock.read(), member.time.wallMs());
+});
+
+test("after 40 days without power, only new samples are shown, at their age", async (member) => {
+  await measure(member, [1]);
+  await member.archive.close();
+  await member.time.pass(40 * DAY_MS);
+  member.start("second");
+  await measure(member, [2]);
+  await member.archive.close();
+  await member.time.pass(HOUR_MS);
+  member.start("third");
+  const nowMs = member.store.clock.read();
+  const ages = member.read(RETENTION_MS).x.map(({ value, atMs }) => [value, nowMs - atMs]);
+  assertEquals(ages, [[2, HOUR_MS + MINUTE_MS]]);
+});
+
 test("nothing is written while the journal's reserve cannot be refilled", async (member) => {
   const reserve = member.path.replace(/graphs\.db$/, "state.db-reserve");
   await measure(member, [1]);
