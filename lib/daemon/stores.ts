@@ -14,11 +14,8 @@ import { Drains } from "../operations/drains/drains.ts";
 import { Silences } from "../monitoring/silences/silences.ts";
 import { authorRecord } from "../model/views/author.ts";
 import { isDrainEnd } from "../model/views/silence_model.ts";
-import {
-  describeSilencedMembers,
-  silenceText,
-  summarizeSilence,
-} from "../model/views/text/silences.ts";
+import { describeSilencedMembers } from "../model/views/text/silence_scopes.ts";
+import { silenceText, summarizeSilence } from "../model/views/text/silences.ts";
 import { isoSeconds } from "../model/views/text/times.ts";
 import type { Core } from "./core.ts";
 import { type DaemonSecrets, openSecrets } from "./secrets.ts";

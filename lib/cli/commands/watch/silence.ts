@@ -4,6 +4,7 @@
  */
 import {
   checkOrder,
+  findPartsWarning,
   findUnaccepted,
   listWhollyAccepted,
   SilenceChanges,
@@ -23,9 +24,8 @@ import {
 import {
   describeAcceptedParts,
   describeSilencedMembers,
-  silenceOnScreen,
-  silenceText,
-} from "../../../model/views/text/silences.ts";
+} from "../../../model/views/text/silence_scopes.ts";
+import { silenceOnScreen, silenceText } from "../../../model/views/text/silences.ts";
 import { proseText } from "../../../model/views/text/wrap.ts";
 import { ageText } from "../../../model/views/text/times.ts";
 import { table, type TextOptions } from "../../../model/views/text/table.ts";
@@ -137,6 +137,7 @@ async function planOrder(
   const changes = await openSilenceChanges(context, (problem) => refuseOrWarn(context, problem));
   const add = await changes.plan(order, id);
   const schedules = given.kind === "accept" ? await apiOf(context).schedules() : [];
+  const members = given.kind === "accept" ? await apiOf(context).members() : [];
   return {
     needs: "operator",
     async send() {
@@ -149,6 +150,8 @@ async function planOrder(
             'only some, list them in the field "except" of the check',
         );
       }
+      const partsWarning = findPartsWarning(done.silence, members);
+      if (partsWarning) warn(context, partsWarning);
       if (given.kind === "silence" && hold !== "repairs" && given.check !== undefined) {
         // The silence has been added, so ignore any error while computing the warning.
         await warnOfUnwatched(context, done.silence).catch((error) => {

@@ -3,24 +3,21 @@
  * @module
  */
 import { formatDuration } from "../../../base/duration.ts";
-import { andMore } from "../../../base/lists.ts";
 import { truncateUtf8 } from "../../../base/utf8.ts";
 import { matchesPattern } from "../../node_patterns.ts";
 import { NOTE_MAX_BYTES } from "../../report.ts";
 import type { SilenceEdit } from "../../silence_edit.ts";
-import { foldNames } from "../name_list.ts";
-import { effectsOf, type SilenceInfo, type SilenceScope } from "../silence_model.ts";
+import { effectsOf, type SilenceInfo } from "../silence_model.ts";
 import { describePeriod, type SpanFormat, spanFrom } from "./silence_edits.ts";
+import {
+  describeAcceptedParts,
+  describeAcknowledged,
+  describeSilencedMembers,
+} from "./silence_scopes.ts";
 import { timeText } from "./times.ts";
 
-/** Maximum number of silences that a batch's notes list, and of problems that an acknowledgement lists. */
+/** Maximum number of silences that a batch's notes list. */
 const NOTES_MAX = 5;
-
-/** The members of a scope: `web-[1-3]`, `role=db` or `all members`. */
-export function describeSilencedMembers({ nodes, target }: SilenceScope): string {
-  const names = nodes && foldNames(nodes).join(", ");
-  return [names, target].filter(Boolean).join(" with ") || "all members";
-}
 
 /** What a silence does, when and why, without a subject: `drains web-2 and holds … until …: deploy`. */
 export function silenceText(silence: SilenceInfo, time = timeText): string {
@@ -64,7 +61,7 @@ function describeEffect(
     return { verb: "accepts", object: scope + only };
   }
   if (kind === "ack") {
-    return { verb: "acknowledges", object: problems ? problemsText(silence) : scope };
+    return { verb: "acknowledges", object: problems ? describeAcknowledged(silence) : scope };
   }
   const isAll = isShort && schedule === "*" && check === "*";
   const preposition = isAll ? "on" : "of";
@@ -79,35 +76,8 @@ function describeEffect(
   return { verb, object: isAll ? members : scope, preposition };
 }
 
-/** The first parts that an acceptance covers: `/backup`, or `/backup on db-1; /srv on web-2`. */
-export function describeAcceptedParts(silence: SilenceInfo): string {
-  const { parts = [] } = silence;
-  const texts = parts.slice(0, NOTES_MAX).map(({ check, names, nodes }) =>
-    [
-      names.slice(0, NOTES_MAX).join(", "),
-      ...andMore(Math.max(0, names.length - NOTES_MAX)),
-      ...check === silence.check ? [] : [`of ${check}`],
-      ...nodes ? [`on ${describeSilencedMembers({ nodes })}`] : [],
-    ].join(" ")
-  );
-  return [texts.join("; "), ...andMore(parts.length - texts.length)].join(" ");
-}
-
 function withComment({ comment }: SilenceInfo, text: string): string {
   return comment ? `${text}: ${comment}` : text;
-}
-
-/** The first problems of an acknowledgement: `web/nginx on web-2; the absence or drain of db-1`. */
-function problemsText(silence: SilenceInfo): string {
-  const { problems = [] } = silence;
-  const texts = problems.slice(0, NOTES_MAX).map(({ schedule, check, nodes, severity }) => {
-    const members = describeSilencedMembers(nodes ? { nodes } : silence) +
-      (severity ? " as a warning" : "");
-    if (schedule === undefined) return `the absence or drain of ${members}`;
-    return `${check === undefined ? schedule : `${schedule}/${check}`} on ${members}`;
-  });
-  const further = problems.length - texts.length;
-  return [texts.join("; "), ...andMore(further)].join(" ");
 }
 
 /**

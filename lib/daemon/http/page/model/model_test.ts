@@ -33,12 +33,13 @@ import { flappingTexts, sectionsOf } from "./overview.ts";
 import { describeMember, failingChecks } from "./problems.ts";
 import { listReceivers } from "./receivers.ts";
 import { filterQuery } from "./search.ts";
-import { describeRemoval } from "./silences.ts";
+import { describeRemoval, silencesOf } from "./silences.ts";
 import { memberTone } from "./tones.ts";
 import {
   describeRepair,
   describeWork,
   percentText,
+  scopeText,
   shownText,
   spanText,
   valueName,
@@ -539,6 +540,21 @@ Deno.test("a silence that has not begun is planned, and can be cancelled", () =>
   const button = (active: boolean) =>
     describeRemoval({ ...texts, kind: "maintenance", effects: [], active }).label;
   assertEquals([button(true), button(false)], ["End maintenance", "Cancel"]);
+});
+
+Deno.test("a silence is described and listed by what it still covers", () => {
+  const problems = [{ schedule: "app", check: "disk", nodes: ["b"], severity: "warning" }];
+  const ack = { kind: "ack", nodes: ["a", "b"], schedule: "app", problems };
+  const parts = [{ schedule: "app", check: "disk", names: ["/backup"] }];
+  const accept = { kind: "accept", schedule: "app", check: "disk", parts };
+  const maintenance = { kind: "maintenance", nodes: ["b"] };
+  const schedule = { name: "app", checks: [{ name: "disk" }, { name: "site" }] };
+  const list = (node: string, check?: string) =>
+    silencesOf([ack, accept, maintenance], schedule, [{ node }], check).map(scopeText);
+  const all = ["app/disk on b as a warning", "app/disk on all members (only /backup)", "b"];
+  assertEquals([list("b"), list("b", "disk"), list("b", "site"), list("a")], [all, all, ["b"], [
+    all[1],
+  ]]);
 });
 
 Deno.test("the duration of a batch is that of its slowest member", () => {

@@ -2,7 +2,6 @@
  * The kinds of silences in words, and the silence that applies to a problem.
  * @module
  */
-import { matchesPattern } from "../../../../model/node_patterns.ts";
 import type { MemberStatusRecord } from "../../../../model/views/records/fleet_records.ts";
 import type { ScheduleRecord } from "../../../../model/views/records/schedule_records.ts";
 import {
@@ -71,15 +70,21 @@ export function isInMaintenance(silences: readonly SilenceRecord[], node: string
   );
 }
 
-/** The silences that cover a check of a schedule on one of these members. */
+/** The silences that cover a schedule or one of its checks, or else `check`, on one of these members. */
 export function silencesOf(
   silences: readonly SilenceRecord[],
   schedule: ScheduleRecord,
   members: readonly MemberStatusRecord[],
+  check?: string,
 ): SilenceRecord[] {
-  return silences.filter((silence) =>
-    matchesPattern(silence.schedule ?? "*", schedule.name) &&
-    checksOf(schedule).some((check) => matchesPattern(silence.check ?? "*", check.name)) &&
-    members.some(({ node }) => coversMember(silence, node))
-  );
+  const checks = check === undefined
+    ? [undefined, ...checksOf(schedule).map(({ name }) => name)]
+    : [check];
+  return silences.filter((silence) => {
+    const nodes = members.map(({ node }) => node).filter((node) => coversMember(silence, node));
+    // Only the problems of an acknowledgement differ between its members.
+    return (silence.problems ? nodes : nodes.slice(0, 1)).some((node) =>
+      checks.some((check) => covers(silence, { node, schedule: schedule.name, check }))
+    );
+  });
 }

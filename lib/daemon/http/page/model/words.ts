@@ -22,6 +22,10 @@ import type {
 import type { ScheduleRecord } from "../../../../model/views/records/schedule_records.ts";
 import type { SilenceRecord } from "../../../../model/views/silence_model.ts";
 import { findFileReport, findReasonPath } from "../../../../model/views/display_patterns.ts";
+import {
+  describeAcceptedParts,
+  describeAcknowledged,
+} from "../../../../model/views/text/silence_scopes.ts";
 import { splitDuration } from "../../../../model/views/text/times.ts";
 
 const NUMBER_FORMAT = new Intl.NumberFormat("en", { maximumFractionDigits: 3 });
@@ -220,10 +224,13 @@ export function describeTarget(
   return [where, listText(nodes)].filter((part) => part).join(" and ") || "all members";
 }
 
-/** What a silence covers. */
-export function scopeText({ nodes, target, schedule, check }: SilenceRecord): string {
+/** What a silence covers. An acknowledgement covers only its problems, and an acceptance only its parts. */
+export function scopeText(silence: SilenceRecord): string {
+  const { nodes, target, schedule, check, problems, parts } = silence;
+  if (problems) return describeAcknowledged(silence);
   const members = describeTarget({ where: target, nodes });
-  return schedule || check ? `${schedule ?? "*"}/${check ?? "*"} on ${members}` : members;
+  const only = parts ? ` (only ${describeAcceptedParts(silence)})` : "";
+  return schedule || check ? `${schedule ?? "*"}/${check ?? "*"} on ${members}${only}` : members;
 }
 
 /** Up to five names, and the number of the others. */

@@ -89,11 +89,8 @@ function Row({ silence }: { silence: SilenceRecord }): VNode {
               , starts <Remaining at={starts_at} />
             </>
           )}
-          {kind === "ack" ? ", until it is resolved" : (
-            <>
-              , ends <Remaining at={ends_at} />
-            </>
-          )}
+          {kind === "ack" ? ", until it is resolved, at the latest " : ", ends "}
+          <Remaining at={ends_at} />
         </p>
       </div>
       <Action

@@ -121,7 +121,7 @@ export function CheckView(
                 </Card>
               </div>
               <div class="stack">
-                <Silences silences={silencesOf(silences, schedule, nodes)} />
+                <Silences silences={silencesOf(silences, schedule, nodes, check)} />
                 <LatestChanges members={nodes} query={{ check: `${name}/${check}` }} />
                 <Definition schedule={schedule} check={check} />
               </div>
