@@ -56,12 +56,14 @@ export function findGraceMs({ schedules, steps }: Story): number {
 
 /**
  * The broken promises of a trace, the earliest first. While a new `match` reaches the senders one by
- * one, they may change to it at any of the reloads, but only once.
+ * one, they may change to it at any time from the first reload to the last, but only once.
  */
 export function checkPromises(story: Story, trace: Trace): BrokenPromise[] {
   const reloads = trace.facts.filter(({ type }) => type === "reloaded").map(({ atMs }) => atMs);
+  const endings = trace.messages.filter(({ isEnded }) => isEnded).map(({ atMs }) => atMs)
+    .filter((atMs) => atMs > reloads[0]! && atMs < reloads.at(-1)!);
   let fewest: BrokenPromise[] | undefined;
-  for (const agreedMs of reloads.length > 0 ? reloads : [0]) {
+  for (const agreedMs of reloads.length > 0 ? new Set([...reloads, ...endings]) : [0]) {
     const broken = checkCourses(followCourses(story, trace, agreedMs), story, trace);
     if (fewest === undefined || broken.length < fewest.length) fewest = broken;
     if (fewest.length === 0) break;

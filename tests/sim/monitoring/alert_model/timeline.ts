@@ -77,12 +77,15 @@ export function followCourses(story: Story, trace: Trace, agreedMs: number): Cou
   });
   const moments = Map.groupBy<number, TimedFact>(facts, ({ atMs }) => atMs);
   const truth = new Truth(story);
+  let { match } = truth;
+  if (agreedMs > 0) ticks.push(agreedMs);
   for (const atMs of [...new Set([...moments.keys(), ...ticks])].sort((a, b) => a - b)) {
     truth.nowMs = atMs + 0.001;
     for (const fact of moments.get(atMs) ?? []) {
       truth.add(fact);
-      if (fact.type === "reloaded" && atMs >= agreedMs) truth.match = fact.match;
+      if (fact.type === "reloaded") match = fact.match;
     }
+    if (atMs >= agreedMs) truth.match = match;
     for (const { receiver, subject, members } of courses) {
       for (const [node, line] of members) line.set(atMs, truth.judge(receiver, subject, node));
     }
