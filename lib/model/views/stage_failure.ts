@@ -4,7 +4,6 @@
  */
 import { failureLine } from "../action_line.ts";
 import { type CheckResult, endText, isSuccess } from "../check.ts";
-import { wholeOutput } from "../excerpts.ts";
 import { withoutHeldPrefix } from "../reason_patterns.ts";
 import { printableCell } from "./text/cell_text.ts";
 
@@ -17,14 +16,12 @@ export function describeStageFailure(
   isBlocked: boolean,
   repair: CheckResult | undefined,
 ): string {
-  const { isUndone, outcome: { reason = "" } } = result;
-  if (isUndone) {
-    const words = quoteService(result) || (repair?.isUndone && quoteService(repair));
-    if (words && !reason.includes(words)) return `${reason}: ${words}`;
-  }
-  return failureText(
-    isBlocked && !isUndone && repair && !isSuccess(repair.outcome) ? repair : result,
-  );
+  const isStale = isBlocked && !result.isUndone && repair && !isSuccess(repair.outcome);
+  const failed = isStale ? repair : result;
+  const { isUndone, outcome: { reason = "" } } = failed;
+  const words = isUndone && (quoteService(failed) || (repair?.isUndone && quoteService(repair)));
+  if (!words) return failureText(failed);
+  return reason.includes(words) ? reason : `${reason}: ${words}`;
 }
 
 /**
@@ -55,7 +52,8 @@ function failureText(
     const why = withoutHeldPrefix(action.end.reason);
     return `${reason}; ${action.end.blocked ? "repair blocked" : "no repair"}: ${why}`;
   }
-  const lines = splitLines(wholeOutput(action)).filter((line) => !reason.includes(line));
+  const texts = [action.output, ...action.excerpts?.map(({ text }) => text) ?? []];
+  const lines = texts.flatMap(splitLines).filter((line) => !reason.includes(line));
   const words = lines.length === 0 ? "" : `: ${joinLines(lines.slice(-ACTION_LINES))}`;
   // A repair that was rolled back counts as failed, even if the user's action has succeeded.
   return `${reason}; its ${isUndone ? "repair" : "action"} ended with ${
