@@ -519,8 +519,10 @@ function listRepairs(
     ));
 }
 
-function repairText({ result: { outcome, action } }: Repair): string {
+function repairText({ result: { outcome, action, isUndone } }: Repair): string {
   if (outcome.status === "repaired") return `repaired (${hidePrivateSpan(outcome).reason})`;
+  // The output of a change lists what it wrote. Only its reason says why it was rolled back.
+  if (isUndone) return `not repaired (${hidePrivateSpan(outcome).reason})`;
   if (action === undefined) return `not repaired (${outcome.status})`;
   const hasRun = action.end.type === "exited" && action.end.code === 0;
   const line = hasRun ? "" : actionLine(action);
