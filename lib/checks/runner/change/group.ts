@@ -9,7 +9,8 @@
 import { createHash } from "node:crypto";
 import { ACTION_TIMEOUT_MAX_MS } from "../../../base/limits.ts";
 import { quote } from "../../../base/quote.ts";
-import { messageOf, refusedAction } from "../../outcomes.ts";
+import { deriveReason } from "../../../model/private_span.ts";
+import { messageOf, refusedAction, withShortReason } from "../../outcomes.ts";
 import { PRESENT, type Projection } from "../../repairs/projection.ts";
 import { followingAction } from "../../repairs/traits.ts";
 import { type ChangeGroup, findChangeGroups, findWaiting } from "../../../model/change_groups.ts";
@@ -180,7 +181,7 @@ class GroupChange {
     if (block && !isRetry) return this.#block(differing, block);
     limits?.attempting(subject, block);
     const undecided = this.#findUndecided(differing);
-    if (undecided) return this.#skipFor(undecided, differing);
+    if (undecided) return this.#skipFor(this.#found(undecided), differing);
     const services = await this.#findServices(differing);
     if (typeof services === "string" || "blockedBy" in services) {
       return this.#refuse(differing, services);
@@ -233,11 +234,11 @@ class GroupChange {
 
   /**
    * Resolves with the services that apply on this member. If the change cannot start, resolves instead with
-   * the task of a service whose state is unknown, or with the reason for a refusal.
+   * the result of a service whose state is unknown, or with the reason for a refusal.
    */
   async #findServices(
     differing: readonly Task[],
-  ): Promise<readonly ChangedService[] | Task | ActionObstacle> {
+  ): Promise<readonly ChangedService[] | CheckResult | ActionObstacle> {
     const names = differing.map(({ check }) => check.name);
     const services: ChangedService[] = [];
     const refusals: (ActionObstacle | undefined)[] = this.#parts.map((task) => findObstacle(task));
@@ -246,7 +247,7 @@ class GroupChange {
       if (verbs === undefined) continue;
       const found = await this.#examine(task);
       if (found.outcome.status === "skipped" && isSettled(found.outcome)) continue;
-      if (!isSettled(found.outcome) && !hasFailed(found)) return task;
+      if (!isSettled(found.outcome) && !hasFailed(found)) return found;
       if (chooseVerb({ verbs }, names)) {
         refusals.push(task.run.limits?.findSilence(task.check.name));
       }
@@ -254,7 +255,7 @@ class GroupChange {
       try {
         services.push(await readService(task, verbs, { waitsForStart: true }));
       } catch (error) {
-        return withOther(task, `cannot take part: ${messageOf(error)}`);
+        return withOther(task.check.name, `cannot take part: ${messageOf(error)}`);
       }
     }
     return refusals.find((refusal) => refusal !== undefined) ?? services;
@@ -276,7 +277,7 @@ class GroupChange {
       };
       task.projection = undefined;
       if (result === undefined) continue;
-      this.#skipFor(task, differing);
+      this.#skipFor(result, differing);
       this.#results.set(task.check.name, result);
       return false;
     }
@@ -540,9 +541,12 @@ class GroupChange {
   }
 
   /** Skips the other failing checks, so that one cause shows as one failure, as with `depends_on`. */
-  #skipFor(cause: Task, differing: readonly Task[]): void {
-    const outcome = { status: "skipped", reason: withOther(cause, "cannot change now") } as const;
-    for (const task of differing.filter((each) => each !== cause && hasFailed(this.#found(each)))) {
+  #skipFor({ check: name, outcome: why }: CheckResult, differing: readonly Task[]): void {
+    // A deploy does not show the other check if that has failed before, so its reason is repeated.
+    const reason = withOther(name, `cannot change now${why.reason ? `: ${why.reason}` : ""}`);
+    const outcome = withShortReason({ status: "skipped", ...deriveReason(why, reason) });
+    const others = differing.filter(({ check }) => check.name !== name);
+    for (const task of others.filter((each) => hasFailed(this.#found(each)))) {
       this.#results.set(task.check.name, { ...this.#found(task), outcome });
     }
   }
@@ -577,13 +581,13 @@ class GroupChange {
 
 /** Returns why a check prevents the change of its group, whatever its outcome; undefined if it does not. */
 function findObstacle(task: Task): string | undefined {
-  if (task.check.action === undefined) return withOther(task, "belongs to another run");
+  if (task.check.action === undefined) return withOther(task.check.name, "belongs to another run");
   const refusal = findRefusal(task);
   return refusal && `the change needs ${quote(task.check.name)}, which is refused: ${refusal}`;
 }
 
-function withOther({ check }: Task, what: string): string {
-  return `it changes together with ${quote(check.name)}, which ${what}`;
+function withOther(name: string, what: string): string {
+  return `it changes together with ${quote(name)}, which ${what}`;
 }
 
 /**
