@@ -343,6 +343,54 @@ export const FURTHER_TRIALS: typeof MAIN_TRIALS = {
     assertNotMatch(all, /hunter2/);
   },
 
+  // watchtower#1286 and dockhand#844.
+  async "a container that shares the network of a restarted one is restarted"(project) {
+    const side = {
+      image: "shop:1",
+      network_mode: "service:web",
+      command: "sleep 9999",
+      init: true,
+    };
+    const file = (more = {}) => ({ services: { ...single().services, side, ...more } });
+    const assertJoined = async () => {
+      const page = await project.host.sh("docker exec shop-side-1 wget -qO- 127.0.0.1");
+      assertEquals(page.trim(), "one");
+    };
+    await project.write(file());
+    await project.compose("up -d");
+    await project.expect(/^pass/);
+    await project.host.sh("docker restart shop-web-1");
+    await project.expect(/^fail: .*: side is cut off from web, which has restarted$/);
+    await project.expect(/^repaired/, REPAIR);
+    await assertJoined();
+
+    await project.host.sh("docker stop shop-web-1");
+    await project.expect(/^repaired/, REPAIR);
+    await assertJoined();
+
+    await project.host.sh("docker stop shop-web-1");
+    const checks = { conf: managed("conf", "a") };
+    const changed = file({ cache: { image: "shop:1" } });
+    assertMatch((await project.release(changed)).file, /^repaired/);
+    await assertJoined();
+
+    changed.services.web.volumes = ["./conf:/conf"];
+    await project.write("old", "conf");
+    await project.write(changed);
+    await project.compose("up -d");
+    const { conf } = await project.release(changed, { checks, fields: { restart_after: "conf" } });
+    assertMatch(conf, /^repaired/);
+    await assertJoined();
+  },
+
+  async "a mistyped profile warns, and a directory in place of the file is named"(project) {
+    await project.write(single({ profiles: ["shop", "all"] }));
+    await project.expect(/^warning: .*: no service has the profile "shpo"$/, { profiles: "shpo" });
+    await project.compose("--profile shop up -d");
+    await project.expect(/^pass/, { profiles: ["shop", "all"] });
+    await project.expect(/^fail: .*: \/srv\/shop is a directory; "path"/, { path: "/srv/shop" });
+  },
+
   async "a Docker or a Compose that cannot be used is an error"(project) {
     const { host } = project;
     await project.write(single());
@@ -364,6 +412,8 @@ export const FURTHER_TRIALS: typeof MAIN_TRIALS = {
       .finally(() => host.sh("systemctl kill -s CONT --kill-whom main docker"));
     await host.sh("systemctl stop docker.service");
     await project.expect(/^error: docker.service is stopped/, REPAIR);
+    const { file } = await project.release(single({ image: "shop:2" }));
+    assertMatch(file, /^skipped: .* cannot change now: docker.service is stopped/);
     assertNotEquals((await tryShell(host, "systemctl is-active docker")).code, 0);
     await host.sh("systemctl start docker");
   },

@@ -2,6 +2,7 @@
  * Says what is wrong with the services of a Compose project.
  * @module
  */
+import { quote } from "../../../base/quote.ts";
 import type { ProjectSpec } from "./spec.ts";
 import { isOutdated, type Project, type ProjectService, type ServiceContainer } from "./project.ts";
 
@@ -40,10 +41,11 @@ export function describeState(
   container: ServiceContainer,
   { restarting }: ProjectSpec,
 ): string | undefined {
-  const { service, status, health, exitCode, restarts, isLooping } = container;
+  const { service, status, health, exitCode, restarts, isLooping, detachedFrom } = container;
   switch (status) {
     case "running":
       if (isLooping) return `is in a crash loop (${restarts} restarts)`;
+      if (detachedFrom) return `is cut off from ${detachedFrom}, which has restarted`;
       if (health === "starting") return restarting.includes(service) ? undefined : "is starting";
       return health === "unhealthy" ? "is unhealthy" : undefined;
     case "restarting":
@@ -68,6 +70,13 @@ export function listDoubts({ services }: Project): string[] {
       ? `${name} has another hash than Compose computes, although it was brought up with these files`
       : [];
   });
+}
+
+/** One clause for each profile of the check that activates nothing. Compose accepts any name. */
+export function listUnknownProfiles({ spec, services }: Project): string[] {
+  const known = ["*", ...services.flatMap(({ config }) => config.profiles ?? [])];
+  return spec.profiles.filter((name) => !known.includes(name))
+    .map((name) => `no service has the profile ${quote(name)}`);
 }
 
 /** The services that have a container which is not stopped. */

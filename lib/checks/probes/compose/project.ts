@@ -42,6 +42,8 @@ export interface ServiceContainer extends ComposeContainer {
   readonly hasMovedTag: boolean;
   readonly isLooping: boolean;
   readonly isStarting: boolean;
+  /** A service whose namespace it joins, and that has started anew. That leaves it in the old namespace. */
+  readonly detachedFrom: string | undefined;
 }
 
 /** An active service. */
@@ -74,6 +76,8 @@ export interface UnreadProject {
   readonly config?: undefined;
   /** The first file that does not exist. */
   readonly missing: string | undefined;
+  /** The first of its paths that is a directory. */
+  readonly directory: string | undefined;
   /** The containers that were created from its first file. */
   readonly containers: readonly ComposeContainer[];
 }
@@ -124,6 +128,7 @@ export async function readProject(
       ...each,
       difference: compare(each, { hash: hashes.get(name), extras, applied, isApplied }),
       hasMovedTag: image !== undefined && image !== each.image.id,
+      detachedFrom: findDetachment(each, joined),
       isLooping: !spec.restarting.includes(name) && await isInCrashLoop(each, context),
       isStarting: each.status === "running" && (isOneShot || each.health === "starting") &&
         each.restarts < 2 && nowMs - each.startedMs < START_MAX_MS,
@@ -157,6 +162,18 @@ function compare(
   return extras === undefined || extras === now.extras ? undefined : "unnoticed";
 }
 
+function findDetachment(
+  { status, startedMs }: ComposeContainer,
+  joined: readonly ComposeContainer[],
+): string | undefined {
+  if (status !== "running" && status !== "paused") return undefined;
+  const isNewer = (other: ComposeContainer) =>
+    other.status === "running" && other.startedMs > startedMs;
+  // It joins only one container of a service that has several.
+  const byService = Map.groupBy(joined, ({ service }) => service);
+  return byService.entries().find(([, all]) => all.every(isNewer))?.[0];
+}
+
 function judgeRun(
   containers: readonly ComposeContainer[],
   hasRun: boolean,
@@ -171,10 +188,11 @@ async function readWithoutFiles(spec: ProjectSpec, context: ProbeContext): Promi
   await requireCompose(context);
   const label = spec.name ? `project=${spec.name}` : `project.working_dir=${findFolder(spec)}`;
   const { containers } = await readContainers(label, [], context);
-  const existing = await listExisting(spec.paths, context);
+  const found = await Promise.all(spec.paths.map((it) => context.host.fileStatus(it, context)));
   return {
     spec,
-    missing: spec.paths.find((path) => !existing.includes(path)),
+    missing: spec.paths.find((_, index) => found[index] === undefined),
+    directory: spec.paths.find((_, index) => found[index]?.type === "directory"),
     containers: containers.filter(({ files }) => files.includes(spec.paths[0]!)),
   };
 }

@@ -58,7 +58,8 @@ export function planProject(project: Project, { isChange }: { isChange: boolean 
     (isChange && (isApplied === false || services.some(needsUp)));
   const lasting = services.filter(({ run }) => !run);
   const paused = lasting.filter((it) => it.containers.some(({ status }) => status === "paused"));
-  const { created, steps } = isWhole ? planUp(project) : planDrift(project);
+  const plan = isWhole ? planUp(project) : planDrift(project);
+  const { created, steps } = plan;
   const lacking = created.filter(({ hasImage, config }) => !hasImage && !config.build);
   const built = isChange ? services : created.filter(({ hasImage }) => !hasImage);
   return {
@@ -70,13 +71,30 @@ export function planProject(project: Project, { isChange }: { isChange: boolean 
       ...planRemoval(project),
       ...forServices(project, "resume", "unpause", listNames(paused)),
       ...steps,
+      ...forServices(project, "restart", "restart --no-deps", listDetached(lasting, plan)),
     ],
   };
 }
 
-/** The steps, and the services that may get new containers in them. */
+/** The services that the steps leave in the old namespace of another one. Compose does not restart them. */
+function listDetached(lasting: readonly ProjectService[], { started, replaced }: Steps): string[] {
+  const names = listNames(started);
+  const isDetached = ({ config, containers }: ProjectService) =>
+    containers.some(({ status, detachedFrom }) =>
+      detachedFrom !== undefined ||
+      (["running", "paused"].includes(status) &&
+        listJoined(config).some((it) => names.includes(it)))
+    );
+  return listNames(lasting.filter((each) => !replaced.includes(each) && isDetached(each)));
+}
+
+/** The steps, and what they do to services. */
 interface Steps {
+  /** Those that may get new containers. */
   readonly created: readonly ProjectService[];
+  readonly replaced: readonly ProjectService[];
+  /** Those that have a stopped container, which is started. */
+  readonly started: readonly ProjectService[];
   readonly steps: readonly ProjectStep[];
 }
 
@@ -86,11 +104,12 @@ function planUp(project: Project): Steps {
     containers.some((each) => isOutdated(each) || each.hasMovedTag);
   const replaced = withJoining(lasting, lasting.filter(isReplaced));
   const others = lasting.filter((each) => !replaced.includes(each));
+  const started = others.filter((each) => !lacksContainer(each) && isStopped(each));
   const parts = [
     ["run", project.services.filter(({ run }) => run)],
     ["create", others.filter(lacksContainer)],
     ["replace", replaced],
-    ["start", others.filter((each) => !lacksContainer(each) && isStopped(each))],
+    ["start", started],
   ] as const;
   const phrases = parts.filter(([, services]) => services.length > 0)
     .map(([verb, services]) => wording(verb, listNames(services).join(" and ")));
@@ -105,7 +124,7 @@ function planUp(project: Project): Steps {
   const forced = composeProgram(project, REPLACE, listNames(withJoining(lasting, unnoticed)));
   // Compose refuses `up` without a service.
   const steps = project.services.length === 0 ? [] : [up, ...unnoticed.length > 0 ? [forced] : []];
-  return { created: project.services, steps };
+  return { created: project.services, replaced, started, steps };
 }
 
 const REPLACE = "up --detach --no-deps --force-recreate";
@@ -136,6 +155,8 @@ function planDrift(project: Project): Steps {
   };
   return {
     created: [...missing, ...replaced],
+    replaced,
+    started: stopped,
     steps: [
       ...phrases.length > 0 ? [start] : [],
       ...forServices(project, "replace", REPLACE, listNames(replaced)),

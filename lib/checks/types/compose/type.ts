@@ -20,7 +20,12 @@ import { BOOLEAN, type Kind, listOf, NAME, PATH } from "../../fields/kinds.ts";
 import { discoverProject } from "../../probes/compose/discover.ts";
 import { requireCompose, withRemainingTime } from "../../probes/compose/docker.ts";
 import { formatConfigCommand, type ProjectSpec } from "../../probes/compose/spec.ts";
-import { listDoubts, listFaults, listRunning } from "../../probes/compose/faults.ts";
+import {
+  listDoubts,
+  listFaults,
+  listRunning,
+  listUnknownProfiles,
+} from "../../probes/compose/faults.ts";
 import {
   isOutdated,
   type Project,
@@ -154,23 +159,26 @@ async function readStarted(
   }
 }
 
+function describeUnread({ spec, missing, directory }: UnreadProject): string {
+  if (missing) return `${missing} does not exist`;
+  if (directory) return `${directory} is a directory; "path" must name the Compose file`;
+  // Compose's own words may quote a secret.
+  return `Compose rejects its files; to see why, run: ${formatConfigCommand(spec)} --quiet`;
+}
+
 function judge(project: Project | UnreadProject): ProbeOutcome {
   const { spec } = project;
   const describe = (clauses: readonly string[]) => `${nameProject(spec)}: ${clauses.join("; ")}`;
   if (project.config === undefined) {
     const isDown = project.containers.every(({ status }) => ["exited", "created"].includes(status));
     if (project.missing && !spec.mayRun && isDown) return { status: "pass" };
-    // Compose's own words may quote a secret.
-    const problem = project.missing
-      ? `${project.missing} does not exist`
-      : `Compose rejects its files; to see why, run: ${formatConfigCommand(spec)} --quiet`;
-    return { status: "fail", reason: describe([problem]) };
+    return { status: "fail", reason: describe([describeUnread(project)]) };
   }
   const faults = spec.mayRun
     ? listFaults(project)
     : listRunning(project).map((name) => `${name} runs, expected stopped`);
   if (faults.length > 0) return { status: "fail", reason: describe(faults) };
-  const doubts = spec.mayRun ? listDoubts(project) : [];
+  const doubts = [...listUnknownProfiles(project), ...spec.mayRun ? listDoubts(project) : []];
   if (doubts.length === 0) return { status: "pass" };
   return { status: "warning", noAction: true, reason: describe(doubts) };
 }
