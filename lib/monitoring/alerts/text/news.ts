@@ -155,7 +155,9 @@ function isInMinority({ status: { members } }: Observation): boolean {
   return 2 * running.filter(({ state }) => state === "alive").length <= running.length;
 }
 
-function hasFlappingCheck({ incidents }: IncidentGroup): boolean {
+/** The log speaks for a member that the status no longer shows, as after its shutdown. */
+function hasFlappingCheck({ state, incidents, record }: IncidentGroup): boolean {
+  if (state !== "shown" && record.isFlapping) return true;
   return incidents.some(({ isFlapping }) => isFlapping);
 }
 
