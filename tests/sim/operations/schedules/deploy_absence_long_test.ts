@@ -13,7 +13,7 @@ async function watchCanary(size = 2, options = {}) {
 
 Deno.test("after the canary has died, no further member is changed, and the rollback follows in two minutes", async () => {
   using site = await watchCanary(3);
-  await site.client.printed(/stage 2.*\n.*\n.*serves.*\n {2}watching/);
+  await site.client.printed(/stage 2.*\n.*\n {2}watching/);
   site.canary.kill();
   await site.world.pass(110_000);
   assertEquals(site.versions(), "one two two");

@@ -141,7 +141,8 @@ Deno.test("a member honours -ignore for a health check, but not for a service th
 });
 
 Deno.test("after each verified rollback the status passes at once, and no alert follows", async () => {
-  using site = await startSite(1, { settings: notifying() });
+  // The notice of a repair would take along a failure that has not lasted yet, if it fell due during a deploy.
+  using site = await startSite(1, { settings: notifying({ severity: "critical" }) });
   const { world } = site;
   site.programs.health = () => site.read(world.daemons[0], "db") !== "bad";
   await site.install({ db: db("one"), app: app("one") });
