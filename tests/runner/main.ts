@@ -95,10 +95,10 @@ async function runAll(
   print(`jobs: ${total}, logs: ${logFolder}`);
   const run = async (part: string, job: TestJob): Promise<boolean> => {
     if (interrupt.signal.aborted || isLate()) return false;
-    const result = await runJob(job, { logFolder, signal: interrupt.signal });
+    let result = await runJob(job, { logFolder, signal: interrupt.signal });
     if (interrupt.signal.aborted) return false;
+    if (full !== undefined && !builds.includes(job)) result = full.record(part, job, result);
     results.push(result);
-    if (!builds.includes(job)) full?.record(part, job, result.failed + result.skipped === 0);
     print(describeProgress(result, results.length, total));
     return result.failed === 0;
   };

@@ -3,14 +3,17 @@
  * @module
  */
 import { dirname, join } from "@std/path";
+import { listUntested, parseTested, type TestedCounts } from "../sim/promise_tally.ts";
 import { PROJECT } from "../support/programs.ts";
-import type { TestJob } from "./job.ts";
+import type { TestJob, TestJobResult } from "./job.ts";
 
 /** The last pass of a job. */
 export interface Pass {
   /** Absent if the working tree had changes. */
   readonly commit?: string | undefined;
   readonly atMs: number;
+  /** Empty unless the job has played the seeds of a model. */
+  readonly tested?: TestedCounts;
 }
 
 /** The last passes, by `nameInRecord`. */
@@ -26,7 +29,11 @@ export interface JobGroup {
 export interface FullRun {
   /** No job starts after this time. */
   readonly limitMs: number;
-  record(part: string, job: TestJob, hasPassed: boolean): void;
+  /**
+   * Records a result, and returns it. The job that would complete a part fails instead if no seed of the part
+   * has put some promise to the test. It then stays due.
+   */
+  record(part: string, job: TestJob, result: TestJobResult): TestJobResult;
   /** The jobs that have not passed at this commit, nor in this run. */
   listDue(): JobGroup[];
 }
@@ -35,20 +42,33 @@ export interface FullRun {
 export function planFullRun(
   parts: readonly JobGroup[],
   { limitMs, repeats }: { readonly limitMs: number; readonly repeats: boolean },
+  path: string = findRecordPath(),
 ): { groups: JobGroup[]; full: FullRun } {
-  const path = findRecordPath();
   const commit = findCleanCommit();
   const groups = listDue(parts, readPasses(path), repeats ? undefined : commit);
-  const passed = new Set<TestJob>();
+  const due = new Set(groups.flatMap(({ jobs }) => jobs));
+  const listUntestedIfLast = (part: string, job: TestJob, tested: TestedCounts): string[] => {
+    const others = parts.find(({ name }) => name === part)!.jobs.filter((each) => each !== job);
+    if (others.some((each) => due.has(each))) return [];
+    const passes = readPasses(path);
+    const earlier = others.map((each) => passes[nameInRecord(part, each)]?.tested ?? {});
+    return listUntested([tested, ...earlier]);
+  };
   const full: FullRun = {
     limitMs,
-    record(part, job, hasPassed) {
-      if (hasPassed) passed.add(job);
-      const pass = hasPassed ? { commit, atMs: Date.now() } : undefined;
+    record(part, job, result) {
+      const tested = parseTested(result.output);
+      const untested = result.failed > 0 ? [] : listUntestedIfLast(part, job, tested);
+      const hasPassed = result.failed + result.skipped + untested.length === 0;
+      if (hasPassed) due.delete(job);
+      const pass = hasPassed ? { commit, atMs: Date.now(), tested } : undefined;
       recordResult(path, nameInRecord(part, job), pass);
+      if (untested.length === 0) return result;
+      const lines = untested.map((name) => `no seed of the part "${part}" has tested: ${name}`);
+      return { ...result, passed: 0, failed: 1, output: lines.join("\n") };
     },
     listDue: () =>
-      groups.map(({ name, jobs }) => ({ name, jobs: jobs.filter((job) => !passed.has(job)) }))
+      groups.map(({ name, jobs }) => ({ name, jobs: jobs.filter((job) => due.has(job)) }))
         .filter(({ jobs }) => jobs.length > 0),
   };
   return { groups, full };

@@ -1,12 +1,13 @@
 /** Every test runs somewhere, and the runner hides no failure. */
 import { assert, assertEquals, assertGreater, assertStringIncludes } from "@std/assert";
+import { PromiseTally } from "../sim/promise_tally.ts";
 import { PROJECT } from "../support/programs.ts";
 import { inTemporaryFolder } from "../support/temporary_folder.ts";
 import { findTestFiles } from "./files.ts";
 import { runJob } from "./job.ts";
 import { runInLanes } from "./lanes.ts";
 import { listPartJobs, listTierJobs, PARTS } from "./parts.ts";
-import { listDue, nameInRecord } from "./passes.ts";
+import { listDue, nameInRecord, planFullRun } from "./passes.ts";
 import { describeCostly, describeFailure, describeProgress } from "./report.ts";
 
 Deno.test("each test file is in exactly one part of .ci/run all", () => {
@@ -65,6 +66,25 @@ Deno.test("the jobs that have waited longest run first, and none that has passed
   assertEquals(listDue(parts, passes, "c"), due);
   assertEquals(listDue(parts, passes, undefined), due.with(1, part("x", "old", "recent", "done")));
 });
+
+Deno.test("a model's part fails and stays due until some seed has tested each promise", () =>
+  inTemporaryFolder((folder) => {
+    const jobs = [{ name: "first" }, { name: "second" }];
+    const options = { limitMs: Infinity, repeats: true };
+    const { full } = planFullRun([{ name: "x", jobs }], options, `${folder}/passes.json`);
+    const finish = (job, ...tested) => {
+      const tally = new PromiseTally(["common", "rare", "rarest"]);
+      for (const name of tested) tally.note(name);
+      tally.endSeed();
+      return full.record("x", job, { passed: 1, failed: 0, skipped: 0, output: tally.describe() });
+    };
+    assertEquals(finish(jobs[0], "common", "rare").failed, 0);
+    const { failed, output } = finish(jobs[1], "common");
+    assertEquals([failed, output], [1, 'no seed of the part "x" has tested: rarest']);
+    assertEquals(full.listDue(), [{ name: "x", jobs: [jobs[1]] }]);
+    assertEquals(finish(jobs[1], "rarest").failed, 0);
+    assertEquals(full.listDue(), []);
+  }));
 
 Deno.test("a full run that has no time left says what is due, and does not fail", () =>
   inTemporaryFolder(async (folder) => {
