@@ -1,5 +1,5 @@
 /**
- * Finds what stays on the hosts when no check manages it any more. Nothing reverts the repairs of a
+ * Finds what stays on the hosts when no check manages it any more. Nothing rolls back the repairs of a
  * removed check, or the repairs on a member that leaves a target.
  * @module
  */

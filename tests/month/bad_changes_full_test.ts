@@ -55,16 +55,16 @@ const CHANGES = [
   },
 ];
 /** The steps of a change. A refused one has only the first two. */
-const STEPS = ["place", "validate", "restart", "verify", "undo"];
+const STEPS = ["place", "validate", "restart", "verify", "rollback"];
 
 /**
  * Kills the daemon once, at the step that /kill-at names, while a change is open. A service's program
- * runs in the restart, and again in the undo.
+ * runs in the restart, and again in the rollback.
  */
 const HOOK = `#!/bin/sh
 find /var/lib/gossipcheck -name '.gcheck-staged.kept.*' | grep -q . || exit 0
 case $1/$(cat /kill-at 2>/dev/null) in
-  restart/undo) echo restart >/kill-at ;;
+  restart/rollback) echo restart >/kill-at ;;
   "$1/$1") rm /kill-at; touch /killed; kill -s KILL "$(systemctl show --value -p MainPID gossipcheck)" ;;
 esac`;
 const HOOKS = "[Service]\\nExecStartPre=/hook restart\\nExecReload=/hook restart\\n";
@@ -162,7 +162,7 @@ Deno.test(`a bad change takes nothing down, seed ${seed}${MISSING ? ` (needs ${M
       await eventually(async () => assertEquals(await readStates(), before), WAIT);
       const killed = await Promise.all(webs.map((web) => web.sh("ls /killed 2>/dev/null || :")));
       assertEquals(killed.some(Boolean), killAt !== undefined);
-      if (killAt === "undo") {
+      if (killAt === "rollback") {
         // An interrupted rollback has no verdict, so the member tries once more after a minute.
         await delay(60_000);
         await gcheck("schedule run web");

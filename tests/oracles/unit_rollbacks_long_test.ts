@@ -21,7 +21,7 @@ containerTest("a rollback leaves each kind of unit working", async (container) =
   const { gcheck, startUnit } = logDaemon("/var/lib/node", (line) => container.inside(line));
   await startUnit();
   const show = (unit, property) => container.sh(`systemctl show --value -p ${property} ${unit}`);
-  const assertUndone = async (name, path, content, verb = "restart") => {
+  const assertRolledBack = async (name, path, content, verb = "restart") => {
     const checks = JSON.stringify({
       conf: { type: "file_equals", path, content, mode: "0644", repair: true },
       runs: { type: "service", name, repair: true, [`${verb}_after`]: "conf", recheck: "1s" },
@@ -31,15 +31,15 @@ containerTest("a rollback leaves each kind of unit working", async (container) =
     assertEquals(await container.sh(`cat ${path}`), before);
   };
 
-  await assertUndone("job.timer", `${UNITS}/job.timer`, "[Timer]\nOnCalendar=dialy\n");
+  await assertRolledBack("job.timer", `${UNITS}/job.timer`, "[Timer]\nOnCalendar=dialy\n");
   assertMatch(await show("job.timer", "NextElapseUSecRealtime"), /\d/);
 
-  await assertUndone("lazy", "/lazy.sh", "exit 1");
+  await assertRolledBack("lazy", "/lazy.sh", "exit 1");
   assertEquals(await show("lazy.socket", "ActiveState"), "active");
 
-  await assertUndone("whole", "/part.sh", "sleep 1; exit 1");
+  await assertRolledBack("whole", "/part.sh", "sleep 1; exit 1");
   assertEquals(await show("part", "ActiveState"), "active");
 
-  await assertUndone("stuck", "/stuck.sh", "false", "reload");
+  await assertRolledBack("stuck", "/stuck.sh", "false", "reload");
   assertEquals(await show("stuck", "ActiveState"), "active");
 }, { boot: true });

@@ -33,7 +33,7 @@ async function startCluster(host) {
   }, { ...WAIT, intervalMs: 2_000 });
 }
 
-async function assertLockoutIsUndone(host) {
+async function assertLockoutIsRolledBack(host) {
   const before = await host.sh("nft add table ip docker; nft -s list ruleset | sort");
   const { printed } = await run(
     host,
@@ -50,7 +50,7 @@ containerTest(
   async (host) => {
     await host.sh(install("nftables"));
     await startCluster(host);
-    await assertLockoutIsUndone(host);
+    await assertLockoutIsRolledBack(host);
     await host.reboot();
     assertEquals(await host.sh("nft list tables; systemctl -q --failed list-units 'gossip*'"), "");
   },
@@ -64,7 +64,7 @@ containerTest("the firewall replaces that of 0.7.0, also after a reboot", async 
   }
   await startCluster(host);
   await assertPasses(host, "/old/firewall.yaml", { cluster: NETWORKS, tcp: [83] }, "-nodes=host");
-  await assertLockoutIsUndone(host);
+  await assertLockoutIsRolledBack(host);
   await assertOpen(host, "83");
   await assertPasses(host, "firewall", RULES, "-nodes=host");
   await host.sh("nft list table ip docker; systemctl restart nftables");

@@ -182,9 +182,9 @@ export interface RepairTraits {
   readonly detach?: "always" | "allowed" | "unasked";
   /** Whether the written files are rolled back if the action after them fails. */
   readonly undoes?: boolean;
-  /** Whether it only takes back the writes of a schedule. Those were allowed, so the policy is not asked again. */
+  /** Whether it only rolls back the writes of a schedule. Those were allowed, so the policy is not asked again. */
   readonly restoresOriginal?: boolean;
-  /** Whether the fields determine the whole state of the subject, so that the repair reverts any other. */
+  /** Whether the fields determine the whole state of the subject, so that the repair corrects any other. */
   isExact?(fields: FieldValues): boolean;
   /** Whether the recheck can be skipped if the operations succeed and no action follows. */
   readonly provesItself?: boolean;

@@ -66,7 +66,7 @@ export function makeRestoringChecks(versions: RestoredVersions): Check[] {
   return [...restoring.values(), ...waiting, ...services];
 }
 
-/** The newer checks that edit other lines of a file than the old version does. No rollback reverts those lines. */
+/** The newer checks that edit other lines of a file than the old version does. No rollback restores those lines. */
 export function listLastingEdits(old: readonly Check[], newer: readonly Check[]): Check[] {
   const oldByPath = groupByPath(old);
   return [...groupByPath(newer)].flatMap(([path, writers]) => {

@@ -47,7 +47,7 @@ export function findWrittenState(operation: Operation): string | undefined {
 }
 
 /**
- * The takeover that a rollback to a version undoes. Several in a row count as one, as after the renaming of a
+ * The takeover that a rollback to a version must cover. Several in a row count as one, as after the renaming of a
  * check, unless something else has written the file between them.
  */
 export function chooseTakeover(all: readonly Takeover[], version: number): Takeover | undefined {

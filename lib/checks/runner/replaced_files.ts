@@ -171,8 +171,8 @@ export class ReplacedFiles {
   }
 
   /** Marks the files of a service's change as rolled back. */
-  markUndone(change: string): void {
-    this.#markUndone((file) => file.change === change);
+  markRolledBack(change: string): void {
+    this.#markRolledBack((file) => file.change === change);
   }
 
   /** The time of the records that `keep` has just made for a task, if any. */
@@ -182,12 +182,12 @@ export class ReplacedFiles {
 
   /** Marks the files that some checks of a schedule have replaced since a Unix time as rolled back. */
   markRestored(schedule: string, checks: readonly string[], sinceMs: number): void {
-    this.#markUndone((file) =>
+    this.#markRolledBack((file) =>
       file.schedule === schedule && checks.includes(file.check) && file.atMs >= sinceMs
     );
   }
 
-  #markUndone(matches: (file: StoredFile) => boolean): void {
+  #markRolledBack(matches: (file: StoredFile) => boolean): void {
     try {
       for (let from = "";;) {
         const [key, bytes] = this.#options.records.list({ from, limit: 1 })[0] ?? [];

@@ -60,10 +60,10 @@ async function takeSteps(
   findings: WriteContext["findings"],
 ): Promise<number> {
   const host = new OrderContext(system, order);
-  const mayUndo = order.change !== undefined ||
+  const mayRollBack = order.change !== undefined ||
     order.steps.some((step) => step.kind === "shell" && step.undoes);
   const leftovers = new Leftovers(host);
-  const kept = mayUndo ? new KeptEntries(host, leftovers) : undefined;
+  const kept = mayRollBack ? new KeptEntries(host, leftovers) : undefined;
   const retained = [order.retainAs, order.reviewAs]
     .flatMap((id) => id ? new KeptEntries(host, leftovers, id) : []);
   const save: KeptEntries["keep"] = async (changes, options) => {

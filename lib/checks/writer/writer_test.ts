@@ -130,7 +130,7 @@ Deno.test("a file gets the time of its sending, unless that would not be a later
   assertEquals([await timeAfterWrite(), await timeAfterWrite()], [5, "now"]);
 });
 
-Deno.test("a change of several orders goes back whole, whichever step or undo a crash cuts short", async () => {
+Deno.test("a change of several orders is rolled back whole, whichever step or rollback a crash cuts short", async () => {
   const orders = [
     [write("/etc/a", "new"), write("/etc/new/deep/b", "new", { createsParents: true })],
     [{ kind: "attributes", path: "/etc/dir", set: { mode: 0o700, owner: "7" } }],
@@ -154,7 +154,7 @@ Deno.test("a change of several orders goes back whole, whichever step or undo a 
     try {
       for (const each of orders) await order(each);
       hasEnded = true;
-    } catch { /* The undo follows. */ }
+    } catch { /* The rollback follows. */ }
     left = steps % 12;
     await order([{ kind: "restore" }]).catch(() => {});
     left = Infinity;

@@ -39,8 +39,8 @@ export async function abortTransaction(
   const { session, steps, secrets } = transaction;
   const recoveries = await rollBack(transaction, order);
   const kept = listKept(transaction);
-  const undone = steps.filter((step) => !kept.includes(step) && hasNewDefinition(step.plan));
-  for (const step of undone) {
+  const toRollBack = steps.filter((step) => !kept.includes(step) && hasNewDefinition(step.plan));
+  for (const step of toRollBack) {
     const own = await completeRollback(step, recoveries.get(step.plan.name));
     const recovery = own && withLeftovers(transaction, step, own);
     if (recovery) recoveries.set(step.plan.name, recovery);
@@ -91,7 +91,7 @@ function listKept({ session, steps }: RunningDeployment): ScheduleStep[] {
   return steps.filter(({ plan }) => !session.deployment.rolledBack.includes(plan.name));
 }
 
-/** Covers what the members cannot undo: a version that was stored without stages, and an adopted stage. */
+/** Covers what the members cannot roll back: a version that was stored without stages, and an adopted stage. */
 async function completeRollback(
   step: ScheduleStep,
   reported: Recovery | undefined,

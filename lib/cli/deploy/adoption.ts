@@ -5,7 +5,7 @@
  */
 import { findServiceTraits } from "../../checks/repairs/restarts.ts";
 import { findManagedPath } from "../../checks/repairs/traits.ts";
-import { isIrreversible } from "../../operations/deployments/undo/scope.ts";
+import { isIrreversible } from "../../operations/deployments/rollback/scope.ts";
 import { hashCheck } from "../../operations/schedules/repair_log.ts";
 import { runsAtOnce } from "../../operations/schedules/timing.ts";
 import type { DefinitionVersions } from "../../operations/schedules/versions.ts";

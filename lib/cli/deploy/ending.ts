@@ -1,6 +1,6 @@
 /**
  * Ends a deployment. A failure, `schedule rollback` and a deploy of the old files all abort it here, with
- * nothing but its record and the stored entries. The members then undo their own changes.
+ * nothing but its record and the stored entries. The members then roll back their own changes.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -166,7 +166,7 @@ export async function awaitRollback(
   session.announce(`rolling back schedule ${schedule}`);
   const parts = assignPart(stage!.nodes, "stage");
   const definition = present ?? stage!.definition;
-  const order = { parts, query: { schedule }, definition, isReverting: true };
+  const order = { parts, query: { schedule }, definition, isRollingBack: true };
   // A paused schedule does not run, and only an abort makes a member report that.
   const old = (version: typeof present) => returning?.isPaused ? undefined : version;
   const members = await awaitEach(session, order, (member) => {

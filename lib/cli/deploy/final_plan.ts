@@ -64,7 +64,7 @@ export function withFinalPlan(
 ): DeployedScheduleRecord {
   const { plan: { context, name }, draft, steps, unreached, silenced, state } = after;
   const leftovers = listRollbackLeftovers(after);
-  // If a service's file still differs, its member has undone the change, which -ignore cannot exempt.
+  // If a service's file still differs, its member has rolled back the change, which -ignore cannot exempt.
   const subscribed = new Set(draft?.checks.filter((it) => it.isFollowed).map((it) => it.name));
   const old = new Set(exempt.map(nameStep));
   const open = steps.filter((step) =>

@@ -243,7 +243,7 @@ export class DeploymentJudge {
       ({ report }) => {
         const isCurrent = (report!.round ?? report!.unfinished?.round) === round;
         if (isCurrent && report!.regressions.length > 0) return undefined;
-        // Only the end of a run shows that the member has undone its change.
+        // Only the end of a run shows that the member has rolled back its change.
         const { activity = "it runs the checks", phase } =
           report!.schedules.find((it) => it.phase === "running") ?? {};
         return report!.round === round && phase === undefined ? undefined : activity;

@@ -3,7 +3,7 @@
  * @module
  */
 import type { LaterStep } from "../../operations/deployments/judge/situation.ts";
-import { isIrreversible } from "../../operations/deployments/undo/scope.ts";
+import { isIrreversible } from "../../operations/deployments/rollback/scope.ts";
 import type { Check } from "../../model/check.ts";
 import { hashCheck } from "../../operations/schedules/repair_log.ts";
 import { listDefinitions } from "../../operations/schedules/versions.ts";

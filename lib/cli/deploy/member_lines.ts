@@ -1,5 +1,5 @@
 /**
- * The line for each member of a stage, once that member has made or reverted its change:
+ * The line for each member of a stage, once that member has made or rolled back its change:
  * `web-2: drained, changed 2 checks, restarted, serving again (34s)`.
  * @module
  */
@@ -28,7 +28,7 @@ interface StageWork {
   readonly definition?: Definition | undefined;
   readonly planned?: readonly PlanStep[] | undefined;
   readonly resumed?: readonly string[] | undefined;
-  readonly isReverting?: boolean;
+  readonly isRollingBack?: boolean;
 }
 
 /** The lines of one stage. */
@@ -40,21 +40,21 @@ export class MemberLines {
   readonly #changes: ReadonlyMap<string, readonly PlanStep[]>;
   /** The members whose changes an interrupted command has made. */
   readonly #changedEarlier: ReadonlySet<string>;
-  readonly #isReverting: boolean;
+  readonly #isRollingBack: boolean;
   readonly #startMs: number;
   readonly #printed = new Set<string>();
 
   constructor(
     session: DeploymentSession,
     schedule: string,
-    { definition, planned = [], resumed = [], isReverting = false }: StageWork,
+    { definition, planned = [], resumed = [], isRollingBack = false }: StageWork,
   ) {
     this.#session = session;
     this.#schedule = schedule;
     this.#checks = definition?.checks ?? [];
     this.#changes = Map.groupBy(planned.filter(isChange), ({ node }) => node);
     this.#changedEarlier = new Set(resumed.filter((node) => !this.#changes.has(node)));
-    this.#isReverting = isReverting;
+    this.#isRollingBack = isRollingBack;
     this.#startMs = session.context.clock.nowMs();
   }
 
@@ -68,9 +68,9 @@ export class MemberLines {
       const progress = findProgress(member, this.#schedule);
       const isOpen = awaited.has(member.node) || this.#printed.has(member.node);
       if (isOpen || progress === undefined) return [];
-      if (this.#isReverting) {
+      if (this.#isRollingBack) {
         if (member.lost !== undefined) return [];
-        return { node: member.node, story: describeRevert(member, progress) };
+        return { node: member.node, story: describeMemberRollback(member, progress) };
       }
       if (progress.phase !== "finished" || progress.entry !== hash) return [];
       const restart = describeRestart(this.#checks, this.#changes.get(member.node) ?? []);
@@ -121,7 +121,10 @@ function describeProgress(
   ].join(", ");
 }
 
-function describeRevert(member: Participant, { schedule, drain }: ScheduleProgress): string {
+function describeMemberRollback(
+  member: Participant,
+  { schedule, drain }: ScheduleProgress,
+): string {
   const { failures, lasting } = readRecovery([member], schedule);
   const success = lasting.length > 0 ? "partly reverted" : "reverted";
   return [failures.length > 0 ? "failed" : success, ...describeDrainEnd(drain)].join(", ");

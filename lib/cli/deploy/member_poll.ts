@@ -53,7 +53,7 @@ export interface PollOrder {
   /** Whether the deployment cannot go on without its changed members, so that absent ones get time to return. */
   readonly needsChanged?: boolean;
   /** Whether the members of the stage roll back. */
-  readonly isReverting?: boolean;
+  readonly isRollingBack?: boolean;
   /** Set while a question is on the terminal. */
   readonly isQuiet?: boolean;
 }
@@ -89,7 +89,7 @@ export async function pollMembers<T extends { readonly type: string }>(
   using line = order.isQuiet ? undefined : session.showWait(summarize);
   const { schedule, round } = order.query;
   const isChanging = order.needsChanged && schedule !== undefined && round === undefined;
-  const memberLines = isChanging || order.isReverting
+  const memberLines = isChanging || order.isRollingBack
     ? new MemberLines(session, schedule!, order)
     : undefined;
   const say = (lines: readonly string[]) => {

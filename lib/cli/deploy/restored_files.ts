@@ -15,7 +15,7 @@ import { readVersion } from "./stored_versions.ts";
 
 /**
  * The parts of the draft that returns to the version `old`, which is stored under `key`. They also cover the
- * versions that earlier rollbacks have taken back, since a member may have missed those rollbacks.
+ * versions that earlier rollbacks have rolled back, since a member may have missed those rollbacks.
  */
 export async function planRestoration(
   context: CommandContext,

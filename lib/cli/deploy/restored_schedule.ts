@@ -80,7 +80,7 @@ function findKeptTarget(
   return hasOtherChange ? kept : undefined;
 }
 
-/** The flags that are given, or else those of the last deployment that is taken back and has changed the checks. */
+/** The flags that are given, or else those of the last deployment that is rolled back and has changed the checks. */
 function chooseStages(
   given: SettingsFor<"rollback">,
   { schedule, version, later }: RollbackGoal,

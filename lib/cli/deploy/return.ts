@@ -28,19 +28,19 @@ export async function returnToUnfinished(
     const names = listRolledBack(deployment, from);
     return steps.filter(({ plan }) => names.includes(plan.name));
   };
-  let undone = select(order.from);
-  const hasVersions = undone.some((step) => step.inherited.length > 0);
+  let toRollBack = select(order.from);
+  const hasVersions = toRollBack.some((step) => step.inherited.length > 0);
   if (deployment.state !== "running" || !judge.mayReturn || !hasVersions) return false;
   const { failures = [] } = order;
-  if (failures.length > 0 && isAsItWas(undone, failures)) return false;
+  if (failures.length > 0 && isAsItWas(toRollBack, failures)) return false;
 
   const recoveries = new Map<string, Recovery>();
   const changed = new Set<string>();
   const rollBack = async () => {
-    for (const node of undone.flatMap((step) => step.changed)) changed.add(node);
+    for (const node of toRollBack.flatMap((step) => step.changed)) changed.add(node);
     {
       using _lookout = judge.startLookout([...changed]);
-      for (const step of undone) {
+      for (const step of toRollBack) {
         const recovery = await step.withdraw(running, step.changed);
         if (recovery) recoveries.set(step.plan.name, recovery);
       }
@@ -54,7 +54,7 @@ export async function returnToUnfinished(
   );
   const first = Math.min(order.from, steps.findLastIndex((step) => step.hasFixed) + 1);
   if (blamesEarlier && select(first).some((step) => step.changed.length > 0)) {
-    undone = select(first);
+    toRollBack = select(first);
     unrecovered = await rollBack();
   }
   const isHarm = (failure: DeployFailure) =>
@@ -63,9 +63,9 @@ export async function returnToUnfinished(
   if (unrecovered.some(isHarm)) return false;
 
   const ends = withUnrecovered(recoveries, unrecovered);
-  await recordStop(running, order, { turn: steps.indexOf(undone[0]!), hasReturned: true });
+  await recordStop(running, order, { turn: steps.indexOf(toRollBack[0]!), hasReturned: true });
   await recordRecovery(session, ends);
-  for (const step of undone.filter(({ plan }) => hasNewDefinition(plan))) {
+  for (const step of toRollBack.filter(({ plan }) => hasNewDefinition(plan))) {
     const { inherited } = step;
     step.outcome = {
       ...describeOutcome(step, ends.get(step.plan.name)),

@@ -81,7 +81,7 @@ function listAltered(
     }
     for (const subject of listSubjects(check)) {
       const old = managing.filter((each) => listSubjects(each).includes(subject));
-      const fields = listUnrevertedFields(check, old).join(", ");
+      const fields = listLastingFields(check, old).join(", ");
       if (fields === "") continue;
       const reason = `${
         withoutMemberValues(subject)
@@ -93,7 +93,7 @@ function listAltered(
 }
 
 /** The fields of a check whose effect the `old` checks of the same subject accept. */
-function listUnrevertedFields(check: Check, old: readonly Check[]): string[] {
+function listLastingFields(check: Check, old: readonly Check[]): string[] {
   const { isExact } = findRepair(check)!;
   if (old.length === 0 || old.some((each) => keepsAbsent(each) || isExact?.(each.fields))) {
     return [];

@@ -98,7 +98,9 @@ function findEarlierFix(
   { session, steps }: RunningDeployment,
   from: number,
 ): FixedMembers | undefined {
-  const undone = listRolledBack(session.deployment, from);
-  const step = steps.findLastIndex((it) => it.fixed.length > 0 && undone.includes(it.plan.name));
+  const toRollBack = listRolledBack(session.deployment, from);
+  const step = steps.findLastIndex((it) =>
+    it.fixed.length > 0 && toRollBack.includes(it.plan.name)
+  );
   return step < 0 ? undefined : { step, nodes: [] };
 }

@@ -344,7 +344,7 @@ export class BatchRuns {
     const hasStateDirectory = detached !== undefined;
     const isOver = ageMs(batch.id) === undefined ||
       (signal.aborted && signal.reason !== STOPPING);
-    return hasStateDirectory && !isOver && report.results.some(isLeftUndone);
+    return hasStateDirectory && !isOver && report.results.some(isLeftUnfinished);
   }
 
   #makeGate(
@@ -594,7 +594,7 @@ function withNotes(report: Report | undefined, notes: readonly string[]): Report
 }
 
 /** Whether a check, or the action that it needs, has not run. */
-function isLeftUndone({ outcome, action }: CheckResult): boolean {
+function isLeftUnfinished({ outcome, action }: CheckResult): boolean {
   return action?.end.type === "refused" || (outcome.status === "skipped" && !isSettled(outcome));
 }
 

@@ -1,5 +1,5 @@
 /**
- * What a committed deployment has left undone, according to its client's final plan.
+ * What a committed deployment has left unfinished, according to its client's final plan.
  * @module
  */
 import { type Codec, oneOf, record } from "../../base/msgpack_codec.ts";
@@ -15,7 +15,7 @@ export interface CommitEnd {
   readonly result: DeployRecord["result"];
   readonly failures: readonly DeploymentRemarkRecord[];
   readonly leftOut: readonly DeploymentRemarkRecord[];
-  /** The changes that `gcheck rollback` could not revert. */
+  /** The changes that `gcheck rollback` could not roll back. */
   readonly lasting: readonly DeploymentRemarkRecord[];
 }
 
@@ -35,7 +35,7 @@ export const UNVERIFIED: CommitEnd = {
   lasting: [],
 };
 
-/** Condenses what the command reports; undefined if nothing is left undone. */
+/** Condenses what the command reports; undefined if nothing is left unfinished. */
 export function summarizeCommit(
   result: DeployRecord["result"],
   schedules: readonly DeployedScheduleRecord[],

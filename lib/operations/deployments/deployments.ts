@@ -30,7 +30,7 @@ import {
   type MemberAnswer,
   type ReportQuery,
 } from "./report.ts";
-import { StageUndo } from "./undo/stage_undo.ts";
+import { MemberRollbacks } from "./rollback/member_rollbacks.ts";
 import { findWarnings } from "./warning.ts";
 import { findOrigin } from "./origins.ts";
 import { type HistoryReader, listEnds, listHistory } from "./history.ts";
@@ -51,7 +51,7 @@ export class Deployments {
   readonly #timers: TimerSet;
   readonly #runs: RecentRuns;
   readonly #order: StepOrder;
-  readonly #undo: StageUndo;
+  readonly #rollbacks: MemberRollbacks;
   readonly #watches: Watches;
   readonly #upkeep: UpkeepAnnouncer;
   readonly #reporters = new Map<string, Reporter>();
@@ -65,7 +65,7 @@ export class Deployments {
     this.#host = host;
     this.#runs = new RecentRuns(host);
     this.#order = new StepOrder(host, this.#runs, (nodes, query) => this.ask(nodes, query));
-    this.#undo = new StageUndo(
+    this.#rollbacks = new MemberRollbacks(
       host,
       this.#runs,
       (id, name) => this.#order.awaitEarlierRollbacks(id, name),
@@ -73,7 +73,7 @@ export class Deployments {
     this.#watches = new Watches(host, {
       listRepaired: (name) =>
         new Set([
-          ...this.#undo.findChanges(name)?.checks ?? [],
+          ...this.#rollbacks.findChanges(name)?.checks ?? [],
           ...this.#runs.of(name).repairs.keys(),
         ]),
       isRegular: (name, check) => this.#runs.of(name).failedAtMs.has(check),
@@ -97,13 +97,13 @@ export class Deployments {
       rollsBack: (name) => this.#findChanger(name)?.isRollback ?? false,
       findWarnings: () => findWarnings(host),
       noteChange: (schedule, repaired) => this.#runs.noteChange(schedule, repaired),
-      findGate: (name) => this.#undo.findGate(name),
-      isUndoing: (name) => {
-        const { deployment, rollback } = this.#undo.findChanges(name) ?? {};
+      findGate: (name) => this.#rollbacks.findGate(name),
+      isRollingBack: (name) => {
+        const { deployment, rollback } = this.#rollbacks.findChanges(name) ?? {};
         if (rollback !== undefined) return rollback.state === "pending";
         return deployment !== undefined && host.store.isLive(deployment);
       },
-      retain: (schedule, repair) => this.#undo.retain(schedule, repair),
+      retain: (schedule, repair) => this.#rollbacks.retain(schedule, repair),
       beforeRepair: (schedule, found) =>
         this.#watches.beforeRepair(this.#openWatch(schedule), found),
       afterRepair: (name, result, actionId) => {
@@ -199,7 +199,7 @@ export class Deployments {
   /** Ends the timers. To be called after the runner is closed, and before the schedules stop. */
   close(): void {
     this.#timers.close();
-    this.#undo.close();
+    this.#rollbacks.close();
   }
 
   #isDeploying(): boolean {
@@ -251,7 +251,7 @@ export class Deployments {
   }
 
   #reporter(deployment: Deployment): Reporter {
-    const past = { runs: this.#runs, undo: this.#undo, watches: this.#watches };
+    const past = { runs: this.#runs, rollbacks: this.#rollbacks, watches: this.#watches };
     const reporter = this.#reporters.get(deployment.id) ??
       new Reporter(deployment, this.#host, past);
     this.#reporters.set(deployment.id, reporter);

@@ -142,7 +142,7 @@ export function bringsNothingNew(changes: readonly StepDigests[], tried: Deploym
   return changes.every((it) => !it.isChanged || revertsStep(it, tried));
 }
 
-/** Whether a change takes back a step that a failed deployment has left deployed. */
+/** Whether a change reverts a step that a failed deployment has left deployed. */
 function revertsStep({ schedule, from, to }: StepDigests, tried: Deployment): boolean {
   const step = findStep(tried, schedule);
   return from !== to && step !== undefined && step.to === from && step.from === to;

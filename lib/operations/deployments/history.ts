@@ -90,7 +90,7 @@ export function listEnds(host: Host): DeploymentEnd[] {
     // Its client is still making the final plan.
     if (deployment.state === "committed" && host.store.isLive(deployment.id)) return [];
     const reached = steps.flatMap(({ stages }) => stages?.[0]?.nodes ?? []);
-    // A revert that only removes a schedule has no stage, and can still fail.
+    // A rollback that only removes a schedule has no stage, and can still fail.
     const node = reached[0] ?? commitEnd?.failures[0]?.nodes[0];
     const open = {
       ...deployment,

@@ -39,11 +39,13 @@ function makeMarker(all: readonly Deployment[]): <T extends Repair>(repair: T) =
   }
   return (repair) => {
     const deployment = aborted.get(repair.deployment);
-    return deployment && hasUndone(deployment, repair) ? { ...repair, isRolledBack: true } : repair;
+    return deployment && hasRolledBack(deployment, repair)
+      ? { ...repair, isRolledBack: true }
+      : repair;
   };
 }
 
-function hasUndone(
+function hasRolledBack(
   { steps, rolledBack, rollbackEnd }: Deployment,
   { schedule, result }: Repair,
 ): boolean {

@@ -139,7 +139,7 @@ export interface Deployment {
   readonly recoveredAtMs?: number | undefined;
   /** Whether it has ended before any change, because another client had begun. Its command then starts over. */
   readonly hasGivenWay?: boolean | undefined;
-  /** Present if it was committed, and has left something undone. */
+  /** Present if it was committed, and has left something unfinished. */
   readonly commitEnd?: CommitEnd | undefined;
 }
 
@@ -276,14 +276,14 @@ export function isIgnored(
  */
 export function listRolledBack(deployment: Deployment, from: number): string[] {
   const { steps, turn, rolledBack } = deployment;
-  const undone = new Set(
+  const affected = new Set(
     steps.filter(({ schedule }, at) => at >= Math.min(from, turn) || rolledBack.includes(schedule)),
   );
   // The loop also visits the steps that it adds.
-  for (const { schedule } of undone) {
-    for (const step of listTiedSteps(deployment, schedule)) undone.add(step);
+  for (const { schedule } of affected) {
+    for (const step of listTiedSteps(deployment, schedule)) affected.add(step);
   }
-  return steps.filter((step) => undone.has(step)).map(({ schedule }) => schedule);
+  return steps.filter((step) => affected.has(step)).map(({ schedule }) => schedule);
 }
 
 /** The steps that share a new secret or an open failure with that of a schedule. */

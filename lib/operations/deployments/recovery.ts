@@ -20,7 +20,7 @@ export type MemberRemark = Partial<StageFailureRecord> & Pick<StageFailureRecord
 export interface Recovery {
   /** The members that are not back in the old state. */
   readonly failures: readonly StageFailureRecord[];
-  /** The changes that could not be reverted. */
+  /** The changes that could not be rolled back. */
   readonly lasting: readonly StageFailureRecord[];
 }
 

@@ -16,7 +16,7 @@ import {
 } from "../../base/msgpack_codec.ts";
 import type { Method } from "../../gossip/transport/peer_calls.ts";
 import { MEMBER, SCHEDULE_NAME, TOKEN } from "../../model/schedule_codec.ts";
-import type { CheckRemark, SavedOriginals, StageRollback } from "./undo/staged_changes.ts";
+import type { CheckRemark, SavedOriginals, StageRollback } from "./rollback/staged_changes.ts";
 import { DEPLOYMENT, type Deployment } from "./record.ts";
 import type { ScheduleCheck } from "./open_failure.ts";
 

@@ -2,7 +2,7 @@
  * Chooses the versions to which `gcheck rollback` returns.
  *
  * What a schedule runs now decides. The deployments only tell in which order its versions came, and whether the
- * last change has been rolled back already: `deploy || rollback` must not take back the release before it.
+ * last change has been rolled back already: `deploy || rollback` must not roll back the release before it.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -24,9 +24,9 @@ export interface RollbackGoal {
   readonly schedule: string;
   /** The version to restore. */
   readonly version: Ancestor;
-  /** The versions that it takes back, the current one last. Empty if the current version stays. */
+  /** The versions that it rolls back, the current one last. Empty if the current version stays. */
   readonly later: readonly Ancestor[];
-  /** Whether the version is one that an earlier rollback has taken back. */
+  /** Whether the version is one that an earlier rollback has rolled back. */
   readonly isForward?: boolean;
 }
 
@@ -56,7 +56,7 @@ export function chooseForSchedule(
 }
 
 /**
- * One version back for each schedule of the newest deployment that no rollback has taken back. A schedule whose own
+ * One version back for each schedule of the newest deployment that no rollback has rolled back. A schedule whose own
  * rollback has missed a member keeps its version, which that member must have too. Raises `UsageError`.
  */
 export function chooseForCluster(
@@ -157,7 +157,7 @@ function findLastChange(all: readonly Deployment[], running: RunningVersions): L
     if (!isDeployed(last, schedule)) return { ...change, obstacle: "rolled back" };
     if (!changesVersion(step)) return { ...change, obstacle: "secret" };
   }
-  // After a rollback, the deployment of the restored version is the next one to take back.
+  // After a rollback, the deployment of the restored version is the next one to roll back.
   const fallback = last?.isRollback && previous === undefined ? undefined : last;
   const deployment = line.at(-1)?.deployment ?? fallback;
   if (previous === undefined) return { schedule, deployment, obstacle: "first version" };
@@ -201,7 +201,7 @@ function makeGoal(schedule: string, line: readonly Ancestor[], key: string): Rol
   return { schedule, version: line[index]!, later: line.slice(index + 1) };
 }
 
-/** Takes back what can be taken back of one deployment. Raises `UsageError` if that is nothing. */
+/** Rolls back what can be rolled back of one deployment. Raises `UsageError` if that is nothing. */
 function combine(changes: readonly LastChange[]): RollbackChoice {
   const goals = changes.flatMap(({ goal }) => goal ?? []);
   const select = (wanted: LastChange["obstacle"]) =>
@@ -226,7 +226,7 @@ function combine(changes: readonly LastChange[]): RollbackChoice {
   throw refuseAfter(blocked.deployment!, { ...blocked, earlier });
 }
 
-/** The refusal for a deployment that has left no version to take back. */
+/** The refusal for a deployment that has left no version to roll back. */
 function refuseAfter(
   { id, state, secrets }: Deployment,
   { obstacle, earlier }: Pick<LastChange, "obstacle" | "earlier">,

@@ -42,7 +42,7 @@ export interface DrainHost extends ChangeHost {
   /** As in `ScheduleHealth`. */
   readonly checkUntargeted: (healthy: string) => Promise<string | undefined>;
   /** Whether this member is rolling back the change of a deployment, or is about to. */
-  readonly isUndoing: (schedule: string) => boolean;
+  readonly isRollingBack: (schedule: string) => boolean;
   /** As `ScheduleHealth.isDown`. */
   readonly isDown: (healthy: string, repairing: string) => Promise<boolean>;
   /** Whether the deployment of a schedule tolerates the failure of one of its checks. */
@@ -194,7 +194,7 @@ export class RepairDrain {
 
   /**
    * Whether this member has left the target in the middle of a deployment's change, and its repairs have ended. It
-   * undoes that change, and the member that takes its place needs the lease.
+   * rolls back that change, and the member that takes its place needs the lease.
    */
   #hasLeftDeployment(): boolean {
     const { active, catalog } = this.#host;
@@ -339,9 +339,9 @@ export class RepairDrain {
 
   /** A member that has left the target is judged once it has rolled back. */
   async #checkHealth(source: HealthSource): Promise<string | undefined> {
-    const { active, checkUntargeted, isUndoing, whyNotRun } = this.#host;
+    const { active, checkUntargeted, isRollingBack, whyNotRun } = this.#host;
     if (!this.#hasLeft || active(this.#name) !== undefined) return await source.check();
-    if (isUndoing(this.#name)) return "it has left the target, and has not rolled back yet";
+    if (isRollingBack(this.#name)) return "it has left the target, and has not rolled back yet";
     return await (whyNotRun(source.schedule) ? checkUntargeted(source.schedule) : source.check());
   }
 

@@ -12,7 +12,7 @@
  *
  * A repair may invalidate what other checks have found. So in a stage of a roll-out, the first repair of each
  * check makes the run provisional, and another run follows at once. The same applies after a rollback, whose
- * repairs revert what the withdrawn version has done.
+ * repairs roll back what the withdrawn version has done.
  * @module
  */
 import { type CheckResult, isFailure, isSuccess } from "../../model/check.ts";

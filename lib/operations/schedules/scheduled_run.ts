@@ -73,7 +73,7 @@ export interface DeploymentHooks {
   /** Present while a schedule must not run. Resolves when it may. */
   findGate(name: string): Promise<void> | undefined;
   /** Whether this member is rolling back its changes under a schedule, or a client may still order that. */
-  isUndoing(name: string): boolean;
+  isRollingBack(name: string): boolean;
   /** As in `Run`, for the stage of a deployment. */
   retain(schedule: Schedule, repair: StartingRepair): Promise<string | undefined>;
   /** To be awaited just before each repair, with what its check has found. Never rejects. */

@@ -218,7 +218,7 @@ export class Schedules implements ScheduleView {
       isTolerated: (name, check) => isTolerated(name, name, check),
       health: (name, repaired) => this.#health.asSource(name, repaired),
       checkUntargeted: (healthy) => this.#health.checkUntargeted(healthy),
-      isUndoing: (name) => !!this.#deployments?.isUndoing(name),
+      isRollingBack: (name) => !!this.#deployments?.isRollingBack(name),
       isDown: (healthy, repairing) => this.#health.isDown(healthy, repairing),
       whyNotRun: (name) => this.whyNotRun(name),
       active: (name) =>

@@ -48,7 +48,7 @@ export interface KeptVersion extends AssignedVersion {
 
 /** A new version, and the members that run it. */
 export interface StagedVersion extends AssignedVersion {
-  /** The id of the deployment that the stage belongs to. Its members can then undo their changes. */
+  /** The id of the deployment that the stage belongs to. Its members can then roll back their changes. */
   readonly deployment?: string | undefined;
   /** Whether it replaces a version that has failed. Those failures then do not block its members' repairs. */
   readonly isFix?: boolean | undefined;

@@ -68,8 +68,8 @@ export function services(lab: Lab): Feature {
       if (isDone && open.delete(failure)) failure.untilMs ??= Date.now();
     }
   };
-  // A member that is cut off or killed during the good change undoes it, and an operator then tries again.
-  // Without such a fault, an undone change stays undone, and so fails the drill.
+  // A member that is cut off or killed during the good change rolls it back, and an operator then tries again.
+  // Without such a fault, a rolled-back change is not retried, and so fails the drill.
   const retry = () => {
     const truth = new Truth(lab.evidence);
     for (const [failure, { member }] of open) {

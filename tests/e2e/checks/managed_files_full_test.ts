@@ -28,47 +28,50 @@ Deno.test("files that must be equal or recent, and two thresholds", (t) =>
       ...more,
     });
 
-    await t.step("a file is written, then the action runs, or the write is undone", async () => {
-      const text = "listen 80;\n{{vars.stays}} é\n";
-      Deno.writeTextFileSync(at("site.conf"), text);
-      Deno.writeFileSync(at("a.bin"), Uint8Array.of(0, 255, 10));
-      for (const name of ["it's.conf", "undone.conf", "only.conf"]) {
-        Deno.writeTextFileSync(at(name), "listen 80;\nold\n", { mode: 0o600 });
-      }
-      Deno.symlinkSync(at("site.conf"), at("link.conf"));
-      const checks = {
-        reloaded: equals("it's.conf", { action: `cat "${at("it's.conf")}" >> ${at("seen")}` }),
-        "new {{item}}": equals("new", {
-          for: ["a"],
-          source: "{{item}}.bin",
-          owner: `${Deno.uid()}`,
-        }),
-        undone: equals("undone.conf", { action: "exit 7" }),
-        removed: equals("removed.conf", { action: "false" }),
-        only: equals("only.conf", { repair: false }),
-        link: equals("link.conf"),
-      };
-      assertMatch(
-        (await send(checks, "-dry-run"))("reloaded"),
-        /script:\w{64} stdin:\w{64} copy -mode=0640 - .* && cat/,
-      );
-      assertEquals(read("it's.conf"), "listen 80;\nold\n");
-      const result = await send(checks);
-      assertMatch(
-        result("reloaded"),
-        /^repaired: it's.conf: content differs from line 2 on; mode is "0600", expected "0640"/,
-      );
-      assertMatch(result("new a"), /^repaired: new does not exist/);
-      assertEquals(Deno.readFileSync(at("new")), Uint8Array.of(0, 255, 10));
-      assertMatch(result("undone"), /^fail: .*the write was rolled back/);
-      assertEquals(read("undone.conf"), "listen 80;\nold\n");
-      assertEquals(Deno.statSync(at("undone.conf")).mode! & 0o777, 0o600);
-      assertMatch(result("link"), /^fail: link.conf is a symlink/);
-      assertMatch(result("only"), /^fail: .*expected "0640"$/);
-      const again = await send(checks);
-      assertMatch(again("removed"), /^fail: removed.conf does not exist/);
-      assertEquals([again("reloaded"), read("seen")], ["pass:", text]);
-    });
+    await t.step(
+      "a file is written, then the action runs, or the write is rolled back",
+      async () => {
+        const text = "listen 80;\n{{vars.stays}} é\n";
+        Deno.writeTextFileSync(at("site.conf"), text);
+        Deno.writeFileSync(at("a.bin"), Uint8Array.of(0, 255, 10));
+        for (const name of ["it's.conf", "undone.conf", "only.conf"]) {
+          Deno.writeTextFileSync(at(name), "listen 80;\nold\n", { mode: 0o600 });
+        }
+        Deno.symlinkSync(at("site.conf"), at("link.conf"));
+        const checks = {
+          reloaded: equals("it's.conf", { action: `cat "${at("it's.conf")}" >> ${at("seen")}` }),
+          "new {{item}}": equals("new", {
+            for: ["a"],
+            source: "{{item}}.bin",
+            owner: `${Deno.uid()}`,
+          }),
+          undone: equals("undone.conf", { action: "exit 7" }),
+          removed: equals("removed.conf", { action: "false" }),
+          only: equals("only.conf", { repair: false }),
+          link: equals("link.conf"),
+        };
+        assertMatch(
+          (await send(checks, "-dry-run"))("reloaded"),
+          /script:\w{64} stdin:\w{64} copy -mode=0640 - .* && cat/,
+        );
+        assertEquals(read("it's.conf"), "listen 80;\nold\n");
+        const result = await send(checks);
+        assertMatch(
+          result("reloaded"),
+          /^repaired: it's.conf: content differs from line 2 on; mode is "0600", expected "0640"/,
+        );
+        assertMatch(result("new a"), /^repaired: new does not exist/);
+        assertEquals(Deno.readFileSync(at("new")), Uint8Array.of(0, 255, 10));
+        assertMatch(result("undone"), /^fail: .*the write was rolled back/);
+        assertEquals(read("undone.conf"), "listen 80;\nold\n");
+        assertEquals(Deno.statSync(at("undone.conf")).mode! & 0o777, 0o600);
+        assertMatch(result("link"), /^fail: link.conf is a symlink/);
+        assertMatch(result("only"), /^fail: .*expected "0640"$/);
+        const again = await send(checks);
+        assertMatch(again("removed"), /^fail: removed.conf does not exist/);
+        assertEquals([again("reloaded"), read("seen")], ["pass:", text]);
+      },
+    );
 
     await t.step("validate sees the new file first, and its refusal changes nothing", async () => {
       const validate =

@@ -235,7 +235,7 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
   values(
     "undone changes",
     [encodeMessage(FAILED_CHANGE, { digest: "5f", cause: "x", retry: { version: "0c", atMs: 9 } })],
-    (bytes) => decodeMessage(bytes, { codec: FAILED_CHANGE, what: "an undone change" }),
+    (bytes) => decodeMessage(bytes, { codec: FAILED_CHANGE, what: "a failed change" }),
     (undone) => encodeMessage(FAILED_CHANGE, undone),
   ),
   call(HAS_LEASE, "5f0c2a91", true),

@@ -86,7 +86,7 @@ export class UnendedChanges {
   /** For each subject: the fingerprint of its check in the last verified change of this session. */
   readonly #verified = new Map<string, string>();
   readonly #startMs: number;
-  #onEditsReverted: (paths: readonly string[]) => void = () => {};
+  #onEditsRolledBack: (paths: readonly string[]) => void = () => {};
   /** The changes that an earlier session has left. */
   readonly recovered: readonly Change[];
 
@@ -106,8 +106,8 @@ export class UnendedChanges {
   }
 
   /** Sets the listener for the files in which a rollback has overwritten what something else had written. */
-  onEditsReverted(listener: (paths: readonly string[]) => void): void {
-    this.#onEditsReverted = listener;
+  onEditsRolledBack(listener: (paths: readonly string[]) => void): void {
+    this.#onEditsRolledBack = listener;
   }
 
   /** Lists the changes of services that are in progress, and all changes that are being rolled back. */
@@ -227,7 +227,7 @@ export class UnendedChanges {
       await this.#move(
         change,
         record.state === "restoring"
-          ? await restoreFiles(record, this.#options, review, this.#onEditsReverted)
+          ? await restoreFiles(record, this.#options, review, this.#onEditsRolledBack)
           : await restartServices(record, this.#options),
       );
     }

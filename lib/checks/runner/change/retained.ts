@@ -1,5 +1,5 @@
 /**
- * Retains what repairs replace beyond the end of their changes, and reverts it. A deployment needs that,
+ * Retains what repairs replace beyond the end of their changes, and restores it. A deployment needs that,
  * because it can fail long after a change was verified. The writer saves the files as for any rollback, under
  * one id for each check.
  * @module
@@ -114,8 +114,8 @@ export class RetainedFiles {
   }
 
   /** As in `UnendedChanges`. */
-  onEditsReverted(listener: (paths: readonly string[]) => void): void {
-    this.#parts.changes.onEditsReverted(listener);
+  onEditsRolledBack(listener: (paths: readonly string[]) => void): void {
+    this.#parts.changes.onEditsRolledBack(listener);
   }
 
   /** Deletes the old files. */

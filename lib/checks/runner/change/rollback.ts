@@ -42,7 +42,7 @@ export interface RollbackParts {
   readonly owed: Pick<Owed, "oweRestart">;
   readonly writer?: WriterAccess;
   readonly boot?: BootView;
-  readonly replaced?: Pick<ReplacedFiles, "markUndone">;
+  readonly replaced?: Pick<ReplacedFiles, "markRolledBack">;
 }
 
 /**
@@ -69,14 +69,14 @@ export async function restoreFiles(
   record: ChangeRecord,
   parts: RollbackParts,
   review: EditReview | "none" | undefined,
-  onEditsReverted: (paths: readonly string[]) => void,
+  onEditsRolledBack: (paths: readonly string[]) => void,
 ): Promise<ChangeEvent> {
   const { id, subjects = [] } = record;
   const order = (kind: "compare" | "restore") =>
     runOrder(parts, { change: findFilesId(record)!, steps: [{ kind }] }, record);
   const restore = async () => {
     throwIfFailed(await order("restore"));
-    parts.replaced?.markUndone(id);
+    parts.replaced?.markRolledBack(id);
   };
   const { edited = [], changed } = throwIfFailed(await order("compare"));
   if (edited.length === 0) await restore();
@@ -88,7 +88,7 @@ export async function restoreFiles(
     return { type: "kept" };
   } else {
     await review.save(edited, restore);
-    onEditsReverted(edited);
+    onEditsRolledBack(edited);
   }
   if (record.changesUnits) {
     const restored = [...changed?.replaced ?? [], ...changed?.added ?? []];

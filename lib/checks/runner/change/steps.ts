@@ -96,7 +96,7 @@ export interface ChangeFailure {
   readonly problem?: string | undefined;
   /** The steps that cannot be rolled back, such as the installation of a package. */
   readonly lasting: readonly string[];
-  /** Whether it belongs to a deployment, whose rollback may still undo those steps, and names what stays. */
+  /** Whether it belongs to a deployment, whose rollback may still cover those steps, and names what stays. */
   readonly isStaged?: boolean;
   readonly fault: ChangeFault;
   /** The output of the `validate` command that refused the files. */

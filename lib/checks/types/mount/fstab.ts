@@ -121,7 +121,7 @@ export function mergeOptions(present: readonly string[], wanted: readonly string
 }
 
 /** The options that turn off the flags which `before` has and `after` does not mention. */
-export function listUndoing(before: readonly string[], after: readonly string[]): string[] {
+export function listResetOptions(before: readonly string[], after: readonly string[]): string[] {
   const mentioned = new Set(after.map(findKey));
   return before.filter((each) => !mentioned.has(findKey(each))).flatMap((each) =>
     each === "noatime" ? "relatime" : Object.hasOwn(FLAGS, each) ? FLAGS[each]! : []
@@ -132,7 +132,7 @@ export function listUndoing(before: readonly string[], after: readonly string[])
 export function listDefaults(options: readonly string[], { filesystem }: Mount): string[] {
   if (!options.includes("defaults") || isBind(options)) return [];
   const hasFlags = options.some((each) => BRINGS_FLAGS.test(each)) || filesystem.startsWith("fuse");
-  return listUndoing([
+  return listResetOptions([
     ...NEVER_WRITABLE.includes(filesystem) ? [] : ["ro"],
     ...hasFlags ? [] : ["nosuid", "nodev", "noexec"],
   ], options);

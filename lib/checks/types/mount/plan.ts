@@ -28,7 +28,7 @@ import {
   listDefaults,
   listEntries,
   listLastingOptions,
-  listUndoing,
+  listResetOptions,
   mergeOptions,
 } from "./fstab.ts";
 import {
@@ -217,8 +217,8 @@ function planRemount(
   entry: FstabEntry,
   { mount, present }: { readonly mount: Mount; readonly present: FstabEntry | undefined },
 ): Operation[] {
-  const undoing = listUndoing(present?.options ?? [], entry.options);
-  const changed = [...new Set([...undoing, ...listDefaults(options, mount), ...options])]
+  const resets = listResetOptions(present?.options ?? [], entry.options);
+  const changed = [...new Set([...resets, ...listDefaults(options, mount), ...options])]
     .filter((each) => isForKernel(each) && !(mount.filesystem === "tmpfs" && OF_TOP.test(each)))
     .filter((each) => !(isInForce(each, mount) ?? present?.options.includes(each)));
   if (changed.length === 0) return [];

@@ -210,11 +210,11 @@ async function carryOut(
     if (!(error instanceof Interrupted)) throw error;
     const { records, unfinished } = deployment;
     const done = records.filter(({ result }) => result === "deployed");
-    const undo = unfinished ? `, or run "gcheck schedule rollback ${unfinished}"` : "";
+    const rollbackHint = unfinished ? `, or run "gcheck schedule rollback ${unfinished}"` : "";
     throw new Interrupted([
       "interrupted",
       ...done.length > 0 ? [`deployed: ${done.map(({ schedule }) => schedule).join(", ")}`] : [],
-      `repeat the command to continue${undo}`,
+      `repeat the command to continue${rollbackHint}`,
     ].join("; "));
   }
 }

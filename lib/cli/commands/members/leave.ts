@@ -1,5 +1,5 @@
 /**
- * The command `leave`: retires this host. It reverts `init` or `join`, and the cluster forgets the member.
+ * The command `leave`: retires this host. It is the opposite of `init` or `join`, and the cluster forgets the member.
  * @module
  */
 import { formatAddress, isLoopback } from "../../../base/address.ts";

@@ -308,23 +308,23 @@ async function setUp(context: ContextOf<"init" | "join">, cluster: JoinToken): P
   }
   await provideUnit(context);
   const wasActive = await unitProperty("ActiveState") === "active";
-  await using undo = new AsyncDisposableStack();
-  if (wasActive) undo.defer(async () => void await systemctl("start", "--no-block"));
+  await using rollback = new AsyncDisposableStack();
+  if (wasActive) rollback.defer(async () => void await systemctl("start", "--no-block"));
   SETUP_MACHINE.makeFolder(PARTS_FOLDER, 0o755);
   SETUP_MACHINE.makeFolder(KEYS_FOLDER, 0o700);
   context.createSecret(KEYRING_FILE, formatKeyringFile(cluster.keys));
-  undo.defer(() => SETUP_MACHINE.remove(KEYRING_FILE));
+  rollback.defer(() => SETUP_MACHINE.remove(KEYRING_FILE));
   if (trusted.text !== undefined) {
     SETUP_MACHINE.createFile(TRUSTED_KEYS_FILE, trusted.text);
-    undo.defer(() => SETUP_MACHINE.remove(TRUSTED_KEYS_FILE));
+    rollback.defer(() => SETUP_MACHINE.remove(TRUSTED_KEYS_FILE));
   }
   SETUP_MACHINE.createFile(CLUSTER_FILE, clusterFile(context, cluster, trusted.setting));
-  undo.defer(() => SETUP_MACHINE.remove(CLUSTER_FILE));
+  rollback.defer(() => SETUP_MACHINE.remove(CLUSTER_FILE));
   const requiresSignatures = (await configuration()).settings.trustedKeysFile !== undefined;
-  undo.defer(async () => void await systemctl("stop"));
+  rollback.defer(async () => void await systemctl("stop"));
   const isFirst = cluster.peers.length === 0;
   const members = await start(context, { step: "restart", isFirst });
-  undo.move();
+  rollback.move();
   exemptFromNeedrestart(context);
   await systemctl("enable");
   const name = printable(members.find(({ self }) => self)?.name ?? "");

@@ -9,7 +9,7 @@
  * - Sending an identical schedule creates no new version, unless something else in its entry must change,
  *   such as its signature or the versions of its secrets.
  * - Without `-arbiters`, a change keeps the schedule's voters (`schedule_voters.ts`).
- * - Removing a check or shrinking a target reverts nothing on the hosts, so the user is shown what is left
+ * - Removing a check or shrinking a target rolls nothing back on the hosts, so the user is shown what is left
  *   behind.
  * @module
  */
@@ -80,7 +80,7 @@ export interface Draft extends ScheduleSettings {
   readonly isAlertAfterGiven?: boolean;
   /** Set for a rollback, whose version keeps the release mark that it had. */
   readonly restores?: Definition;
-  /** For a rollback: as in `Definition`, and the checks of all versions that it takes back. */
+  /** For a rollback: as in `Definition`, and the checks of all versions that it rolls back. */
   readonly restoration?: Definition["restoration"];
   readonly takenBack?: readonly Check[];
 }
@@ -425,7 +425,7 @@ type DroppingPlan = Pick<Plan, "versions" | "next" | "otherChecks" | "leaving" |
 export function listDropped(plan: DroppingPlan): LeftBehindRecord[] {
   const { versions: { present, stage }, next, otherChecks = [], leaving = [], remaining = [] } =
     plan;
-  // The members of a deployment undo its stage, and report what stays.
+  // The members of a deployment roll back its stage, and report what stays.
   if ((!stage || stage.deployment) && next.present === present) return [];
   const everywhere = listLeftBehind(
     [...present?.checks ?? [], ...stage?.definition.checks ?? []],

@@ -65,7 +65,7 @@ export interface DeploymentRecord {
   /** True for `gcheck rollback`. If that is `aborted`, the version that it was to replace stays. */
   readonly rollback?: boolean;
   /**
-   * Present if it is `deployed`, but its client has found something undone. `failed` and `incomplete` are
+   * Present if it is `deployed`, but its client has found something unfinished. `failed` and `incomplete` are
    * the results of the command. `changes_stay`: see `not_rolled_back`.
    */
   readonly shortfall?: "failed" | "incomplete" | "changes_stay";

@@ -152,6 +152,6 @@ export interface DeployedScheduleRecord {
   readonly unfinished_on?: readonly string[];
   /** After a rollback: the members that are not back in the old state. */
   readonly rollback_failures?: readonly StageFailureRecord[];
-  /** After a rollback: the changes that could not be reverted. */
+  /** After a rollback: the changes that could not be rolled back. */
   readonly not_rolled_back?: readonly StageFailureRecord[];
 }

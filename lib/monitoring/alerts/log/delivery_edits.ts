@@ -37,7 +37,7 @@ export interface AlertVersions {
 }
 
 /**
- * Reverts the recorded attempt of a message that has certainly not arrived. Otherwise an incident that was
+ * Removes the recorded attempt of a message that has certainly not arrived. Otherwise an incident that was
  * never sent would delay the end of its alert if it is suppressed later.
  */
 export function recordUnsent(due: DueMessage, { before, now }: AlertVersions): LogEdit[] {

@@ -79,7 +79,7 @@ function listRemedies(
   const stage = members.filter(({ part }) => part === "stage").map((each) => each.node);
   const suspects = isObserved ? [node, ...stage] : [node];
   const isLasting = isIrreversible(deployment, situation);
-  // If no rollback can end the failure, a repair on any member is worth a try, as long as it can be undone.
+  // If no rollback can end the failure, a repair on any member is worth a try, as long as it can be rolled back.
   const mayHelp = (fix: LaterStep) =>
     suspects.some((each) => fix.repaired.has(each)) || (isLasting && !fix.isIrreversible);
   const spans = fixes.filter(mayHelp).map(({ index }) => ({ since, until: index }));

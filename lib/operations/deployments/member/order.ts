@@ -4,7 +4,7 @@
  * - An abort withdraws all stages at once. A rollback waits for the rollbacks of the earlier schedules, also
  *   on other members, so that a database has its old password before its clients restart. Members that take
  *   turns also wait for the failing ones.
- * - A schedule that the deployment is going to remove must not revert what its successor writes.
+ * - A schedule that the deployment is going to remove must not overwrite what its successor writes.
  * @module
  */
 import { encodeUtf8 } from "../../../base/utf8.ts";
@@ -137,7 +137,7 @@ export class StepOrder {
     return awaited && `it waits for schedule ${awaited.schedule}, which was deployed before it`;
   }
 
-  /** The reverse order of a rollback suits only a member that has something to take back. */
+  /** The reverse order of a rollback suits only a member that has something to roll back. */
   #orderSteps({ steps, isRollback }: Deployment): readonly DeploymentStep[] {
     const { schedules, store } = this.#host;
     const isNew = ({ schedule }: DeploymentStep) =>

@@ -12,9 +12,9 @@ import { digestVersion } from "../../schedules/version_digest.ts";
 import type { Schedule } from "../../schedules/catalog.ts";
 import { type Deployment, findStepIndex, isIgnored } from "../record.ts";
 import type { DeploymentReport, NewFailure, ReportQuery, ScheduleProgress } from "../report.ts";
-import { isIrreversible } from "../undo/scope.ts";
-import type { StageUndo } from "../undo/stage_undo.ts";
-import type { StagedChanges } from "../undo/staged_changes.ts";
+import { isIrreversible } from "../rollback/scope.ts";
+import type { MemberRollbacks } from "../rollback/member_rollbacks.ts";
+import type { StagedChanges } from "../rollback/staged_changes.ts";
 import { type DeploymentHost, sleep } from "./host.ts";
 import { CONFIRM_MS, type InspectionFindings, Inspector } from "./inspector.ts";
 import { adviseSlowStart } from "./slow_start.ts";
@@ -40,7 +40,7 @@ type ReportScope = Pick<ReportQuery, "schedule" | "prepares" | "lookout">;
 /** What a member knows from before a deployment. */
 interface MemberPast {
   readonly runs: RecentRuns;
-  readonly undo: StageUndo;
+  readonly rollbacks: MemberRollbacks;
   readonly watches: Watches;
 }
 
@@ -50,7 +50,7 @@ export class Reporter {
   readonly #id: string;
   readonly #host: DeploymentHost;
   readonly #runs: RecentRuns;
-  readonly #undo: StageUndo;
+  readonly #rollbacks: MemberRollbacks;
   readonly #watches: Watches;
   readonly #inspector: Inspector;
   readonly #rounds: InspectionRounds;
@@ -63,8 +63,12 @@ export class Reporter {
   #reviewed = Promise.withResolvers<void>();
 
   /** Raises `StoreError`. */
-  constructor(deployment: Deployment, host: DeploymentHost, { runs, undo, watches }: MemberPast) {
-    this.#undo = undo;
+  constructor(
+    deployment: Deployment,
+    host: DeploymentHost,
+    { runs, rollbacks, watches }: MemberPast,
+  ) {
+    this.#rollbacks = rollbacks;
     this.#deployment = deployment;
     this.#id = deployment.id;
     this.#host = host;
@@ -304,7 +308,7 @@ export class Reporter {
   }
 
   #findChanges(name: string): StagedChanges | undefined {
-    const changes = this.#undo.findChanges(name);
+    const changes = this.#rollbacks.findChanges(name);
     return changes?.deployment === this.#id ? changes : undefined;
   }
 }

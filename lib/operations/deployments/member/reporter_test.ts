@@ -33,7 +33,7 @@ function bench() {
   const runs = new RecentRuns(host);
   const reporter = new Reporter(deployment, host, {
     runs,
-    undo: { findChanges() {} },
+    rollbacks: { findChanges() {} },
     watches: { find() {} },
   });
   const finish = (...results) =>

@@ -140,7 +140,7 @@ Deno.test("members spread folders and large files", (t) =>
       assertMatch(await gcheck(["copy", "/dev/zero", at("x")]), /^2 .*: save it in a file, and/);
     });
 
-    await t.step("the write of a large file is undone if its action fails", async () => {
+    await t.step("the write of a large file is rolled back if its action fails", async () => {
       put(at("undone"), "old");
       const app = { type: "file_equals", path: at("undone"), source: "app.tgz", mode: "0644" };
       const file = cluster.writeChecks("undone.json", {

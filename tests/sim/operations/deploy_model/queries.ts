@@ -69,7 +69,7 @@ export function listUpdates(trace: Trace, name?: string): Start[] {
 }
 
 /** The starts by which a member loses the wanted version. */
-export function listReverts(trace: Trace): Start[] {
+export function listRollbackStarts(trace: Trace): Start[] {
   return listChanges(trace).filter(({ schedule, files, previous }) =>
     includes(previous, trace.wanted[schedule]) && !includes(files, trace.wanted[schedule])
   );

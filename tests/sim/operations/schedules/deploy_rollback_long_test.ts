@@ -34,7 +34,7 @@ for (
   });
 }
 
-Deno.test("a rollback restarts a service whatever its old dependencies, and names an action that it cannot revert", async () => {
+Deno.test("a rollback restarts a service whatever its old dependencies, and names an action that it cannot roll back", async () => {
   using lab = await startHosts(1);
   const { files, run } = lab;
   const b = { type: "file_exists", path: "/srv/shop/b", mode: "0644", repair: true };

@@ -1,4 +1,4 @@
-/** `deploy` after a step that cannot be undone, and after an interrupted `apply`. */
+/** `deploy` after a step that cannot be rolled back, and after an interrupted `apply`. */
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { managed } from "./deploy_lab.ts";
 import { app, ask, startSite } from "./deploy_site.ts";
@@ -72,7 +72,7 @@ Deno.test("a migration that breaks a check is rolled back at once if no release 
   assertEquals(listStages(await (await site.rename("name")).end(1)), "canary of schema");
 });
 
-Deno.test("a step that can be undone is rolled back once the canary of the next one has not helped", async () => {
+Deno.test("a step that can be rolled back is rolled back once the canary of the next one has not helped", async () => {
   using site = await startSite(2);
   site.programs.page = () => site.read(site.world.daemons[0], "db") !== "two";
   const roles = (text) => ({

@@ -161,7 +161,7 @@ Deno.test("an original that validate refuses is not left in place", async () => 
   assertEquals(states(lab), ["one two/one two"]);
 });
 
-Deno.test("a rollback that fails is undone, and can be repeated", async () => {
+Deno.test("a rollback that fails is rolled back itself, and can be repeated", async () => {
   using lab = await start(1);
   const { run, deploy, texts, world: { daemons: [member] } } = lab;
   const [{ id }] = JSON.parse(await run("deployments -o json")).deployments;

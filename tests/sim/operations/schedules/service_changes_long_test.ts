@@ -51,7 +51,7 @@ for (
     deaf: /no other member could open a connection/,
   })
 ) {
-  Deno.test(`a change whose service ${word} is undone on one member, and tried on no other`, async () => {
+  Deno.test(`a change whose service ${word} is rolled back on one member, and tried on no other`, async () => {
     using lab = await shop(3, { flags: `${IN_TURNS} -max-failures 1` });
     const { world, services, send } = lab;
     await send({ a: "two", b: word, c: "new" });
@@ -225,7 +225,7 @@ Deno.test("a service that has crashed goes back too, and reads the old files", a
   assertEquals([service.files, service.starts], ["one one", ["sick one", "one one"]]);
 });
 
-Deno.test("a repair that no undo takes back still gets its restart", async () => {
+Deno.test("a repair that no rollback covers still gets its restart", async () => {
   using world = await DaemonWorld.of(1);
   const [member] = world.daemons;
   const service = new WorldService(member, world, OLD);
@@ -268,7 +268,7 @@ Deno.test("a bad secret is tried on one member only, and its successor on all", 
   assertEquals(states(services), Array(3).fill("third-value/third-value"));
 });
 
-Deno.test("a dependent's own repair waits for the undo, and a silenced file is left alone", async () => {
+Deno.test("a dependent's own repair waits for the rollback, and a silenced file is left alone", async () => {
   using lab = await shop(1, {
     flags: "-every 30s",
     more: repaired("answers", { depends_on: "runs" }),
@@ -311,7 +311,7 @@ Deno.test("a check with `after` runs whatever the outcome before it", async () =
   ]);
 });
 
-Deno.test("history -diff says of a change that a crash has cut short that it was undone", async () => {
+Deno.test("history -diff says of a change that a crash has cut short that it was rolled back", async () => {
   using lab = await shop(1, { flags: "-every 30s" });
   const { world, services: [service], send } = lab;
   const { member } = service;

@@ -268,7 +268,7 @@ Deno.test("checks that hang starve no other schedule", async () => {
   assert(node.runs.length >= 4);
 });
 
-Deno.test("-wait ends when a service's change is undone everywhere, and the history says so", async () => {
+Deno.test("-wait ends when a service's change is rolled back everywhere, and the history says so", async () => {
   using world = await DaemonWorld.of(3);
   const [n0] = world.daemons;
   const shops = world.daemons.map((each) => new WorldService(each, world, { a: "one" }));

@@ -412,7 +412,7 @@ Deno.test("a job that waits for its time is not unknown on the page, unless it h
   }
 });
 
-Deno.test("the page tells a batch that would change, has changed or was undone from a failure", () => {
+Deno.test("the page tells a batch that would change, has changed or was rolled back from a failure", () => {
   const labels = (...results: object[]) => {
     const node = { node: "a", state: "done", results };
     const repaired = results.filter(({ status }) => status === "repaired").length;
@@ -580,7 +580,7 @@ Deno.test("the page names a zone with its offset at that time", () => {
   assertEquals(zones, ["GMT+1", "GMT+2"]);
 });
 
-Deno.test("an undone change is one event of that name, without an exit code", () => {
+Deno.test("a rolled-back change is one event of that name, without an exit code", () => {
   const record = { at: "", node: "a", status: "fail", undone: true };
   const labels = ["change", "repair"].map((event) => eventLabel({ ...record, event }).label);
   assertEquals(labels, ["failing", "rolled back"]);

@@ -170,7 +170,7 @@ export function describeAction(action: ActionRecord): string {
 }
 
 /** Describes an action whose change was rolled back; see `describeRollback`. */
-export function describeUndone({ output }: ActionRecord): string {
+export function describeRolledBack({ output }: ActionRecord): string {
   return describeRollback(withPlainShellName(failureLine(output ?? "")));
 }
 
@@ -179,7 +179,7 @@ export function describeWork(
   outcome: Worded & { readonly undone?: boolean },
   action: ActionRecord,
 ): string {
-  if (outcome.undone && action.end === "exited") return `action: ${describeUndone(action)}`;
+  if (outcome.undone && action.end === "exited") return `action: ${describeRolledBack(action)}`;
   const { words, code, output } = action;
   if (outcome.status === "repaired" && code === 0) return describeDone(outcome, output);
   const done = code === 0 ? lastLine(output) : "";

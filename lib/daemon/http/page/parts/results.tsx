@@ -15,7 +15,7 @@ import {
   describeAction,
   describeActionEnd,
   describeRepair,
-  describeUndone,
+  describeRolledBack,
   groupsOf,
   listText,
   valueName,
@@ -124,7 +124,7 @@ function listRemedies(
 ): string[] {
   if (isRepairing) return ["A repair is running"];
   const describeFailure = (failed: ActionRecord) =>
-    undone ? `Repair ${describeUndone(failed)}` : FAILED + describeAction(failed);
+    undone ? `Repair ${describeRolledBack(failed)}` : FAILED + describeAction(failed);
   if (action !== undefined && action.end !== "refused") {
     return [action.code === 0 ? "The repair did not help" : describeFailure(action)];
   }

@@ -4,7 +4,7 @@
  */
 import type { Violation } from "../checker.ts";
 import { includes } from "../fleet.ts";
-import { findApply, isBad, listFailing, listFinished, listReverts } from "../queries.ts";
+import { findApply, isBad, listFailing, listFinished, listRollbackStarts } from "../queries.ts";
 import { MEMBER_FAULTS, TRANSITIONS } from "../story.ts";
 import { type Command, describeFact, describeState, type Snapshot, type Trace } from "../trace.ts";
 import { listLostFixes } from "./rollback.ts";
@@ -26,7 +26,7 @@ export function* checkClient(trace: Trace): Generator<Violation> {
   for (const start of facts.filter(({ schedule }) => schedule === "backup")) {
     yield { guarantee: 6, rule: "starts a job", detail: describeFact(start) };
   }
-  yield* checkReverts(trace);
+  yield* checkRollbackStarts(trace);
   if (!unattended) return;
   yield* checkUnattended(trace, unattended);
   for (const start of listLostFixes(trace, unattended)) {
@@ -46,7 +46,7 @@ export function* checkUnattended(trace: Trace, snapshot: Snapshot): Generator<Vi
 }
 
 /** If nothing fails and nobody asks for it, no member returns to the old version, not even for a moment. */
-function* checkReverts(trace: Trace): Generator<Violation> {
+function* checkRollbackStarts(trace: Trace): Generator<Violation> {
   const { round, facts, commands, wanted, old } = trace;
   if (isBad(trace) || findApply(trace) || facts.some(({ kind }) => MEMBER_FAULTS.includes(kind))) {
     return;
@@ -58,7 +58,9 @@ function* checkReverts(trace: Trace): Generator<Violation> {
     source !== wanted || [1, 3].includes(end!.code)
   );
   for (
-    const start of listReverts(trace).filter(({ atMs }) => atMs < (reason?.startMs ?? Infinity))
+    const start of listRollbackStarts(trace).filter(({ atMs }) =>
+      atMs < (reason?.startMs ?? Infinity)
+    )
   ) {
     // A member that was left out of an earlier round catches up on that round's migration.
     if (start.schedule === "schema" && !includes(start.files, old.schema)) continue;

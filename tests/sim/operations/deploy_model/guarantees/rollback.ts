@@ -14,7 +14,7 @@ import {
   listBroken,
   listChanges,
   listFinished,
-  listReverts,
+  listRollbackStarts,
   listStruck,
 } from "../queries.ts";
 import { FLAWS } from "../story.ts";
@@ -39,13 +39,13 @@ export function* checkRollback(trace: Trace): Generator<Violation> {
 /** The starts that have replaced a working release with one that had failed there, and still does in `end`. */
 export function listLostFixes(trace: Trace, end: Snapshot): Start[] {
   if (findApply(trace) || (isBad(trace) && FLAWS[trace.round.flaw!] === "app")) return [];
-  const reverts = listReverts(trace);
-  return reverts.filter(({ node, schedule, atMs, servingBefore }) => {
+  const starts = listRollbackStarts(trace);
+  return starts.filter(({ node, schedule, atMs, servingBefore }) => {
     // A member that begins to serve in the middle of a rollback has not worked with the new versions.
     const { startMs } = trace.commands.findLast((it) => it.startMs <= atMs)!;
-    const first = reverts.find((it) => it.atMs >= startMs)!;
+    const first = starts.find((it) => it.atMs >= startMs)!;
     if (first.schedule === "db" && !first.servingBefore.includes(node)) return false;
-    // A member undoes a change that a fault has interrupted, because it has not seen it work.
+    // A member rolls back a change that a fault has interrupted, because it has not seen it work.
     const isInterrupted = trace.facts.some((it) =>
       it.node === node && it.isMidChange && DISABLING.includes(it.kind)
     );

@@ -22,7 +22,7 @@ import type { ChangedPaths } from "../../../base/platform/writer.ts";
 import type { ServicePorts } from "./staged_changes.ts";
 
 /** The entries of a version that has replaced one of an unfinished deployment. They can be rolled back alone. */
-export interface UndoLayer {
+export interface RollbackLayer {
   /** The `digestVersion` of the version before it, and its own. */
   readonly from: string;
   readonly to: string;
@@ -31,14 +31,14 @@ export interface UndoLayer {
 }
 
 /** The stage that a log belongs to, and the state of its rollback. */
-export interface UndoHead {
+export interface RollbackHead {
   readonly deployment: string;
   /** The version number and the `digestVersion` of the old version; absent for a new schedule. */
   readonly baseNumber?: number | undefined;
   readonly base?: string | undefined;
   readonly listeners?: readonly ServicePorts[] | undefined;
   /** The newest last. A rollback covers only that one, or all entries if there is none. Absent in 0.12.0. */
-  readonly layers?: readonly UndoLayer[] | undefined;
+  readonly layers?: readonly RollbackLayer[] | undefined;
   /**
    * - `restoring`: the stage is withdrawn, and the old files are not all back yet.
    * - `restored`: the member runs the old version, which ends the rollback.
@@ -48,7 +48,7 @@ export interface UndoHead {
 }
 
 /** The repairs of one check. */
-export interface UndoEntry {
+export interface RollbackEntry {
   /** The id under which the writer retains the old files. */
   readonly id: string;
   readonly check: string;
@@ -80,15 +80,15 @@ export interface UndoEntry {
 }
 
 const TEXT = text({ max: 1024 * 1024 });
-const HEAD = record<UndoHead>({
+const HEAD = record<RollbackHead>({
   deployment: TEXT,
   baseNumber: optional(count()),
   base: optional(TEXT),
   listeners: optional(list(record<ServicePorts>({ unit: TEXT, ports: list(TEXT) }))),
   state: oneOf(["staged", "restoring", "restored", "ended"]),
-  layers: optional(list(record<UndoLayer>({ from: TEXT, to: TEXT, first: count() }))),
+  layers: optional(list(record<RollbackLayer>({ from: TEXT, to: TEXT, first: count() }))),
 });
-const ENTRY = record<UndoEntry>({
+const ENTRY = record<RollbackEntry>({
   id: TEXT,
   check: TEXT,
   hash: TEXT,
@@ -110,29 +110,29 @@ const ENTRY = record<UndoEntry>({
 });
 
 /** One log. Its head has the key `SCHEDULE/ID`, and its entries `SCHEDULE/ID/NUMBER`. */
-export class UndoLog {
+export class RollbackLog {
   readonly #records: Records;
   readonly #key: string;
   /** By their numbers, which may have gaps. */
-  readonly #entries: (UndoEntry | undefined)[] = [];
+  readonly #entries: (RollbackEntry | undefined)[] = [];
 
   readonly schedule: string;
-  head: UndoHead;
+  head: RollbackHead;
 
   /** Reads all logs. Raises `StoreError`. */
-  static readAll(records: Records): UndoLog[] {
-    const logs: UndoLog[] = [];
+  static readAll(records: Records): RollbackLog[] {
+    const logs: RollbackLog[] = [];
     for (const [key, bytes] of records.list()) {
       const last = logs.at(-1);
       const entry = last && key.startsWith(`${last.#key}/`) && tryDecode(ENTRY, bytes);
       const head = entry ? undefined : tryDecode(HEAD, bytes);
       if (entry) last.#entries[Number(key.split("/")[2])] = entry;
-      if (head) logs.push(new UndoLog(records, key, head));
+      if (head) logs.push(new RollbackLog(records, key, head));
     }
     return logs;
   }
 
-  constructor(records: Records, key: string, head: UndoHead) {
+  constructor(records: Records, key: string, head: RollbackHead) {
     this.#records = records;
     this.#key = key;
     this.schedule = key.split("/")[0]!;
@@ -140,17 +140,17 @@ export class UndoLog {
   }
 
   /** The newest layer, if there is one. */
-  get layer(): UndoLayer | undefined {
+  get layer(): RollbackLayer | undefined {
     return this.head.layers?.at(-1);
   }
 
   /** The entries of that layer, or all, in the order of their first repairs. */
-  get entries(): UndoEntry[] {
+  get entries(): RollbackEntry[] {
     return this.#entries.slice(this.layer?.first).filter((entry) => entry !== undefined);
   }
 
   /** Begins a layer. */
-  async addLayer(versions: Omit<UndoLayer, "first">): Promise<void> {
+  async addLayer(versions: Omit<RollbackLayer, "first">): Promise<void> {
     const layer = { ...versions, first: this.#entries.length };
     await this.move({ layers: [...this.head.layers ?? [], layer] });
   }
@@ -167,13 +167,13 @@ export class UndoLog {
   }
 
   /** Changes the head. A rollback goes on even if the disk refuses that, and is then repeated after a restart. */
-  async move(change: Partial<UndoHead>): Promise<void> {
+  async move(change: Partial<RollbackHead>): Promise<void> {
     this.head = { ...this.head, ...change };
     await this.#records.put(this.#key, encodeMessage(HEAD, this.head));
   }
 
   /** Adds an entry, or replaces the one with its id. Rejects with `HostError` if that is not durable. */
-  async put(entry: UndoEntry): Promise<void> {
+  async put(entry: RollbackEntry): Promise<void> {
     const known = this.#entries.findIndex((each) => each?.id === entry.id);
     const index = known < 0 ? this.#entries.length : known;
     this.#entries[index] = entry;

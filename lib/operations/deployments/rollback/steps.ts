@@ -3,7 +3,7 @@
  * then runs: it repeats the actions of those files, and restarts their services. The rollback itself restarts
  * only the services that the old version does not subscribe to, or is blocked from changing.
  *
- * Like the rollback of a change, it obeys no silence, repair limit or allowlist: it only takes back what was
+ * Like the rollback of a change, it obeys no silence, repair limit or allowlist: it only rolls back what was
  * allowed. The methods are safe to repeat, and reject with `HostError`.
  * @module
  */
@@ -13,14 +13,14 @@ import type { RecordedService } from "../../../checks/runner/change/states.ts";
 import { runsAtOnce } from "../../schedules/timing.ts";
 import type { DeploymentHost } from "../member/host.ts";
 import type { RunMemory } from "../member/recent_runs.ts";
-import type { UndoEntry, UndoLog } from "./log.ts";
+import type { RollbackEntry, RollbackLog } from "./log.ts";
 import {
   describeLasting,
   findSubscribed,
-  isReverted,
   listOldActions,
   listOldSubscribed,
   listServices,
+  mustRestore,
 } from "./scope.ts";
 import type { CheckRemark, StageRollback } from "./staged_changes.ts";
 import type { ChangedPaths } from "../../../base/platform/writer.ts";
@@ -32,13 +32,13 @@ const LISTED_MAX = 100;
 
 /** The entries of the other schedules that are rolled back with this one. They may edit the same file. */
 export interface Neighbours {
-  readonly earlier: readonly UndoEntry[];
-  readonly later: readonly UndoEntry[];
+  readonly earlier: readonly RollbackEntry[];
+  readonly later: readonly RollbackEntry[];
 }
 
 /** The steps of one rollback. */
-export class UndoSteps {
-  readonly #log: UndoLog;
+export class RollbackSteps {
+  readonly #log: RollbackLog;
   readonly #host: DeploymentHost;
   readonly #old: readonly Check[];
   readonly #failures: CheckRemark[] = [];
@@ -46,7 +46,7 @@ export class UndoSteps {
   /** Whether the member runs the old version now, and repairs in that run. */
   readonly runsOld: boolean;
 
-  constructor(log: UndoLog, host: DeploymentHost) {
+  constructor(log: RollbackLog, host: DeploymentHost) {
     const { definition, control } = host.schedules.findActive(log.schedule) ?? {};
     this.#log = log;
     this.#host = host;
@@ -54,25 +54,25 @@ export class UndoSteps {
     this.runsOld = runsAtOnce(definition) && !control!.paused;
   }
 
-  get #reverted(): UndoEntry[] {
-    return this.#log.entries.filter((entry) => isReverted(entry, this.#old));
+  get #toRestore(): RollbackEntry[] {
+    return this.#log.entries.filter((entry) => mustRestore(entry, this.#old));
   }
 
   /** Also those of a failed change, which has restored its own files, but not what its actions have made of them. */
-  get #restoredEntries(): UndoEntry[] {
-    return this.#log.entries.filter((entry) => entry.hasActed || isReverted(entry, this.#old));
+  get #restoredEntries(): RollbackEntry[] {
+    return this.#log.entries.filter((entry) => entry.hasActed || mustRestore(entry, this.#old));
   }
 
   /** The files and folders that `restore` puts back. */
   get restoredPaths(): string[] {
-    return this.#reverted.map(({ path }) => path!);
+    return this.#toRestore.map(({ path }) => path!);
   }
 
   /** Restores the files, and arranges for their actions and restarts. */
   async restore({ earlier, later }: Neighbours): Promise<void> {
     const { retained } = this.#host.runner;
     const old = this.#old;
-    const isRestored = ({ path }: UndoEntry) =>
+    const isRestored = ({ path }: RollbackEntry) =>
       earlier.some((it) => it.path === path && it.changed?.replaced.length);
     for (const [index, entry] of this.#log.entries.entries()) {
       if (entry.path === undefined || entry.changed !== undefined) continue;
@@ -80,29 +80,31 @@ export class UndoSteps {
         [...this.#log.entries.slice(index + 1), ...later].some(({ path }) => path === entry.path);
       await this.#compare(entry, { isShared });
     }
-    const reverted = this.#reverted;
+    const toRestore = this.#toRestore;
     const { own, owing } = this.#divideRestarts();
     for (const check of new Set(this.#restoredEntries.flatMap((it) => listOldActions(it, old)))) {
       // A full disk must not keep the files from being restored.
       await retained.oweAction(check).catch(() => {});
     }
-    const subscribed = reverted.flatMap((entry) =>
+    const subscribed = toRestore.flatMap((entry) =>
       entry.services.length > 0 ? [] : listOldSubscribed(entry, old)
     );
     for (const check of new Set([...owing.values(), ...subscribed])) {
       await retained.oweRestart(check);
     }
-    for (const entry of reverted.toReversed().filter((each) => !isRestored(each))) {
+    for (const entry of toRestore.toReversed().filter((each) => !isRestored(each))) {
       await this.#audited(entry.check, `restore ${entry.path}`, retained.restore(entry.id));
     }
-    if (reverted.some(({ changesUnits }) => changesUnits)) {
-      const restored = reverted.flatMap(({ changed }) => [...changed!.replaced, ...changed!.added]);
-      await retained.reloadUnits({ restored, subscribers: listServices(reverted) });
+    if (toRestore.some(({ changesUnits }) => changesUnits)) {
+      const restored = toRestore.flatMap((
+        { changed },
+      ) => [...changed!.replaced, ...changed!.added]);
+      await retained.reloadUnits({ restored, subscribers: listServices(toRestore) });
     }
     await this.#restart(own);
     // Stored first, so that no action runs twice.
     await this.#log.move({ state: "restored" });
-    this.#addToHistory(reverted);
+    this.#addToHistory(toRestore);
     await this.#repeatRestartActions();
   }
 
@@ -120,20 +122,20 @@ export class UndoSteps {
   async finish(memory: RunMemory, warnings: readonly string[]): Promise<StageRollback> {
     const { retained } = this.#host.runner;
     const old = this.#old;
-    const reverted = this.#reverted;
+    const toRestore = this.#toRestore;
     const repaired = old.filter((check) => memory.hasRepaired(check));
     const lasting: CheckRemark[] = [];
     for (const entry of this.#log.entries) {
       const { id, check, path, changed } = entry;
       // If a failed change has restored its own file, any later difference is the work of the old version.
-      const mayDiffer = !reverted.includes(entry) && (changed === undefined || hasPaths(changed));
+      const mayDiffer = !toRestore.includes(entry) && (changed === undefined || hasPaths(changed));
       const hasFiles = path === undefined || (mayDiffer && hasPaths(await retained.compare(id)));
       const reason = describeLasting(entry, { old, repaired, hasFiles });
       if (reason !== undefined) lasting.push({ check, reason });
     }
     const more = lasting.splice(LISTED_MAX).length;
-    const list = (select: (entry: UndoEntry) => boolean) =>
-      reverted.filter(select).map(({ path }) => path!).slice(0, LISTED_MAX);
+    const list = (select: (entry: RollbackEntry) => boolean) =>
+      toRestore.filter(select).map(({ path }) => path!).slice(0, LISTED_MAX);
     return {
       state: "done",
       restored: list((entry) => !isRemoved(entry)),
@@ -147,12 +149,12 @@ export class UndoSteps {
     };
   }
 
-  #addToHistory(reverted: readonly UndoEntry[]): void {
+  #addToHistory(toRestore: readonly RollbackEntry[]): void {
     const { schedule, head } = this.#log;
     const deployment = shortenId(head.deployment);
-    const sinceMs = Math.min(...reverted.flatMap(({ recordedAtMs }) => recordedAtMs ?? []));
-    this.#host.runner.retained.markRestored(schedule, reverted.map(({ check }) => check), sinceMs);
-    for (const entry of reverted) {
+    const sinceMs = Math.min(...toRestore.flatMap(({ recordedAtMs }) => recordedAtMs ?? []));
+    this.#host.runner.retained.markRestored(schedule, toRestore.map(({ check }) => check), sinceMs);
+    for (const entry of toRestore) {
       const { check, path } = entry;
       const verb = isRemoved(entry) ? "removed" : "restored";
       const reason = `${verb} ${path}, since deployment ${deployment} was rolled back`;
@@ -163,11 +165,14 @@ export class UndoSteps {
   }
 
   /** Records what differs, and saves the files that somebody has edited since the repair. */
-  async #compare(entry: UndoEntry, { isShared }: { readonly isShared: boolean }): Promise<void> {
+  async #compare(
+    entry: RollbackEntry,
+    { isShared }: { readonly isShared: boolean },
+  ): Promise<void> {
     const { retained } = this.#host.runner;
     const { edited: paths, ...changed } = await retained.compare(entry.id);
     let edited: string | undefined;
-    if (paths.length > 0 && !isShared && isReverted({ ...entry, changed }, this.#old)) {
+    if (paths.length > 0 && !isShared && mustRestore({ ...entry, changed }, this.#old)) {
       const folder = await retained.archive(paths);
       const copy = folder
         ? `the edited version is saved below ${folder}`
@@ -181,11 +186,11 @@ export class UndoSteps {
 
   /** The services that the rollback restarts itself, and the others, each with the old check that does it. */
   #divideRestarts(): { own: RecordedService[]; owing: Map<RecordedService, Check> } {
-    const reverted = this.#reverted;
+    const toRestore = this.#toRestore;
     const owing = new Map<RecordedService, Check>();
-    const services = listServices(reverted);
+    const services = listServices(toRestore);
     for (const service of this.runsOld ? services : []) {
-      const check = findSubscribed(service, reverted, this.#old);
+      const check = findSubscribed(service, toRestore, this.#old);
       if (check !== undefined) owing.set(service, check);
     }
     return { own: services.filter((each) => !owing.has(each)), owing };
@@ -195,7 +200,7 @@ export class UndoSteps {
     if (services.length === 0) return;
     const command = services.map(({ verb, unit }) => `systemctl ${verb} ${unit}`).join("\n");
     await this.#audited(
-      this.#reverted[0]!.check,
+      this.#toRestore[0]!.check,
       command,
       this.#host.runner.retained.restart(services, owing),
     );
@@ -231,6 +236,6 @@ function hasPaths({ added, replaced }: ChangedPaths): boolean {
   return added.length + replaced.length > 0;
 }
 
-function isRemoved({ changed, isFolder }: UndoEntry): boolean {
+function isRemoved({ changed, isFolder }: RollbackEntry): boolean {
   return !isFolder && changed!.replaced.length === 0;
 }

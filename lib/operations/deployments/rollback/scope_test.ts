@@ -8,7 +8,7 @@ const repair = (type, fields, action = ":") => ({
 });
 const file = (action?) => repair("file_equals", { path: "/a", content: "" }, action);
 
-Deno.test("files, services and repeated actions can be undone; migrations, packages and accounts cannot", () => {
+Deno.test("files, services and repeated actions can be rolled back; migrations, packages and accounts cannot", () => {
   const rows = [
     [file(), [], false],
     [file("systemctl reload nginx"), [], false],

@@ -1,5 +1,5 @@
 /**
- * What the rollback of a stage reverts, what it leaves to the old version, and what stays. All functions are
+ * What the rollback of a stage restores, what it leaves to the old version, and what stays. All functions are
  * pure. `old` are the checks that the member runs after the rollback, with its values filled in.
  * @module
  */
@@ -16,13 +16,13 @@ import { findChangeGroups } from "../../../model/change_groups.ts";
 import { hiddenCommand } from "../../../model/passwords.ts";
 import type { Check } from "../../../model/check.ts";
 import type { RecordedService } from "../../../checks/runner/change/states.ts";
-import type { UndoEntry } from "./log.ts";
+import type { RollbackEntry } from "./log.ts";
 
 /**
  * Whether the rollback restores the files of an entry. New files stay unless a service reads them, since they
  * may hold data by now. So do the files of a service that had not run before: it has no old state.
  */
-export function isReverted(entry: UndoEntry, old: readonly Check[]): boolean {
+export function mustRestore(entry: RollbackEntry, old: readonly Check[]): boolean {
   const { changed: { replaced = [], added = [] } = {}, services, path, isFolder } = entry;
   if (replaced.length + added.length === 0 || path === undefined) return false;
   if (services.length > 0) {
@@ -44,18 +44,21 @@ export function isIrreversible(check: Check, old: readonly Check[]): boolean {
 }
 
 /** The old checks whose actions must follow the restore of an entry. A detached one may be a reboot. */
-export function listOldActions({ path }: Pick<UndoEntry, "path">, old: readonly Check[]): Check[] {
+export function listOldActions(
+  { path }: Pick<RollbackEntry, "path">,
+  old: readonly Check[],
+): Check[] {
   return listManagers(path, old).filter((check) => followingAction(check) && !check.detach);
 }
 
 /** The old checks of an entry's path that a service subscribes to. */
-export function listOldSubscribed({ path }: UndoEntry, old: readonly Check[]): Check[] {
+export function listOldSubscribed({ path }: RollbackEntry, old: readonly Check[]): Check[] {
   return listManagers(path, old).filter(({ isFollowed }) => isFollowed);
 }
 
 /** The services that must load the restored files. A restart also covers a reload. */
-export function listServices(reverted: readonly UndoEntry[]): RecordedService[] {
-  const byUnit = Map.groupBy(reverted.flatMap(({ services }) => services), ({ unit }) => unit);
+export function listServices(restored: readonly RollbackEntry[]): RecordedService[] {
+  const byUnit = Map.groupBy(restored.flatMap(({ services }) => services), ({ unit }) => unit);
   return Array.from(
     byUnit.values(),
     (same) => same.find((it) => it.verb === "restart") ?? same[0]!,
@@ -68,23 +71,23 @@ export function listServices(reverted: readonly UndoEntry[]): RecordedService[] 
  */
 export function findSubscribed(
   { unit, verb }: RecordedService,
-  reverted: readonly UndoEntry[],
+  restored: readonly RollbackEntry[],
   old: readonly Check[],
 ): Check | undefined {
   const verbs = findChangeGroups(old).flatMap(({ services }) => [...services])
     .find(([name]) => old.some((check) => check.name === name && isAbout(check, unit)))?.[1];
   const fits = ({ name }: Check) => [verb, "restart"].includes(verbs?.get(name)!);
   const unconditional = old.filter(({ onlyIf, skip }) => !onlyIf && !skip);
-  return reverted.flatMap((entry) => listOldSubscribed(entry, old)).find(fits) ??
+  return restored.flatMap((entry) => listOldSubscribed(entry, old)).find(fits) ??
     unconditional.find(({ name }) => verbs?.get(name) === verb) ?? unconditional.find(fits);
 }
 
 /**
  * Describes what stays of an entry; undefined if nothing does. `repaired` are the old checks that have been
- * repaired since. `hasFiles` says whether files that were not reverted still differ.
+ * repaired since. `hasFiles` says whether files that were not restored still differ.
  */
 export function describeLasting(
-  entry: UndoEntry,
+  entry: RollbackEntry,
   { old, repaired, hasFiles }: {
     old: readonly Check[];
     repaired: readonly Check[];
@@ -94,8 +97,8 @@ export function describeLasting(
   const { check, path, writes, lasting, action, restart } = entry;
   const oldActions = listOldActions(entry, old);
   const isRepeated = oldActions.length > 0
-    ? isReverted(entry, old) || oldActions.some((each) => repaired.includes(each))
-    : restart !== undefined && (entry.hasActed || isReverted(entry, old));
+    ? mustRestore(entry, old) || oldActions.some((each) => repaired.includes(each))
+    : restart !== undefined && (entry.hasActed || mustRestore(entry, old));
   const isRedone = isRepeated ||
     repaired.some((each) => each.name === check && followingAction(each));
   const run = action === undefined || isRedone ? "" : `run: ${hiddenCommand(action)}`;
@@ -107,13 +110,16 @@ export function describeLasting(
 }
 
 /** Whether the old version has put back exactly what it had, as by the downgrade of a package. */
-function isReinstated({ subjects, removes }: UndoEntry, repaired: readonly Check[]): boolean {
+function isReinstated({ subjects, removes }: RollbackEntry, repaired: readonly Check[]): boolean {
   const exact = repaired.filter((it) => findRepair(it)?.isExact?.(it.fields)).flatMap(listSubjects);
   return !removes && subjects.length > 0 && subjects.every((each) => exact.includes(each));
 }
 
 /** The remark that the old version has changed the same user or package again, such as a removed user. */
-function describeReversal({ subjects, removes }: UndoEntry, repaired: readonly Check[]): string {
+function describeReversal(
+  { subjects, removes }: RollbackEntry,
+  repaired: readonly Check[],
+): string {
   for (const check of repaired) {
     const subject = listSubjects(check).find((each) => subjects.includes(each));
     if (subject === undefined) continue;

@@ -1,5 +1,5 @@
 /**
- * Lets a member undo its own changes. While it runs the stage of a deployment, it retains what its repairs
+ * Lets a member roll back its own changes. While it runs the stage of a deployment, it retains what its repairs
  * replace. When the stage ends, it deletes those files or rolls back, whoever has ended the stage, and even if
  * the member was down at the time.
  *
@@ -37,8 +37,8 @@ import { type DeploymentHost, sleep } from "../member/host.ts";
 import type { RecentRuns } from "../member/recent_runs.ts";
 import { findStepIndex } from "../record.ts";
 import { digestVersion } from "../../schedules/version_digest.ts";
-import { UndoLog } from "./log.ts";
-import { type Neighbours, UndoSteps } from "./rollback.ts";
+import { RollbackLog } from "./log.ts";
+import { type Neighbours, RollbackSteps } from "./steps.ts";
 import type { SavedOriginals, StagedChanges, StageRollback } from "./staged_changes.ts";
 import { awaitSharers, type PathSharer, runSharers } from "./shared_paths.ts";
 import { listRestartedUnits } from "../member/listeners.ts";
@@ -55,8 +55,8 @@ const PENDING: StageRollback = {
   failures: [],
 };
 
-interface Undo {
-  readonly log: UndoLog;
+interface TrackedLog {
+  readonly log: RollbackLog;
   rollback?: StageRollback | undefined;
   /** The rollback of a layer, once it has ended. */
   returned?: StageRollback | undefined;
@@ -65,14 +65,14 @@ interface Undo {
   gate?: PromiseWithResolvers<void> | undefined;
 }
 
-/** The undo logs of one member. */
-export class StageUndo {
+/** The rollback logs of one member. */
+export class MemberRollbacks {
   readonly #host: DeploymentHost;
   readonly #runs: RecentRuns;
   readonly #awaitTurn: (id: string, schedule: string) => Promise<void>;
   readonly #records: Records;
   /** By schedule: its newest log. */
-  readonly #undos = new Map<string, Undo>();
+  readonly #logs = new Map<string, TrackedLog>();
 
   /** `awaitTurn` resolves when the rollback of a schedule may begin. Raises `StoreError`. */
   constructor(
@@ -84,20 +84,20 @@ export class StageUndo {
     this.#runs = runs;
     this.#awaitTurn = awaitTurn;
     this.#records = host.records("deployments.undo");
-    for (const log of UndoLog.readAll(this.#records)) {
+    for (const log of RollbackLog.readAll(this.#records)) {
       if (log.head.state === "ended") void this.#discard(log);
-      else this.#undos.set(log.schedule, { log });
+      else this.#logs.set(log.schedule, { log });
     }
-    const review = () => this.#undos.forEach((undo) => this.#review(undo));
+    const review = () => this.#logs.forEach((tracked) => this.#review(tracked));
     host.catalog.onChange(review);
     host.store.onChange(review);
-    host.runner.retained.onEditsReverted((paths) => runSharers(host, paths));
+    host.runner.retained.onEditsRolledBack((paths) => runSharers(host, paths));
     review();
   }
 
   /** What this member has changed under the newest stage of a schedule. */
   findChanges(name: string): StagedChanges | undefined {
-    const { log, returned, rollback = returned, originals } = this.#undos.get(name) ?? {};
+    const { log, returned, rollback = returned, originals } = this.#logs.get(name) ?? {};
     return log &&
       {
         deployment: log.head.deployment,
@@ -110,23 +110,23 @@ export class StageUndo {
 
   /** Resolves when a schedule may run; undefined if it may now. */
   findGate(name: string): Promise<void> | undefined {
-    return this.#undos.get(name)?.gate?.promise;
+    return this.#logs.get(name)?.gate?.promise;
   }
 
   /** Lets the waiting runs end, because the daemon stops. */
   close(): void {
-    for (const undo of this.#undos.values()) openGate(undo);
+    for (const tracked of this.#logs.values()) openGate(tracked);
   }
 
   /** Records a repair of a staged schedule. Resolves with the id for its old files. Rejects with `HostError`. */
   async retain(schedule: Schedule, repair: StartingRepair): Promise<string | undefined> {
     const { check, changesUnits } = repair;
     const sent = schedule.definition.checks.find(({ name }) => name === check.name)!;
-    const known = this.#undos.get(schedule.name);
+    const known = this.#logs.get(schedule.name);
     const isRollback = known?.rollback !== undefined && this.#hasReturned(known.log, schedule);
     if (isRollback || this.#isDrift(schedule, sent)) return undefined;
-    const undo = this.#open(schedule);
-    const { log } = undo;
+    const tracked = this.#open(schedule);
+    const { log } = tracked;
     this.#addLayer(log, schedule);
     const hash = hashCheck(sent);
     const managed = findManagedPath(check);
@@ -153,17 +153,17 @@ export class StageUndo {
     };
     const stored = log.put(repair.startsAction ? { ...entry, hasActed: true } : entry);
     // The stage may have ended while this repair was waiting to start.
-    this.#review(this.#undos.get(schedule.name)!);
+    this.#review(this.#logs.get(schedule.name)!);
     await stored;
     if (repair.originalsFolder !== undefined) {
-      const { first = managed!.path, count = 0 } = undo.originals ?? {};
-      undo.originals = { folder: repair.originalsFolder, first, count: count + 1 };
+      const { first = managed!.path, count = 0 } = tracked.originals ?? {};
+      tracked.originals = { folder: repair.originalsFolder, first, count: count + 1 };
     }
     for (const unit of listRestartedUnits(repair)) await this.#savePorts(log, unit);
     return managed && entry.id;
   }
 
-  async #savePorts(log: UndoLog, unit: string): Promise<void> {
+  async #savePorts(log: RollbackLog, unit: string): Promise<void> {
     const isKnown = () => log.head.listeners?.some((each) => each.unit === unit);
     if (isKnown()) return;
     const found = await ignoreHostError(this.#host.runner.services.readPorts(unit));
@@ -171,7 +171,7 @@ export class StageUndo {
     await log.move({ listeners: [...log.head.listeners ?? [], { unit, ports: found.own }] });
   }
 
-  /** Whether the old version would make the same repair, so that there is nothing to undo. */
+  /** Whether the old version would make the same repair, so that there is nothing to roll back. */
   #isDrift({ versions }: Schedule, sent: Check): boolean {
     const present = findFormerVersion(versions.stage!, this.#host.members.self) ?? versions.present;
     const old = present?.checks.find(({ name }) => name === sent.name);
@@ -181,25 +181,25 @@ export class StageUndo {
       matchesTarget(present!.target, this.#host.members.asTarget());
   }
 
-  #open({ name, versions: { present, presentNumber: baseNumber, stage } }: Schedule): Undo {
-    const known = this.#undos.get(name);
+  #open({ name, versions: { present, presentNumber: baseNumber, stage } }: Schedule): TrackedLog {
+    const known = this.#logs.get(name);
     // A gate means that this repair belongs to the withdrawn stage, whose rollback waits for it.
     if (known && (known.log.head.state === "staged" || known.gate)) return known;
     const deployment = stage!.deployment!;
     const base = present && digestVersion(present);
     const head = { deployment, baseNumber, base, state: "staged" } as const;
-    const undo = { log: new UndoLog(this.#records, `${name}/${this.#newId()}`, head) };
+    const tracked = { log: new RollbackLog(this.#records, `${name}/${this.#newId()}`, head) };
     if (known?.log.head.state === "restoring" || known?.log.layer) {
       // The files of a rollback that has not worked are still the ones to go back to.
-      undo.log = known.log;
-      void undo.log.move(head);
+      tracked.log = known.log;
+      void tracked.log.move(head);
     } else if (known?.log.head.state === "restored") void this.#discard(known.log);
-    this.#undos.set(name, undo);
-    return undo;
+    this.#logs.set(name, tracked);
+    return tracked;
   }
 
   /** Begins a layer if this member has had its turn after the version of an unfinished deployment. */
-  #addLayer(log: UndoLog, { versions: { stage }, definition }: Schedule): void {
+  #addLayer(log: RollbackLog, { versions: { stage }, definition }: Schedule): void {
     const former = findFormerVersion(stage!, this.#host.members.self);
     if (former === undefined) return;
     const [from, to] = [digestVersion(former), digestVersion(definition)];
@@ -207,36 +207,36 @@ export class StageUndo {
   }
 
   /** Whether this member is back at the version from before the newest layer of its log. */
-  #hasReturned({ layer }: UndoLog, { versions: { stage }, definition }: Schedule): boolean {
+  #hasReturned({ layer }: RollbackLog, { versions: { stage }, definition }: Schedule): boolean {
     return stage !== undefined && findKeptIndex(stage, this.#host.members.self) >= 0 &&
       digestVersion(definition) === layer?.from;
   }
 
-  #review(undo: Undo): void {
-    const { log } = undo;
-    if (undo.rollback !== undefined) return;
+  #review(tracked: TrackedLog): void {
+    const { log } = tracked;
+    if (tracked.rollback !== undefined) return;
     const end = log.head.state === "staged" ? this.#findEnd(log) : "resume";
-    if (end === "stay") return this.#follow(undo);
+    if (end === "stay") return this.#follow(tracked);
     if ((end === "restore" || end === "discard") && log.layer) void log.move({ layers: undefined });
-    if (end !== "discard") return void this.#rollBack(undo);
-    this.#undos.delete(log.schedule);
+    if (end !== "discard") return void this.#rollBack(tracked);
+    this.#logs.delete(log.schedule);
     void this.#discard(log);
   }
 
   /** Passes a log on to the deployment, and to the version, that this member has now. */
-  #follow(undo: Undo): void {
-    const { log } = undo;
+  #follow(tracked: TrackedLog): void {
+    const { log } = tracked;
     const schedule = this.#host.catalog.get(log.schedule)!;
     const { deployment = log.head.deployment } = schedule.versions.stage!;
     if (deployment !== log.head.deployment) {
-      undo.returned = undefined;
+      tracked.returned = undefined;
       void log.move({ deployment });
     }
     this.#addLayer(log, schedule);
   }
 
   /** How the stage of a log has ended for this member. `return` rolls back only its newest layer. */
-  #findEnd(log: UndoLog): "restore" | "return" | "discard" | "stay" {
+  #findEnd(log: RollbackLog): "restore" | "return" | "discard" | "stay" {
     const { store, catalog } = this.#host;
     const { schedule: name, head: { deployment: id, base, baseNumber } } = log;
     const schedule = catalog.get(name);
@@ -258,29 +258,29 @@ export class StageUndo {
     return hasSameBase || isOld ? "restore" : "discard";
   }
 
-  async #rollBack(undo: Undo): Promise<void> {
+  async #rollBack(tracked: TrackedLog): Promise<void> {
     const host = this.#host;
-    const { log, log: { schedule: name } } = undo;
+    const { log, log: { schedule: name } } = tracked;
     const version = () => this.#runs.of(name).digest;
-    undo.rollback = PENDING;
-    if (log.head.state !== "restored") undo.gate = Promise.withResolvers();
+    tracked.rollback = PENDING;
+    if (log.head.state !== "restored") tracked.gate = Promise.withResolvers();
     if (log.head.state === "staged") await log.move({ state: "restoring" });
     await sleep(host, 0);
     while (this.#isRepairing(log)) await sleep(host, POLL_MS);
-    if (undo.gate) await this.#awaitTurn(log.head.deployment, name);
-    for (let attempt = 0, first = version(); this.#undos.get(name) === undo; attempt++) {
+    if (tracked.gate) await this.#awaitTurn(log.head.deployment, name);
+    for (let attempt = 0, first = version(); this.#logs.get(name) === tracked; attempt++) {
       if (host.schedules.isStopping) return;
-      if (version() !== first && log.layer) return await this.#abandonReturn(undo);
+      if (version() !== first && log.layer) return await this.#abandonReturn(tracked);
       // After a newer version, the old files are no longer wanted.
       if (version() !== first && !host.catalog.get(name)?.isStaged) return await this.#discard(log);
       try {
-        if (version() === first) return await this.#attempt(undo);
+        if (version() === first) return await this.#attempt(tracked);
       } catch (error) {
         if (!(error instanceof HostError)) throw error;
-        undo.rollback = { ...PENDING, state: "failed", failures: [{ reason: error.message }] };
+        tracked.rollback = { ...PENDING, state: "failed", failures: [{ reason: error.message }] };
         const message = `cannot roll back a deployment yet: ${error.message}`;
         host.log.write("error", "rollback_failed", message, { schedule: name });
-        openGate(undo);
+        openGate(tracked);
       }
       await sleep(
         host,
@@ -289,10 +289,10 @@ export class StageUndo {
     }
   }
 
-  async #attempt(undo: Undo): Promise<void> {
+  async #attempt(tracked: TrackedLog): Promise<void> {
     const host = this.#host;
-    const { log, log: { schedule: name } } = undo;
-    const steps = new UndoSteps(log, host);
+    const { log, log: { schedule: name } } = tracked;
+    const steps = new RollbackSteps(log, host);
     let sharers: PathSharer[];
     try {
       if (log.head.state === "restoring") await steps.restore(this.#findNeighbours(log));
@@ -301,8 +301,8 @@ export class StageUndo {
       sharers = runSharers(host, steps.restoredPaths, name);
     }
     const deadlineMs = host.clock.nowMs() + OLD_RUN_MS;
-    const isOutdated = () => host.schedules.isStopping || this.#undos.get(name) !== undo;
-    openGate(undo);
+    const isOutdated = () => host.schedules.isStopping || this.#logs.get(name) !== tracked;
+    openGate(tracked);
     await this.#runOld(name, steps, deadlineMs);
     // The later schedules of the same deployment wait for this rollback.
     const others = sharers.filter(({ schedule }) => this.findGate(schedule) === undefined);
@@ -312,33 +312,33 @@ export class StageUndo {
     if (await steps.restartBlocked()) await this.#runOld(name, steps, deadlineMs);
     if (isOutdated()) return;
     const rollback = await steps.finish(this.#runs.of(name), warnings);
-    if (log.layer) return await this.#endReturn(undo, rollback);
+    if (log.layer) return await this.#endReturn(tracked, rollback);
     await this.#discard(log);
-    undo.rollback = rollback;
+    tracked.rollback = rollback;
   }
 
   /** Keeps the rest of a log, for a later rollback of the unfinished deployment. */
-  async #endReturn(undo: Undo, rollback: StageRollback): Promise<void> {
-    const { entries } = undo.log;
-    await undo.log.deleteLayer();
-    Object.assign(undo, { rollback: undefined, returned: rollback });
-    this.#review(undo);
+  async #endReturn(tracked: TrackedLog, rollback: StageRollback): Promise<void> {
+    const { entries } = tracked.log;
+    await tracked.log.deleteLayer();
+    Object.assign(tracked, { rollback: undefined, returned: rollback });
+    this.#review(tracked);
     for (const { id, path } of entries) {
       if (path) await ignoreHostError(this.#host.runner.retained.discard(id));
     }
   }
 
   /** The member has got yet another version, so the end of its stage must be judged anew. */
-  async #abandonReturn(undo: Undo): Promise<void> {
-    await undo.log.move({ state: "staged" });
-    const { gate } = undo;
-    Object.assign(undo, { rollback: undefined, gate: undefined });
-    this.#review(undo);
-    void Promise.resolve(undo.gate?.promise).then(gate?.resolve);
+  async #abandonReturn(tracked: TrackedLog): Promise<void> {
+    await tracked.log.move({ state: "staged" });
+    const { gate } = tracked;
+    Object.assign(tracked, { rollback: undefined, gate: undefined });
+    this.#review(tracked);
+    void Promise.resolve(tracked.gate?.promise).then(gate?.resolve);
   }
 
   /** Runs the old version, and waits for its results. */
-  async #runOld(name: string, { runsOld }: UndoSteps, deadlineMs: number): Promise<void> {
+  async #runOld(name: string, { runsOld }: RollbackSteps, deadlineMs: number): Promise<void> {
     const { clock, schedules } = this.#host;
     const { count } = this.#runs.of(name);
     schedules.runSoon(name);
@@ -353,16 +353,16 @@ export class StageUndo {
     while (isRunning() && clock.nowMs() < deadlineMs) await sleep(this.#host, POLL_MS);
   }
 
-  #isRepairing({ schedule, entries }: UndoLog): boolean {
+  #isRepairing({ schedule, entries }: RollbackLog): boolean {
     const { schedules, runner } = this.#host;
     return schedules.isRepairing(schedule) ||
       runner.retained.isChanging(entries.map((it) => it.subject));
   }
 
-  #findNeighbours({ schedule, head: { deployment: id } }: UndoLog): Neighbours {
+  #findNeighbours({ schedule, head: { deployment: id } }: RollbackLog): Neighbours {
     const { rolledBack = [] } = this.#host.store.get(id) ?? {};
     const list = (names: readonly string[]) =>
-      names.flatMap((name) => this.#undos.get(name)?.log ?? [])
+      names.flatMap((name) => this.#logs.get(name)?.log ?? [])
         .flatMap(({ head, entries }) => head.deployment === id ? entries : []);
     const index = rolledBack.indexOf(schedule);
     return {
@@ -372,7 +372,7 @@ export class StageUndo {
   }
 
   /** If this fails, the next session tries again. */
-  async #discard(log: UndoLog): Promise<void> {
+  async #discard(log: RollbackLog): Promise<void> {
     await log.move({ state: "ended" });
     while (this.#isRepairing(log)) await sleep(this.#host, POLL_MS);
     try {
@@ -390,9 +390,9 @@ export class StageUndo {
   }
 }
 
-function openGate(undo: Undo): void {
-  undo.gate?.resolve();
-  undo.gate = undefined;
+function openGate(tracked: TrackedLog): void {
+  tracked.gate?.resolve();
+  tracked.gate = undefined;
 }
 
 /** A check that always fails, and has only the action of another one. */
