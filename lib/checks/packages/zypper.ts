@@ -1,5 +1,5 @@
 /**
- * The package manager zypper.
+ * The queries of the package manager zypper. Its changes are in `zypper_changes.ts`.
  * @module
  */
 import { CHECK_TIMEOUT_MS } from "../../base/limits.ts";
@@ -7,9 +7,10 @@ import type { ProbeContext } from "../check_type.ts";
 import { nonBlankLines, programError, type ProgramOutput, runScript } from "../probes/programs.ts";
 import { listFiles, repositoryOf } from "./lists.ts";
 import { captures, inScope, type PackageManager, readHolds, type Repository } from "./manager.ts";
-import { listKernels, REMOVABLE, RPM_CHANGES, SYSTEM_PACKAGES } from "./rpm.ts";
+import { listKernels, REMOVABLE, SYSTEM_PACKAGES } from "./rpm.ts";
 import { isExcluded } from "./exclusion.ts";
-import { HELD, TEMPORARY_LOCKS } from "./zypper_locks.ts";
+import { UNNEEDED, ZYPPER_CHANGES } from "./zypper_changes.ts";
+import { HELD } from "./zypper_locks.ts";
 
 const ZYPPER_SCRIPT = 'zypper --xmlout --non-interactive --no-refresh "$@"';
 /** A patch conflicts with the old versions of its packages: `openssl.x86_64 < 3.1-2`. */
@@ -22,115 +23,6 @@ const ZYPPER_LOCKED = 7;
 const LOCK_ATTEMPT_MS = 3_000;
 /** States of a patch that is not applied; a locked one is unwanted. */
 const MISSING_PATCH = ["needed", "unwanted"];
-
-/** A locked package has an `l` in the first column. */
-const UNNEEDED = `
-  unneeded() {
-    zypper --quiet --non-interactive --disable-repositories packages --unneeded >"$work/table" &&
-      awk -F ' *[|] *' '$1 == "i" { print $3 }' "$work/table"
-  }
-`;
-
-const CHANGES = `
-  ${RPM_CHANGES}
-  ${UNNEEDED}
-  ${HELD}
-  ${TEMPORARY_LOCKS}
-  [ -z "$exclude" ] || lock $exclude
-  proxy_setting='HTTP_PROXY in /etc/sysconfig/proxy'
-  enabled() {
-    zypper --xmlout --non-interactive repos | sed -n 's/^<repo alias="\\([^"]*\\)".* enabled="1".*/\\1/p'
-  }
-  refresh() { step zypper --non-interactive refresh "$@"; }
-  find_unavailable() { enabled | while read -r name; do refresh "$name" || echo "$name"; done; }
-  finish() { :; }
-  # zypper(8): 102 asks for a reboot, and 103 for a further run, since zypper has updated itself.
-  transaction() {
-    for _ in 1 2 3; do
-      step zypper --non-interactive --no-refresh "$@"
-      [ $status = 103 ] || break
-    done
-    # 106 says that it has skipped a repository, which need not be that of a named package.
-    [ $status = 102 ] || { [ $status = 106 ] && [ -n "$installs$removals" ]; } || return $status
-  }
-  update() {
-    command=$1 && shift
-    [ -z "$unavailable" ] || while read -r name; do set -- "--repo=$name" "$@"; done <<END
-$(enabled | grep -vxF "$unavailable")
-END
-    if [ -n "$keep" ]; then
-      transaction --xmlout $command --dry-run --auto-agree-with-licenses "$@"
-      read_plan
-      for name in $(find_replaced); do lock "$name"; note_replaced "$name"; done
-    fi
-    transaction $command --auto-agree-with-licenses "$@"
-  }
-  upgrade() { update update --with-interactive; }
-  upgrade_security() {
-    update patch --with-interactive --category security
-    # One patch that needs a locked package makes zypper cancel all of them.
-    [ $status = 4 ] || return $((status == 102 ? 0 : status))
-    for patch; do
-      update install --no-force-resolution --type patch "$patch" || [ $status = 4 ] || return $status
-    done
-  }
-  change() {
-    case $recommends in 0) set -- "$@" --no-recommends ;; 1) set -- "$@" --recommends ;; esac
-    set -- "$@" \${downgrades:+--oldpackage} --no-force-resolution --auto-agree-with-licenses
-    if [ -z "$package_file" ]; then set -- "$@" --name -- $installs
-    else set -- "$@" --allow-unsigned-rpm -- "$package_file"
-    fi
-    for each in $removals; do set -- "$@" "-$each"; done
-    transaction "$@"
-  }
-  resolve() {
-    if [ -n "$installs" ]; then change --xmlout install --dry-run
-    else transaction --xmlout remove --dry-run --no-clean-deps --name $removals
-    fi
-    if [ $? != 0 ]; then
-      strip_xml
-      list_problems | uniq | sed '$!s/$/;/' >"$work/problem"
-      refuse_with
-      return
-    fi
-    read_plan
-  }
-  # The report of a failure quotes the last step.
-  strip_xml() {
-    sed -E 's/^<message type="error">/Error: /; s/<[^>]*>//g; s/&apos;|&quot;//g; s/&lt;/</g; s/&gt;/>/g' \\
-      "$work/step" >"$work/text"
-    mv "$work/text" "$work/step"
-  }
-  # A current zypper has no summary, only a list of details. It names a lock only in its solutions.
-  list_problems() {
-    sed -n -E 's/^(Error: )?Problem: ([0-9]+: )?//p' "$work/step" | grep -v '^Detailed information' ||
-      sed -n '/conflicting requests/d; s/^- //p; s/.*remove lock to allow [a-z]* of \\([^[]*\\).*/\\1 is locked/p' "$work/step" | grep . ||
-      sed -n 's/^- //p' "$work/step"
-  }
-  read_plan() {
-    awk 'function value(key) { return match($0, " " key "=.[^ ]*") ? substr($0, RSTART + length(key) + 3, RLENGTH - length(key) - 4) : "-" }
-      /^<to-/ { verb = /remove/ ? "remove" : /downgrade/ ? "downgrade" : "install" }
-      /^<solvable (type|kind)="package"/ {
-        version = value("edition"); sub(/^[0-9]+:/, "", version)
-        print verb, value("name"), value("arch"), version
-      }' "$work/step" >"$work/plan"
-  }
-  can_hold() { :; }
-  hold() { step zypper --non-interactive addlock "$@"; }
-  hold_missing() { hold "$@"; }
-  unhold() { step zypper --non-interactive removelock "$@"; }
-  ignore_holds() { copy_locks && unhold "$@"; }
-  # zypper has no command for this; libzypp reads the file at each start.
-  mark() { step unlist "$@"; }
-  unlist() {
-    printf '%s\\n' "$@" | awk 'FILENAME == "-" { gone[$0]; next } !($0 in gone)' - $marked >$marked.new &&
-      mv $marked.new $marked
-  }
-  marked=/var/lib/zypp/AutoInstalled
-  transact() { purging apply; }
-  apply() { if [ -n "$installs" ]; then change install; else remove $removals; fi; }
-  remove() { step rpm -e --test --allmatches "$@" && transaction remove --no-clean-deps --name "$@"; }
-`;
 
 /** zypper, of SUSE. Its security updates are patches, not packages. */
 export const ZYPPER: PackageManager = {
@@ -201,7 +93,7 @@ export const ZYPPER: PackageManager = {
   },
 
   kernels: { list: listKernels, advice: '"zypper purge-kernels" removes the old ones' },
-  changes: CHANGES,
+  changes: ZYPPER_CHANGES,
   holds: async (context) => readHolds("zypper", await queryZypper(`${HELD} held`, [], context)),
 };
 
