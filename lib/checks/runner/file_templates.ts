@@ -15,7 +15,7 @@ import { RENDER_FILE } from "../templates/computation.ts";
 import { type PackedTemplate, templateField, unpackTemplate } from "../templates/packed.ts";
 import type { MemberListing, Rendering } from "../templates/render.ts";
 import { errorOutcome, messageOf } from "../outcomes.ts";
-import { hasSameRendering, isInPlace } from "../templates/in_place.ts";
+import { hasSameRendering, mayBeInPlace } from "../templates/in_place.ts";
 import { sha256Of } from "../probes/command_input.ts";
 import { fillChecks, type NodeValues } from "../variables/node.ts";
 import { type Part, writeTemplate } from "../variables/template.ts";
@@ -87,7 +87,10 @@ export class FileTemplates {
     if (first.problem !== undefined) return present;
     const isOfCondition = templateField(given) === undefined;
     const stays = !hasSameRendering(first, present) &&
-      await isInPlace(await stored.withSecrets(first), isOfCondition, { ...this.#options, signal });
+      await mayBeInPlace(await stored.withSecrets(first), isOfCondition, {
+        ...this.#options,
+        signal,
+      });
     if (stays) return { ...first, sentWith: { ...sentWith, hasFirstRendering: true } };
     await hasMovedOn?.write(true);
     return present;

@@ -16,8 +16,11 @@ export function hasSameRendering(a: Check, b: Check): boolean {
   return list(a) === list(b);
 }
 
-/** Whether the file of a check, or of its `only_if`, has the content of that check. Never rejects. */
-export async function isInPlace(
+/**
+ * Compares the file of a check, or of its `only_if`, with the content of that check. Resolves with false only if
+ * they are known to differ: the caller then replaces the file, which a failed read must not cause. Never rejects.
+ */
+export async function mayBeInPlace(
   check: Check,
   isOfCondition: boolean,
   { host, timers, signal: stopping }: {
@@ -35,7 +38,7 @@ export async function isInPlace(
     const seen = await probeFile(file, INPUT.read(fields.content!), { host, signal });
     return seen.difference === undefined;
   } catch {
-    // The file may have this content. The check reads it again, and reports what is wrong.
+    // The check itself reads the file again, and reports what is wrong.
     return true;
   } finally {
     cancel();

@@ -1,18 +1,23 @@
 /**
- * The versions that `deploy` stages for a planned change.
+ * Adjusts the plan of a schedule, so that `plan.next.present` is the version that `deploy` sends in stages.
+ * `plan.versions.present` is the version that the cluster has now.
  * @module
  */
 import type { Plan } from "../commands/schedules/schedule_plan.ts";
 import type { Check } from "../../model/check.ts";
 
-/** Whether a change has a definition that no member has passed yet. */
+/** Whether a plan adds or replaces a schedule, as opposed to removing it or leaving it unchanged. */
 export function hasNewDefinition({ versions, next }: Plan): boolean {
   return next.present !== undefined && next.present !== versions.present;
 }
 
 /**
- * Turns the renewal of a release mark into a new version. A newer mark allows repairs that an upgrade has
- * blocked. A plain renewal would allow them on all members at once, whereas a new version has stages.
+ * Plans a new version of an unchanged schedule that was last sent before an upgrade of gossipcheck. Any other
+ * plan is returned as it is.
+ *
+ * A schedule records the release that sent it, in its `mark`. Repairs that only a later release finds necessary
+ * wait until the schedule is sent again with a newer mark (`wantedMark`). `apply` only updates the mark, and all
+ * members then repair at once. As a new version, the same repairs get a canary, stages and a rollback.
  */
 export function withStagedMark(plan: Plan): Plan {
   const { change, versions: { present }, wantedMark, corrected } = plan;
@@ -22,13 +27,17 @@ export function withStagedMark(plan: Plan): Plan {
     change: { ...change, change: "replaced", version: change.version + 1 },
     next: {
       ...plan.next,
+      // `corrected` is the same definition, plus a setting that the earlier release did not store.
       present: corrected ?? { ...present!, mark: wantedMark.mark },
       isRollback: false,
     },
   };
 }
 
-/** The plan with the placeholder checks of `moved_files.ts`. */
+/**
+ * Adds placeholder checks to the new version. They name the files that move to a later schedule of the same
+ * deployment, so that no `purge` removes those files meanwhile.
+ */
 export function withPlaceholders(
   plan: Plan,
   { placeholders }: { readonly placeholders: readonly Check[] },

@@ -2,7 +2,6 @@
  * A _restoration_ is the part of a rollback that restores the files which only newer versions have managed. It
  * consists of checks that travel beside the old version. A member runs both together until those checks have
  * succeeded once, so that all files of a service change together, also on a member that gets the version late.
- * Members without the feature `restorations` ignore it.
  * @module
  */
 import { count, encodeMessage, tryDecode } from "../../base/msgpack_codec.ts";

@@ -1,6 +1,9 @@
 /**
  * The containers of this host's Docker as workloads. If Docker is absent or stopped, there are none, and it is not
  * started.
+ *
+ * The type `compose` has its own calls (`compose/docker.ts`), since it needs the opposite: a missing Docker is its
+ * error, it may take the time of its check, and it reads whole configurations, which may contain secrets.
  * @module
  */
 import { HostError } from "../../../base/errors.ts";
@@ -69,7 +72,7 @@ export const DOCKER: Supervisor = {
   name: "Docker",
   async list(names, context) {
     const nowMs = context.host.services.clock.wallMs();
-    const lines = await askDocker(LIST_SCRIPT, names ?? [], context);
+    const lines = await readLines(LIST_SCRIPT, names ?? [], context);
     return lines.map(parseOutput<Inspected>)
       .filter(([, , status]) => status !== "created").map((each) => toWorkload(each, nowMs));
   },
@@ -78,7 +81,7 @@ export const DOCKER: Supervisor = {
     let isRequested = false;
     // The client would cut a relative time to whole seconds.
     const until = (context.host.services.clock.wallMs() / 1_000).toFixed(3);
-    for (const line of await askDocker(EVENTS_SCRIPT, [name, until], context)) {
+    for (const line of await readLines(EVENTS_SCRIPT, [name, until], context)) {
       const [container, code, signal = "", action, timeNs] = line.split(" ");
       // The filter also matches longer names.
       if (container !== name) continue;
@@ -99,7 +102,7 @@ export async function readContainerLog(
   untilMs: number,
   context: ProbeContext,
 ): Promise<string[]> {
-  const entries = (await askDocker(LOG_SCRIPT, [name], context)).map((line) => {
+  const entries = (await readLines(LOG_SCRIPT, [name], context)).map((line) => {
     const [time = "", ...words] = line.split(" ");
     return { atMs: Date.parse(time), text: words.join(" ") };
   });
@@ -109,7 +112,7 @@ export async function readContainerLog(
 }
 
 /** Any failure but a timeout means that Docker, or a container, is not there. */
-async function askDocker(
+async function readLines(
   script: string,
   args: readonly string[],
   context: ProbeContext,

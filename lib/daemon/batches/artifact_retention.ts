@@ -12,16 +12,16 @@ import type { PeerView } from "../../gossip/batches/types.ts";
 import type { PeerCalls } from "../../gossip/transport/peer_calls.ts";
 import type { BatchId } from "../../model/id.ts";
 
-/** What `hasRolloutEnded` needs of a node. */
-export interface RolloutEndNode {
+/** What `mayDropArtifacts` needs of a node. */
+export interface RetainingNode {
   readonly dissemination: Pick<Dissemination, "progress" | "isCancelled">;
   readonly peers: Pick<PeerView, "self" | "peer">;
   readonly calls: Pick<PeerCalls, "call">;
 }
 
 /** Whether no member will ask this node for the artifacts of a held batch any more. Never rejects. */
-export async function hasRolloutEnded(
-  { dissemination, peers, calls }: RolloutEndNode,
+export async function mayDropArtifacts(
+  { dissemination, peers, calls }: RetainingNode,
   batchId: BatchId,
   origin: string,
 ): Promise<boolean> {
