@@ -44,8 +44,11 @@ export function transientOutcome(reason: string): Outcome {
   return { status: "error", reason, codes: [{ type: "transient", text: reason }] };
 }
 
-/** Adds a clause with the code `broad_match` to an outcome, and keeps its status. */
-export function withBroadMatch<T extends Outcome>(outcome: T, text: string | undefined): T {
+/**
+ * Adds a clause of which `gcheck` warns, and keeps the status of the outcome. Every such caveat has the public code
+ * `broad_match`, which is named after the most common one.
+ */
+export function withCaveat<T extends Outcome>(outcome: T, text: string | undefined): T {
   return text === undefined ? outcome : withClause(outcome, { type: "broad_match", text });
 }
 

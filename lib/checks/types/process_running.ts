@@ -13,7 +13,7 @@ import {
   withDefault,
 } from "../check_type.ts";
 import { markNewError } from "../new_errors.ts";
-import { withBroadMatch } from "../outcomes.ts";
+import { withCaveat } from "../outcomes.ts";
 import { describeBroadMatch } from "../probes/process_broad_match.ts";
 import { BOOLEAN, choice, NAME, PART, PATH_PART, quantity, TEXT } from "../fields/kinds.ts";
 import {
@@ -109,7 +109,7 @@ export const PROCESS_RUNNING: CheckType = defineCheckType({
         describeBroadMatch(wanted, { found, hasPassed }, run),
       );
       const correction = await findCorrection(wanted, run, (status) => status !== outcome.status);
-      return { ...withBroadMatch(outcome, broadMatch), ...correction };
+      return { ...withCaveat(outcome, broadMatch), ...correction };
     } catch (error) {
       return await markNewError(
         error,

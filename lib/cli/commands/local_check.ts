@@ -9,7 +9,7 @@ import { pause } from "../../base/platform/on_abort.ts";
 import { printable } from "../../base/printable.ts";
 import { type BatchReport, ReportBuilder } from "../../model/views/batch_report.ts";
 import { printReport, printResults } from "../output.ts";
-import { warnOfBroadMatches } from "./batches/broad_matches.ts";
+import { warnOfCaveats } from "./batches/caveats.ts";
 import { invalidChecks, readChecks, warnOfSame } from "./check_file.ts";
 import type { ContextOf } from "./context.ts";
 import { Interrupted } from "./interrupted.ts";
@@ -35,7 +35,7 @@ export async function localCheck(context: ContextOf<"local-check">): Promise<num
     results = await runner.run(checks, { signal: interrupted, onResult });
   }
   const report = reportOf(results, clock.nowMs() - startMs);
-  warnOfBroadMatches(context, report.nodes);
+  warnOfCaveats(context, report.nodes);
   const exitCode = printReport(context, report, { showPassing: true });
   if (interrupted.aborted) throw new Interrupted();
   return exitCode;

@@ -5,7 +5,7 @@
 import type { Caller } from "../../operations/security/tokens/caller.ts";
 import { runsAtOnce } from "../../operations/schedules/timing.ts";
 import { warn } from "../safety_checks.ts";
-import { warnOfBroadMatches } from "../commands/batches/broad_matches.ts";
+import { warnOfCaveats } from "../commands/batches/caveats.ts";
 import { warnOfSkippedChecks } from "../commands/batches/skipped_checks.ts";
 import type { CommandContext, ContextWith } from "../commands/context.ts";
 import { compareFleet, type FleetChange } from "../commands/schedules/fleet_comparison.ts";
@@ -125,7 +125,7 @@ export async function previewFile(
     const nodes = Array.from(results, ([node, own]) => (
       { node, state: "done", about: "checks", results: [...own.values()] } as const
     ));
-    warnOfBroadMatches(context, nodes);
+    warnOfCaveats(context, nodes);
     const warning = draft && warnOfSkippedChecks(nodes, draft.checks);
     if (warning !== undefined) warn(context, `schedule ${plan.name}: ${warning}`);
   }

@@ -162,11 +162,19 @@ export class UnendedChanges {
   }
 
   /**
-   * Stores the record of an ended change whose old files are going to be saved. They stay until `release` or
-   * `revoke`, or until the next session deletes them. Rejects with `HostError`.
+   * Records a write that may still be rolled back after its check has finished. The writer saves the old files
+   * under the record's id, and they stay until `release` or `rollBackReserved`. Rejects with `HostError`.
+   *
+   * The record is stored as `ended`, which tells the next session to keep the new files and delete the old ones.
    */
-  reserve(record: ChangeRecord): Promise<void> {
-    return this.#store(record);
+  async reserve(
+    write: Pick<ChangeRecord, "subjects" | "timeoutMs" | "boot">,
+  ): Promise<ChangeRecord> {
+    const id = crypto.randomUUID();
+    const withoutServices = { isAlone: true, services: [], restarts: [], changesUnits: false };
+    const record: ChangeRecord = { ...write, ...withoutServices, id, filesId: id, state: "ended" };
+    await this.#store(record);
+    return record;
   }
 
   /** Deletes the old files of an ended change, and then its record. Never rejects. */
@@ -181,7 +189,7 @@ export class UnendedChanges {
   }
 
   /** Rolls back a reserved change. Resolves after the first attempt. Never rejects. */
-  async revoke(record: ChangeRecord, cause: string): Promise<Change> {
+  async rollBackReserved(record: ChangeRecord, cause: string): Promise<Change> {
     const change: LiveChange = { record: { ...record, state: "open" }, failures: 0 };
     this.#live.set(record.id, change);
     for (const subject of record.subjects ?? []) this.#verified.delete(subject);

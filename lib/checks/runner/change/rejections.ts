@@ -1,5 +1,6 @@
 /**
  * Saves and rolls back the writes that a tool of the host reviews (`reviewed_writes.ts`), and builds their results.
+ * The rollback is that of any failed change (`changes.ts`); this file only chooses its order and its restarts.
  * @module
  */
 import { ACTION_OUTPUT_MAX_BYTES, VALIDATE_OUTPUT_MAX_BYTES } from "../../../base/limits.ts";
@@ -7,7 +8,7 @@ import { quote } from "../../../base/quote.ts";
 import { truncateUtf8, utf8Length } from "../../../base/utf8.ts";
 import type { ChangeGroup } from "../../../model/change_groups.ts";
 import type { ActionResult, CheckResult } from "../../../model/check.ts";
-import { withBroadMatch, withShortReason } from "../../outcomes.ts";
+import { withCaveat, withShortReason } from "../../outcomes.ts";
 import type { ReviewFinding } from "../../repairs/reviews/review.ts";
 import { followingAction } from "../../repairs/traits.ts";
 import { changesUnits } from "../../repairs/unit_reload.ts";
@@ -40,20 +41,11 @@ export async function saveWrite(
   started: StartedWrite & Pick<ReviewedWrite, "paths" | "group">,
 ): Promise<ReviewedWrite> {
   const { check, pipeline: { changes, boot } } = task;
-  const id = crypto.randomUUID();
-  const record: ChangeRecord = {
-    id,
-    filesId: id,
-    state: "ended",
-    isAlone: true,
+  const record = await changes.reserve({
     subjects: [hashSubject(check)],
-    services: [],
-    restarts: [],
-    changesUnits: false,
     timeoutMs: check.actionTimeoutMs,
     boot: boot?.id,
-  };
-  await changes.reserve(record);
+  });
   return { ...started, task, record, reviewed: Promise.withResolvers() };
 }
 
@@ -76,7 +68,7 @@ export async function rollBackRejected(
   for (const write of writes.toReversed()) {
     const { task: { run, check, pipeline, redactor }, finding } = write;
     const record = { ...write.record, ...write === writes[0] && lastStep };
-    const change = await pipeline.changes.revoke(record, redactor.text(finding!.problem));
+    const change = await pipeline.changes.rollBackReserved(record, redactor.text(finding!.problem));
     const outcome = change.problem ?? "exit 0";
     run.audit?.after({ event: "action_ended", check: check.name, command: "undo", outcome });
     problem ??= change.problem;
@@ -121,7 +113,7 @@ export function withFinding(
   result: CheckResult,
 ): CheckResult {
   const { problem, output } = finding!;
-  if (end === undefined) return { ...result, outcome: withBroadMatch(result.outcome, problem) };
+  if (end === undefined) return { ...result, outcome: withCaveat(result.outcome, problem) };
   const { redactor, check } = task;
   const { reason, isUndone } = end;
   const status = check.severity === "warning" ? "warning" : "fail";

@@ -29,7 +29,7 @@ import {
   PURGE_PATTERNS,
   type UnmanagedFiles,
 } from "../../probes/unmanaged_files.ts";
-import { withBroadMatch } from "../../outcomes.ts";
+import { withCaveat } from "../../outcomes.ts";
 import { findFileBeforeSlash, SLASHES_CORRECTED_IN } from "../../trailing_slashes.ts";
 import { readPathDetails } from "./details.ts";
 import { belowHome } from "../../probes/users.ts";
@@ -229,7 +229,7 @@ export const FILE_EXISTS: CheckType = defineCheckType({
     }
     const isCorrected = wasRefused || outcome.status !== (absent ? "pass" : "fail");
     const warning = `${file} is not a directory, so the slash after it is ignored; remove it`;
-    return withBroadMatch(isCorrected ? corrected : outcome, warning);
+    return withCaveat(isCorrected ? corrected : outcome, warning);
   },
 });
 

@@ -16,7 +16,7 @@ import {
 } from "../../check_type.ts";
 import { BOOLEAN, choice, FILE_PATH } from "../../fields/kinds.ts";
 import { outcomeOf } from "../../matching/observed.ts";
-import { withBroadMatch } from "../../outcomes.ts";
+import { withCaveat } from "../../outcomes.ts";
 import { sha256Of } from "../../probes/command_input.ts";
 import { defineRepairedType } from "../../repairs/define.ts";
 import {
@@ -132,7 +132,7 @@ export const FILE_LINES: CheckType = defineRepairedType({
     const attributes = describeAttributes(wanted, file, seen.otherAccounts);
     const plainOutcome = outcomeOf(path, [...named, more, ...attributes]);
     const warnings = [describeOtherKeys(changes), warning].filter(Boolean).join("; ");
-    const outcome = withBroadMatch(plainOutcome, warnings || undefined);
+    const outcome = withCaveat(plainOutcome, warnings || undefined);
 
     // An upgrade alone must start no repair, so mark a verdict that older releases did not give
     // (`lib/checks/corrections.ts`).

@@ -50,7 +50,7 @@ import { compareLinks, findMissingBootLink, type LinkDifference } from "../../pr
 import { type DeadTrigger, findDeadTrigger } from "../../probes/unit_triggers.ts";
 import { describeTriggers, listSockets } from "../../probes/unit_relations.ts";
 import { formatTimeSpan, type Quantity } from "../../fields/quantity.ts";
-import { withBroadMatch } from "../../outcomes.ts";
+import { withCaveat } from "../../outcomes.ts";
 import { type FoundUnit, isHealthyOneshot, SERVICE_REPAIR, withoutNewFaults } from "./plan.ts";
 
 const NO_SERVICE: ServiceStatus = { state: "does not exist", isEnabled: false, runlevels: [] };
@@ -248,7 +248,7 @@ async function probeService(
   // Warn about aliases.
   const mayMaskAlias = fields.masked === true && enabled === undefined;
   const aliasWarning = mayMaskAlias ? await describeAliasMask(reported) : undefined;
-  const warned = withBroadMatch(outcome, aliasWarning);
+  const warned = withCaveat(outcome, aliasWarning);
   if (!faults.links || outcome.status !== "pass") return warned;
   return withMissingAlias(warned, { ...reported, links: faults.links }, fields);
 }
@@ -342,7 +342,7 @@ function withMissingAlias(
   // Release 0.10.0 passed this check, and 0.11.0 failed it.
   const hasPassed = context.isSentBefore?.("0.11.0");
   if (repair) return { status: "warning", reason, ...hasPassed && { correctedIn: "0.11.0" } };
-  return { ...withBroadMatch(passed, reason), ...!hasPassed && { correctedIn: "0.12.0" } };
+  return { ...withCaveat(passed, reason), ...!hasPassed && { correctedIn: "0.12.0" } };
 }
 
 /** Says that the mask of a name leaves a unit enabled, because the name is only its alias. */

@@ -18,7 +18,7 @@ import { ProgressLine } from "../../progress_line.ts";
 import { warn } from "../../safety_checks.ts";
 import type { CommandContext, ContextWith } from "../context.ts";
 import { follow, makeTimeoutError } from "../daemon_replies.ts";
-import { warnOfBroadMatches } from "./broad_matches.ts";
+import { warnOfCaveats } from "./caveats.ts";
 import { cancelCommand, seeLater } from "./find_batch.ts";
 import { pauseAfterInterrupt } from "./pause.ts";
 import { warnOfSkippedChecks } from "./skipped_checks.ts";
@@ -60,7 +60,7 @@ export async function showBatch(
   const skipped = sends && command === "check" && !context.collector &&
     warnOfSkippedChecks(report.nodes, sentChecks);
   if (skipped) warn(context, skipped);
-  if (sends && command === "check") warnOfBroadMatches(context, report.nodes);
+  if (sends && command === "check") warnOfCaveats(context, report.nodes);
   const later = mayChange(report) ? { seeLater: see } : {};
   if (report.isCompared) {
     const { batchId, nodes } = report;

@@ -35,7 +35,7 @@ import type { ScheduleInfo } from "../../../model/views/schedule_model.ts";
 import { targetText } from "../../../model/views/text/batch_status.ts";
 import { reviewTarget } from "../../../model/views/target_review.ts";
 import { warn } from "../../safety_checks.ts";
-import { warnOfBroadMatches } from "../batches/broad_matches.ts";
+import { warnOfCaveats } from "../batches/caveats.ts";
 import type { CommandContext, ContextOf, ContextWith } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { deriveContext } from "../derived_context.ts";
@@ -96,7 +96,7 @@ export async function showStatus(
   if (context.settings.watch) return await watch(context, screen, fetch);
   if (context.settings.quiet && screen.exitCode === EXIT_CODE.ok) return screen.exitCode;
   context.print(screen.text);
-  warnOfBroadMatches(context, screen.results ?? []);
+  warnOfCaveats(context, screen.results ?? []);
   return screen.exitCode;
 }
 

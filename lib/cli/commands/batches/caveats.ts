@@ -1,5 +1,5 @@
 /**
- * Warns about checks that have matched or reached something else than their author probably meant.
+ * Warns about the caveats of outcomes, as when a check has matched something else than its author probably meant.
  * @module
  */
 import { quote } from "../../../base/quote.ts";
@@ -10,7 +10,7 @@ import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
 
 /** Prints a warning for each outcome with the code `broad_match` or `other_host`. Members with the same one share a line. */
-export function warnOfBroadMatches(context: CommandContext, nodes: readonly NodeResults[]): void {
+export function warnOfCaveats(context: CommandContext, nodes: readonly NodeResults[]): void {
   const found = nodes.flatMap((each) =>
     (each.state === "done" ? each.results : []).flatMap(({ check, outcome }) => {
       const code = carriedCodes(outcome)?.find(({ type }) =>
