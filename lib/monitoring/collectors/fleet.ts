@@ -44,11 +44,14 @@ import type { SilenceInfo } from "../../model/views/silence_model.ts";
 import { TimerSet } from "../../base/platform/timer_set.ts";
 import type { PublishedEdit } from "../../model/views/author.ts";
 import type { Availability, AvailabilityQuery } from "../../model/views/availability.ts";
+import { MemberAbsences } from "./absences.ts";
+import { AvailabilityCache } from "./availability_cache.ts";
 import { BARS, gatherAvailability, ownBars } from "./availability.ts";
 import { withAccepted } from "../../model/views/fleet/accepted.ts";
 import { withFirstPasses } from "../../model/views/fleet/first_passes.ts";
 import { SUMMARY } from "./codec.ts";
 import { Collector } from "./collector.ts";
+import { CollectorChoice } from "./collector_choice.ts";
 import { OwnJobs, OwnRollouts } from "./compared_values.ts";
 import { CrashLoops } from "./crash_loops.ts";
 import { checksPage, Details, fetchChecks } from "./details.ts";
@@ -75,19 +78,13 @@ import { isFinding } from "../../model/views/outcomes.ts";
 import { PendingRepairs } from "./pending_repairs.ts";
 import { dropWithdrawn } from "./withdrawn.ts";
 
-/** Changes of the membership are gathered for this long before the collectors are chosen again. */
-const REGROUP_MS = 100;
 /** From this number of checks on, the repairs within `REPAIRS_SHARE_MS` are published together. */
 const LARGE_SCHEDULE_CHECKS = 100;
 const REPAIRS_SHARE_MS = 1_000;
-/** Choosing the collectors reads all members, so the delay grows by this much for each member. */
-const REGROUP_MS_PER_MEMBER = 0.1;
 /** How often a node tests whether it is overdue. */
 const TICK_MS = 15_000;
 /** How often old events and summaries are evicted. */
 const PRUNE_MS = 3_600_000;
-/** Availability costs a call to each member, so its answer is cached for this long per member. */
-const AVAILABILITY_MS_PER_MEMBER = 100;
 
 export interface FleetOptions extends Runtime {
   readonly peers: FleetPeers;
@@ -137,25 +134,16 @@ export class Fleet implements FleetView {
   readonly #rollouts: OwnRollouts;
   readonly #jobs: OwnJobs;
   readonly #monitor: SelfMonitor;
-  readonly #startMs: number;
-  /** When this session has seen members fail or leave, by the monotonic clock. */
-  readonly #down = new Map<string, number>();
-  /** The members in `#down` that this session has only read from its disk. */
-  readonly #unheard = new Set<string>();
-  /** When this session has last seen members return that it had seen go down, in Unix milliseconds. */
-  readonly #returns = new Map<string, number>();
-  /** The recent answers, by their queries. */
-  readonly #availabilities = new Map<string, Promise<Availability>>();
+  readonly #absences: MemberAbsences;
+  readonly #choice: CollectorChoice;
+  readonly #availabilities: AvailabilityCache;
   #receivers: readonly ReceiverState[] = [];
   #schedules = new Map<string, ScheduleInfo>();
   #detailsBytes = DETAILS_MAX_BYTES;
-  #regroupMs = REGROUP_MS;
   #fingerprint = "";
   #isPublishPlanned = false;
+  /** Set from the first schedule or receiver on. */
   #isActive = false;
-  #collectors: readonly string[] = [];
-  /** The changes of members since the collectors were chosen; undefined if there is no change. */
-  #unseen: MemberEvent[] | undefined;
 
   /** Raises `StoreError`. */
   constructor(options: FleetOptions) {
@@ -163,7 +151,7 @@ export class Fleet implements FleetView {
     const { name, session = "" } = peers.self;
     this.#options = options;
     this.#name = name;
-    this.#startMs = clock.nowMs();
+    this.#absences = new MemberAbsences(peers, clock);
     const timers = new TimerSet(options.timers);
     this.#timers = timers;
     this.#log = new EventLog(records("fleet.history"), clock, name);
@@ -190,6 +178,19 @@ export class Fleet implements FleetView {
       size: () => peers.peers().length + 1,
     });
     this.#reader = new Reader({ ...options, timers });
+    this.#choice = new CollectorChoice({
+      peers,
+      calls,
+      timers,
+      history: this.#log,
+      reader: this.#reader,
+      collector: this.#collector,
+      onChoice: (names, memberCount) => {
+        this.#detailsBytes = detailsBytes(memberCount);
+        this.#publisher.setCollectors(names.map((each) => peers.peer(each)!));
+      },
+    });
+    this.#availabilities = new AvailabilityCache(peers, timers);
     this.#table = new MemberTable({
       ...options,
       own: () => this.#summary(),
@@ -207,20 +208,7 @@ export class Fleet implements FleetView {
     });
     this.#monitor.start();
     this.#details = new Details(calls, timers);
-    calls.serve(PUBLISH, (publication, from) => {
-      this.#collector.receive(from, publication);
-      return true;
-    });
-    calls.serve(READ, (cursor) => this.#collector.read(cursor));
-    calls.serve(CHECKS, (request) => checksPage(this.#shown().runs, request));
-    calls.serve(EVENTS, (request) => this.#log.page(request));
-    calls.serve(
-      BARS,
-      (request) =>
-        ownBars(request, { log: this.#log, own: this.#own, timers, nowMs: clock.wallMs() }),
-    );
-    serveAsDelegate(calls, BARS);
-    serveHistoryAsDelegate(calls);
+    this.#serveCalls();
     this.notice({ type: "schedules_changed" });
     if (this.#isActive) this.#log.append(this.#memberEvent(name, "started"));
     this.#pruneLater();
@@ -263,27 +251,8 @@ export class Fleet implements FleetView {
 
   /** To be called when a member has changed in any way. */
   memberChanged(name: string): void {
-    if (this.#isActive && this.#unseen === undefined) {
-      this.#timers.after(this.#regroupMs, () => this.#regroup());
-      this.#unseen = [];
-    }
-    const peer = this.#options.peers.peer(name);
-    if (peer === undefined) {
-      for (const each of [this.#down, this.#unheard, this.#returns]) each.delete(name);
-      return;
-    }
-    if (name === this.#name || !peer.runsGossipcheck) return;
-    const wasUp = !this.#down.has(name);
-    if (isUp(peer) === wasUp) return;
-    if (wasUp) {
-      this.#down.set(name, this.#options.clock.nowMs());
-      if (peer.unheard) this.#unheard.add(name);
-      this.#unseen?.push(this.#memberEvent(name, peer.state === "left" ? "left" : "failed"));
-    } else {
-      this.#down.delete(name);
-      if (!this.#unheard.delete(name)) this.#returns.set(name, this.#options.clock.wallMs());
-      this.#unseen?.push(this.#memberEvent(name, "returned"));
-    }
+    const change = this.#absences.update(name);
+    if (this.#isActive) this.#choice.memberChanged(change && this.#memberEvent(name, change));
   }
 
   /** Sets the state of this node's receivers, which its summary carries. */
@@ -345,7 +314,7 @@ export class Fleet implements FleetView {
   async status(target: Target = {}): Promise<FleetStatus> {
     const { peers, calls } = this.#options;
     const reading = await this.#reader.read(
-      this.#isActive ? this.#collectors : rankCollectors(peers, calls, COLLECTORS),
+      this.#isActive ? this.#choice.names : rankCollectors(peers, calls, COLLECTORS),
     );
     const schedules = this.#options.schedules.list();
     const members = this.#table.members(reading, schedules, target)
@@ -367,9 +336,7 @@ export class Fleet implements FleetView {
 
   /** For how long a member has been down. Only a shutdown also counts from before the start of this node. */
   downForMs(name: string): number {
-    const { clock, peers } = this.#options;
-    const { leftSinceMs = Infinity } = peers.peer(name) ?? {};
-    return clock.nowMs() - Math.min(leftSinceMs, this.#down.get(name) ?? this.#startMs);
+    return this.#absences.downForMs(name);
   }
 
   /** Whether a member has not been alive since the start of this node. */
@@ -379,7 +346,7 @@ export class Fleet implements FleetView {
 
   /** When a member has last returned after this session saw it go down, in Unix milliseconds. */
   findReturnMs(name: string): number | undefined {
-    return this.#returns.get(name);
+    return this.#absences.findReturnMs(name);
   }
 
   /** The session that the membership knows of another member. */
@@ -408,19 +375,11 @@ export class Fleet implements FleetView {
 
   /** Asks the members for their availability. A large fleet keeps the answer for a while. */
   availability(query: AvailabilityQuery): Promise<Availability> {
-    const { calls, clock, peers } = this.#options;
-    const key = JSON.stringify([query.period, query.schedule, query.check]);
-    const known = this.#availabilities.get(key);
-    if (known !== undefined) return known;
+    const { calls, clock } = this.#options;
     const downForMs = (name: string) => this.downForMs(name);
-    const gathered = this.status().then((status) =>
-      gatherAvailability(query, status, { calls, nowMs: clock.wallMs(), downForMs })
-    );
-    this.#availabilities.set(key, gathered);
-    const keptMs = peers.peers().length * AVAILABILITY_MS_PER_MEMBER;
-    const evict = () => this.#timers.after(keptMs, () => this.#availabilities.delete(key));
-    gathered.then(evict, evict);
-    return gathered;
+    const gather = (status: FleetStatus) =>
+      gatherAvailability(query, status, { calls, nowMs: clock.wallMs(), downForMs });
+    return this.#availabilities.get(query, () => this.status().then(gather));
   }
 
   /** Stores the state, and sends nothing more. */
@@ -428,6 +387,25 @@ export class Fleet implements FleetView {
     this.#timers.close();
     this.#own.flush();
     if (this.#isActive) this.#log.append(this.#memberEvent(this.#name, "stopped"));
+  }
+
+  #serveCalls(): void {
+    const { calls, clock } = this.#options;
+    const timers = this.#timers;
+    calls.serve(PUBLISH, (publication, from) => {
+      this.#collector.receive(from, publication);
+      return true;
+    });
+    calls.serve(READ, (cursor) => this.#collector.read(cursor));
+    calls.serve(CHECKS, (request) => checksPage(this.#shown().runs, request));
+    calls.serve(EVENTS, (request) => this.#log.page(request));
+    calls.serve(
+      BARS,
+      (request) =>
+        ownBars(request, { log: this.#log, own: this.#own, timers, nowMs: clock.wallMs() }),
+    );
+    serveAsDelegate(calls, BARS);
+    serveHistoryAsDelegate(calls);
   }
 
   #listMembers(): TargetedMember[] {
@@ -459,38 +437,13 @@ export class Fleet implements FleetView {
     if (!this.#isActive) {
       if (this.#schedules.size + this.#receivers.length === 0) return;
       this.#isActive = true;
-      this.#regroup();
+      this.#choice.choose();
       this.#tickLater();
     }
     const alertAfter = (schedule: string) => this.#schedules.get(schedule)?.alertAfter ?? 1;
     const fingerprint = fingerprintOf(this.#summary(), alertAfter);
     if (fingerprint !== this.#fingerprint) this.#publisher.changed();
     this.#fingerprint = fingerprint;
-  }
-
-  #regroup(): void {
-    const { peers, calls } = this.#options;
-    const before = this.#collectors;
-    const others = peers.peers();
-    this.#regroupMs = Math.max(REGROUP_MS, others.length * REGROUP_MS_PER_MEMBER);
-    this.#detailsBytes = detailsBytes(others.length + 1);
-    this.#collectors = rankCollectors(peers, calls, COLLECTORS);
-    this.#publisher.setCollectors(this.#collectors.map((name) => peers.peer(name)!));
-    const [was, is] = [before, this.#collectors].map((names) => names.includes(this.#name));
-    if (was || is) { for (const event of this.#unseen ?? []) this.#log.append(event); }
-    this.#unseen = undefined;
-    if (is && !was) void this.#takeOver(before);
-  }
-
-  /** Copies the last states of members that are down from the other collectors, current and former. */
-  async #takeOver(former: readonly string[]): Promise<void> {
-    const { peers } = this.#options;
-    if (peers.peers().every(isUp)) return;
-    const sources = new Set([...this.#collectors, ...former.filter((c) => isUp(peers.peer(c)))]);
-    const { summaries } = await this.#reader.read([...sources]);
-    for (const [name, held] of summaries) {
-      if (!isUp(peers.peer(name)) && !this.#timers.closed) this.#collector.keep(held);
-    }
   }
 
   #memberEvent(node: string, change: MemberEvent["change"]): MemberEvent {
@@ -510,7 +463,7 @@ export class Fleet implements FleetView {
     const { peers, clock } = this.#options;
     this.#timers.after(PRUNE_MS, () => {
       this.#pruneLater();
-      const isCollector = this.#collectors.includes(this.#name);
+      const isCollector = this.#choice.names.includes(this.#name);
       this.#collector.prune(({ name, untilMs }) =>
         peers.peer(name) !== undefined &&
         (isCollector || untilMs > clock.nowMs() || !isUp(peers.peer(name)))
