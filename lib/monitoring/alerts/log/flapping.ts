@@ -48,6 +48,15 @@ export function markFlapping(
   return { ...narrowRecord(record, ids), delivery, isFlapping: true };
 }
 
+/**
+ * Whether the check of any incident in a group flaps. The status decides while it shows them. Afterwards, as
+ * after a member's shutdown, the mark of `markFlapping` may still be owed to the receiver.
+ */
+export function hasFlappingCheck({ state, incidents, record }: IncidentGroup): boolean {
+  if (state !== "shown" && record.isFlapping) return true;
+  return incidents.some(({ isFlapping }) => isFlapping);
+}
+
 /** The incidents of a group that were marked as flapping, and have failed steadily since. */
 export function listSteadyAgain(
   { message }: ComparedAlert,

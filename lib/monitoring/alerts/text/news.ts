@@ -12,6 +12,7 @@ import { findRules, isEvent } from "../kinds.ts";
 import { countMembers, type IncidentGroup, listNames } from "../log/comparison.ts";
 import { isOwed } from "../log/deliveries.ts";
 import { type DueMessage, findEndMs, isFlapping, listOpen } from "../log/due_messages.ts";
+import { hasFlappingCheck } from "../log/flapping.ts";
 import type { Observation } from "../observe/observation.ts";
 import { END_TEXTS, groupReasons, makeLink, type Named } from "./wording.ts";
 
@@ -153,12 +154,6 @@ function describePast(
 function isInMinority({ status: { members } }: Observation): boolean {
   const running = members.filter(({ state }) => state !== "left");
   return 2 * running.filter(({ state }) => state === "alive").length <= running.length;
-}
-
-/** The log speaks for a member that the status no longer shows, as after its shutdown. */
-function hasFlappingCheck({ state, incidents, record }: IncidentGroup): boolean {
-  if (state !== "shown" && record.isFlapping) return true;
-  return incidents.some(({ isFlapping }) => isFlapping);
 }
 
 function sumMembers(groups: readonly IncidentGroup[]): number {
