@@ -29,7 +29,7 @@ export function parsePerformance(text: string): readonly PerformanceValue[] {
   return Array.from(text.matchAll(ITEM)).flatMap(([, quoted, plain, data = ""]) => {
     const [measured = "", warning, critical, minimum, maximum] = data.split(";");
     const [, number, unit] = VALUE.exec(measured) ?? [];
-    if (number === undefined && measured !== "U") return [];
+    if (number === undefined && !isUndetermined(measured)) return [];
     return [{
       label: quoted?.replaceAll("''", "'") ?? plain ?? "",
       ...(number !== undefined && { value: numberOf(number) }),
@@ -40,6 +40,13 @@ export function parsePerformance(text: string): readonly PerformanceValue[] {
       ...boundOf("maximum", maximum),
     }];
   });
+}
+
+/** Whether a value is `U`, alone or with a known unit, as in `time=Us`. A word such as `UP` is no value. */
+function isUndetermined(measured: string): boolean {
+  const unit = measured.slice(1);
+  return measured.startsWith("U") &&
+    (unit === "" || unit === COUNTER_UNIT || GRAPH_UNITS.has(unit));
 }
 
 /** Whether a text has measured values, and no other words. */

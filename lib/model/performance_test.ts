@@ -27,6 +27,7 @@ Deno.test("performance data as plugins print them", () => {
       { label: "C:\\ Used 'x'", value: 12, unit: "%", warning: "~:80", critical: "@1:5" },
     ]],
     ["temperature=U;;;", [{ label: "temperature" }]],
+    ["time=Us;1 loss=U% state=UP", [{ label: "time", warning: "1" }, { label: "loss" }]],
     ["a=1,5 junk b=c =3 d=4", [{ label: "a", value: 1.5 }, { label: "d", value: 4 }]],
   ];
   for (const [text, expected] of cases) assertEquals(parsePerformance(text), expected, text);
