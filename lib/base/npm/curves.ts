@@ -3,6 +3,6 @@
  * in Deno 2.6.
  * @module
  */
-export { ed25519 } from "npm:@noble/curves@2.5.1/ed25519.js";
-export { ed448 } from "npm:@noble/curves@2.5.1/ed448.js";
-export { p521 } from "npm:@noble/curves@2.5.1/nist.js";
+export { ed25519 } from "npm:@noble/curves@2.5.2/ed25519.js";
+export { ed448 } from "npm:@noble/curves@2.5.2/ed448.js";
+export { p521 } from "npm:@noble/curves@2.5.2/nist.js";
