@@ -42,7 +42,7 @@ const flags = parseArgs(Deno.args, {
   string: ["seed", "minutes", "quota"],
   boolean: ["overload"],
   unknown: () => refuse(USAGE),
-});
+}) as { overload?: boolean; seed?: string; minutes?: string; quota?: string };
 const {
   overload,
   seed = String(1 + Math.floor(Math.random() * 999_999)),

@@ -113,8 +113,9 @@ export function services(lab: Lab): Feature {
     },
     start: send,
     async disturb(round) {
-      const { service, word } = CHANGES[round - 1] ?? {};
-      if (service === undefined) return;
+      const change = CHANGES[round - 1];
+      if (change === undefined) return;
+      const { service, word } = change;
       lab.note(`site/${service} gets a version that is ${word}`);
       words.set(service, word);
       for (const member of lab.members) {

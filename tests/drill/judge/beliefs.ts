@@ -37,7 +37,7 @@ export class Beliefs {
   /** Reads the next notice. */
   add(notice: Notice): void {
     const { kind, about, state, nodes, atMs } = notice;
-    const belief = this.get(notice) ?? { kind, about, named: new Map(), lastMs: atMs };
+    const belief: Belief = this.get(notice) ?? { kind, about, named: new Map(), lastMs: atMs };
     this.#alerts.set(subjectText(notice), belief);
     belief.lastMs = atMs;
     if (state !== "resolved") { for (const node of nodes) belief.named.set(node, notice); }

@@ -28,7 +28,7 @@ export function noticesOf({ receiver, sender, alerts }: Notification, atMs: numb
 
 /** What the document of `gcheck status` says. */
 export function viewOf(viewer: string, { nodes, schedules }: StatusRecord): StatusView {
-  const nameOf = ({ schedule, check }: { schedule: string; check: string }) =>
+  const nameOf = ({ schedule, check }: { schedule: string; check?: string }) =>
     `${schedule}/${check}`;
   const members = nodes.map(({ node, standing, stale, results, schedules, drain }) => ({
     node,
