@@ -1,10 +1,10 @@
 /**
- * Types the quick start and the role of the README on a laptop that reaches three bare servers by SSH, and
- * then the recipes of the manual that follow it.
+ * Types the README's quick start on a laptop that reaches three bare servers by SSH, and then the recipes of
+ * the manual that follow it. `readme_full_test.ts` types the rest of the README.
  */
 import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
 import { missingForContainer } from "../support/hosts/container.ts";
-import { isOutput, stepsOf, withoutWaits } from "../support/hosts/document.ts";
+import { isOutput, stepsOf } from "../support/hosts/document.ts";
 import { awaitMembers, WAIT } from "../support/hosts/service_hosts.ts";
 import { bootSshHosts, type } from "../support/hosts/ssh_hosts.ts";
 import { eventually, mustRun } from "../support/process.ts";
@@ -22,13 +22,23 @@ function typedBlocks(page) {
     .map(([, block]) => stepsOf(block));
 }
 
-const [[BUILD, KEY, ...STEPS], DEPLOY, BAD_CHANGE] = typedBlocks("README.md");
+const [[BUILD, KEY, ...STEPS]] = typedBlocks("README.md");
 const INSTALLS = STEPS.slice(0, -2);
 const [CONNECT, UI] = STEPS.slice(-2);
 /** What the laptop's shell remembers. */
 const VARIABLES = `${KEY.command}; `;
-const ROLE = stepsOf(read("README.md")).find(({ name }) => name === "web.yaml");
-const QUESTIONS = /```sh\n(gcheck status[^`]*)```/.exec(read("README.md"))[1];
+/** A role that installs a package, which the README's servers have already. */
+const ROLE = `
+nginx: { type: package, name: nginx, repair: true }
+conf:
+  type: file_equals
+  path: /etc/nginx/conf.d/shop.conf
+  content: "server { listen 8080; return 200 hello; }\\n"
+  mode: "0644"
+  repair: true
+  depends_on: nginx
+runs: { type: service, name: nginx, running: true, repair: true, reload_after: conf }
+answers: { type: port, port: 8080, depends_on: runs }`;
 const [[REBUILD, UPGRADE, RESTART]] = typedBlocks("docs/guide/upgrading.md");
 const [UNINSTALL] = typedBlocks("docs/guide/install.md");
 const [OWN_TLS, PROXIED, NGINX] = stepsOf(read("docs/guide/web-ui.md"))
@@ -51,11 +61,6 @@ for file in *.deb; do
     "$(sha256sum <"$file" | cut -d ' ' -f 1)"
 done >Packages
 echo 'deb [trusted=yes] file:/repository ./' >/etc/apt/sources.list`;
-
-/** An output as words, so that it may wrap elsewhere. */
-function toWords(lines) {
-  return lines.join(" ").replaceAll(/[;,]/g, "").trim().split(/\s+/).filter(Boolean);
-}
 
 const missing = await missingForContainer();
 
@@ -135,15 +140,13 @@ Deno.test(`the quick start ends with a deployed role${missing ? ` (needs ${missi
 
     await test.step("the role is deployed, and the bad change is rolled back", async () => {
       for (const host of [web, other]) await host.sh(ADD_REPOSITORY);
-      await laptop.run({ program: "tee", args: [`/root/${ROLE.name}`] }, ROLE.content);
-      for (const { command, output = [] } of [...DEPLOY, ...BAD_CHANGE]) {
-        await using session = openTerminal(command);
-        const { screen } = await session.ended(4 * WAIT.timeoutMs);
-        const actual = withoutWaits(screen.trimEnd().split("\n"));
-        assertEquals(isOutput(toWords(actual), toWords(output)), true, `$ ${command}\n${screen}`);
+      for (const [port, last] of [[8080, /Deploy complete/], [808, /refused[^]*Deploy failed/]]) {
+        await laptop.run({ program: "tee", args: ["/root/web.yaml"] }, ROLE.replace(8080, port));
+        await using session = openTerminal("gcheck deploy web.yaml -target role=web -yes");
+        assertMatch((await session.ended(4 * WAIT.timeoutMs)).screen, last);
       }
       for (const host of [web, other]) await host.sh("curl -fsS 127.0.0.1:8080");
-      const { code, stdout, stderr } = await onLaptop(`set -e; ${QUESTIONS}`);
+      const { code, stdout, stderr } = await onLaptop("gcheck status && gcheck history -since 12h");
       assertEquals(code, 0, stdout + stderr);
     });
 

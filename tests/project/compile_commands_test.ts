@@ -19,7 +19,7 @@ Deno.test("each documented deno compile has the safety flags of the build", () =
     Deno.readTextFileSync(path).replaceAll("\\\n", " ").match(/\bdeno\S* compile [^`\n]*\.ts\b/g) ??
       []
   );
-  assertGreater(commands.length, 4);
+  assertGreater(commands.length, 3);
   const required = ["--no-code-cache", ...COMPILE_SAFETY_FLAGS];
   const isUnsafe = (command: string) => required.some((flag) => !command.split(" ").includes(flag));
   assertEquals(commands.filter(isUnsafe), []);

@@ -111,8 +111,8 @@ async function validateFile(name: string, disk: Disk): Promise<void> {
     return void await withCluster(settings, machineWith(content), raise);
   }
   if (keys.some((key) => key in DAEMON_SETTINGS)) return await loadSettings(content);
-  // A file of Prometheus, a notification, and variables have no fields to validate.
-  if (keys.some((key) => /^(scrape_configs$|alerts$|target )/.test(key))) return;
+  // Files of Prometheus and Compose, a notification, and variables have no fields to validate.
+  if (keys.some((key) => /^(scrape_configs$|services$|alerts$|target )/.test(key))) return;
   for (const field of content.trimEnd().split(/\n(?=\S)/)) await validateField(field);
 }
 

@@ -14,10 +14,17 @@ import { TerminalSession } from "../support/terminal.ts";
 const README = Deno.readTextFileSync(`${PROJECT}README.md`);
 const TUTORIAL = Deno.readTextFileSync(`${PROJECT}docs/guide/tutorial.md`);
 
-/** The README's other ways to get the programs. */
-export const [RUN, COMPILE, CURL] = /three other ways[^`]*```sh\n([^`]*)```/.exec(README)[1].split(
-  "\n\n",
+const OTHER_WAYS = /three other ways[^]*?```sh\n([^`]*)```/.exec(README)[1].split("\n");
+/** A line for the daemon, and the same for the client, as the README says to write it. */
+const withClient = (line: string) =>
+  `${line}\n${line.replaceAll("gossipcheckd", "gcheck").replace("main.ts", "cli.ts")}`;
+
+/** The README's other ways to get the programs, as shell commands for a clone. */
+export const RUN = withClient(
+  `alias gossipcheckd="${OTHER_WAYS[0].replace("main.ts", "$PWD/$&")}"`,
 );
+export const COMPILE = withClient(OTHER_WAYS[1]);
+export const CURL = `${/deno task .*/.exec(OTHER_WAYS[2])[0]}\n${OTHER_WAYS[2]}`;
 /** Precedes a command that an ordinary user runs. */
 export const AS_USER = "unshare --map-user=1000 --map-group=1000";
 
@@ -60,7 +67,7 @@ export async function logIn(home: string): Promise<string> {
 export function walkFirstHour({ isRoot = false, isFromSource = false }): Promise<void> {
   const tasks = /```sh\n([^`]*)```/.exec(TUTORIAL)[1]
     .replaceAll(/npx -y deno@\S+ task/g, `deno task -c ${PROJECT}deno.json`);
-  const unnamed = BASIC_JOB.filter(({ command }) => command && !command.includes("local-check"))
+  const unnamed = BASIC_JOB.filter(({ command }) => command)
     .map((step) => ({ command: step.command.replace(/-name \w+ /, ""), output: ["…"] }));
   const steps = [
     { aliases: isFromSource ? RUN : "PATH=$PWD/dist:$PATH" },

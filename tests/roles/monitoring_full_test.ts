@@ -1,4 +1,4 @@
-/** Types the README's section on monitoring on a new Debian server, first without and then with containers. */
+/** Types the README's section on alerts on a new Debian server, first without and then with containers. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import {
   bootDockerHost,
@@ -8,21 +8,15 @@ import {
   writeFile,
 } from "../support/hosts/docker_host.ts";
 import { isOutput, stepsOf } from "../support/hosts/document.ts";
+import { startWebhook, WEBHOOK_URL } from "../support/hosts/webhook.ts";
 import { eventually } from "../support/process.ts";
 import { PROJECT } from "../support/programs.ts";
 
 const README = Deno.readTextFileSync(`${PROJECT}README.md`);
 const RECEIVER = stepsOf(README).find(({ name }) => name === "alerts.yaml");
-const COMMANDS = stepsOf(/monitoring_full_test\.ts types it -->\s*(```[^`]*```)/.exec(README)[1]);
+/** Without the last one, which makes a unit fail. */
+const COMMANDS = stepsOf(/```console\n\$ gcheck copy[^`]*```/.exec(README)[0]).slice(0, -1);
 const WAIT = { timeoutMs: 120_000, intervalMs: 1_000 };
-
-const WEBHOOK = `
-from http.server import *
-class Handler(BaseHTTPRequestHandler):
-    def do_POST(self):
-        with open("/received", "ab") as file: file.write(self.rfile.read(int(self.headers["content-length"])))
-        self.send_response(204); self.end_headers()
-HTTPServer(("127.0.0.1", 8099), Handler).serve_forever()`;
 
 /** Shell commands that publish a repository of security updates with these package records. */
 const publish = (packages) =>
@@ -39,12 +33,10 @@ const describePackage = (name) =>
   `Package: ${name}\nVersion: 99:1\nArchitecture: all\nFilename: a.deb\nSize: 1\n`;
 
 // The load, the memory and the uptime of the machine are not those of a new server.
-const SETUP = `${writeFile("/webhook.py", WEBHOOK)}
-  echo '0.10 0.10 0.10 1/100 100' >/loadavg
+const SETUP = `echo '0.10 0.10 0.10 1/100 100' >/loadavg
   printf '%s\\n' 'MemTotal: 4000000 kB' 'MemFree: 3000000 kB' 'MemAvailable: 3000000 kB' >/meminfo
   echo '9000.00 9000.00' >/uptime
   for name in loadavg meminfo uptime; do mount --bind /$name /proc/$name; done
-  systemd-run --quiet python3 /webhook.py
   mkdir -p /etc/gossipcheck/config.d /clone
   cp -r ${PROJECT}examples /clone
   systemd-run --quiet --unit gossipcheck -p 'ExecReload=kill -HUP $MAINPID' \\
@@ -54,11 +46,12 @@ dockerTest(
   "the README's monitoring is quiet on a new server, and reports its problems",
   async () => {
     await using host = await bootDockerHost([`${PROJECT}examples`]);
-    const receiver = RECEIVER.content.replace(/https:[^\s"]+/, "http://127.0.0.1:8099/");
+    const receiver = RECEIVER.content.replace(/https:[^\s"]+/, WEBHOOK_URL);
+    await startWebhook(host);
     await host.sh(`${SETUP}\n${writeFile("/clone/alerts.yaml", receiver)}`);
     await host.sh(publish(describePackage("other")));
     await eventually(() => host.sh("gcheck list-members"), WAIT);
-    assertEquals(COMMANDS.length, 3);
+    assertEquals(COMMANDS.length, 4);
     for (const { command, output } of COMMANDS) {
       const { code, stdout, stderr } = await tryShell(host, `cd /clone; ${command}`);
       assertEquals(code, 0, stdout + stderr);
@@ -70,6 +63,7 @@ dockerTest(
         );
       }
     }
+    assertStringIncludes(await host.sh("cat /received; : >/received"), "test");
     /** The checks that do not pass in a new run. */
     const listFindings = async () => {
       await tryShell(host, "gcheck schedule run monitoring");
@@ -84,7 +78,7 @@ dockerTest(
     assertMatch(await listFindings(), /^clock skipped.*$/);
     await host.sh(`${makeImage("shop")}\ndocker run -d -p 8080:80 -v data:/data shop`);
     assertMatch(await listFindings(), /^clock skipped.*$/);
-    assertEquals(await host.sh("cat /received 2>/dev/null || true"), "");
+    assertEquals(await host.sh("cat /received"), "");
 
     await host.sh(`${publish(describePackage("base-files"))}
     systemd-run --quiet --unit backup false

@@ -49,11 +49,12 @@ export async function bootHosts<const Names extends readonly string[]>(
   names: Names,
   shared: readonly string[] = [],
   root?: () => Promise<string>,
+  { docker = false } = {},
 ): Promise<Hosts<Names>> {
   await using starting = new AsyncDisposableStack();
   const all: Container[] = [];
   for (const name of names) {
-    const host = starting.use(await Container.start({ boot: true, shared, root }));
+    const host = starting.use(await Container.start({ boot: true, shared, root, docker }));
     await host.sh(`echo ${name} >/etc/hostname; hostname ${name}`);
     all.push(host);
     await connect(all, host);

@@ -45,7 +45,16 @@ export async function bootSshHosts<const Names extends readonly string[]>(
 ): Promise<Hosts<Names>> {
   await using starting = new AsyncDisposableStack();
   const hosts = starting.use(await bootHosts(names, shared, sshRoot));
-  const all: readonly Container[] = hosts.all;
+  await allowLogins(hosts.all, names);
+  starting.move();
+  return hosts;
+}
+
+/** Starts sshd on the hosts of `bootHosts`, and lets the first of them log in to all. */
+export async function allowLogins(
+  all: readonly Container[],
+  names: readonly string[],
+): Promise<void> {
   const key = await all[0].sh(`mkdir -p ~/.ssh; ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519
     echo 'User admin' >~/.ssh/config
     echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >~/.ssh/known_hosts
@@ -58,8 +67,6 @@ export async function bootSshHosts<const Names extends readonly string[]>(
       echo 'admin ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/admin
       systemctl start ssh`)
   ));
-  starting.move();
-  return hosts;
 }
 
 /** Types a line of shell in a folder of a host. It may fail. */
