@@ -6,18 +6,16 @@
  * - No text of the user is part of the remote command.
  * - The member cannot make the laptop read a token file.
  * - Failed logins back off, and a refused one is never repeated: fail2ban would lock the user out.
- * - A request is sent again after a lost connection only if that cannot change anything twice.
  * @module
  */
 import { formatDuration } from "../../base/duration.ts";
 import { GossipcheckError, UnreachableError } from "../../base/errors.ts";
-import { untilAborted } from "../../base/platform/on_abort.ts";
+import { pause, untilAborted } from "../../base/platform/on_abort.ts";
 import type { Address, ByteStream } from "../../base/platform/runtime.ts";
 import type { SshProcess, SshRunOptions } from "../../base/platform/ssh_process.ts";
 import { Client, type ClientOptions, type RequestSource } from "../../daemon/api/client.ts";
 import type { OnQueued } from "../../daemon/api/client_connection.ts";
-import type { Reply, Request } from "../../daemon/api/protocol.ts";
-import { REQUESTS } from "../../daemon/api/requests.ts";
+import type { Reply } from "../../daemon/api/protocol.ts";
 import { formatSshDestination, listSshArguments, type SshDestination } from "./destination.ts";
 import { watchTunnel } from "./keep_alive.ts";
 import { awaitRelay, makeRelayError } from "./login.ts";
@@ -29,6 +27,7 @@ import {
   RELAY_REQUEST,
   sendRelayMessage,
 } from "./relay_protocol.ts";
+import { ResumableRequest } from "./resumption.ts";
 import { Tunnel } from "./tunnel.ts";
 
 /** No terminal, no agent, X11 or Kerberos ticket, no forwarded port, and no command of the configuration. */
@@ -38,13 +37,10 @@ const SSH_OPTIONS = [
 ];
 /** The pause after a failed login doubles from the first to the second value. */
 const [BACKOFF_MIN_MS, BACKOFF_MAX_MS] = [1_000, 10_000];
-/** The requests that may be sent twice, apart from those that only need the role `view`. */
-const IDEMPOTENT: readonly Request["type"][] = [
-  "put_entry",
-  "confirm_entry",
-  "open_deployments",
-  "deployment_reports",
-];
+/** How long a batch, an upload or a secret waits for the network to return. */
+const RECONNECT_MS = 60_000;
+/** How often such a request is resumed. Others are resumed once. */
+const RESUMPTIONS_MAX = 10;
 
 /** The options of a client, with a destination in place of a network. */
 export interface SshClientOptions extends
@@ -93,7 +89,7 @@ export class SshClient {
   }
 
   /**
-   * As `Client.request`, but an idempotent request is repeated once if the tunnel is lost before its first reply.
+   * As `Client.request`, but it goes on after a lost connection, by the rules of `resumption.ts`.
    * A login, at which the user may type a password, counts as time in a queue.
    */
   async *request(
@@ -101,18 +97,24 @@ export class SshClient {
     options: { signal: AbortSignal; onQueued?: OnQueued },
   ): AsyncGenerator<Reply> {
     if (!this.#hasLoggedIn) await this.#awaitLogin(options);
-    const lostBefore = this.#lostTunnels;
-    let hasReply = false;
-    try {
-      for await (const reply of this.#client.request(source, options)) {
-        hasReply = true;
-        yield reply;
+    const request = new ResumableRequest(source);
+    const send = (each: RequestSource) => this.#client.request(each, options);
+    for (let resumptions = 0;; resumptions++) {
+      const lostBefore = this.#lostTunnels;
+      try {
+        return yield* request.attempt(send);
+      } catch (error) {
+        if (!(error instanceof UnreachableError)) throw error;
+        const { isPatient } = request;
+        const isLost = this.#lostTunnels > lostBefore || (isPatient && this.#failure !== undefined);
+        if (!isLost && resumptions === 0) throw error;
+        const mayResume = isLost && request.canResume &&
+          resumptions < (isPatient ? RESUMPTIONS_MAX : 1);
+        if (!mayResume) throw request.explain(error);
+        await this.#awaitLogin(options, isPatient ? RECONNECT_MS : 0).catch((failure) => {
+          throw failure instanceof UnreachableError ? request.explain(failure) : failure;
+        });
       }
-    } catch (error) {
-      const isLost = error instanceof UnreachableError && this.#lostTunnels > lostBefore;
-      if (!isLost || hasReply || !isIdempotent(source)) throw error;
-      await this.#awaitLogin(options);
-      yield* this.#client.request(source, options);
     }
   }
 
@@ -146,11 +148,29 @@ export class SshClient {
     throw makeRelayError(destination.hostname, answer);
   }
 
-  async #awaitLogin({ signal, onQueued }: { signal: AbortSignal; onQueued?: OnQueued }) {
-    signal.throwIfAborted();
-    onQueued?.(true);
-    await untilAborted(this.#logIn().tunnel.then(() => {}), signal);
-    onQueued?.(false);
+  /** Failed logins are repeated for `patienceMs`, unless they are refused. */
+  async #awaitLogin(
+    { signal, onQueued }: { signal: AbortSignal; onQueued?: OnQueued },
+    patienceMs = 0,
+  ): Promise<void> {
+    const { timers } = this.#options;
+    let mayRepeat = patienceMs > 0;
+    const cancel = timers.after(patienceMs, () => {
+      mayRepeat = false;
+    });
+    using _timer = { [Symbol.dispose]: cancel };
+    while (true) {
+      signal.throwIfAborted();
+      onQueued?.(true);
+      try {
+        await untilAborted(this.#logIn().tunnel.then(() => {}), signal);
+        return onQueued?.(false);
+      } catch (error) {
+        const mayPass = error instanceof UnreachableError && error.reason !== "unauthorised";
+        if (!mayPass || !mayRepeat) throw error;
+      }
+      await pause(BACKOFF_MIN_MS, timers, signal);
+    }
   }
 
   /** The login in use, or a new one. During a back-off, raises the `UnreachableError` of the last one. */
@@ -221,11 +241,6 @@ export class SshClient {
     if (this.#login === login) this.#login = undefined;
     login.ssh.stream.close();
   }
-}
-
-function isIdempotent(source: RequestSource): boolean {
-  if (typeof source === "function") return false;
-  return REQUESTS[source.type].role === "view" || IDEMPOTENT.includes(source.type);
 }
 
 /** Commands append their own advice to the message of an error. */

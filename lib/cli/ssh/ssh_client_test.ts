@@ -58,8 +58,8 @@ Deno.test("a connection that falls silent is replaced, and a slow one is not", a
   ]]);
 });
 
-Deno.test("only a request that changes nothing twice is repeated after a lost connection", async () => {
-  for (const [type, isRepeated] of [["members", true], ["put_entry", true], ["check", false]]) {
+Deno.test("a request that has not reached the daemon is repeated after a lost connection", async () => {
+  for (const type of ["members", "check"]) {
     const { time, runs, client } = makeClient({ random: { bytes: (n) => new Uint8Array(n) } });
     let hasEnded = false;
     client.request({ type }, { signal: new AbortController().signal }).next().catch(() => {
@@ -70,7 +70,7 @@ Deno.test("only a request that changes nothing twice is repeated after a lost co
       await runs[attempt].print(READY);
       await time.pass(20_000);
     }
-    assertEquals([runs.length, hasEnded], isRepeated ? [4, false] : [3, true], type);
+    assertEquals([runs.length, hasEnded], [4, false], type);
   }
 });
 

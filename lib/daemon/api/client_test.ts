@@ -21,7 +21,7 @@ Deno.test("a name that cannot be resolved is named, and not taken for a stopped 
   assertEquals(
     error.message,
     'cannot resolve the name "web-1": no such name: give -server another name, or an address as in ' +
-      "127.0.0.1:5924",
+      "127.0.0.1:5924; for a host that ssh knows, write ssh://HOST",
   );
 });
 
@@ -34,7 +34,7 @@ Deno.test("a name server that never answers costs the timeout, or ends with the 
   assertEquals(
     (await late).message,
     'cannot resolve the name "web-1": no answer within 3000 ms: give -server another name, or an ' +
-      "address as in 127.0.0.1:5924",
+      "address as in 127.0.0.1:5924; for a host that ssh knows, write ssh://HOST",
   );
   const ending = new AbortController();
   const ended = assertRejects(

@@ -190,7 +190,11 @@ export class Dialer {
     const start = `start one with "gossipcheckd -bind 127.0.0.1:2000 -cli-bind ${this.#where}"`;
     throw new UnreachableError(
       `no gossipcheckd answers at ${this.#where}`,
-      { reason: "no_daemon", cause, advice: `${start}, or name another with -server` },
+      {
+        reason: "no_daemon",
+        cause,
+        advice: `${start}, or name another with -server, as in -server ssh://HOST`,
+      },
     );
   }
 
@@ -220,7 +224,8 @@ export class Dialer {
         {
           reason: "no_daemon",
           cause,
-          advice: `give -server another name, or an address as in 127.0.0.1:${server.port}`,
+          advice: `give -server another name, or an address as in 127.0.0.1:${server.port}; ` +
+            "for a host that ssh knows, write ssh://HOST",
         },
       );
     } finally {

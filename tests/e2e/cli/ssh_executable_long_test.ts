@@ -91,6 +91,39 @@ Deno.test(`gcheck reaches a cluster by SSH${missing ? ` (needs ${missing})` : ""
     assertEquals(Deno.readTextFileSync(path), "hello\n");
   });
 
+  await test.step("a batch is followed again after a lost connection and a failed login", async () => {
+    const [runs, gate, down] = ["runs", "gate", "port"].map((name) => cluster.path(name));
+    ssh.write("port", "");
+    ssh.addHost("flaky", { daemon, options: [`Include ${down}`] });
+    const script = `echo ran >>${runs}; until [ -e ${gate} ]; do sleep 0.1; done; echo $((6 * 7))`;
+    await using run = new TestProcess(ssh.gcheck(["-server=ssh://flaky", SIGN, "run", script]));
+    await eventually(() => Deno.statSync(runs));
+    const before = ssh.listClients();
+    ssh.write("port", `Port ${freePort()}\n`);
+    Deno.kill(before.at(-1), "SIGKILL");
+    await eventually(() => assert(ssh.listClients().length > before.length + 1));
+    ssh.write("port", "");
+    ssh.write("gate", "");
+    assertEquals((await run.status).code, 0, run.stderr.all.join("\n"));
+    await eventually(() => assertMatch(run.stdout.all.join("\n"), /\b42\b/));
+    assertEquals(Deno.readTextFileSync(runs), "ran\n");
+  });
+
+  await test.step("an upload goes on after a lost connection", async () => {
+    const [source, copy, cut] = ["upload", "uploaded", "was-cut"].map((name) => cluster.path(name));
+    await mustRun({ program: "sh", args: ["-c", `head -c 8000000 /dev/urandom >${source}`] });
+    const pass = "dd bs=64K count=60 2>/dev/null";
+    ssh.addHost("cut", {
+      daemon,
+      gcheck: `[ "$1" = __ssh-relay ] && mkdir ${cut} 2>/dev/null || exec $REAL "$@"
+        ${pass} | $REAL "$@"`,
+    });
+    const logins = ssh.listClients().length;
+    await assertEnds(["-server=ssh://cut", SIGN, "copy", source, copy], 0, "PASS");
+    await mustRun({ program: "cmp", args: [source, copy] });
+    assertEquals(ssh.listClients().length, logins + 2);
+  });
+
   await test.step("ui forwards the web UI until Control-C, also after a lost connection", async () => {
     await using ui = new TerminalSession(ssh.gcheck([SERVER, "ui"]), { columns: 200 });
     await ui.waitFor(/Control-C/);
