@@ -15,6 +15,7 @@ import { planRecord, planText } from "./plan_output.ts";
 import type { SchedulePreview } from "./preview.ts";
 import { findRefusal } from "./refusals.ts";
 import { isChange } from "./steps.ts";
+import { LACKS_SECRET, listSecretGaps } from "./secret_gaps.ts";
 import { findSignatureRefusal } from "./signature_refusals.ts";
 import { warn } from "../safety_checks.ts";
 
@@ -64,7 +65,10 @@ async function approve(
     return false;
   }
   if (refusal !== undefined) warn(context, `${refusal.problem}: it keeps the old version`);
-  const problem = forces ? undefined : findRefusal(previews, compared.facts.members);
+  const gaps = await listSecretGaps(context, compared, previews);
+  for (const gap of gaps) warn(context, gap);
+  const problem = forces ? undefined : findRefusal(previews, compared.facts.members) ??
+    (gaps.length > 0 ? LACKS_SECRET : undefined);
   if (problem !== undefined) {
     context.printError(
       `gcheck: ${printable(problem)}, so nothing was sent: correct it, or give -force\n`,

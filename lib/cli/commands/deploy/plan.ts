@@ -25,6 +25,7 @@ import type { SchedulePreview } from "../../deploy/preview.ts";
 import { printable } from "../../../base/printable.ts";
 import { shortenId } from "../../../operations/deployments/record.ts";
 import { apiOf } from "../daemon_replies.ts";
+import { listSecretGaps } from "../../deploy/secret_gaps.ts";
 import { findSignatureRefusal } from "../../deploy/signature_refusals.ts";
 
 /** Plans the command `plan`. Its `send` only runs dry runs, and changes nothing. */
@@ -91,6 +92,9 @@ async function warnOfRefusal(
   const untrusted = mayAsk ? await findSignatureRefusal(context, compared, previews) : undefined;
   if (untrusted !== undefined) {
     warn(context, `deploy would refuse this plan: ${untrusted.problem}: ${untrusted.remedy}`);
+  }
+  for (const gap of await listSecretGaps(context, compared, previews)) {
+    warn(context, `deploy would refuse this plan: ${gap}`);
   }
   const refusal = findRefusal(previews, compared.facts.members);
   if (refusal !== undefined) warn(context, `deploy would refuse this plan: ${printable(refusal)}`);

@@ -2,7 +2,15 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { parseNamedToken } from "../../../../lib/operations/security/tokens/named_token.ts";
 import { repaired } from "../../simulator/daemons.ts";
-import { formatKeys, listNotices, listTrusted, must, run, startCluster } from "./operators.ts";
+import {
+  addMember,
+  formatKeys,
+  listNotices,
+  listTrusted,
+  must,
+  run,
+  startCluster,
+} from "./operators.ts";
 
 const file = repaired("motd");
 
@@ -89,4 +97,29 @@ Deno.test("secret set says how a member that is down gets the value in a signed 
   assertStringIncludes((await run(n0, "secret list")).text, "2 of 3");
   await must(n0, set);
   assertStringIncludes((await must(n0, "secret list")).text, "3 of 3");
+});
+
+Deno.test("deploy says at once that a member lacks a secret which nobody passes on", async () => {
+  using world = await startCluster(["ada", "ada"]);
+  const [n0] = world.daemons;
+  const setSecret = () => must(n0, "secret set db -nodes * -sign ada");
+  await setSecret();
+  await addMember(world, "ada");
+  await world.pass(15_000);
+  const content = "{{secrets.db}}";
+  const role = {
+    file: { conf: { type: "file_equals", path: "/conf", content, mode: "0600", repair: true } },
+  };
+  const words = "app.json -nodes * -every 10s -sign ada";
+  const gap = "secret db on n2: lacks version 1";
+  assertStringIncludes(
+    (await run(n0, `plan ${words}`, role)).text,
+    `would refuse this plan: ${gap}`,
+  );
+  const { text } = await must(n0, `deploy ${words} -yes`, { ...role, status: 1 });
+  for (const part of [gap, "gcheck secret set db", "nothing was sent"]) {
+    assertStringIncludes(text, part);
+  }
+  await setSecret();
+  assertEquals((await run(n0, `plan ${words}`, role)).text.includes("would refuse"), false);
 });

@@ -1,0 +1,41 @@
+/**
+ * Finds the members for which a deployment would wait in vain: they lack a secret that their checks need, and
+ * members that require signatures pass on no values.
+ * @module
+ */
+import { mayUseSecret } from "../../checks/secrets/named.ts";
+import { describeGaps } from "../../model/views/secret_model.ts";
+import type { CommandContext } from "../commands/context.ts";
+import { askSecrets } from "../commands/secrets/secret_requests.ts";
+import type { FileComparison } from "./file_comparison.ts";
+import type { SchedulePreview } from "./preview.ts";
+
+/** Why `deploy` refuses a plan with gaps. */
+export const LACKS_SECRET = "a member lacks a secret that it needs";
+
+/** Describes each gap with its remedy. The deployment itself sends the secrets that its file lists. */
+export async function listSecretGaps(
+  context: CommandContext,
+  { signer, facts }: FileComparison,
+  previews: readonly SchedulePreview[],
+): Promise<string[]> {
+  const busy = previews.filter(({ draft, steps }) =>
+    draft && steps.length > 0 && mayUseSecret(draft)
+  );
+  if (signer === undefined || busy.length === 0) return [];
+  const isNeeded = (secret: string, node: string) =>
+    busy.some(({ draft, steps }) => {
+      const due = new Set(steps.filter((step) => step.node === node).map(({ check }) => check));
+      const checks = draft!.checks.filter(({ name }) => due.has(name));
+      return checks.length > 0 && mayUseSecret({ ...draft!, checks }, secret);
+    });
+  return (await askSecrets(context)).flatMap((secret) => {
+    const { name } = secret;
+    const isListed = facts.secrets.some((each) => each.secret.name === name);
+    if (secret.signer === undefined || isListed) return [];
+    const members = secret.members.filter((it) =>
+      it.state === "lacking" && isNeeded(name, it.node)
+    );
+    return describeGaps({ ...secret, members, lostOrigin: undefined });
+  });
+}
