@@ -183,7 +183,7 @@ const KEYS_DIFFER = {
   problem: "the trusted keys differ from those of other members",
   remedy:
     'unless that is intended, run "gcheck keys trust FILE -sign KEYFILE", which first shows ' +
-    "the difference",
+    "the difference; if your key is not trusted there, replace the member's file as root",
 };
 
 function describeSkipped(problem: string): NoticeRecord {

@@ -93,7 +93,7 @@ export function formatPlan(plan: ShownPlan, { isStolen }: { readonly isStolen?: 
     ),
     ...select(
       (it) => isStolen && it.isSelected && !it.before && it.requiresSignatures !== false,
-      "may take a list of the thief instead; replace its trusted keys as root before it returns",
+      'obeys the stolen key until then; see "gcheck status" when it has returned',
     ),
     ...select(
       (it) => it.isSelected && it.requiresSignatures === false,

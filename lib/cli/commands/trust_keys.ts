@@ -105,7 +105,7 @@ export async function trustKeys(context: Context): Promise<number> {
 }
 
 async function makePlan(context: Context): Promise<TrustPlan> {
-  const { target } = context.settings;
+  const { target, isStolen } = context.settings;
   mustCompile(target);
   const signer = await requireSigner(context);
   const signedBy = signer.key.publicKey;
@@ -125,7 +125,7 @@ async function makePlan(context: Context): Promise<TrustPlan> {
   );
   const lists = entries.flatMap((entry) => verifyKeyList(entry) ?? [])
     .filter((each) => each.cluster === cluster);
-  const list = draftList({ cluster, signedBy, signers, target }, {
+  const list = draftList({ cluster, signedBy, signers, target, isStolen }, {
     groups,
     absent,
     forgotten: listForgotten(entries, known),

@@ -53,6 +53,8 @@ export interface MapRules {
   refusal(entry: Entry): string | undefined;
   /** Why an entry may not be written here, such as a limit; entries from peers are not asked. */
   writeRefusal?(entry: Entry): string | undefined;
+  /** Whether an entry is stored although the map is full, because it will make at least as much obsolete. */
+  makesRoom?(entry: Entry): boolean;
   /** Whether an entry is no longer needed and is deleted everywhere. Default: all are kept. */
   isObsolete?(entry: Entry): boolean;
   /** Whether this node has a use for a key now. It deletes the others, and fetches them when it has. */
@@ -332,17 +334,22 @@ export class ReplicatedMap {
   }
 
   #refusal(entry: Entry): string | undefined {
-    const { name, maxKeys } = this.#rules;
+    const { name } = this.#rules;
     if (entry.collection !== name) return `the entry belongs to ${entry.collection}, not ${name}`;
+    const excess = this.#findExcess(entry);
+    if (excess !== undefined && !this.#rules.makesRoom?.(entry)) return excess;
+    return (this.byOperators ? this.#host.distrust(entry) : undefined) ??
+      this.#rules.refusal(entry);
+  }
+
+  #findExcess(entry: Entry): string | undefined {
+    const { name, maxKeys } = this.#rules;
     if (!this.#entries.has(entry.key) && this.#entries.size >= maxKeys) {
       return `there are ${maxKeys} ${name} already, removed ones included; reuse a name`;
     }
     const bytes = this.#bytesWith(entry.key, entry);
-    if (entry.value !== undefined && bytes > MAP_MAX_BYTES) {
-      return `all ${name} would be ${bytes} bytes long; maximum ${MAP_MAX_BYTES}`;
-    }
-    return (this.byOperators ? this.#host.distrust(entry) : undefined) ??
-      this.#rules.refusal(entry);
+    if (entry.value === undefined || bytes <= MAP_MAX_BYTES) return undefined;
+    return `all ${name} would be ${bytes} bytes long; maximum ${MAP_MAX_BYTES}`;
   }
 
   #lostAgainst(winner: Entry): Entry | undefined {

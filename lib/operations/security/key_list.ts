@@ -3,17 +3,20 @@
  * replicated map. `key_list_rules.ts` decides what a member does with them.
  *
  * Each list is an entry of its own, under the hash of its content. So no entry replaces or removes a list, and a
- * member that was down can follow a chain of lists in which each one adds the signer of the next.
+ * member that was down can follow a chain of lists in which each one adds the signer of the next. Only
+ * the removal of a stolen key deletes lists.
  * @module
  */
 import { createHash } from "node:crypto";
 import { equals } from "@std/bytes";
 import { NAME_MAX_BYTES } from "../../base/limits.ts";
 import {
+  boolean,
   bytes,
   count,
   encodeMessage,
   list,
+  optional,
   row,
   text,
   tryDecode,
@@ -54,6 +57,8 @@ export interface KeyList {
   readonly target: Target;
   /** For the members that had fewer keys than the others, or could not be asked. */
   readonly conditions: readonly GainCondition[];
+  /** Whether the keys that it leaves out may be in a thief's hands. */
+  readonly isStolen?: boolean | undefined;
 }
 
 /** A list with the key of its entry. */
@@ -73,6 +78,7 @@ export const KEY_LIST = row<KeyList>({
   removed: PUBLIC_KEYS,
   target: TARGET,
   conditions: list(row<GainCondition>({ members: list(NAME), keys: PUBLIC_KEYS, atMs: count() })),
+  isStolen: optional(boolean),
 });
 
 /** The rules of the map. A member with trusted keys also stores only the lists of signers that it trusts. */

@@ -5,7 +5,7 @@
  * - The file of `-trusted-keys` is the only source of trust. A list takes effect by replacing that file, so it
  *   survives a downgrade and the loss of the state, and root edits the keys that are really in force.
  * - A list is recorded as taken after the file was written. After a crash in between, it is taken again, with the
- *   same result.
+ *   same result. The record is in the state, and also beside the file (`taken_list_file.ts`).
  * - A member that catches up takes the lists before it fetches the entries that their keys have signed.
  * @module
  */
@@ -25,11 +25,13 @@ import { decodeKeyList, KEY_LIST_RULES, type StoredKeyList, verifyKeyList } from
 import {
   applyList,
   chooseList,
+  compareLists,
   findObstacle,
   type ListObstacle,
   listPending,
   type ListPosition,
   type ListReader,
+  listVoided,
 } from "./key_list_rules.ts";
 import type { Trust } from "./trust.ts";
 
@@ -45,7 +47,7 @@ const SETTLE_MS = 500;
 const FILE_WAIT_MS = 2_000;
 
 export interface KeyListFollowerOptions {
-  readonly trust: Pick<Trust, "trustedKeys" | "readKeysFile" | "writeKeysFile">;
+  readonly trust: Pick<Trust, "trustedKeys" | "takenFile" | "readKeysFile" | "writeKeysFile">;
   readonly replication: Pick<Replication, "map" | "synced" | "isCurrent">;
   /** This member as targets see it. */
   readonly self: () => TargetedMember;
@@ -67,6 +69,8 @@ export class KeyListFollower {
   readonly #map: ReplicatedMap;
   /** The stored lists, verified, by their ids. */
   readonly #lists = new Map<string, StoredKeyList>();
+  /** The ids of the lists that are being deleted. */
+  readonly #voided = new Set<string>();
   readonly #startedAtMs: number;
   /** Whether the map has been current since the start. The other maps may follow later. */
   #hasAllLists = false;
@@ -85,7 +89,12 @@ export class KeyListFollower {
     this.#records = options.records(TAKEN_RECORDS);
     const stored = readRecord(this.#records, TAKEN_KEY);
     this.#taken = stored && tryDecode(POSITION, stored);
-    this.#map = options.replication.map({ ...KEY_LIST_RULES, afterSync: () => this.#afterSync() });
+    this.#map = options.replication.map({
+      ...KEY_LIST_RULES,
+      makesRoom: (entry) => this.#makesRoom(entry),
+      isObsolete: ({ key }) => this.#voided.has(key),
+      afterSync: () => this.#afterSync(),
+    });
     for (const entry of this.#map.entries()) this.#add(entry);
     this.#map.onChange((entry) => {
       this.#add(entry);
@@ -138,13 +147,34 @@ export class KeyListFollower {
     if (list !== undefined) this.#lists.set(list.id, list);
   }
 
+  /** Rule 11. */
+  #makesRoom(entry: Entry): boolean {
+    const list = verifyKeyList(entry);
+    if (!list?.isStolen) return false;
+    const freed = listVoided(list, [...this.#lists.values(), list], this.#read())
+      .reduce((sum, { id }) => sum + this.#map.get(id)!.content.length, 0);
+    return freed >= entry.content.length;
+  }
+
+  #delete(lists: readonly StoredKeyList[]): void {
+    for (const { id } of lists) {
+      this.#voided.add(id);
+      this.#lists.delete(id);
+    }
+    this.#map.prune();
+    this.#voided.clear();
+    // A list may have been refused for lack of room.
+    if (lists.length > 0) this.#map.reconsider();
+  }
+
   #read(): ListReader {
     const { self, cluster, trust, clock, replication } = this.#options;
+    const positions = [this.#taken, trust.takenFile.find(cluster())].flatMap((each) => each ?? []);
     return {
       member: self(),
       cluster: cluster(),
       keys: trust.trustedKeys,
-      taken: this.#taken,
+      taken: positions.sort(compareLists).at(-1),
       wallMs: clock.wallMs(),
       isCurrent: ({ id, atMs }) =>
         this.#hasAllLists || replication.synced ||
@@ -196,15 +226,15 @@ export class KeyListFollower {
     if (list === undefined || this.#timers.closed) return;
     const { atMs, id, signedBy } = list;
     const origin = this.#map.get(id)!.writer;
-    await trust.writeKeysFile(applyList(list, this.#read()), {
-      signedBy,
-      origin,
-    });
+    const reader = this.#read();
+    await trust.writeKeysFile(applyList(list, reader), { signedBy, origin });
+    this.#delete(listVoided(list, [...this.#lists.values()], reader));
     this.#taken = { atMs, id };
     const error = await this.#records.put(TAKEN_KEY, encodeMessage(POSITION, this.#taken));
     if (error !== undefined && !this.#timers.closed) {
       log.write("error", "store_failed", error.message);
     }
+    await trust.takenFile.write(list);
   }
 }
 

@@ -11,7 +11,7 @@
  * 5. The list is not from the future. Otherwise one list could be newer than all that follow it.
  * 6. The member trusts the signer now. (`verifyKeyList` has checked the signature, and that the signer is on the
  *    list. So a member is never left without a key.)
- * 7. No older list that passes rules 1 to 6 has removed the signer. That removal comes first. This orders
+ * 7. The older lists that pass rules 1 to 7, taken in their order, do not leave the signer removed. This orders
  *    honest operators; a thief can backdate a list.
  * 8. The member has caught up with the stored lists, or the list was signed and sent after the member's start.
  *    Otherwise a list that arrives first could bring back a removed key. Its date alone is the signer's word.
@@ -20,6 +20,9 @@
  *
  * 9. The member then trusts exactly the keys on the list, unless the list has conditions for it and it meets none
  *    of them. In that case it gains no key, and only loses those that are not on the list.
+ * 10. If it has taken or skipped the removal of a stolen key, it deletes the lists of the signers that it no longer
+ *    trusts and that this removal leaves out. A member that was down could not tell them from an operator's.
+ * 11. Such a removal is stored beyond the limits of the map, if rule 10 then frees at least its size.
  * @module
  */
 import { SIGNED_CLOCK_TOLERANCE_MS } from "../../base/limits.ts";
@@ -63,11 +66,15 @@ export function chooseList(
   reader: ListReader,
 ): StoredKeyList | undefined {
   const valid = listPending(verified, reader).filter((each) => !findObstacle(each, reader));
-  // Rules 7 and 8.
-  return valid.findLast((list, index) =>
-    !valid.slice(0, index).some(({ removed }) => hasKey(removed, list.signedBy)) &&
-    reader.isCurrent(list)
-  );
+  // Rule 7: a list that is overruled removes nobody.
+  const removed = new Set<string>();
+  const standing = valid.filter((list) => {
+    if (removed.has(list.signedBy.toHex())) return false;
+    for (const { publicKey } of list.signers) removed.delete(publicKey.toHex());
+    for (const key of list.removed) removed.add(key.toHex());
+    return true;
+  });
+  return standing.findLast((list) => reader.isCurrent(list));
 }
 
 /** Rules 1 to 3: the lists that are meant for a member, the oldest first. */
@@ -103,6 +110,20 @@ export function applyList(
   return signers.filter(({ publicKey }) => mayGain || hasKey(present, publicKey));
 }
 
+/** Rule 10: the lists that a member deletes when it takes `chosen`. `reader` has its state before that. */
+export function listVoided(
+  chosen: StoredKeyList,
+  lists: readonly StoredKeyList[],
+  reader: ListReader,
+): StoredKeyList[] {
+  const removal = listPending(lists, reader).findLast((each) =>
+    each.isStolen && compareLists(each, chosen) <= 0 && !findObstacle(each, reader)
+  );
+  if (removal === undefined) return [];
+  const kept = [...removal.signers, ...chosen.signers].map(({ publicKey }) => publicKey);
+  return lists.filter(({ signedBy }) => !hasKey(kept, signedBy));
+}
+
 /** What the client knows when it makes a list. All of it except `wallMs` is the unsigned word of a daemon. */
 export interface ClusterKeys {
   /** The keys of the members that have answered. */
@@ -125,7 +146,7 @@ export interface ClusterKeys {
  * later has none.
  */
 export function draftList(
-  wanted: Pick<KeyList, "cluster" | "signedBy" | "signers" | "target">,
+  wanted: Pick<KeyList, "cluster" | "signedBy" | "signers" | "target" | "isStolen">,
   { groups, absent, forgotten, lists, wallMs }: ClusterKeys,
 ): KeyList {
   const listed = wanted.signers.map(({ publicKey }) => publicKey);
@@ -133,7 +154,8 @@ export function draftList(
   const trusted = groups.toSorted((a, b) => a.keys.length - b.keys.length).flatMap((it) => it.keys);
   const commonest = findCommonest(groups);
   const earlier = lists.filter((each) => !isFromFuture(each, wallMs)).sort(compareLists);
-  const credible = earlier.filter(({ signedBy }) => hasKey([...commonest, ...listed], signedBy));
+  const honest = wanted.isStolen ? listed : [...commonest, ...listed];
+  const credible = earlier.filter(({ signedBy }) => hasKey(honest, signedBy));
   // An absent member presumably has the keys of its last list.
   const presumed = [...groupByLastList(credible, absent).keys()]
     .flatMap((last) => last?.signers ?? []).map(({ publicKey }) => publicKey);

@@ -56,6 +56,7 @@ import {
   hasKey,
 } from "./allowed_signers.ts";
 import { Countersignatures } from "./countersignatures.ts";
+import { TakenListFile } from "./taken_list_file.ts";
 
 /** How to give a daemon a token. */
 const TOKEN_REMEDY = "keep state (-state-dir) or give -token-file";
@@ -148,6 +149,8 @@ export class Trust {
 
   /** The lists of `gcheck keys sign`. The owner of their replicated map adds them. */
   readonly countersignatures: Countersignatures = new Countersignatures([]);
+  /** The record of the last list of `gcheck keys trust`, beside the trusted keys. */
+  readonly takenFile: TakenListFile;
   /** The policy for batches. */
   readonly policy: Policy;
   /** The token of clients; undefined if every user of the machine can control this node. */
@@ -163,6 +166,7 @@ export class Trust {
     this.#options = options;
     this.policy = nodePolicy(settings, { readRulesFile, knownTypes: options.checkTypes });
     this.#gate = new TrustGate({ file: settings.trustedKeysFile, readRulesFile, clock });
+    this.takenFile = new TakenListFile(() => this.#gate.file, runtime);
     const { insecure = false, plaintext = "refuse" } = settings;
     const hasClusterKey = (settings.encryptionKey ?? settings.keyringFile) !== undefined;
     const onlyEncrypted = hasClusterKey && plaintext === "refuse";

@@ -3,6 +3,7 @@
  * @module
  */
 import { UsageError } from "../../../base/errors.ts";
+import { findTakenListPath } from "../../../operations/security/taken_list_file.ts";
 import { parseKeyringFile } from "../../../gossip/wire/keyring.ts";
 import { type Configuration, loadConfiguration } from "../../../daemon/config/configuration.ts";
 import { defaultName } from "../../../daemon/config/daemon_settings.ts";
@@ -61,7 +62,11 @@ export async function listSetupFiles(): Promise<string[]> {
   const hasKeys = given.some(({ name, source, texts }) =>
     name === "trusted-keys" && source.startsWith(CLUSTER_FILE) && texts[0] === TRUSTED_KEYS_FILE
   );
-  return [CLUSTER_FILE, KEYRING_FILE, ...hasKeys ? [TRUSTED_KEYS_FILE] : []]
+  return [
+    CLUSTER_FILE,
+    KEYRING_FILE,
+    ...hasKeys ? [TRUSTED_KEYS_FILE, findTakenListPath(TRUSTED_KEYS_FILE)] : [],
+  ]
     .filter((path) => exists(path));
 }
 

@@ -3,6 +3,7 @@
  * @module
  */
 import { equals } from "@std/bytes";
+import { findTakenListPath } from "../../../operations/security/taken_list_file.ts";
 import { formatAddress, isLoopback } from "../../../base/address.ts";
 import { isTooOld } from "../../../base/features.ts";
 import type { Configuration } from "../../../daemon/config/configuration.ts";
@@ -320,7 +321,11 @@ async function setUp(context: ContextOf<"init" | "join">, cluster: JoinToken): P
   }
   SETUP_MACHINE.createFile(CLUSTER_FILE, clusterFile(context, cluster, trusted.setting));
   rollback.defer(() => SETUP_MACHINE.remove(CLUSTER_FILE));
-  const requiresSignatures = (await configuration()).settings.trustedKeysFile !== undefined;
+  const { trustedKeysFile } = (await configuration()).settings;
+  const requiresSignatures = trustedKeysFile !== undefined;
+  // A host that joins again is a new member, and must take the newest list of keys.
+  const taken = trustedKeysFile && findTakenListPath(trustedKeysFile);
+  if (taken && exists(taken)) SETUP_MACHINE.remove(taken);
   rollback.defer(async () => void await systemctl("stop"));
   const isFirst = cluster.peers.length === 0;
   const members = await start(context, { step: "restart", isFirst });

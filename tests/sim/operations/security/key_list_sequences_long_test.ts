@@ -1,6 +1,7 @@
 /** `keys trust` in awkward sequences: members that are away, other operators, liars, and lists that a thief has left. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { formatAllowedSigners } from "../../../../lib/operations/security/allowed_signers.ts";
+import { KEY_LISTS } from "../../../../lib/operations/security/key_list.ts";
 import { check } from "../../simulator/daemons.ts";
 import {
   addMember,
@@ -8,11 +9,11 @@ import {
   forgeList,
   formatKeys,
   keyOf,
-  KEYS_FILE,
   listTrusted,
   must,
   offer,
   onLaptop,
+  run,
   startCluster,
 } from "./operators.ts";
 
@@ -139,17 +140,97 @@ Deno.test("a removal takes effect at once on members that still wait for one tha
   assertEquals(listTrusted([n0, n1]), ["ada", "ada"]);
 });
 
-Deno.test("-stolen says how to protect a member that is down from a list of the thief", async () => {
+Deno.test("a list that a thief has left for a member that is down does not outlive -stolen", async () => {
+  using world = await startCluster(["ada+bo", "ada+bo", "ada+bo"]);
+  const [n0, n1, n2] = world.daemons;
+  await stop(world, n1);
+  const fields = { target: { nodes: ["n1"] }, removed: [keyOf("ada").publicKey], isStolen: true };
+  await offer(world, n0, forgeList(world, { by: "bo", keys: "ada+bo+eve" }));
+  await world.pass(1_000);
+  for (const by of ["bo", "eve"]) {
+    await offer(world, n0, forgeList(world, { by, keys: by, ...fields }));
+  }
+  await world.pass(30_000);
+  const { stdout } = await must(n0, "keys trust ada -sign ada -yes -stolen", { status: 3 });
+  assertMatch(stdout, /n1: obeys the stolen key until then/);
+  await start(world, n0);
+  await start(world, n2);
+  await start(world, n1);
+  assertEquals(listTrusted(world.daemons), ["ada", "ada", "ada"]);
+});
+
+Deno.test("a member that has taken a thief's list is named, and root's edit brings it back", async () => {
+  using world = await startCluster(["ada+bo", "ada+bo", "ada+bo"]);
+  const [n0, n1] = world.daemons;
+  world.partition([n1]);
+  await world.pass(30_000);
+  await must(n0, "keys trust ada -sign ada -yes -stolen", { status: 3 });
+  await offer(world, n1, forgeList(world, { by: "bo", keys: "bo" }));
+  await world.pass(3_000);
+  world.heal();
+  await world.pass(90_000);
+  assertMatch(
+    (await run(n0, "status")).text,
+    /keys differ.*: n1;.*replace the member's file as root/,
+  );
+  await editKeys(world, n1, formatKeys("ada"));
+  await must(n0, "keys trust ada+cy -sign ada -yes");
+  assertEquals(listTrusted(world.daemons), Array(3).fill("ada+cy"));
+});
+
+Deno.test("-stolen removes a key that has filled the store of lists, and empties it", async () => {
+  using world = await startCluster(["ada+bo", "ada+bo"]);
+  const [n0, n1] = world.daemons;
+  const stored = (daemon) => daemon.daemon.replication.find(KEY_LISTS);
+  // Large lists first, so that few fill the store.
+  let atMs = 1;
+  for (const count of [2_000, 100, 5, 0]) {
+    const conditions = [{ members: Array(count).fill("x".repeat(100)), keys: [], atMs }];
+    for (let isStored = true; isStored; atMs++) {
+      const fields = { target: { nodes: ["x"] }, conditions, atMs, isStolen: true };
+      const entry = forgeList(world, { by: "bo", keys: "bo", ...fields });
+      isStored = await offer(world, n0, entry) && await offer(world, n1, entry);
+    }
+  }
+  await stop(world, n1);
+  await must(n0, "keys trust ada+cy+di+ed -sign ada -yes", { status: 2 });
+  await must(n0, "keys trust ada+cy+di+ed -sign ada -yes -stolen", { status: 3 });
+  await must(n0, "keys trust ada+cy+di -sign ada -yes", { status: 3 });
+  await start(world, n1);
+  await world.pass(30_000);
+  assertEquals(listTrusted(world.daemons), ["ada+cy+di", "ada+cy+di"]);
+  assertEquals(world.daemons.map((daemon) => stored(daemon).size), [2, 2]);
+});
+
+Deno.test("the loser of two concurrent lists costs a member that is down no key", async () => {
   using world = await startCluster(["ada+bo", "ada+bo"]);
   const [n0, n1] = world.daemons;
   await stop(world, n1);
-  const fields = { target: { nodes: ["n1"] }, removed: [keyOf("ada").publicKey] };
-  await offer(world, n0, forgeList(world, { by: "bo", keys: "bo", ...fields }));
-  const { stdout } = await must(n0, "keys trust ada -sign ada -yes -stolen", { status: 3 });
-  assertMatch(stdout, /n1: may take a list of the thief instead; replace its trusted keys as root/);
-  n1.files.set(KEYS_FILE, formatKeys("ada"));
+  const atMs = readWallMs(world);
+  const [ada, bo] = ["ada", "bo"].map((name) => keyOf(name).publicKey);
+  const conditions = [{ members: ["n1"], keys: [ada, bo], atMs }];
+  const lists = [
+    { by: "ada", keys: "ada", removed: [bo], atMs },
+    { by: "bo", keys: "bo", removed: [ada], atMs: atMs + 1 },
+    { by: "ada", keys: "ada+cy", conditions, atMs: atMs + 2 },
+  ];
+  for (const list of lists) await offer(world, n0, forgeList(world, list));
   await start(world, n1);
+  assertEquals(listTrusted(world.daemons), ["ada+cy", "ada+cy"]);
+});
+
+Deno.test("root's edit outlives the state of its member", async () => {
+  using world = await startCluster(["ada", "ada"]);
+  const [n0, n1] = world.daemons;
+  for (const keys of ["ada+bo", "ada+bo+cy"]) await must(n0, `keys trust ${keys} -sign ada -yes`);
+  await editKeys(world, n1, formatKeys("ada"));
+  await stop(world, n1);
+  n1.disk.wipe();
+  await start(world, n1);
+  await world.pass(60_000);
   assertEquals(listTrusted([n1]), ["ada"]);
+  await must(n0, "keys trust ada+cy -sign ada -yes -nodes n0,n1");
+  assertEquals(listTrusted([n1]), ["ada+cy"]);
 });
 
 Deno.test("a member that claims thousands of keys does not block a removal", async () => {
