@@ -9,10 +9,15 @@ import { SCRIPT_FILES } from "./bundle.ts";
 import { BUNDLE, compile, EXECUTABLE, NoRuntimeError } from "./compile.ts";
 import { engineFlags } from "./engine_flags.ts";
 import { smokeTest } from "./smoke.ts";
-import { runTask } from "./steps.ts";
+import { mayStart, runTask } from "./steps.ts";
 import { printError } from "../print.ts";
 
 const LAUNCHED = "dist/launched";
+
+const HELP = `usage: deno task install
+
+Builds gossipcheckd and gcheck, and installs them in /usr/local/bin for root, and otherwise in
+~/.local/bin. To choose another directory, set GOSSIPCHECK_INSTALL_DIR.`;
 
 /** Selects the program as the executable does, and runs it under its permission set. */
 const LAUNCHER = `#!/bin/sh
@@ -70,4 +75,4 @@ async function install(): Promise<void> {
   Deno.exitCode = code;
 }
 
-if (import.meta.main) await runTask("install", install);
+if (import.meta.main && mayStart("install", HELP)) await runTask("install", install);

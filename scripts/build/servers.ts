@@ -10,8 +10,11 @@ import { print, printError } from "../print.ts";
 import { type Target, TARGETS } from "../release/targets.ts";
 import { compileFor, EXECUTABLE, NoRuntimeError, writeBundle } from "./compile.ts";
 import { writeLaunched } from "./install.ts";
-import { BuildError, outputOf, runTask } from "./steps.ts";
+import { BuildError, mayStart, outputOf, runTask } from "./steps.ts";
 
+const HELP = `usage: deno task build
+
+Writes an archive for each Linux platform to dist/servers/, for scripts/install-ssh.sh.`;
 const SERVERS = "dist/servers";
 /** `COMPILED_IN` names this folder if `compile` or `release` has just built from the same sources. */
 const IS_COMPILED = Deno.env.get("COMPILED_IN") === Deno.cwd();
@@ -55,4 +58,4 @@ async function build(): Promise<void> {
   print(archives.join("\n"));
 }
 
-if (import.meta.main) await runTask("build", build);
+if (import.meta.main && mayStart("build", HELP)) await runTask("build", build);

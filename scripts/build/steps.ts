@@ -4,10 +4,22 @@
  */
 import { join } from "@std/path";
 import { createHash } from "node:crypto";
-import { printError } from "../print.ts";
+import { print, printError } from "../print.ts";
 
 /** A failure whose message is all that the user needs. */
 export class BuildError extends Error {}
+
+/** Whether a task without arguments got none. Otherwise prints its help, or an error with exit code 2. */
+export function mayStart(name: string, help: string): boolean {
+  const [first] = Deno.args;
+  if (first === undefined) return true;
+  if (Deno.args.some((word) => ["-h", "-help", "--help"].includes(word))) print(help);
+  else {
+    printError(`${name}: unknown argument ${JSON.stringify(first)}; expected none: see --help`);
+    Deno.exitCode = 2;
+  }
+  return false;
+}
 
 /** Runs a task. If it raises `BuildError`, prints the message and exits with status 1. */
 export async function runTask(name: string, task: () => Promise<void>): Promise<void> {

@@ -10,6 +10,7 @@ import {
   SCRIPT,
   TARGET,
 } from "../../support/hosts/installer.ts";
+import { runCommand } from "../../support/process.ts";
 import { PROJECT } from "../../support/programs.ts";
 
 const ignore = Deno.build.os !== "linux";
@@ -409,3 +410,20 @@ Deno.test(
     assertEquals(success, true, new TextDecoder().decode(stdout));
   },
 );
+
+Deno.test("the tasks install and build do nothing with --help or an unknown argument", async () => {
+  for (const [task, file] of [["install", "install.ts"], ["build", "servers.ts"]]) {
+    for (
+      const [word, status, text] of [["--help", 0, "usage: deno task"], ["/opt", 2, "unknown"]]
+    ) {
+      // Without the permissions to write and to run programs, it could not install anything.
+      const { code, stdout, stderr } = await runCommand({
+        program: Deno.execPath(),
+        args: ["run", "--no-prompt", "-RES", `${PROJECT}scripts/build/${file}`, word],
+      });
+      assertStringIncludes(stdout + stderr, text);
+      assertStringIncludes(stdout + stderr, task);
+      assertEquals(code, status, stderr);
+    }
+  }
+});
