@@ -34,7 +34,13 @@ import { makeEditReview } from "./edit_review.ts";
 import { planAhead } from "./preparing.ts";
 import { describeEnd, describeFailure, nameChange, withCause } from "./results.ts";
 import { isRetryDue } from "./retry.ts";
-import { type ChangedService, chooseVerb, readService, wasStable } from "./services.ts";
+import {
+  type ChangedService,
+  chooseVerb,
+  hasCrashedLately,
+  readService,
+  wasStable,
+} from "./services.ts";
 import { isWorking, listUnits } from "./states.ts";
 import { type ChangeResult, ChangeSteps } from "./steps.ts";
 import {
@@ -358,10 +364,11 @@ class GroupChange {
    * Reads the state of a service again. Adds the dependent units that a superseded rollback has not started
    * yet, so that this change starts them.
    */
-  async #readAgain({ task, verbs }: ChangedService): Promise<ChangedService> {
+  async #readAgain(planned: ChangedService): Promise<ChangedService> {
     // The baseline of the verification is already recorded. If the service is starting, its checks have
-    // failed in that baseline, and so could not detect a bad change.
-    const service = await readService(task, verbs, { waitsForStart: false });
+    // failed in that baseline, and so could not detect a bad change. A crashing service has no better one.
+    const waitsForStart = hasCrashedLately(planned);
+    const service = await readService(planned.task, planned.verbs, { waitsForStart });
     const owed = this.#listUnended().flatMap(({ record }) => record.restarts)
       .flatMap(({ unit, dependents = [] }) => unit === service.unit ? dependents : []);
     return { ...service, dependents: [...new Set([...service.dependents, ...owed])] };

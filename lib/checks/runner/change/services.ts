@@ -33,7 +33,8 @@ export interface ChangedService extends UnitBefore {
 
 /**
  * Reads the state of a service. Rejects with `HostError` if it cannot be a part of a change now, for example
- * because it is starting. With `waitsForStart`, it first waits for that start, up to the timeout of the check.
+ * because it is starting. With `waitsForStart`, it first waits for that start, up to the timeout of the check. If
+ * that start ends in a crash, the next one is not awaited: a service in a crash loop may be starting all the time.
  */
 export async function readService(
   task: Task,
@@ -43,13 +44,14 @@ export async function readService(
   const { name, project } = findServiceTraits(task.revealed.real)!;
   const { clock, timers, units } = task.pipeline;
   const untilMs = clock.nowMs() + (task.check.timeoutMs ?? CHECK_TIMEOUT_MS);
-  for (;;) {
+  for (let restarts = Infinity;;) {
     const before = project
       ? await units.projects.read(name, project)
       : await units.ask((context) => readUnitBefore(name, [...verbs.values()], context));
-    if (!before.isStarting) {
-      return { ...before, task, verbs, project, runsOnce: isRunOnce(task, before) };
-    }
+    const service = { ...before, task, verbs, project, runsOnce: isRunOnce(task, before) };
+    if (!before.isStarting) return service;
+    if (before.restarts > restarts) return { ...service, state: "crashed", isStarting: false };
+    restarts = before.restarts;
     if (!waitsForStart || task.stopping.aborted || clock.nowMs() >= untilMs) {
       throw new HostError(`${before.unit} is still starting`);
     }
@@ -78,10 +80,15 @@ export function chooseVerb(
  * Whether a service was running stably before the change, so that a later crash points to the change. A project is
  * left to the rule of its check for a crash loop.
  */
-export function wasStable({ task, state, restarts, uptimeMs = 0 }: ChangedService): boolean {
-  const { allowsRestarts, mayRun, project } = findServiceTraits(task.check)!;
-  return !project && mayRun && !allowsRestarts && state === "running" &&
-    (restarts === 0 || uptimeMs >= STABLE_MS);
+export function wasStable(service: ChangedService): boolean {
+  const { allowsRestarts, mayRun, project } = findServiceTraits(service.task.check)!;
+  return !project && mayRun && !allowsRestarts && service.state === "running" &&
+    !hasCrashedLately(service);
+}
+
+/** Whether a service is down after a crash, or has not run for `STABLE_MS` since one. */
+export function hasCrashedLately({ state, restarts, uptimeMs = 0 }: UnitBefore): boolean {
+  return state === "crashed" || (restarts > 0 && uptimeMs < STABLE_MS);
 }
 
 /** Converts a service to the form that the record of a change stores. `causes` are the changed checks. */
