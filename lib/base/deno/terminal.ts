@@ -72,7 +72,7 @@ export async function readTypedLine(signal: AbortSignal): Promise<string> {
 
 /**
  * Returns a signal that aborts at the first Control-C; a second one exits at once. With `onSigterm`, SIGTERM aborts
- * it too, and the process then exits with the status of that signal, after `TERMINATION_MS` at the latest.
+ * it too, and then ends the process when the command has returned, after `TERMINATION_MS` at the latest.
  */
 export function interruptSignal({ onSigterm = false } = {}): AbortSignal {
   const first = new AbortController();
@@ -81,11 +81,28 @@ export function interruptSignal({ onSigterm = false } = {}): AbortSignal {
     first.abort();
   });
   if (!onSigterm) return first.signal;
-  Deno.addSignalListener("SIGTERM", () => {
+  const terminate = () => {
+    Deno.removeSignalListener("SIGTERM", terminate);
+    globalThis.addEventListener("unload", raiseSigterm);
     const exit = () => Deno.exit(EXIT_CODE.terminated);
     if (first.signal.aborted) exit();
     setTimeout(exit, TERMINATION_MS);
     first.abort(TERMINATED);
-  });
+  };
+  Deno.addSignalListener("SIGTERM", terminate);
   return first.signal;
+}
+
+/**
+ * Lets the signal end the process, since systemd and other parents tell that from an exit with 143. A shell sends
+ * it, because `Deno.kill` needs the permission to run any program. If no shell starts, the exit code stays.
+ */
+function raiseSigterm(): void {
+  if (Deno.exitCode !== EXIT_CODE.terminated) return;
+  const args = ["-c", "kill -s TERM $PPID; sleep 1"];
+  try {
+    new Deno.Command("/bin/sh", { args, clearEnv: true }).outputSync();
+  } catch (error) {
+    if (!(error instanceof Error)) throw error;
+  }
 }
