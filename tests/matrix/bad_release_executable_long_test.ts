@@ -1,4 +1,4 @@
-/** One bad release for each way to install it. `all_releases_executable_full_test.ts` has the other pairs. */
+/** One bad release for each way to install it. `all_releases.ts` has the other pairs. */
 import { bootDockerHosts, dockerTest, startMembers } from "../support/hosts/docker_host.ts";
 import { type Flaw, ReleaseTrial } from "./trial.ts";
 import { WAYS } from "./ways.ts";
