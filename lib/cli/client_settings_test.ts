@@ -53,8 +53,9 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     judgesAll: true,
     confirmsCanary: true,
   }],
-  [["deploy", "f", "-canary-watch=20s"], {
+  [["deploy", "f", "-canary-watch=20s", "-keep-canary"], {
     command: "deploy",
+    keepsCanary: true,
     argument: "f",
     canaryWatchMs: 20_000,
   }],

@@ -229,6 +229,14 @@ export const DEPLOY_COMMANDS = {
     validate: ({ given }) => checkWatchFlags(given),
     flags: {
       ...ROLLING,
+      "keep-canary": {
+        field: "keepsCanary",
+        brief: "let no maintenance skip a failed member",
+        on: true,
+        meaning: "If a member has failed with this version in an earlier deploy, and is in " +
+          "maintenance now, change no member, and exit with 3. Without this flag, the maintenance " +
+          "skips that member, and another one becomes the canary.",
+      },
       ...SELECTING,
       ...ROLE_FLAGS,
       ...shared("comment", "sign", "trusted-keys", "v"),

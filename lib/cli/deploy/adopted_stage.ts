@@ -110,6 +110,10 @@ export class AdoptedStage {
   }
 }
 
+/** A version that names another value of a secret changes the members too, so they must wait for their turn. */
 function isSame(one: Definition, other: Definition): boolean {
-  return diffDefinitions(one, other).length === 0;
+  const hasOtherSecret = one.secrets?.some(({ name, version }) =>
+    other.secrets?.some((it) => it.name === name && it.version !== version)
+  );
+  return !hasOtherSecret && diffDefinitions(one, other).length === 0;
 }

@@ -175,13 +175,14 @@ export function endText(
 
 /** Says which members have the version of an unfinished deployment, after the failure of the next one. */
 function describeUnfinished({ schedules }: DeployRecord, options: TextOptions): string[] {
-  return schedules.flatMap(({ schedule, unfinished_on: nodes }) =>
-    nodes === undefined
-      ? []
-      : `schedule ${schedule} is as the unfinished deployment left it, with its version on ${
-        listNames(nodes, options)
-      }; "gcheck schedule rollback ${schedule}" rolls that back too`
-  );
+  return schedules.flatMap(({ schedule, result, unfinished_on: nodes }) => {
+    if (nodes === undefined) return [];
+    const names = listNames(nodes, options);
+    return result === "failed"
+      ? `schedule ${schedule} keeps the version of an unfinished deployment on ${names}`
+      : `schedule ${schedule} is as the unfinished deployment left it, with its version on ${names}; ` +
+        `"gcheck schedule rollback ${schedule}" rolls that back too`;
+  });
 }
 
 /** What the members that were left out will get. */

@@ -10,7 +10,7 @@ import type { Recovery } from "../../operations/deployments/recovery.ts";
 import { type AbortOrder, describeOutcome } from "./abort.ts";
 import { hasNewDefinition } from "./planned_versions.ts";
 import type { RunningDeployment, ScheduleStep } from "./schedule_step.ts";
-import { recordStop } from "./stop.ts";
+import { noteUnfinished, recordStop } from "./stop.ts";
 import { findUnrecovered, recordRecovery, withUnrecovered } from "./verified_rollback.ts";
 
 /**
@@ -66,12 +66,9 @@ export async function returnToUnfinished(
   await recordStop(running, order, { turn: steps.indexOf(toRollBack[0]!), hasReturned: true });
   await recordRecovery(session, ends);
   for (const step of toRollBack.filter(({ plan }) => hasNewDefinition(plan))) {
-    const { inherited } = step;
-    step.outcome = {
-      ...describeOutcome(step, ends.get(step.plan.name)),
-      ...inherited.length > 0 && { unfinished_on: inherited },
-    };
+    step.outcome = describeOutcome(step, ends.get(step.plan.name));
   }
+  noteUnfinished(toRollBack);
   return true;
 }
 

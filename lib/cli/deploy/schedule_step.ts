@@ -200,9 +200,14 @@ export class ScheduleStep {
     return this.state === "staged" ? nodes : [];
   }
 
-  /** The members that have its version, once its turn has begun. */
+  /** The members with its version. Until its turn has begun, only those that are `changed`. */
   get tried(): string[] {
-    return this.#failing && this.state === "staged" ? [...this.#staged] : [];
+    return this.#failing && this.state === "staged" ? [...this.#staged] : this.changed;
+  }
+
+  /** The members that have the version of an unfinished deployment now. */
+  get unfinishedOn(): string[] {
+    return this.inherited.filter((node) => this.#staged.has(node) === this.isAdopted(node));
   }
 
   /** Whether a member has its very version from another deployment, and keeps it if this one fails. */
@@ -518,12 +523,16 @@ export class ScheduleStep {
     return "passed";
   }
 
-  /** No other member becomes the canary in place of one that an earlier try has harmed, unless that is silenced. */
+  /** No other member becomes the canary in place of one that an earlier try has harmed. A silence skips that by default. */
   #requireVictims({ victims }: RunningDeployment): void {
     const { leftOut } = this.members;
+    const { keepsCanary } = this.plan.context.settings;
     const failures = victims
-      .filter((node) => leftOut.includes(node) && !this.members.isSilenced(node))
-      .map((node) => ({ node, reason: describeLeftOutVictim(node) }));
+      .filter((node) => leftOut.includes(node) && (keepsCanary || !this.members.isSilenced(node)))
+      .map((node) => ({
+        node,
+        reason: describeLeftOutVictim(node, this.members.isSilenced(node)),
+      }));
     if (failures.length > 0) throw new DeploymentUnverified({ failures, from: this.#index });
   }
 

@@ -18,7 +18,7 @@ import { printFailures, printProgress } from "./deploy_output.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import { listFailing, quoteCulprit } from "../../operations/deployments/cause.ts";
 import { listNames } from "./plan_output.ts";
-import type { RunningDeployment } from "./schedule_step.ts";
+import type { RunningDeployment, ScheduleStep } from "./schedule_step.ts";
 import { findUnrecovered, withUnrecovered } from "./verified_rollback.ts";
 
 /**
@@ -36,12 +36,10 @@ export async function stopTransaction(
   const fix = steps[fixed.step]!;
   const recoveries = new Map<string, Recovery>();
   const withdrawn: string[] = [];
-  for (const step of steps.slice(Math.min(turn, fixed.step)).toReversed()) {
+  const first = Math.min(turn, fixed.step);
+  for (const step of steps.slice(first).toReversed()) {
     const except = steps.indexOf(step) <= fixed.step ? fixed.nodes : [];
-    // The version that a repeated command has continued may fail before its step has had its turn.
-    const hasFailed = order.failures?.some(({ schedule }) => schedule === step.plan.name);
-    const tried = step.tried.length === 0 && hasFailed ? step.changed : step.tried;
-    const nodes = tried.filter((node) => !except.includes(node));
+    const nodes = step.tried.filter((node) => !except.includes(node));
     const recovery = await step.withdraw(running, nodes);
     if (recovery === undefined) continue;
     withdrawn.push(...nodes);
@@ -65,6 +63,7 @@ export async function stopTransaction(
       not_rolled_back: lasting,
     };
   }
+  noteUnfinished(steps.slice(first));
   const keepers = sortNames(new Set([...fixed.nodes, ...fix.fixed]));
   const version = fix.fixed.length > 0 ? "a fixed version" : "this version";
   warn(
@@ -74,6 +73,13 @@ export async function stopTransaction(
       'after "gcheck maintenance start"',
   );
   return true;
+}
+
+/** Adds to the outcomes of these steps which members have the version of an unfinished deployment. */
+export function noteUnfinished(steps: readonly ScheduleStep[]): void {
+  for (const step of steps.filter(({ unfinishedOn }) => unfinishedOn.length > 0)) {
+    step.outcome = { ...step.outcome, unfinished_on: step.unfinishedOn };
+  }
 }
 
 /** Writes into the record that the deployment has failed, and stays unfinished. */

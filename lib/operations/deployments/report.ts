@@ -113,6 +113,8 @@ export interface ScheduleProgress {
   readonly isIrreversible?: boolean | undefined;
   /** The old failures that have ended with this version, as `SCHEDULE/CHECK`. Absent in 0.9.0. */
   readonly fixed?: readonly string[] | undefined;
+  /** Whether the version that it had before this one was a fix too, to which it can return. Absent in 0.12.0. */
+  readonly hasEarlierFix?: boolean | undefined;
   /** As in `StagedChanges`. */
   readonly originals?: SavedOriginals | undefined;
   /** The failures that no further run can end, such as a repair that has failed or was refused. */
@@ -224,6 +226,7 @@ const REPORT = record<DeploymentReport>({
       failures: REMARKS,
     })),
     fixed: encodedAs("mended", optional(list(TEXT))),
+    hasEarlierFix: optional(boolean),
   })),
   round: optional(count()),
   unfinished: optional(record({ round: count(), schedules: list(SCHEDULE_NAME) })),

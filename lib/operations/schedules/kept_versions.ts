@@ -22,6 +22,11 @@ export function findFormerVersion({ kept }: StagedVersion, node: string): Defini
   return kept?.find(({ former }) => former?.includes(node))?.definition;
 }
 
+/** Whether a member has had its turn, and the kept version that it had before has fixed it. */
+export function hasFormerFix({ kept = [] }: StagedVersion, node: string): boolean {
+  return kept.some(({ former, fixed }) => former?.includes(node) && fixed?.includes(node));
+}
+
 /** A stage in which those of `nodes` that its deployment has changed have their earlier versions again. */
 export function withReturned(stage: StagedVersion, nodes: readonly string[]): StagedVersion {
   const returning = new Set(listChangedMembers(stage)).intersection(new Set(nodes));

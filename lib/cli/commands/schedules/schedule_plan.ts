@@ -117,6 +117,7 @@ export interface Plan extends Stored {
   readonly context: ContextWith<
     | "awaitsResults"
     | "confirmsCanary"
+    | "keepsCanary"
     | "dryRun"
     | "ignored"
     | "rollout"

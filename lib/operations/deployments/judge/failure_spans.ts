@@ -61,8 +61,9 @@ export function listSpans(
   );
   const secret = findSecretSpan(deployment, step);
   const isLasting = isIrreversible(deployment, situation);
+  // The step that must end a failure is not its cause.
   return [...own, ...running ?? [], ...secret ? [secret] : []]
-    .map((span) => isLasting ? { ...span, isIrreversible: true } : span);
+    .map((span) => isLasting && step < span.until ? { ...span, isIrreversible: true } : span);
 }
 
 /** A span for each later step that may end a failure. */

@@ -14,7 +14,10 @@ export function isReversibleHarm(failure: DeployFailure, deployment: Deployment)
   return !failure.isNew && !selectOpen(deployment, failure).some((it) => it.isIrreversible);
 }
 
-/** The working members of the last step that has fixed any, among the steps that an abort would withdraw. */
+/**
+ * The last step that has fixed any member, among the steps that an abort would withdraw, and the members that must
+ * keep their version of it. One that an earlier version has fixed returns to that.
+ */
 export function findFixedMembers(
   deployment: Deployment,
   { members, round }: Situation,
@@ -32,9 +35,16 @@ export function findFixedMembers(
     const hasOtherSuspect = members.some((it) => it.part !== "observer" && !fixed.has(it));
     // Otherwise the fixed members themselves cause what the observers see.
     if (harms.length > 0 && !hasOtherSuspect) return undefined;
-    return { step, nodes: Array.from(fixed, ({ node }) => node) };
+    const keepers = [...fixed].filter((it) => !mayReturnToFix(it, names.slice(0, step + 1)));
+    return { step, nodes: keepers.map(({ node }) => node) };
   }
   return undefined;
+}
+
+/** Whether a member had a fix of the last of these schedules before, and the others have changed nothing for good. */
+function mayReturnToFix(member: Participant, schedules: readonly string[]): boolean {
+  const progress = schedules.map((schedule) => findProgress(member, schedule));
+  return !!progress.pop()?.hasEarlierFix && !progress.some((it) => it?.isIrreversible);
 }
 
 function isFixed(

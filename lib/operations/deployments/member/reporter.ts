@@ -8,6 +8,7 @@ import { hasOwnAction } from "../../../checks/repairs/traits.ts";
 import { isFailure } from "../../../model/check.ts";
 import type { RepairEvent } from "../../../model/views/schedule_model.ts";
 import { isUnderWay } from "../../drains/states.ts";
+import { hasFormerFix } from "../../schedules/kept_versions.ts";
 import { digestVersion } from "../../schedules/version_digest.ts";
 import type { Schedule } from "../../schedules/catalog.ts";
 import { type Deployment, findStepIndex, isIgnored } from "../record.ts";
@@ -238,8 +239,9 @@ export class Reporter {
 
   /** The part of a report for one schedule. */
   async #readProgress(name: string): Promise<ScheduleProgress> {
-    const { catalog, schedules } = this.#host;
+    const { catalog, members, schedules } = this.#host;
     const schedule = schedules.findActive(name);
+    const stage = schedule?.versions.stage;
     const { count: runs, repairing } = this.#runs.of(name);
     const { rollback, originals } = this.#findChanges(name) ?? {};
     const repaired = this.#listRepaired(name);
@@ -264,6 +266,7 @@ export class Reporter {
         listStartedServices(checks, repaired).length > 0,
       drain: this.#readDrain(name),
       fixed: hasRegression ? [] : this.#inspector.listFixed(name),
+      hasEarlierFix: stage && hasFormerFix(stage, members.self),
       isIrreversible: changed.some((check) => isIrreversible(check, oldChecks)),
       rollback,
       originals,

@@ -56,6 +56,18 @@ Deno.test("a repeated deploy does not go past the dead canary of the interrupted
   assertNotMatch(await (await site.deploy({ app: app("two") })).end(3), /canary of/);
 });
 
+Deno.test("a maintenance skips the failed canary of a repeated deploy, except with -keep-canary", async () => {
+  using site = await watchCanary();
+  site.canary.break("health");
+  await site.client.end(1);
+  await site.run(`maintenance start -nodes ${site.canary.name}`);
+  const repeat = async (flags) => await (await site.deploy({ app: app("two") }, flags)).end(3);
+  assertMatch(await repeat("-keep-canary"), /end its maintenance, or omit -keep-canary/);
+  assertEquals(site.versions(), "one one");
+  await repeat("-stage-delay 0s");
+  assertEquals(site.versions(), "one two");
+});
+
 Deno.test("a canary that is forgotten is left out, and another member takes its place", async () => {
   using site = await watchCanary();
   await site.canary.shutDown();
