@@ -27,6 +27,8 @@ export const ALLOWANCES = {
     "A member that is new, or had a fault or a job, departs from the plan.",
   "down at the end":
     "After exit code 0, a member is outside the target, is just entering it, is being patched, or has lost its power after its last report.",
+  "random backend":
+    "A bad release reaches several members, because only requests to a random backend can see it.",
   "not recovered":
     "A member that was down, cut off or full during the rollback is reported as not recovered.",
 } as const;

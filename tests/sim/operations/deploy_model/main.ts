@@ -13,6 +13,7 @@ import { checkTrace } from "./checker.ts";
 import { play } from "./play.ts";
 import { drawFlakyStory, drawStory } from "./generator.ts";
 import type { Story } from "./story.ts";
+import { TALLY } from "./tally.ts";
 import { describeTrace, type Trace } from "./trace.ts";
 import { ALLOWANCES } from "./allowances.ts";
 
@@ -73,5 +74,6 @@ if (import.meta.main) {
     const traces = await play(story);
     print(describeStory(story, traces));
     Deno.exitCode = Number(listViolations(traces).length > 0);
-  } else await trySeeds(flags.flaky ? tryFlakySeed : trySeed, 1_000);
+  } else if (flags.flaky) await trySeeds(tryFlakySeed, 1_000);
+  else await trySeeds(trySeed, 1_000, TALLY);
 }

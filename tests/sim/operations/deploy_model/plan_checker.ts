@@ -5,6 +5,7 @@
 import type { Violation } from "./checker.ts";
 import { includes, NEW_NAME } from "./fleet.ts";
 import { findService } from "./queries.ts";
+import { TALLY } from "./tally.ts";
 import type { Trace } from "./trace.ts";
 
 /** Compares the first command of a round with its plan. */
@@ -78,6 +79,7 @@ export function* checkPlan(
     );
     return isOverlapped && "changed by a colleague";
   };
+  if (done.size > 0) TALLY.note("1 a deploy does what it has planned");
   for (const detail of done.difference(certain.union(possible))) {
     yield {
       guarantee: 1,

@@ -43,6 +43,11 @@ export function mustKeepCancelled({ cancelled, applied, round, facts, story }: T
     !facts.some(({ kind }) => MEMBER_FAULTS.includes(kind));
 }
 
+/** Whether only requests to a random backend show the flaw, so that they may miss the canary. */
+export function isSeenByChance({ round, story }: Trace): boolean {
+  return round.flaw === "loopback" && story.balancer === "random";
+}
+
 /** A colleague's `apply`. */
 export function findApply({ commands }: Trace): Command | undefined {
   return commands.find(({ line }) => line.startsWith("apply"));

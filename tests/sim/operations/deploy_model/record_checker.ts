@@ -7,6 +7,7 @@ import type { Violation } from "./checker.ts";
 import { mayDiffer } from "./end_checker.ts";
 import { includes, NEW_NAME, type Source } from "./fleet.ts";
 import { findApply } from "./queries.ts";
+import { TALLY } from "./tally.ts";
 import { type Command, describeState, type Trace } from "./trace.ts";
 
 /** Judges the records of the deployments of a round. */
@@ -56,6 +57,7 @@ function findRecorded(
 }
 
 function* compareEndings({ record: own }: Command, record: DeploymentRecord): Generator<string> {
+  TALLY.note("6 the record agrees with the command");
   const { outcome, ending, shortfall } = record;
   const { result, schedules } = own!;
   if (result === "deployed" && outcome !== "deployed") yield `it says ${outcome} after exit code 0`;

@@ -4,8 +4,16 @@
  */
 import type { Violation } from "../checker.ts";
 import { includes } from "../fleet.ts";
-import { findApply, isBad, listFailing, listFinished, listRollbackStarts } from "../queries.ts";
+import {
+  findApply,
+  isBad,
+  listFailing,
+  listFinished,
+  listRollbackStarts,
+  listVictims,
+} from "../queries.ts";
 import { MEMBER_FAULTS, TRANSITIONS } from "../story.ts";
+import { TALLY } from "../tally.ts";
 import { type Command, describeFact, describeState, type Snapshot, type Trace } from "../trace.ts";
 import { listLostFixes } from "./rollback.ts";
 
@@ -18,9 +26,9 @@ export function* checkClient(trace: Trace): Generator<Violation> {
   for (const command of commands) yield* checkWaits(command);
   for (const { line, end, output } of listFinished(trace)) {
     const last = output.filter(({ atMs }) => atMs === end!.atMs);
-    if (![1, 3].includes(end!.code) || last.some(({ text }) => /^next:|gcheck [a-z]/.test(text))) {
-      continue;
-    }
+    if (![1, 3].includes(end!.code)) continue;
+    TALLY.note("6 a bad ending names a command");
+    if (last.some(({ text }) => /^next:|gcheck [a-z]/.test(text))) continue;
     yield { guarantee: 6, rule: "a bad ending names no command", detail: line };
   }
   for (const start of facts.filter(({ schedule }) => schedule === "backup")) {
@@ -28,6 +36,8 @@ export function* checkClient(trace: Trace): Generator<Violation> {
   }
   yield* checkRollbackStarts(trace);
   if (!unattended) return;
+  if (listVictims(trace).length > 0) TALLY.note("6 the members end a failure without a client");
+  if (commands[0]!.hasCommitted) TALLY.note("6 the members complete a commit");
   yield* checkUnattended(trace, unattended);
   for (const start of listLostFixes(trace, unattended)) {
     yield { guarantee: 6, rule: "the members take a fix back", detail: describeFact(start) };
@@ -76,6 +86,7 @@ function* checkRollbackStarts(trace: Trace): Generator<Violation> {
 
 function* checkWaits({ line, startMs, output, end }: Command): Generator<Violation> {
   const lines = [{ atMs: startMs, text: line }, ...output];
+  if (end!.atMs - startMs > SILENT_MS) TALLY.note("6 a client says what it waits for");
   for (const [index, { atMs, text }] of lines.entries()) {
     const silentMs = (lines[index + 1] ?? end!).atMs - atMs;
     if (silentMs <= SILENT_MS) continue;

@@ -16,6 +16,7 @@ import {
   listStruck,
   listUpdates,
 } from "../queries.ts";
+import { TALLY } from "../tally.ts";
 import { type Command, describeState, type Trace } from "../trace.ts";
 
 /** A member that goes down this shortly before the end of a command may have sent its last report. */
@@ -25,11 +26,11 @@ const ARRIVALS = ["kill", "power cut", "new member", "other role"];
 /** By the effect of a release: the check that must be named as a new warning. */
 const WARNINGS = { warns: "app/quiet", wobbles: "app/steady" };
 
-/** Judges the commands that have succeeded. */
+/** Judges whether the commands have had the evidence for a success. */
 export function* checkEvidence(trace: Trace): Generator<Violation> {
   for (const command of listFinished(trace)) {
-    if (command.end!.code !== 0 || command.line.startsWith("schedule")) continue;
-    yield* checkSuccess(trace, command);
+    if (command.line.startsWith("schedule")) continue;
+    if (command.end!.code === 0) yield* checkSuccess(trace, command);
     yield* checkObserver(trace, command);
   }
   yield* checkWarnings(trace);
@@ -47,7 +48,9 @@ function* checkLateMembers(trace: Trace): Generator<Violation> {
     if (!own.every(isInTime)) continue;
     for (const { schedule, version, reached, left_out: leftOut } of record.schedules) {
       const isOfWeb = version !== undefined && ["schema", "app", "proxy"].includes(schedule);
-      if (!isOfWeb || (reached.includes(node) && !leftOut.includes(node))) continue;
+      if (!isOfWeb) continue;
+      TALLY.note("1 a late member gets a stage");
+      if (reached.includes(node) && !leftOut.includes(node)) continue;
       yield { guarantee: 1, rule: "a late member gets no stage", detail: `${schedule} of ${node}` };
     }
   }
@@ -60,6 +63,9 @@ function* checkSuccess(trace: Trace, command: Command): Generator<Violation> {
   if (isBad(trace) && source === trace.wanted) {
     const allowance = applied.length > 0 && "overtaken by apply";
     return yield { guarantee, rule: "a bad change succeeds", detail: line, allowance };
+  }
+  if (listUpdates(trace).length > 0) {
+    TALLY.note("1 after exit code 0, each member serves the new version");
   }
   const failing = listFailing(trace, end!);
   for (const it of end!.services) {
@@ -88,7 +94,8 @@ function isAway(trace: Trace, command: Command, node: string): boolean {
 function* checkObserver(trace: Trace, command: Command): Generator<Violation> {
   const [lost] = listStrikes(trace, command, ["balancer lost"]);
   if (!lost || lost.atMs < command.startMs || lost.endMs < command.end!.atMs) return;
-  if (listUpdates(trace).some(({ atMs }) => atMs > lost.atMs)) {
+  TALLY.note("1 a deploy needs its only outside check");
+  if (command.end!.code === 0 && listUpdates(trace).some(({ atMs }) => atMs > lost.atMs)) {
     yield { guarantee: 1, rule: "succeeds without its only outside check", detail: command.line };
   }
 }
@@ -105,6 +112,7 @@ function* checkWarnings(trace: Trace): Generator<Violation> {
   const warnings = first!.output.filter(({ isStderr }) => isStderr);
   for (const [effect, check] of Object.entries(WARNINGS)) {
     if (!hasEffect(wanted.app, effect) || hasEffect(old.app, effect)) continue;
+    TALLY.note("1 a new warning is named");
     const dueMs = effect === "warns" ? second?.atMs ?? Infinity : Infinity;
     if (warnings.some(({ text, atMs }) => text.includes(check) && atMs <= dueMs)) continue;
     yield { guarantee: 1, rule: "a new warning is not named", detail: check };

@@ -5,6 +5,7 @@
 import type { Violation } from "../checker.ts";
 import { hasEffect } from "../fleet.ts";
 import { isBad, isDisturbed, isFix, isHarmful, listBroken, listUpdates } from "../queries.ts";
+import { TALLY } from "../tally.ts";
 import { describeFact, type Start, type Trace } from "../trace.ts";
 
 /** The watch of a canary, by the manual. */
@@ -18,6 +19,7 @@ export function* checkFix(trace: Trace): Generator<Violation> {
   if (isFix(trace)) yield* checkOrder(trace, updates);
   yield* checkLimits(trace, updates);
   if (trace.round.rollsBack && hasEffect(trace.old.proxy, "calls")) {
+    TALLY.note("4 a client rolls back before its backend");
     for (const start of updates.filter(isHarmful)) {
       yield violate("rolls a backend back before its client", start);
     }
@@ -32,6 +34,7 @@ function* checkOrder(trace: Trace, updates: readonly Start[]): Generator<Violati
   // The other broken members follow only if the first one recovers.
   const recovers = !isBad(trace) && !round.outage?.stuck;
   const dueMs = recovers ? Math.max(...fixes) : Math.min(...fixes);
+  if (broken.length > 0 && healthy) TALLY.note("4 broken members come first");
   if (broken.length > 0 && healthy?.atMs < dueMs) {
     yield violate("a healthy member comes before a broken one", healthy);
   }
@@ -47,11 +50,15 @@ function* checkOrder(trace: Trace, updates: readonly Start[]): Generator<Violati
 function* checkLimits({ story }: Trace, updates: readonly Start[]): Generator<Violation> {
   for (const [index, start] of updates.entries()) {
     const { node, atMs, servingBefore, isDrained } = start;
-    if (story.drains && servingBefore.includes(node) && !isDrained) {
-      yield violate("a member that serves is not drained", start);
+    if (story.drains && servingBefore.includes(node)) {
+      TALLY.note("4 a member that serves is drained");
+      if (!isDrained) yield violate("a member that serves is not drained", start);
     }
-    if (story.limit === "max-repairing" && atMs - updates[index - 1]?.atMs < RESTART_MS) {
-      yield violate("exceeds -max-repairing", start);
+    if (story.limit === "max-repairing" && index > 0) {
+      TALLY.note("4 -max-repairing holds");
+      if (atMs - updates[index - 1]!.atMs < RESTART_MS) {
+        yield violate("exceeds -max-repairing", start);
+      }
     }
   }
 }

@@ -4,25 +4,26 @@
  * @module
  */
 import type { Violation } from "../checker.ts";
-import { listFinished, listStruck, listVictims } from "../queries.ts";
+import { isSeenByChance, listFinished, listVictims } from "../queries.ts";
+import { TALLY } from "../tally.ts";
 import { describeFact, type Trace } from "../trace.ts";
 
 /** Judges what follows an incomplete try. */
 export function* checkRepetition(trace: Trace): Generator<Violation> {
-  const { commands, round, story } = trace;
-  const victims = round.flaw === "loopback" && story.balancer === "random"
-    ? []
-    : listVictims(trace);
-  for (const [index, start] of victims.entries()) {
-    if (index === 0 || start.atMs <= commands[0]!.end!.atMs) continue;
-    const command = commands.findLast(({ startMs }) => startMs <= start.atMs)!;
-    // By a maintenance, the operator orders a deploy to go on without that member. That is no mere repetition.
-    const skipped = listStruck(trace, command, ["silence"]);
-    if (victims.slice(0, index).every(({ node }) => skipped.includes(node))) continue;
-    yield { guarantee: 5, rule: "a retry harms one more member", detail: describeFact(start) };
+  const { commands: [first, ...others], round, wanted } = trace;
+  const [victim, ...further] = listVictims(trace);
+  const allowance = isSeenByChance(trace) && "random backend";
+  if (victim && !allowance && others.some(({ source }) => source === wanted)) {
+    TALLY.note("5 a retry harms no further member");
+  }
+  for (const start of further.filter(({ atMs }) => atMs > first!.end!.atMs)) {
+    const detail = describeFact(start);
+    yield { guarantee: 5, rule: "a retry harms one more member", detail, allowance };
   }
   for (const { line, end, output } of round.rollsBack ? listFinished(trace) : []) {
-    if (end!.code === 0 || output.some(({ text }) => / -to\b/.test(text))) continue;
+    if (end!.code === 0) continue;
+    TALLY.note("5 an incomplete rollback names -to");
+    if (output.some(({ text }) => / -to\b/.test(text))) continue;
     yield { guarantee: 5, rule: "an incomplete rollback does not name -to", detail: line };
   }
 }

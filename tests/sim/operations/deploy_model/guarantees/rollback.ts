@@ -18,6 +18,7 @@ import {
   listStruck,
 } from "../queries.ts";
 import { FLAWS } from "../story.ts";
+import { TALLY } from "../tally.ts";
 import { type Command, describeFact, type Snapshot, type Start, type Trace } from "../trace.ts";
 
 /** The faults that keep a member from rolling back. A silence does not. */
@@ -29,6 +30,10 @@ export function* checkRollback(trace: Trace): Generator<Violation> {
     yield* checkUnrecovered(trace, command);
     yield* checkLasting(trace, command);
     if (command.source !== trace.wanted) continue;
+    const isFixed = (node: string) => failsWithOldRelease(trace, node) && !isBad(trace);
+    if (command.end!.code !== 0 && command.end!.serving.some(isFixed)) {
+      TALLY.note("3 a member keeps its fix");
+    }
     for (const start of listLostFixes(trace, command.end!)) {
       yield { guarantee: 3, rule: "takes the fix from a member", detail: describeFact(start) };
     }
@@ -59,6 +64,7 @@ export function listLostFixes(trace: Trace, end: Snapshot): Start[] {
 
 function* checkStuck(trace: Trace, { end, record }: Command): Generator<Violation> {
   const { round: { outage: { stuck } }, wanted } = trace;
+  TALLY.note("3 a stuck member blocks no other");
   for (const node of listBroken(trace).filter((it) => it !== stuck && !end!.serving.includes(it))) {
     yield { guarantee: 3, rule: "one member blocks the fix of another", detail: node };
   }
@@ -85,6 +91,7 @@ function* checkUnrecovered(trace: Trace, command: Command): Generator<Violation>
     it.schedule === "app" && !end!.serving.includes(it.node)
   ).map(({ node }) => node);
   for (const { node, check } of record!.schedules.flatMap((it) => it.rollback_failures ?? [])) {
+    TALLY.note("3 a member that is called not recovered has not");
     const isRemote = check === "balanced" || check === "backends";
     if (isRemote ? down.length > 0 : down.includes(node)) continue;
     // A member that waits for a lease or for another server has not rolled back yet.
@@ -123,6 +130,7 @@ function* checkLasting(trace: Trace, command: Command): Generator<Violation> {
           it.node === node && it.schedule === schedule && startMs < it.atMs && it.atMs < end!.atMs
         )
         : hasOtherFiles(start, end!, node, schedule);
+      if (stays) TALLY.note("3 what stays is named");
       if (stays && checks.length === 0) yield { guarantee: 3, rule: "hides what stays", detail };
       // The effect of an action is not known.
       const isKnown = ["db", "app", "proxy"].includes(schedule) && !trace.story.hasPlainAction;

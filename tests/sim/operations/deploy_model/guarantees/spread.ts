@@ -4,20 +4,29 @@
  */
 import type { Violation } from "../checker.ts";
 import { hasEffect } from "../fleet.ts";
-import { findApply, isBad, isDisturbed, isHarmful, listUpdates, listVictims } from "../queries.ts";
+import {
+  findApply,
+  isBad,
+  isDisturbed,
+  isHarmful,
+  isSeenByChance,
+  listUpdates,
+  listVictims,
+} from "../queries.ts";
+import { TALLY } from "../tally.ts";
 import { describeFact, type Trace } from "../trace.ts";
 
 /** Judges which members get a version during the first command. */
 export function* checkSpread(trace: Trace): Generator<Violation> {
-  const { story, round, facts, commands: [first] } = trace;
+  const { round, facts, commands: [first] } = trace;
   for (const { node } of facts.filter(({ isEarly }) => isEarly)) {
     yield { guarantee: 2, rule: "a release starts before its migration", detail: node };
   }
-  // A request to a random backend can miss the canary.
-  const isVisible = round.flaw !== "loopback" || story.balancer === "each";
-  const [, second] = listVictims(trace);
-  if (isVisible && second?.atMs <= first!.end!.atMs) {
-    yield { guarantee: 2, rule: "a bad version spreads", detail: describeFact(second) };
+  const [victim, second] = listVictims(trace);
+  const allowance = isSeenByChance(trace) && "random backend";
+  if (victim && !allowance) TALLY.note("2 a bad version harms one member");
+  if (second?.atMs <= first!.end!.atMs) {
+    yield { guarantee: 2, rule: "a bad version spreads", detail: describeFact(second), allowance };
   }
   if (!findApply(trace)) yield* checkMigration(trace);
   if (!isBad(trace) && !round.ignores && !findApply(trace)) yield* checkTransition(trace);
@@ -29,6 +38,7 @@ function* checkMigration(trace: Trace): Generator<Violation> {
   const [, second] = renames
     .filter(({ node }) => !isDisturbed(trace, node) && trace.before.serving.includes(node));
   if (second === undefined) return;
+  TALLY.note("2 a rename waits for its release");
   // A disturbed member may fail to prove the change, but its proof counts.
   const earlier = renames.slice(0, renames.indexOf(second));
   if (earlier.some(({ node }) => second.servingBefore.includes(node))) return;
@@ -38,6 +48,7 @@ function* checkMigration(trace: Trace): Generator<Violation> {
 /** A step that breaks its member until a later step reaches no healthy member while another one waits for that. */
 function* checkTransition(trace: Trace): Generator<Violation> {
   const harmful = listUpdates(trace).filter((it) => isHarmful(it) && !isDisturbed(trace, it.node));
+  if (harmful.length > 0) TALLY.note("2 an open failure does not spread");
   for (const [index, start] of harmful.entries()) {
     if (harmful.slice(0, index).every(({ node }) => start.servingBefore.includes(node))) continue;
     yield { guarantee: 2, rule: "an open failure spreads", detail: describeFact(start) };

@@ -15,6 +15,7 @@ import {
   mustKeepCancelled,
 } from "../queries.ts";
 import { SCHEDULES } from "../story.ts";
+import { TALLY } from "../tally.ts";
 import { describeFact, type Start, type Trace } from "../trace.ts";
 
 /** Judges when the members change their versions. */
@@ -29,6 +30,7 @@ export function* checkTurns(trace: Trace): Generator<Violation> {
     yield violate("a member gets a version before its turn", start);
   }
   if (!mustKeepCancelled(trace)) return;
+  TALLY.note("2 a member keeps a cancelled version until its turn");
   const rollback = trace.commands.find(({ source }) => source !== trace.wanted);
   for (const start of listChanges(trace).filter(isJudged)) {
     const { node, schedule, files, atMs } = start;
@@ -52,7 +54,9 @@ function* checkReport(trace: Trace): Generator<Violation> {
       const { result, unfinished_on: named = [] } = record?.schedules.find((it) =>
         it.schedule === schedule
       ) ?? {};
-      if (!isOfCancelled || result === "deployed" || named.includes(node)) continue;
+      if (!isOfCancelled || result === "deployed") continue;
+      TALLY.note("2 a failed deploy names the cancelled version");
+      if (named.includes(node)) continue;
       const detail = `${schedule} of ${node}`;
       yield { guarantee: 2, rule: "hides the version of a cancelled deploy", detail };
     }
