@@ -108,9 +108,9 @@ Deno.test("SIGTERM ends a deploy as that signal, after its advice", () =>
       await using deploy = new TestProcess(
         gcheck("deploy", `${folder}/app.json`, "-nodes=*", server),
       );
-      await deploy.stdout.wait((line) => line.includes("watching"));
+      await deploy.stdout.wait((line) => line.includes("watching"), { what: "watch" });
       assertEquals((await deploy.stop("SIGTERM")).signal, "SIGTERM");
-      await deploy.stderr.wait((line) => line.includes("repeat the command to continue"));
+      await deploy.stderr.wait((line) => line.includes("repeat the command"), { what: "advice" });
     })
   ));
 
