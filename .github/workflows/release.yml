@@ -26,7 +26,7 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
         run: |
-          awk -v version="${GITHUB_REF_NAME#v}" '/^## / { on = $2 == version; next } on' \
-            CHANGELOG.md >dist/notes.md
+          npx -y deno@2.9.6 run -R scripts/release/notes.ts \
+            "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME" >dist/notes.md
           find dist/release -maxdepth 1 -type f -print0 |
             xargs -0 gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file dist/notes.md
