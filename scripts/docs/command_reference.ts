@@ -6,6 +6,7 @@
 import { join } from "@std/path";
 import type { ClientFlagTable, Command } from "../../lib/cli/definitions/command.ts";
 import { ROLE_FLAGS } from "../../lib/cli/definitions/deploy.ts";
+import { NO_DAEMON } from "../../lib/cli/definitions/exit_codes.ts";
 import { COMMAND_GROUPS, COMMANDS } from "../../lib/cli/definitions/groups.ts";
 import { SHARED_FLAGS } from "../../lib/cli/definitions/shared_flags.ts";
 import { flagListMarkdown, toMarkdown, withArgument } from "../../lib/base/flags/help.ts";
@@ -144,10 +145,19 @@ export function sharedFlags(): string {
   const byFlag = Map.groupBy(shared, ([, uses]) => uses[0]!.flag);
   return [...byFlag.keys()].sort().flatMap((flag) => [
     `## -${flag}\n`,
-    ...byFlag.get(flag)!.map(([text, uses]) =>
-      `For ${uses.map(({ command }) => `\`${command}\``).join(", ")}:\n\n${text}`
+    ...byFlag.get(flag)!.map(([text, uses], index, all) =>
+      `For ${uses.map(({ command }) => `\`${command}\``).join(", ")}:${
+        describeVariant(text, all[index - 1]?.[0])
+      }`
     ),
   ]).join("\n");
+}
+
+/** A flag's description, or only its default if the previous description has the same words up to there. */
+function describeVariant(text: string, previous = ""): string {
+  const [meaning, byDefault] = text.split(" Default: ");
+  const isSame = meaning === previous.split(" Default: ")[0];
+  return isSame ? ` the same. Default: ${byDefault}` : `\n\n${text}`;
 }
 
 /** Describes a flag in full if only this command has it. A shared flag gets one line and a link. */
@@ -159,6 +169,17 @@ function listFlags(command: Command, names: readonly string[]): string {
     const head = "value" in flag ? `-${name} ${flag.value.placeholder}` : `-${name}`;
     return `- [**\`${head}\`**](../flags.md#-${name}) ${toSentence(flag.brief)}\n`;
   }).join("").trim();
+}
+
+/** Lists the flags of a section, whose heading says what they are for. The shared ones are only linked. */
+function listSectionFlags(command: Command, names: readonly string[]): string {
+  const shared = names.filter((name) => FLAG_USES.get(renderFlag(command, name))!.length > 1);
+  const links = shared.map((name) => `[\`-${name}\`](../flags.md#-${name})`).join(", ");
+  return [
+    listFlags(command, names.filter((name) => !shared.includes(name))),
+    links && `Shared flags: ${links}.`,
+  ]
+    .filter(Boolean).join("\n\n");
 }
 
 function toSentence(phrase: string): string {
@@ -176,7 +197,10 @@ export function commandPages(): Map<string, string> {
 function renderPage(name: string, command: Command): string {
   const { summary, details, exitCodes, examples, aliases } = command;
   const guides = Object.keys(GUIDES).filter((link) => GUIDES[link]!.includes(name));
-  const exitRows = Object.entries(exitCodes ?? {}).map(([code, text]) => [code, toMarkdown(text)]);
+  const exitRows = Object.entries(exitCodes ?? {}).map(([code, text]) => [
+    code,
+    text === NO_DAEMON ? "[No access to the daemon](../gcheck.md#exit-codes)." : toMarkdown(text),
+  ]);
   const page = [
     `# gcheck ${name}`,
     toSentence(summary),
@@ -200,14 +224,12 @@ function describeFlags(command: Command): string[] {
   const sections = listSections(command, own);
   return [
     "## Flags",
-    `The command takes the [common flags](../gcheck.md#common-flags)${
-      own.length > 0 ? " and the flags below" : ""
-    }.`,
+    `${own.length > 0 ? "See also" : "Only"} the [common flags](../gcheck.md#common-flags).`,
     listFlags(command, own.filter((name) => !sections.some(({ flags }) => flags.includes(name)))),
     ...sections.flatMap(({ heading, introduction = "", flags }) => [
       `### ${heading}`,
       introduction,
-      listFlags(command, flags),
+      listSectionFlags(command, flags),
     ]),
   ];
 }
