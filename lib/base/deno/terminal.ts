@@ -6,6 +6,7 @@ import process from "node:process";
 import { EXIT_CODE } from "../errors.ts";
 import { onAbort, TERMINATED } from "../platform/on_abort.ts";
 import { readVariable } from "./startup/own_process.ts";
+import { sleep } from "./write_all.ts";
 
 /** The width of a terminal that reports none, such as a serial line. */
 const DEFAULT_COLUMNS = 80;
@@ -94,15 +95,17 @@ export function interruptSignal({ onSigterm = false } = {}): AbortSignal {
 }
 
 /**
- * Lets the signal end the process, since systemd and other parents tell that from an exit with 143. A shell sends
- * it, because `Deno.kill` needs the permission to run any program. If no shell starts, the exit code stays.
+ * Lets the signal end the process, since systemd and other parents tell that from an exit with 143. An older Deno
+ * needs a permission to signal itself, which the client has given up. The exit code then stays.
  */
 function raiseSigterm(): void {
   if (Deno.exitCode !== EXIT_CODE.terminated) return;
-  const args = ["-c", "kill -s TERM $PPID; sleep 1"];
   try {
-    new Deno.Command("/bin/sh", { args, clearEnv: true }).outputSync();
+    Deno.kill(Deno.pid, "SIGTERM");
   } catch (error) {
-    if (!(error instanceof Error)) throw error;
+    if (error instanceof Deno.errors.NotCapable) return;
+    throw error;
   }
+  // Another thread handles the signal.
+  sleep(TERMINATION_MS);
 }

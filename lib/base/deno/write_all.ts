@@ -70,7 +70,7 @@ export function printMessage(text: string): void {
 }
 
 /** Blocks the program. */
-function sleep(durationMs: number): void {
+export function sleep(durationMs: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, durationMs);
 }
 

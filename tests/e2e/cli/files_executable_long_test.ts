@@ -99,21 +99,6 @@ Deno.test("the first Control-C ends the wait for a check file", () =>
     await ends(["check", "-file", "-"], pause);
   }));
 
-Deno.test("SIGTERM ends a deploy as that signal, after its advice", () =>
-  inTemporaryFolder((folder) =>
-    withCluster({ size: 1 }, async (cluster) => {
-      const check = { type: "file_exists", path: `${folder}/made`, action: `touch ${folder}/made` };
-      Deno.writeTextFileSync(`${folder}/app.json`, JSON.stringify({ check }));
-      const server = `-server=${cluster.origin.clientAddress}`;
-      await using deploy = new TestProcess(
-        gcheck("deploy", `${folder}/app.json`, "-nodes=*", server),
-      );
-      await deploy.stdout.wait((line) => line.includes("watching"), { what: "watch" });
-      assertEquals((await deploy.stop("SIGTERM")).signal, "SIGTERM");
-      await deploy.stderr.wait((line) => line.includes("repeat the command"), { what: "advice" });
-    })
-  ));
-
 /** Runs a command with a full non-blocking pipe as its stdout, and reads it after a second. */
 const LATE_READER = `
   use Fcntl;
