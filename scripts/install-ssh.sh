@@ -7,7 +7,8 @@
 #
 # SERVER and MEMBER are destinations of ssh, such as web-1 or admin@192.0.2.1. The account is root, or
 # may use sudo or sudo-rs. The flags are those of "gcheck init" and "gcheck join", but -trusted-keys names
-# a file of this machine, such as ~/.ssh/id_ed25519.pub. Run "deno task build" first.
+# a file of this machine, such as ~/.ssh/id_ed25519.pub. Run "deno task build" first. A server that has
+# the .deb or the .rpm gets the package of "deno task release" instead, which restarts its daemon.
 #
 # The join token and a password for sudo travel on stdin, so no process list and no file shows them.
 set -eu
@@ -124,6 +125,12 @@ as_root() {
 # Unpacks the archive on stdin, and runs its install.sh.
 # shellcheck disable=SC2016 # the server expands it
 INSTALL='work=$(mktemp -d); trap "rm -rf $work" EXIT; tar -xzo -C "$work" -f -; GOSSIPCHECK_BUILD=$work/build sh "$work/install.sh"'
+# Prints how the names of a server's package files end, if the package is installed.
+# shellcheck disable=SC2016
+PACKAGE_SUFFIX=$(printf '%s ' \
+  'if dpkg-query -s gossipcheck 2>/dev/null | grep -q "^Status: .* installed$";' \
+  'then echo "_$(dpkg --print-architecture).deb";' \
+  'elif rpm -q gossipcheck >/dev/null 2>&1; then rpm -q --queryformat ".%{ARCH}.rpm" gossipcheck; fi')
 # Whether a daemon runs another build. That of a launcher is the folder that has its copy of Deno.
 # shellcheck disable=SC2016
 IS_OUTDATED=$(printf '%s ' \
@@ -163,6 +170,38 @@ read_keys() {
 # shellcheck disable=SC2016
 SAVE_KEYS='read -r token; keys=$(mktemp); trap "rm -f $keys" EXIT; cat >"$keys"; echo "$token" |'
 
+# upgrade_package SUFFIX: installs the package of this clone's version on $host
+upgrade_package() {
+  version=$(sed -n 's/^  "version": "\(.*\)",$/\1/p' "$clone/deno.json")
+  case $1 in
+    *.deb) command='dpkg --refuse-downgrade --install' name=package.deb ;;
+    *) command='rpm --upgrade --replacepkgs' name=package.rpm ;;
+  esac
+  set -- "$clone"/dist/release/gossipcheck[_-]"$version"-*"$1"
+  [ -f "$1" ] || fail "$host has the package gossipcheck: run \"deno task release\" to build that of $version; nothing was installed"
+  as_root "PATH=\$PATH:/usr/sbin:/sbin; work=\$(mktemp -d); trap \"rm -rf \$work\" EXIT; cat >\"\$work/$name\"; $command \"\$work/$name\"" <"$1"
+}
+
+# install_build: installs the archive for the platform of $host
+install_build() {
+  builds=$clone/dist/servers
+  [ -d "$builds" ] || fail 'nothing is built: run "deno task build" first'
+  platform=$(remote 'uname -sm' </dev/null)
+  case $platform in
+    'Linux x86_64' | 'Linux aarch64') archive=$builds/${platform#Linux }-unknown-linux-gnu.tar.gz ;;
+    *) fail "$host is $platform: expected Linux on x86_64 or aarch64" ;;
+  esac
+  [ -f "$archive" ] || fail "$host is $platform, which \"deno task build\" has left out: see its output"
+  for tool in tar gzip; do
+    remote "command -v $tool" </dev/null >/dev/null ||
+      fail "$host has no $tool: install it with the package manager, as in \"dnf install $tool\", and repeat this command"
+  done
+  as_root "$INSTALL" <"$archive"
+  if as_root "$IS_OUTDATED" </dev/null; then
+    echo "the daemon on $host keeps its earlier build until \"systemctl restart gossipcheck\"" >&2
+  fi
+}
+
 server=${1:-} step=${2:-} member=''
 case $server in
   -h | -help | --help) exec sed -n '2,/^set /s/^# \{0,1\}//p' "$0" ;;
@@ -192,8 +231,8 @@ while [ $# -gt 0 ]; do
   shift
 done
 
-builds=$(dirname "$0")/../dist/servers
-[ -d "$builds" ] || fail 'nothing is built: run "deno task build" first'
+clone=$(dirname "$0")/..
+[ -d "$clone/dist/servers" ] || [ -d "$clone/dist/release" ] || fail 'nothing is built: run "deno task build" first'
 
 # The path of a socket is limited to about 100 bytes, which $TMPDIR may exceed.
 work=$(mktemp -d /tmp/gossipcheck-ssh.XXXXXX)
@@ -210,19 +249,13 @@ if [ -n "$member" ]; then
 fi
 
 log_in "$server"
-platform=$(remote 'uname -sm' </dev/null)
-case $platform in
-  'Linux x86_64' | 'Linux aarch64') archive=$builds/${platform#Linux }-unknown-linux-gnu.tar.gz ;;
-  *) fail "$server is $platform: expected Linux on x86_64 or aarch64" ;;
-esac
-[ -f "$archive" ] || fail "$server is $platform, which \"deno task build\" has left out: see its output"
-for tool in tar gzip; do
-  remote "command -v $tool" </dev/null >/dev/null ||
-    fail "$server has no $tool: install it with the package manager, as in \"dnf install $tool\", and repeat this command"
-done
-as_root "$INSTALL" <"$archive"
-if as_root "$IS_OUTDATED" </dev/null; then
-  echo "the daemon on $server keeps its earlier build until \"systemctl restart gossipcheck\"" >&2
+suffix=$(remote "$PACKAGE_SUFFIX" </dev/null)
+if [ -z "$suffix" ]; then
+  install_build
+elif [ -z "$step" ]; then
+  upgrade_package "$suffix"
+else
+  echo "$server has the package gossipcheck, and keeps it" >&2
 fi
 
 [ -n "$step" ] || exit 0

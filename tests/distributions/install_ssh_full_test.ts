@@ -2,7 +2,8 @@
  * `scripts/install-ssh.sh` against the real sshd, sudo, sudo-rs and tcsh of Debian's unstable suite. The
  * build is a stand-in that shows what has arrived; `quick_start_full_test.ts` installs the real one.
  */
-import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
+import { VERSION } from "../../lib/base/version.ts";
 import { containerTest } from "../support/hosts/container_checks.ts";
 import { unstableServerRoot } from "../support/hosts/distribution_roots.ts";
 import { PROJECT } from "../support/programs.ts";
@@ -93,6 +94,23 @@ containerTest("install-ssh.sh copes with the shells and sudos of servers", async
       JSON.stringify(server),
     );
   }
+
+  // A server that has the package gets the package of the clone's version.
+  await configure({ shell: "tcsh" });
+  const buildPackage = (version) =>
+    host.sh(`mkdir -p /package/DEBIAN /clone/dist/release; cpu=$(dpkg --print-architecture)
+      printf '%s\\n' 'Package: gossipcheck' 'Version: ${version}-1' "Architecture: $cpu" \\
+        'Maintainer: test' 'Description: test' >/package/DEBIAN/control
+      dpkg-deb --build /package /clone/dist/release/gossipcheck_${version}-1_$cpu.deb`);
+  const upgrade = () =>
+    host.sh(`/clone/scripts/install-ssh.sh admin@localhost 2>&1 || :; dpkg-query -W gossipcheck`);
+  await buildPackage("0.1.0");
+  await host.sh(`cp ${PROJECT}deno.json /clone/; dpkg --install /clone/dist/release/*.deb`);
+  assertMatch(await upgrade(), /run "deno task release".*nothing was installed\n.*\t0\.1\.0-1$/);
+  await buildPackage(VERSION);
+  assertStringIncludes(await upgrade(), `gossipcheck\t${VERSION}-1`);
+  await host.sh("dpkg --purge gossipcheck");
+  await configure({ sudo: "sudo-rs", needsPassword: true });
 
   const assertFails = async (reason: RegExp, ...passwords: string[]) => {
     const [code, stdout, stderr] = await install(passwords);
