@@ -51,6 +51,7 @@ export const PARTS: Readonly<Record<string, TestPart>> = {
   schedules: { makeJobs: (seed) => makeSeedJobs("schedules", seed, 100) },
   histories: { makeJobs: (seed) => makeSeedJobs("histories", seed, 100) },
   stream: { makeJobs: (seed) => makeSeedJobs("stream", seed, 200) },
+  keys: { makeJobs: (seed) => makeSeedJobs("keys", seed, 50) },
   drill: { makeJobs: (seed) => [makeDrillJob(seed, 2)] },
 };
 

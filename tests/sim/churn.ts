@@ -5,17 +5,19 @@
  *
  * Three cases are left out, since the cluster cannot know what only a lost disk has held:
  *
- * - A host is retired, wiped or restored only when `schedule list` has shown no missing voter.
- * - A restore takes longer than a lease lasts.
- * - A host that is about to lose its state does not reach the receiver. If it is cut off, no other
- *   member learns of its notifications, and none sends their recoveries.
+ * - Allowance "lost quorum": a host is retired, wiped or restored only when `schedule list` has shown no missing voter.
+ * - Allowance "restored voter": a restore takes longer than a lease lasts.
+ * - Allowance "lost log": a host that is about to lose its state does not reach the receiver. If it is cut
+ *   off, no other member learns of its notifications, and none sends their recoveries.
  * @module
  */
 import { assert } from "@std/assert";
+import { PromiseTally } from "./promise_tally.ts";
 import { print, trySeeds } from "./seed_program.ts";
 import { Removals } from "./removals.ts";
 import { check, repaired, type WorldDaemon } from "./simulator/daemons.ts";
 import { Trial } from "./trial.ts";
+import { JUDGED_PROMISES, listTested } from "./trial_promises.ts";
 
 const GENERATIONS = 3;
 /** Small fleets come closest to the loss of a majority, and cost least. */
@@ -26,6 +28,13 @@ const CLOCK_ERRORS_MS = [MINUTE_MS, 3 * 60 * MINUTE_MS, 200 * 24 * 60 * MINUTE_M
 /** The longest that a voter holds a lease for the repair of `motd`. */
 const LEASE_MS = MINUTE_MS;
 const CHECKS = { ...check("disk"), ...check("cert"), ...repaired("motd") };
+
+const TALLY = new PromiseTally([
+  ...Object.keys(JUDGED_PROMISES),
+  "what was removed does not return with a forgotten host",
+  "what was removed does not return with a backup",
+  "a voter is replaced although nobody forgets it",
+]);
 
 /** Runs one seed, and counts what happened. Rejects with what does not hold. */
 export async function churn(
@@ -38,6 +47,7 @@ export async function churn(
   try {
     await new Churn(trial).run(SIZES[seed % SIZES.length]!);
     allowed = trial.judge();
+    for (const promise of listTested(JUDGED_PROMISES, trial.evidence)) TALLY.note(promise);
   } finally {
     if (show) show(trial.story().join("\n"));
   }
@@ -118,7 +128,13 @@ class Churn {
     } else daemon.cutPower();
     await this.#disturb(daemon);
     if (!joinsFirst) await this.#join();
-    if (lingers) await this.#awaitArbiters(daemon);
+    if (lingers) {
+      const isVoter = this.#world.running.some((each) =>
+        each.daemon.schedules.list().some(({ brakes }) => brakes.arbiters?.includes(daemon.name))
+      );
+      if (isVoter) TALLY.note("a voter is replaced although nobody forgets it");
+      await this.#awaitArbiters(daemon);
+    }
     await this.#forget(daemon);
     await this.#disturb();
   }
@@ -170,6 +186,9 @@ class Churn {
     this.#keepFromReceiver(undefined);
     this.#removals.doubt(daemon);
     await trial.start(daemon);
+    if (restore && this.#removals.returned([daemon]).length > 0) {
+      TALLY.note("what was removed does not return with a backup");
+    }
     await this.#removals.tryTokens(daemon);
     await this.#world.pass(random.below(15_000));
   }
@@ -183,6 +202,9 @@ class Churn {
       removals.doubt(daemon);
       removals.tempt(daemon);
       await trial.start(daemon);
+      if (removals.returned([daemon]).length > 0) {
+        TALLY.note("what was removed does not return with a forgotten host");
+      }
     }
     if (random.chance(0.5)) trial.partition(sleepers);
     for (const ms of [100, 3_000, 15_000]) {
@@ -282,5 +304,5 @@ class Churn {
 }
 
 if (import.meta.main) {
-  await trySeeds((seed) => churn(seed, Deno.args.length === 1 ? print : undefined), 500);
+  await trySeeds((seed) => churn(seed, Deno.args.length === 1 ? print : undefined), 500, TALLY);
 }

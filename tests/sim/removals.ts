@@ -65,7 +65,7 @@ export class Removals {
     daemon.break(...this.#removed.map(({ name }) => name));
   }
 
-  /** Notes that a daemon may hold removed things until it has reached the others, and run their checks. */
+  /** Allowance "outdated member": a daemon may hold removed things, and run their checks, until it reaches the others. */
   doubt(daemon: WorldDaemon): void {
     const { evidence, world: { nowMs } } = this.#trial;
     this.#informed.delete(daemon);
@@ -112,7 +112,7 @@ export class Removals {
       .map(({ node, check, startMs }) => `${check} on ${node} at ${Math.round(startMs / 1_000)} s`);
   }
 
-  /** Runs a command on any member, with its clock; again after `recover` if that member refuses it. */
+  /** Runs a command on any member, with its clock. Allowance "refused command": it is repeated after `recover`. */
   async #command(line: string, file: object = {}, recover?: () => Promise<void>): Promise<string> {
     const { world } = this.#trial;
     if (world.running.length === 0) await recover?.();

@@ -7,6 +7,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { encodeMessage } from "../../lib/base/msgpack_codec.ts";
 import { memoryInUseBytes } from "../support/heap.ts";
+import { PromiseTally } from "./promise_tally.ts";
 import { print, trySeeds } from "./seed_program.ts";
 import { DaemonWorld, mostAtOnce, repaired, type WorldDaemon } from "./simulator/daemons.ts";
 
@@ -15,13 +16,21 @@ const MAX_REPAIRS = 2;
 const YEAR_MS = 365 * 24 * 3_600_000;
 const WITH_LIMITS = "-every 1m -max-repairing 1";
 
+const TALLY = new PromiseTally([
+  "all members agree on a schedule that was changed during a partition",
+  "a working repair reaches all members",
+  "-max-repairing holds while more members need a repair",
+  "-max-repairs holds for a member that needs more",
+  "-max-failures stops a bad repair",
+]);
+
 /** Runs one seed, and counts its repairs. */
 export async function scheduleChaos(seed: number): Promise<{ repairs: number }> {
   using world = await DaemonWorld.of(4 + seed % 4, { seed });
   const { daemons, random, network } = world;
   const slots = 1 + random.below(2);
   const maxFailures = 1 + random.below(2);
-  // `resume` and `remove` release the other limits, so these are tested without both.
+  // Allowance "released limits": `resume` and `remove` release the other limits, so those are tested without both.
   const kind = random.pick(["operated", "good", "bad"]);
   const arbiters = daemons.slice(0, daemons.length > 5 ? 5 : 3).map(({ name }) => name);
   const add = () =>
@@ -31,9 +40,13 @@ export async function scheduleChaos(seed: number): Promise<{ repairs: number }> 
     (kind === "bad" ? ` -max-failures ${maxFailures}` : "");
   const command = (daemon: WorldDaemon, words: string) =>
     daemon.gcheck(`schedule ${words}`, { file: repaired("motd") });
+  let isDivided = false;
   const operate = (daemon: WorldDaemon) => {
     const steps = ["add", "run", ...(kind === "operated" ? ["pause", "resume", "remove"] : [])];
     const step = random.pick(steps);
+    if (isDivided && step !== "run") {
+      TALLY.note("all members agree on a schedule that was changed during a partition");
+    }
     return command(daemon, step === "add" ? add() : `${step} base`);
   };
   const breakAll = () => daemons.forEach((daemon) => daemon.break("motd"));
@@ -44,9 +57,14 @@ export async function scheduleChaos(seed: number): Promise<{ repairs: number }> 
     () => daemons.find(({ name }) => name === world.repairs.at(-1)?.node)?.start(),
     () => {
       world.heal();
-      world.partition(daemons.filter(() => random.chance(0.5)));
+      const side = daemons.filter(() => random.chance(0.5));
+      world.partition(side);
+      isDivided = side.length > 0 && side.length < daemons.length;
     },
-    () => world.heal(),
+    () => {
+      world.heal();
+      isDivided = false;
+    },
     () => random.pick(daemons).setClock((random.next() - 0.5) * random.pick([60_000, YEAR_MS])),
     () => world.running.length > 0 && operate(random.pick(world.running)),
     () => random.pick(daemons).host.pause(8_000 * random.next()),
@@ -84,18 +102,27 @@ export async function scheduleChaos(seed: number): Promise<{ repairs: number }> 
   );
   for (const other of others) assertEquals(other, first, "the nodes disagree");
   if (kind === "good") {
+    TALLY.note("a working repair reaches all members");
     await world.passUntil(() => daemons.every(({ machine }) => !machine.broken.size), 200_000);
   }
 
   const { repairs } = world;
+  // Each story begins with a failure on all members.
+  if (mostAtOnce(repairs) === slots) {
+    TALLY.note("-max-repairing holds while more members need a repair");
+  }
   assert(mostAtOnce(repairs) <= slots, `${mostAtOnce(repairs)} nodes repaired at once`);
   const byNode = Map.groupBy(repairs, ({ node }) => node);
   for (const own of kind === "operated" ? [] : byNode.values()) {
     for (const [index, { startMs }] of own.slice(MAX_REPAIRS).entries()) {
+      TALLY.note("-max-repairs holds for a member that needs more");
+      // A clock may run 3 % fast.
       assert(startMs - own[index]!.startMs > 0.95 * WINDOW_MS, "too many repairs");
     }
   }
   if (kind === "bad") {
+    if (byNode.size >= maxFailures) TALLY.note("-max-failures stops a bad repair");
+    // Allowance "running repairs": those that have begun are not stopped.
     assert(byNode.size < maxFailures + slots, `a bad repair ran on ${byNode.size} nodes`);
   }
   return { repairs: repairs.length };
@@ -148,4 +175,6 @@ async function measure(): Promise<void> {
   }
 }
 
-if (import.meta.main) await (Deno.args[0] === "figures" ? measure() : trySeeds(scheduleChaos, 100));
+if (import.meta.main) {
+  await (Deno.args[0] === "figures" ? measure() : trySeeds(scheduleChaos, 100, TALLY));
+}

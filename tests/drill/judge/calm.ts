@@ -90,8 +90,8 @@ function notUp({ evidence, truth, atMs, members }: Moment): string[] {
 }
 
 /**
- * A member that went down in or just after a repair keeps its lease while it is away, or another check
- * of that schedule fails on it. So the others may wait.
+ * Allowance "kept lease": a member that went down in or just after a repair keeps its lease while it is away,
+ * or another check of that schedule fails on it. So the others may wait.
  */
 function unrepaired({ evidence: { failures, outages }, truth, atMs, failing }: Moment): string[] {
   const scheduleOf = ({ check }: Failure) => check.split("/")[0];

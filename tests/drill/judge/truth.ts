@@ -131,7 +131,7 @@ export class Truth {
     if (kind === "no_majority") return outages.filter((each) => each.node === node);
     if (kind === "repair") {
       const ran = actions.filter((each) => each.node === node && each.name === about);
-      // A daemon that is killed between the record of an action and its start reports it too.
+      // Allowance "unstarted repair": a daemon that is killed just before an action starts reports it too.
       const interrupted = outages.filter((each) =>
         each.node === node &&
         this.failures(item).some((it) => overlaps(it, each.fromMs, each.untilMs ?? Infinity))

@@ -21,7 +21,7 @@ export const ALLOWANCES = {
   "alert of a blocked repair":
     "4: alert that its repair waits, within a minute of another member's fault",
   "last run": "5: be unhealthy until its next run after its service or its daemon was down",
-  "drained": "5: stay drained for over 45 s during its own fault, silence or maintenance",
+  "drained": "5: stay drained for over 45 s during its own fault or maintenance",
   "definition": "leaks: store the lines of a confidential file that the schedule itself has",
 } as const;
 

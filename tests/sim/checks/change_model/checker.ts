@@ -11,6 +11,7 @@
  * Also, no marked value or line leaks.
  * @module
  */
+import { PromiseTally } from "../../promise_tally.ts";
 import type { Allowance } from "./allowances.ts";
 import { DAEMON_ENDS, HOST_FAULTS, NEW_MEMBER, OTHER_FAULTS } from "./story.ts";
 import {
@@ -36,6 +37,22 @@ const JUST_MS = 2_000;
 const FAULTS = [...HOST_FAULTS, ...OTHER_FAULTS, NEW_MEMBER];
 const EDITS = ["edit by hand", "edit and restart"];
 const BY_HAND = [...EDITS, "restart by hand"];
+
+const PROMISES = [
+  "1 a member that passes after a change runs its files",
+  "2 a bad file is rolled back in time",
+  "2 a bad file is rolled back after a fault of the host",
+  "2 a bad change ends in the old state, with an alert",
+  "3 no other member tries a change that has failed",
+  "4 a good change reaches every member",
+  "4 a good change reaches every member after a fault",
+  "4 a good change pages nobody",
+  "5 a member is healthy after a bad change",
+  "no secret or confidential line leaks from a failing service",
+] as const;
+
+/** The seeds that have tested each assertion. */
+export const TALLY = new PromiseTally(PROMISES);
 
 /** A broken assertion. */
 export interface Violation {
@@ -69,6 +86,7 @@ export function checkFacts(facts: readonly Fact[]): Findings {
     checker.checkPages(atMs);
   }
   checker.checkLeaks();
+  for (const promise of checker.tested) TALLY.note(promise);
   return { ...checker, violations: checker.violations.sort((a, b) => a.atMs - b.atMs) };
 }
 
@@ -87,6 +105,7 @@ interface Span {
 class Checker {
   readonly violations: Violation[] = [];
   readonly allowances = new Map<Allowance, number>();
+  readonly tested = new Set<typeof PROMISES[number]>();
   readonly nodes: readonly string[];
   readonly #facts: Map<string, Fact[]>;
   readonly #endMs: number;
@@ -108,7 +127,14 @@ class Checker {
       listVersions(files) === listVersions(loaded) && !needsRollback(files);
     for (const { atMs, startMs, failures } of this.select("run", node)) {
       const state = this.#findLast("host", atMs, node)!;
-      if (failures.length > 0 || isRight(state)) continue;
+      if (failures.length > 0) continue;
+      if (isRight(state)) {
+        const first = this.select("host", node)[0]!;
+        if (listVersions(state.files) !== listVersions(first.files)) {
+          this.tested.add("1 a member that passes after a change runs its files");
+        }
+        continue;
+      }
       const before = this.#findLast("host", atMs - JUST_MS, node)!;
       const isTouched = this.#isDisturbed([...BY_HAND, "batch"], startMs, atMs, node);
       if (this.#allow("just changed", isRight(before))) continue;
@@ -128,8 +154,15 @@ class Checker {
     for (
       const { fromMs, untilMs } of this.#findSpans("host", node, (it) => needsRollback(it.files))
     ) {
-      if (untilMs - fromMs <= ROLLBACK_MS) continue;
       const faults = this.#listDisturbances(HOST_FAULTS, fromMs, untilMs, node);
+      if (!this.#isDisturbed(EDITS, fromMs, untilMs, node)) {
+        this.tested.add(
+          faults.length > 0
+            ? "2 a bad file is rolled back after a fault of the host"
+            : "2 a bad file is rolled back in time",
+        );
+      }
+      if (untilMs - fromMs <= ROLLBACK_MS) continue;
       const dueMs = Math.max(fromMs, ...faults.map(({ endMs }) => endMs)) + ROLLBACK_MS;
       // The daemon of a renamed member is down too.
       const renamed = this.#listDisturbances(["rename", NEW_MEMBER], fromMs, untilMs, node).at(-1);
@@ -148,7 +181,11 @@ class Checker {
   checkAttempts(node: string): void {
     const others = this.nodes.filter((each) => each !== node);
     const earlier = others.flatMap((other) => this.#listAttempts(other));
-    for (const { version, fromMs: atMs } of this.#listAttempts(node)) {
+    const attempts = this.#listAttempts(node);
+    const isSpared = ({ version, knownMs }: typeof earlier[number]) =>
+      knownMs + NOTICE_MS < this.#endMs && !attempts.some((it) => it.version === version);
+    if (earlier.some(isSpared)) this.tested.add("3 no other member tries a change that has failed");
+    for (const { version, fromMs: atMs } of attempts) {
       const retryMs = this.#findLast("retry", atMs)?.atMs ?? 0;
       const failed = earlier.filter((it) =>
         it.version === version && retryMs < it.knownMs && it.knownMs < atMs
@@ -182,7 +219,7 @@ class Checker {
         const atMs = Math.max(fromMs, span.fromMs) + ROLLBACK_MS;
         if (Math.min(untilMs, span.untilMs) <= atMs) continue;
         const isHeld = this.#isDisturbed(
-          [...FAULTS, "maintenance", "silence"],
+          [...FAULTS, "maintenance"],
           span.fromMs,
           atMs,
           node,
@@ -224,6 +261,16 @@ class Checker {
       if (
         this.#allow("late failure", hasEffect(wanted, "late") && hasEffect(state.files, "late"))
       ) continue;
+      if (!isBad(wanted)) {
+        this.tested.add(
+          this.#isDisturbed(FAULTS, startMs, atMs, node)
+            ? "4 a good change reaches every member after a fault"
+            : "4 a good change reaches every member",
+        );
+      } else if (!this.#isDisturbed([...EDITS, "silence"], 0, atMs, node)) {
+        this.tested.add("2 a bad change ends in the old state, with an alert");
+        if (works(state)) this.tested.add("5 a member is healthy after a bad change");
+      }
       const problem = isBad(wanted)
         ? this.#compareWithOld(state, startMs, atMs)
         : listVersions(state.files) !== listVersions(wanted) || !isRunningWithFiles(state)
@@ -247,6 +294,9 @@ class Checker {
     if (this.select("wanted").some((it) => isInRound(it) && isBad(it.files))) return;
     const wasBad = isBad(this.#findLast("wanted", startMs - 1)!.files);
     if (wasBad && this.select("retry").some(isInRound)) return;
+    if (!this.#isDisturbed([...FAULTS, ...EDITS], startMs - AFTERMATH_MS, endMs)) {
+      this.tested.add("4 a good change pages nobody");
+    }
     for (const alert of this.select("alert").filter(isInRound)) {
       const { atMs, state, isCritical, text } = alert;
       if (state !== "firing" || !isCritical || this.#isAboutFault(alert)) continue;
@@ -257,6 +307,9 @@ class Checker {
 
   checkLeaks(): void {
     for (const { atMs, place, source, text } of this.select("text")) {
+      if (place === "admin reply" && text.includes("marked-") && this.select("crash").length > 0) {
+        this.tested.add("no secret or confidential line leaks from a failing service");
+      }
       const marks = new Set(text.match(/marked-[a-z]+/g));
       // A token with the role `admin` may read the files, but no secret.
       if (place === "admin reply") {

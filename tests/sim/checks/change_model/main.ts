@@ -10,7 +10,7 @@
 import { parseArgs } from "@std/cli/parse-args";
 import { print } from "../../seed_program.ts";
 import { ALLOWANCES } from "./allowances.ts";
-import { checkFacts, describeState, type Findings, type Violation } from "./checker.ts";
+import { checkFacts, describeState, type Findings, TALLY, type Violation } from "./checker.ts";
 import { play } from "./play.ts";
 import { drawStory, type Story } from "./story.ts";
 import { type Fact, listVersions } from "./trace.ts";
@@ -123,6 +123,7 @@ if (import.meta.main) {
     for (const [violation] of broken.values()) {
       print(`seed ${seed}: ${describeViolation(violation)}`);
     }
+    TALLY.endSeed();
     failed += Number(!trial || broken.size > 0);
     virtualMs += trial ? trial.facts.at(-1)!.atMs : 0;
     for (const [name, count] of trial?.allowances ?? []) {
@@ -132,6 +133,7 @@ if (import.meta.main) {
   for (const [name, count] of counts) {
     print(`${String(count).padStart(6)} ${name} (${ALLOWANCES[name]})`);
   }
+  print(TALLY.describe());
   print(`seeds ${first} to ${last}: ${failed} failed, ${(virtualMs / 3_600_000).toFixed(1)} hours`);
   if (failed > 0) Deno.exitCode = 1;
 }

@@ -180,7 +180,7 @@ export class Player {
     return this.#insist(`schedule add shop -file role.json ${flags}`, { file });
   }
 
-  /** Repeats a command until a member has accepted it, as an operator would during a fault. */
+  /** Allowance "refused command": during a fault, the operator repeats a command until a member accepts it. */
   async #insist(line: string, options: object): Promise<void> {
     this.#record({ type: "wanted", files: this.wanted });
     const { stdout, stderr } = await this.gcheck(line, options);
@@ -245,7 +245,7 @@ export class Player {
     const { member, member: { name: node } } = host;
     this.#hosts.push(host);
     host.onMoment = (moment) => this.#reach(moment, host);
-    // The member cannot tell this failure from a bad change, so it blocks the change, and alerts.
+    // Allowance "hidden fault": it looks like a bad change, so the member blocks the change, and alerts.
     host.onHiddenFault = () => {
       this.#lasting++;
       this.world.network.schedule.after(

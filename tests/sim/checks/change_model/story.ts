@@ -54,8 +54,8 @@ export const HOST_FAULTS = [
 export const OTHER_FAULTS = ["full /tmp", "partition", "rename"] as const;
 
 /**
- * A new name at another port. It is not drawn, since the new member has no memory of its service, and so
- * tries every version.
+ * A new name at another port. Allowance "fresh host": it is not drawn, since the new member has no memory of
+ * its service, and so tries every version.
  */
 export const NEW_MEMBER = "new member";
 

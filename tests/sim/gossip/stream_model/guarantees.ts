@@ -2,8 +2,9 @@
  * The guarantees 1 to 6 of `docs/reference/batches.md`, as rules on what the hosts saw.
  * @module
  */
+import { PromiseTally } from "../../promise_tally.ts";
 import type { Sent } from "./play.ts";
-import { SLOTS, STORY_END_MS, STREAM_END_MS } from "./story.ts";
+import { FIRST_SLOT, SLOTS, STORY_END_MS, STREAM_END_MS } from "./story.ts";
 import { isRollout, returnMs, runOn, type Timeline } from "./timeline.ts";
 
 /** The time for which a member waits for a missing batch. */
@@ -12,6 +13,22 @@ const MISSING_MS = 30_000;
 const LONG_MS = 10_000;
 /** While one batch fills the slots, another begins within this time. */
 const SHARE_MS = 2_500;
+
+/** The seeds that have tested each guarantee. */
+export const TALLY = new PromiseTally([
+  "1 a late member finishes an ended batch before a later one",
+  "1 batches with the same lock do not overlap",
+  "1 a batch does not run after its report",
+  "1 a target is matched after earlier changes of tags",
+  "1 nothing starts beside the remains of a crash",
+  "2 a batch does not wait for one that had not ended",
+  "3 a member that was away starts each batch as soon as it may",
+  "4 a batch that waits expires",
+  "5 a cancellation ends a command",
+  "5 a cancellation reaches a member that was away",
+  "6 a batch begins while another fills the slots",
+  "6 a slow transfer is not given up",
+]);
 
 /** A rule yields a line for each violation, which begins with the number of its guarantee. */
 type Rule = (timeline: Timeline, member: string) => Iterable<string>;
@@ -41,10 +58,11 @@ function* checkOrder(timeline: Timeline, member: string): Iterable<string> {
     const first = runOn(earlier, member)!;
     for (const later of ran.slice(index + 1)) {
       const second = runOn(later, member)!;
+      noteOrderTested(timeline, member, { earlier, later });
       // Batches that are sent at the same time have no order.
       if (second.startMs >= first.endMs || later.askedMs <= earlier.sentMs) continue;
       const endedMs = timeline.findEndMs(earlier, later.origin);
-      // A daemon that was away may send a batch before it has heard of the earlier one.
+      // Allowance "unaware origin": a daemon that is cut off sends a batch without knowing the earlier one.
       const isOrdered = timeline.isOrdered(earlier, later);
       const hasBegunFirst = first.startMs <= second.startMs;
       const names = `${member} started ${later.name} before`;
@@ -72,10 +90,31 @@ function* checkOrder(timeline: Timeline, member: string): Iterable<string> {
   }
 }
 
+/** The order is at stake if the later batch reaches a member that has yet to finish the earlier one. */
+function noteOrderTested(
+  timeline: Timeline,
+  member: string,
+  { earlier, later }: { earlier: Sent; later: Sent },
+): void {
+  const first = runOn(earlier, member)!;
+  if (later.arrivals.get(member)! >= first.endMs || !timeline.isOrdered(earlier, later)) return;
+  if (timeline.findEndMs(earlier, later.origin) <= timeline.findPlacedMs(later)) {
+    TALLY.note("1 a late member finishes an ended batch before a later one");
+  } else if (sharesLock(earlier, later)) {
+    if (!isRollout(earlier)) TALLY.note("1 batches with the same lock do not overlap");
+  } else if (timeline.isCalm(member, 0, first.endMs)) {
+    const wouldWait = first.endMs > later.sentMs + timeline.transitMs + timeline.startMs;
+    if (wouldWait) TALLY.note("2 a batch does not wait for one that had not ended");
+  }
+}
+
 /** A report is the end of a batch on its member, also if it is a refusal that the member could not store. */
 function* checkFinality(timeline: Timeline, member: string): Iterable<string> {
   for (const { name, runs, reports } of timeline.changes) {
     const reportedMs = reports.get(member) ?? Infinity;
+    const restarts = timeline.listFaults(member, reportedMs, Infinity)
+      .some(({ kind, startMs }) => (kind === "crash" || kind === "stop") && reportedMs < startMs);
+    if (restarts && !runs.has(member)) TALLY.note("1 a batch does not run after its report");
     if (runs.get(member)?.some(({ startMs }) => startMs > reportedMs)) {
       yield `1: ${member} ran ${name} after it had reported on it`;
     }
@@ -84,7 +123,11 @@ function* checkFinality(timeline: Timeline, member: string): Iterable<string> {
 
 function* checkTargets(timeline: Timeline, member: string): Iterable<string> {
   for (const batch of timeline.changes) {
-    if (runOn(batch, member) === undefined || timeline.isFor(batch, member) !== false) continue;
+    if (timeline.isFor(batch, member) !== false) continue;
+    if (batch.targets.includes(member) && batch.slot === FIRST_SLOT) {
+      TALLY.note("1 a target is matched after earlier changes of tags");
+    }
+    if (runOn(batch, member) === undefined) continue;
     yield `1: ${member} ran ${batch.name}, which was not for the tags that it had by the order`;
   }
 }
@@ -100,6 +143,7 @@ function* checkRemains(timeline: Timeline, member: string): Iterable<string> {
   for (const earlier of timeline.changes) {
     const first = runOn(earlier, member);
     if (first === undefined || earlier.kind === "path") continue;
+    if (first.endMs < first.exitMs) TALLY.note("1 nothing starts beside the remains of a crash");
     const later = timeline.changes.find((batch) => {
       const startMs = runOn(batch, member)?.startMs ?? 0;
       return first.endMs < startMs && startMs < first.exitMs;
@@ -114,11 +158,12 @@ function* checkWaits(timeline: Timeline, member: string): Iterable<string> {
     const run = runOn(batch, member);
     if (run === undefined || batch.sentMs > STREAM_END_MS) continue;
     if (run.startMs <= batch.sentMs + timeline.startMs) continue;
-    // A stage that follows a later batch waits for its origin.
+    // Allowance "origin of a roll-out": a stage waits for its origin.
     if (isRollout(batch) && !timeline.isCalm(batch.origin, batch.sentMs, run.startMs)) continue;
     const allowedMs = findAllowedMs(timeline, batch, { member, startMs: run.startMs });
-    if (run.startMs <= allowedMs + timeline.startMs) continue;
     const guarantee = timeline.isCalm(member, 0, run.startMs) ? 2 : 3;
+    if (guarantee === 3) TALLY.note("3 a member that was away starts each batch as soon as it may");
+    if (run.startMs <= allowedMs + timeline.startMs) continue;
     const lateMs = Math.round(run.startMs - allowedMs);
     yield `${guarantee}: ${member} started ${batch.name} ${lateMs} ms later than the order allowed`;
   }
@@ -177,6 +222,9 @@ function* checkCatchingUp(timeline: Timeline, member: string): Iterable<string> 
     timeline.isFor(batch, member) && batch.cancelAfterMs === undefined
   );
   for (const batch of due) {
+    const isSlow = batch.kind === "large" && !isRollout(batch) &&
+      timeline.listFaults(member, batch.sentMs, batch.sentMs).some(({ kind }) => kind === "slow");
+    if (isSlow) TALLY.note("6 a slow transfer is not given up");
     if (runOn(batch, member) !== undefined || mayStayUnrun(timeline, batch, member)) continue;
     yield `${batch.kind === "large" ? 6 : 3}: ${member} never ran ${batch.name}`;
   }
@@ -190,8 +238,8 @@ function* checkCatchingUp(timeline: Timeline, member: string): Iterable<string> 
 }
 
 /**
- * The lag that remains at the end of the stream, if a member had to finish a long command that had ended without
- * it. From the end of that command, the member must gain at least a second each second.
+ * Allowance "backlog": the lag that remains at the end of the stream, if a member had to finish a long command that
+ * had ended without it. From the end of that command, the member must gain at least a second each second.
  */
 function findAllowedLagMs(timeline: Timeline, member: string): number {
   const lags = timeline.changes.map((batch) => {
@@ -210,7 +258,7 @@ function mayStayUnrun(timeline: Timeline, batch: Sent, member: string): boolean 
     const hasNoOrder = !timeline.isOrdered(batch, other) && !timeline.isOrdered(other, batch);
     return other.kind === "path" && hasNoOrder && runOn(other, member) !== undefined;
   });
-  // A roll-out may end without a member that is away, for its origin.
+  // Allowance "missed roll-out": a roll-out may end without a member that is away, for its origin.
   const isMissed = isRollout(batch) &&
     ![member, batch.origin].every((it) =>
       timeline.isCalm(it, batch.sentMs, batch.settledMs ?? Infinity)
@@ -223,7 +271,7 @@ function mayStayUnrun(timeline: Timeline, batch: Sent, member: string): boolean 
   return allowedMs + timeline.startMs > lastMs;
 }
 
-/** A full disk refuses actions, and cannot record that a command waits when its daemon goes down. */
+/** Allowance "full disk": it refuses actions, and cannot record that a command waits when its daemon goes down. */
 function isLostToFullDisk(timeline: Timeline, batch: Sent, member: string): boolean {
   const arrivalMs = batch.firstArrivals.get(member) ?? Infinity;
   return timeline.listFaults(member, 0, Infinity).some(({ startMs, fullFromMs }) => {
@@ -241,10 +289,13 @@ function* checkDeadlines(timeline: Timeline, member: string): Iterable<string> {
     const { name, origin, sentMs, expiresMs = Infinity, passed } = batch;
     const run = runOn(batch, member);
     if (run === undefined) {
+      const hasWaited = (batch.arrivals.get(member) ?? Infinity) < sentMs + expiresMs &&
+        expiresMs < Infinity && batch.cancelAfterMs === undefined && timeline.isFor(batch, member);
+      if (hasWaited) TALLY.note("4 a batch that waits expires");
       if (passed.has(member)) yield `4: ${member} reported a pass for ${name}, which it never ran`;
       continue;
     }
-    // Only the origin can tell a member for how long a link has held a copy.
+    // Allowance "unknown age": only the origin can tell a member for how long a link has held a copy.
     const arrivalMs = batch.arrivals.get(member)!;
     const canAsk = [origin, member].every((it) => timeline.isFaultless(it, arrivalMs, run.startMs));
     const deadlineMs = (canAsk ? sentMs : findArrivalMs(timeline, batch, member)) + expiresMs;
@@ -262,7 +313,7 @@ function* checkCancellations(timeline: Timeline, member: string): Iterable<strin
     if (run === undefined || cancelledMs === undefined) continue;
     const knownMs = cancelledMs + timeline.transitMs;
     const faults = [origin, member].flatMap((it) => timeline.listFaults(it, cancelledMs, knownMs));
-    // Nobody can withdraw a copy from the socket of a frozen member.
+    // Allowance "late cancellation": nobody can withdraw a copy from the socket of a frozen member.
     const hasBuffer = faults.some(({ kind }) => kind === "freeze");
     const isUnaware = !timeline.isCalm(origin, batch.sentMs, knownMs);
     if (arrivals.get(member)! > knownMs && !hasBuffer && !isUnaware) {
@@ -272,6 +323,13 @@ function* checkCancellations(timeline: Timeline, member: string): Iterable<strin
       ? knownMs + timeline.startMs
       : Math.max(...faults.map(returnMs));
     const isAwayAgain = !timeline.isCalm(member, dueMs + 1, dueMs + 1);
+    if (!isAwayAgain && run.startMs + batch.takesMs > dueMs) {
+      TALLY.note(
+        timeline.isCalm(member, cancelledMs, knownMs)
+          ? "5 a cancellation ends a command"
+          : "5 a cancellation reaches a member that was away",
+      );
+    }
     if (run.endMs > (isAwayAgain ? Number.MAX_VALUE : dueMs)) {
       yield `5: ${member} still ran ${name} after its cancellation`;
     }
@@ -282,6 +340,7 @@ function* checkSharing(timeline: Timeline, member: string): Iterable<string> {
   for (const batch of timeline.batches) {
     if (batch.askedMs <= STREAM_END_MS + SHARE_MS || !batch.targets.includes(member)) continue;
     const waitedMs = (runOn(batch, member)?.startMs ?? Infinity) - batch.sentMs;
+    if (batch.kind === "probe") TALLY.note("6 a batch begins while another fills the slots");
     if (waitedMs > SHARE_MS + timeline.transitMs) {
       yield `6: ${batch.name} waited ${Math.round(waitedMs)} ms on ${member}`;
     }

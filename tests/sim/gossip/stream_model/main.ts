@@ -6,7 +6,7 @@
  */
 import { assert } from "@std/assert";
 import { print, trySeeds } from "../../seed_program.ts";
-import { listViolations } from "./guarantees.ts";
+import { listViolations, TALLY } from "./guarantees.ts";
 import { play } from "./play.ts";
 import { drawStory, type Story } from "./story.ts";
 import { runOn, Timeline } from "./timeline.ts";
@@ -48,5 +48,5 @@ function* describe({ story, batches }: Timeline): Iterable<string> {
 
 if (import.meta.main) {
   const isVerbose = Deno.args.length === 1;
-  await trySeeds((seed) => assertGuarantees(drawStory(seed), { isVerbose }), 200);
+  await trySeeds((seed) => assertGuarantees(drawStory(seed), { isVerbose }), 200, TALLY);
 }

@@ -33,7 +33,7 @@ const KEYRING = formatKeyringFile([new Uint8Array(32).fill(1)]);
 const SIGNERS = [1, 2].map((byte) => signingKeyOf(new Uint8Array(32).fill(byte)));
 const PATH = "/srv/file";
 const TIMEOUT_MS = 600_000;
-/** The longest delay of the flood for a member that still catches up. */
+/** Allowance "backlog": the longest delay of the flood for a member that still catches up. */
 const CATCH_UP_MAX_MS = 120_000;
 
 /** One run of a command on a host. Times count from the start of the story. */

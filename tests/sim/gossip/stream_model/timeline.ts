@@ -61,6 +61,7 @@ export class Timeline {
   /** Whether `later` was sent after `earlier`, by an origin that could know of it. */
   isOrdered(earlier: Sent, later: Sent): boolean {
     if (later.askedMs <= earlier.sentMs) return false;
+    // Allowance "refused by the origin": a batch that a daemon does not trust has no effect on its order.
     if (earlier.hasOtherSigner && later.origin === this.story.strictMember) return false;
     const placedMs = this.findPlacedMs(later);
     if ((earlier.arrivals.get(later.origin) ?? Infinity) <= placedMs) return true;
@@ -92,7 +93,7 @@ export class Timeline {
     // A roll-out may still have a stage for a member that is unreachable.
     const endMs = Math.min(settledMs, ...isRollout(batch) ? [] : moments.filter(isAllDone));
     if (this.isCalm(origin, sentMs, endMs)) return endMs;
-    // An origin that is cut off sees every batch end. Only it knows that.
+    // Allowance "cut-off origin": it sees every batch end. Only it knows that.
     return of === origin ? settledMs : Infinity;
   }
 

@@ -10,8 +10,8 @@
  *
  * A _story_ is one randomly generated scenario. It has two to five daemons, of which some send
  * alerts (the _senders_). The disks have no faults. Every fifth story has partitions, and beside them
- * only failures, crashes and boots. By default, a story lasts five
- * minutes, the checks run every 20 or 30 s, and `notify-wait` is 4 s. Every fourth story continues until
+ * only failures, crashes and boots. Another fifth begin with an acknowledged failure. By default, a story lasts
+ * five minutes, the checks run every 20 or 30 s, and `notify-wait` is 4 s. Every fourth story continues until
  * no check is flapping any more, and every 250th story lasts two days. Simulating an hour with three
  * senders takes about 6 s of CPU time. Stories are generated from these ingredients:
  * - outcomes: failures, warnings, single bad runs, warnings that become failures and the reverse, values
@@ -41,6 +41,7 @@ import { play } from "./play.ts";
 import { type BrokenPromise, checkPromises } from "./promises.ts";
 import { drawStory, type Story } from "./story.ts";
 import { formatStory } from "./story_text.ts";
+import { TALLY } from "./tally.ts";
 import type { TimedFact } from "./trace.ts";
 
 /** A story that was played. */
@@ -152,10 +153,12 @@ if (import.meta.main) {
       const shown = wrong && !flags.whole ? await shrink(trial) : trial;
       print(flags.text ? formatStory(shown.story, wrong?.rule ?? "") : tell(shown));
     } else if (wrong) print(`seed ${seed}: ${describe(wrong)}`);
+    TALLY.endSeed();
     failed += Number(wrong !== undefined);
     messages += trial.trace.messages.length;
     virtualMs += trial.trace.endMs;
   }
+  if (flags._.length !== 1) print(TALLY.describe());
   const time = `${(virtualMs / 3_600_000).toFixed(1)} hours`;
   print(`seeds ${first} to ${last}: ${failed} failed, ${messages} messages in ${time}`);
   if (failed > 0) Deno.exitCode = 1;

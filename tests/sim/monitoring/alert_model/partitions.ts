@@ -12,7 +12,7 @@ import { listOpen, type Trace } from "./trace.ts";
 
 /** The time after a partition in which the members find each other, and the senders merge their logs. */
 export const HEALING_MS = 180_000;
-/** The manual says that a sender without a majority waits so long. */
+/** Allowance "no majority": a sender without a majority waits only so long. */
 const CATCH_UP_MS = 600_000;
 /** The manual says that a flapping alert is resolved so long after its problem. */
 export const FLAPPING_END_MS = 600_000;
@@ -49,6 +49,10 @@ function* keepsAlertsOfOtherSide(history: AlertHistory): Iterable<Finding> {
   if (subject !== "member_failed") return;
   for (const { fromMs, untilMs } of listPartitions(trace)) {
     if (isDivided(trace, fromMs - 1)) continue;
+    const own = messages.filter(({ atMs }) => fromMs < atMs && atMs < untilMs);
+    if (new Set(own.map(({ sender }) => sender)).size > 1) {
+      history.noteTested("partition: no side ends the other's alert about a member", fromMs);
+    }
     for (const { atMs, state, node } of messages) {
       if (state !== "resolved" || atMs < fromMs || atMs > untilMs) continue;
       const hasReturned = trace.facts.some((it) =>
@@ -74,6 +78,13 @@ function* waitsForMajority(history: AlertHistory): Iterable<Finding> {
       const own = messages.filter(({ sender, atMs }) =>
         sender === start.node && atMs > start.atMs && atMs < endMs
       );
+      const verdicts = members.values().map((it) => it.during(start.atMs - graceMs, endMs));
+      if (verdicts.some((each) => each.every(({ is }) => is === "due"))) {
+        history.noteTested(
+          "partition: a sender without a majority reports no false recovery",
+          endMs,
+        );
+      }
       // It may end what it has reported since its start.
       if (own[0]?.state !== "resolved") continue;
       const { atMs } = own[0];
@@ -98,6 +109,9 @@ function* agreesAfterPartition(history: AlertHistory): Iterable<Finding> {
     const isOver = lines.every((it) =>
       it.during(atMs - graceMs, atMs).every(({ is }) => is === "over")
     );
+    if (isDue || (isOver && messages.some((it) => isDivided(trace, it.atMs)))) {
+      history.noteTested("partition: the alerts are right afterwards", atMs);
+    }
     if (isDue && open.length === 0) {
       yield { atMs, rule: "a lasting problem is not reported after a partition" };
     }

@@ -17,14 +17,17 @@
 import { FLAPPING_END_MS, isDivided, listHealedTimes, PARTITION_PROMISES } from "./partitions.ts";
 import { TOGETHER_MS } from "./reading.ts";
 import type { Story } from "./story.ts";
+import { type AlertPromise, TALLY } from "./tally.ts";
 import { type Course, followCourses, type Timeline } from "./timeline.ts";
 import { listOpen, type Message, names, type Trace } from "./trace.ts";
 import { hasLines, type Verdict } from "./truth.ts";
 
 /** The manual says that an alert which fires so many times is flapping. */
 const FLAPPING_STARTS = 3;
-/** The manual says that an older repair is not reported. */
+/** Allowance "old repair": an older repair is not reported. */
 const REPAIR_NEWS_MS = 3_600_000;
+/** The time in which the other senders learn of a new `match`, and act on it. */
+const PROPAGATION_MS = 10_000;
 
 /** A promise that an alert has broken. */
 export interface BrokenPromise {
@@ -45,6 +48,14 @@ export interface AlertHistory extends Course {
   readonly story: Story;
   readonly trace: Trace;
   readonly graceMs: number;
+  /** Notes that a promise had something to judge at a time. */
+  noteTested(promise: AlertPromise, atMs: number): void;
+}
+
+/** The result of one pass over a trace. */
+interface Judgement {
+  readonly broken: BrokenPromise[];
+  readonly tested: ReadonlySet<AlertPromise>;
 }
 
 /** The grace time: a minute, and the longest interval of a schedule, for which an update may wait. */
@@ -55,26 +66,32 @@ export function findGraceMs({ schedules, steps }: Story): number {
 }
 
 /**
- * The broken promises of a trace, the earliest first. While a new `match` reaches the senders one by
- * one, they may change to it at any time from the first reload to the last, but only once.
+ * The broken promises of a trace, the earliest first. Allowance "new match": the senders change to a new
+ * `match` once, within `PROPAGATION_MS` of a reload.
  */
 export function checkPromises(story: Story, trace: Trace): BrokenPromise[] {
   const reloads = trace.facts.filter(({ type }) => type === "reloaded").map(({ atMs }) => atMs);
   const endings = trace.messages.filter(({ isEnded }) => isEnded).map(({ atMs }) => atMs)
-    .filter((atMs) => atMs > reloads[0]! && atMs < reloads.at(-1)!);
-  let fewest: BrokenPromise[] | undefined;
+    .filter((atMs) => atMs < reloads.at(-1)!)
+    .filter((atMs) => reloads.some((ms) => ms < atMs && atMs <= ms + PROPAGATION_MS));
+  let best: Judgement | undefined;
   for (const agreedMs of reloads.length > 0 ? new Set([...reloads, ...endings]) : [0]) {
-    const broken = checkCourses(followCourses(story, trace, agreedMs), story, trace);
-    if (fewest === undefined || broken.length < fewest.length) fewest = broken;
-    if (fewest.length === 0) break;
+    const next = checkCourses(followCourses(story, trace, agreedMs), story, trace);
+    if (best === undefined || next.broken.length < best.broken.length) best = next;
+    if (best.broken.length === 0) break;
   }
-  return fewest!.sort((a, b) => a.atMs - b.atMs);
+  for (const promise of best!.tested) TALLY.note(promise);
+  return best!.broken.sort((a, b) => a.atMs - b.atMs);
 }
 
-function checkCourses(courses: readonly Course[], story: Story, trace: Trace): BrokenPromise[] {
+function checkCourses(courses: readonly Course[], story: Story, trace: Trace): Judgement {
   const graceMs = findGraceMs(story);
   const unexplained = new Set(trace.messages);
   const broken: BrokenPromise[] = [];
+  const tested = new Set<AlertPromise>();
+  const noteTested = (promise: AlertPromise, atMs: number) => {
+    if (promise.startsWith("partition") || !isDivided(trace, atMs)) tested.add(promise);
+  };
   for (const { receiver, subject, members: all } of courses) {
     const promises = subject.startsWith("repair") ? REPAIR_PROMISES : PROBLEM_PROMISES;
     for (const node of receiver.perMember ? all.keys() : [undefined]) {
@@ -83,8 +100,9 @@ function checkCourses(courses: readonly Course[], story: Story, trace: Trace): B
         it.receiver === receiver.name && it.subject === subject && it.node === node
       );
       for (const message of messages) unexplained.delete(message);
-      const history = { receiver, subject, members, messages, story, trace, graceMs };
+      const history = { receiver, subject, members, messages, story, trace, graceMs, noteTested };
       const findings = [
+        // Allowance "divided": each side of a partition reports what it sees.
         ...promises.flatMap((promise) => [...promise(history)])
           .filter(({ atMs }) => !isDivided(trace, atMs)),
         ...PARTITION_PROMISES.flatMap((promise) => [...promise(history)]),
@@ -95,7 +113,8 @@ function checkCourses(courses: readonly Course[], story: Story, trace: Trace): B
     }
   }
   const rule = "nothing in the story can cause this alert";
-  return [...broken, ...Array.from(unexplained, (message) => ({ ...message, rule }))];
+  broken.push(...Array.from(unexplained, (message) => ({ ...message, rule })));
+  return { broken, tested };
 }
 
 const isDue = (verdict: Verdict) => verdict.is === "due";
@@ -125,6 +144,9 @@ function* reportsLastingProblems(history: AlertHistory): Iterable<Finding> {
           .filter((ms) => ms >= fromMs + graceMs && ms < Math.min(untilMs, trace.endMs));
         for (const atMs of times) {
           const open = listOpenAt(history, atMs);
+          const isCritical = line.during(atMs, atMs).some((it) => dueLevel(it) === 2);
+          if (!isCritical) history.noteTested("1 a lasting warning is reported", atMs);
+          if (level === 2) history.noteTested("1 a lasting failure is reported as critical", atMs);
           if (open.length === 0) {
             yield { atMs, node, rule: "a lasting problem is not reported" };
           } else if (open.at(-1)!.level < level) {
@@ -146,19 +168,28 @@ function* reportsLastingProblems(history: AlertHistory): Iterable<Finding> {
   }
 }
 
-/** With `-alert-after 1`, a member that fails soon after a message joins its alert without an update. */
+/** Allowance "joined": with `-alert-after 1`, a member that fails soon after a message joins its alert without an update. */
 function mayJoin({ graceMs }: AlertHistory, line: Timeline, { atMs }: Message): boolean {
   return line.during(atMs, atMs + graceMs).some((it) => it.is === "due" && it.joinsQuietly);
 }
 
 function* namesOnlyAffectedMembers(history: AlertHistory): Iterable<Finding> {
-  const { receiver, members, messages } = history;
+  const { receiver, members, messages, graceMs, trace } = history;
+  for (const line of members.values()) {
+    for (const { fromMs, untilMs } of line.spans((it) => it.is === "undecided" && it.isSilenced)) {
+      if (fromMs + graceMs >= Math.min(untilMs, trace.endMs)) continue;
+      history.noteTested("2 a silenced failure is not reported", fromMs + graceMs);
+    }
+  }
   for (const [index, { atMs, state, level, nodes, past }] of messages.entries()) {
     if (state === "resolved") continue;
+    if (members.keys().some((node) => listRecent(history, node, atMs).every(isOver))) {
+      history.noteTested("2 an alert does not name a healthy member", atMs);
+    }
     const listEarlier = (node: string) => members.get(node)?.during(0, atMs) ?? [];
     for (const node of nodes) {
       if (listRecent(history, node, atMs).some(shownLevel)) continue;
-      // Alertmanager has no past tense, in which it could get the lines from under a silence.
+      // Allowance "no past tense": Alertmanager gets the lines from under a silence as a present warning.
       if (receiver.isAlertmanager && level === 1 && listEarlier(node).some(hasLines)) continue;
       yield { atMs, node, rule: "a healthy or silenced member is named" };
     }
@@ -185,6 +216,10 @@ function* reportsNoDroppedCheck(history: AlertHistory): Iterable<Finding> {
   );
   const dropped = [...members.values()]
     .flatMap((line) => line.spans((it) => it.is === "over" && it.isSelected === false));
+  for (const { atMs } of ends) {
+    if (!dropped.some(({ fromMs }) => fromMs <= atMs)) continue;
+    history.noteTested("2 a check that the match drops is not reported", atMs);
+  }
   for (const { atMs, state } of messages) {
     const span = dropped.find(({ fromMs, untilMs }) => fromMs < atMs && atMs < untilMs);
     if (state === "resolved" || span === undefined) continue;
@@ -211,6 +246,12 @@ function* reportsNoFalseRecovery(history: AlertHistory): Iterable<Finding> {
       }
       if (last !== undefined || since.some(isDue)) ends.push(...since.filter(isOver));
     }
+    if (ends.length > 0) {
+      history.noteTested(
+        isEnded ? "3 an end without a recovery says so" : "3 a recovery is true",
+        atMs,
+      );
+    }
     const fitsLabel = (it: Verdict) => it.is === "over" && (it.how !== "passed") === isEnded;
     if (ends.length > 0 && !ends.some(fitsLabel)) {
       const rule = isEnded ? "a recovery is reported as none" : "a recovery is false";
@@ -219,16 +260,18 @@ function* reportsNoFalseRecovery(history: AlertHistory): Iterable<Finding> {
   }
 }
 
-function* alternatesStartsAndEnds({ messages }: AlertHistory): Iterable<Finding> {
+function* alternatesStartsAndEnds({ messages, noteTested }: AlertHistory): Iterable<Finding> {
   for (const [index, { atMs, state }] of messages.entries()) {
     const isOpen = index > 0 && messages[index - 1]!.state !== "resolved";
     const isStart = state === "firing" || state === "flapping";
+    if (index > 0 && !isOpen) noteTested("4 starts and ends alternate", atMs);
     if (isStart === isOpen) yield { atMs, rule: "starts and ends do not alternate" };
   }
 }
 
 /** Each start and update needs a change of its own: a further problem, or another severity or text. */
-function* sendsNothingTwice({ receiver, members, messages }: AlertHistory): Iterable<Finding> {
+function* sendsNothingTwice(history: AlertHistory): Iterable<Finding> {
+  const { receiver, members, messages } = history;
   const describe = (it: Verdict) =>
     it.is === "due" ? `${it.level} ${it.words} ${it.flaps}` : hasLines(it);
   let sent = 0;
@@ -238,6 +281,7 @@ function* sendsNothingTwice({ receiver, members, messages }: AlertHistory): Iter
     const isImprovement = receiver.isAlertmanager && state === "update" &&
       level < messages[index - 1]!.level;
     if (!isImprovement) sent++;
+    if (!isImprovement && state === "update") history.noteTested("4 an update has news", atMs);
     const changes = [...members.values()].flatMap((line) =>
       line.during(0, atMs).map(describe).filter((it, index, all) => it && it !== all[index - 1])
     );
@@ -253,6 +297,7 @@ function* explainsFlapping(history: AlertHistory): Iterable<Finding> {
     for (const { fromMs, untilMs } of line.spans((it) => isFlapping(it) && needsReminders(it))) {
       const atMs = fromMs + graceMs;
       if (atMs >= Math.min(untilMs, trace.endMs)) continue;
+      history.noteTested("7 a check that flaps is reported so", atMs);
       if (listOpenAt(history, atMs).some((it) => it.flaps || it.state === "flapping")) continue;
       yield { atMs, node, rule: "a check flaps, and no message says so" };
     }
@@ -267,6 +312,7 @@ function* labelsOnlyFlapping(history: AlertHistory): Iterable<Finding> {
     const lines = [...nodes, ...past].flatMap((node) => members.get(node) ?? []);
     // A member that has crashed is named with its last result.
     const hasFlapped = lines.some((line) => line.during(0, atMs).some(isFlapping));
+    if (flaps || state === "flapping") history.noteTested("7 the label of flapping is true", atMs);
     if (flaps && !hasFlapped) yield { atMs, rule: "a steady check is reported as flapping" };
     if (state !== "flapping" || flaps) continue;
     const ends = messages.slice(0, index).filter((it) => it.state === "resolved");
@@ -288,11 +334,13 @@ function* closesAlerts(history: AlertHistory): Iterable<Finding> {
     const open = listOpenAt(history, fromMs);
     if (open.length === 0) continue;
     const atMs = fromMs + graceMs + (open[0]!.state === "flapping" ? FLAPPING_END_MS : 0);
-    if (atMs > trace.endMs || listOpenAt(history, atMs).at(-1) !== open.at(-1)) continue;
+    if (atMs > trace.endMs) continue;
     const affected = [...members].filter(([node, line]) =>
       open.some((it) => names(it, node)) || line.during(open[0]!.atMs - graceMs, atMs).some(isDue)
     );
-    if (affected.every(([, line]) => line.during(fromMs, atMs).every(isClosed))) {
+    if (!affected.every(([, line]) => line.during(fromMs, atMs).every(isClosed))) continue;
+    history.noteTested("5 an alert ends after its problem", atMs);
+    if (listOpenAt(history, atMs).at(-1) === open.at(-1)) {
       yield { atMs, rule: "an alert stays open" };
     }
   }
@@ -305,6 +353,7 @@ function* endsEachMember(history: AlertHistory): Iterable<Finding> {
   for (const atMs of [...messages.map(({ atMs }) => atMs), ...listHealedTimes(trace)]) {
     const sent = messages.filter((it) => it.atMs <= atMs);
     if (sent.at(-1)?.state !== "resolved") continue;
+    history.noteTested("5 each member that was down is reported back", atMs);
     const down = new Set<string>();
     for (const { nodes, past, end } of sent) {
       for (const node of [...past, ...end?.nodes ?? []]) down.delete(node);
@@ -325,8 +374,18 @@ function* remindsUnlessAcknowledged(history: AlertHistory): Iterable<Finding> {
     if (message.state === "resolved") continue;
     const next = messages[index + 1];
     const repeatsMs = message.atMs + story.repeatMs;
+    const dueMs = repeatsMs + graceMs;
+    const verdicts = message.nodes.flatMap((node) => listRecent(history, node, dueMs));
+    const isAcknowledged = verdicts.length > 0 &&
+      verdicts.every((it) => isDue(it) && !needsReminders(it));
+    if (isAcknowledged && dueMs < Math.min(next?.atMs ?? Infinity, trace.endMs)) {
+      history.noteTested("6 an acknowledged problem has no reminder", dueMs);
+    }
     for (const { fromMs, untilMs } of unacknowledged) {
       const atMs = Math.max(fromMs, repeatsMs) + graceMs;
+      if (atMs < Math.min(untilMs, trace.endMs) && next?.state === "reminder") {
+        history.noteTested("6 a lasting problem has reminders", atMs);
+      }
       if (atMs < Math.min(untilMs, next?.atMs ?? trace.endMs)) {
         yield { atMs, rule: "a lasting problem has no reminder" };
       }
@@ -360,6 +419,7 @@ function* reportsRepairs(history: AlertHistory): Iterable<Finding> {
       if (atMs > Math.min(trace.endMs, repairMs + REPAIR_NEWS_MS)) continue;
       // The receiver does not select it.
       if (line.during(repairMs, atMs).some((it) => isOver(it) && !isOwed(it))) continue;
+      history.noteTested("1 a repair is reported", atMs);
       const isReported = messages.some((it) =>
         names(it, node) && it.atMs > repairMs && it.atMs <= atMs
       );

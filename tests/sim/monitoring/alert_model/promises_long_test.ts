@@ -4,7 +4,7 @@ import { assertPromises, shrink } from "./main.ts";
 import { checkPromises } from "./promises.ts";
 import { drawStory } from "./story.ts";
 import { formatStory, parseStory } from "./story_text.ts";
-import { listMessages, outcomes, twoMembers } from "./written.ts";
+import { listBadRuns, listMessages, outcomes, twoMembers } from "./written.ts";
 
 /** Plays a story. Each step changes some messages of `chat`, and expects a broken promise. */
 async function assertNoticed(t, story, subject, makeChanges): Promise<void> {
@@ -85,6 +85,19 @@ Deno.test("the promises notice wrong messages about a check that a match drops",
       end,
     ],
   }));
+});
+
+Deno.test("the promises notice an acknowledged alert that ends with a single warning", async () => {
+  const story = twoMembers(1, [0, "n1", "fffffwf"]);
+  const ack = { type: "silence", kind: "ack", node: "n1", check: "base/disk", forMs: 3_600_000 };
+  story.steps.push({ ...ack, afterMs: 50_000 });
+  const trace = await assertPromises(story);
+  const [start, ...others] = listMessages(trace, "pager");
+  assertEquals(others, []);
+  const atMs = listBadRuns(trace, "n1")[5] + 5_000;
+  const messages = [...trace.messages, { ...start, atMs, state: "resolved", isEnded: true }];
+  const broken = checkPromises(story, { ...trace, messages });
+  assertArrayIncludes(broken.map((it) => it.rule), ["an alert ends, although its problem has not"]);
 });
 
 Deno.test("the promises notice wrong messages about a repair", async (t) => {

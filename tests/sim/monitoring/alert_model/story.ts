@@ -161,6 +161,9 @@ export function drawStory(seed: number, options: StoryOptions = {}): Story {
   if (seed % 3 === 1 && seed > 1 && hours === undefined) {
     addDelays(new SeededRandom(`delays ${seed}`), { all, senders, steps });
   }
+  if (isPlain && seed % 5 === 4 && seed > 5) {
+    steps.unshift(...drawAcknowledged(new SeededRandom(`ack ${seed}`), all));
+  }
   const members = size === 1 ? ["n0"] : all;
   const crowd = Math.max(1, (size ?? 0) - members.length + 1);
   return {
@@ -184,6 +187,17 @@ export function drawStory(seed: number, options: StoryOptions = {}): Story {
   };
 }
 
+/** A failure on all members that is acknowledged for longer than a reminder takes, and then improves on one. */
+function drawAcknowledged(random: SeededRandom, all: readonly string[]): Step[] {
+  const check = "web/db";
+  const runs = random.pick(["pf", "wf", "wwf", "ppf", "w", "p"]);
+  return [
+    ...all.map((node): Step => ({ type: "outcomes", node, check, runs: "f", afterMs: 1 })),
+    { type: "silence", kind: "ack", check, forMs: 3_600_000, afterMs: 110_000 },
+    { type: "outcomes", node: random.pick(all), check, runs, afterMs: 200_000 },
+  ];
+}
+
 /** A story with one or two partitions. A member may crash before each, and boot on its side. */
 function drawPartitions(seed: number, random: SeededRandom): Story {
   const members = ["n0", "n1", "n2", "n3", "n4"].slice(0, random.pick([2, 2, 3, 4, 5]));
@@ -201,8 +215,10 @@ function drawPartitions(seed: number, random: SeededRandom): Story {
   const draw = () => random.pick(["f", "p", "p"]);
   for (let round = random.pick([1, 1, 2]); round > 0; round--) {
     const others = members.slice(1);
-    const nodes = others.slice(random.below(others.length));
-    const crashed = random.chance(0.5) ? random.pick(others) : undefined;
+    const side = others.slice(random.below(others.length));
+    const crashed = random.chance(0.7) ? random.pick(others) : undefined;
+    // A member that boots alone has nobody to bring it up to date.
+    const nodes = crashed && random.chance(0.6) ? [crashed] : side;
     change(1, (node) => node === crashed ? "f" : draw());
     if (crashed) {
       steps.push({ type: "crash", node: crashed, afterMs: 60_000 });

@@ -53,6 +53,8 @@ export type Verdict =
     lastKnown?: Level;
     /** Set if a log has lines under a silence. They are reported after it. */
     hasLines?: true;
+    /** Set if only a silence keeps the problem from being due. */
+    isSilenced?: true;
   }
   /** The problem is over. Only `passed` is a recovery. */
   | {
@@ -328,6 +330,9 @@ export class Truth {
     if (level < receiver.level) return UNDECIDED;
     const mayBegin = counts[1].mayBegin && counts[level as 1 | 2].mayBegin;
     if (isHeldLog && !alertWhen && !failWhen) return { is: "undecided", hasLines: true };
+    if (this.#isHeld(node, check) && !isPaused && !alertWhen && !failWhen) {
+      return kind === "check" ? { is: "undecided", isSilenced: true } : UNDECIDED;
+    }
     if (!mayBegin || isPaused || this.#isHeld(node, check)) return UNDECIDED;
     if (kind === "brake" && last.held !== "max_repairs") return UNDECIDED;
     const isAcknowledged = this.#holds.values().some((it) =>

@@ -30,7 +30,7 @@ export interface Fault {
 /** The least that IPv4 and IPv6 must carry, without the headers. */
 const PACKET_LIMITS = [548, 1_232];
 const CLOCK_ERRORS_MS = [60_000, 3 * 3_600_000, 200 * 24 * 3_600_000];
-/** A restore outlasts the repairs that the member has granted as a voter. */
+/** Allowance "restored voter": a restore outlasts the repairs that the member has granted as a voter. */
 const RESTORE_MS = 5_000;
 
 /** All faults by name. */

@@ -15,8 +15,10 @@
  */
 import { sample } from "../../../../lib/gossip/batches/sample.ts";
 import { type Case, FLAP_WINDOW_MS, Truth } from "../../../drill/judge/truth.ts";
+import { PromiseTally } from "../../promise_tally.ts";
 import { print, trySeeds } from "../../seed_program.ts";
 import type { WorldDaemon } from "../../simulator/daemons.ts";
+import { JUDGED_PROMISES, listTested, OPERATED_PROMISES } from "../../trial_promises.ts";
 import { addSchedules, COMMANDS } from "./commands.ts";
 import { Coverage } from "./coverage.ts";
 import { FAULTS, type Lift } from "./faults.ts";
@@ -32,6 +34,10 @@ const PATIENCE_MS = 180_000;
 /** Each seed that is a multiple of this waits for the end of its flapping alerts. */
 const WAITING_SEED = 5;
 const SECRETS_WEIGHT = 4;
+
+const PROMISES = { ...JUDGED_PROMISES, ...OPERATED_PROMISES };
+const SECRET_PROMISE = "a secret reaches only the members of its target";
+const TALLY = new PromiseTally([...Object.keys(PROMISES), SECRET_PROMISE]);
 
 /** Options of `crossed`. */
 export interface CrossedOptions {
@@ -49,6 +55,7 @@ export async function crossed(
   using fleet = new Fleet(seed);
   try {
     await new Rounds(fleet, coverage).run();
+    for (const promise of listTested(PROMISES, fleet.evidence)) TALLY.note(promise);
     return { notifications: fleet.world.web.notifications.length, ...fleet.judge() };
   } finally {
     show?.(fleet.story().join("\n"));
@@ -118,6 +125,7 @@ class Rounds {
     const [fleet, { world }] = [this.#fleet, this.#fleet];
     const { random } = world;
     const names = this.#drawFaults();
+    // Allowance "lost quorum": no fault lasts beside a lost state.
     const mayLast = random.chance(0.5) && !names.some((name) => FAULTS[name]!.losesState);
     const lasting = mayLast ? names.find((name) => FAULTS[name]!.mayLast) : undefined;
     const members = sample(world.daemons, world.daemons.length, random);
@@ -194,14 +202,18 @@ class Rounds {
       return [];
     }, PATIENCE_MS);
     holds.reopen({ hasLastingFault });
-    if (this.#fleet.isKeyed) this.#operator.secrets.judge();
+    if (!this.#fleet.isKeyed) return;
+    this.#operator.secrets.judge();
+    if (this.#fleet.world.daemons.some(({ secretFiles }) => secretFiles.size > 0)) {
+      TALLY.note(SECRET_PROMISE);
+    }
   }
 }
 
 if (import.meta.main) {
   const coverage = new Coverage();
   const show = Deno.args.length === 1 ? print : undefined;
-  await trySeeds((seed) => crossed(seed, { coverage, show }), 500);
+  await trySeeds((seed) => crossed(seed, { coverage, show }), 500, show ? undefined : TALLY);
   if (!show) print(coverage.table());
   // Only the whole run must cover all pairs.
   if (Deno.args.length === 0 && coverage.missing().length > 0) Deno.exitCode = 1;

@@ -10,13 +10,26 @@
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { fleetOf, managed, startLab } from "../schedules/deploy_lab.ts";
+import { PromiseTally } from "../../promise_tally.ts";
 import { trySeeds } from "../../seed_program.ts";
 import { check } from "../../simulator/daemons.ts";
 import { SeededRandom } from "../../simulator/time.ts";
 
 const TARGETS = ["n0,n1", "n0,n2", "n0,n1,n2"];
-/** Fewer than the versions that a cluster stores. */
+/** Allowance "short history": fewer than the versions that a cluster stores. */
 const COMMANDS = 9;
+
+const TALLY = new PromiseTally([
+  "a rollback restores the previous version",
+  "a rollback with -to restores the named version",
+  "a rollback keeps a target that was chosen apart from its release",
+  "a rollback has the stages of the deploy that it rolls back",
+  "a rollback is refused if its goal is unclear",
+  "a rollback changes a failing member first",
+  "a rollback reaches a member that was down",
+  "a failed deploy leaves the old version",
+  "a rollback ends an interrupted deploy",
+]);
 
 interface Version {
   readonly release: string;
@@ -110,6 +123,7 @@ class Operator {
     this.#edit(this.#drawRelease(), check("late", { after: "conf" }));
     await this.#run("deploy fleet.json", 1);
     this.#verify("-to");
+    TALLY.note("a failed deploy leaves the old version");
   }
 
   async #interrupt(): Promise<void> {
@@ -122,6 +136,7 @@ class Operator {
     interruption.abort();
     if (this.random.chance(0.5)) {
       await this.#run("rollback app");
+      TALLY.note("a rollback ends an interrupted deploy");
       return this.#verify("-to");
     }
     this.#stack.push(this.#drawRelease());
@@ -139,6 +154,7 @@ class Operator {
     const refusal = this.#refusal ?? (previous < 0 ? "no earlier version" : undefined);
     if (!isNamed && refusal !== undefined) {
       assertStringIncludes(await this.#run("rollback app", 2), refusal);
+      TALLY.note("a rollback is refused if its goal is unclear");
       return this.#verify(this.#refusal);
     }
     const before = this.#top;
@@ -158,7 +174,14 @@ class Operator {
     }
     if (later.length === 1 && before.batchSize && !this.#down) {
       assertEquals(output.includes("stage 2 of"), before.batchSize === 1, "the stages differ");
+      TALLY.note("a rollback has the stages of the deploy that it rolls back");
     }
+    TALLY.note(
+      isNamed
+        ? "a rollback with -to restores the named version"
+        : "a rollback restores the previous version",
+    );
+    if (isMoved) TALLY.note("a rollback keeps a target that was chosen apart from its release");
     this.#verify();
   }
 
@@ -179,6 +202,7 @@ class Operator {
         /of app: (.*)/.exec(output)![1].includes(member.name),
         "a failing member is not first",
       );
+      TALLY.note("a rollback changes a failing member first");
       return output;
     }
     member.kill();
@@ -186,6 +210,8 @@ class Operator {
     const output = await this.#run(line, 3);
     await member.start();
     await world.pass(30_000);
+    this.#verify();
+    TALLY.note("a rollback reaches a member that was down");
     // After an incomplete rollback, the next one has the same goal.
     assertStringIncludes(await this.#run("rollback app"), "-to");
     return output;
@@ -215,4 +241,4 @@ class Operator {
   }
 }
 
-if (import.meta.main) await trySeeds((seed) => playHistory(seed).then(() => ({})), 100);
+if (import.meta.main) await trySeeds((seed) => playHistory(seed).then(() => ({})), 100, TALLY);

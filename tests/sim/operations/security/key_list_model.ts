@@ -9,10 +9,14 @@
  * 3. A member that is up with fewer keys than most others gains none by that command.
  * 4. In the end, each member that trusts the signer of the last list has no other keys than those. It has all of
  *    them, unless it has had fewer keys than another member.
+ *
+ * As a program it tries the seeds from the first argument to the second (default: 1 to 100).
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
 import { KEY_LISTS } from "../../../../lib/operations/security/key_list.ts";
+import { PromiseTally } from "../../promise_tally.ts";
+import { trySeeds } from "../../seed_program.ts";
 import {
   addMember,
   forgeList,
@@ -27,6 +31,15 @@ import {
 const OPERATORS = ["ada", "bo", "cy", "di", "ed"];
 const STEPS = 14;
 const MEMBERS_MAX = 7;
+
+const TALLY = new PromiseTally([
+  "1 a member takes the keys of a trusted list",
+  "1 a member ignores a forged list",
+  "2 a member ignores an old list",
+  "3 a member with fewer keys gains none",
+  "4 all members end with the last list",
+  "4 all members end with one of two concurrent lists",
+]);
 
 const keysOf = (daemon) => new Set(listTrusted([daemon])[0].split("+"));
 const join = (names) => [...names].sort().join("+");
@@ -55,6 +68,8 @@ class Story {
   #round = 0;
   /** The members that have had fewer keys than another one. */
   #restricted = new Set();
+  /** The members that have taken more than one list. */
+  #takers = new Set();
   #broken = [];
   #isCut = false;
 
@@ -108,12 +123,15 @@ class Story {
     assertEquals(this.#broken, []);
     const sent = this.#lists.filter(({ isSent }) => isSent);
     const last = sent.filter(({ round }) => round === sent.at(-1).round);
+    // Allowance "concurrent lists": either of two may win.
     const isLast = ({ by, keys }) =>
       this.#honest.every((daemon) => {
         const own = keysOf(daemon);
         const isWhole = own.size === keys.size || this.#restricted.has(daemon);
         return !own.has(by) || (own.isSubsetOf(keys) && isWhole);
       });
+    if (last.length === 1) TALLY.note("4 all members end with the last list");
+    if (last.length > 1) TALLY.note("4 all members end with one of two concurrent lists");
     assert(last.length === 0 || last.some(isLast), `in the end: ${listTrusted(world.daemons)}`);
   }
 
@@ -137,7 +155,9 @@ class Story {
       }));
     }
     await world.until(Promise.all(commands), 300_000);
+    // Allowance "missed restriction": a list restricts only the members whose keys its command could read.
     if (!isSettled) return;
+    const list = this.#lists.at(-1);
     for (const [daemon, keys] of before) {
       const richer = [...before.values()].filter((it) =>
         it.size > keys.size && keys.isSubsetOf(it)
@@ -145,6 +165,9 @@ class Story {
       const hasFewer = richer.some((it) =>
         richer.filter((other) => join(other) === join(it)).length > world.daemons.length / 2
       );
+      if (hasFewer && keys.has(list.by) && list.isSent && !list.keys.isSubsetOf(keys)) {
+        TALLY.note("3 a member with fewer keys gains none");
+      }
       assert(!hasFewer || keysOf(daemon).isSubsetOf(keys), `${daemon.name} has gained a key`);
     }
   }
@@ -156,17 +179,22 @@ class Story {
     return [...before].every(([daemon, keys]) => join(keys) === join(keysOf(daemon)));
   }
 
-  /** The thief has no trusted key, but has every list that an operator has signed, here or for another cluster. */
+  /**
+   * The thief has every list that an operator has signed, here or for another cluster. Allowance "no stolen key":
+   * it has no trusted key.
+   */
   async #forge(victim) {
     const world = this.#world;
     const by = this.#pick([...keysOf(victim)]);
-    const real = this.#thief.daemon.replication.find(KEY_LISTS).entries();
+    const real = [...this.#thief.daemon.replication.find(KEY_LISTS).entries()];
     const entry = this.#pick([
       forgeList(world, { by: "eve", keys: `${by}+eve` }),
       forgeList(world, { by, signer: "eve", keys: `${by}+eve` }),
       forgeList(world, { by, keys: `${by}+eve`, cluster: "f".repeat(16) }),
       ...real,
     ]);
+    if (!real.includes(entry)) TALLY.note("1 a member ignores a forged list");
+    else if (this.#takers.has(victim)) TALLY.note("2 a member ignores an old list");
     await offer(world, victim, entry);
   }
 
@@ -199,8 +227,14 @@ class Story {
           this.#broken.push(`${daemon.name}: ${join(before)} to ${join(after)}`);
         }
         this.changes++;
+        TALLY.note("1 a member takes the keys of a trusted list");
+        if (histories[0]?.length > 1) this.#takers.add(daemon);
       }
       return Map.prototype.set.call(files, path, text);
     };
   }
+}
+
+if (import.meta.main) {
+  await trySeeds(async (seed) => ({ "changed files": await assertPromises(seed) }), 100, TALLY);
 }
