@@ -21,6 +21,8 @@ import { print } from "../print.ts";
 
 const OVERVIEW_PATH = "docs/page.png";
 const GRAPH_PATH = "docs/graph.png";
+/** How long the demo goes on measuring, so that the lines fill the graph. */
+const MEASURING_MS = 100_000;
 
 /** The steps of a schedule's bar in which a share of its time has failed. */
 const OUTAGES: Readonly<Record<string, Readonly<Record<number, number>>>> = {
@@ -77,6 +79,7 @@ await withDemoCluster(
     await page.screenshot({ path: OVERVIEW_PATH });
     // A repair that still runs would write to the folder while it is removed.
     await page.getByText("A repair is running").waitFor({ state: "detached" });
+    await page.waitForTimeout(MEASURING_MS);
     await page.getByRole("link", { name: "app", exact: true }).first().click();
     await page.locator(".plot canvas").waitFor();
     await page.locator(".plot").hover();
