@@ -7,8 +7,6 @@ import { join } from "@std/path";
 import { PROJECT } from "../support/programs.ts";
 
 const FOLDERS = ["tests/sim", "tests/drill/judge"];
-/** The models whose allowances the table does not have yet. */
-const UNLISTED = ["tests/sim/operations/deploy_model/allowances.ts"];
 
 const read = (path) => Deno.readTextFileSync(join(PROJECT, path));
 const listQuoted = (text) => Array.from(text.matchAll(/"([^"]+)"/g), ([, words]) => words);
@@ -41,8 +39,7 @@ const section = read("tests/sim/README.md").split(/^## /m).find((it) =>
 const rows = listRows(section).slice(2);
 
 Deno.test("the table of allowances has exactly those of the models", async () => {
-  const paths = FOLDERS.flatMap((folder) => [...listSources(folder)])
-    .filter((path) => !UNLISTED.includes(path));
+  const paths = FOLDERS.flatMap((folder) => [...listSources(folder)]);
   const inCode = (await Promise.all(paths.map(listAllowances))).flat();
   const inTable = rows.flatMap(([, names]) => names.split(", "));
   assertGreater(inCode.length, 0);

@@ -65,7 +65,7 @@ function isRolledBackOnRequest({ commands, old }: Trace): boolean {
   return commands.some(({ source, end }) => source === old && end!.code !== 2);
 }
 
-/** A rollback may leave a new file that belongs to no service. */
+/** Allowance "new file": a rollback may leave a new file that belongs to no service. */
 function keepsNewFile({ files, loaded }: ServiceState): boolean {
   return "extra" in { ...files, ...loaded };
 }
@@ -85,7 +85,8 @@ function* checkBystanders(trace: Trace, { services, secret }: Snapshot): Generat
       yield { guarantee: 3, rule: "secret set is overridden", detail: `${node}: ${token}` };
     }
   }
-  // A new value becomes current only with a commit, which a cancelled deploy has not reached.
+  // Allowance "staged secret": a new value becomes current only with a commit, which a cancelled deploy
+  // has not reached.
   const isStaged = trace.cancelled && trace.commands.at(-1)!.record?.stopped &&
     isAsCancelled(trace, services[0]!);
   const expected = isStaged ? trace.applied!.secret : services[0]!.files.key;

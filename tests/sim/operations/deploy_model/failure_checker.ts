@@ -27,6 +27,7 @@ export function* checkGoodCommand(trace: Trace, command: Command): Generator<Vio
   const { end: { code }, line, source } = command;
   const isWanted = source === trace.wanted;
   if (code === 0 || (code === 1 && isWanted && isBad(trace))) return;
+  // Allowance "stuck member": no release works there. `checkStuck` judges the others.
   if (code !== 2 && trace.round.outage?.stuck) return;
   // The end of the round shows whether there was really nothing to roll back.
   if (code === 2 && line.startsWith("rollback") && !isWanted) return;

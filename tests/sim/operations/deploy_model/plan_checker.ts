@@ -26,7 +26,8 @@ export function* checkPlan(
         ...restarts,
         ...listSubjects(schedule === NEW_NAME ? "keys" : schedule, check),
       ];
-      // A plan cannot compare a file with the secret that a cancelled deploy may have written there.
+      // Allowance "staged secret": a plan cannot compare a file with the secret that a cancelled deploy may have
+      // written there.
       const isUnsure = cancelled && description.includes("unless the file already has");
       const planned = kind === "change" && !isUnsure ? certain : possible;
       for (const node of nodes) subjects.forEach((it) => planned.add(`${node} ${it}`));
@@ -46,7 +47,7 @@ export function* checkPlan(
         .map((name) => `${node} ${schedule}/${nameCheck(name)}`);
     }),
   ]);
-  // The rollback of a cancelled deploy is in no plan. `checkTurns` judges it.
+  // Allowance "failed cancelled deploy": its rollback is in no plan. `checkTurns` judges it.
   for (const { node, schedule } of cancelled ? end.services : []) {
     const left = findService(applied, node, schedule)!.files;
     const isRolledBack = !includes(left, deployed[schedule]) &&

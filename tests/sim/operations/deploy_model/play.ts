@@ -219,7 +219,8 @@ export class Player implements Estate {
   #awaitCommands(): Promise<boolean> {
     const { commands } = this.trace;
     return this.#passUntil(async () => {
-      // `apply` refuses to overwrite an entry that it has not read, and the operator tries again.
+      // Allowance "refused command": `apply` refuses to overwrite an entry that it has not read, and the
+      // operator tries again.
       const index = commands.findIndex(({ line, end }) =>
         line.startsWith("apply") && end?.code === 2
       );
@@ -235,7 +236,8 @@ export class Player implements Estate {
   async #continueStopped(): Promise<unknown> {
     const { commands, old, wanted } = this.trace;
     const { line, source, user, end, record } = commands.at(-1)!;
-    // The members that keep a fix need the new password, so the others get it only from a repeated command.
+    // Allowance "repeat after a stop": the members that keep a fix need the new password, so the others get it
+    // only from a repeated command.
     const isLockedOut = record?.stopped && source === wanted && old.db.key !== wanted.db.key &&
       !isBad(this.trace);
     if (end!.code !== 3 && !isLockedOut) return;
@@ -247,7 +249,7 @@ export class Player implements Estate {
 
   async #endFaults(): Promise<void> {
     const { commands, facts } = this.trace;
-    // Outside of a deployment's stages, -drain returns only a member that passes all its checks.
+    // Allowance "old failure": outside a deployment's stages, -drain returns only a member that passes all checks.
     const isUnjudged =
       commands.some(({ line, end }) => line.startsWith("apply") || end!.code !== 0) ||
       facts.some(({ kind }) => kind === "new member");

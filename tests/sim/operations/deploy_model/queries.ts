@@ -33,8 +33,9 @@ export function isBad({ round }: Trace): boolean {
 }
 
 /**
- * Whether the members must keep the versions of the cancelled deploys. They need not if those fail, if they have left
- * a new password with only some members, or if a member has had a fault, which a version may have caused.
+ * Whether the members must keep the versions of the cancelled deploys. Allowance "no state to return to": they need
+ * not if those fail, if they have left a new password with only some members, or if a member has had a fault, which a
+ * version may have caused.
  */
 export function mustKeepCancelled({ cancelled, applied, round, facts, story }: Trace): boolean {
   if (cancelled === undefined || round.followsCancelled!.some(({ flaw }) => flaw)) return false;

@@ -63,6 +63,7 @@ function* checkRollbackStarts(trace: Trace): Generator<Violation> {
   }
   const isTransition = round.edits.some((it) => TRANSITIONS.includes(it)) ||
     old.app.port !== wanted.app.port;
+  // Allowance "abandoned transition": its checks fail, so the members roll it back.
   if (isTransition && !commands[0]!.hasCommitted) return;
   const reason = commands.find(({ source, end }) =>
     source !== wanted || [1, 3].includes(end!.code)

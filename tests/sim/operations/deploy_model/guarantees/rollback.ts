@@ -50,7 +50,8 @@ export function listLostFixes(trace: Trace, end: Snapshot): Start[] {
     const { startMs } = trace.commands.findLast((it) => it.startMs <= atMs)!;
     const first = starts.find((it) => it.atMs >= startMs)!;
     if (first.schedule === "db" && !first.servingBefore.includes(node)) return false;
-    // A member rolls back a change that a fault has interrupted, because it has not seen it work.
+    // Allowance "interrupted fix": a member rolls back a change that a fault has interrupted, because it has not
+    // seen it work.
     const isInterrupted = trace.facts.some((it) =>
       it.node === node && it.isMidChange && DISABLING.includes(it.kind)
     );

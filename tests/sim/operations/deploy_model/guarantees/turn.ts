@@ -21,7 +21,7 @@ import { describeFact, type Start, type Trace } from "../trace.ts";
 /** Judges when the members change their versions. */
 export function* checkTurns(trace: Trace): Generator<Violation> {
   if (findApply(trace)) return;
-  // A member that was away catches up by itself.
+  // Allowance "catches up": a member that was away does so by itself.
   const isJudged = ({ node, schedule }: Start) =>
     SCHEDULES.includes(schedule) && !isDisturbed(trace, node) &&
     trace.before.services.some((it) => it.node === node);
