@@ -5,10 +5,10 @@ on:
     tags: ["v*"]
 
 permissions:
-  contents: write
+  contents: read
 
 jobs:
-  release:
+  build:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
@@ -19,9 +19,71 @@ jobs:
           cache: false
       - name: Compare the tag with the version
         run: test "$GITHUB_REF_NAME" = "v$(jq -r .version deno.json)"
-      - run: npx -y deno@2.9.6 task check
-      - run: npx -y deno@2.9.6 task test
       - run: npx -y deno@2.9.6 task release "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/releases/download/$GITHUB_REF_NAME"
+      - uses: actions/upload-artifact@v7
+        with:
+          name: release
+          path: dist/release
+
+  # Builds the executable and the packages with the same Deno, and tests them on real systemd.
+  suite:
+    runs-on: ubuntu-24.04
+    container:
+      image: debian:bookworm
+      options: --privileged --init
+    timeout-minutes: 90
+    steps:
+      - run: apt-get update -qq && apt-get install -y -qq ca-certificates curl git
+      - uses: actions/checkout@v7.0.1
+        with:
+          # The upgrade tests run earlier releases from the history.
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-go@v7.0.0
+        with:
+          go-version: "1.26"
+          cache: false
+      - run: .ci/run
+
+  # Runs the very files that are going to be published, each on its processor.
+  executables:
+    needs: build
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 30
+    env:
+      GOSSIPCHECKD: dist/gossipcheckd
+      GCHECK: dist/gcheck
+    steps:
+      - uses: actions/checkout@v7.0.1
+      - uses: actions/download-artifact@v8
+        with:
+          name: release
+          path: dist/release
+      - run: |
+          for name in "$GOSSIPCHECKD" "$GCHECK"; do
+            install "dist/release/gossipcheck-$(uname -m)-unknown-linux-gnu" "$name"
+          done
+      - run: >-
+          npx -y deno@2.9.6 test -A --no-check tests/e2e/basics_test.ts
+          tests/e2e/daemon/http/api_executable_long_test.ts
+          tests/e2e/daemon/state/crash_executable_long_test.ts
+          tests/e2e/monitoring/schedules_executable_long_test.ts
+
+  publish:
+    needs: [suite, executables]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v7.0.1
+      - uses: actions/download-artifact@v8
+        with:
+          name: release
+          path: dist/release
       - name: Publish the packages, with the notes of this version
         env:
           GH_TOKEN: ${{ github.token }}

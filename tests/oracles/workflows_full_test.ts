@@ -18,3 +18,13 @@ Deno.test(
     assertEquals([code, stdout + stderr], [0, ""]);
   },
 );
+
+Deno.test("a release is built by the Deno with which .ci/run and the workflows test", () => {
+  const read = (path) => Deno.readTextFileSync(new URL(`../../${path}`, import.meta.url));
+  const findVersion = (name) => new RegExp(`^${name}_VERSION=(\\S+)`, "m").exec(read(".ci/run"))[1];
+  const listVersions = (name) => [
+    ...new Set(read(`.github/workflows/${name}.yml`).match(/(?<=deno@)\S+/g)),
+  ];
+  assertEquals(listVersions("release"), [findVersion("RELEASE")]);
+  assertEquals(listVersions("test"), [findVersion("RELEASE"), findVersion("OLDEST")]);
+});

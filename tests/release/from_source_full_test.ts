@@ -1,9 +1,7 @@
-/**
- * The ways to install from the sources: each runs a daemon and a batch outside the checkout.
- * `DENORT_BIN` is the runtime of the oldest Deno that is supported, which npx fetches.
- */
+/** The ways to install from the sources: each runs a daemon and a batch outside the checkout. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { dirname, join } from "@std/path";
+import { findCompilerCommand, MISSING_FOR_COMPILE } from "../support/compiler.ts";
 import { freePort } from "../support/free_port.ts";
 import { bootHosts, testRelease } from "../support/hosts/service_hosts.ts";
 import { mustRun, runCommand, TestProcess } from "../support/process.ts";
@@ -14,7 +12,6 @@ import { inTemporaryFolder } from "../support/temporary_folder.ts";
 const OLDEST_DENO = "npx -y deno@2.6.8";
 const LONG = { timeoutMs: 400_000 };
 const CHECKS = JSON.stringify({ daemon: { type: "process_running", check: "gossipcheckd" } });
-const lacking = Deno.env.has("DENORT_BIN") ? undefined : "DENORT_BIN";
 
 /** Runs a batch with relative paths, and loads the page; `prefix` precedes the names of both programs. */
 async function assertRunsBatch(directory: string, prefix: string): Promise<void> {
@@ -36,10 +33,11 @@ async function assertRunsBatch(directory: string, prefix: string): Promise<void>
 testRelease("deno task install compiles and installs", () =>
   inTemporaryFolder(async (folder) => {
     await copySources(folder);
-    const install = `cd source/docs; GOSSIPCHECK_INSTALL_DIR=../../bin ${OLDEST_DENO} task install`;
+    const deno = await findCompilerCommand();
+    const install = `cd source/docs; GOSSIPCHECK_INSTALL_DIR=../../bin ${deno} task install`;
     await mustRun(shell(folder, `(${install}); rm -r source; test ! -L bin/gossipcheck`), LONG);
     await assertRunsBatch(folder, "bin/");
-  }), lacking);
+  }), MISSING_FOR_COMPILE);
 
 testRelease(
   "without a runtime, install.sh installs a launcher from a git URL",

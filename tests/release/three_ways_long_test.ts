@@ -1,6 +1,7 @@
 /** Types the README's first example as an ordinary user, after each of its three other ways to get the programs. */
 import { assertEquals } from "@std/assert";
 import { dirname } from "@std/path";
+import { findCompilerCommand, MISSING_FOR_COMPILE } from "../support/compiler.ts";
 import { testRelease } from "../support/hosts/service_hosts.ts";
 import { mustRun } from "../support/process.ts";
 import { copySources, shell } from "../support/sources.ts";
@@ -10,13 +11,12 @@ import { AS_USER, BASIC_JOB, COMPILE, CURL, logIn, RUN, typeSteps, WEB_UI } from
 const LONG = { timeoutMs: 900_000 };
 /** A check that needs the worker thread. */
 const PATTERN = { root: { type: "file_contains", path: "/etc/passwd", regex: "^ro+t:" } };
-const lacking = Deno.env.has("DENORT_BIN") ? undefined : "DENORT_BIN";
 
-/** Runs commands in a clone that is then removed, with the Deno that `DENORT_BIN` belongs to. */
+/** Runs commands in a clone that is then removed, with the Deno that builds executables. */
 async function buildInClone(home: string, commands: string): Promise<void> {
   await copySources(home);
   const deno = await mustRun(
-    shell(home, "npx -y deno@2.6.8 eval 'console.log(Deno.execPath())'"),
+    shell(home, `${await findCompilerCommand()} eval 'console.log(Deno.execPath())'`),
     LONG,
   );
   await Deno.writeTextFile(`${home}/build.sh`, commands);
@@ -45,7 +45,7 @@ testRelease(
       await buildInClone(home, COMPILE);
       await assertExampleWorks(home);
     }),
-  lacking,
+  MISSING_FOR_COMPILE,
 );
 
 testRelease("the README's example works after curl", () =>
@@ -63,4 +63,4 @@ testRelease("the README's example works after curl", () =>
     );
     assertEquals(await Deno.readLink(`${home}/.local/bin/gcheck`), "gossipcheck");
     await assertExampleWorks(home);
-  }), lacking);
+  }), MISSING_FOR_COMPILE);
