@@ -33,6 +33,8 @@ const ROUND_MS = 40_000;
 const PATIENCE_MS = 180_000;
 /** Each seed that is a multiple of this waits for the end of its flapping alerts. */
 const WAITING_SEED = 5;
+/** Each multiple of this begins with a maintenance, since amid faults all members seldom confirm one. */
+const SILENCED_SEED = 7;
 const SECRETS_WEIGHT = 4;
 
 const PROMISES = { ...JUDGED_PROMISES, ...OPERATED_PROMISES };
@@ -82,6 +84,7 @@ class Rounds {
     this.#backUp();
     this.#changeChecks();
     await this.#calm(false);
+    if (world.seed % SILENCED_SEED === 0) await COMMANDS["maintenance start"]!(this.#operator);
     for (let round = 1; round <= ROUNDS; round++) {
       fleet.note(`round ${round}`);
       this.#backUp();
