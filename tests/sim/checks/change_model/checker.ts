@@ -306,10 +306,10 @@ class Checker {
   }
 
   checkLeaks(): void {
+    if (this.select("printed secrets").length > 0) {
+      this.tested.add("no secret or confidential line leaks from a failing service");
+    }
     for (const { atMs, place, source, text } of this.select("text")) {
-      if (place === "admin reply" && text.includes("marked-") && this.select("crash").length > 0) {
-        this.tested.add("no secret or confidential line leaks from a failing service");
-      }
       const marks = new Set(text.match(/marked-[a-z]+/g));
       // A token with the role `admin` may read the files, but no secret.
       if (place === "admin reply") {

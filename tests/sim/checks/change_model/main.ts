@@ -92,6 +92,7 @@ function describeFact(fact: Fact): string {
       return `${fact.kind.toUpperCase()} on ${fact.node} until ${formatTime(fact.endMs)}`;
     case "alert":
       return `alert ${fact.subject} ${fact.state}: ${fact.text.split("\n")[0]}`;
+    case "printed secrets":
     case "text":
       return "";
     default:

@@ -257,6 +257,7 @@ export class Player {
           }),
       );
     };
+    host.onPrinted = () => this.#record({ type: "printed secrets", node });
     host.onCrash = () => this.#record({ type: "crash", node });
     host.onChange = (isByHand) => {
       const { state } = host;

@@ -86,6 +86,8 @@ export class ShopHost {
   onMoment: (moment: Moment) => void = () => {};
   /** Is called when the service has ended by itself. */
   onCrash: () => void = () => {};
+  /** Is called when the service has printed its password and its confidential lines. */
+  onPrinted: () => void = () => {};
   /** Is called when a reload times out that a missing disk has made hang, and that disk is already back. */
   onHiddenFault: () => void = () => {};
   /** Is called when `state` may have changed. */
@@ -266,6 +268,7 @@ export class ShopHost {
   #complain({ printError }: ProgramCall): void {
     const lines = this.#readText("private").trim().split("\n");
     printError(`error: ${lines.join(", ")}, password ${this.#readText("key")}`);
+    this.onPrinted();
   }
 }
 

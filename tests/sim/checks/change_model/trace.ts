@@ -25,6 +25,7 @@ export type Fact =
     | { readonly type: "wanted"; readonly files: Versions }
     | { readonly type: "host"; readonly node: string; readonly isByHand: boolean } & HostState
     | { readonly type: "crash"; readonly node: string }
+    | { readonly type: "printed secrets"; readonly node: string }
     | {
       readonly type: "run";
       readonly node: string;
