@@ -49,7 +49,7 @@ export async function findSignatureRefusal(
   }
   return {
     problem: `the key ${fingerprint(signer.key.publicKey)} is not trusted on ${where}`,
-    remedy: "add it to the trusted keys there and reload the daemon, or sign with another key",
+    remedy: 'add it to the trusted keys there with "gcheck keys trust", or sign with another key',
     mayBeForced,
   };
 }
