@@ -207,7 +207,7 @@ function renderPage(name: string, command: Command): string {
     "```text\n" + `gcheck [flags] ${withArgument(name, command)}\n` + "```",
     aliases && `Aliases: \`${aliases.join("`, `")}\`.`,
     toMarkdown(details).replace(/^(?!- ).+\n(?=- )/gm, "$&\n"),
-    guides.length > 0 && `For an introduction, see ${guides.join(" and ")}.`,
+    guides.length > 0 && `Introduction: ${guides.join(" and ")}.`,
     // Without a heading, so that a search for "exit code" finds the page that explains them all.
     exitCodes && table(["exit code", "meaning"], exitRows),
     "## Examples",
@@ -215,7 +215,7 @@ function renderPage(name: string, command: Command): string {
     ...describeFlags(command),
   ].filter(Boolean).join("\n\n");
   return "<!-- deno-fmt-ignore-file -->\n" +
-    `<!-- "deno task docs" writes this page from lib/cli/definitions/. -->\n\n${linkTerms(page)}\n`;
+    `<!-- Generated from lib/cli/definitions/. -->\n\n${linkTerms(page)}\n`;
 }
 
 /** The command's own flags, in sections. A common flag is listed if the command describes it differently. */
