@@ -157,7 +157,7 @@ export class DeploymentJudge {
   }
 
   /** Whether a check already failed in the first baseline of its member, even if it has passed since. */
-  hasFailedAtStart({ node, schedule, check }: DeployFailure): boolean {
+  hasFailedAtStart({ node, schedule, check }: Omit<DeployFailure, "reason">): boolean {
     const { oldFailures = [] } = this.#starts.get(node) ?? {};
     return oldFailures.some((old) => old.schedule === schedule && old.check === check);
   }
@@ -168,14 +168,10 @@ export class DeploymentJudge {
     return Math.max(until, ...this.#open.filter((it) => spansStep(it, step)).map((it) => it.until));
   }
 
-  /** Those members of an adopted stage that fail with the version before it. */
-  listFixed(step: number, nodes: readonly string[]): string[] {
-    const { schedule } = this.#session.deployment.steps[step]!;
-    const isNeeded = this.#open.some((it) =>
-      it.until === step && it.isIrreversible && it.isFixProven
-    );
+  /** Those members of an adopted stage on which it has ended an old failure. */
+  listFixed(schedule: string, nodes: readonly string[]): string[] {
     return nodes.filter((node) =>
-      isNeeded || findProgress({ report: this.baselines.get(node) }, schedule)?.fixed?.length
+      findProgress({ report: this.baselines.get(node) }, schedule)?.fixed?.length
     );
   }
 

@@ -51,7 +51,11 @@ import { UNTARGETED } from "../../operations/deployments/judge/member_states.ts"
 import type { UnjudgedMember } from "../../operations/deployments/judge/situation.ts";
 import { listJudged } from "./stage_watch.ts";
 import { chooseWatchMs } from "./watch_times.ts";
-import { listHitMembers, repeats } from "../../operations/deployments/failed_tries.ts";
+import {
+  listHitMembers,
+  needsUnfinishedVersion,
+  repeats,
+} from "../../operations/deployments/failed_tries.ts";
 import {
   type Deployment,
   hasChanges,
@@ -253,7 +257,8 @@ export class ScheduleStep {
     const { context, name } = this.plan;
     const adopted = this.#adopted;
     if (adopted.keepers.length === 0) return;
-    adopted.noteFixed(running.judge.listFixed(this.#index, adopted.keepers));
+    const isNeeded = needsUnfinishedVersion(running.history, running.session.deployment, name);
+    adopted.noteFixed(isNeeded ? adopted.keepers : running.judge.listFixed(name, adopted.keepers));
     for (const node of this.#present.intersection(new Set(adopted.fixed))) {
       running.judge.changed.set(node, this.#index);
     }

@@ -126,9 +126,14 @@ export function listSteps(run: MemberDryRun): PlanStep[] {
     const end = run.results.get(check.name)?.action?.end;
     const restarted = end?.type === "would_run" && end.needsNoRestart ? [] : services;
     const restarts = restarted.map((each) => withoutMemberValues(findServiceTraits(each)!.name));
-    if (restarts.length > 0 && mayHaveValue(check, run)) {
+    if (mayHaveValue(check, run)) {
       const description = `${step.description} (unless the file already has the secret's value)`;
-      return [{ ...step, description, restarts, mayNotRestart: true }];
+      return [{
+        ...step,
+        description,
+        restarts,
+        ...restarts.length > 0 && { mayNotRestart: true },
+      }];
     }
     return [{ ...step, kind: introduced ? "change" : "drift", restarts }];
   });

@@ -10,6 +10,7 @@ import {
   type Deployment,
   listRolledBack,
 } from "../../operations/deployments/record.ts";
+import { spansStep } from "../../operations/deployments/open_failure.ts";
 import { sortNames } from "../../model/views/name_list.ts";
 import type { Recovery } from "../../operations/deployments/recovery.ts";
 import { warn } from "../safety_checks.ts";
@@ -22,8 +23,8 @@ import type { RunningDeployment, ScheduleStep } from "./schedule_step.ts";
 import { findUnrecovered, withUnrecovered } from "./verified_rollback.ts";
 
 /**
- * Resolves with false if the deployment must be aborted: no member has a fix to keep, or the harm has outlasted the
- * rollback of the others. `turn` is the index of the step in progress.
+ * Resolves with false if the deployment must be aborted: no member has a fix to keep, the harm has outlasted the
+ * rollback of the others, or that rollback shows that the fix is not needed. `turn` is the index of the step in progress.
  */
 export async function stopTransaction(
   running: RunningDeployment & { readonly turn: number },
@@ -34,6 +35,7 @@ export async function stopTransaction(
   const fixed = found ?? findEarlierFix(running, order.from);
   if (fixed === undefined) return false;
   const fix = steps[fixed.step]!;
+  const witnesses = listWitnesses(running, fixed);
   const recoveries = new Map<string, Recovery>();
   const withdrawn: string[] = [];
   const first = Math.min(turn, fixed.step);
@@ -51,8 +53,10 @@ export async function stopTransaction(
   // An abort restores the state at the start, so it cannot end a failure of that state.
   const harms = elsewhere.filter((failure) => !running.judge.hasFailedAtStart(failure));
   if (harms.some((failure) => isReversibleHarm(failure, session.deployment))) return false;
-  await recordStop(running, order);
   const ends = withUnrecovered(recoveries, unrecovered);
+  const hasRecovered = ends.values().every(({ failures }) => failures.length === 0);
+  if (hasRecovered && witnesses.some((node) => withdrawn.includes(node))) return false;
+  await recordStop(running, order);
   for (const step of steps.filter((each) => each === fix || ends.has(each.plan.name))) {
     const { failures = [], lasting = [] } = ends.get(step.plan.name) ?? {};
     printFailures(context, "not recovered", failures);
@@ -97,6 +101,23 @@ export async function recordStop(
     turn: Math.min(turn, session.deployment.turn),
     ...{ log, errorLine, hasReturned },
   });
+}
+
+/**
+ * The members whose recovery without a presumed fix would show that no member needs it. They have had each change
+ * that a rollback may leave in place, such as the action of a release.
+ */
+function listWitnesses(
+  { session, judge, steps }: RunningDeployment,
+  { step, nodes, isPresumed }: FixedMembers,
+): string[] {
+  const lasting = (session.deployment.open ?? [])
+    .filter((it) => it.isIrreversible && spansStep(it, step));
+  const isOld = lasting.some((it) => nodes.some((node) => judge.hasFailedAtStart({ ...it, node })));
+  if (!isPresumed || isOld || steps.some(({ fixed }) => fixed.length > 0)) return [];
+  const causes = steps.slice(Math.min(...lasting.map(({ since }) => since)), step)
+    .map(({ tried }) => tried).filter((tried) => nodes.some((node) => tried.includes(node)));
+  return causes[0]?.filter((node) => causes.every((tried) => tried.includes(node))) ?? [];
 }
 
 /** The last step whose abort would take the fix of an earlier deployment from its members. */

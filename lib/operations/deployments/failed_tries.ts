@@ -167,9 +167,22 @@ export function inheritFailures(all: readonly Deployment[], deployment: Deployme
   return [...byCheck.values()];
 }
 
-/** The steps of two deployments may have other indexes. */
-function moveOpenFailures({ open = [], steps }: Deployment, to: Deployment): OpenFailure[] {
-  const move = (index: number) => findStepIndex(to, steps[index]?.schedule ?? "");
-  return open.map((each) => ({ ...each, since: move(each.since), until: move(each.until) }))
+/** The steps of two deployments may have other indexes. Other versions must prove anew that they are the fix. */
+function moveOpenFailures(from: Deployment, to: Deployment): OpenFailure[] {
+  const move = (index: number) => findStepIndex(to, from.steps[index]?.schedule ?? "");
+  const proof = !repeats(to, from) && { isFixProven: undefined };
+  return (from.open ?? [])
+    .map((each) => ({ ...each, ...proof, since: move(each.since), until: move(each.until) }))
     .filter(({ since, until }) => since >= 0 && since <= until);
+}
+
+/** Whether a deployment that `deployment` continues has made a change that needs its version of a schedule. */
+export function needsUnfinishedVersion(
+  all: readonly Deployment[],
+  { continues }: Deployment,
+  schedule: string,
+): boolean {
+  return all.filter(({ id }) => continues.includes(id)).some(({ open = [], steps }) =>
+    open.some((it) => it.isIrreversible && it.isFixProven && steps[it.until]?.schedule === schedule)
+  );
 }

@@ -36,7 +36,8 @@ export function findFixedMembers(
     // Otherwise the fixed members themselves cause what the observers see.
     if (harms.length > 0 && !hasOtherSuspect) return undefined;
     const keepers = [...fixed].filter((it) => !mayReturnToFix(it, names.slice(0, step + 1)));
-    return { step, nodes: keepers.map(({ node }) => node) };
+    const isPresumed = [...fixed].every((it) => !hasEndedOldFailure(it, deployment, step));
+    return { step, nodes: keepers.map(({ node }) => node), ...isPresumed && { isPresumed } };
   }
   return undefined;
 }
@@ -55,11 +56,15 @@ function isFixed(
   const { steps, open = [] } = deployment;
   const { schedule } = steps[step]!;
   if (!mayProveFix(member, schedule)) return false;
-  const { fixed = [] } = findProgress(member, schedule)!;
   const lasting = open.filter((it) => it.isIrreversible && it.since < step && step <= it.until);
-  if (fixed.some((name) => mayFix(deployment, step, name.split("/")[0]!))) return true;
+  if (hasEndedOldFailure(member, deployment, step)) return true;
   if (lasting.some((it) => it.isFixProven && it.until === step)) return true;
   // A recovery in this inspection is the work of the member's last step.
   const isLast = !steps.slice(step + 1).some((it) => hasVersion(member, it.schedule));
   return isLast && lasting.some((it) => hasRecovered(member, it, round));
+}
+
+function hasEndedOldFailure(member: Participant, deployment: Deployment, step: number): boolean {
+  const { fixed = [] } = findProgress(member, deployment.steps[step]!.schedule)!;
+  return fixed.some((name) => mayFix(deployment, step, name.split("/")[0]!));
 }

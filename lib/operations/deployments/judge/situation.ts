@@ -47,6 +47,8 @@ export interface LaterStep {
 
 /** The members that fail with the version before a step, and work with the step's own. */
 export interface FixedMembers {
+  /** Whether no old failure has ended, so that they only may need the version, after an irreversible change. */
+  readonly isPresumed?: boolean;
   readonly step: number;
   readonly nodes: readonly string[];
 }
