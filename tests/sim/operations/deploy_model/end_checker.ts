@@ -9,6 +9,7 @@ import {
   findApply,
   findService,
   isBad,
+  isBeyond,
   listFailing,
   mustKeepCancelled,
 } from "./queries.ts";
@@ -106,13 +107,13 @@ function listEnds(trace: Trace, schedule: ScheduleName): Source[] {
   const isFrom = (first: string) => SCHEDULES.indexOf(schedule) >= SCHEDULES.indexOf(first);
   if (isBad(trace) && isFrom(FLAWS[flaw!])) return [old];
   let ends = [old];
-  for (
-    const { line, source, record, end } of commands.toSorted((a, b) => a.end!.atMs - b.end!.atMs)
-  ) {
+  for (const command of commands.toSorted((a, b) => a.end!.atMs - b.end!.atMs)) {
+    const { line, source, record, end } = command;
     const [, withdrawn] = /^schedule rollback (\w+)/.exec(line) ?? [];
     const names = schedule === "keys" ? [NEW_NAME, schedule] : [schedule];
     const { result } = record?.schedules?.find((it) => names.includes(it.schedule)) ?? {};
     if (withdrawn) ends = isFrom(withdrawn) ? [old] : ends;
+    else if (isBeyond(command, schedule)) ends = [...ends, source];
     else if (end!.code === 0 || end!.code === 2 || result === "deployed") ends = [source];
     else if (result !== "rolled_back" && result !== "skipped") ends = [...ends, source];
   }

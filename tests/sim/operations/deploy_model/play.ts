@@ -22,7 +22,7 @@ import {
   SCHEDULES,
   type Story,
 } from "./story.ts";
-import type { Command, Snapshot, Trace } from "./trace.ts";
+import { type Command, describeTrace, type Snapshot, type Trace } from "./trace.ts";
 
 const SETTINGS = { encryptionKey: new Uint8Array(32).fill(1).toBase64() };
 const STEP_MS = 250;
@@ -333,6 +333,7 @@ export class Player implements Estate {
     await this.#passUntil(() => !this.hosts.some((it) => it.isChanging), 1_000, AWAY_MS);
     trace.applied = this.snapshot;
     trace.cancelled = source;
+    trace.prologue = describeTrace(trace);
     commands.length = 0;
     facts.length = 0;
   }

@@ -2,6 +2,7 @@
  * The questions about a trace that several rules ask.
  * @module
  */
+import type { Allowance } from "./allowances.ts";
 import { hasEffect, includes, listFiles } from "./fleet.ts";
 import { FLAWS, MEMBER_FAULTS } from "./story.ts";
 import type { Command, ServiceState, Snapshot, Start, Strike, Trace } from "./trace.ts";
@@ -34,19 +35,32 @@ export function isBad({ round }: Trace): boolean {
 
 /**
  * Whether the members must keep the versions of the cancelled deploys. Allowance "no state to return to": they need
- * not if those fail, if they have left a new password with only some members, or if a member has had a fault, which a
- * version may have caused.
+ * not if those fail, if they have left a new password with only some members, if that password is replaced, or
+ * if a member has had a fault, which a version may have caused.
  */
-export function mustKeepCancelled({ cancelled, applied, round, facts, story }: Trace): boolean {
+export function mustKeepCancelled(trace: Trace): boolean {
+  const { cancelled, applied, round, facts, story, old, wanted } = trace;
   if (cancelled === undefined || round.followsCancelled!.some(({ flaw }) => flaw)) return false;
   const keys = new Set(applied!.services.flatMap(({ files }) => files.key ?? []));
-  return applied!.serving.length === story.size && keys.size === 1 &&
+  const isReplaced = !keys.has(old.db.key) && !keys.has(wanted.db.key);
+  return applied!.serving.length === story.size && keys.size === 1 && !isReplaced &&
     !facts.some(({ kind }) => MEMBER_FAULTS.includes(kind));
 }
 
-/** Whether only requests to a random backend show the flaw, so that they may miss the canary. */
-export function isSeenByChance({ round, story }: Trace): boolean {
-  return round.flaw === "loopback" && story.balancer === "random";
+/** Why a bad version may reach a further member. */
+export function findSpreadAllowance(
+  { round, story, old, wanted }: Trace,
+  start: Start | undefined,
+): Allowance | undefined {
+  if (round.flaw === "loopback" && story.balancer === "random") return "random backend";
+  const isLockedOut = old.db.key !== wanted.db.key &&
+    start?.servingBefore.includes(start.node) === false;
+  return isLockedOut && story.installer === "script" ? "no own service" : undefined;
+}
+
+/** Whether a command leaves a schedule to the deploy before it: `rollback app` names none of the earlier ones. */
+export function isBeyond({ line }: Command, schedule: string): boolean {
+  return line === "rollback app" && ["db", "schema"].includes(schedule);
 }
 
 /** A colleague's `apply`. */

@@ -97,6 +97,8 @@ export interface Trace {
   applied?: Snapshot;
   /** The files of the last such deploy. */
   cancelled?: Source;
+  /** What has happened in those deploys, as `describeTrace` words it. No rule reads it. */
+  prologue?: string[];
   /** `deploy`, `apply`, `rollback` and `schedule rollback`, in the order of their starts. */
   readonly commands: Command[];
   readonly facts: Fact[];
@@ -123,7 +125,7 @@ export function describeState({ node, schedule, files, loaded, answers }: Servic
 }
 
 /** The events of a round in the order of their times, one in each line. */
-export function describeTrace({ commands, facts }: Trace): string[] {
+export function describeTrace({ commands, facts, prologue = [] }: Trace): string[] {
   const events = [
     ...commands.flatMap(({ line, user, source, startMs, output, end }) => [
       { atMs: startMs, text: `${user}$ gcheck ${line} # ${listFiles(source.app)}` },
@@ -132,7 +134,8 @@ export function describeTrace({ commands, facts }: Trace): string[] {
     ]),
     ...facts.map((fact) => ({ atMs: fact.atMs, text: describeFact(fact) })),
   ];
-  return events.sort((a, b) => a.atMs - b.atMs).map((it) => `${formatTime(it.atMs)} ${it.text}`);
+  events.sort((a, b) => a.atMs - b.atMs);
+  return [...prologue, ...events.map((it) => `${formatTime(it.atMs)} ${it.text}`)];
 }
 
 /** A fact for people. */

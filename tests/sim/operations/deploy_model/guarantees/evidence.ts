@@ -7,6 +7,7 @@ import { hasEffect, includes } from "../fleet.ts";
 import {
   endsInTime,
   isBad,
+  isBeyond,
   isRepeated,
   listApplied,
   listFailing,
@@ -69,7 +70,9 @@ function* checkSuccess(trace: Trace, command: Command): Generator<Violation> {
   }
   const failing = listFailing(trace, end!);
   for (const it of end!.services) {
-    if (!failing.includes(it) && includes(it.files, source[it.schedule])) continue;
+    const isRight = includes(it.files, source[it.schedule]) ||
+      (isBeyond(command, it.schedule) && includes(it.files, trace.wanted[it.schedule]));
+    if (isRight && !failing.includes(it)) continue;
     const subjects = it.schedule === "proxy" ? ["app", "proxy"] : [it.schedule];
     const allowance = (isAway(trace, command, it.node) && "down at the end") ||
       (subjects.some((name) => applied.includes(name)) && "overtaken by apply");

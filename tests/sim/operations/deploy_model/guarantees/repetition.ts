@@ -4,7 +4,7 @@
  * @module
  */
 import type { Violation } from "../checker.ts";
-import { isSeenByChance, listFinished, listVictims } from "../queries.ts";
+import { findSpreadAllowance, listFinished, listVictims } from "../queries.ts";
 import { TALLY } from "../tally.ts";
 import { describeFact, type Trace } from "../trace.ts";
 
@@ -12,12 +12,14 @@ import { describeFact, type Trace } from "../trace.ts";
 export function* checkRepetition(trace: Trace): Generator<Violation> {
   const { commands: [first, ...others], round, wanted } = trace;
   const [victim, ...further] = listVictims(trace);
-  const allowance = isSeenByChance(trace) && "random backend";
-  if (victim && !allowance && others.some(({ source }) => source === wanted)) {
+  if (
+    victim && !findSpreadAllowance(trace, further[0]) &&
+    others.some(({ source }) => source === wanted)
+  ) {
     TALLY.note("5 a retry harms no further member");
   }
   for (const start of further.filter(({ atMs }) => atMs > first!.end!.atMs)) {
-    const detail = describeFact(start);
+    const [detail, allowance] = [describeFact(start), findSpreadAllowance(trace, start)];
     yield { guarantee: 5, rule: "a retry harms one more member", detail, allowance };
   }
   for (const { line, end, output } of round.rollsBack ? listFinished(trace) : []) {

@@ -6,10 +6,10 @@ import type { Violation } from "../checker.ts";
 import { hasEffect } from "../fleet.ts";
 import {
   findApply,
+  findSpreadAllowance,
   isBad,
   isDisturbed,
   isHarmful,
-  isSeenByChance,
   listUpdates,
   listVictims,
 } from "../queries.ts";
@@ -23,7 +23,7 @@ export function* checkSpread(trace: Trace): Generator<Violation> {
     yield { guarantee: 2, rule: "a release starts before its migration", detail: node };
   }
   const [victim, second] = listVictims(trace);
-  const allowance = isSeenByChance(trace) && "random backend";
+  const allowance = findSpreadAllowance(trace, second);
   if (victim && !allowance) TALLY.note("2 a bad version harms one member");
   if (second?.atMs <= first!.end!.atMs) {
     yield { guarantee: 2, rule: "a bad version spreads", detail: describeFact(second), allowance };
