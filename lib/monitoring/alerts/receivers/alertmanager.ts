@@ -28,6 +28,12 @@ type About = AlertSubject & Partial<Alert>;
 
 type Labels = Readonly<Record<string, string | undefined>>;
 
+/** An incident as it is posted. */
+export interface PostedIncident extends Incident {
+  /** When it ended, in Unix milliseconds. Set only if that was before Alertmanager got it. */
+  readonly untilMs?: number | undefined;
+}
+
 /** One alert of Alertmanager. Without `endsAt`, it ends by Alertmanager's `resolve_timeout`. */
 export interface LabelSet {
   readonly labels: Labels;
@@ -55,7 +61,7 @@ export function readSubject({ alertname, schedule, check }: Labels): AlertSubjec
  */
 export function memberAlert(
   alert: About,
-  member: Incident,
+  member: PostedIncident,
   tags: Labels,
   cluster: ClusterName,
 ): LabelSet {
@@ -65,7 +71,10 @@ export function memberAlert(
     labels: Object.assign(makeLabels(alert, severity, cluster), { node, at }, tags),
     generatorURL: makeLink(alert, [member]),
     get annotations() {
-      return makeAnnotations(makeNews(alert, severity, [member]), node);
+      return makeAnnotations(
+        makeNews(alert, severity, [member], member.untilMs !== undefined),
+        node,
+      );
     },
   };
 }
@@ -73,7 +82,7 @@ export function memberAlert(
 /** One alert for several members of one severity, which only its description names. */
 export function groupAlert(
   alert: About,
-  incidents: readonly Incident[],
+  incidents: readonly PostedIncident[],
   cluster: ClusterName,
 ): LabelSet {
   const { severity } = incidents[0]!;
@@ -81,7 +90,9 @@ export function groupAlert(
     labels: makeLabels(alert, severity, cluster),
     generatorURL: makeLink(alert, incidents),
     get annotations() {
-      const news = makeNews(alert, severity, incidents.slice(0, NAMED_MEMBERS_MAX));
+      const isOver = incidents.every(({ untilMs }) => untilMs !== undefined);
+      const named = incidents.slice(0, NAMED_MEMBERS_MAX);
+      const news = makeNews(alert, severity, named, isOver);
       const more = incidents.length > NAMED_MEMBERS_MAX ? '; "gcheck status" shows all' : "";
       const { summary } = makeAnnotations({ ...news, count: incidents.length });
       const annotations = makeAnnotations(news);
@@ -130,12 +141,23 @@ export function decodeFiring(json: string): LabelSet[] {
   }
 }
 
-function makeNews(alert: About, severity: Severity, incidents: readonly Incident[]): AlertNews {
+function makeNews(
+  alert: About,
+  severity: Severity,
+  incidents: readonly PostedIncident[],
+  isOver: boolean,
+): AlertNews {
   const state = incidents.every(({ isFlapping }) => isFlapping) ? "flapping" : "firing";
   const count = new Set(incidents.map(({ node }) => node)).size;
   const startedAtMs = findStartMs(incidents) ?? alert.seenAtMs;
   const start = startedAtMs !== undefined && { started_at: new Date(startedAtMs).toISOString() };
-  return { ...alert, ...start, state, severity, count, reasons: groupReasons(incidents) };
+  const reasons = groupReasons(incidents);
+  const news = { ...alert, ...start, state, severity, count, reasons } as const;
+  if (!isOver) return news;
+  const endMs = Math.max(...incidents.map(({ untilMs = 0 }) => untilMs));
+  const lasted = incidents.map(({ sinceMs = Infinity, untilMs = 0 }) => untilMs - sinceMs);
+  const past = reasons.map((group) => ({ ...group, duration_ms: Math.max(0, ...lasted) }));
+  return { ...news, over: true, past, ended_at: new Date(endMs).toISOString() };
 }
 
 function makeLabels(
@@ -157,5 +179,6 @@ function makeAnnotations(news: AlertNews, node?: string): Labels {
     ...(news.description && { check_description: withoutMentions(news.description) }),
     // A `startsAt` in the past would end Alertmanager's `group_wait` at the first member.
     ...(news.started_at && { started_at: news.started_at }),
+    ...(news.ended_at && { ended_at: news.ended_at }),
   };
 }

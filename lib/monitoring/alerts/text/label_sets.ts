@@ -14,7 +14,12 @@ import type { DueMessage } from "../log/due_messages.ts";
 import { type IncidentRecord, listIds } from "../log/notification_log.ts";
 import type { Observation } from "../observe/observation.ts";
 import type { Resolution } from "../observe/proofs.ts";
-import { groupAlert, type LabelSet, memberAlert } from "../receivers/alertmanager.ts";
+import {
+  groupAlert,
+  type LabelSet,
+  memberAlert,
+  type PostedIncident,
+} from "../receivers/alertmanager.ts";
 import type { ClusterName } from "./notification.ts";
 import { END_TEXTS } from "./wording.ts";
 
@@ -95,6 +100,15 @@ function isExpiredEvent({ subject }: ComparedAlert, posted: PostedGroup): boolea
   return posted.group.readAgeMs() > EVENT_MAX_MS;
 }
 
+/** When a problem ended, if that was before Alertmanager got it. It is then described in the past tense. */
+function findEarlyEndMs(
+  { subject }: ComparedAlert,
+  { state, record }: IncidentGroup,
+): number | undefined {
+  if (isEvent(subject) || state !== "closed") return undefined;
+  return record.isLate || isOwed(record.delivery) ? record.untilMs : undefined;
+}
+
 /** Whether the alert of a member is posted again as it was, instead of being built anew. */
 function keepsLabels(previous: LabelSet, posted: PostedGroup): boolean {
   if (posted.awaitsMessage) return true;
@@ -141,13 +155,14 @@ class FiringSetBuilder {
   }
 
   /** Adds a set for each member of a group. Returns the incidents for which no slot is left. */
-  #addMembers(compared: ComparedAlert, posted: PostedGroup): Incident[] {
+  #addMembers(compared: ComparedAlert, posted: PostedGroup): PostedIncident[] {
     if (isExpiredEvent(compared, posted)) return [];
     const { before, cluster, observation } = this.#context;
     const { key, subject, alert } = compared;
     const { group, severity, isNews } = posted;
     const about = { ...alert, ...subject };
-    const withoutSlot: Incident[] = [];
+    const untilMs = findEarlyEndMs(compared, group);
+    const withoutSlot: PostedIncident[] = [];
     for (const incident of listIncidents(group, observation)) {
       const { node } = incident;
       const id = `${key} ${incident.id}`;
@@ -156,13 +171,16 @@ class FiringSetBuilder {
         // A new alert needs a message, the name of its member, and a slot.
         if (posted.awaitsMessage || node === "") continue;
         if (!this.#reserveSlot(subject.schedule, severity)) {
-          withoutSlot.push({ ...incident, severity });
+          withoutSlot.push({ ...incident, severity, untilMs });
           continue;
         }
       }
-      const set = previous && keepsLabels(previous, posted)
-        ? previous
-        : memberAlert(about, { ...incident, severity }, this.#readTagLabels(node), cluster);
+      const set = previous && keepsLabels(previous, posted) ? previous : memberAlert(
+        about,
+        { ...incident, severity, untilMs },
+        this.#readTagLabels(node),
+        cluster,
+      );
       const lacksSummary = this.#members.get(node)?.stale !== false;
       const isUnheard = subject.schedule !== undefined && lacksSummary;
       this.sets.set(id, { key, set, group, isNews, isUncertain: posted.hasEnded || isUnheard });

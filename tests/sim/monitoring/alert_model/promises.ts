@@ -174,7 +174,7 @@ function mayJoin({ graceMs }: AlertHistory, line: Timeline, { atMs }: Message): 
 }
 
 function* namesOnlyAffectedMembers(history: AlertHistory): Iterable<Finding> {
-  const { receiver, members, messages, graceMs, trace } = history;
+  const { members, messages, graceMs, trace } = history;
   for (const line of members.values()) {
     for (const { fromMs, untilMs } of line.spans((it) => it.is === "undecided" && it.isSilenced)) {
       if (fromMs + graceMs >= Math.min(untilMs, trace.endMs)) continue;
@@ -189,8 +189,6 @@ function* namesOnlyAffectedMembers(history: AlertHistory): Iterable<Finding> {
     const listEarlier = (node: string) => members.get(node)?.during(0, atMs) ?? [];
     for (const node of nodes) {
       if (listRecent(history, node, atMs).some(shownLevel)) continue;
-      // Allowance "no past tense": Alertmanager gets the lines from under a silence as a present warning.
-      if (receiver.isAlertmanager && level === 1 && listEarlier(node).some(hasLines)) continue;
       yield { atMs, node, rule: "a healthy or silenced member is named" };
     }
     for (const node of past) {

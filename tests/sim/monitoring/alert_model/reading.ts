@@ -57,6 +57,7 @@ function readAlertmanager(changes: readonly AlertChange[], crowd: number): Messa
   return [...byMember].flatMap(([key, all]) => {
     const [subject = "", node = ""] = key.split("\n");
     const firing = new Map<string, AlertChange["alert"]["labels"]>();
+    const over = new Set<AlertChange["alert"]["labels"]>();
     const messages: Message[] = [];
     let [wasFiring, begun] = [false, [] as AlertChange["alert"]["labels"][]];
     for (const [index, { atMs, alert: { labels, annotations }, fires, sender }] of all.entries()) {
@@ -64,11 +65,14 @@ function readAlertmanager(changes: readonly AlertChange[], crowd: number): Messa
       if (fires) {
         firing.set(id, labels);
         begun.push(labels);
+        if (annotations?.["ended_at"] !== undefined) over.add(labels);
       } else firing.delete(id);
       if ((all[index + 1]?.atMs ?? Infinity) - atMs < TOGETHER_MS) continue;
       // Each repair is an alert of its own, which ends without a meaning.
       const isRepair = subject.startsWith("repair");
-      const names = Array.from(isRepair ? begun : firing.values(), (each) => each["node"]!);
+      const named = isRepair ? begun : [...firing.values()];
+      const listNames = (isOver: boolean) =>
+        foldCrowd(named.filter((it) => over.has(it) === isOver).map((it) => it["node"]!), crowd);
       const levels = new Set(firing.values().map((each) => toLevel(each["severity"])));
       const isFlawed = levels.size > 1 || (sender === undefined && !isRepair);
       if (!isRepair || begun.length > 0) {
@@ -78,10 +82,10 @@ function readAlertmanager(changes: readonly AlertChange[], crowd: number): Messa
           sender,
           subject: isFlawed ? `${subject} (expired, or with both severities)` : subject,
           node,
-          state: names.length === 0 ? "resolved" : wasFiring && !isRepair ? "update" : "firing",
+          state: named.length === 0 ? "resolved" : wasFiring && !isRepair ? "update" : "firing",
           level: [...levels][0] ?? toLevel(labels["severity"]),
-          nodes: foldCrowd(names, crowd),
-          past: [],
+          nodes: listNames(false),
+          past: listNames(true),
           isEnded: annotations?.["ended"] !== undefined,
         });
       }

@@ -128,7 +128,9 @@ Deno.test("a line under a silence is told after it, but not to a pager", async (
   const story = { ...twoMembers(1), isMeasured: true, schedules: { web }, steps, restMs: 150_000 };
   const trace = await assertPromises(story);
   assertEquals([pages(trace), trace.messages.length], [[], 6]);
-  assertEquals(listMessages(trace, "chat", "check web/app")[0].past, ["n1"]);
+  for (const receiver of ["chat", "alertmanager"]) {
+    assertEquals(listMessages(trace, receiver, "check web/app")[0].past, ["n1"]);
+  }
 });
 
 Deno.test("a voter that stops pages no member that agrees with it", async () => {

@@ -1,5 +1,5 @@
 /** An alert that has ended must not go on firing in Alertmanager. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { parseReceivers } from "../../../../lib/monitoring/alerts/receiver_settings.ts";
 import { ALERTMANAGER, Alertmanager } from "../../simulator/alertmanager.ts";
 import { check, DaemonWorld } from "../../simulator/daemons.ts";
@@ -36,4 +36,24 @@ Deno.test("another sender ends an alert again that a late request has reopened",
   world.web.respond({ ...start, atMs: world.nowMs });
   await world.pass(180_000);
   assertEquals(world.listChanges().map(({ fires }) => fires), [true, false, true, false]);
+});
+
+Deno.test("a problem that has ended before it is posted is described in the past tense", async () => {
+  using world = await startFiring(1);
+  const [n0] = world.daemons;
+  assertEquals(world.listChanges()[0].alert.annotations.ended_at, undefined);
+  n0.fix("disk");
+  await world.pass(60_000);
+  world.web.reachable = () => false;
+  n0.break("disk");
+  await world.pass(60_000);
+  n0.fix("disk");
+  await world.pass(60_000);
+  world.web.reachable = () => true;
+  await world.passUntil(() => world.listChanges().length === 4, 600_000);
+  const [first, , late] = world.listChanges().map(({ alert }) => alert);
+  const { summary, started_at, ended_at } = late.annotations;
+  assertEquals(late.labels, first.labels);
+  assertMatch(summary, /^base\/disk failed on n0 for \d/);
+  assertEquals(Math.round((Date.parse(ended_at) - Date.parse(started_at)) / 60_000), 1);
 });
