@@ -120,6 +120,11 @@ export class StateMessages {
       this.#sendAccusation(record, record.member.address);
       return this.suspect({ ...message, type: "suspect" }, source);
     }
+    // The message may come from the other side of a healed partition, and gossip may miss this node with the
+    // refutation. A live member answers an accusation directly.
+    if (claimed === "dead" && this.#wasAliveRecently(record)) {
+      this.#sendAccusation(record, record.member.address);
+    }
     this.#setDeadOrLeft(record, message);
   }
 
@@ -322,6 +327,12 @@ export class StateMessages {
   #heardRecently(record: TrackedMember): boolean {
     const lastMs = Math.max(record.ackedMs, record.heardMs);
     return this.#node.nowMs() - lastMs < 2 * this.#node.settings.probeIntervalMs;
+  }
+
+  /** Whether the member was alive within the last two probe intervals. A suspicion lasts longer than that. */
+  #wasAliveRecently({ member: { state, stateSinceMs } }: TrackedMember): boolean {
+    if (state !== "suspect") return state === "alive";
+    return this.#node.nowMs() - stateSinceMs < 2 * this.#node.settings.probeIntervalMs;
   }
 
   #accusation(record: TrackedMember): Suspect | Dead {

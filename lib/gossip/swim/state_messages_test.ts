@@ -156,6 +156,23 @@ Deno.test("a dead message about a member heard from recently only makes it suspe
   assertEquals(me.sent("suspect")[0]?.to, addressOf(5), "the member gets it at once");
 });
 
+Deno.test("a member that is declared failed without a lasting suspicion is asked to refute it", () => {
+  for (const [suspectMs, isAsked] of [[undefined, true], [1_999, true], [2_000, false]] as const) {
+    const me = Recorder.among(9);
+    me.pass(3_000);
+    const number = [2, 3, 4, 5, 6, 7, 8].find((it) => me.state(it) === "alive")!;
+    if (suspectMs !== undefined) {
+      me.hear(1, { ...dead(number), type: "suspect" });
+      me.pass(suspectMs);
+    }
+    me.clear();
+    me.hear(1, dead(number));
+    assertEquals(me.state(number), "dead");
+    const asked = me.sent("suspect").filter(({ message }) => message.name === `peer-${number}`);
+    assertEquals(asked.map(({ to }) => to), isAsked ? [addressOf(number)] : [], `${suspectMs} ms`);
+  }
+});
+
 Deno.test("a stale alive message about a failed member rebroadcasts the suspect message, also to the member", () => {
   const me = Recorder.among(5);
   failed(me, 3);

@@ -9,7 +9,6 @@ export const ALLOWANCES = {
   unmatched_end: "amid faults, an attempt that may have arrived gets its end, also if it has not",
   partition: "a sender tells what its side of a partition sees",
   false_recovery: "a sender ends an alert in which the other side of a partition has a member",
-  rumour: "when a partition heals, one side's verdict on a member spreads until it is refuted",
   joined: "with -alert-after 1, a member that fails just after a message joins the alert unnamed",
   held_overdue: "a member is not told as overdue, since holds may cover all of its schedules",
   catching_up: "a sender that has been cut off since its start ends no alert for ten minutes",

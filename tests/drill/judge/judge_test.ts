@@ -213,15 +213,18 @@ Deno.test("the judge allows a sender to report only the members that it cannot r
   const cut = (more) => [{ node: "a", kind: "cut", fromMs: 5, ...more }];
   assertEquals(verdict({ outages: cut(), notices: down("b", "a") }), []);
   assertEquals(verdict({ outages: cut(), notices: down("a", "b") }), ["1 partition"]);
-  assertEquals(verdict({ outages: cut({ untilMs: 15 }), notices: down("c", "b") }), ["1 rumour"]);
-  for (const [more, sender] of [[{}, "c"], [{ side: ["b"] }, "a"], [{ isIsolated: true }, "a"]]) {
+  for (
+    const [more, sender] of [[{}, "c"], [{ untilMs: 15 }, "c"], [{ side: ["b"] }, "a"], [{
+      isIsolated: true,
+    }, "a"]]
+  ) {
     assertEquals(verdict({ outages: cut(more), notices: down(sender, "b") }), [
       `untrue: ${sender} told ops that member_failed is firing, which is not so on b`,
     ]);
   }
 });
 
-Deno.test("the judge takes lost large packets for no rumour about the other members", () => {
+Deno.test("the judge excuses no alert about other members by lost large packets", () => {
   const notices = [notice(20, "firing", ["b"], { kind: "member_failed", about: "", sender: "c" })];
   assertEquals(verdict({ outages: [{ node: "a", kind: "narrow", fromMs: 5 }], notices }), [
     "untrue: c told ops that member_failed is firing, which is not so on b",

@@ -8,7 +8,7 @@ import { type Evidence, type Notice, overlaps, type Span, type Violation } from 
 import { type Case, Truth } from "./truth.ts";
 
 /** How long a sender may believe that a member has failed, after it can be reached again. */
-const RUMOUR_MS = 30_000;
+const RECONNECT_MS = 30_000;
 /** The kinds of alerts that rest on which members the sender reaches. */
 const MEMBERSHIP_KINDS = [...DOWN_KINDS, "member_overdue", "no_majority"];
 
@@ -121,9 +121,11 @@ function whyUnreached(node: string, claim: Claim): Allowance | undefined {
   if (own.some((each) => !each.isIsolated)) return "partition";
   const isDelayed = evidence.refusals.some((each) => overlaps(each, sinceMs, atMs));
   const hasHealed = ({ untilMs = Infinity }: Span) =>
-    untilMs <= atMs && untilMs >= (isDelayed ? sinceMs : atMs) - RUMOUR_MS;
-  const isRumour = truth.separations(node).some((each) => each.node !== sender && hasHealed(each));
-  return isRumour ? "rumour" : undefined;
+    untilMs <= atMs && untilMs >= (isDelayed ? sinceMs : atMs) - RECONNECT_MS;
+  const wasApart = truth.separations(node, sender).some((each) =>
+    each.node !== sender && hasHealed(each)
+  );
+  return wasApart ? "partition" : undefined;
 }
 
 /** Whether the sender of a notice was lately cut off from a member. */
@@ -159,7 +161,7 @@ function flawsOfEnd(claim: Claim): Flaw[] {
       truth.separations(alert.sender, notice.sender).some((each) =>
         overlaps(
           each,
-          Math.max(alert.atMs, truth.earliestMs({ ...notice, node }, notice.atMs)) - RUMOUR_MS,
+          Math.max(alert.atMs, truth.earliestMs({ ...notice, node }, notice.atMs)) - RECONNECT_MS,
           notice.atMs,
         )
       );
