@@ -195,6 +195,8 @@ export function listVictims(trace: Trace): Start[] {
     const away = facts.find((it) =>
       ["silence", "other role"].includes(it.kind) && it.node === node && it.endMs > atMs
     );
+    // Nor does a failure that a new password had caused before.
+    if (away && !servingBefore.includes(node)) return false;
     // Outside the target, it runs no checks. Its successor does not wait for its return.
     const seenUntilMs = away?.kind === "other role" ? away.atMs : Infinity;
     return !away ||
