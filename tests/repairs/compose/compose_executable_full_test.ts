@@ -1,23 +1,9 @@
-/** All trials of the check type `compose`, with Debian's Compose and with a newer one. */
-import { cachedRoot } from "../../support/hosts/debian_root.ts";
+/** The further trials of the check type `compose`, with Debian's Compose. */
 import { dockerTest } from "../../support/hosts/docker_host.ts";
-import { runCommand } from "../../support/process.ts";
 import { runTrials } from "./run_trials.ts";
-import { FURTHER_TRIALS, MAIN_TRIALS, tryBuild } from "./trials.ts";
-
-const BUILD = `set -eu
-micromamba create -qy -r "$1/mamba" -p "$1/compose" --override-channels -c conda-forge \\
-  docker-compose=5.5
-rm -rf "$1/mamba"`;
-
-const found = await runCommand({ program: "sh", args: ["-c", "command -v micromamba"] });
+import { FURTHER_TRIALS, tryBuild } from "./trials.ts";
 
 dockerTest(
   "Compose 2.26",
   (test) => runTrials(test, { ...FURTHER_TRIALS, "a changed recipe is built again": tryBuild }),
 );
-
-dockerTest("Compose 5.5", async (test) => {
-  const plugin = `${await cachedRoot("compose", BUILD)}/compose/bin/docker-compose`;
-  await runTrials(test, { ...MAIN_TRIALS, ...FURTHER_TRIALS }, plugin);
-}, found.code === 0 ? undefined : "micromamba");
