@@ -68,6 +68,10 @@ export class ResumableRequest {
   /** Yields the replies that are still due. Those about the progress of a batch may repeat. */
   async *attempt(send: RequestAttempt): AsyncGenerator<Reply> {
     for await (const reply of this.#ask(send)) {
+      // A command would report this as a usage error, which says that nothing has run.
+      if (this.#hasReply && reply.type === "error" && reply.code === "unknown_batch") {
+        throw new UnreachableError(reply.message, { reason: "lost" });
+      }
       if (reply.type === "accepted") {
         if (this.#batchId !== undefined) continue;
         this.#batchId = reply.batchId;

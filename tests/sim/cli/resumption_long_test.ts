@@ -3,17 +3,19 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { UnreachableError } from "../../../lib/base/errors.ts";
 import { VERSION } from "../../../lib/base/version.ts";
 import { ResumableRequest } from "../../../lib/cli/ssh/resumption.ts";
+import { unknownBatch } from "../../../lib/daemon/api/batch_results.ts";
 import { onLaptop, startCluster } from "../operations/security/operators.ts";
 import { repaired } from "../simulator/daemons.ts";
 
 /** Loses the first request of a type after `cut` replies; with -1, before the daemon has got it. */
-function runCut(daemon, line, { type, cut }) {
+function runCut(daemon, line, { type, cut, isForgotten }) {
   let isLost = false;
   const wrap = (client) => ({
     async *request(source, options) {
       async function* send(each) {
         const identity = { node: daemon.name, release: VERSION };
         const request = typeof each === "function" ? await each(identity) : each;
+        if (isLost && isForgotten) return yield unknownBatch(request.batchId);
         if (isLost || request.type !== type) return yield* client.request(request, options);
         isLost = true;
         let count = 0;
@@ -67,6 +69,24 @@ Deno.test("a batch without a signature is followed again only if its id has arri
   const { status, stderr } = await runCut(n0, line, { type: "check", cut: 0 });
   assertMatch(stderr, /before you repeat it, see with "gcheck results" whether it has run/);
   assertEquals([status, await world.until(countBatches(n0), 9_000)], [4, 2]);
+});
+
+Deno.test("a result is printed once, also if it arrives again", async () => {
+  using world = await startCluster(["", ""]);
+  const line = "check -file app.json -o jsonl";
+  for (const cut of [3, 4, 5]) {
+    const { stdout } = await runCut(world.daemons[0], line, { type: "check", cut });
+    const nodes = stdout.trim().split("\n").flatMap((each) => JSON.parse(each).node ?? []);
+    assertEquals(nodes.sort(), ["n0", "n1"], stdout);
+  }
+});
+
+Deno.test("a batch that the daemon has accepted and then forgotten is no usage error", async () => {
+  using world = await startCluster([""]);
+  const loss = { type: "check", cut: 1, isForgotten: true };
+  const { status, stderr } = await runCut(world.daemons[0], "check -file app.json", loss);
+  assertEquals(status, 4, stderr);
+  assertMatch(stderr, /was sent.*does not know batch/);
 });
 
 Deno.test("a secret gets one new version, wherever its connection is lost", async () => {
