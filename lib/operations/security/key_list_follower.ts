@@ -27,6 +27,7 @@ import {
   chooseList,
   compareLists,
   findObstacle,
+  listLeftovers,
   type ListObstacle,
   listPending,
   type ListPosition,
@@ -157,6 +158,7 @@ export class KeyListFollower {
   }
 
   #delete(lists: readonly StoredKeyList[]): void {
+    if (lists.length === 0) return;
     for (const { id } of lists) {
       this.#voided.add(id);
       this.#lists.delete(id);
@@ -164,7 +166,7 @@ export class KeyListFollower {
     this.#map.prune();
     this.#voided.clear();
     // A list may have been refused for lack of room.
-    if (lists.length > 0) this.#map.reconsider();
+    this.#map.reconsider();
   }
 
   #read(): ListReader {
@@ -207,6 +209,7 @@ export class KeyListFollower {
       this.#failure = failure;
     }
     if (this.#timers.closed) return;
+    this.#delete(listLeftovers([...this.#lists.values()], this.#read()));
     if (digestKeys(trust.trustedKeys ?? []) !== before) onKeysChange();
     this.#onReview();
     this.#cancelRetry();

@@ -65,16 +65,20 @@ export function chooseList(
   verified: readonly StoredKeyList[],
   reader: ListReader,
 ): StoredKeyList | undefined {
+  return listStanding(verified, reader).findLast((list) => reader.isCurrent(list));
+}
+
+/** Rules 1 to 7, the oldest list first. */
+function listStanding(verified: readonly StoredKeyList[], reader: ListReader): StoredKeyList[] {
   const valid = listPending(verified, reader).filter((each) => !findObstacle(each, reader));
   // Rule 7: a list that is overruled removes nobody.
   const removed = new Set<string>();
-  const standing = valid.filter((list) => {
+  return valid.filter((list) => {
     if (removed.has(list.signedBy.toHex())) return false;
     for (const { publicKey } of list.signers) removed.delete(publicKey.toHex());
     for (const key of list.removed) removed.add(key.toHex());
     return true;
   });
-  return standing.findLast((list) => reader.isCurrent(list));
 }
 
 /** Rules 1 to 3: the lists that are meant for a member, the oldest first. */
@@ -116,11 +120,21 @@ export function listVoided(
   lists: readonly StoredKeyList[],
   reader: ListReader,
 ): StoredKeyList[] {
-  const removal = listPending(lists, reader).findLast((each) =>
-    each.isStolen && compareLists(each, chosen) <= 0 && !findObstacle(each, reader)
-  );
+  const removal = listStanding(lists, reader)
+    .findLast((each) => each.isStolen && compareLists(each, chosen) <= 0);
   if (removal === undefined) return [];
   const kept = [...removal.signers, ...chosen.signers].map(({ publicKey }) => publicKey);
+  return lists.filter(({ signedBy }) => !hasKey(kept, signedBy));
+}
+
+/** Rule 10 again, while the removal is the member's last list: a full disk may have lost the deletion. */
+export function listLeftovers(
+  lists: readonly StoredKeyList[],
+  { keys, taken }: ListReader,
+): StoredKeyList[] {
+  const last = lists.find(({ id }) => id === taken?.id);
+  if (!last?.isStolen || keys === undefined) return [];
+  const kept = [...keys, ...last.signers.map(({ publicKey }) => publicKey)];
   return lists.filter(({ signedBy }) => !hasKey(kept, signedBy));
 }
 

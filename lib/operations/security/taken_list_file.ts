@@ -13,6 +13,7 @@ type TakenList = Pick<StoredKeyList, "cluster" | "atMs" | "id">;
 interface TakenListRuntime {
   readonly readSecretFile: (path: string) => string | undefined;
   readonly createSecretFile: (path: string, text: string) => void;
+  readonly removeUnfinishedSecretFile: (path: string) => void;
   readonly replaceRulesFile: (path: string, text: string) => Promise<void>;
   readonly log: Log;
 }
@@ -53,6 +54,7 @@ export class TakenListFile {
     if (file === undefined) return;
     const [path, text] = [findTakenListPath(file), `${cluster} ${atMs} ${id}\n`];
     try {
+      this.#runtime.removeUnfinishedSecretFile(path);
       if (readSecretFile(path) === undefined) createSecretFile(path, text);
       else await replaceRulesFile(path, text);
     } catch (error) {

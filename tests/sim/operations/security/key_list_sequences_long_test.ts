@@ -9,6 +9,7 @@ import {
   forgeList,
   formatKeys,
   keyOf,
+  KEYS_FILE,
   listTrusted,
   must,
   offer,
@@ -157,6 +158,49 @@ Deno.test("a list that a thief has left for a member that is down does not outli
   await start(world, n2);
   await start(world, n1);
   assertEquals(listTrusted(world.daemons), ["ada", "ada", "ada"]);
+});
+
+Deno.test("a thief's own -stolen does not save his lists on a member that catches up", async () => {
+  using world = await startCluster(["ada+bo", "ada+bo"]);
+  const [n0] = world.daemons;
+  const map = n0.daemon.replication.find(KEY_LISTS);
+  const atMs = readWallMs(world);
+  const removed = [keyOf("bo").publicKey];
+  const lists = [
+    { by: "ada", keys: "ada", removed, isStolen: true, atMs },
+    { by: "bo", keys: "bo", isStolen: true, atMs: atMs + 1 },
+    { by: "ada", keys: "ada", removed, atMs: atMs + 2 },
+  ];
+  await world.until(Promise.all(lists.map((list) => map.merge(forgeList(world, list)))), 5_000);
+  await world.pass(3_000);
+  assertEquals([listTrusted([n0]), map.size], [["ada"], 2]);
+});
+
+Deno.test("a thief's list is deleted again if the state has missed its deletion", async () => {
+  using world = await startCluster(["ada+bo", "ada+bo", "ada+bo"]);
+  const [n0, n1, n2] = world.daemons;
+  await stop(world, n2);
+  const fields = { target: { nodes: ["n2"] }, removed: [keyOf("ada").publicKey] };
+  await offer(world, n1, forgeList(world, { by: "bo", keys: "bo", ...fields }));
+  await stop(world, n1);
+  await must(n0, "keys trust ada -sign ada -yes -stolen", { status: 3 });
+  // As if n1 had taken the removal while only the disk of its state was full.
+  for (const path of [KEYS_FILE, `${KEYS_FILE}.taken`]) n1.files.set(path, n0.files.get(path));
+  await start(world, n1);
+  assertEquals(n1.daemon.replication.find(KEY_LISTS).size, 1);
+  await start(world, n2);
+  assertEquals(listTrusted(world.daemons), ["ada", "ada", "ada"]);
+});
+
+Deno.test("a member that is down and trusts no key that -stolen keeps is named", async () => {
+  using world = await startCluster(["ada", "ada"]);
+  const [n0, n1] = world.daemons;
+  await stop(world, n1);
+  await must(n0, "keys trust ada+bo -sign ada -yes", { status: 3 });
+  await must(n0, "keys trust bo -sign bo -yes -stolen", { status: 3 });
+  await start(world, n1);
+  assertEquals(listTrusted([n1]), ["ada"]);
+  assertMatch((await run(n0, "status")).text, /not in force, because its signer.*n1/);
 });
 
 Deno.test("a member that has taken a thief's list is named, and root's edit brings it back", async () => {
