@@ -87,7 +87,7 @@ Deno.test("a worker parses each format, and reports what is wrong with a file", 
 Deno.test("a check of the daemon's own database leaves it locked", () =>
   inTemporaryFolder(async (folder) => {
     await using daemon = await GossipcheckNode.start({ name: "one", stateDirectory: folder });
-    const found = await mustRun({ program: "find", args: [folder, "-name", "*-wal"] });
+    const found = await mustRun({ program: "find", args: [folder, "-name", "state.db-wal"] });
     const path = found.trim().replace(/-wal$/, "");
     // So large a file is read without a helper process. SQLite ignores what follows its pages.
     Deno.truncateSync(path, 9 * 2 ** 20);
