@@ -98,7 +98,7 @@ async function startSites(hosts: DocumentHosts, journal: string): Promise<void> 
   );
   await sh(
     "shop",
-    `/usr/bin/ssh -F none -f -N -i tunnel -o StrictHostKeyChecking=no -o UserKnownHostsFile=known \
+    `ssh -F none -f -N -i tunnel -o StrictHostKeyChecking=no -o UserKnownHostsFile=known \
     -o IdentitiesOnly=yes -o ExitOnForwardFailure=yes -R 6001:127.0.0.1:5924 tunnel@ops >tunnel.log 2>&1 ||
     { cat tunnel.log; false; }`,
   );

@@ -50,6 +50,8 @@ gcheck list-members; exit 1
 
 /** Logs in to another host as ssh does. It has no configuration. */
 const SSH = `#!/bin/sh -eu
+# A tunnel needs the real program.
+case " $* " in *" -N "*) exec /usr/bin/ssh "$@" ;; esac
 [ "$1" != -G ] || exit 0
 while [ "$1" != -- ]; do shift; done
 unset GOSSIPCHECK_SERVER

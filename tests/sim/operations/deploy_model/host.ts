@@ -35,8 +35,8 @@ export interface Estate {
   readonly pioneers: Map<string, string>;
   record(fact: object): void;
   onRestart(host: FleetHost): void;
-  /** A release has killed the daemon of its host. */
-  onFatal(host: FleetHost): void;
+  /** A release kills the daemon of its host, and does so again for as long as it runs. */
+  onFatal(host: FleetHost, isAgain: boolean): void;
   /** Whether the health checks fail, although the services work. */
   hasHiccup: boolean;
 }
@@ -307,8 +307,9 @@ export class FleetHost {
     if (name === "app") this.#crash = ending;
     const files = this.#readForStart(name!);
     this.#loaded.set(name!, files);
-    if (hasEffect(files, "fatal") && !await this.linux.sleep(CRASH_AFTER_MS, signal)) {
-      this.#estate.onFatal(this);
+    for (let kills = 0; hasEffect(files, "fatal"); kills++) {
+      if (await this.linux.sleep(CRASH_AFTER_MS, signal)) break;
+      this.#estate.onFatal(this, kills > 0);
     }
     await this.linux.sleep(hasEffect(files, "late") ? CRASH_AFTER_MS : Infinity, signal);
     this.#loaded.delete(name!);

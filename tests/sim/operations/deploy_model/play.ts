@@ -181,7 +181,9 @@ export class Player implements Estate {
     this.reach("restart");
   }
 
-  onFatal(host: FleetHost): void {
+  onFatal(host: FleetHost, isAgain: boolean): void {
+    // After the last command, nobody would start the daemon again.
+    if (isAgain && this.trace.commands.every(({ end }) => end)) return;
     if (host.member.host.running) this.#disturb({ kind: "kill", at: "restart" }, host);
   }
 
