@@ -140,6 +140,8 @@ async function deployChanges(test) {
     await delay(10_000);
     assertGreater((await company.lines("/answers")).length, length);
     await onAll("systemctl start gossipcheck");
+    // A member that has missed a run is unknown until its next one, which may be five minutes away.
+    await eventually(() => gcheck("status"), { ...WAIT, timeoutMs: 360_000 });
   });
   print(`${(await company.lines("/answers")).length} requests`);
 }
