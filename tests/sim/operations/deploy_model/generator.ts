@@ -77,7 +77,7 @@ export function drawStory(seed: number): Story {
     : random.chance(0.7)
     ? [drawMixed]
     : [drawCommit, drawOutsideView, drawLastingDamage];
-  const story: Story = {
+  const drawn: Story = {
     seed,
     size,
     drains: random.chance(0.3),
@@ -91,8 +91,20 @@ export function drawStory(seed: number): Story {
     sharesFile: random.chance(0.15),
     ...random.pick(plots)(random, size),
   };
+  const story = { ...drawn, rounds: drawn.rounds.map(withoutMaskedMigration) };
   // That flaw needs two members to show, even if a third is left out.
   return involves(story, "second member") ? { ...story, size: 3 } : story;
+}
+
+/**
+ * Allowance "masked migration": while a new password locks the members out, nothing shows whether the old release
+ * survives a migration. A release that works only on its canary then stays there, so this one works nowhere.
+ */
+function withoutMaskedMigration(round: Round): Round {
+  const edits = [round, ...round.followsCancelled ?? []].flatMap((it) => it.edits);
+  const isMasked = edits.includes("password") &&
+    (edits.includes("migration") || edits.includes("rename"));
+  return isMasked && round.flaw === "second member" ? { ...round, flaw: "no answer" } : round;
 }
 
 /** A good deploy without disturbances, in which each run of one check fails by chance. */
