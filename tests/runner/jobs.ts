@@ -71,10 +71,12 @@ export function makeFileJobs(paths: readonly string[], percent: number): TestJob
     const first = files[0]!;
     const permissions = isUnitTest(first) ? "-P=tests" : "--allow-all";
     const modules = files.length === 1 ? files : ["tests/runner/combined.ts", "--", ...files];
+    // Some tests import the last release, and Deno would add its packages to our lock file.
+    const lock = isWithin(first, ["tests/upgrade"]) ? ["--no-lock"] : [];
     const needs = chooseBuild(first);
     return {
       name: files.length === 1 ? first : name,
-      command: [DENO, "test", "--no-check", permissions, ...modules],
+      command: [DENO, "test", "--no-check", permissions, ...lock, ...modules],
       lane: chooseLane(first),
       environment: {
         SIM_SEEDS: Deno.env.get("SIM_SEEDS") ?? String(percent),
