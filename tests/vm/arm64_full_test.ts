@@ -26,9 +26,13 @@ Deno.test(`an ARM64 daemon joins a cluster${missing ? ` (needs ${missing})` : ""
   await cluster.together();
   const step = (name, work) =>
     test.step(name, () => work().catch((error) => Promise.reject(addLogs(error, cluster, 8))));
+  // The emulator can stall the daemon until it counts as failed. Its result then comes late.
   const run = async (checks, ...more) => {
     const file = cluster.writeChecks("checks.json", checks);
-    return await cluster.check(file, ["-nodes=arm", ...more]);
+    const { report } = await cluster.check(file, ["-nodes=arm", ...more]);
+    return await cluster.results(report.batch, ({ states }) => {
+      assertEquals(states.done ?? states.refused, ["arm"], JSON.stringify(states));
+    });
   };
   const listStatuses = ({ report }) => report.nodes[0].results.map(({ status }) => status);
 
