@@ -153,6 +153,9 @@ OPTION_LINE='^[[:space:]]*([^#[:space:]]*="|([^#[:space:]]*,)?(@?cert-authority|
 read_keys() {
   make_key='"ssh-keygen -t ed25519" makes a key; nothing was installed'
   [ -z "$keys" ] || fail 'flag -trusted-keys is given twice: put all keys into one file'
+  case $1 in
+    '' | -*) [ -e "$1" ] || fail "-trusted-keys is followed by \"$1\": expected a file of public keys; is a shell variable not set?" ;;
+  esac
   keys=$(tr '\r' '\n' 2>/dev/null <"$1") || fail "-trusted-keys $1 cannot be read: $make_key"
   case $keys in
     *'PRIVATE KEY-----'*) fail "-trusted-keys $1 is a private key: give its .pub file; nothing was installed" ;;
@@ -264,3 +267,4 @@ if [ -z "$keys" ]; then
 else
   printf '%s\n' "$token" "$keys" | as_root "$SAVE_KEYS gcheck $step -trusted-keys \"\$keys\"$flags"
 fi
+[ "$step" = join ] || echo "From this machine, add another server with: $0 HOST join $server [FLAG]..."

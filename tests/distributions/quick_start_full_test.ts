@@ -99,6 +99,8 @@ Deno.test(`the quick start ends with a deployed role${missing ? ` (needs ${missi
           ["db-1 init -trusted-keys /option.pub", 1, "has an ssh option"],
           ["db-1 init -trusted-keys /dev/null", 1, "ssh-keygen -t ed25519"],
           ["db-1 init -trusted-keys /none.pub", 1, "cannot be read"],
+          ["db-1 init -trusted-keys $UNSET -allow-member-lists", 1, "expected a file"],
+          ["db-1 init -trusted-keys=$UNSET", 1, "expected a file"],
           ["db-1 join -tags role=db", 2, "usage:"],
           ["nobody@db-1 init", 1, "cannot log in to nobody@db-1"],
           ["root@db-1 join web-1", 1, "web-1 gives no join token"],

@@ -25,7 +25,9 @@ export async function notify(context: ContextOf<"notify">): Promise<number> {
   const { tests, warnings = [] } = reply;
   if (tests.length === 0) {
     const which = name ? `receiver ${JSON.stringify(name)}` : "receivers";
-    throw new UsageError(`the daemon has no ${which}: see notify in its configuration file`);
+    throw new UsageError(
+      `the daemon has no ${which}: set notify in its configuration, and then reload it`,
+    );
   }
   const line = ({ name, kind, error }: typeof tests[number]) =>
     printable(`${name} (${kind}): ${error === undefined ? "sent" : `failed: ${error}`}`) + "\n";

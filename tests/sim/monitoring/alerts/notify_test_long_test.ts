@@ -32,6 +32,13 @@ Deno.test("notify test names a receiver that hangs, unless -timeout ends the wai
   assertStringIncludes(stderr, "within -timeout 5s: a receiver may be slow");
 });
 
+Deno.test("notify test without a receiver names the setting and the reload", async () => {
+  using world = await DaemonWorld.of(1);
+  const { status, stderr } = await world.daemons[0].gcheck("notify test");
+  assertEquals(status, 2);
+  assertMatch(stderr, /has no receivers: set notify .* reload/);
+});
+
 Deno.test("notify test warns of a mail server's port that belongs to the other scheme", async () => {
   const urls = ["smtp://a:465", "smtps://a:587", "smtps://a:465", "smtp://a:587", "smtp://a"];
   const receivers = parseReceivers(JSON.stringify(
