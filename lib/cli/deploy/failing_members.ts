@@ -144,15 +144,18 @@ export class FailingMembers {
       ) => [node, judge.baselines.get(node)?.oldFailureCount ?? this.#listOld(node).length]),
     );
     const usual = orderMembers(preview, findOldFailures(preview), counts);
+    const rankHit = (node: string) =>
+      hit.includes(node) && this.#changing.has(node) ? hit.indexOf(node) : hit.length;
     const ranks = new Map(nodes.map((node) => [node, [
       this.#rankUrgency(node),
       // A member that has missed the plan takes its baseline late, which exempts what earlier steps have broken.
       Number(!judge.hasFirstBaseline(node)),
       Number(needsCanary && this.isBroken(node)),
       Number(this.#facts.rotated.includes(node)),
-      hit.includes(node) && this.#changing.has(node) ? hit.indexOf(node) : hit.length,
+      Number(rankHit(node) === hit.length),
       // A failure that all members share must not hide the one that is down.
       this.isUrgent(node) ? -this.#listOld(node).filter((it) => this.#canFix(it)).length : 0,
+      rankHit(node),
       needsCanary && !isRollback ? 0 : -counts.get(node)!,
     ]]));
     const compare = (a: string, b: string) =>
