@@ -87,9 +87,11 @@ function findFailureAllowance(
     return "locked out";
   }
   const others = strikes.filter((it) => it.node !== node);
-  // A member that is lost in the middle of a repair keeps its lease. The failure must name it.
+  // A member that is lost in the middle of a repair keeps its lease. The failure must name it, and a command that
+  // frees the lease: `schedule resume` does so once it has expired.
   const isHeldUp = others.some((it) =>
-    it.kind !== "silence" && it.isMidChange && reason.includes(`gcheck forget ${it.node}`)
+    it.kind !== "silence" && it.isMidChange &&
+    new RegExp(`gcheck forget ${it.node}|${it.node} .*gcheck schedule resume`).test(reason)
   );
   const out = others.filter(({ kind, isMidChange }) => kind === "silence" || !isMidChange);
   const isLast = story.drains && new Set(out.map((it) => it.node)).size >= story.size - 1;
