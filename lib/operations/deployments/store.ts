@@ -278,6 +278,8 @@ export class DeploymentStore {
       failing: aborts.at(-1)!.failing,
       endedAtMs: aborts.at(-1)!.atMs,
       rolledBack,
+      // These are of an earlier return to an unfinished deployment.
+      ...{ hasReturned: undefined, rollbackEnd: undefined },
     };
   }
 

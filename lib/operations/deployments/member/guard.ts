@@ -9,7 +9,13 @@ import { matchesTarget } from "../../../model/target.ts";
 import { listChangedMembers, listInheritedMembers } from "../../schedules/kept_versions.ts";
 import { next, RECOVERY_MS } from "../next.ts";
 import type { DeployDecision, Participant } from "../judge/situation.ts";
-import { type Deployment, DEPLOYMENT_LEASE_MS, isStopped, listRolledBack } from "../record.ts";
+import {
+  type Deployment,
+  DEPLOYMENT_LEASE_MS,
+  findStepIndex,
+  isStopped,
+  listRolledBack,
+} from "../record.ts";
 import type { DeploymentReport, MemberAnswer, ReportQuery } from "../report.ts";
 import type { DeploymentHost } from "./host.ts";
 import type { Reporter } from "./reporter.ts";
@@ -85,8 +91,7 @@ export class UnattendedGuard {
     const { store, clock } = this.#host;
     const id = this.#id;
     const deployment = store.get(id);
-    // A client that stops a deployment has verified the result itself.
-    if (deployment === undefined || (isStopped(deployment) && !deployment.partialAbort)) return;
+    if (deployment === undefined || isSettled(deployment)) return;
     const { step, changed } = this.#findStages(deployment);
     if (step < 0) return;
     const absent = this.#listAbsent(deployment);
@@ -98,10 +103,11 @@ export class UnattendedGuard {
     const isLoss = ({ lost, absenceReason }: Participant) =>
       lost !== undefined && absenceReason === undefined;
     const isWatcher = absent.some(isLoss) && await this.#isWatcher();
+    const withdrawn = this.#listWithdrawn(deployment);
     const members = [
       ...asked.filter(({ node }) => !absent.some((each) => each.node === node)),
       ...absent.filter((each) => isWatcher || !isLoss(each)),
-    ].filter(({ node }) => !deployment.partialAbort?.nodes.includes(node));
+    ].filter(({ node }) => !withdrawn.includes(node));
     const decision = next(deployment, {
       ...{ members, step, round, ends: "abandoned" },
       thresholds: this.#findThresholds(deployment),
@@ -122,7 +128,10 @@ export class UnattendedGuard {
   ): Promise<void> {
     const { store, replication, log, schedules } = this.#host;
     const { id, steps, partialAbort } = deployment;
-    const withdrawn = steps.slice(fixed?.step).map(({ schedule }) => schedule);
+    // A suspected step whose own checks fail is withdrawn too, even if a later one has the fix.
+    const failed = failures.map(({ schedule = "" }) => findStepIndex(deployment, schedule));
+    const first = Math.min(fixed?.step ?? 0, ...failed.filter((step) => step >= from));
+    const withdrawn = steps.slice(first).map(({ schedule }) => schedule);
     const staged = new Set(
       withdrawn.flatMap((name) => this.#host.catalog.findStage(name)?.nodes ?? []),
     );
@@ -158,6 +167,14 @@ export class UnattendedGuard {
       .filter(({ deployment }) => deployment === id);
     if (stages.flatMap(listInheritedMembers).length === 0) return [];
     return [...new Set(stages.flatMap(listChangedMembers))];
+  }
+
+  /** The members of a partial abort, except for those that have returned to a version that is still on trial. */
+  #listWithdrawn({ partialAbort, hasReturned }: Deployment): string[] {
+    const { schedules = [], nodes = [] } = partialAbort ?? {};
+    const stages = schedules.flatMap((name) => this.#host.catalog.get(name)?.versions.stage ?? []);
+    const onTrial = hasReturned ? stages.flatMap(listInheritedMembers) : [];
+    return nodes.filter((node) => !onTrial.includes(node));
   }
 
   /** The report of this member; undefined if the deployment needs none. */
@@ -224,10 +241,13 @@ export class UnattendedGuard {
 
   /** The last step that is still staged, and the members of all stages, those of later steps first. */
   #findStages({ id, steps }: Deployment): { step: number; changed: string[] } {
-    const stages = steps.map(({ schedule }) => this.#host.catalog.findStage(schedule))
+    const { catalog } = this.#host;
+    const stages = steps.map(({ schedule }) => catalog.findStage(schedule))
       .map((stage) => stage?.deployment === id ? stage : undefined);
     return {
-      step: stages.findLastIndex((stage) => stage?.isWithdrawn === false),
+      step: steps.findLastIndex(({ schedule }, index) =>
+        stages[index] !== undefined && catalog.get(schedule)?.isWithdrawn === false
+      ),
       changed: [...new Set(stages.flatMap((stage) => stage?.nodes ?? []).reverse())],
     };
   }
@@ -275,6 +295,16 @@ export class UnattendedGuard {
       return [[schedule, resolveAmount(failWhen, length)]];
     }));
   }
+}
+
+/**
+ * Whether a client has stopped a deployment, and has verified the result itself. If all has recovered with the version
+ * of an unfinished deployment, that version is still on trial.
+ */
+function isSettled(deployment: Deployment): boolean {
+  const { partialAbort, hasReturned, rollbackEnd } = deployment;
+  const isOnTrial = hasReturned && rollbackEnd?.failures.length === 0;
+  return isStopped(deployment) && !partialAbort && !isOnTrial;
 }
 
 function isChanging({ schedules }: DeploymentReport): boolean {
