@@ -34,9 +34,8 @@ export const DISTURBANCES: Readonly<Record<Disturbance["kind"], DisturbanceSteps
     // As with `RequiresMountsFor=`, the service starts when its disk is there.
     end(host) {
       host.mount();
-      void host.linux.run(
-        `systemctl daemon-reload; systemctl reset-failed shop; ${START_ALL}`,
-      );
+      const reset = "systemctl reset-failed shop; systemctl reset-failed worker";
+      void host.linux.run(`systemctl daemon-reload; ${reset}; ${START_ALL}`);
     },
   },
   "missing disk": { begin: (host) => host.unmount(), end: (host) => host.mount() },

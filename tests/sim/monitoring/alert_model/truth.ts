@@ -494,6 +494,11 @@ export class Truth {
       if (version !== undefined || state !== "alive") continue;
       for (const check of checks.keys()) if (scheduleOf(check) === name) checks.delete(check);
     }
+    if (version !== undefined) return;
+    // An acknowledgement ends with its alert.
+    for (const { check, acknowledged } of this.#holds.values()) {
+      if (check !== undefined && scheduleOf(check) === name) acknowledged.clear();
+    }
   }
 
   #addHold(id: number, silence: Silence): void {
