@@ -182,7 +182,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   CheckState: {
     open: "sinceMs runs recent flapping held repairs failedRepairs lastRepairAtMs failingParts",
     parts: { result: "Result", critical: "Series", lastFailure: "Outcome" },
-    admin: { news: "all", parts: "all", improvedAtMs: "all" },
+    admin: { news: "all", parts: "all", improvedAtMs: "all", isQueued: "all" },
   },
   Series: { open: "runs recent flapping" },
   Repair: { open: "schedule atMs deployment isRolledBack", parts: { result: "Result" } },

@@ -51,6 +51,8 @@ export interface CheckState {
   readonly improvedAtMs?: number | undefined;
   /** The names of the parts that have failed in the last run. It may include `UNNAMED_PART`. */
   readonly failingParts?: readonly string[] | undefined;
+  /** Set if the repair of a check that has failed in earlier runs now only waits for its turn. */
+  readonly isQueued?: boolean | undefined;
 }
 
 /** Stands for a failure of the whole check, or for the parts that are too many to list. */

@@ -80,6 +80,7 @@ export const CHECK_STATE: Codec<CheckState> = row<CheckState>({
   lastFailure: trailing(OUTCOME),
   improvedAtMs: trailing(TIME),
   failingParts: trailing(list(text({ max: PART_NAMES_MAX_BYTES }), PARTS_MAX)),
+  isQueued: trailing(boolean),
 });
 
 /** The last run of one schedule. */

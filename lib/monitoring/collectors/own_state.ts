@@ -365,7 +365,9 @@ export class OwnChecks {
     const result = due?.has(check) && !this.#hasFailed(schedule, before) ? dueResult(found) : found;
     if (pending?.has(check) || uncounted?.has(check)) {
       const held = !pending?.has(check) && run.holds.get(check);
-      const state = { ...pendingState(before, result, atMs), ...(held && { held }) };
+      const shown = pendingState(before, result, atMs);
+      const isQueued = held === "no_lease" && shown.runs > 0;
+      const state = { ...shown, ...(held && { held }), ...(isQueued && { isQueued }) };
       if (this.#awaitsFirstRun(before)) this.#beforeFirstRun.add(state);
       return { state, isChanged: false };
     }

@@ -267,12 +267,13 @@ class AlertFinder {
     for (let index = 0; index < incidents.length; index++) {
       const made = incidents[index]!;
       const incident: Incident = woken.has(made.node) ? { ...made, isStale: true } : made;
-      const { outcome, isLasting, held } = judged.found[index]!.finding;
+      const { outcome, isLasting, held, state } = judged.found[index]!.finding;
       const isDue = isLasting && (outcome.status !== "skipped" || outcome.planned);
       (isDue ? lasting : early).push(incident);
       const reason = held && LIMIT_REASONS[held]?.(info);
       if (reason === undefined) continue;
-      const hasTurn = held === "no_lease" && this.#context.repairing.includes(schedule);
+      const hasTurn = held === "no_lease" &&
+        (state?.isQueued || this.#context.repairing.includes(schedule));
       const blocked = { ...incident, reason, isFlapping: undefined, sinceMs: undefined };
       (isDue && !hasTurn ? limited : queued).push({
         ...blocked,

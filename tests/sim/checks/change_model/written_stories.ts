@@ -265,4 +265,15 @@ export const WRITTEN_STORIES: Readonly<Record<string, Partial<Story> & Pick<Stor
       disturbances: [{ kind: "rename", at: "sent", afterMs: 324, forMs: 3_000 }],
     }],
   },
+  "a correction that waits for the end of another member's maintenance pages nobody": {
+    seed: 658491,
+    size: 2,
+    drains: true,
+    hasOutsider: true,
+    rounds: [{ part: "conf", effect: "dies" }, {
+      part: "conf",
+      effect: "fine",
+      disturbances: [{ kind: "maintenance", at: "validate", afterMs: 4_664, forMs: 80_000 }],
+    }],
+  },
 };
