@@ -7,9 +7,9 @@ import { testCache } from "./test_cache.ts";
 
 /**
  * Outside of the ranges from which Linux, macOS and Windows take a port for a socket that asks for
- * any, so that nobody gets the port of a program while it restarts.
+ * any, so that nobody gets the port of a program while it restarts. Browsers refuse 10080.
  */
-const FIRST_PORT = 10_000;
+const FIRST_PORT = 10_100;
 const PORTS = 20_000;
 /** More of them in a row are never in use by other programs. */
 const MAX_ATTEMPTS = 100;
