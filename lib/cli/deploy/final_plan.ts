@@ -77,10 +77,11 @@ export function withFinalPlan(
   const late = open.map(({ node }) => node).filter(isLate);
   const unfixed = new Set(record.failures.map(({ node }) => node));
   const differences = open.filter(({ node }) => !isLate(node) && !unfixed.has(node)).map((
-    { node, check, kind, description },
-  ) => (
-    { node, check, reason: isChange({ kind }) ? `it would still ${description}` : description }
-  ));
+    { node, check, kind, description, isUnplanned },
+  ) => {
+    const isPlanned = isChange({ kind }) && !isUnplanned;
+    return { node, check, reason: isPlanned ? `it would still ${description}` : description };
+  });
   printFailures(context, `schedule ${name} still differs`, differences);
   const failures = [...record.failures, ...differences];
   // A member that has returned since the commit is not missing if it passes all the checks.

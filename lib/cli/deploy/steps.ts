@@ -29,6 +29,8 @@ export interface PlanStep extends Omit<PlanStepRecord, "nodes"> {
   readonly isAccepted?: true;
   /** Set if its file may already have the value of a secret that the member is going to get. */
   readonly mayNotRestart?: true;
+  /** Set on a change whose description says what is wrong, and not what it would do. */
+  readonly isUnplanned?: true;
 }
 
 /** Whether a step runs an action, or may run one. */
@@ -148,7 +150,7 @@ function mayHaveValue(check: Check, { adapted, rotated }: MemberDryRun): boolean
 function classify(
   check: Check,
   { adapted, results, isAdmin }: MemberDryRun,
-): Pick<PlanStep, "kind" | "description" | "details"> | undefined {
+): Pick<PlanStep, "kind" | "description" | "details" | "isUnplanned"> | undefined {
   const repairs = check.action !== undefined;
   const omitted = adapted.omitted.get(check.name);
   if (omitted === "token") return { kind: "unknown", description: "it needs an admin token" };
@@ -174,7 +176,8 @@ function classify(
     return { kind: "unknown", description };
   }
   if (status === "skipped") return repairs ? { kind: "unknown", description } : undefined;
-  if (repairs) return { kind: status === "error" ? "impossible" : "change", description };
+  if (repairs && status === "error") return { kind: "impossible", description };
+  if (repairs) return { kind: "change", description, isUnplanned: true };
   return status === "warning" ? undefined : { kind: "failing", description };
 }
 
