@@ -76,7 +76,7 @@ export class Deployments {
           ...this.#rollbacks.findChanges(name)?.checks ?? [],
           ...this.#runs.of(name).repairs.keys(),
         ]),
-      isRegular: (name, check) => this.#runs.of(name).failedAtMs.has(check),
+      hasFailed: (name, check) => this.#runs.of(name).failedAtMs.has(check),
       isOutOfService: () =>
         this.#upkeep.isRunning || findAbsenceReason(host, host.members.self) !== undefined,
       isDeploying: () => this.#isDeploying(),

@@ -11,27 +11,33 @@ import type { Schedule } from "../../../schedules/catalog.ts";
 import type { DeploymentHost } from "../host.ts";
 import type { WorkloadRole } from "./verdict.ts";
 
-/** Returns the function that gives the roles for a schedule whose `repaired` checks have been changed. */
+/**
+ * Returns the function that gives the roles for a schedule whose `repaired` checks have been changed. `hasFailed` is
+ * as in `WatchParts`.
+ */
 export function readRoles(
   { catalog, schedules, fillPlain }: DeploymentHost,
   { definition: { checks } }: Schedule,
   repaired: ReadonlySet<string>,
+  hasFailed: (schedule: string, check: string) => boolean,
 ): (workload: Workload) => WorkloadRole {
   const listServices = (some: readonly Check[]) => fillPlain(some.filter(findServiceTraits));
   const own = listServices(checks);
-  const all = listServices(
-    catalog.all().flatMap(({ name }) => schedules.findActive(name)?.definition.checks ?? []),
+  const all = catalog.all().flatMap(({ name: schedule }) =>
+    listServices(schedules.findActive(schedule)?.definition.checks ?? [])
+      .map((check) => ({ schedule, check }))
   );
   const changed = new Set(listStartedServices(checks, repaired).map(({ name }) => name));
   return (workload) => {
     const naming = own.filter((check) => isAbout(check, workload)).map(({ name }) => name);
+    const about = all.filter(({ check }) => isAbout(check, workload));
     return {
       check: naming.find((name) => changed.has(name)) ?? naming[0],
       // The change of a project leaves some of its containers alone.
       isChanged: workload.kind === "service" && naming.some((name) => changed.has(name)),
-      allowsRestarts: all.some((check) =>
-        isAbout(check, workload) && allowsRestarts(check, workload)
-      ),
+      allowsRestarts: about.some(({ check }) => allowsRestarts(check, workload)),
+      hasFailedElsewhere: naming.length === 0 &&
+        about.some(({ schedule, check }) => hasFailed(schedule, check.name)),
     };
   };
 }

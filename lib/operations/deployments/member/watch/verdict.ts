@@ -19,6 +19,8 @@ export interface WorkloadRole {
   readonly isChanged?: boolean | undefined;
   /** Whether a check of any schedule has `allow_restarts` for it. */
   readonly allowsRestarts?: boolean | undefined;
+  /** Whether only other schedules have a check of it, and one has failed lately outside a deployment. */
+  readonly hasFailedElsewhere?: boolean | undefined;
 }
 
 /**
@@ -48,9 +50,11 @@ export type EndVerdict =
   | "old crash loop";
 
 /** What the watch keeps of a workload from before a change. */
-export function rememberWorkload(workload: Workload): EarlierWorkload {
+export function rememberWorkload(workload: Workload, role: WorkloadRole = {}): EarlierWorkload {
   const { kind, name, instance, state, start, restarts, uptimeMs = Infinity } = workload;
-  const isLooping = state === "restarting" ? restarts >= 1 : restarts >= 2 && uptimeMs < STABLE_MS;
+  // Each repair of a service that keeps crashing resets its counter.
+  const hasCrashed = restarts >= 2 || !!role.hasFailedElsewhere;
+  const isLooping = state === "restarting" ? restarts >= 1 : hasCrashed && uptimeMs < STABLE_MS;
   return {
     ...{ kind, name, instance, state, start, restarts, isLooping, load: workload.load },
     isLasting: isUp(workload) && workload.trigger === undefined,

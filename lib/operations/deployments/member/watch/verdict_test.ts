@@ -63,6 +63,15 @@ Deno.test("a broken service that another schedule may have started is none of th
   assertEquals(judge("running a 0", {}, true), "started");
 });
 
+Deno.test("a service that a repair has just started again is still in its crash loop", () => {
+  const role = { hasFailedElsewhere: true };
+  const judge = (uptimeMs, now) =>
+    judgeChange(rememberWorkload(run("running a 0", { uptimeMs }), role), run(now), role);
+  assertEquals(judge(400, "failed b 5"), "looping");
+  assertEquals(judge(400, "running b 0"), "started");
+  assertEquals(judge(1_800_000, "failed b 5"), "down");
+});
+
 Deno.test("each end counts once, and a requested restart is none", () => {
   const rows = [
     ["running a 1", "running a 1", 0],
