@@ -12,6 +12,7 @@ import {
   type Observers,
 } from "../../operations/deployments/record.ts";
 import { digestVersion } from "../../operations/schedules/version_digest.ts";
+import { splitStage } from "../../operations/schedules/versions.ts";
 import type { DeploymentView } from "../../operations/deployments/report.ts";
 import type { NamedVersion } from "../../model/secret_versions.ts";
 import { newBatchId } from "../../model/id.ts";
@@ -92,13 +93,37 @@ export function makeDeployment(
     state: "running",
     rolledBack: [],
   };
-  const open = inheritFailures(all, deployment);
+  const settledSecrets = listSettledSecrets(deployment, plans, compared);
+  const open = inheritFailures(all, { ...deployment, settledSecrets });
   const damaged = new Set(open.flatMap(({ nodes }) => nodes));
   const observers = chooseObservers(compared, { changing, damaged });
   const mayReturn = continued.every((earlier) =>
     repeats(deployment, earlier) ? earlier.mayReturn : hasSettledSecrets(earlier, plans, compared)
   );
-  return { ...deployment, open, observers, ...continued.length > 0 && { mayReturn } };
+  return {
+    ...deployment,
+    open,
+    observers,
+    ...continued.length > 0 && { mayReturn, settledSecrets },
+  };
+}
+
+/** The new secrets that each member which is to use them has already, in a version of an unfinished deployment. */
+function listSettledSecrets(
+  { secrets, steps }: Deployment,
+  plans: readonly Plan[],
+  { facts }: FileComparison,
+): string[] {
+  const isSettled = ({ name, version }: NamedVersion, { versions: { stage }, next }: Plan) => {
+    const holders = (stage ? splitStage(stage) : []).flatMap(({ definition, nodes }) =>
+      definition.secrets?.some((it) => it.name === name && it.version === version) ? nodes : []
+    );
+    return selectMembers(facts.members, next.present!.target)
+      .every((member) => member.state === "left" || holders.includes(member.name));
+  };
+  return secrets.filter((secret) =>
+    plans.every((plan, at) => !steps[at]!.secrets.includes(secret.name) || isSettled(secret, plan))
+  ).map(({ name }) => name);
 }
 
 /**

@@ -38,17 +38,27 @@ export async function stopTransaction(
   const witnesses = listWitnesses(running, fixed);
   const recoveries = new Map<string, Recovery>();
   const withdrawn: string[] = [];
-  const first = Math.min(turn, fixed.step);
-  for (const step of steps.slice(first).toReversed()) {
-    const except = steps.indexOf(step) <= fixed.step ? fixed.nodes : [];
-    const nodes = step.tried.filter((node) => !except.includes(node));
+  const withdraw = async (step: ScheduleStep, nodes: readonly string[]) => {
     const recovery = await step.withdraw(running, nodes);
-    if (recovery === undefined) continue;
+    if (recovery === undefined) return;
     withdrawn.push(...nodes);
     recoveries.set(step.plan.name, recovery);
+  };
+  let first = Math.min(turn, fixed.step);
+  for (const step of steps.slice(first).toReversed()) {
+    const except = steps.indexOf(step) <= fixed.step ? fixed.nodes : [];
+    await withdraw(step, step.tried.filter((node) => !except.includes(node)));
   }
   const reach = { step: fixed.step, changed: withdrawn };
-  const unrecovered = await findUnrecovered(running, recoveries, reach);
+  let unrecovered = await findUnrecovered(running, recoveries, reach);
+  // An earlier fix has worked without the earlier steps, so they are to blame if it fails now.
+  const suspects = steps.slice(order.from, first).filter(({ changed }) => changed.length > 0);
+  const hasBrokenFix = unrecovered.some(({ node }) => fix.fixed.includes(node));
+  if (fixed.nodes.length === 0 && hasBrokenFix && suspects.length > 0) {
+    first = order.from;
+    for (const step of suspects.toReversed()) await withdraw(step, step.changed);
+    unrecovered = await findUnrecovered(running, recoveries, reach);
+  }
   const elsewhere = unrecovered.filter(({ node }) => !withdrawn.includes(node));
   // An abort restores the state at the start, so it cannot end a failure of that state.
   const harms = elsewhere.filter((failure) => !running.judge.hasFailedAtStart(failure));

@@ -173,7 +173,18 @@ function moveOpenFailures(from: Deployment, to: Deployment): OpenFailure[] {
   const proof = !repeats(to, from) && { isFixProven: undefined };
   return (from.open ?? [])
     .map((each) => ({ ...each, ...proof, since: move(each.since), until: move(each.until) }))
-    .filter(({ since, until }) => since >= 0 && since <= until);
+    .filter(({ since, until }) => since >= 0 && since <= until)
+    .filter((failure) => !isEndedLockOut(failure, to));
+}
+
+/** Whether a failure has waited for a secret that all members have by now. */
+function isEndedLockOut(
+  { since, until, isIrreversible }: OpenFailure,
+  { steps, settledSecrets = [] }: Deployment,
+): boolean {
+  const { secrets } = steps[since]!;
+  return !isIrreversible && steps[until]!.secrets.some((name) => secrets.includes(name)) &&
+    secrets.every((name) => settledSecrets.includes(name));
 }
 
 /** Whether a deployment that `deployment` continues has made a change that needs its version of a schedule. */

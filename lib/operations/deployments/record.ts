@@ -99,6 +99,8 @@ export interface Deployment {
   readonly steps: readonly DeploymentStep[];
   /** The staged versions of secrets. */
   readonly secrets: readonly NamedVersion[];
+  /** Those of them that an unfinished deployment has given to all members, so that they lock out none. */
+  readonly settledSecrets?: readonly string[] | undefined;
   readonly observers: readonly Observers[];
   /** The values of `-ignore`. */
   readonly ignored: readonly string[];
@@ -201,6 +203,7 @@ export const DEPLOYMENT: Codec<Deployment> = record<Deployment>({
   hasGivenWay: optional(boolean),
   mayReturn: optional(boolean),
   hasReturned: optional(boolean),
+  settledSecrets: optional(list(TOKEN)),
 });
 
 /** The index of a schedule's step; -1 for a schedule outside the file. */

@@ -12,8 +12,12 @@ import type { LaterStep, ReportedFailure, Situation } from "./situation.ts";
 export type CheckSpan = FailureSpan & Partial<ScheduleCheck>;
 
 /** From the first to the last step that share a new secret, if `step` is among or between them. */
-export function findSecretSpan({ steps }: Deployment, step: number): FailureSpan | undefined {
-  const spans = [...new Set(steps.flatMap(({ secrets }) => secrets))].map((name) => ({
+export function findSecretSpan(
+  { steps, settledSecrets }: Deployment,
+  step: number,
+): FailureSpan | undefined {
+  const names = new Set(steps.flatMap(({ secrets }) => secrets));
+  const spans = [...names.difference(new Set(settledSecrets))].map((name) => ({
     since: steps.findIndex(({ secrets }) => secrets.includes(name)),
     until: steps.findLastIndex(({ secrets }) => secrets.includes(name)),
     isShared: true,

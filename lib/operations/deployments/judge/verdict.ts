@@ -4,7 +4,7 @@
  */
 import { nameCheck, selectOpen } from "../open_failure.ts";
 import { type Deployment, findStepIndex } from "../record.ts";
-import { findProgress } from "../report.ts";
+import { findProgress, type NewFailure } from "../report.ts";
 import { hasVersion } from "./findings.ts";
 import type { ReportedFailure, Situation } from "./situation.ts";
 
@@ -60,7 +60,11 @@ export function readFacts(
   const hasFixed = members.some((member) => findProgress(member, schedule)?.fixed?.length);
   // Only the inspection after a stage shows which of its members are fixed.
   const goesForward = isRollback || awaited !== undefined || (hasFixed && hasBrokenLeft);
-  const regressed = members.filter(({ report }) => report?.regressions.some((it) => !it.isNew));
+  const awaitsStep = (failure: NewFailure) =>
+    selectOpen(deployment, failure).some(({ until }) => later.some(({ index }) => index <= until));
+  const regressed = members.filter(({ report }) =>
+    report?.regressions.some((it) => !it.isNew && !awaitsStep(it))
+  );
   const hasOthers = pending.length > 0 ||
     members.filter((it) => hasVersion(it, schedule)).length > 1;
   // One broken member does not refute a fix that others can try.
@@ -70,8 +74,9 @@ export function readFacts(
     const index = findStepIndex(deployment, failure.schedule);
     const entry = selectOpen(deployment, failure).find(({ until }) => step <= until);
     const isReplaced = ends !== "rollback" && index <= step && !!steps[index]?.isChanged;
-    // Without a client, no further member gets the secret that the old version lacks.
-    const staysLockedOut = ends === "abandoned" && !!steps[index]?.secrets.length;
+    const isBetweenSteps = entry !== undefined && hasVersion(member, steps[entry.since]?.schedule);
+    // Without a client, no further member gets the secret or the step that it lacks.
+    const staysBehind = ends === "abandoned" && (!!steps[index]?.secrets.length || isBetweenSteps);
     // A member with the new secret is no longer locked out, and a rollback would end the failure of the others.
     const isLockOut = entry?.until === step && !entry.isIrreversible && entry.since < step &&
       steps[step]!.secrets.some((name) => steps[entry.since]!.secrets.includes(name));
@@ -83,7 +88,7 @@ export function readFacts(
     // A health check that passed until the change is harm, also on a broken member.
     const isUnfinishedFix = failure.hasRepair || entry !== undefined;
     return {
-      isOfOldVersion: isReplaced && !staysLockedOut && !hasVersion(member, failure.schedule),
+      isOfOldVersion: isReplaced && !staysBehind && !hasVersion(member, failure.schedule),
       isOfLateMember: behind.has(node) && !hasVersion(member, failure.schedule),
       hasLaterStep: entry !== undefined && later.some((each) => each.index <= entry.until),
       hasUnfixedMembers: !outlastsLockOut && entry?.until === step &&

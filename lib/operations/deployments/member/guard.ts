@@ -131,12 +131,16 @@ export class UnattendedGuard {
     // A suspected step whose own checks fail is withdrawn too, even if a later one has the fix.
     const failed = failures.map(({ schedule = "" }) => findStepIndex(deployment, schedule));
     const first = Math.min(fixed?.step ?? 0, ...failed.filter((step) => step >= from));
-    const withdrawn = steps.slice(first).map(({ schedule }) => schedule);
-    const staged = new Set(
-      withdrawn.flatMap((name) => this.#host.catalog.findStage(name)?.nodes ?? []),
-    );
-    const unfixed = members.map(({ node }) => node)
-      .filter((node) => staged.has(node) && !fixed?.nodes.includes(node));
+    const listSchedules = (first: number) => steps.slice(first).map(({ schedule }) => schedule);
+    const listUnfixed = (names: readonly string[]) => {
+      const staged = names.flatMap((name) => this.#host.catalog.findStage(name)?.nodes ?? []);
+      return members.map(({ node }) => node)
+        .filter((node) => staged.includes(node) && !fixed?.nodes.includes(node));
+    };
+    // A member that has the cause and will never get the fix can only try to go back.
+    const lacksFix = listUnfixed(listSchedules(first)).length === 0;
+    const withdrawn = listSchedules(lacksFix ? Math.min(from, first) : first);
+    const unfixed = listUnfixed(withdrawn);
     if (fixed && unfixed.length === 0) return;
     await replication.refresh();
     // A renewal, a commit or another member's abort replaces the object.

@@ -11,6 +11,7 @@ import {
   type Disturbance,
   FLAWS,
   involves,
+  masksMigration,
   MEMBER_FAULTS,
   type Outage,
   type Round,
@@ -101,10 +102,9 @@ export function drawStory(seed: number): Story {
  * survives a migration. A release that works only on its canary then stays there, so this one works nowhere.
  */
 function withoutMaskedMigration(round: Round): Round {
-  const edits = [round, ...round.followsCancelled ?? []].flatMap((it) => it.edits);
-  const isMasked = edits.includes("password") &&
-    (edits.includes("migration") || edits.includes("rename"));
-  return isMasked && round.flaw === "second member" ? { ...round, flaw: "no answer" } : round;
+  return masksMigration(round) && round.flaw === "second member"
+    ? { ...round, flaw: "no answer" }
+    : round;
 }
 
 /** A good deploy without disturbances, in which each run of one check fails by chance. */

@@ -95,8 +95,9 @@ export class FleetHost {
       this.#recordStart("keys", this.#read("keys", { withHidden: false }));
     linux.programs.save = ({ args: [script] }) => this.#recordStart("backup", { script });
     linux.write("/srv/keys/list", FIRST_SOURCE.keys.list);
-    linux.onOrder = () => {
-      this.#changedAtMs = estate.world.nowMs;
+    linux.onOrder = (kinds) => {
+      // Saved files are discarded after a change has ended.
+      if (kinds.some((kind) => kind !== "discard")) this.#changedAtMs = estate.world.nowMs;
     };
     linux.programs.scan = ({ signal }) => linux.sleep(SCAN_MS, signal);
     linux.programs.patch = (call) => this.#patch(call);

@@ -4,7 +4,7 @@
  */
 import type { Allowance } from "./allowances.ts";
 import { hasEffect, includes, listFiles } from "./fleet.ts";
-import { FLAWS, MEMBER_FAULTS } from "./story.ts";
+import { FLAWS, masksMigration, MEMBER_FAULTS } from "./story.ts";
 import type { Command, ServiceState, Snapshot, Start, Strike, Trace } from "./trace.ts";
 
 /** The cluster may take this long to notice that a member is back. */
@@ -176,6 +176,9 @@ export function listFailing(trace: Trace, snapshot: Snapshot): ServiceState[] {
       node === round.outage?.stuck ||
       ((isUnfixed || isBad(trace)) && listBroken(trace).includes(node))
     ) return false;
+    // Allowance "masked migration": a bad deploy leaves it locked out, as the cancelled ones have.
+    const wasLockedOut = trace.applied && !trace.applied.serving.includes(node);
+    if (isUnfixed && isBad(trace) && wasLockedOut && masksMigration(round)) return false;
     if (listFiles(files) !== listFiles(loaded) || hasEffect(files, "late")) return true;
     if (round.ignores && (schedule === "proxy" || round.flaw === "no answer")) return false;
     const mustServe = schedule === "proxy" && !(isUnfixed && isRenamed(trace, node));

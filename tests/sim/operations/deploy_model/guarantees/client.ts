@@ -62,7 +62,7 @@ function* checkRollbackStarts(trace: Trace): Generator<Violation> {
     return;
   }
   const isTransition = round.edits.some((it) => TRANSITIONS.includes(it)) ||
-    old.app.port !== wanted.app.port;
+    old.app.port !== wanted.app.port || old.app.key !== wanted.app.key;
   // Allowance "abandoned transition": its checks fail, so the members roll it back.
   if (isTransition && !commands[0]!.hasCommitted) return;
   const reason = commands.find(({ source, end }) =>
