@@ -109,7 +109,10 @@ export class Timeline {
     if (!this.isCalm(origin, sentMs, sentMs + this.transitMs)) return false;
     // The origin may not have awaited the members that ran it.
     if (isRollout(earlier) || hasSlotTarget(earlier)) return false;
-    if (this.listFaults(origin, sentMs, askMs).some(({ kind }) => kind === "cut")) return false;
+    const faults = this.listFaults(origin, sentMs, askMs).map(({ kind }) => kind);
+    // Only the origin can tell the others that it was frozen, and not cut off.
+    const mayBeCut = faults.includes("freeze") && !this.isFaultless(origin, askMs, askMs);
+    if (faults.includes("cut") || mayBeCut) return false;
     const knowsUnderway = (name: string, atMs: number) =>
       this.isCalm(name, sentMs, atMs) && (runOn(earlier, name)?.endMs ?? 0) > atMs;
     if (this.isCalm(member, sentMs, askMs)) return true;

@@ -238,11 +238,12 @@ function* reportsNoFalseRecovery(history: AlertHistory): Iterable<Finding> {
       const verdicts = line.during((last ?? open[0] ?? { atMs }).atMs - graceMs, atMs);
       // A pass from before the problem does not end it.
       const since = verdicts.slice(Math.max(0, verdicts.findIndex(shownLevel)));
-      const hasEnded = last === undefined || since.some(isOver);
+      const isEnd = (it: Verdict) => isOver(it) || (it.is === "undecided" && it.mayEnd);
+      const hasEnded = last === undefined || since.some(isEnd);
       if (!hasEnded || listRecent(history, node, atMs).every(isDue)) {
         yield { atMs, node, rule: "an alert ends, although its problem has not" };
       }
-      if (last !== undefined || since.some(isDue)) ends.push(...since.filter(isOver));
+      if (last !== undefined || since.some(isDue)) ends.push(...since.filter(isEnd));
     }
     if (ends.length > 0) {
       history.noteTested(
@@ -250,7 +251,7 @@ function* reportsNoFalseRecovery(history: AlertHistory): Iterable<Finding> {
         atMs,
       );
     }
-    const fitsLabel = (it: Verdict) => it.is === "over" && (it.how !== "passed") === isEnded;
+    const fitsLabel = (it: Verdict) => (it.is !== "over" || it.how !== "passed") === isEnded;
     if (ends.length > 0 && !ends.some(fitsLabel)) {
       const rule = isEnded ? "a recovery is reported as none" : "a recovery is false";
       yield { atMs, rule };

@@ -55,6 +55,8 @@ export type Verdict =
     hasLines?: true;
     /** Set if only a silence keeps the problem from being due. */
     isSilenced?: true;
+    /** Set if its incident may end without a recovery: too few members fail, or it was shut down after a crash. */
+    mayEnd?: true;
   }
   /** The problem is over. Only `passed` is a recovery. */
   | {
@@ -296,7 +298,10 @@ export class Truth {
     const unknown: Verdict = isShown
       ? { is: "undecided", lastKnown: findLevel(state, alertAfter) }
       : UNDECIDED;
-    if (!member.current.has(scheduleOf(check))) return unknown;
+    if (!member.current.has(scheduleOf(check))) {
+      const { staysOpen } = this.#count(check, receiver.level as 1 | 2, true);
+      return staysOpen || (!alertWhen && !failWhen) ? unknown : { ...unknown, mayEnd: true };
+    }
     const { last, series } = state;
     const isUp = member.state === "alive";
     if (this.#isAccepted(node, check) && last.level > 0) {
@@ -356,6 +361,7 @@ export class Truth {
       return this.#isHeld(node, undefined) ? UNDECIDED : { is: "due", level: 2 };
     }
     if (state === "alive") return PASSED;
+    if (kind === "member_failed" && state === "left") return { is: "undecided", mayEnd: true };
     if (kind !== `member_${state}`) return UNDECIDED;
     if (state === "left" && this.#schedules.size === 0) return ENDED;
     const isEarly = state === "left" && this.nowMs - sinceMs < this.#story.leftAfterMs;
