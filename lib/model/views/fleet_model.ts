@@ -151,6 +151,8 @@ export interface Repair {
 
 /** Repairs older than this are not notified, for example to a receiver that was just added. */
 export const REPAIR_NEWS_MS = 3_600_000;
+/** By this time, no sender lists a repair of a live member any more. */
+export const EVENT_MAX_MS: number = REPAIR_NEWS_MS + 10 * 60_000;
 
 /** A repair that has ended, without its details. */
 export interface RepairNote {
@@ -193,6 +195,11 @@ export interface OwnState {
   readonly isSlow?: boolean | undefined;
   /** The schedules whose newest version it refuses for its signature, since it has had this field. */
   readonly refused?: readonly string[] | undefined;
+}
+
+/** When the last run of a member began, by its own clock; 0 without one. The age of its repairs counts up to then. */
+export function findLatestRunMs({ runs }: Pick<OwnState, "runs">): number {
+  return Math.max(0, ...runs.map(({ atMs }) => atMs));
 }
 
 /** The overall statuses of a member. Every status except `ok` is a problem. */

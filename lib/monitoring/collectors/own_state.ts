@@ -7,13 +7,14 @@ import { findCode } from "../../model/reason_patterns.ts";
 import { encodeMessage, tryDecode } from "../../base/msgpack_codec.ts";
 import type { Records } from "../../base/platform/records.ts";
 import type { Clock } from "../../base/platform/runtime.ts";
-import type {
-  CheckState,
-  HistoryEvent,
-  OwnState,
-  Repair,
-  RunState,
-  Series,
+import {
+  type CheckState,
+  findLatestRunMs,
+  type HistoryEvent,
+  type OwnState,
+  type Repair,
+  type RunState,
+  type Series,
 } from "../../model/views/fleet_model.ts";
 import {
   checkOf,
@@ -210,7 +211,8 @@ export class OwnChecks {
       late[clock.nowMs() - sinceMs > limitMs ? "overdue" : "waiting"].push(name);
     }
     const runs = [...this.#applied.keys()].flatMap((name) => this.#runOf(name) ?? []);
-    const repairNotes = this.#notes.list().filter(({ schedule }) => this.#applied.has(schedule));
+    const repairNotes = this.#notes.list(findLatestRunMs({ runs }) || clock.wallMs())
+      .filter(({ schedule }) => this.#applied.has(schedule));
     const noted = repairNotes.length > 0 && { repairNotes };
     return { runs, ...late, repairing: this.#repairing, repairs: this.#repairs, ...noted };
   }

@@ -29,9 +29,9 @@ export class RepairNotes {
     this.#notes = (stored && tryDecode(NOTES, stored)) || [];
   }
 
-  /** The notes that are recent enough to be reported, oldest first. */
-  list(): RepairNote[] {
-    return this.#notes.filter(({ atMs }) => this.#clock.wallMs() - atMs < REPAIR_NEWS_MS);
+  /** The notes that are recent enough to be reported at a Unix time, oldest first. */
+  list(nowMs: number = this.#clock.wallMs()): RepairNote[] {
+    return this.#notes.filter(({ atMs }) => nowMs - atMs < REPAIR_NEWS_MS);
   }
 
   /** Notes a repair that has ended. */

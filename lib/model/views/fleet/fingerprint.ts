@@ -2,7 +2,12 @@
  * Detects whether a member's state has really changed, or was only reported again.
  * @module
  */
-import type { MemberStatus, OwnState } from "../fleet_model.ts";
+import {
+  findLatestRunMs,
+  type MemberStatus,
+  type OwnState,
+  REPAIR_NEWS_MS,
+} from "../fleet_model.ts";
 import { criticalSeries } from "../outcomes.ts";
 
 /**
@@ -40,6 +45,8 @@ export function fingerprintOf(
     runs,
     // There may be thousands of notes, and each new one has a new time.
     repairNotes: state.repairNotes?.reduce((sum, { atMs }) => sum + atMs + 1, 0),
+    // All senders must drop a repair together, or one reports it again when another has closed its record.
+    news: state.repairs.filter(({ atMs }) => findLatestRunMs(state) - atMs < REPAIR_NEWS_MS).length,
     heardAtMs: undefined,
     failedAtMs: undefined,
     stamp: undefined,

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Severity } from "../../../model/check.ts";
-import { REPAIR_NEWS_MS } from "../../../model/views/fleet_model.ts";
+import { EVENT_MAX_MS } from "../../../model/views/fleet_model.ts";
 import type { Alert, AlertSubject, Incident } from "../alert.ts";
 import { isEvent } from "../kinds.ts";
 import type { Observation } from "../observe/observation.ts";
@@ -368,5 +368,5 @@ function isPaused(subject: AlertSubject, { status }: Observation): boolean {
  */
 function mayEventReturn(subject: AlertSubject, resolution: Resolution, age: RecordAge): boolean {
   if (!isEvent(subject) || !isFinal(resolution)) return false;
-  return age.readLastedMs() < REPAIR_NEWS_MS;
+  return age.readLastedMs() < EVENT_MAX_MS;
 }

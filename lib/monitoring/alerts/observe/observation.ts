@@ -18,6 +18,7 @@ import {
 } from "../../../model/views/failure_text.ts";
 import { describeRetry } from "../../../model/views/fleet/due.ts";
 import {
+  findLatestRunMs,
   type FleetStatus,
   type MemberStatus,
   type Repair,
@@ -494,10 +495,12 @@ function isOverdue({ overdue, stale, standing }: MemberStatus, schedule: string)
 /** The recent repairs of a schedule on a member, with and without details. */
 function listRepairs(
   schedule: string,
-  { name: node, runs, repairs, repairNotes = [] }: MemberStatus,
+  { name: node, runs, repairs, repairNotes = [], heardAtMs = 0 }: MemberStatus,
 ): (Incident & { readonly check: string })[] {
   if (repairs.length + repairNotes.length === 0) return [];
-  const latestMs = Math.max(...runs.map(({ atMs }) => atMs));
+  // The member's own clock is best, but no run shows its time once the schedule is gone.
+  const isGone = !runs.some((run) => run.schedule === schedule);
+  const latestMs = Math.max(isGone ? heardAtMs : 0, findLatestRunMs({ runs }));
   return [
     ...repairNotes.map((it) => ({ ...it, reason: it.hasHelped ? "repaired" : "not repaired" })),
     ...repairs.map((it) => ({

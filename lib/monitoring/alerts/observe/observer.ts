@@ -34,8 +34,8 @@ import { StoredWaits } from "./stored_waits.ts";
 import { WokenMembers } from "./woken_members.ts";
 
 /**
- * An unchanged observation is rebuilt after this time, to update the age of repairs and the reasons in
- * reminders.
+ * An unchanged observation is rebuilt after this time, to update the reasons in reminders, and the age of
+ * the repairs of removed schedules.
  */
 const KEPT_MS = 5 * 60_000;
 /** Replaces `KEPT_MS` while a summary lacks outcomes, since its member does not report their changes. */

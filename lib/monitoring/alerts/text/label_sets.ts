@@ -4,7 +4,7 @@
  */
 import { NAME_MAX_BYTES } from "../../../base/limits.ts";
 import { utf8Length } from "../../../base/utf8.ts";
-import { REPAIR_NEWS_MS } from "../../../model/views/fleet_model.ts";
+import { EVENT_MAX_MS } from "../../../model/views/fleet_model.ts";
 import { tagLabels } from "../../../model/views/tag_labels.ts";
 import { hashIncident, type Incident } from "../alert.ts";
 import { isEvent } from "../kinds.ts";
@@ -25,9 +25,6 @@ import { END_TEXTS } from "./wording.ts";
 
 /** Maximum alerts of single members for one schedule and severity. Further members share an alert. */
 export const MEMBER_ALERTS_MAX = 5_000;
-
-/** By this time, a live member has removed a repair from its summary. */
-const EVENT_MAX_MS = REPAIR_NEWS_MS + 10 * 60_000;
 
 /** One alert that fires in Alertmanager. */
 export interface FiringSet {

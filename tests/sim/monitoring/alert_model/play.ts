@@ -65,6 +65,8 @@ class Player implements Disposable {
   readonly #slowMs = new Map<string, number>();
   /** By member: the `match` that it has got while it was down, and reads at its boot. */
   readonly #unread = new Map<string, Match>();
+  /** When the last sender gets a new `match`. */
+  #rolledOutMs = -Infinity;
   /** The members that a partition cuts off from the others. */
   #cutOff: readonly WorldDaemon[] = [];
 
@@ -160,6 +162,8 @@ class Player implements Disposable {
       case "boot":
         return member && !member.host.running && await this.#boot(member);
       case "forget":
+        // Without the only sender that has a new `match`, the others would return to the old one.
+        if (this.#world.nowMs <= this.#rolledOutMs) return;
         return member && !member.host.running && await this.#forget(member);
       case "join":
         return !this.#world.daemons.some(({ name }) => name === action.node) &&
@@ -253,6 +257,7 @@ class Player implements Disposable {
   #rollOut(match: Match, order: readonly string[], gapMs: number): void {
     const world = this.#world;
     for (const [index, node] of order.filter((it) => this.#story.senders.includes(it)).entries()) {
+      this.#rolledOutMs = world.nowMs + index * gapMs;
       world.network.schedule.after(index * gapMs, () => {
         const member = this.#members.get(node);
         if (member === undefined) return;
