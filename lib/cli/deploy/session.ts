@@ -3,7 +3,7 @@
  * @module
  */
 import { STAGES_NOTED } from "../../operations/deployments/next_stages.ts";
-import { UnreachableError } from "../../base/errors.ts";
+import { UnreachableError, UsageError } from "../../base/errors.ts";
 import { encodeMessage, tryDecode } from "../../base/msgpack_codec.ts";
 import {
   DEPLOYMENT,
@@ -57,6 +57,9 @@ export class EndedElsewhere extends Error {
   }
 }
 
+/** Another client or a member has written the record of a deployment at the same moment. */
+export class WrittenElsewhere extends UsageError {}
+
 /** The deployments that have a client or a stage, and the newest one, which comes first. */
 export async function readOpenDeployments(
   context: CommandContext,
@@ -79,11 +82,13 @@ export async function writeDeployment(
   if (stored && advances && ![deployment.state, "running"].includes(stored.state)) {
     throw new EndedElsewhere(stored);
   }
-  await writerOf(context, signer).write(current, {
-    collection: DEPLOYMENTS,
-    key,
-    value,
-  });
+  try {
+    await writerOf(context, signer).write(current, { collection: DEPLOYMENTS, key, value });
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    const { entry } = await apiOf(context).entry(DEPLOYMENTS, key);
+    throw entry?.hash === current.entry?.hash ? error : new WrittenElsewhere(error.message);
+  }
 }
 
 /** Repeats a request that only reads for `-timeout`: the change may restart the daemon that is asked. */

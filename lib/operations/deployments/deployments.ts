@@ -76,7 +76,9 @@ export class Deployments {
           ...this.#rollbacks.findChanges(name)?.checks ?? [],
           ...this.#runs.of(name).repairs.keys(),
         ]),
-      hasFailed: (name, check) => this.#runs.of(name).failedAtMs.has(check),
+      isRegular: (name, check) => this.#runs.of(name).failedAtMs.has(check),
+      hasRepairedDrift: (name, check) =>
+        !host.schedules.findActive(name)?.isStaged && this.#runs.of(name).repairs.has(check),
       isOutOfService: () =>
         this.#upkeep.isRunning || findAbsenceReason(host, host.members.self) !== undefined,
       isDeploying: () => this.#isDeploying(),

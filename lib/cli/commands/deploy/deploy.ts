@@ -35,6 +35,7 @@ import {
   Overtaken,
   readOpenDeployments,
   writeDeployment,
+  WrittenElsewhere,
 } from "../../deploy/session.ts";
 import { summarizeCommit } from "../../../operations/deployments/commit_end.ts";
 import { DeploymentCollision, DeployTransaction } from "../../deploy/transaction.ts";
@@ -180,7 +181,10 @@ async function endLeftovers(
           } has fixed: deploy a corrected version, or give -force; nothing was sent`,
       );
     }
-    const { written, recoveries } = await endUnfinished(context, deployment, { withdrawn, signer });
+    const { written, recoveries } = await endUnfinished(context, deployment, { withdrawn, signer })
+      .catch((error) => {
+        throw error instanceof WrittenElsewhere ? new DeploymentCollision() : error;
+      });
     for (const [schedule, { entry: { value, counter: version } }] of written) {
       const { failures = [] } = recoveries.get(schedule) ?? {};
       const result = value ? "deployed" : "removed";

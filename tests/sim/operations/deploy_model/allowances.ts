@@ -29,6 +29,8 @@ export const ALLOWANCES = {
     "After exit code 0, a member is outside the target, is just entering it, is being patched, or has lost its power after its last report.",
   "random backend":
     "A bad release reaches several members, because only requests to a random backend can see it.",
+  "broken backend":
+    "A good deploy fails, because requests to a random backend reach a broken one only after the baseline.",
   "no own service":
     "A bad release reaches members that its new password has locked out, because its health check depends on no " +
     "service, and so may be asking one of those.",

@@ -5,6 +5,7 @@
 import type { StageFailureRecord } from "../../../../lib/model/views/records/schedule_records.ts";
 import type { Allowance } from "./allowances.ts";
 import type { Violation } from "./checker.ts";
+import { listFiles } from "./fleet.ts";
 import {
   isBad,
   isFix,
@@ -86,6 +87,9 @@ function findFailureAllowance(
   if (old.db.key !== wanted.db.key && isFrozen && (isRemote || check === "answers")) {
     return "locked out";
   }
+  const hasBrokenBackend = story.balancer === "random" && listBroken(trace).length > 0;
+  const isUnrelated = listFiles(old.app) === listFiles(wanted.app);
+  if (check === "balanced" && hasBrokenBackend && isUnrelated) return "broken backend";
   const others = strikes.filter((it) => it.node !== node);
   // A member that is lost in the middle of a repair keeps its lease. The failure must name it, and a command that
   // frees the lease: `schedule resume` does so once it has expired.

@@ -194,6 +194,9 @@ export function listVictims(trace: Trace): Start[] {
     if (listBroken(trace).includes(node)) return false;
     // This flaw passes the checks of its schedule, and cannot harm a member that a new password has locked out.
     if (flaw === "port alone" && !servingBefore.includes(node)) return false;
+    // Allowance "new member": a member that has never passed counts as broken before its change.
+    const isNew = facts.some((it) => it.kind === "new member" && it.node === node);
+    if (isNew && !servingBefore.includes(node)) return false;
     // A canary that a maintenance or a tag takes away before it is seen to fail has shown nothing.
     const away = facts.find((it) =>
       ["silence", "other role"].includes(it.kind) && it.node === node && it.endMs > atMs

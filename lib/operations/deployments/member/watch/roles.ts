@@ -12,14 +12,14 @@ import type { DeploymentHost } from "../host.ts";
 import type { WorkloadRole } from "./verdict.ts";
 
 /**
- * Returns the function that gives the roles for a schedule whose `repaired` checks have been changed. `hasFailed` is
+ * Returns the function that gives the roles for a schedule whose `repaired` checks have been changed. `hasRepairedDrift` is
  * as in `WatchParts`.
  */
 export function readRoles(
   { catalog, schedules, fillPlain }: DeploymentHost,
   { definition: { checks } }: Schedule,
   repaired: ReadonlySet<string>,
-  hasFailed: (schedule: string, check: string) => boolean,
+  hasRepairedDrift: (schedule: string, check: string) => boolean,
 ): (workload: Workload) => WorkloadRole {
   const listServices = (some: readonly Check[]) => fillPlain(some.filter(findServiceTraits));
   const own = listServices(checks);
@@ -36,8 +36,8 @@ export function readRoles(
       // The change of a project leaves some of its containers alone.
       isChanged: workload.kind === "service" && naming.some((name) => changed.has(name)),
       allowsRestarts: about.some(({ check }) => allowsRestarts(check, workload)),
-      hasFailedElsewhere: naming.length === 0 &&
-        about.some(({ schedule, check }) => hasFailed(schedule, check.name)),
+      wasRepairedElsewhere: naming.length === 0 &&
+        about.some(({ schedule, check }) => hasRepairedDrift(schedule, check.name)),
     };
   };
 }

@@ -19,8 +19,8 @@ export interface WorkloadRole {
   readonly isChanged?: boolean | undefined;
   /** Whether a check of any schedule has `allow_restarts` for it. */
   readonly allowsRestarts?: boolean | undefined;
-  /** Whether only other schedules have a check of it, and one has failed lately outside a deployment. */
-  readonly hasFailedElsewhere?: boolean | undefined;
+  /** Whether only other schedules have a check of it, and one of them has had to repair it as drift. */
+  readonly wasRepairedElsewhere?: boolean | undefined;
 }
 
 /**
@@ -53,7 +53,7 @@ export type EndVerdict =
 export function rememberWorkload(workload: Workload, role: WorkloadRole = {}): EarlierWorkload {
   const { kind, name, instance, state, start, restarts, uptimeMs = Infinity } = workload;
   // Each repair of a service that keeps crashing resets its counter.
-  const hasCrashed = restarts >= 2 || !!role.hasFailedElsewhere;
+  const hasCrashed = restarts >= 2 || !!role.wasRepairedElsewhere;
   const isLooping = state === "restarting" ? restarts >= 1 : hasCrashed && uptimeMs < STABLE_MS;
   return {
     ...{ kind, name, instance, state, start, restarts, isLooping, load: workload.load },

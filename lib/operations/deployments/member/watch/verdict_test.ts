@@ -64,7 +64,7 @@ Deno.test("a broken service that another schedule may have started is none of th
 });
 
 Deno.test("a service that a repair has just started again is still in its crash loop", () => {
-  const role = { hasFailedElsewhere: true };
+  const role = { wasRepairedElsewhere: true };
   const judge = (uptimeMs, now) =>
     judgeChange(rememberWorkload(run("running a 0", { uptimeMs }), role), run(now), role);
   assertEquals(judge(400, "failed b 5"), "looping");

@@ -40,8 +40,10 @@ import { countEnds, hasBecomeUnhealthy, hasQuit, judgeEnd, rememberWorkload } fr
 export interface WatchParts {
   /** The checks whose repairs have begun for the deployment. */
   listRepaired(): ReadonlySet<string>;
-  /** Whether a check has failed lately outside a deployment, or has needed its action regularly, as a clean-up does. */
-  hasFailed(schedule: string, check: string): boolean;
+  /** Whether a check has needed its action regularly before the deployment, as a clean-up does. */
+  isRegular(check: string): boolean;
+  /** Whether the repair of a check has begun under a version that is not being deployed. */
+  hasRepairedDrift(schedule: string, check: string): boolean;
   /** Whether this member is patched or in maintenance, so that anything may end. */
   isOutOfService(): boolean;
   /** Never rejects. */
@@ -158,8 +160,7 @@ export class Watch {
       ...this.#listNamed().map(({ check }) => check),
     ];
     const dependents = findWaiting(checks, services, { inGroups: false }).keys();
-    const acted = actions.map(({ check }) => check)
-      .filter((it) => !this.#parts.hasFailed(this.#schedule.name, it));
+    const acted = actions.map(({ check }) => check).filter((it) => !this.#parts.isRegular(it));
     this.#update({ steady: [...new Set([...services, ...dependents, ...acted])] });
     void this.#parts.store(this.#record);
   }
@@ -341,7 +342,12 @@ export class Watch {
   }
 
   #readRoles(): ReturnType<typeof readRoles> {
-    return readRoles(this.#host, this.#schedule, this.#parts.listRepaired(), this.#parts.hasFailed);
+    return readRoles(
+      this.#host,
+      this.#schedule,
+      this.#parts.listRepaired(),
+      this.#parts.hasRepairedDrift,
+    );
   }
 
   /** The started workloads that belong to the check of a service or of a Compose project. */

@@ -17,9 +17,10 @@ import { Watch, type WatchParts } from "./watch.ts";
 const POLL_MS = 3_000;
 
 /** What the watches need beside their node. */
-export interface WatchesParts extends Pick<WatchParts, "isOutOfService" | "hasFailed"> {
+export interface WatchesParts extends Pick<WatchParts, "isOutOfService" | "hasRepairedDrift"> {
   /** As in `WatchParts`. */
   listRepaired(schedule: string): ReadonlySet<string>;
+  isRegular(schedule: string, check: string): boolean;
   /** Whether a client or the members may still judge a deployment. */
   isDeploying(): boolean;
 }
@@ -122,7 +123,8 @@ export class Watches {
     const { name } = schedule;
     const watch: Watch = new Watch(this.#host, schedule, record, {
       listRepaired: () => this.#parts.listRepaired(name),
-      hasFailed: this.#parts.hasFailed,
+      isRegular: (check) => this.#parts.isRegular(name, check),
+      hasRepairedDrift: this.#parts.hasRepairedDrift,
       isOutOfService: this.#parts.isOutOfService,
       // A reboot resets what the supervisors count, so the write need not survive a loss of power.
       store: async (now) =>

@@ -135,7 +135,10 @@ function* checkLasting(trace: Trace, command: Command): Generator<Violation> {
       if (stays && checks.length === 0) yield { guarantee: 3, rule: "hides what stays", detail };
       // The effect of an action is not known.
       const isKnown = ["db", "app", "proxy"].includes(schedule) && !trace.story.hasPlainAction;
-      if (!stays && checks.length > 0 && isKnown) {
+      // Allowance "stuck member": the old action fails there too, so nothing shows that it has worked.
+      const isStuck = node === trace.round.outage?.stuck &&
+        checks.every((it) => it === "installed");
+      if (!stays && checks.length > 0 && isKnown && !isStuck) {
         yield { guarantee: 3, rule: "says wrongly: not rolled back", detail };
       }
     }
