@@ -95,6 +95,14 @@ export function listRollbackStarts(trace: Trace): Start[] {
   );
 }
 
+/** Whether a cancelled deploy has failed only after it had deployed a schedule, which therefore stays. */
+export function isKeptFromCancelled({ records = [] }: Trace, schedule: string): boolean {
+  return records.some(({ user, outcome, schedules }) =>
+    user === "eve" && outcome === "aborted" &&
+    schedules.some((it) => it.schedule === schedule && it.state === "deployed")
+  );
+}
+
 /** Whether a start takes its own member out of service. */
 export function isHarmful({ node, servingBefore, servingAfter }: Start): boolean {
   return servingBefore.includes(node) && !servingAfter.includes(node);

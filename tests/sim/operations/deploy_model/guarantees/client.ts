@@ -10,6 +10,7 @@ import {
   listFailing,
   listFinished,
   listRollbackStarts,
+  listUpdates,
   listVictims,
 } from "../queries.ts";
 import { MEMBER_FAULTS, TRANSITIONS } from "../story.ts";
@@ -75,6 +76,11 @@ function* checkRollbackStarts(trace: Trace): Generator<Violation> {
   ) {
     // A member that was left out of an earlier round catches up on that round's migration.
     if (start.schedule === "schema" && !includes(start.files, old.schema)) continue;
+    // Allowance "failed cancelled deploy": it has left the wanted files of one schedule, and takes them back.
+    const isOwn = listUpdates(trace, start.schedule).some(({ node, atMs }) =>
+      node === start.node && atMs < start.atMs
+    );
+    if (!isOwn && round.followsCancelled?.some(({ flaw }) => flaw)) continue;
     const hasLeft = facts.some(({ kind, node, isMidChange, atMs, endMs }) =>
       kind === "other role" && isMidChange && node === start.node && atMs <= start.atMs &&
       start.atMs <= endMs

@@ -11,6 +11,7 @@ import {
   findService,
   isBad,
   isDisturbed,
+  isKeptFromCancelled,
   listBroken,
   listChanges,
   listFinished,
@@ -118,8 +119,9 @@ function* checkUnrecovered(trace: Trace, command: Command): Generator<Violation>
 /** `not_rolled_back` has the migrations and the files that stay, and no file that is restored. */
 function* checkLasting(trace: Trace, command: Command): Generator<Violation> {
   const { record, end, line, startMs } = command;
-  const start = trace.cancelled && record!.stopped ? trace.applied! : trace.before;
   for (const { schedule, result, reached, not_rolled_back: named = [] } of record!.schedules) {
+    const keepsCancelled = record!.stopped || isKeptFromCancelled(trace, schedule);
+    const start = trace.cancelled && keepsCancelled ? trace.applied! : trace.before;
     const isRegret = line.startsWith("rollback") && end!.code === 0 && !trace.round.rollsBack;
     if (result !== "rolled_back" && !isRegret) continue;
     for (const node of reached.filter((it) => !isDisturbed(trace, it))) {
