@@ -1,5 +1,6 @@
 /**
- * Ends the halt (`-max-failures`) of a schedule whose bad version a deployment has replaced.
+ * The halt (`-max-failures`) of a schedule at the end of a deployment. It ends if the bad version was replaced, and is
+ * named after a rollback.
  * @module
  */
 import { quorumSize } from "../../operations/schedules/rosters.ts";
@@ -34,6 +35,21 @@ export async function resetFailures(
   }
   await writerOf(context, signer).controlSchedule(current.entry!, "resume", context.clock.wallMs());
   if (info.haltedBy) session.announce(`the repairs of schedule ${name} are no longer halted`);
+}
+
+/** Warns if a schedule that was rolled back is halted. That also holds a member that has yet to roll back. */
+export async function warnOfHalt(
+  { context }: DeploymentSession,
+  { plan: { name, versions } }: SchedulePreview,
+): Promise<void> {
+  if (versions.present?.brakes.maxFailures === undefined) return;
+  const { schedules } = await readFacts(context, name);
+  if (!schedules.some((each) => each.name === name && each.haltedBy)) return;
+  warn(
+    context,
+    `schedule ${name} is halted by -max-failures: no member repairs or completes its rollback ` +
+      `until you run "gcheck schedule resume ${name}"`,
+  );
 }
 
 /** The first of these members that may have a lease. One that a majority of the voters lacks does not exist. */

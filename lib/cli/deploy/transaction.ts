@@ -63,7 +63,7 @@ import {
   isDeployed,
   isStopped,
 } from "../../operations/deployments/record.ts";
-import { resetFailures } from "./halts.ts";
+import { resetFailures, warnOfHalt } from "./halts.ts";
 import { withLastingDamage } from "./lasting_damage.ts";
 import { describeLostVictims, listLostVictims } from "./lost_canaries.ts";
 import { listVictims } from "../../operations/deployments/failed_tries.ts";
@@ -489,6 +489,9 @@ export class DeployTransaction {
     const store = (steps: readonly ScheduleStep[]) => this.#store(steps);
     await abortTransaction({ ...running, secrets, store, turn: this.#turn }, order);
     await this.#resetFailures(running.session);
+    for (const { outcome, preview } of this.#steps) {
+      if (outcome.result === "rolled_back") await warnOfHalt(running.session, preview);
+    }
     await this.#awaitFinalRuns(running.session);
   }
 }
