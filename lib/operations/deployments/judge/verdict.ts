@@ -74,9 +74,9 @@ export function readFacts(
     const index = findStepIndex(deployment, failure.schedule);
     const entry = selectOpen(deployment, failure).find(({ until }) => step <= until);
     const isReplaced = ends !== "rollback" && index <= step && !!steps[index]?.isChanged;
-    const isBetweenSteps = entry !== undefined && hasVersion(member, steps[entry.since]?.schedule);
     // Without a client, no further member gets the secret or the step that it lacks.
-    const staysBehind = ends === "abandoned" && (!!steps[index]?.secrets.length || isBetweenSteps);
+    const staysBehind = ends === "abandoned" &&
+      (!!steps[index]?.secrets.length || entry !== undefined);
     // A member with the new secret is no longer locked out, and a rollback would end the failure of the others.
     const isLockOut = entry?.until === step && !entry.isIrreversible && entry.since < step &&
       steps[step]!.secrets.some((name) => steps[entry.since]!.secrets.includes(name));

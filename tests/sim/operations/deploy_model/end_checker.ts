@@ -109,6 +109,8 @@ function listEnds(trace: Trace, schedule: ScheduleName): Source[] {
   let ends = [old];
   for (const command of commands.toSorted((a, b) => a.end!.atMs - b.end!.atMs)) {
     const { line, source, record, end } = command;
+    // A refused deploy has sent nothing. `checkGoodCommand` judges the refusal.
+    if (end!.code === 2 && line.startsWith("deploy")) continue;
     const [, withdrawn] = /^schedule rollback (\w+)/.exec(line) ?? [];
     const names = schedule === "keys" ? [NEW_NAME, schedule] : [schedule];
     const { result } = record?.schedules?.find((it) => names.includes(it.schedule)) ?? {};
