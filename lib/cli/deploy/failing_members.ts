@@ -11,7 +11,7 @@ import {
   type OpenFailure,
   spansStep,
 } from "../../operations/deployments/open_failure.ts";
-import { mayFix } from "../../operations/deployments/record.ts";
+import { findStepIndex, mayFix } from "../../operations/deployments/record.ts";
 import { findProgress, type OldFailure } from "../../operations/deployments/report.ts";
 import { findWaiting } from "../../model/change_groups.ts";
 import { isAtMostWarning } from "../../model/check.ts";
@@ -90,6 +90,16 @@ export class FailingMembers {
   /** Whether a member was broken before its change. */
   isBroken(node: string): boolean {
     return this.#readCondition(node) !== "healthy";
+  }
+
+  /** Whether a member is still broken after an earlier step that could have fixed it. */
+  isUnfixed(node: string): boolean {
+    const { judge, index, session: { deployment } } = this.#facts;
+    if (judge.unfixed.some((failure) => failure.node === node)) return true;
+    return !judge.helped.has(node) && this.#listOld(node).some(({ schedule, isOfService }) => {
+      const step = findStepIndex(deployment, schedule);
+      return isOfService && step < index && !!deployment.steps[step]?.isChanged;
+    });
   }
 
   /** Whether a member has nothing to lose by the step. A rollback may end its damage, but not that of a migration. */
@@ -202,7 +212,7 @@ export class FailingMembers {
     const condition = this.#readCondition(node);
     if (condition === "drained") return 0;
     // A member that an earlier step could not fix cannot show whether this one works.
-    if (this.#facts.judge.unfixed.some((failure) => failure.node === node)) return 4;
+    if (this.isUnfixed(node)) return 4;
     if (condition === "damaged" && this.#isHit(node)) return 1;
     const isAffected = this.#listOld(node).some((failure) => this.#isAffected(failure));
     if (condition === "out of service" || isAffected) return 2;

@@ -125,6 +125,8 @@ export class DeploymentJudge {
   readonly broken: Set<string> = new Set();
   /** The old failures that any step has ended on some member, as `SCHEDULE/CHECK`. */
   readonly fixed: Set<string> = new Set();
+  /** The members on which any step has ended an old failure. */
+  readonly helped: Set<string> = new Set();
   /** As in the last decision to go on. */
   unfixed: readonly DeployFailure[] = [];
   /** By schedule: the hash that its entry must keep. */
@@ -402,8 +404,12 @@ export class DeploymentJudge {
       this.openFailures.noteTolerated([...passed.outside, ...passed.unconfirmed]);
       if (this.#isPartial) await this.#findLockOuts(until);
       this.unfixed = unfixed;
-      const progress = passed.members.flatMap(({ report }) => report?.schedules ?? []);
-      for (const check of progress.flatMap(({ fixed = [] }) => fixed)) this.fixed.add(check);
+      for (const { node, report } of passed.members) {
+        for (const check of report?.schedules.flatMap(({ fixed = [] }) => fixed) ?? []) {
+          this.fixed.add(check);
+          this.helped.add(node);
+        }
+      }
       this.#last = { stage, round, atMs: clock.nowMs() };
       return { ...passed, absentMs: waitedMs + passed.absentMs };
     }

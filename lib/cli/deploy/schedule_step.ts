@@ -478,7 +478,7 @@ export class ScheduleStep {
     const isLast = pending.length === 0;
     for (const node of [...able, ...pending]) {
       if (this.#failing!.isBroken(node)) judge.broken.add(node);
-      else if (!judge.unfixed.some((it) => it.node === node)) judge.broken.delete(node);
+      else if (!this.#failing!.isUnfixed(node)) judge.broken.delete(node);
     }
     this.#stageCount++;
     const title = isFirst && able.length === 1 ? "canary" : `stage ${this.#stageCount}`;

@@ -126,6 +126,8 @@ export interface ScheduleProgress {
 export interface DeploymentReport {
   /** Whether the member sees the client's lease. */
   readonly isLive: boolean;
+  /** Set if it knows of an abort, which the client may not have received yet. Absent in 0.12.0. */
+  readonly isAborted?: boolean | undefined;
   readonly schedules: readonly ScheduleProgress[];
   /** The newest inspection, once it has ended. */
   readonly round?: number | undefined;
@@ -241,6 +243,7 @@ const REPORT = record<DeploymentReport>({
   sightings: optional(
     list(record<Sighting>({ schedule: SCHEDULE_NAME, failures: REGRESSIONS, passing: list(TEXT) })),
   ),
+  isAborted: optional(boolean),
 });
 
 /** A query in a request and in a call. */

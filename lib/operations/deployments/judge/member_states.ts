@@ -32,6 +32,10 @@ export function readState(
 ): ReportState {
   const { awaited, round, ends } = situation;
   const { part, report, lost, absenceReason } = member;
+  // A member that was cut off may have rolled back by itself. Its checks then pass, but with the old version.
+  if (report?.isAborted && ends !== "rollback" && ends !== "abandoned") {
+    return { type: "outdated", activity: "it has ended the deployment" };
+  }
   if (part === "stage" && awaited !== undefined) return readChange(member, schedule, awaited);
   if (part === "observer" || ends === "rollback") {
     // Like any silenced member, an observer in maintenance can still show what a change has broken.

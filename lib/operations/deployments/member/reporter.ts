@@ -121,10 +121,14 @@ export class Reporter {
     const names = this.#listReported(query);
     const oldFailures = this.#inspector.listOldFailures();
     const breaking = oldFailures.filter((it) => this.#inspector.isBrokenBy(it));
+    const round = this.#rounds.state;
+    const schedules = await Promise.all(names.map((name) => this.#readProgress(name)));
+    const { state, partialAbort } = store.get(this.#id) ?? {};
     return {
       isLive: store.isLive(this.#id),
-      ...this.#rounds.state,
-      schedules: await Promise.all(names.map((name) => this.#readProgress(name))),
+      ...(state === "aborted" || partialAbort) && { isAborted: true },
+      ...round,
+      schedules,
       storeError: this.#inspector.storeError,
       oldFailureCount: oldFailures.length,
       ...query.prepares && { oldFailures: breaking.slice(0, OLD_FAILURES_MAX) },

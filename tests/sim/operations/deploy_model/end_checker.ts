@@ -27,6 +27,9 @@ export function* checkEnd(trace: Trace, snapshot: Snapshot): Generator<Violation
       if (states.every((it) => isAsCancelled(trace, it))) continue;
       if (mustKeepCancelled(trace)) ends = ends.filter((source) => source !== trace.old);
     }
+    // A deployment that stops for a fix returns the other members to the version that each had.
+    const hasStopped = round.followsApply && commands.at(-1)!.record?.stopped;
+    if (hasStopped && states.every((it) => isAsCancelled(trace, it))) continue;
     if (ends.some((source) => states.every((it) => hasFiles(trace, it, source[schedule])))) {
       continue;
     }

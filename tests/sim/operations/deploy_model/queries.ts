@@ -179,7 +179,8 @@ export function listFailing(trace: Trace, snapshot: Snapshot): ServiceState[] {
   const { round, old } = trace;
   return snapshot.services.filter(({ node, schedule, files, loaded, answers }) => {
     const app = findService(snapshot, node, "app");
-    const isUnfixed = app && includes(app.files, old.app);
+    const applied = round.followsApply && findService(trace.applied!, node, "app")?.files;
+    const isUnfixed = app && [old.app, applied || old.app].some((it) => includes(app.files, it));
     if (
       node === round.outage?.stuck ||
       ((isUnfixed || isBad(trace)) && listBroken(trace).includes(node))
