@@ -245,7 +245,8 @@ function findAllowedLagMs(timeline: Timeline, member: string): number {
   const lags = timeline.changes.map((batch) => {
     const run = runOn(batch, member);
     if (run === undefined || batch.takesMs < LONG_MS || batch.cancelAfterMs !== undefined) return 0;
-    if (timeline.isCalm(member, batch.sentMs, run.startMs)) return 0;
+    const isCalm = (name: string) => timeline.isCalm(name, batch.sentMs, run.startMs);
+    if (isCalm(member) && isCalm(batch.origin)) return 0;
     const leftMs = STREAM_END_MS - run.endMs;
     return leftMs < LONG_MS ? Infinity : run.endMs - batch.sentMs - leftMs;
   });

@@ -64,6 +64,8 @@ export interface Sent extends Job {
   readonly retagged: Set<string>;
   /** The members whose report says that all has passed. */
   readonly passed: Set<string>;
+  /** By member: when the origin first suspected it while it ran the batch. */
+  readonly suspicions: Map<string, number>;
   /** When a sender that waits was told of the end. */
   settledMs?: number;
   /** When the origin confirmed the cancellation. */
@@ -265,6 +267,7 @@ class Player {
         runs: new Map(),
         releases: new Map(),
         reports: new Map(),
+        suspicions: new Map(),
         retagged: new Set<string>(),
         passed: new Set<string>(),
       };
@@ -272,6 +275,14 @@ class Player {
       this.#sent.set(id, sent);
       sent.arrivals.set(name, this.#nowMs);
       if (!sent.firstArrivals.has(name)) sent.firstArrivals.set(name, this.#nowMs);
+    });
+    events.on("member_changed", ({ name: member }) => {
+      if (this.#daemon(name).logged.at(-1)?.event !== "member_suspected") return;
+      for (const { origin, runs, suspicions } of this.#sent.values()) {
+        const isRunning = runs.get(member)?.at(-1)?.endMs === Infinity;
+        if (origin !== name || !isRunning || suspicions.has(member)) continue;
+        suspicions.set(member, this.#nowMs);
+      }
     });
     events.on("batch_released", ({ batch }) => {
       this.#sent.get(batch.id)?.releases.set(name, this.#nowMs);

@@ -113,6 +113,11 @@ export class Timeline {
     // Only the origin can tell the others that it was frozen, and not cut off.
     const mayBeCut = faults.includes("freeze") && !this.isFaultless(origin, askMs, askMs);
     if (faults.includes("cut") || mayBeCut) return false;
+    // Allowance "false suspicion": lost packets have made a member unreachable for the origin.
+    const isSuspectedFalsely = earlier.suspicions.entries().some(([name, atMs]) =>
+      atMs < later.sentMs && this.isCalm(name, atMs, atMs)
+    );
+    if (isSuspectedFalsely) return false;
     const knowsUnderway = (name: string, atMs: number) =>
       this.isCalm(name, sentMs, atMs) && (runOn(earlier, name)?.endMs ?? 0) > atMs;
     if (this.isCalm(member, sentMs, askMs)) return true;
