@@ -55,6 +55,8 @@ export class FailingMembers {
   readonly #isIrreversible: boolean;
   /** The checks that the step has fixed on some member. */
   readonly #fixed = new Set<string>();
+  /** The failures that were open when the step began. */
+  readonly #openBefore: ReadonlySet<string>;
   #hasBegun = false;
 
   /** Reads the status, which has the drains, and the failures of members without a baseline. */
@@ -69,6 +71,7 @@ export class FailingMembers {
     this.#facts = facts;
     this.#statuses = new Map(statuses.map((member) => [member.name, member]));
     this.#isIrreversible = describeLaterStep(facts.index, facts.preview).isIrreversible;
+    this.#openBefore = new Set(facts.session.deployment.open?.map(nameCheck));
     this.replan(facts.preview);
   }
 
@@ -109,7 +112,10 @@ export class FailingMembers {
 
   /** Whether an earlier step, or an earlier try, has broken a member. */
   #isDamaged(node: string): boolean {
-    return this.#listOpen(node).some(({ since }) => since < this.#facts.index || this.#isHit(node));
+    const isOfTry = (failure: OpenFailure) =>
+      this.#isHit(node) &&
+      (this.#openBefore.has(nameCheck(failure)) || failure.nodes.includes(node));
+    return this.#listOpen(node).some((it) => it.since < this.#facts.index || isOfTry(it));
   }
 
   /** Whether a try that has failed, or that this deployment repeats, has reached a member. */

@@ -26,10 +26,14 @@ export function findFixedMembers(
   const names = deployment.steps.map(({ schedule }) => schedule);
   const harms = failures.filter((failure) => isReversibleHarm(failure, deployment));
   const harmed = new Set(harms.map(({ node }) => node));
+  // A version that leaves a member's own service failing does not work there, whatever else has recovered.
+  const isDown = ({ node }: Participant) =>
+    failures.some((it) => it.node === node && it.isOfOwnService && !it.isNew);
   for (const schedule of listRolledBack(deployment, from).toReversed()) {
     const step = names.indexOf(schedule);
     const fixed = new Set(
-      members.filter((it) => !harmed.has(it.node) && isFixed(it, deployment, { step, round })),
+      members.filter((it) => !harmed.has(it.node) && isFixed(it, deployment, { step, round }))
+        .filter((it) => hasEndedOldFailure(it, deployment, step) || !isDown(it)),
     );
     if (fixed.size === 0) continue;
     const hasOtherSuspect = members.some((it) => it.part !== "observer" && !fixed.has(it));

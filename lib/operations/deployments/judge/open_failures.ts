@@ -22,7 +22,13 @@ export function trackOpenFailures(
   const { round, ends } = situation;
   const isAfterStage = round !== undefined && (ends === "stage" || ends === "step");
   if (!isAfterStage) return deployment.open ?? [];
-  const open = addFailures(deployment, situation, failing);
+  // A member that lacks an earlier step waits for that one. A later span would hide how that step fails there.
+  const lacksOwnStep = ({ member, schedule }: ReportedFailure) => {
+    const index = findStepIndex(deployment, schedule);
+    return index < situation.step && deployment.steps[index]?.isChanged &&
+      !hasVersion(member, schedule);
+  };
+  const open = addFailures(deployment, situation, failing.filter((it) => !lacksOwnStep(it)));
   return markProvenFixes({ ...deployment, open }, situation, failing);
 }
 

@@ -10,6 +10,7 @@ import {
   findService,
   isBad,
   isBeyond,
+  isMaskedOn,
   listFailing,
   mustKeepCancelled,
 } from "./queries.ts";
@@ -56,7 +57,8 @@ export function mayDiffer(trace: Trace, { serving }: Snapshot, state: ServiceSta
   const { node, schedule, files } = state;
   // A member that was down loses nothing by a version that only starts.
   const wasDown = trace.round.outage?.kind === "crash" && trace.round.outage.nodes.includes(node);
-  const keepsFix = failsWithOldRelease(trace, node) && (serving.includes(node) || wasDown) &&
+  const needsFix = failsWithOldRelease(trace, node) || isMaskedOn(trace, node);
+  const keepsFix = needsFix && (serving.includes(node) || wasDown) &&
     includes(files, trace.wanted[schedule]);
   return keepsFix || keepsNewFile(state) || trace.round.outage?.stuck !== undefined;
 }

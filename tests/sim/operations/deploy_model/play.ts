@@ -342,6 +342,11 @@ export class Player implements Estate {
     this.#cancelsCommit = false;
     this.#waiting.clear();
     await this.#passUntil(() => !this.hosts.some((it) => it.isChanging), 1_000, AWAY_MS);
+    // It may have failed before its cancellation, and kept its earlier schedules.
+    const { stopped, schedules = [] } = commands.at(-1)!.record ?? {};
+    for (const { schedule } of schedules.filter((it) => it.result === "deployed" && !stopped)) {
+      trace.old = { ...trace.old, [schedule]: source[schedule] };
+    }
     trace.applied = this.snapshot;
     trace.cancelled = source;
     trace.prologue = describeTrace(trace);

@@ -174,6 +174,17 @@ export function failsWithOldRelease(trace: Trace, node: string): boolean {
   return listBroken(trace).includes(node) || isRenamed(trace, node);
 }
 
+/**
+ * Allowance "masked migration": cancelled deploys have locked a member out, and a bad deploy with an action follows.
+ * The member keeps that release if it works there, and else stays locked out.
+ */
+export function isMaskedOn(trace: Trace, node: string): boolean {
+  const { applied, round, story } = trace;
+  const hasPassword = round.followsCancelled?.some(({ edits }) => edits.includes("password"));
+  const masks = masksMigration(round) || (!!hasPassword && story.installer !== undefined);
+  return masks && isBad(trace) && applied !== undefined && !applied.serving.includes(node);
+}
+
 /** The services that fail, although their member has a release that can work there. */
 export function listFailing(trace: Trace, snapshot: Snapshot): ServiceState[] {
   const { round, old } = trace;
@@ -185,9 +196,7 @@ export function listFailing(trace: Trace, snapshot: Snapshot): ServiceState[] {
       node === round.outage?.stuck ||
       ((isUnfixed || isBad(trace)) && listBroken(trace).includes(node))
     ) return false;
-    // Allowance "masked migration": a bad deploy leaves it locked out, as the cancelled ones have.
-    const wasLockedOut = trace.applied && !trace.applied.serving.includes(node);
-    if (isUnfixed && isBad(trace) && wasLockedOut && masksMigration(round)) return false;
+    if (isUnfixed && isMaskedOn(trace, node)) return false;
     if (listFiles(files) !== listFiles(loaded) || hasEffect(files, "late")) return true;
     if (round.ignores && (schedule === "proxy" || round.flaw === "no answer")) return false;
     const mustServe = schedule === "proxy" && !(isUnfixed && isRenamed(trace, node));

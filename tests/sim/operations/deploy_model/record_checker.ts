@@ -51,7 +51,8 @@ function findRecorded(
   // A stage that is newer than the last rollback may have stayed.
   const isStaged = cancelled && says("staged")(records![0]!);
   if (!deployed) return records!.some(says("rolled_back")) && !isStaged ? old : undefined;
-  if (deployed.user === "eve") return cancelled;
+  // What a finished one has kept is part of `old`.
+  if (deployed.user === "eve") return deployed.ending === "changes_stay" ? old : cancelled;
   // Only the first command can end without a result.
   const command = commands.find(({ record }) => record?.deployment === deployed.id) ?? commands[0];
   return command!.source;

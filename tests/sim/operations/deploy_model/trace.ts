@@ -89,7 +89,7 @@ export type Fact =
 export interface Trace {
   readonly story: Story;
   readonly round: Round;
-  readonly old: Source;
+  old: Source;
   readonly wanted: Source;
   /** When the outage, if any, has begun. */
   readonly before: Snapshot;
