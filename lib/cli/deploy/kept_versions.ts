@@ -96,7 +96,19 @@ export class KeptVersionWatch implements KeptVersions {
     const recoveries = new Map<string, Recovery>();
     for (const step of holding) recoveries.set(step.plan.name, await step.dropKept(running));
     // Gives a load balancer time to notice.
-    const unrecovered = await findUnrecovered(running, recoveries, { step: from, changed: [] });
+    const inspect = () => findUnrecovered(running, recoveries, { step: from, changed: [] });
+    let unrecovered = await inspect();
+    // A later version that has only followed the dropped one, such as a proxy with its port, is no fix any more.
+    for (const step of running.steps.slice(from + 1)) {
+      const { name } = step.plan;
+      const failing = unrecovered.filter(({ schedule }) => schedule === name).map(({ node }) =>
+        node
+      );
+      const stale = step.fixed.filter((node) => nodes.includes(node) && failing.includes(node));
+      if (stale.length === 0) continue;
+      recoveries.set(name, await step.dropFix(running, stale));
+      unrecovered = await inspect();
+    }
     printFailures(context, "not recovered", [
       ...recoveries.values().flatMap((recovery) => recovery.failures),
       ...toFailureRecords(unrecovered, ""),

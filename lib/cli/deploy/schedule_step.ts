@@ -351,6 +351,12 @@ export class ScheduleStep {
     return await this.#rollBack(running, waiting);
   }
 
+  /** Returns these `fixed` members to the current version. */
+  async dropFix(running: RunningDeployment, nodes: readonly string[]): Promise<Recovery> {
+    this.#adopted.release(nodes);
+    return await this.#rollBack(running, nodes);
+  }
+
   /** Leaves out those of its members that have the change, and cannot be judged. */
   leaveOutUnjudged(unjudged: readonly UnjudgedMember[]): void {
     for (const { node, reason, isUntargeted: mayReturn } of unjudged) {

@@ -343,7 +343,8 @@ export class Player implements Estate {
     this.#waiting.clear();
     await this.#passUntil(() => !this.hosts.some((it) => it.isChanging), 1_000, AWAY_MS);
     // It may have failed before its cancellation, and kept its earlier schedules.
-    const { stopped, schedules = [] } = commands.at(-1)!.record ?? {};
+    const { stopped, deployment, schedules = [] } = commands.at(-1)!.record ?? {};
+    if (deployment && !stopped) trace.finished = [...trace.finished ?? [], deployment];
     for (const { schedule } of schedules.filter((it) => it.result === "deployed" && !stopped)) {
       trace.old = { ...trace.old, [schedule]: source[schedule] };
     }

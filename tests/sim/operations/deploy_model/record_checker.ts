@@ -41,7 +41,7 @@ function* listErrors(trace: Trace): Generator<string> {
 
 /** The files of the newest deployment that says `deployed`, or else the old ones. Undefined if none has sent any. */
 function findRecorded(
-  { records, commands, old, cancelled }: Trace,
+  { records, commands, old, cancelled, finished }: Trace,
   schedule: string,
 ): Source | undefined {
   const names = schedule === "keys" ? [NEW_NAME, schedule] : [schedule];
@@ -51,8 +51,8 @@ function findRecorded(
   // A stage that is newer than the last rollback may have stayed.
   const isStaged = cancelled && says("staged")(records![0]!);
   if (!deployed) return records!.some(says("rolled_back")) && !isStaged ? old : undefined;
-  // What a finished one has kept is part of `old`.
-  if (deployed.user === "eve") return deployed.ending === "changes_stay" ? old : cancelled;
+  // What one that has failed before its cancellation has kept is part of `old`.
+  if (deployed.user === "eve") return finished?.includes(deployed.id) ? old : cancelled;
   // Only the first command can end without a result.
   const command = commands.find(({ record }) => record?.deployment === deployed.id) ?? commands[0];
   return command!.source;

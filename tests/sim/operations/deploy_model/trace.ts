@@ -97,6 +97,8 @@ export interface Trace {
   applied?: Snapshot;
   /** The files of the last such deploy. */
   cancelled?: Source;
+  /** The ids of those that have ended by themselves. */
+  finished?: string[];
   /** What has happened in those deploys, as `describeTrace` words it. No rule reads it. */
   prologue?: string[];
   /** `deploy`, `apply`, `rollback` and `schedule rollback`, in the order of their starts. */

@@ -96,9 +96,11 @@ function* checkUnrecovered(trace: Trace, command: Command): Generator<Violation>
     TALLY.note("3 a member that is called not recovered has not");
     const isRemote = check === "balanced" || check === "backends";
     if (isRemote ? down.length > 0 : down.includes(node)) continue;
-    // A member that waits for a lease or for another server has not rolled back yet.
+    // A member that waits for a lease, another server or the end of a silence has not rolled back yet.
     const { loaded } = findService(end!, node, "app") ?? {};
-    if (check === undefined && loaded && !includes(loaded, trace.old.app)) continue;
+    if ((check ?? "installed") === "installed" && loaded && !includes(loaded, trace.old.app)) {
+      continue;
+    }
     const allowance = (listStruck(trace, command, DISABLING).includes(node) && "not recovered") ||
       (findApply(trace) && "mixed by apply");
     yield {
