@@ -40,13 +40,14 @@ export function fingerprintOf(
         .map(({ runs, flapping }) => [Math.min(runs, alertAfter(schedule)), flapping]),
     ]),
   ]);
+  const latestMs = findLatestRunMs(state);
   return JSON.stringify({
     ...state,
     runs,
     // There may be thousands of notes, and each new one has a new time.
     repairNotes: state.repairNotes?.reduce((sum, { atMs }) => sum + atMs + 1, 0),
     // All senders must drop a repair together, or one reports it again when another has closed its record.
-    news: state.repairs.filter(({ atMs }) => findLatestRunMs(state) - atMs < REPAIR_NEWS_MS).length,
+    news: state.repairs.filter(({ atMs }) => latestMs - atMs < REPAIR_NEWS_MS).length,
     heardAtMs: undefined,
     failedAtMs: undefined,
     stamp: undefined,

@@ -108,9 +108,7 @@ export class Watch {
       this.#noteRelapse(found);
       const isShared = !!change?.isShared ||
         this.#listRepairing().some((it) => it !== this.#schedule.name);
-      const { workloads, unread } = change ? { workloads: [], ...change } : await this.#read();
-      const findRole = this.#readRoles();
-      const before = change?.before ?? workloads.map((it) => rememberWorkload(it, findRole(it)));
+      const { before, unread } = change ?? await this.#readBefore();
       this.#update({ beganAtMs, change: { before, unread, isShared, uncompared: found.check } });
     });
   }
@@ -339,6 +337,12 @@ export class Watch {
   #listRepairing(): string[] {
     const { catalog, schedules } = this.#host;
     return catalog.all().map(({ name }) => name).filter((name) => schedules.isRepairing(name));
+  }
+
+  async #readBefore(): Promise<Pick<NonNullable<WatchRecord["change"]>, "before" | "unread">> {
+    const { workloads, unread } = await this.#read();
+    const findRole = this.#readRoles();
+    return { before: workloads.map((it) => rememberWorkload(it, findRole(it))), unread };
   }
 
   #readRoles(): ReturnType<typeof readRoles> {
