@@ -113,14 +113,16 @@ export class Timeline {
     // Only the origin can tell the others that it was frozen, and not cut off.
     const mayBeCut = faults.includes("freeze") && !this.isFaultless(origin, askMs, askMs);
     if (faults.includes("cut") || mayBeCut) return false;
-    // Allowance "false suspicion": lost packets have made a member unreachable for the origin.
+    // Allowance "false suspicion": lost packets have made a member unreachable for the origin. That
+    // matters only to this member, and to one that was away and must take the origin's word.
+    const wasAway = !this.isCalm(member, sentMs, askMs);
     const isSuspectedFalsely = earlier.suspicions.entries().some(([name, atMs]) =>
-      atMs < later.sentMs && this.isCalm(name, atMs, atMs)
+      (name === member || wasAway) && atMs < later.sentMs && this.isCalm(name, atMs, atMs)
     );
     if (isSuspectedFalsely) return false;
     const knowsUnderway = (name: string, atMs: number) =>
       this.isCalm(name, sentMs, atMs) && (runOn(earlier, name)?.endMs ?? 0) > atMs;
-    if (this.isCalm(member, sentMs, askMs)) return true;
+    if (!wasAway) return true;
     const hasArrived = (earlier.arrivals.get(later.origin) ?? Infinity) < later.sentMs;
     if (hasArrived && knowsUnderway(later.origin, later.sentMs)) return true;
     const toldMs = later.arrivals.get(origin) ?? Infinity;
