@@ -24,7 +24,8 @@
  *
  * The cause of a failure may lie outside the change, as in the list of libraries that one of its actions installs.
  * Another version of the schedule then has the very same change. That version gets one attempt if the change has no
- * new content of its own, or if it is the rollback of the version that has failed (`mayTryAgain`).
+ * new content of its own, if a deployment may have given its action another input, or if it is the rollback of the
+ * version that has failed (`mayTryAgain`).
  * @module
  */
 import { createHash } from "node:crypto";
@@ -42,6 +43,7 @@ import {
   tryDecode,
 } from "../../base/msgpack_codec.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
+import { hasOwnAction } from "../../checks/repairs/traits.ts";
 import { mayUseSecret } from "../../checks/secrets/named.ts";
 import { KEYS_MAX, type ReplicatedMap } from "../../gossip/replication/replicated_map.ts";
 import type { Replication } from "../../gossip/replication/replication.ts";
@@ -57,7 +59,7 @@ import type {
 import { within } from "../../base/platform/on_abort.ts";
 import type { OpenRecords, Records } from "../../base/platform/records.ts";
 import type { Clock, Timers } from "../../base/platform/runtime.ts";
-import type { Schedule } from "./catalog.ts";
+import { findDeployment, type Schedule } from "./catalog.ts";
 import { watchUnits } from "./late_failures.ts";
 import { hashCheck } from "./repair_log.ts";
 import { digestVersion } from "./version_digest.ts";
@@ -258,7 +260,7 @@ export class BlockedChanges {
     if (failed === undefined || failed === digestVersion(schedule.definition)) return false;
     const isWithdrawn = failed === previous &&
       (isRollback || schedule.hasReturned || !!schedule.versions.isRollback);
-    return isWithdrawn || !this.#isNew(schedule, change);
+    return isWithdrawn || !this.#isNew(schedule, change) || deploysOtherInput(schedule, change);
   }
 
   findBlock(
@@ -576,4 +578,13 @@ function scheduleOf(key: string): string {
 
 function hash(text: string): string {
   return createHash("sha256").update(text).digest("hex");
+}
+
+/** Whether a deployment brings a change whose action depends on checks that are no part of it. */
+function deploysOtherInput(schedule: Schedule, { differing, checks }: ChangeSubject): boolean {
+  return findDeployment(schedule) !== undefined &&
+    schedule.definition.checks.some((check) =>
+      differing.includes(check.name) && hasOwnAction(check) &&
+      check.dependsOn?.some((name) => !checks.includes(name))
+    );
 }
