@@ -91,7 +91,7 @@ function listKept({ session, steps }: RunningDeployment): ScheduleStep[] {
   return steps.filter(({ plan }) => !session.deployment.rolledBack.includes(plan.name));
 }
 
-/** Covers what the members cannot roll back: a version that was stored without stages, and an adopted stage. */
+/** Covers what the members cannot roll back: a version that was stored without stages, and an adopted stage. Adds what an earlier withdrawal has left. */
 async function completeRollback(
   step: ScheduleStep,
   reported: Recovery | undefined,
@@ -99,7 +99,12 @@ async function completeRollback(
   const isRestored = step.state === "stored" && await step.restore();
   const recovery = isRestored ? { failures: [], lasting: [] } : reported;
   if (recovery === undefined) return undefined;
-  return { ...recovery, lasting: [...recovery.lasting, ...listUnrestorable(step.plan.versions)] };
+  const lasting = [
+    ...step.leftBehind,
+    ...recovery.lasting,
+    ...listUnrestorable(step.plan.versions),
+  ];
+  return { ...recovery, lasting };
 }
 
 /** If members have not recovered, what an earlier try has left may be the reason. */

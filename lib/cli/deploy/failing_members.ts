@@ -36,11 +36,13 @@ export interface StepFacts {
   readonly preview: SchedulePreview;
   /** As `listHitMembers` returns them. */
   readonly hit: readonly string[];
+  /** As `listVictims` returns them. */
+  readonly victims: readonly string[];
   /** The members that an earlier version has fixed. Their baselines are from before it. */
   readonly keepers: readonly string[];
-  /** The members that keep another version of an unfinished deployment. It has not harmed them. */
-  readonly waiting: readonly string[];
-  /** The members whose kept version has the new secret already. The others may be locked out, so they come first. */
+  /** Those of `hit` that may still have the damage: they have its version, or its rollback has not recovered. */
+  readonly harmed: readonly string[];
+  /** The members that keep a version with the new secret, in any schedule. The others may be locked out, so they come first. */
   readonly rotated: readonly string[];
 }
 
@@ -107,6 +109,9 @@ export class FailingMembers {
 
   /** Whether a member has nothing to lose by the step. A rollback may end its damage, but not that of a migration. */
   isPastHarm(node: string): boolean {
+    const { index, preview, hit } = this.#facts;
+    // An earlier try has made its change, and the later steps must begin there again.
+    if (hit.includes(node) && !describeLaterStep(index, preview).repaired.has(node)) return true;
     return this.#isDamaged(node) && (this.#isHit(node) || !this.#isIrreversible);
   }
 
@@ -118,9 +123,15 @@ export class FailingMembers {
     return this.#listOpen(node).some((it) => it.since < this.#facts.index || isOfTry(it));
   }
 
-  /** Whether a try that has failed, or that this deployment repeats, has reached a member. */
+  /** Whether a try that has failed, or that this deployment repeats, may have harmed a member. */
   #isHit(node: string): boolean {
-    return this.#facts.hit.includes(node) && !this.#facts.waiting.includes(node);
+    return this.#facts.harmed.includes(node);
+  }
+
+  /** A version that has failed on a member begins there again, also if it has damaged others on its way. */
+  #leadsRetry(node: string): boolean {
+    const { victims, preview: { targeted } } = this.#facts;
+    return victims.includes(node) && targeted.some((each) => this.#isDamaged(each));
   }
 
   /** Whether a member fails in a way that the step has fixed elsewhere. */
@@ -137,7 +148,7 @@ export class FailingMembers {
 
   /** Whether a member comes before the healthy ones. One that still serves waits if the change was no fix. */
   isUrgent(node: string): boolean {
-    if (this.hasProvenFix(node)) return true;
+    if (this.hasProvenFix(node) || this.#leadsRetry(node)) return true;
     const condition = this.#readCondition(node);
     if (condition !== "failing") return condition !== "healthy";
     // The fix may be a later step, which needs this one first.
@@ -153,7 +164,7 @@ export class FailingMembers {
    * rollback is meant as a fix, so it begins with those.
    */
   sort(nodes: readonly string[], { needsCanary }: { readonly needsCanary: boolean }): string[] {
-    const { preview, judge, hit, session: { deployment: { isRollback } } } = this.#facts;
+    const { preview, judge, hit, victims, session: { deployment: { isRollback } } } = this.#facts;
     const counts = new Map(
       nodes.map((
         node,
@@ -164,6 +175,7 @@ export class FailingMembers {
       hit.includes(node) && this.#changing.has(node) ? hit.indexOf(node) : hit.length;
     const ranks = new Map(nodes.map((node) => [node, [
       this.#rankUrgency(node),
+      Number(!victims.includes(node)),
       // A member that has missed the plan takes its baseline late, which exempts what earlier steps have broken.
       Number(!judge.hasFirstBaseline(node)),
       Number(needsCanary && this.isBroken(node)),
@@ -214,15 +226,16 @@ export class FailingMembers {
 
   /** A drained member may hold the lease that the others need. One that only sees others fail comes last. */
   #rankUrgency(node: string): number {
-    if (!this.isUrgent(node)) return 5;
+    if (!this.isUrgent(node)) return 6;
     const condition = this.#readCondition(node);
     if (condition === "drained") return 0;
-    // A member that an earlier step could not fix cannot show whether this one works.
-    if (this.isUnfixed(node)) return 4;
-    if (condition === "damaged" && this.#isHit(node)) return 1;
     const isAffected = this.#listOld(node).some((failure) => this.#isAffected(failure));
-    if (condition === "out of service" || isAffected) return 2;
-    return condition === "damaged" ? 3 : 4;
+    // A member that an earlier step could not fix may not show whether this one works.
+    if (this.isUnfixed(node)) return isAffected && condition === "out of service" ? 3 : 5;
+    if (this.#leadsRetry(node) || (condition === "damaged" && this.#isHit(node))) return 1;
+    if (isAffected) return 2;
+    if (condition === "out of service") return 3;
+    return condition === "damaged" ? 4 : 5;
   }
 
   #listOld(node: string): readonly OldFailure[] {

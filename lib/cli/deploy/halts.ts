@@ -1,6 +1,5 @@
 /**
- * The halt (`-max-failures`) of a schedule at the end of a deployment. It ends if the bad version was replaced, and is
- * named after a rollback.
+ * The halt (`-max-failures`) of a schedule at the end of a deployment. It ends with the version that has caused it.
  * @module
  */
 import { quorumSize } from "../../operations/schedules/rosters.ts";
@@ -37,18 +36,23 @@ export async function resetFailures(
   if (info.haltedBy) session.announce(`the repairs of schedule ${name} are no longer halted`);
 }
 
-/** Warns if a schedule that was rolled back is halted. That also holds a member that has yet to roll back. */
-export async function warnOfHalt(
-  { context }: DeploymentSession,
-  { plan: { name, versions } }: SchedulePreview,
+/**
+ * Ends a halt that a version has caused before it was rolled back. It would keep a member that was down or silenced
+ * from finishing its rollback. An older halt stays, and is named.
+ */
+export async function endOwnHalt(
+  session: DeploymentSession,
+  preview: SchedulePreview,
 ): Promise<void> {
+  const { plan: { name, versions }, isHalted: wasHalted } = preview;
   if (versions.present?.brakes.maxFailures === undefined) return;
-  const { schedules } = await readFacts(context, name);
+  const { schedules } = await readFacts(session.context, name);
   if (!schedules.some((each) => each.name === name && each.haltedBy)) return;
+  if (!wasHalted) return await resetFailures(session, preview);
   warn(
-    context,
-    `schedule ${name} is halted by -max-failures: no member repairs or completes its rollback ` +
-      `until you run "gcheck schedule resume ${name}"`,
+    session.context,
+    `schedule ${name} is still halted by -max-failures: no member repairs until you run ` +
+      `"gcheck schedule resume ${name}"`,
   );
 }
 

@@ -16,6 +16,7 @@ import {
   type DeploymentReport,
   type DeploymentView,
   findProgress,
+  type NewFailure,
 } from "../../operations/deployments/report.ts";
 import type { Definition } from "../../operations/schedules/definition.ts";
 import { Interrupted } from "../commands/interrupted.ts";
@@ -347,6 +348,19 @@ export class DeploymentJudge {
     return assignPart(this.#session.deployment.observers.flatMap(({ nodes }) => nodes), "observer");
   }
 
+  /** Whether a failure is old, although its member has no baseline from the start to show that. */
+  #isInherited(node: string, { schedule, check, isOfOwnService }: NewFailure): boolean {
+    if (this.inherited.get(schedule)?.get(node)?.has(check)) return true;
+    return !!isOfOwnService && this.#late.has(node) && this.#hasFailedEverywhere(schedule, check);
+  }
+
+  #hasFailedEverywhere(schedule: string, check: string): boolean {
+    const { nodes = [] } =
+      this.#session.deployment.observers.find((it) => it.schedule === schedule) ?? {};
+    return nodes.length > 0 &&
+      nodes.every((node) => this.hasFailedAtStart({ node, schedule, check }));
+  }
+
   /** As `Situation.behind`. */
   #listEndangered({ ends }: Pick<JudgedStage, "ends">): ReadonlySet<string> {
     const isAtRisk = ends !== "rollback" && mayBreakAbsent(this.#session.deployment);
@@ -447,7 +461,7 @@ export class DeploymentJudge {
       watched,
       later: goesOn ? this.#listSteps().filter(({ index }) => index > step) : [],
       broken: ends === "rollback" ? undefined : this.broken,
-      isInherited: (node, it) => !!this.inherited.get(it.schedule)?.get(node)?.has(it.check),
+      isInherited: (node, failure) => this.#isInherited(node, failure),
     };
     const order = { ...inquiry, definition, planned, resumed, needsChanged: ends !== "rollback" };
     const startMs = clock.nowMs();

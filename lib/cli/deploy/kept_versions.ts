@@ -27,7 +27,7 @@ export class KeptVersionWatch implements KeptVersions {
   }
 
   isKept(node: string, schedule: string): boolean {
-    return !!this.#findStep(schedule)?.isWaiting(node);
+    return !!this.#findStep(schedule)?.isKeeping(node);
   }
 
   isAdopted(node: string, schedule: string): boolean {
@@ -94,7 +94,9 @@ export class KeptVersionWatch implements KeptVersions {
     warn(context, `the unfinished deployment is rolled back on ${names} first, because ${cause}`);
     await judge.forbidReturn();
     const recoveries = new Map<string, Recovery>();
-    for (const step of holding) recoveries.set(step.plan.name, await step.dropKept(running));
+    for (const step of holding) {
+      recoveries.set(step.plan.name, (await step.drop(running, step.waiting))!);
+    }
     // Gives a load balancer time to notice.
     const inspect = () => findUnrecovered(running, recoveries, { step: from, changed: [] });
     let unrecovered = await inspect();
@@ -105,8 +107,9 @@ export class KeptVersionWatch implements KeptVersions {
         node
       );
       const stale = step.fixed.filter((node) => nodes.includes(node) && failing.includes(node));
-      if (stale.length === 0) continue;
-      recoveries.set(name, await step.dropFix(running, stale));
+      const recovery = await step.drop(running, stale);
+      if (recovery === undefined) continue;
+      recoveries.set(name, recovery);
       unrecovered = await inspect();
     }
     printFailures(context, "not recovered", [

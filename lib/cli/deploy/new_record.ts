@@ -98,7 +98,9 @@ export function makeDeployment(
   const damaged = new Set(open.flatMap(({ nodes }) => nodes));
   const observers = chooseObservers(compared, { changing, damaged });
   const mayReturn = continued.every((earlier) =>
-    repeats(deployment, earlier) ? earlier.mayReturn : hasSettledSecrets(earlier, plans, compared)
+    repeats(deployment, earlier)
+      ? earlier.mayReturn
+      : hasSettledSecrets(earlier, { ...deployment, settledSecrets }, plans)
   );
   return {
     ...deployment,
@@ -131,23 +133,17 @@ function listSettledSecrets(
  * Otherwise it has left no state to return to.
  */
 function hasSettledSecrets(
-  { secrets, steps }: Deployment,
+  earlier: Deployment,
+  { secrets, settledSecrets = [] }: Deployment,
   plans: readonly Plan[],
-  compared: FileComparison,
 ): boolean {
-  const { toStage = [] } = compared.secrets ?? {};
-  const isKept = (secret: NamedVersion) =>
-    toStage.some(({ name, version }) => name === secret.name && version === secret.version);
-  const hasReachedAll = ({ schedule }: DeploymentStep) => {
-    const { stage } = plans.find(({ name }) => name === schedule)?.versions ?? {};
-    return !!stage && selectMembers(compared.facts.members, stage.definition.target)
-      .every((member) => !isUp(member) || stage.nodes.includes(member.name));
-  };
-  const users = steps.filter((step) => step.secrets.length > 0);
-  const hasBegun = users.some(({ schedule }) =>
-    plans.some(({ name, versions }) => name === schedule && versions.stage)
+  const hasBegun = earlier.steps.some(({ schedule, secrets }) =>
+    secrets.length > 0 && plans.some(({ name, versions }) => name === schedule && versions.stage)
   );
-  return !hasBegun || (secrets.every(isKept) && users.every(hasReachedAll));
+  const isSettled = ({ name, version }: NamedVersion) =>
+    settledSecrets.includes(name) &&
+    secrets.some((it) => it.name === name && it.version === version);
+  return !hasBegun || earlier.secrets.every(isSettled);
 }
 
 /** What a plan does to the version of its schedule. */

@@ -62,11 +62,12 @@ import {
   isWithdrawnFrom,
 } from "../../operations/deployments/record.ts";
 import { AdoptedStage, takeOverStage } from "./adopted_stage.ts";
+import { awaitOtherServers } from "./last_server.ts";
 import { describeLeftOutVictim } from "./lost_canaries.ts";
 import { findStep } from "../../operations/deployments/lineage.ts";
 import { awaitRollback } from "./ending.ts";
 import type { Recovery } from "../../operations/deployments/recovery.ts";
-import { withReturned } from "../../operations/schedules/kept_versions.ts";
+import { withPartialAbort } from "../../operations/schedules/kept_versions.ts";
 import { fitsStage } from "./untested_steps.ts";
 import { StepWatch } from "./step_watch.ts";
 import type { ContextWith } from "../commands/context.ts";
@@ -113,6 +114,8 @@ export class ScheduleStep {
   /** The members of the first stage, if they have this very version from an interrupted command. */
   #resumed: readonly string[] = [];
   #adopted = new AdoptedStage(undefined, undefined);
+  /** What `withdraw` could not roll back. */
+  #lasting: Recovery["lasting"] = [];
 
   readonly plan: Plan;
   /** What an unchanged schedule had to repair before the deployment. */
@@ -214,9 +217,19 @@ export class ScheduleStep {
     return this.inherited.filter((node) => this.#staged.has(node) === this.isAdopted(node));
   }
 
+  /** What stays on the members that have left its stage, and so report nothing of an abort. */
+  get leftBehind(): Recovery["lasting"] {
+    return this.#lasting.filter(({ node }) => !this.isKeeping(node) && !this.#staged.has(node));
+  }
+
   /** Whether a member has its very version from another deployment, and keeps it if this one fails. */
   isAdopted(node: string): boolean {
     return this.#adopted.adopted.includes(node);
+  }
+
+  /** Whether a member still has another version of an unfinished deployment, even one that it needs. */
+  isKeeping(node: string): boolean {
+    return this.#adopted.keepers.includes(node) && !this.#staged.has(node);
   }
 
   /** Whether a member is one of `waiting`. */
@@ -231,7 +244,7 @@ export class ScheduleStep {
     const earlier = running.history.find(({ id }) => id === left.deployment);
     const withdrawn = left.nodes.filter((node) => earlier && isWithdrawnFrom(earlier, name, node));
     const isRepeat = earlier === undefined || repeats(running.session.deployment, earlier);
-    const stage = takeOverStage(withReturned(left, withdrawn), { isRepeat });
+    const stage = takeOverStage(withPartialAbort(left, withdrawn, earlier ?? {}), { isRepeat });
     await this.#writeStage(running, stage);
     this.#adopted = new AdoptedStage(stage, this.#definition);
     this.#resumed = this.#adopted.resumed;
@@ -341,20 +354,19 @@ export class ScheduleStep {
   ): Promise<Recovery | undefined> {
     if (nodes.length === 0) return undefined;
     for (const node of nodes) this.#staged.delete(node);
-    return await this.#rollBack(running, nodes);
+    const recovery = await this.#rollBack(running, nodes);
+    const earlier = this.#lasting.filter(({ node, check }) =>
+      !recovery.lasting.some((it) => it.node === node && it.check === check)
+    );
+    this.#lasting = [...earlier, ...recovery.lasting];
+    return { ...recovery, lasting: this.#lasting };
   }
 
-  /** Returns the `waiting` members to the current version. */
-  async dropKept(running: RunningDeployment): Promise<Recovery> {
-    const { waiting, fixed } = this;
-    this.#adopted.release(this.#adopted.keepers.filter((node) => !fixed.includes(node)));
-    return await this.#rollBack(running, waiting);
-  }
-
-  /** Returns these `fixed` members to the current version. */
-  async dropFix(running: RunningDeployment, nodes: readonly string[]): Promise<Recovery> {
-    this.#adopted.release(nodes);
-    return await this.#rollBack(running, nodes);
+  /** As `withdraw`, but to the current version, whichever other one they have or had. */
+  async drop(running: RunningDeployment, nodes: readonly string[]): Promise<Recovery | undefined> {
+    const holding = nodes.filter((node) => this.isKeeping(node) || this.#staged.has(node));
+    this.#adopted.release(holding);
+    return await this.withdraw(running, holding);
   }
 
   /** Leaves out those of its members that have the change, and cannot be judged. */
@@ -439,15 +451,19 @@ export class ScheduleStep {
     this.#staged = new Set(this.#resumed);
     this.#passedStage = 0;
     this.#needsCanary = true;
-    const hit = listHitMembers(running.history, running.session.deployment, index);
-    const rotated = this.#adopted.listUsers(running.session.deployment.secrets);
+    const { history, session: { deployment } } = running;
+    const hit = listHitMembers(history, deployment, index);
+    const unrecovered = listHitMembers(history, deployment, index, { hasDamage: true });
+    const harmed = [...unrecovered, ...this.#resumed, ...keepers]
+      .filter((node) => hit.includes(node) && !waiting.includes(node));
+    const rotated = running.steps.flatMap((step) => step.#adopted.listUsers(deployment.secrets));
     const failing = await FailingMembers.read({
       ...running,
       index,
       preview,
       hit,
       keepers,
-      waiting,
+      harmed,
       rotated,
     });
     this.#failing = failing;
@@ -478,6 +494,7 @@ export class ScheduleStep {
     const able = added.filter((node) => !obstacles.has(node));
     if (isFirst && this.isNew) this.#requireVictims(running);
     if (able.length === 0) return "untried";
+    await awaitOtherServers(running, this.#index, able);
     await judge.awaitChanged(this.#index);
     this.members.noteServed(able);
     const pending = this.members.due;

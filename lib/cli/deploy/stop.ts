@@ -10,7 +10,6 @@ import {
   type Deployment,
   listRolledBack,
 } from "../../operations/deployments/record.ts";
-import { spansStep } from "../../operations/deployments/open_failure.ts";
 import { sortNames } from "../../model/views/name_list.ts";
 import type { Recovery } from "../../operations/deployments/recovery.ts";
 import { warn } from "../safety_checks.ts";
@@ -19,6 +18,7 @@ import { printFailures, printProgress } from "./deploy_output.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import { listFailing, quoteCulprit } from "../../operations/deployments/cause.ts";
 import { listNames } from "./plan_output.ts";
+import { planFixTrial } from "./presumed_fix.ts";
 import type { RunningDeployment, ScheduleStep } from "./schedule_step.ts";
 import { findUnrecovered, withUnrecovered } from "./verified_rollback.ts";
 
@@ -35,11 +35,18 @@ export async function stopTransaction(
   const fixed = found ?? findEarlierFix(running, order.from);
   if (fixed === undefined) return false;
   const fix = steps[fixed.step]!;
-  const witnesses = listWitnesses(running, fixed);
+  const trial = planFixTrial(running, fixed);
+  const hasOwnFix = steps.some(({ changed }) => fixed.nodes.some((node) => changed.includes(node)));
+  // A return leaves the members with what they had, and so with any fix of an unfinished deployment.
+  if (trial !== undefined && running.judge.mayReturn && !hasOwnFix) return false;
   const recoveries = new Map<string, Recovery>();
   const withdrawn: string[] = [];
-  const withdraw = async (step: ScheduleStep, nodes: readonly string[]) => {
-    const recovery = await step.withdraw(running, nodes);
+  const withdraw = async (
+    step: ScheduleStep,
+    nodes: readonly string[],
+    how: "withdraw" | "drop" = "withdraw",
+  ) => {
+    const recovery = await step[how](running, nodes);
     if (recovery === undefined) return;
     withdrawn.push(...nodes);
     recoveries.set(step.plan.name, recovery);
@@ -59,12 +66,19 @@ export async function stopTransaction(
     for (const step of suspects.toReversed()) await withdraw(step, step.changed);
     unrecovered = await findUnrecovered(running, recoveries, reach);
   }
+  const stranded = trial?.listStranded(unrecovered) ?? [];
+  if (trial !== undefined && stranded.length > 0) {
+    first = Math.min(first, steps.indexOf(trial.causes[0]!));
+    for (const step of steps.slice(first)) await withdraw(step, stranded, "drop");
+    unrecovered = await findUnrecovered(running, recoveries, reach);
+  }
   const elsewhere = unrecovered.filter(({ node }) => !withdrawn.includes(node));
   // An abort restores the state at the start, so it cannot end a failure of that state.
   const harms = elsewhere.filter((failure) => !running.judge.hasFailedAtStart(failure));
   if (harms.some((failure) => isReversibleHarm(failure, session.deployment))) return false;
   const ends = withUnrecovered(recoveries, unrecovered);
   const hasRecovered = ends.values().every(({ failures }) => failures.length === 0);
+  const witnesses = [...trial?.witnesses ?? [], ...stranded];
   if (hasRecovered && witnesses.some((node) => withdrawn.includes(node))) return false;
   await recordStop(running, order);
   for (const step of steps.filter((each) => each === fix || ends.has(each.plan.name))) {
@@ -113,31 +127,14 @@ export async function recordStop(
   });
 }
 
-/**
- * The members whose recovery without a presumed fix would show that no member needs it. They have had each change
- * that a rollback may leave in place, such as the action of a release.
- */
-function listWitnesses(
-  { session, judge, steps }: RunningDeployment,
-  { step, nodes, isPresumed }: FixedMembers,
-): string[] {
-  const lasting = (session.deployment.open ?? [])
-    .filter((it) => it.isIrreversible && spansStep(it, step));
-  const isOld = lasting.some((it) => nodes.some((node) => judge.hasFailedAtStart({ ...it, node })));
-  if (!isPresumed || isOld || steps.some(({ fixed }) => fixed.length > 0)) return [];
-  const causes = steps.slice(Math.min(...lasting.map(({ since }) => since)), step)
-    .map(({ tried }) => tried).filter((tried) => nodes.some((node) => tried.includes(node)));
-  return causes[0]?.filter((node) => causes.every((tried) => tried.includes(node))) ?? [];
-}
-
 /** The last step whose abort would take the fix of an earlier deployment from its members. */
 function findEarlierFix(
-  { session, steps }: RunningDeployment,
+  { session, judge, steps }: RunningDeployment,
   from: number,
 ): FixedMembers | undefined {
   const toRollBack = listRolledBack(session.deployment, from);
   const step = steps.findLastIndex((it) =>
     it.fixed.length > 0 && toRollBack.includes(it.plan.name)
   );
-  return step < 0 ? undefined : { step, nodes: [] };
+  return step < 0 ? undefined : { step, nodes: [], isPresumed: judge.helped.size === 0 };
 }

@@ -63,7 +63,7 @@ import {
   isDeployed,
   isStopped,
 } from "../../operations/deployments/record.ts";
-import { resetFailures, warnOfHalt } from "./halts.ts";
+import { endOwnHalt, resetFailures } from "./halts.ts";
 import { withLastingDamage } from "./lasting_damage.ts";
 import { describeLostVictims, listLostVictims } from "./lost_canaries.ts";
 import { listVictims } from "../../operations/deployments/failed_tries.ts";
@@ -484,15 +484,21 @@ export class DeployTransaction {
   }
 
   async #abort(running: RunningDeployment, order: AbortOrder): Promise<void> {
-    if (await returnToUnfinished({ ...running, turn: this.#turn }, order)) return;
+    if (await returnToUnfinished({ ...running, turn: this.#turn }, order)) {
+      return await this.#endOwnHalts(running.session);
+    }
     const { secrets } = this.#compared;
     const store = (steps: readonly ScheduleStep[]) => this.#store(steps);
     await abortTransaction({ ...running, secrets, store, turn: this.#turn }, order);
     await this.#resetFailures(running.session);
-    for (const { outcome, preview } of this.#steps) {
-      if (outcome.result === "rolled_back") await warnOfHalt(running.session, preview);
-    }
+    await this.#endOwnHalts(running.session);
     await this.#awaitFinalRuns(running.session);
+  }
+
+  async #endOwnHalts(session: DeploymentSession): Promise<void> {
+    for (const { outcome, preview } of this.#steps) {
+      if (outcome.result === "rolled_back") await endOwnHalt(session, preview);
+    }
   }
 }
 

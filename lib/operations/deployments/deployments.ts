@@ -248,8 +248,9 @@ export class Deployments {
     const report = await reporter.report(query);
     // A daemon that stops skips its checks, and would report its schedules as absent.
     if (schedules.isStopping) return undefined;
-    if (!query.withLeases) return report;
-    return { ...report, leaseHolders: schedules.listLeaseHolders(query.schedule ?? "") };
+    const { schedule = "", withLeases, withDrainTest } = query;
+    if (withLeases) return { ...report, leaseHolders: schedules.listLeaseHolders(schedule) };
+    return withDrainTest ? { ...report, drainTest: await reporter.testDrain(schedule) } : report;
   }
 
   #reporter(deployment: Deployment): Reporter {

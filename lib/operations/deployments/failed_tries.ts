@@ -5,8 +5,14 @@
 import type { DeploymentRemarkRecord } from "../../model/views/records/deployment_records.ts";
 import type { StageFailureRecord } from "../../model/views/records/schedule_records.ts";
 import { findStep } from "./lineage.ts";
-import { nameCheck, type OpenFailure } from "./open_failure.ts";
-import { type Deployment, type DeploymentStep, findStepIndex, isDeployed } from "./record.ts";
+import { mayOutlastRollback, nameCheck, type OpenFailure } from "./open_failure.ts";
+import {
+  type Deployment,
+  type DeploymentStep,
+  findStepIndex,
+  isDeployed,
+  isLockOut,
+} from "./record.ts";
 
 /**
  * The tries that have reached a member since the same change last succeeded. A change is the same if it makes the
@@ -31,6 +37,11 @@ function isSameCommand(one: Deployment, other: Deployment): boolean {
   return !one.isRollback === !other.isRollback;
 }
 
+/** The deployment that has ended the stages of a try: the last one to continue it, or else the try itself. */
+function findLast(all: readonly Deployment[], tried: Deployment): Deployment {
+  return all.find(({ continues }) => continues.includes(tried.id)) ?? tried;
+}
+
 /** Whether a deployment brings no other version than an `earlier` one. */
 export function repeats({ steps }: Deployment, earlier: Deployment): boolean {
   return steps.every(({ isChanged, schedule, newKey }) =>
@@ -38,16 +49,21 @@ export function repeats({ steps }: Deployment, earlier: Deployment): boolean {
   );
 }
 
-/** The members that the failed tries of a step have reached, the latest first. */
+/** The members that the failed tries of a step have reached: the latest first, and of one try those that have failed. */
 export function listHitMembers(
   all: readonly Deployment[],
   deployment: Deployment,
   index: number,
+  { hasDamage = false } = {},
 ): string[] {
   const step = deployment.steps[index]!;
-  const stages = listFailedTries(all, step).filter((tried) => isSameCommand(tried, deployment))
-    .flatMap((tried) => findStep(tried, step.schedule)!.stages!.toReversed());
-  return [...new Set(stages.flatMap(({ nodes }) => nodes))];
+  const tries = listFailedTries(all, step).filter((tried) => isSameCommand(tried, deployment))
+    .filter((tried) => !hasDamage || listDamage(findLast(all, tried)).length > 0);
+  const hit = tries.flatMap((tried) => {
+    const nodes = findStep(tried, step.schedule)!.stages!.toReversed().flatMap((it) => it.nodes);
+    return [...nodes.filter((node) => tried.failing?.includes(node)), ...nodes];
+  });
+  return [...new Set(hit)];
 }
 
 /**
@@ -61,8 +77,7 @@ export function listVictims(all: readonly Deployment[], deployment: Deployment):
   const seen = new Set<string>();
   const victims: string[] = [];
   for (const tried of deployment.isRollback ? [] : all) {
-    const { failing = [], rollbackEnd } = all.find((it) => it.continues.includes(tried.id)) ??
-      tried;
+    const { failing = [], rollbackEnd } = findLast(all, tried);
     const missed = (rollbackEnd?.failures ?? []).filter(({ check }) => check === undefined);
     const reached = tried.steps.flatMap((step) => {
       const lost = tried.rollbackEnd ? missed.filter((it) => it.schedule === step.schedule) : [];
@@ -178,13 +193,10 @@ function moveOpenFailures(from: Deployment, to: Deployment): OpenFailure[] {
 }
 
 /** Whether a failure has waited for a secret that all members have by now. */
-function isEndedLockOut(
-  { since, until, isIrreversible }: OpenFailure,
-  { steps, settledSecrets = [] }: Deployment,
-): boolean {
-  const { secrets } = steps[since]!;
-  return !isIrreversible && steps[until]!.secrets.some((name) => secrets.includes(name)) &&
-    secrets.every((name) => settledSecrets.includes(name));
+function isEndedLockOut(failure: OpenFailure, deployment: Deployment): boolean {
+  const { steps, settledSecrets = [] } = deployment;
+  return isLockOut(failure, deployment) &&
+    steps[failure.since]!.secrets.every((name) => settledSecrets.includes(name));
 }
 
 /** Whether a deployment that `deployment` continues has made a change that needs its version of a schedule. */
@@ -194,6 +206,8 @@ export function needsUnfinishedVersion(
   schedule: string,
 ): boolean {
   return all.filter(({ id }) => continues.includes(id)).some(({ open = [], steps }) =>
-    open.some((it) => it.isIrreversible && it.isFixProven && steps[it.until]?.schedule === schedule)
+    open.some((it) =>
+      mayOutlastRollback(it) && it.isFixProven && steps[it.until]?.schedule === schedule
+    )
   );
 }

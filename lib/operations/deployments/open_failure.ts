@@ -39,6 +39,8 @@ export interface OpenFailure extends ScheduleCheck, FailureSpan {
   readonly nodes: readonly string[];
   /** Whether it has ended on one of them with the fix. */
   readonly isFixProven?: boolean | undefined;
+  /** Whether a new secret may have caused it, so that it says nothing of an irreversible change. Absent in 0.12.0. */
+  readonly isMasked?: boolean | undefined;
 }
 
 /** An open failure in a record. */
@@ -51,6 +53,7 @@ export const OPEN_FAILURE: Codec<OpenFailure> = record<OpenFailure>({
   isShared: optional(boolean),
   isIrreversible: optional(boolean),
   isFixProven: optional(boolean),
+  isMasked: optional(boolean),
 });
 
 /** `SCHEDULE/CHECK`, as in `-ignore`. */
@@ -64,6 +67,11 @@ export function selectOpen(
   { schedule, check }: Partial<ScheduleCheck>,
 ): OpenFailure[] {
   return open.filter((each) => each.schedule === schedule && each.check === check);
+}
+
+/** Whether a failure has followed a change that a rollback may leave in place, so that its members may need its fix. */
+export function mayOutlastRollback({ isIrreversible, isMasked }: OpenFailure): boolean {
+  return !!isIrreversible && !isMasked;
 }
 
 /** Whether a step is within a span. */

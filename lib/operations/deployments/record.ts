@@ -26,7 +26,7 @@ import { ENTRY_NAME } from "../../gossip/replication/entry.ts";
 import type { DeploymentStageRecord } from "../../model/views/records/deployment_records.ts";
 import { COMMIT_END, type CommitEnd } from "./commit_end.ts";
 import { ROLLBACK_END, type RollbackEnd } from "./recovery.ts";
-import { OPEN_FAILURE, type OpenFailure, spansStep } from "./open_failure.ts";
+import { mayOutlastRollback, OPEN_FAILURE, type OpenFailure, spansStep } from "./open_failure.ts";
 
 /** The collection of the records, by id. */
 export const DEPLOYMENTS = "deployments";
@@ -300,6 +300,13 @@ export function listTiedSteps(
     const sharesSecret = step.secrets.some((name) => steps[own]?.secrets.includes(name));
     return sharesSecret || spans.some((span) => spansStep(span, index));
   });
+}
+
+/** Whether an open failure only waits for a later step to get a new secret. */
+export function isLockOut(failure: OpenFailure, { steps }: Pick<Deployment, "steps">): boolean {
+  const { since, until } = failure;
+  return !mayOutlastRollback(failure) && since < until &&
+    steps[until]!.secrets.some((name) => steps[since]!.secrets.includes(name));
 }
 
 /** Whether the staged value of a secret becomes current when a deployment has ended. */

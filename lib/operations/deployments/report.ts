@@ -42,6 +42,8 @@ export interface ReportQuery {
   readonly withWarnings?: boolean | undefined;
   /** Whether a voter of `schedule` also lists its lease holders. */
   readonly withLeases?: boolean | undefined;
+  /** Whether it also finds out if it could be drained for `schedule`. A member of 0.12.0 ignores this. */
+  readonly withDrainTest?: boolean | undefined;
 }
 
 /** A check that does not pass, and that the baseline does not exempt. */
@@ -147,6 +149,8 @@ export interface DeploymentReport {
   readonly oldFailures?: readonly OldFailure[] | undefined;
   /** In a voter's answer to `withLeases`: the members to which it has leased a slot. Absent in 0.9.0. */
   readonly leaseHolders?: readonly string[] | undefined;
+  /** In the answer to `withDrainTest`. Absent in 0.12.0. */
+  readonly drainTest?: "running" | "last server" | "passed" | undefined;
   /** In the answer to `lookout`: the results on which the last two runs agree. Absent in 0.11.0. */
   readonly sightings?: readonly Sighting[] | undefined;
 }
@@ -244,6 +248,7 @@ const REPORT = record<DeploymentReport>({
     list(record<Sighting>({ schedule: SCHEDULE_NAME, failures: REGRESSIONS, passing: list(TEXT) })),
   ),
   isAborted: optional(boolean),
+  drainTest: optional(oneOf(["running", "last server", "passed"])),
 });
 
 /** A query in a request and in a call. */
@@ -257,6 +262,7 @@ export const REPORT_QUERY: Codec<ReportQuery> = record<ReportQuery>({
   withLeases: optional(boolean),
   runsOnce: optional(boolean),
   lookout: optional(count()),
+  withDrainTest: optional(boolean),
 });
 
 /** An answer in a reply. */

@@ -135,11 +135,11 @@ export class DeploymentStore {
   }
 
   /** Whether an abort has withdrawn a deployment's version of a schedule from this member. */
-  isRolledBack(id: string, schedule: string): boolean {
+  isRolledBack(id: string, schedule: string, node: string = this.#self): boolean {
     const deployment = this.get(id);
     if (deployment === undefined) return false;
     return deployment.rolledBack.includes(schedule) ||
-      isWithdrawnFrom(deployment, schedule, this.#self);
+      isWithdrawnFrom(deployment, schedule, node);
   }
 
   /**

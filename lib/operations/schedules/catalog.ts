@@ -49,7 +49,7 @@ import {
 import { restoresOriginal } from "../../checks/repairs/traits.ts";
 import { isSettled } from "../../model/check.ts";
 import type { Restorations } from "./restoration.ts";
-import { withReturned } from "./kept_versions.ts";
+import { withPartialAbort } from "./kept_versions.ts";
 import { makeSubstitute } from "./unreadable.ts";
 
 /** The newest version of a schedule with its state. Each change makes a new object. */
@@ -114,12 +114,14 @@ export interface StageAbort {
   /** As in `Deployment`. */
   readonly hasPlainCause?: boolean | undefined;
   readonly rolledBack?: readonly string[];
+  readonly mayReturn?: boolean | undefined;
 }
 
 /** How deployments have ended, according to their records. */
 export interface DeploymentVerdicts {
   get(deployment: string): StageAbort | undefined;
-  isRolledBack(deployment: string, schedule: string): boolean;
+  /** For the member `node`; by default for this one. */
+  isRolledBack(deployment: string, schedule: string, node?: string): boolean;
   isFinal(deployment: string, schedule: string): boolean;
   /** The id of the committed deployment that removes this entry. */
   findPruner(entry: Entry): string | undefined;
@@ -203,6 +205,14 @@ export class Catalog {
   /** The stage that a deployment has written into the entry of a schedule, even if it has ended. */
   findStage(name: string): DeploymentStage | undefined {
     return this.#stages.get(name);
+  }
+
+  /** Whether a member is among the `recovering`, or an abort has withdrawn the stage from it alone. */
+  isRecovering(name: string, node: string): boolean {
+    if (this.get(name)?.recovering.includes(node)) return true;
+    const stage = this.#stages.get(name);
+    return !!stage?.nodes.includes(node) &&
+      this.#verdicts.isRolledBack(stage.deployment, name, node);
   }
 
   /** The abort that has withdrawn the stage of a schedule, if one has. */
@@ -375,7 +385,9 @@ export class Catalog {
       : this.#judgeStage(name, { deployment, nodes });
     if (stage !== undefined) this.#stages.set(name, stage);
     const { isPartial, isCommitted = false } = stage ?? {};
-    const rest = isPartial ? withReturned(stored.stage!, [this.#self]) : undefined;
+    const rest = isPartial
+      ? withPartialAbort(stored.stage!, [this.#self], this.#verdicts.get(deployment!)!)
+      : undefined;
     const keepsVersion = !!rest?.nodes.includes(this.#self);
     const isWithdrawn = !!stage?.isWithdrawn && !keepsVersion;
     if (isWithdrawn && stored.present === undefined) return undefined;

@@ -44,3 +44,26 @@ export function withReturned(stage: StagedVersion, nodes: readonly string[]): St
     returned: [...stage.returned ?? [], ...returning],
   };
 }
+
+/**
+ * A stage after a partial abort has taken it from `nodes`. If the unfinished deployment has left no state to return
+ * to, they lose its versions too, except for a fix.
+ */
+export function withPartialAbort(
+  stage: StagedVersion,
+  nodes: readonly string[],
+  { mayReturn }: { readonly mayReturn?: boolean | undefined },
+): StagedVersion {
+  const rest = withReturned(stage, nodes);
+  const fixed = rest.kept?.flatMap(({ nodes, fixed = nodes }) => fixed) ?? [];
+  const dropped = nodes.filter((node) => rest.nodes.includes(node) && !fixed.includes(node));
+  if (mayReturn || dropped.length === 0) return rest;
+  const without = (all: readonly string[] = []) => all.filter((node) => !dropped.includes(node));
+  return {
+    ...rest,
+    nodes: without(rest.nodes),
+    kept: rest.kept?.map((version) => ({ ...version, nodes: without(version.nodes) })),
+    adopted: without(rest.adopted),
+    returned: [...without(rest.returned), ...dropped],
+  };
+}

@@ -109,6 +109,11 @@ export class Planner {
     this.update();
   }
 
+  /** Whether this node could not drain itself for a repair now, because no other server is healthy. */
+  async isLastServer(schedule: Schedule): Promise<boolean> {
+    return !!(await this.#runs.findDrainRefusal(schedule))?.isLastServer;
+  }
+
   /** Ends a lease that is no longer needed. */
   reviewLease(): void {
     this.#runs.reviewLease();

@@ -409,6 +409,12 @@ export class Schedules implements ScheduleView {
     return drain?.schedule === name ? drain : undefined;
   }
 
+  /** Whether this node could not be drained for the repairs of a schedule, because no other server is healthy. */
+  async isLastServer(name: string): Promise<boolean> {
+    const schedule = this.findActive(name);
+    return schedule !== undefined && await this.#planner(name).isLastServer(schedule);
+  }
+
   /** Starts a run now, unless the schedule is a job or has fixed times. */
   runSoon(name: string): void {
     if (runsAtOnce(this.findActive(name)?.definition)) this.#planner(name).update("changed");

@@ -97,7 +97,7 @@ const STORED_LEASE = row<GrantedLease>({
 const FAILURE = row<Failure>({ schedule: SCHEDULE_NAME, epoch: TOKEN, member: MEMBER });
 
 export interface VoterOptions {
-  readonly catalog: Pick<Catalog, "get" | "haltIfFailed">;
+  readonly catalog: Pick<Catalog, "get" | "haltIfFailed" | "isRecovering">;
   readonly rosters: Pick<Rosters, "current">;
   readonly seats: Pick<Seats, "matchingSchedule" | "isVoter" | "currentSeal">;
   /** Whether a member is alive or suspect. */
@@ -216,7 +216,7 @@ export class Voter {
   #listLenders({ schedule: name, id, slot }: LeaseRequest, holder: string): HeldLease[] {
     const { catalog, isUp } = this.#options;
     const key = leaseKey({ holder, id });
-    const mayBorrow = this.#leases.has(key) || catalog.get(name)?.recovering.includes(holder);
+    const mayBorrow = this.#leases.has(key) || catalog.isRecovering(name, holder);
     if (!mayBorrow || slot === undefined) return [];
     return this.#listLeases(name)
       .filter((lease) => lease.key !== key && lease.request.slot === slot && isUp(lease.holder));
@@ -264,7 +264,8 @@ export class Voter {
       late: late.slice(0, SCHEDULE_COUNT_MAX).map((lease) => lease.holder),
     };
     if (this.#released.has({ holder, id: request.id })) return { ...known, isReleased: true };
-    const isHalted = known.failed.length >= maxFailures && !schedule.recovering.includes(holder);
+    const isHalted = known.failed.length >= maxFailures &&
+      !catalog.isRecovering(schedule.name, holder);
     const mayGrant = !isHalted &&
       this.#isSlotFree(schedule, request.slot, slots) &&
       this.#leases.size < LEASES_MAX;

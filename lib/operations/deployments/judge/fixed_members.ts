@@ -2,7 +2,7 @@
  * Finds the members that a failed deployment must not roll back, because their old version is known to fail.
  * @module
  */
-import { selectOpen } from "../open_failure.ts";
+import { mayOutlastRollback, selectOpen } from "../open_failure.ts";
 import { type Deployment, listRolledBack, mayFix } from "../record.ts";
 import { findProgress } from "../report.ts";
 import { hasVersion, mayProveFix } from "./findings.ts";
@@ -60,7 +60,9 @@ function isFixed(
   const { steps, open = [] } = deployment;
   const { schedule } = steps[step]!;
   if (!mayProveFix(member, schedule)) return false;
-  const lasting = open.filter((it) => it.isIrreversible && it.since < step && step <= it.until);
+  const lasting = open.filter((it) =>
+    mayOutlastRollback(it) && it.since < step && step <= it.until
+  );
   if (hasEndedOldFailure(member, deployment, step)) return true;
   if (lasting.some((it) => it.isFixProven && it.until === step)) return true;
   // A recovery in this inspection is the work of the member's last step.

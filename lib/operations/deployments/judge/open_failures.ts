@@ -57,14 +57,16 @@ function addFailures(
     const nodes = [...seenOn].slice(-NODES_MAX);
     const hasSpan = span !== undefined;
     const followsFix = hasSpan && reports.some((it) => isAfterFix(it, span, deployment, situation));
+    const isMasked = entry ? entry.isMasked : mayBeLockOut(reports, deployment, situation);
+    const seen = { schedule, check, nodes, ...isMasked && { isMasked } };
     switch (judgeOpenChange({ ...readFacts(failure), hasSpan, followsFix })) {
       case "opens":
-        open.push({ schedule, check, nodes, ...span! });
+        open.push({ ...seen, ...span! });
         break;
       case "moves": {
         // The members that have the fix need it also while the next one waits for it.
         const provenFix = entry!.isFixProven && { until: entry!.until, isFixProven: true };
-        open[open.indexOf(entry!)] = { schedule, check, nodes, ...span!, ...provenFix };
+        open[open.indexOf(entry!)] = { ...seen, ...span!, ...provenFix };
         break;
       }
       case "spreads":
@@ -72,6 +74,21 @@ function addFailures(
     }
   }
   return open;
+}
+
+/** Whether a new secret may explain the failures of a check. Members that pass without the step show that it does not. */
+function mayBeLockOut(
+  reports: readonly ReportedFailure[],
+  deployment: Deployment,
+  { step, round, members }: Situation,
+): boolean {
+  if (!followsNewSecret(deployment, step)) return false;
+  const { nodes = [] } = deployment.observers.find((it) => it.schedule === reports[0]!.schedule) ??
+    {};
+  const lacksStep = (member: Participant) => !hasVersion(member, deployment.steps[step]!.schedule);
+  const hasRun = ({ node, report }: Participant) => nodes.includes(node) && report?.round === round;
+  return reports.some(({ member }) => lacksStep(member)) ||
+    !members.some((member) => lacksStep(member) && hasRun(member));
 }
 
 /**
@@ -144,11 +161,13 @@ export function hasRecovered(
  */
 export function finishesFirst(deployment: Deployment, step: number): boolean {
   const shared = deployment.open?.filter((it) => it.isShared && spansStep(it, step)) ?? [];
-  const secretSpan = findSecretSpan(deployment, step);
-  const followsNewSecret = secretSpan !== undefined && secretSpan.since < step;
   // While an earlier step's new secret makes the checks fail, they cannot show what an irreversible change, such as
   // a migration, has broken. So one member must work again before the others get that change.
-  const isUntested = followsNewSecret && shared.some((it) => it.isIrreversible) &&
+  const isUntested = followsNewSecret(deployment, step) && shared.some((it) => it.isIrreversible) &&
     !shared.some(({ isFixProven }) => isFixProven);
   return shared.length > 0 && !isUntested;
+}
+
+function followsNewSecret(deployment: Deployment, step: number): boolean {
+  return (findSecretSpan(deployment, step)?.since ?? step) < step;
 }

@@ -3,7 +3,7 @@
  * @module
  */
 import { nameCheck, selectOpen } from "../open_failure.ts";
-import { type Deployment, findStepIndex } from "../record.ts";
+import { type Deployment, findStepIndex, isLockOut } from "../record.ts";
 import { findProgress, type NewFailure } from "../report.ts";
 import { hasVersion } from "./findings.ts";
 import type { ReportedFailure, Situation } from "./situation.ts";
@@ -78,10 +78,8 @@ export function readFacts(
     const staysBehind = ends === "abandoned" &&
       (!!steps[index]?.secrets.length || entry !== undefined);
     // A member with the new secret is no longer locked out, and a rollback would end the failure of the others.
-    const isLockOut = entry?.until === step && !entry.isIrreversible && entry.since < step &&
-      steps[step]!.secrets.some((name) => steps[entry.since]!.secrets.includes(name));
-    const outlastsLockOut = isLockOut && index === step && !!failure.isOfOwnService &&
-      hasVersion(member, schedule);
+    const outlastsLockOut = entry?.until === step && isLockOut(entry, deployment) &&
+      index === step && !!failure.isOfOwnService && hasVersion(member, schedule);
     const needsAll = !!entry?.isShared && index !== step;
     const hasRegressed = !isNew &&
       member.report!.regressions.map(nameCheck).includes(nameCheck(failure));

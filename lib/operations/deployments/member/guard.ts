@@ -139,7 +139,9 @@ export class UnattendedGuard {
     };
     // A member that has the cause and will never get the fix can only try to go back.
     const lacksFix = listUnfixed(listSchedules(first)).length === 0;
-    const withdrawn = listSchedules(lacksFix ? Math.min(from, first) : first);
+    const mayStrand = fixed?.isPresumed &&
+      !steps.slice(from, first).some((it) => it.secrets.length);
+    const withdrawn = listSchedules(lacksFix || mayStrand ? Math.min(from, first) : first);
     const unfixed = listUnfixed(withdrawn);
     if (fixed && unfixed.length === 0) return;
     await replication.refresh();

@@ -37,6 +37,7 @@ export interface DeploymentHost extends Pick<Runtime, "clock" | "timers" | "rand
     | "runSoon"
     | "findDrain"
     | "isNew"
+    | "isLastServer"
     | "listLeaseHolders"
     | "attach"
     | "isStopping"

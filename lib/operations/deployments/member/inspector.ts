@@ -217,7 +217,8 @@ export class Inspector {
     { hasRepaired }: { readonly hasRepaired: boolean },
   ): NewFailure[] {
     const { name } = schedule;
-    const { failing = [], lasting = [], flaky = [], fixed = [] } = this.#baselines.get(name) ?? {};
+    const { failing = [], lasting = [], flaky = [], fixed = [], isLate } =
+      this.#baselines.get(name) ?? {};
     const failed = results.filter(({ outcome }) => !isAtMostWarning(outcome));
     // A failed repair of old drift must not keep back the change of another schedule.
     const isBystander = !this.isStaged(schedule) && hasChanges(this.#deployment);
@@ -235,8 +236,9 @@ export class Inspector {
         if (cleanUps.includes(check)) return [];
         if (outcome.status === "skipped" && behindCleanUps.has(check)) return [];
         const change = this.#compare(schedule, check);
-        // The baseline of a retry has the damage of the try before it.
-        const isOpen = this.#isOpen(name, check);
+        // The baseline of a retry has the damage of the try before it, and a late one that of the earlier steps.
+        const isOpen = this.#isOpen(name, check) ||
+          (!!isLate && this.isStaged(schedule) && ofServices.has(check));
         // A fix must last.
         const hasRelapsed = hasRepaired && fixed.some((each) => each.check === check);
         // A check is skipped because another one fails, and that one decides.

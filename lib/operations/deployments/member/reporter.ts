@@ -58,6 +58,8 @@ export class Reporter {
   readonly #sightings: Sightings;
   /** The schedules for whose repairs this member was drained. */
   readonly #drained = new Set<string>();
+  /** By schedule: the test of a drain whose result nobody has fetched yet. */
+  readonly #drainTests = new Map<string, Promise<boolean>>();
   /** The last write by which `advance` has tested the disk. */
   #testWrite: Promise<void> | undefined;
   /** Resolves when the next run of a watched schedule has finished. */
@@ -133,6 +135,15 @@ export class Reporter {
       oldFailureCount: oldFailures.length,
       ...query.prepares && { oldFailures: breaking.slice(0, OLD_FAILURES_MAX) },
     };
+  }
+
+  /** Finds out whether another server could stand in for this member. A slow test goes on until the next call. */
+  async testDrain(name: string): Promise<DeploymentReport["drainTest"]> {
+    const test = this.#drainTests.get(name) ?? this.#host.schedules.isLastServer(name);
+    this.#drainTests.set(name, test);
+    if (!await within(test, CHANGE_WAIT_MS, this.#host.timers)) return "running";
+    this.#drainTests.delete(name);
+    return await test ? "last server" : "passed";
   }
 
   /** Whether a check may still fail after its repairs, because it is ignored or has failed all along. */

@@ -10,7 +10,6 @@ import {
   findService,
   isBad,
   isBeyond,
-  isMaskedOn,
   listFailing,
   mustKeepCancelled,
 } from "./queries.ts";
@@ -28,9 +27,6 @@ export function* checkEnd(trace: Trace, snapshot: Snapshot): Generator<Violation
       if (states.every((it) => isAsCancelled(trace, it))) continue;
       if (mustKeepCancelled(trace)) ends = ends.filter((source) => source !== trace.old);
     }
-    // A deployment that stops for a fix returns the other members to the version that each had.
-    const hasStopped = round.followsApply && commands.at(-1)!.record?.stopped;
-    if (hasStopped && states.every((it) => isAsCancelled(trace, it))) continue;
     if (ends.some((source) => states.every((it) => hasFiles(trace, it, source[schedule])))) {
       continue;
     }
@@ -57,8 +53,7 @@ export function mayDiffer(trace: Trace, { serving }: Snapshot, state: ServiceSta
   const { node, schedule, files } = state;
   // A member that was down loses nothing by a version that only starts.
   const wasDown = trace.round.outage?.kind === "crash" && trace.round.outage.nodes.includes(node);
-  const needsFix = failsWithOldRelease(trace, node) || isMaskedOn(trace, node);
-  const keepsFix = needsFix && (serving.includes(node) || wasDown) &&
+  const keepsFix = failsWithOldRelease(trace, node) && (serving.includes(node) || wasDown) &&
     includes(files, trace.wanted[schedule]);
   return keepsFix || keepsNewFile(state) || trace.round.outage?.stuck !== undefined;
 }

@@ -16,12 +16,15 @@ import {
   listLatecomers,
   listStrikes,
   listStruck,
+  listUpdates,
 } from "./queries.ts";
 import { MEMBER_FAULTS } from "./story.ts";
 import type { Command, Strike, Trace } from "./trace.ts";
 
 /** How long a deployment waits for a changed member, by the manual. */
 const ABSENCE_MS = 120_000;
+/** The time between the question whether another server is healthy, and the change. */
+const NOTICE_MS = 1_000;
 
 /** Judges the exit code of a command. */
 export function* checkGoodCommand(trace: Trace, command: Command): Generator<Violation> {
@@ -97,8 +100,13 @@ function findFailureAllowance(
     it.kind !== "silence" && it.isMidChange &&
     new RegExp(`gcheck forget ${it.node}|${it.node} .*gcheck schedule resume`).test(reason)
   );
-  const out = others.filter(({ kind, isMidChange }) => kind === "silence" || !isMidChange);
-  const isLast = story.drains && new Set(out.map((it) => it.node)).size >= story.size - 1;
+  // A server that is the last one already must get no migration, since its release cannot follow.
+  const migration = listUpdates(trace, "schema").find((it) => it.node === node);
+  const out = others.filter(({ kind, isMidChange }) =>
+    ["silence", "full disk"].includes(kind) || !isMidChange
+  );
+  const isLast = story.drains && new Set(out.map((it) => it.node)).size >= story.size - 1 &&
+    !out.every(({ atMs }) => atMs + NOTICE_MS < migration?.atMs);
   return isHeldUp || isLast ? "last server" : undefined;
 }
 

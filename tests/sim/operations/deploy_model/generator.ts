@@ -11,9 +11,9 @@ import {
   type Disturbance,
   FLAWS,
   involves,
-  masksMigration,
   MEMBER_FAULTS,
   type Outage,
+  renamesInLockOut,
   type Round,
   SCHEDULES,
   type Story,
@@ -92,17 +92,17 @@ export function drawStory(seed: number): Story {
     sharesFile: random.chance(0.15),
     ...random.pick(plots)(random, size),
   };
-  const story = { ...drawn, rounds: drawn.rounds.map(withoutMaskedMigration) };
+  const story = { ...drawn, rounds: drawn.rounds.map(withoutSplitFleet) };
   // That flaw needs two members to show, even if a third is left out.
   return involves(story, "second member") ? { ...story, size: 3 } : story;
 }
 
 /**
- * Allowance "masked migration": while a new password locks the members out, nothing shows whether the old release
- * survives a migration. A release that works only on its canary then stays there, so this one works nowhere.
+ * Allowance "split fleet": if a release with a rename works only on its canary, that member needs the new password,
+ * and the others need the old one. No ending serves both, so this release works nowhere.
  */
-function withoutMaskedMigration(round: Round): Round {
-  return masksMigration(round) && round.flaw === "second member"
+function withoutSplitFleet(round: Round): Round {
+  return renamesInLockOut(round) && round.flaw === "second member"
     ? { ...round, flaw: "no answer" }
     : round;
 }

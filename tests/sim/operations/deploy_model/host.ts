@@ -312,7 +312,11 @@ export class FleetHost {
       if (await this.linux.sleep(CRASH_AFTER_MS, signal)) break;
       this.#estate.onFatal(this, kills > 0);
     }
-    await this.linux.sleep(hasEffect(files, "late") ? CRASH_AFTER_MS : Infinity, signal);
+    const isStopped = await this.linux.sleep(
+      hasEffect(files, "late") ? CRASH_AFTER_MS : Infinity,
+      signal,
+    );
+    if (!isStopped) this.#estate.record({ type: "crash", node: this.member.name });
     this.#loaded.delete(name!);
     return 1;
   }

@@ -11,7 +11,7 @@ import { checkEnd } from "./end_checker.ts";
 import { editSource, FIRST_SOURCE, includes, renderSource, type Source } from "./fleet.ts";
 import { checkUnattended } from "./guarantees/client.ts";
 import { type Estate, FleetHost } from "./host.ts";
-import { findApply, isBad, isCutShort, isDisturbed, listChanges } from "./queries.ts";
+import { findApply, isBad, isCutShort, listChanges } from "./queries.ts";
 import { isUnfinished } from "./record_checker.ts";
 import {
   type CancelledDeploy,
@@ -259,15 +259,6 @@ export class Player implements Estate {
       await this.ask("accept app/old -for 1d -comment known");
     }
     for (const end of this.#lasting) await end();
-    // Allowance "halted rollback": the operator runs the command that the client has named.
-    const { output, record } = commands.at(-1)!;
-    for (const { schedule, rollback_failures: failures = [] } of record?.schedules ?? []) {
-      const resume = `schedule resume ${schedule}`;
-      const isHeld = failures.some(({ node }) => isDisturbed(this.trace, node));
-      if (isHeld && output.some(({ text }) => text.includes(`run "gcheck ${resume}"`))) {
-        await this.ask(resume);
-      }
-    }
   }
 
   /** Lets time pass until a check has found nothing for a while. */

@@ -4,7 +4,7 @@
  */
 import type { Allowance } from "./allowances.ts";
 import { hasEffect, includes, listFiles } from "./fleet.ts";
-import { FLAWS, masksMigration, MEMBER_FAULTS } from "./story.ts";
+import { FLAWS, MEMBER_FAULTS } from "./story.ts";
 import type { Command, ServiceState, Snapshot, Start, Strike, Trace } from "./trace.ts";
 
 /** The cluster may take this long to notice that a member is back. */
@@ -174,17 +174,6 @@ export function failsWithOldRelease(trace: Trace, node: string): boolean {
   return listBroken(trace).includes(node) || isRenamed(trace, node);
 }
 
-/**
- * Allowance "masked migration": cancelled deploys have locked a member out, and a bad deploy with an action follows.
- * The member keeps that release if it works there, and else stays locked out.
- */
-export function isMaskedOn(trace: Trace, node: string): boolean {
-  const { applied, round, story } = trace;
-  const hasPassword = round.followsCancelled?.some(({ edits }) => edits.includes("password"));
-  const masks = masksMigration(round) || (!!hasPassword && story.installer !== undefined);
-  return masks && isBad(trace) && applied !== undefined && !applied.serving.includes(node);
-}
-
 /** The services that fail, although their member has a release that can work there. */
 export function listFailing(trace: Trace, snapshot: Snapshot): ServiceState[] {
   const { round, old } = trace;
@@ -196,7 +185,6 @@ export function listFailing(trace: Trace, snapshot: Snapshot): ServiceState[] {
       node === round.outage?.stuck ||
       ((isUnfixed || isBad(trace)) && listBroken(trace).includes(node))
     ) return false;
-    if (isUnfixed && isMaskedOn(trace, node)) return false;
     if (listFiles(files) !== listFiles(loaded) || hasEffect(files, "late")) return true;
     if (round.ignores && (schedule === "proxy" || round.flaw === "no answer")) return false;
     const mustServe = schedule === "proxy" && !(isUnfixed && isRenamed(trace, node));
@@ -212,9 +200,6 @@ export function listVictims(trace: Trace): Start[] {
     if (listBroken(trace).includes(node)) return false;
     // This flaw passes the checks of its schedule, and cannot harm a member that a new password has locked out.
     if (flaw === "port alone" && !servingBefore.includes(node)) return false;
-    // Allowance "new member": a member that has never passed counts as broken before its change.
-    const isNew = facts.some((it) => it.kind === "new member" && it.node === node);
-    if (isNew && !servingBefore.includes(node)) return false;
     // A canary that a maintenance or a tag takes away before it is seen to fail has shown nothing.
     const away = facts.find((it) =>
       ["silence", "other role"].includes(it.kind) && it.node === node && it.endMs > atMs

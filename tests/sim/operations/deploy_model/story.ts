@@ -173,8 +173,8 @@ export function involves({ rounds }: Pick<Story, "rounds">, ...names: string[]):
   return names.some((name) => occurring.includes(name));
 }
 
-/** Whether a round, or the cancelled deploys before it, have both a new password and a migration. */
-export function masksMigration(round: Round): boolean {
+/** Whether a round, or the cancelled deploys before it, have both a new password and a rename. */
+export function renamesInLockOut(round: Round): boolean {
   const edits = [round, ...round.followsCancelled ?? []].flatMap((it) => it.edits);
-  return edits.includes("password") && (edits.includes("migration") || edits.includes("rename"));
+  return edits.includes("password") && edits.includes("rename");
 }

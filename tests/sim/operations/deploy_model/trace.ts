@@ -83,6 +83,7 @@ export interface Strike extends MemberEvent {
 export type Fact =
   | Start
   | Strike
+  | MemberEvent & { readonly type: "crash" }
   | MemberEvent & { readonly type: "failure"; readonly check: string };
 
 /** The record of one round. */
@@ -144,6 +145,7 @@ export function describeTrace({ commands, facts, prologue = [] }: Trace): string
 export function describeFact(fact: Fact): string {
   const { type, node } = fact;
   if (type === "failure") return `${node} fails to ask ${fact.check}`;
+  if (type === "crash") return `a service of ${node} crashes`;
   if (type === "disturbance") {
     return `${fact.kind.toUpperCase()} (${node}) until ${formatTime(fact.endMs)}`;
   }

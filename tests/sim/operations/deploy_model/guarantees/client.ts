@@ -77,10 +77,15 @@ function* checkRollbackStarts(trace: Trace): Generator<Violation> {
     // A member that was left out of an earlier round catches up on that round's migration.
     if (start.schedule === "schema" && !includes(start.files, old.schema)) continue;
     // Allowance "failed cancelled deploy": it has left the wanted files of one schedule, and takes them back.
-    const isOwn = listUpdates(trace, start.schedule).some(({ node, atMs }) =>
+    const own = listUpdates(trace, start.schedule).find(({ node, atMs }) =>
       node === start.node && atMs < start.atMs
     );
-    if (!isOwn && round.followsCancelled?.some(({ flaw }) => flaw)) continue;
+    if (!own && round.followsCancelled?.some(({ flaw }) => flaw)) continue;
+    // Something does fail: the release of a cancelled deploy has crashed after this change, which may be the cause.
+    const hasCrashed = facts.some(({ type, atMs }) =>
+      type === "crash" && own?.atMs < atMs && atMs < start.atMs
+    );
+    if (hasCrashed) continue;
     const hasLeft = facts.some(({ kind, node, isMidChange, atMs, endMs }) =>
       kind === "other role" && isMidChange && node === start.node && atMs <= start.atMs &&
       start.atMs <= endMs

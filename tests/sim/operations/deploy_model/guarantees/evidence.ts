@@ -106,12 +106,14 @@ function* checkObserver(trace: Trace, command: Command): Generator<Violation> {
 /** A warning is named before the second member gets the release. A check that fails now and then may take longer. */
 function* checkWarnings(trace: Trace): Generator<Violation> {
   const { old, wanted, commands: [first, ...others] } = trace;
-  const updates = listUpdates(trace, "app");
+  const listFirst = (schedule: string) =>
+    Array.from(Map.groupBy(listUpdates(trace, schedule), (it) => it.node).values(), ([it]) => it!);
+  const updates = listFirst("app");
   const isAlone = others.every(({ startMs }) => startMs >= first!.end!.atMs);
   if (first!.end!.code !== 0 || !isAlone || updates.length < 2) return;
   // A new password has locked all members out, and the first one still lacks the new port of its proxy.
   const isSiteDown = updates[1]!.servingBefore.length === 0 && old.app.port !== wanted.app.port;
-  const second = isSiteDown ? listUpdates(trace, "proxy")[1] : updates[1];
+  const second = isSiteDown ? listFirst("proxy")[1] : updates[1];
   const warnings = first!.output.filter(({ isStderr }) => isStderr);
   for (const [effect, check] of Object.entries(WARNINGS)) {
     if (!hasEffect(wanted.app, effect) || hasEffect(old.app, effect)) continue;

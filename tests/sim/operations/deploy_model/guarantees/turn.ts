@@ -9,6 +9,7 @@ import {
   findService,
   isBad,
   isDisturbed,
+  isKeptFromCancelled,
   listChanges,
   listFinished,
   listUpdates,
@@ -54,7 +55,7 @@ function* checkReport(trace: Trace): Generator<Violation> {
       const { result, unfinished_on: named = [] } = record?.schedules.find((it) =>
         it.schedule === schedule
       ) ?? {};
-      if (!isOfCancelled || result === "deployed" || result === "unchanged") continue;
+      if (!isOfCancelled || result === "deployed" || isKeptFromCancelled(trace, schedule)) continue;
       TALLY.note("2 a failed deploy names the cancelled version");
       if (named.includes(node)) continue;
       const detail = `${schedule} of ${node}`;

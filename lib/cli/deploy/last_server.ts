@@ -1,0 +1,73 @@
+/**
+ * Keeps a change that cannot be rolled back from the last server, if a later step has to drain it. That step would
+ * be refused, and a migration would stay without its release.
+ * @module
+ */
+import { formatDuration } from "../../base/duration.ts";
+import { pause } from "../../base/platform/on_abort.ts";
+import { printable } from "../../base/printable.ts";
+import { LOSS_MS } from "../../operations/deployments/absences.ts";
+import { DeploymentFailed } from "./judge.ts";
+import { describeLaterStep } from "./later_step.ts";
+import { REPEAT_MS } from "./member_poll.ts";
+import { listNames } from "./plan_output.ts";
+import type { DeploymentSession } from "./session.ts";
+import type { PlannedStep } from "./step_members.ts";
+
+/** Each question makes the other servers run their health checks. */
+const RETRY_MS = 5_000;
+
+/** To be called before members get a step. Waits for another server, and rejects with `DeploymentFailed`. */
+export async function awaitOtherServers(
+  { session, steps }: {
+    readonly session: DeploymentSession;
+    readonly steps: readonly PlannedStep[];
+  },
+  index: number,
+  nodes: readonly string[],
+): Promise<void> {
+  const { isNew, preview, preview: { plan } } = steps[index]!;
+  const { isIrreversible, repaired } = isNew ? describeLaterStep(index, preview) : {};
+  if (!isIrreversible) return;
+  for (const [at, later] of steps.entries()) {
+    if (at <= index || !later.isNew || later.preview.draft?.guard === undefined) continue;
+    const { name } = later.preview.plan;
+    const drained = describeLaterStep(at, later.preview).repaired;
+    const asked = nodes.filter((node) => repaired!.has(node) && drained.has(node));
+    const reason = `it is the last server in service, so schedule ${name} could not ` +
+      `drain it after ${plan.name}, which cannot be rolled back; bring another one back`;
+    const alone = await listLastServers(session, name, { nodes: asked, reason });
+    if (alone.length === 0) continue;
+    const failed = `not changed within ${formatDuration(LOSS_MS)}: ${reason}`;
+    const failures = alone.map((node) => ({ node, reason: failed, summary: failed }));
+    throw new DeploymentFailed({ failures, from: index });
+  }
+}
+
+/** Those of `nodes` that cannot be drained for a schedule, even after a wait. */
+async function listLastServers(
+  session: DeploymentSession,
+  schedule: string,
+  { nodes, reason }: { readonly nodes: readonly string[]; readonly reason: string },
+): Promise<string[]> {
+  if (nodes.length === 0) return [];
+  const { context, context: { clock, timers, interrupted } } = session;
+  const deadlineMs = clock.nowMs() + LOSS_MS;
+  const query = { isChanged: true, schedule, withDrainTest: true };
+  for (let saidAtMs = -Infinity;;) {
+    const { answers } = await session.ask(nodes, query);
+    const select = (...states: string[]) =>
+      answers.filter(({ report }) => states.includes(report?.drainTest ?? "")).map((it) => it.node);
+    const open = select("last server", "running");
+    if (open.length === 0 || clock.nowMs() >= deadlineMs) return open;
+    const alone = select("last server");
+    const isSilent = clock.nowMs() - session.explainedAtMs >= REPEAT_MS;
+    if (isSilent || (alone.length > 0 && clock.nowMs() - saidAtMs >= REPEAT_MS)) {
+      saidAtMs = clock.nowMs();
+      session.explainedAtMs = saidAtMs;
+      const why = alone.length > 0 ? reason : "it asks whether another server is healthy";
+      context.printError(`  ${printable(`waiting for ${listNames(open, context)}: ${why}`)}\n`);
+    }
+    await pause(alone.length > 0 ? RETRY_MS : 0, timers, interrupted);
+  }
+}
