@@ -16,7 +16,7 @@ import {
 
 /**
  * The tries that have reached a member since the same change last succeeded. A change is the same if it makes the
- * same version, or touches one of the same checks. Like `all`, the result has the newest first.
+ * same version, or touches one of the same checks or secrets. Like `all`, the result has the newest first.
  */
 export function listFailedTries(all: readonly Deployment[], step: DeploymentStep): Deployment[] {
   const tries: Deployment[] = [];
@@ -24,6 +24,7 @@ export function listFailedTries(all: readonly Deployment[], step: DeploymentStep
     const tried = findStep(deployment, step.schedule);
     if (!tried?.isChanged) continue;
     const isSame = tried.to === step.to ||
+      tried.secrets.some((name) => step.secrets.includes(name)) ||
       tried.changedChecks?.some((check) => step.changedChecks?.includes(check));
     if (!isSame) continue;
     if (isDeployed(deployment, step.schedule)) break;
