@@ -62,6 +62,7 @@ import {
   isWithdrawnFrom,
 } from "../../operations/deployments/record.ts";
 import { AdoptedStage, takeOverStage } from "./adopted_stage.ts";
+import { describeLaterStep } from "./later_step.ts";
 import { awaitOtherServers } from "./last_server.ts";
 import { describeLeftOutVictim } from "./lost_canaries.ts";
 import { findStep } from "../../operations/deployments/lineage.ts";
@@ -494,6 +495,7 @@ export class ScheduleStep {
     const able = added.filter((node) => !obstacles.has(node));
     if (isFirst && this.isNew) this.#requireVictims(running);
     if (able.length === 0) return "untried";
+    await this.#requireLaterSteps(running);
     await awaitOtherServers(running, this.#index, able);
     await judge.awaitChanged(this.#index);
     this.members.noteServed(able);
@@ -549,6 +551,17 @@ export class ScheduleStep {
     if (isFirst && judged.some((node) => this.#isCanary(node))) this.#needsCanary = false;
     this.#passedStage = number;
     return "passed";
+  }
+
+  /** A new secret or a migration needs the later steps, and one that somebody else has changed will not be sent. */
+  async #requireLaterSteps({ session, steps }: RunningDeployment): Promise<void> {
+    const index = this.#index;
+    const later = steps.slice(index + 1).filter((step) => step.isNew);
+    const hasSecret = session.deployment.steps[index]!.secrets.length > 0;
+    if (!this.isNew || !(hasSecret || describeLaterStep(index, this.preview).isIrreversible)) {
+      return;
+    }
+    await Promise.all(later.map((step) => step.#requireOwnEntry()));
   }
 
   /** No other member becomes the canary in place of one that an earlier try has harmed. A silence skips that by default. */

@@ -26,11 +26,15 @@ export function findFixedMembers(
   const names = deployment.steps.map(({ schedule }) => schedule);
   const harms = failures.filter((failure) => isReversibleHarm(failure, deployment));
   const harmed = new Set(harms.map(({ node }) => node));
-  // A version that leaves a member's own service failing does not work there, whatever else has recovered.
-  const isDown = ({ node }: Participant) =>
-    failures.some((it) => it.node === node && it.isOfOwnService && !it.isNew);
   for (const schedule of listRolledBack(deployment, from).toReversed()) {
     const step = names.indexOf(schedule);
+    // A version does not work where a service fails with it, or where the stage that has failed has brought it.
+    const { nodes: last = [] } = deployment.steps[step]!.stages?.at(-1) ?? {};
+    const isDown = ({ node }: Participant) =>
+      failures.some((it) =>
+        it.node === node && !it.isNew &&
+        (it.isOfOwnService || (last.includes(node) && it.schedule === schedule))
+      );
     const fixed = new Set(
       members.filter((it) => !harmed.has(it.node) && isFixed(it, deployment, { step, round }))
         .filter((it) => hasEndedOldFailure(it, deployment, step) || !isDown(it)),

@@ -99,6 +99,9 @@ export function editSource(old: Source, { edits, flaw }: Round, number: number):
     "late proxy": () => {
       proxy.conf = text("proxy", "late");
     },
+    "second proxy": () => {
+      proxy.conf = text("proxy", "picky");
+    },
     "kills its member": () => {
       app.conf = text("app", "fatal");
     },

@@ -246,6 +246,8 @@ export class FleetHost {
   #answers(name: string, view = FleetHost.#NOW): boolean {
     const own = view(this, name);
     if (own === undefined || hasEffect(own, "sick") || !this.#canStart(name, own)) return false;
+    const { hosts, pioneers } = this.#estate;
+    if (hasEffect(own, "picky") && pioneers.get(own.conf!) !== this.member.name) return false;
     if (name === "db") return true;
     if (name === "proxy") {
       const app = view(this, "app");
@@ -253,8 +255,6 @@ export class FleetHost {
       return this.#answers("app", view) && own.port === app!.port && isCompatible;
     }
     if (own.conf === this.#outage?.release) return false;
-    const { hosts, pioneers } = this.#estate;
-    if (hasEffect(own, "picky") && pioneers.get(own.conf!) !== this.member.name) return false;
     const db = view(hosts[0]!, "db");
     return db?.key === own.key && !hasEffect(db, "local") && !hasEffect(own, "misread");
   }

@@ -46,6 +46,7 @@ export const FLAWS = {
   "rename alone": "schema",
   "new file": "proxy",
   "late proxy": "proxy",
+  "second proxy": "proxy",
 } as const;
 
 /** The disturbances that may keep a member out of a deployment. */
