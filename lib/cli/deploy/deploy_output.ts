@@ -133,6 +133,11 @@ export function endText(
   const tooOld = [...new Set(schedules.flatMap((each) => each.too_old ?? []))];
   const absent = leftOut.filter((node) => !tooOld.includes(node));
   const hasDeployed = select("deployed").length > 0;
+  // The members that keep a fix also keep the schedules before it.
+  const fix = record.stopped ? schedules.findLastIndex((each) => each.result === "failed") : 0;
+  const partial = schedules.slice(0, Math.max(0, fix))
+    .filter((each) => each.result === "skipped" && each.reached.length > 0)
+    .map(({ schedule }) => schedule);
   const { label } = labelDeployment({ outcome: "aborted", ending, rollback });
   const notes = [
     ...ending && (rollback || ending !== "recovered") ? [`deployment ${deployment}: ${label}`] : [],
@@ -159,7 +164,8 @@ export function endText(
     ...schedules.flatMap((each) => describeNotPassing(each, options) ?? []),
     ...schedules.flatMap((each, at) => describeLeavers(each, plan.schedules[at]!, options) ?? []),
     ...result === "deployed" ? [] : list("these schedules stay deployed", select("deployed")),
-    ...list("not deployed", select("skipped")),
+    ...list("deployed to only some members", partial),
+    ...list("not deployed", select("skipped").filter((name) => !partial.includes(name))),
     ...summarizeRun(record, options),
     ...listAdvice(record, file),
   ];

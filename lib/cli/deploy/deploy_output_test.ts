@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { endText } from "./deploy_output.ts";
 
 Deno.test("the summary has the checks that failed meanwhile, the longest first, before the last line", () => {
@@ -20,4 +20,20 @@ Deno.test("the summary has the checks that failed meanwhile, the longest first, 
     "Deploy complete.",
     "",
   ]);
+});
+
+Deno.test("a schedule that stays with a fix on some members is not called undeployed", () => {
+  const step = (schedule, result, reached) => (
+    { schedule, result, reached, left_out: [], failures: [] }
+  );
+  const schedules = [
+    step("schema", "skipped", ["web-1"]),
+    step("app", "failed", ["web-1"]),
+    step("proxy", "skipped", []),
+  ];
+  const plan = { schedules: schedules.map(() => ({ change: "replaced", steps: [] })) };
+  assertMatch(
+    endText({ result: "failed", stopped: true, plan, schedules }, {}, { wanted: [] }),
+    /^deployed to only some members: schema\nnot deployed: proxy\n/m,
+  );
 });

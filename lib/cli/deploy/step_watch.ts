@@ -98,8 +98,13 @@ export class StepWatch {
     this.#owedMs = hurry === "proven fix" || hurry === "not fixed" ? watchMs : 0;
     if (hurry === "proven fix") {
       const names = listNames(this.#listAwaitingFix(stage), context);
+      const stillFails = passed.members.some(({ node, report }) =>
+        stage.nodes.includes(node) &&
+        report?.regressions.some((it) => it.schedule === this.#plan.name)
+      );
+      const verdict = stillFails ? "its checks still fail" : "the fix works";
       this.#running.session.announce(
-        `  the fix works; going on at once, because the failure lasts on ${names}`,
+        `  ${verdict}; going on at once, because the failure lasts on ${names}`,
       );
     }
     return passed;
