@@ -7,7 +7,6 @@ import { formatDuration } from "../../base/duration.ts";
 import { pause } from "../../base/platform/on_abort.ts";
 import { printable } from "../../base/printable.ts";
 import { LOSS_MS } from "../../operations/deployments/absences.ts";
-import { DeploymentFailed } from "./judge.ts";
 import { describeLaterStep } from "./later_step.ts";
 import { REPEAT_MS } from "./member_poll.ts";
 import { listNames } from "./plan_output.ts";
@@ -17,38 +16,50 @@ import type { PlannedStep } from "./step_members.ts";
 /** Each question makes the other servers run their health checks. */
 const RETRY_MS = 5_000;
 
-/** To be called before members get a step. Waits for another server, and rejects with `DeploymentFailed`. */
-export async function awaitOtherServers(
+/** The members that a later step could not drain. */
+export interface LastServers {
+  readonly nodes: readonly string[];
+  /** The index of that step. */
+  readonly until: number;
+  /** The reason to fail, if no other server returns. */
+  readonly reason: string;
+}
+
+/** Finds the last servers among the members that are about to get a step. With `waits`, it gives others time to return. */
+export async function findLastServers(
   { session, steps }: {
     readonly session: DeploymentSession;
     readonly steps: readonly PlannedStep[];
   },
   index: number,
-  nodes: readonly string[],
-): Promise<void> {
+  { nodes, waits }: { readonly nodes: readonly string[]; readonly waits: boolean },
+): Promise<LastServers | undefined> {
   const { isNew, preview, preview: { plan } } = steps[index]!;
   const { isIrreversible, repaired } = isNew ? describeLaterStep(index, preview) : {};
-  if (!isIrreversible) return;
-  for (const [at, later] of steps.entries()) {
-    if (at <= index || !later.isNew || later.preview.draft?.guard === undefined) continue;
+  if (!isIrreversible) return undefined;
+  for (const [until, later] of steps.entries()) {
+    if (until <= index || !later.isNew || later.preview.draft?.guard === undefined) continue;
     const { name } = later.preview.plan;
-    const drained = describeLaterStep(at, later.preview).repaired;
+    const drained = describeLaterStep(until, later.preview).repaired;
     const asked = nodes.filter((node) => repaired!.has(node) && drained.has(node));
     const reason = `it is the last server in service, so schedule ${name} could not ` +
       `drain it after ${plan.name}, which cannot be rolled back; bring another one back`;
-    const alone = await listLastServers(session, name, { nodes: asked, reason });
+    const alone = await testDrains(session, name, { nodes: asked, reason, waits });
     if (alone.length === 0) continue;
-    const failed = `not changed within ${formatDuration(LOSS_MS)}: ${reason}`;
-    const failures = alone.map((node) => ({ node, reason: failed, summary: failed }));
-    throw new DeploymentFailed({ failures, from: index });
+    return {
+      nodes: alone,
+      until,
+      reason: `not changed within ${formatDuration(LOSS_MS)}: ${reason}`,
+    };
   }
+  return undefined;
 }
 
-/** Those of `nodes` that cannot be drained for a schedule, even after a wait. */
-async function listLastServers(
+/** Those of `nodes` that cannot be drained for a schedule. */
+async function testDrains(
   session: DeploymentSession,
   schedule: string,
-  { nodes, reason }: { readonly nodes: readonly string[]; readonly reason: string },
+  { nodes, reason, waits }: Pick<LastServers, "nodes" | "reason"> & { readonly waits: boolean },
 ): Promise<string[]> {
   if (nodes.length === 0) return [];
   const { context, context: { clock, timers, interrupted } } = session;
@@ -61,6 +72,7 @@ async function listLastServers(
     const open = select("last server", "running");
     if (open.length === 0 || clock.nowMs() >= deadlineMs) return open;
     const alone = select("last server");
+    if (alone.length > 0 && !waits) return alone;
     const isSilent = clock.nowMs() - session.explainedAtMs >= REPEAT_MS;
     if (isSilent || (alone.length > 0 && clock.nowMs() - saidAtMs >= REPEAT_MS)) {
       saidAtMs = clock.nowMs();

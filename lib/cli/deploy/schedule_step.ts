@@ -63,7 +63,7 @@ import {
 } from "../../operations/deployments/record.ts";
 import { AdoptedStage, takeOverStage } from "./adopted_stage.ts";
 import { describeLaterStep } from "./later_step.ts";
-import { awaitOtherServers } from "./last_server.ts";
+import { findLastServers, type LastServers } from "./last_server.ts";
 import { describeLeftOutVictim } from "./lost_canaries.ts";
 import { findStep } from "../../operations/deployments/lineage.ts";
 import { awaitRollback } from "./ending.ts";
@@ -103,6 +103,9 @@ export class ScheduleStep {
   #hasHadTurn = false;
   /** Whether this `run` must change no further healthy member, because of a failure that only a later step can end. */
   #isDeferred = false;
+  /** The members that this `run` must not change, because they are the last servers. */
+  #heldBack: LastServers | undefined;
+  #hasHeldBack = false;
   /** The number of the last stage that has passed. */
   #passedStage = 0;
   /** The number of stages that this command has begun. The record and the web UI number them likewise. */
@@ -185,6 +188,11 @@ export class ScheduleStep {
   /** Whether `run` must be called again. */
   get isPostponed(): boolean {
     return this.#hasHadTurn && this.members.due.length > 0;
+  }
+
+  /** The last step that its other members must get before it goes on with the last server; otherwise its own. */
+  get awaitedStep(): number {
+    return this.#passedStage > 0 ? this.#heldBack?.until ?? this.#index : this.#index;
   }
 
   /** The members that have an earlier fix, to which they return if this version is withdrawn. */
@@ -317,6 +325,7 @@ export class ScheduleStep {
     if (this.#failing === undefined) await this.#begin(running);
     else await this.finishWatch({ step: this.#index, ends: "stage" });
     this.#isDeferred = false;
+    this.#heldBack = undefined;
     const failing = this.#failing!;
     await runStages({
       order: this.members.due,
@@ -496,7 +505,7 @@ export class ScheduleStep {
     if (isFirst && this.isNew) this.#requireVictims(running);
     if (able.length === 0) return "untried";
     await this.#requireLaterSteps(running);
-    await awaitOtherServers(running, this.#index, able);
+    if (await this.#holdsBackLastServer(running, able)) return "untried";
     await judge.awaitChanged(this.#index);
     this.members.noteServed(able);
     const pending = this.members.due;
@@ -551,6 +560,29 @@ export class ScheduleStep {
     if (isFirst && judged.some((node) => this.#isCanary(node))) this.#needsCanary = false;
     this.#passedStage = number;
     return "passed";
+  }
+
+  /**
+   * A later step may bring other servers back, so these get it first, once. Otherwise the deployment waits for one,
+   * and then fails.
+   */
+  async #holdsBackLastServer(
+    running: RunningDeployment,
+    nodes: readonly string[],
+  ): Promise<boolean> {
+    const waits = this.#hasHeldBack || this.members.count <= nodes.length;
+    const found = await findLastServers(running, this.#index, { nodes, waits });
+    if (found === undefined) return false;
+    if (waits) {
+      const { reason } = found;
+      const failures = found.nodes.map((node) => ({ node, reason, summary: reason }));
+      throw new DeploymentFailed({ failures, from: this.#index });
+    }
+    this.#hasHeldBack = true;
+    this.#heldBack = found;
+    const names = listNames(found.nodes, this.plan.context);
+    running.session.announce(`  ${names} is the last server in service, so the others come first`);
+    return true;
   }
 
   /** A new secret or a migration needs the later steps, and one that somebody else has changed will not be sent. */
@@ -636,7 +668,8 @@ export class ScheduleStep {
     const able: string[] = [];
     for (const member of members.filter(({ name }) => due.has(name))) {
       const node = member.name;
-      const isSpared = this.#isDeferred && !this.#failing!.isPastHarm(node);
+      const isSpared = (this.#isDeferred && !this.#failing!.isPastHarm(node)) ||
+        !!this.#heldBack?.nodes.includes(node);
       const missed = earlier.find((step) => step.#hasMissed(member));
       if (isTooOld(member)) {
         this.#tooOld.add(node);

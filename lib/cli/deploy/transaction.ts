@@ -268,7 +268,8 @@ export class DeployTransaction {
       const step = steps[index]!;
       if (!this.#isDone(step) && !await this.#runStep(running, index)) return false;
       const postponed = steps.findIndex(({ isPostponed }) => isPostponed);
-      const goesBack = postponed >= 0 && index >= running.judge.findAwaitedStep(index);
+      const goesBack = postponed >= 0 &&
+        index >= Math.max(steps[postponed]!.awaitedStep, running.judge.findAwaitedStep(index));
       index = goesBack ? postponed : index + 1;
     }
     return true;
