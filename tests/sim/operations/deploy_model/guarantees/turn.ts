@@ -52,16 +52,25 @@ function* checkReport(trace: Trace): Generator<Violation> {
     for (const { node, schedule, files } of source === wanted ? end!.services : []) {
       const isOfCancelled = includes(files, cancelled![schedule]) &&
         !includes(files, old[schedule]);
-      const { result, unfinished_on: named = [] } = record?.schedules.find((it) =>
+      const { unfinished_on: named = [] } = record?.schedules.find((it) =>
         it.schedule === schedule
       ) ?? {};
-      if (!isOfCancelled || result === "deployed" || isKeptFromCancelled(trace, schedule)) continue;
+      if (
+        !isOfCancelled || isDeployed(trace, schedule) || isKeptFromCancelled(trace, schedule)
+      ) continue;
       TALLY.note("2 a failed deploy names the cancelled version");
       if (named.includes(node)) continue;
       const detail = `${schedule} of ${node}`;
       yield { guarantee: 2, rule: "hides the version of a cancelled deploy", detail };
     }
   }
+}
+
+/** Whether a command of the round, such as the first try, has left a schedule deployed. */
+function isDeployed({ commands }: Trace, schedule: string): boolean {
+  return commands.some(({ record }) =>
+    record?.schedules?.some((it) => it.schedule === schedule && it.result === "deployed")
+  );
 }
 
 function hasHadTurn({ commands }: Trace, { node, schedule, atMs }: Start): boolean {
