@@ -33,6 +33,8 @@ const ROLLBACK_MS = 2 * RECOVERY_MS;
 const ASKED_MAX = 8;
 /** This many members act on the loss of a changed member. */
 const WATCHERS = 3;
+/** The phases of a member that has not finished its change. */
+const CHANGING = ["running", "waiting"];
 
 /** What a guard needs beside its node. */
 export interface GuardParts {
@@ -196,7 +198,7 @@ export class UnattendedGuard {
     if (!isChanged && !isObserver && !reporter.hasOldSecret) return undefined;
     reporter.advance({});
     const before = await reporter.report({});
-    if (isChanging(before)) {
+    if (hasPhase(before, CHANGING)) {
       if (!this.#hasFinished) this.#changingAtMs = clock.nowMs();
       this.#round = undefined;
       return { ...before, regressions: [] };
@@ -276,7 +278,9 @@ export class UnattendedGuard {
     // This member may only be cut off from the client. If it is unchanged, that explains its failures too.
     const isCutOff = others.some(({ report }) => report?.isLive) ||
       (!changed.includes(self) && others.every(({ report }) => report === undefined));
-    const isBusy = others.some(({ report }) => report && isChanging(report));
+    // A queued repair breaks nothing, and may never start, as without its secret. A queued rollback is awaited.
+    const phases = rolledBack.length > 0 ? CHANGING : ["running"];
+    const isBusy = others.some(({ report }) => report && hasPhase(report, phases));
     // As with a client, a check may fail for a moment because another member is being changed.
     const isOwn = failures.length > own.regressions.length || failures.some((it) => it.isLasting);
     const mustWait = rolledBack.length > 0 || !changed.includes(self) || !isOwn;
@@ -313,8 +317,8 @@ function isSettled(deployment: Deployment): boolean {
   return isStopped(deployment) && !partialAbort && !isOnTrial;
 }
 
-function isChanging({ schedules }: DeploymentReport): boolean {
-  return schedules.some(({ phase }) => phase === "running" || phase === "waiting");
+function hasPhase({ schedules }: DeploymentReport, phases: readonly string[]): boolean {
+  return schedules.some(({ phase }) => phases.includes(phase));
 }
 
 /** Drops the schedules that are rolled back already, or whose version the member could not try. */
