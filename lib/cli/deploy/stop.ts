@@ -54,7 +54,8 @@ export async function stopTransaction(
   let first = Math.min(turn, fixed.step);
   for (const step of steps.slice(first).toReversed()) {
     const except = steps.indexOf(step) <= fixed.step ? fixed.nodes : [];
-    await withdraw(step, step.tried.filter((node) => !except.includes(node)));
+    const holders = running.judge.mayReturn ? step.changed : step.tried;
+    await withdraw(step, holders.filter((node) => !except.includes(node)));
   }
   const reach = { step: fixed.step, changed: withdrawn };
   let unrecovered = await findUnrecovered(running, recoveries, reach);

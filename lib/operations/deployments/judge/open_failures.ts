@@ -57,7 +57,8 @@ function addFailures(
     const nodes = [...seenOn].slice(-NODES_MAX);
     const hasSpan = span !== undefined;
     const followsFix = hasSpan && reports.some((it) => isAfterFix(it, span, deployment, situation));
-    const isMasked = entry ? entry.isMasked : mayBeLockOut(reports, deployment, situation);
+    const isMasked = entry?.isMasked ||
+      mayBeLockOut(reports, { isNew: !entry }, deployment, situation);
     const seen = { schedule, check, nodes, ...isMasked && { isMasked } };
     switch (judgeOpenChange({ ...readFacts(failure), hasSpan, followsFix })) {
       case "opens":
@@ -79,6 +80,7 @@ function addFailures(
 /** Whether a new secret may explain the failures of a check. Members that pass without the step show that it does not. */
 function mayBeLockOut(
   reports: readonly ReportedFailure[],
+  { isNew }: { readonly isNew: boolean },
   deployment: Deployment,
   { step, round, members }: Situation,
 ): boolean {
@@ -88,7 +90,7 @@ function mayBeLockOut(
   const lacksStep = (member: Participant) => !hasVersion(member, deployment.steps[step]!.schedule);
   const hasRun = ({ node, report }: Participant) => nodes.includes(node) && report?.round === round;
   return reports.some(({ member }) => lacksStep(member)) ||
-    !members.some((member) => lacksStep(member) && hasRun(member));
+    (isNew && !members.some((member) => lacksStep(member) && hasRun(member)));
 }
 
 /**
