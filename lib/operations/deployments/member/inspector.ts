@@ -11,6 +11,7 @@ import { findCode } from "../../../model/reason_patterns.ts";
 import { matchesTarget } from "../../../model/target.ts";
 import { readRecord, type Records } from "../../../base/platform/records.ts";
 import { findDeployment, type Schedule } from "../../schedules/catalog.ts";
+import { listChangedMembers } from "../../schedules/kept_versions.ts";
 import { hashCheck } from "../../schedules/repair_log.ts";
 import { runsAtOnce } from "../../schedules/timing.ts";
 import {
@@ -389,7 +390,7 @@ export class Inspector {
     const changed = this.#deployment.steps.flatMap((it) =>
       this.#host.catalog.get(it.schedule) ?? []
     )
-      .findLast((schedule) => this.isStaged(schedule));
+      .findLast((schedule) => this.isStaged(schedule) && !this.#isOlderThanSteps(schedule));
     if (known === undefined || changed === undefined) return;
     // The reason for a rollback may show in any schedule.
     const step = findStepIndex(this.#deployment, changed.name);
@@ -397,6 +398,16 @@ export class Inspector {
     const baseline = withFixed(known, results, { by: changed.name, checks });
     this.#baselines.set(name, baseline);
     if (baseline !== known) void this.store();
+  }
+
+  /** Whether this member has had a staged version since before a change that this deployment has made elsewhere. */
+  #isOlderThanSteps({ name, versions: { stage } }: Schedule): boolean {
+    const { self } = this.#host.members;
+    const begun = this.#record.steps.filter(({ stages }) => stages !== undefined);
+    const hasHadTurn = begun.some(({ schedule, stages }) =>
+      schedule === name && stages!.some(({ nodes }) => nodes.includes(self))
+    );
+    return begun.length > 0 && !hasHadTurn && !listChangedMembers(stage!).includes(self);
   }
 
   /**
