@@ -11,7 +11,7 @@ import { findCode } from "../../../model/reason_patterns.ts";
 import { matchesTarget } from "../../../model/target.ts";
 import { readRecord, type Records } from "../../../base/platform/records.ts";
 import { findDeployment, type Schedule } from "../../schedules/catalog.ts";
-import { listChangedMembers } from "../../schedules/kept_versions.ts";
+import { digestVersion } from "../../schedules/version_digest.ts";
 import { hashCheck } from "../../schedules/repair_log.ts";
 import { runsAtOnce } from "../../schedules/timing.ts";
 import {
@@ -400,14 +400,15 @@ export class Inspector {
     if (baseline !== known) void this.store();
   }
 
-  /** Whether this member has had a staged version since before a change that this deployment has made elsewhere. */
-  #isOlderThanSteps({ name, versions: { stage } }: Schedule): boolean {
+  /** Whether this member only keeps an earlier version of a schedule, while the deployment has begun to change others. */
+  #isOlderThanSteps({ name, definition }: Schedule): boolean {
     const { self } = this.#host.members;
     const begun = this.#record.steps.filter(({ stages }) => stages !== undefined);
     const hasHadTurn = begun.some(({ schedule, stages }) =>
       schedule === name && stages!.some(({ nodes }) => nodes.includes(self))
     );
-    return begun.length > 0 && !hasHadTurn && !listChangedMembers(stage!).includes(self);
+    const { to } = this.#record.steps[findStepIndex(this.#record, name)]!;
+    return begun.length > 0 && !hasHadTurn && digestVersion(definition) !== to;
   }
 
   /**
