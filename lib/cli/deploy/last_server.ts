@@ -44,7 +44,8 @@ export async function findLastServers(
     const asked = nodes.filter((node) => repaired!.has(node) && drained.has(node));
     const reason = `it is the last server in service, so schedule ${name} could not ` +
       `drain it after ${plan.name}, which cannot be rolled back; bring another one back`;
-    const alone = await testDrains(session, name, { nodes: asked, reason, waits });
+    const others = later.preview.targeted.filter((node) => !asked.includes(node));
+    const alone = await testDrains(session, name, { nodes: asked, others, reason, waits });
     if (alone.length === 0) continue;
     return {
       nodes: alone,
@@ -59,14 +60,18 @@ export async function findLastServers(
 async function testDrains(
   session: DeploymentSession,
   schedule: string,
-  { nodes, reason, waits }: Pick<LastServers, "nodes" | "reason"> & { readonly waits: boolean },
+  { nodes, others, reason, waits }: Pick<LastServers, "nodes" | "reason"> & {
+    readonly others: readonly string[];
+    readonly waits: boolean;
+  },
 ): Promise<string[]> {
   if (nodes.length === 0) return [];
   const { context, context: { clock, timers, interrupted } } = session;
   const deadlineMs = clock.nowMs() + LOSS_MS;
   const query = { isChanged: true, schedule, withDrainTest: true };
   for (let saidAtMs = -Infinity;;) {
-    const { answers } = await session.ask(nodes, query);
+    const isAlone = await lacksWritableServer(session, others);
+    const { answers } = await session.ask(nodes, { ...query, isAlone });
     const select = (...states: string[]) =>
       answers.filter(({ report }) => states.includes(report?.drainTest ?? "")).map((it) => it.node);
     const open = select("last server", "running");
@@ -82,4 +87,19 @@ async function testDrains(
     }
     await pause(alone.length > 0 ? RETRY_MS : 0, timers, interrupted);
   }
+}
+
+/**
+ * Whether none of these members can write its state. Such a server may still pass its health check, but cannot record
+ * it for the next version of the schedule, and then does not run it.
+ */
+async function lacksWritableServer(
+  session: DeploymentSession,
+  nodes: readonly string[],
+): Promise<boolean> {
+  for (const node of nodes) {
+    const { answers } = await session.ask([node], { isChanged: false, withDrainTest: true });
+    if (answers.some(({ report }) => report && report.storeError === undefined)) return false;
+  }
+  return nodes.length > 0;
 }

@@ -245,12 +245,12 @@ export class Deployments {
       this.#timers,
     );
     reporter.advance(query);
-    const report = await reporter.report(query);
+    const drainTest = query.withDrainTest ? await reporter.testDrain(query) : undefined;
+    const report = { ...await reporter.report(query), ...drainTest && { drainTest } };
     // A daemon that stops skips its checks, and would report its schedules as absent.
     if (schedules.isStopping) return undefined;
-    const { schedule = "", withLeases, withDrainTest } = query;
-    if (withLeases) return { ...report, leaseHolders: schedules.listLeaseHolders(schedule) };
-    return withDrainTest ? { ...report, drainTest: await reporter.testDrain(schedule) } : report;
+    if (!query.withLeases) return report;
+    return { ...report, leaseHolders: schedules.listLeaseHolders(query.schedule ?? "") };
   }
 
   #reporter(deployment: Deployment): Reporter {

@@ -42,8 +42,10 @@ export interface ReportQuery {
   readonly withWarnings?: boolean | undefined;
   /** Whether a voter of `schedule` also lists its lease holders. */
   readonly withLeases?: boolean | undefined;
-  /** Whether it also finds out if it could be drained for `schedule`. A member of 0.12.0 ignores this. */
+  /** Whether it also tests its disk, and if it could be drained for `schedule`. A member of 0.12.0 ignores this. */
   readonly withDrainTest?: boolean | undefined;
+  /** Whether that test counts no other server. */
+  readonly isAlone?: boolean | undefined;
 }
 
 /** A check that does not pass, and that the baseline does not exempt. */
@@ -263,6 +265,7 @@ export const REPORT_QUERY: Codec<ReportQuery> = record<ReportQuery>({
   runsOnce: optional(boolean),
   lookout: optional(count()),
   withDrainTest: optional(boolean),
+  isAlone: optional(boolean),
 });
 
 /** An answer in a reply. */

@@ -410,9 +410,15 @@ export class Schedules implements ScheduleView {
   }
 
   /** Whether this node could not be drained for the repairs of a schedule, because no other server is healthy. */
-  async isLastServer(name: string): Promise<boolean> {
+  async isLastServer(
+    name: string,
+    { isAlone }: { readonly isAlone?: boolean | undefined },
+  ): Promise<boolean> {
     const schedule = this.findActive(name);
-    return schedule !== undefined && await this.#planner(name).isLastServer(schedule);
+    const guard = schedule?.definition.guard;
+    if (guard === undefined || this.#options.service.drain !== undefined) return false;
+    if (isAlone) return await this.checkHealth(guard.schedule) === undefined;
+    return await this.#planner(name).isLastServer(schedule!);
   }
 
   /** Starts a run now, unless the schedule is a job or has fixed times. */

@@ -138,8 +138,11 @@ export class Reporter {
   }
 
   /** Finds out whether another server could stand in for this member. A slow test goes on until the next call. */
-  async testDrain(name: string): Promise<DeploymentReport["drainTest"]> {
-    const test = this.#drainTests.get(name) ?? this.#host.schedules.isLastServer(name);
+  async testDrain(
+    { schedule: name = "", isAlone }: ReportQuery,
+  ): Promise<DeploymentReport["drainTest"]> {
+    await this.#inspector.store();
+    const test = this.#drainTests.get(name) ?? this.#host.schedules.isLastServer(name, { isAlone });
     this.#drainTests.set(name, test);
     if (!await within(test, CHANGE_WAIT_MS, this.#host.timers)) return "running";
     this.#drainTests.delete(name);
