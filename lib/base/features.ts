@@ -36,12 +36,7 @@ export function isTooOld(
 }
 
 /** The first release that has each feature. */
-export const FEATURES = {
-  /** Takes the lists of `gcheck keys trust`. */
-  keyLists: "0.13.0",
-  /** Limits an acceptance to the disks or units that it lists. */
-  acceptedParts: "0.13.0",
-} as const satisfies Record<string, Release>;
+export const FEATURES = {} as const satisfies Record<string, Release>;
 
 /** The name of a feature that not every release has. */
 export type Feature = keyof typeof FEATURES;

@@ -31,11 +31,6 @@ const INTENDED: readonly [number[], RegExp, string][] = [
   [[2030, 2031], /\$exclude\b/, "only the subshell of autoremove adds the kept packages"],
   [[2030, 2031], /removals|purges/, "a subshell tries the resolver without them"],
   [
-    [2030, 2031],
-    /pinned|downgrades/,
-    "a subshell tries what a schedule may do once it is sent again",
-  ],
-  [
     [2034, 2154],
     /\$(work|exclude)\b|\b(exclude|scope)=/,
     "`SCOPE` and a query are joined at run time",

@@ -9,7 +9,7 @@ import { RepairRefusal } from "../../lib/checks/repairs/repair.ts";
 import { FakeHost } from "./fakes/fake_host.ts";
 
 /** The outcome, and the file after the repair. Texts have one character for each byte. */
-export async function editFile(name: string, given: object, before?: string, sentWith?: object) {
+export async function editFile(name: string, given: object, before?: string) {
   const type = checkType(name)!;
   const { longIntegers, links = {}, ...fields } = { path: "/a", repair: true, ...given };
   const host = new FakeHost();
@@ -26,7 +26,7 @@ export async function editFile(name: string, given: object, before?: string, sen
     clock: { nowMs: () => 0 },
     timers: { after: () => () => {} },
   }).outcome({
-    check: { name, type: name, fields, action: ":", sentWith, longIntegers },
+    check: { name, type: name, fields, action: ":", longIntegers },
     type,
     stopping: new AbortController().signal,
     options: {

@@ -20,17 +20,12 @@ Deno.test("the role check cannot read the daemon's environment through a templat
   assert(!JSON.stringify([fields, problem]).includes("hunter2"));
 });
 
-Deno.test("a stored schedule still writes a list that it passes to json", async () => {
+Deno.test("a template cannot pass a list to json", async () => {
   const templates = new FileTemplates({ host: new FakeHost(), timers: { after: () => () => {} } });
   const variables = [{ target: {}, values: { a: ["x", "y"] } }];
   const content = packTemplate({ file: "a.tmpl", text: "{{vars.a | json}}", variables });
-  const fill = (sentWith) => {
-    const check = { name: "a", type: "file_equals", fields: { path: "/a", content }, sentWith };
-    const [filled] = fillChecks([check], { node: new Map(), tags: new Map() });
-    return templates.fill(filled, AbortSignal.any([]));
-  };
-  assertEquals((await fill({ release: "0.12.0" })).fields.content, "[x y]");
-  for (const sentWith of [{ release: "0.13.0" }, undefined]) {
-    assert((await fill(sentWith)).problem.includes("json needs a string, not a list"));
-  }
+  const check = { name: "a", type: "file_equals", fields: { path: "/a", content } };
+  const [filled] = fillChecks([check], { node: new Map(), tags: new Map() });
+  const { problem } = await templates.fill(filled, AbortSignal.any([]));
+  assert(problem.includes("json needs a string, not a list"));
 });

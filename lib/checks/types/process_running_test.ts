@@ -5,10 +5,9 @@ import type { Outcome } from "../../model/check.ts";
 import type { FieldValues } from "../check_type.ts";
 import { PROCESS_RUNNING } from "./process_running.ts";
 
-/** With `isStored`, the check is in a schedule that an early release has sent. */
-function probe(host: FakeHost, fields: FieldValues, isStored = false): Promise<Outcome> {
+function probe(host: FakeHost, fields: FieldValues): Promise<Outcome> {
   const { signal } = new AbortController();
-  return PROCESS_RUNNING.probe(fields, { host, signal, isSentBefore: () => isStored });
+  return PROCESS_RUNNING.probe(fields, { host, signal });
 }
 
 async function statuses(
@@ -276,23 +275,21 @@ Deno.test("process_running names other programs that match, and exact leaves the
   }
 });
 
-Deno.test("comm ignores trailing blanks, and marks a changed verdict as a correction", async () => {
+Deno.test("comm ignores trailing blanks", async () => {
   const host = new FakeHost();
   const comm = "shop-faxserver";
   host.running.push(processEntry({ pid: 7, name: `${comm} ` }));
-  assertEquals(await probe(host, { comm }, true), { status: "pass", correctedIn: "0.9.0" });
-  assertEquals((await probe(host, { comm, absent: true }, true)).correctedIn, "0.9.0");
-  assertEquals(await probe(host, { comm: `${comm} --config` }, true), { status: "pass" });
-  host.running.push(processEntry({ pid: 8, name: comm }));
-  assertEquals(await probe(host, { comm }, true), { status: "pass" });
+  assertEquals(await probe(host, { comm }), { status: "pass" });
+  assertEquals((await probe(host, { comm, absent: true })).status, "fail");
+  assertEquals(await probe(host, { comm: `${comm} --config` }), { status: "pass" });
 });
 
-/** The status of a check, with the release that has corrected it; the message if it is an error. */
+/** The status of a check, or the message if it is an error. */
 async function verdict(host: FakeHost, fields: FieldValues): Promise<string> {
-  const { status, reason, correctedIn } = await probe(host, fields, true)
+  const { status, reason } = await probe(host, fields)
     .catch(({ message }) => ({ status: "error", reason: message }));
   if (status === "error") return reason.replace(/^cannot tell: (.*?pid \d+).*/, "$1");
-  return correctedIn === undefined ? status : `${status} since ${correctedIn}`;
+  return status;
 }
 
 const WORKER = "/opt/app/worker";
@@ -301,11 +298,11 @@ const DASH = { executable: "/usr/bin/dash", name: "worker", command: "/bin/sh ./
 
 /** A process, and what a check of `WORKER` gives. */
 const IDENTITIES = [
-  [{ ...DASH, workingDirectory: "/data", openFiles: [WORKER] }, "pass since 0.11.0"],
+  [{ ...DASH, workingDirectory: "/data", openFiles: [WORKER] }, "pass"],
   [{ ...DASH, workingDirectory: "/data", openFiles: ["/opt/other/worker"] }, "fail"],
   [
     { ...DASH, workingDirectory: "/opt/app", openFiles: ["/opt/other/worker"] },
-    "fail since 0.11.0",
+    "fail",
   ],
   [{ ...DASH, workingDirectory: "/data", openFiles: ["/run/lock"] }, "pid 7"],
   [{ ...PYTHON, command: "python3 worker", workingDirectory: "/data" }, "pid 7"],
@@ -318,19 +315,19 @@ const IDENTITIES = [
   [{ ...PYTHON, arguments: ["/opt/worker/bin/python3", "-m", "other"] }, "fail"],
   [{ ...PYTHON, arguments: ["worker/bin/python3", "-m", "other"] }, "fail"],
   [{ ...PYTHON, arguments: ["pool: idle (/srv/worker/jobs)"] }, "fail"],
-  [{ ...PYTHON, arguments: [`${WORKER} --idle`] }, "pass since 0.11.0"],
+  [{ ...PYTHON, arguments: [`${WORKER} --idle`] }, "pass"],
   [{ ...PYTHON, arguments: ["python3 /opt/other/worker"] }, "fail"],
   [{ ...PYTHON, name: "worker", arguments: ["idle"] }, "pid 7"],
   [
     { executable: "/usr/bin/mawk", name: "worker", command: `awk -f ${WORKER}` },
-    "pass since 0.11.0",
+    "pass",
   ],
   [{ executable: "/usr/bin/vim", name: "vim", command: `vim ${WORKER}` }, "fail"],
-  [{ executable: "/lib/ld-linux-x86-64.so.2", command: `ld.so ${WORKER}` }, "pass since 0.11.0"],
+  [{ executable: "/lib/ld-linux-x86-64.so.2", command: `ld.so ${WORKER}` }, "pass"],
   [{ executable: "/memfd:x (deleted)", command: "worker" }, "pid 7"],
   [{ executable: "/opt/other/worker", name: "worker", command: "worker" }, "fail"],
   [{ name: "worker", command: "idle" }, "only root can read the executable of pid 7"],
-  [{ executable: WORKER, command: "worker", hasEndedMainThread: true }, "pass since 0.11.0"],
+  [{ executable: WORKER, command: "worker", hasEndedMainThread: true }, "pass"],
 ];
 
 Deno.test("a process that shows the program's name is absent only if it is another program", async () => {
@@ -369,14 +366,14 @@ const NODE = { executable: "/usr/bin/node", name: "node" };
 
 /** A process, its directory, the wanted file in /opt/app, and what the check gives. */
 const COMPLETIONS = [
-  [{ ...NODE, command: "node server" }, "/opt/app", "server.js", "pass since 0.11.0"],
-  [{ ...NODE, command: "node -r x /opt/app/server" }, "/data", "server.js", "pass since 0.11.0"],
+  [{ ...NODE, command: "node server" }, "/opt/app", "server.js", "pass"],
+  [{ ...NODE, command: "node -r x /opt/app/server" }, "/data", "server.js", "pass"],
   [{ ...NODE, command: "node server" }, "/opt/other", "server.js", "fail"],
   [{ ...NODE, command: "node server" }, "/data", "server.js", "pid 7"],
   [{ ...NODE, command: "node link/server" }, "/data", "server.js", "pid 7"],
   [{ ...NODE, command: "node both" }, "/opt/app", "both.js", "fail"],
-  [{ ...PYTHON, command: "python3 -m job --fast" }, "/opt/app", "job.py", "pass since 0.11.0"],
-  [{ ...PYTHON, command: "python3 -um app.job" }, "/opt", "job.py", "pass since 0.11.0"],
+  [{ ...PYTHON, command: "python3 -m job --fast" }, "/opt/app", "job.py", "pass"],
+  [{ ...PYTHON, command: "python3 -um app.job" }, "/opt", "job.py", "pass"],
   [{ ...PYTHON, command: "python3 -m job" }, "/data", "job.py", "pid 7"],
   [{ ...PYTHON, command: "python3 -m pdb job" }, "/opt/app", "job.py", "fail"],
   [{ ...PYTHON, command: "python3 -c job" }, "/opt/app", "job.py", "fail"],
@@ -398,7 +395,7 @@ const JAR = "/opt/app/shop.jar";
 
 /** A process in /opt/app, the wanted file, and what the check gives. */
 const ARGUMENTS = [
-  [{ ...JAVA, command: `java @options -jar ${JAR}` }, JAR, "pass since 0.12.0"],
+  [{ ...JAVA, command: `java @options -jar ${JAR}` }, JAR, "pass"],
   [{ ...JAVA, command: "java --enable-native-access all -jar shop.jar" }, JAR, "pid 7"],
   [{ ...JAVA, command: "java -cp lib.jar:shop.jar Main" }, JAR, "pid 7"],
   [{ ...JAVA, command: `java -javaagent:${JAR} -jar other.jar` }, JAR, "fail"],
@@ -406,10 +403,10 @@ const ARGUMENTS = [
   [{ executable: "/usr/bin/php8.2", command: `php -S :80 ${WORKER}` }, WORKER, "pid 7"],
   [{ executable: "/usr/bin/tclsh8.6", command: "tclsh -encoding utf-8 worker" }, WORKER, "pid 7"],
   [{ executable: "/usr/bin/bun", command: "bun -r job.py worker" }, WORKER, "pid 7"],
-  [{ executable: "/usr/bin/node-22", command: "node-22 worker" }, WORKER, "pass since 0.12.0"],
+  [{ executable: "/usr/bin/node-22", command: "node-22 worker" }, WORKER, "pass"],
   [{ executable: "/usr/bin/node-exporter", command: "node-exporter worker" }, WORKER, "fail"],
-  [{ ...PYTHON, arguments: ["gunicorn: native [shop]"] }, "/opt/app/native", "fail since 0.12.0"],
-  [{ ...PYTHON, command: "python3 -m http.job" }, "/opt/app/job.py", "fail since 0.12.0"],
+  [{ ...PYTHON, arguments: ["gunicorn: native [shop]"] }, "/opt/app/native", "fail"],
+  [{ ...PYTHON, command: "python3 -m http.job" }, "/opt/app/job.py", "fail"],
 ];
 
 Deno.test("an interpreter's arguments leave a doubt only if it may run the wanted file", async () => {
@@ -422,20 +419,18 @@ Deno.test("an interpreter's arguments leave a doubt only if it may run the wante
   }
 });
 
-Deno.test("a new doubt is a correction only if the check has passed", async () => {
+Deno.test("a process that may run the script is an error", async () => {
   const host = new FakeHost();
   host.files.set(WORKER, "#!");
   host.running.push(processEntry({ pid: 7, ...NODE, command: `node --env-file .env ${WORKER}` }));
   const absent = { path: WORKER, absent: true };
-  const { status, correctedIn } = await probe(host, absent, true);
-  assertEquals([status, correctedIn], ["error", "0.12.0"]);
   await assertRejects(() => probe(host, absent), HostError, "pid 7 may run");
-  await assertRejects(() => probe(host, { path: WORKER }, true), HostError, "pid 7 may run");
+  await assertRejects(() => probe(host, { path: WORKER }), HostError, "pid 7 may run");
   host.running[0] = processEntry({ pid: 7, ...PYTHON, arguments: ["worker: idle"] });
-  assertEquals((await probe(host, absent, true)).correctedIn, "0.11.0");
+  await assertRejects(() => probe(host, absent), HostError, "pid 7");
 });
 
-Deno.test("a server beside gcheck's log, and a host without the scan, are corrections", async () => {
+Deno.test("a server beside gcheck's log is found, and a failed scan is no error", async () => {
   const host = new FakeHost();
   const log = { parentPid: 5, pipes: [undefined, "pipe:[1]"] };
   host.running.push(
@@ -443,11 +438,11 @@ Deno.test("a server beside gcheck's log, and a host without the scan, are correc
     processEntry({ pid: 7, ...log, command: "shop --serve" }),
     processEntry({ pid: 8, parentPid: 5, command: "logger", pipes: ["pipe:[1]"] }),
   );
-  assertEquals(await verdict(host, { check: "--serve", absent: true }), "fail since 0.12.0");
+  assertEquals(await verdict(host, { check: "--serve", absent: true }), "fail");
   assertEquals(await verdict(host, { check: "blog" }), "fail");
   const list = await host.processes();
   host.processes = () => Promise.resolve({ ...list, hasScanFailed: true });
-  assertEquals(await verdict(host, { check: "blog" }), "fail since 0.12.0");
+  assertEquals(await verdict(host, { check: "blog" }), "fail");
 });
 
 Deno.test("a script other than a shell's is taken for the file in its present directory", async () => {
@@ -469,10 +464,10 @@ Deno.test("comm compares bytes, and marks a changed verdict as a correction", as
   const start = "bestellungs-pr";
   const nameBytes = new TextEncoder().encode(`${start}ü`).subarray(0, 15);
   host.running.push(processEntry({ pid: 7, name: `${start}\uFFFD`, nameBytes }));
-  assertEquals(await verdict(host, { comm: `${start}üfer` }), "pass since 0.11.0");
+  assertEquals(await verdict(host, { comm: `${start}üfer` }), "pass");
   assertEquals(await verdict(host, { comm: `${start}жfer` }), "fail");
   host.running.push(processEntry({ pid: 8, name: start }));
-  assertEquals(await verdict(host, { comm: `${start}жfer` }), "fail since 0.11.0");
+  assertEquals(await verdict(host, { comm: `${start}жfer` }), "fail");
 });
 
 Deno.test("after a link has moved, the reason names the release that still runs", async () => {

@@ -21,18 +21,21 @@ Deno.test("a member that lacks a field is named with the release that it needs",
 });
 
 Deno.test("a member that refuses a value is named", async () => {
-  const fields = { name: "app", ssh_keys: [], only_these_keys: true };
-  const members = [member("old", "0.12.0"), member("new", "0.13.0")];
-  assertEquals(
-    await reviewForMembers([check("a", { type: "user", fields })], {}, members, checkType),
-    [
-      'check "a" has an empty list in ssh_keys, which needs gossipcheckd 0.13.0 or later: upgrade old',
-    ],
-  );
+  const checkType = () => ({
+    fields: {},
+    addedValues: () => [{ what: "an empty list", since: VERSION }],
+  });
+  const members = [member("old", OLDEST_PEER), member("new", VERSION)];
+  assertEquals(await reviewForMembers([check("a")], {}, members, checkType), [
+    `check "a" has an empty list, which needs gossipcheckd ${VERSION} or later: upgrade old`,
+  ]);
 });
 
 Deno.test("a check is named if no targeted member would run it", async () => {
-  const members = [member("a", "0.12.0", { role: "web" }), member("b", "0.9.0", { role: "db" })];
+  const members = [
+    member("a", OLDEST_PEER, { role: "web" }),
+    member("b", OLDEST_PEER, { role: "db" }),
+  ];
   const checks = [check("x", onlyIf("role=db")), check("y", onlyIf("role=db"))];
   assertEquals(await reviewForMembers(checks, {}, members, checkType), []);
   assertEquals(await reviewForMembers(checks, { where: "role=web" }, members, checkType), [
@@ -42,7 +45,7 @@ Deno.test("a check is named if no targeted member would run it", async () => {
 });
 
 Deno.test("a section is named if its tag or value is near one that members have", async () => {
-  const members = [member("a", "0.12.0", { role: "web", zone: "eu-1" })];
+  const members = [member("a", OLDEST_PEER, { role: "web", zone: "eu-1" })];
   const review = async (where) => {
     const name = `{{vars.a ("default": "b", "target ${where}": "c")}}`;
     const variables = [{ target: { where }, values: { a: 1 } }];
@@ -69,7 +72,7 @@ Deno.test("a section is named if its tag or value is near one that members have"
 });
 
 Deno.test("a section is named if it spells the name of a member otherwise", async () => {
-  const members = [member("web-1", "0.12.0"), member("db.example.com", "0.9.0")];
+  const members = [member("web-1", OLDEST_PEER), member("db.example.com", OLDEST_PEER)];
   const review = async (pattern) => {
     const name = `{{vars.a ("default": "b", "member ${pattern}": "c")}}`;
     const checks = [check("x", { fields: { name }, templates: ["name"] })];
@@ -88,20 +91,9 @@ Deno.test("a section is named if it spells the name of a member otherwise", asyn
 
 Deno.test("a negated condition that misreads a fact gets a warning", async () => {
   const facts = { hostname: "a", default_address: "10.8.0.5" };
-  const members = [{ ...member("a", "0.12.0"), facts }];
+  const members = [{ ...member("a", OLDEST_PEER), facts }];
   const review = (where) => reviewForMembers([check("x", onlyIf(where))], {}, members, checkType);
   assertMatch(`${await review("hostname!=a")}`, /the nearest known one is "facts.hostname"/);
   assertMatch(`${await review("facts.default_address!=10.8.0.0/24")}`, /not with a network/);
   assertEquals(await review("facts.hostname!=b, role!=db"), []);
-});
-
-Deno.test("a member of 0.12.0 is named for the type compose and the filter dotenv", async () => {
-  const checks = [
-    check("a", { type: "compose", fields: { path: "/a/compose.yaml" } }),
-    check("b", { type: "file_equals", fields: { content: 'A="{{secrets.a | dotenv}}"' } }),
-  ];
-  assertEquals(await reviewForMembers(checks, {}, [member("old", "0.12.0")], checkType), [
-    'check "a" has the type compose, which needs gossipcheckd 0.13.0 or later: upgrade old',
-    'check "b" has the filter dotenv, which needs gossipcheckd 0.13.0 or later: upgrade old',
-  ]);
 });

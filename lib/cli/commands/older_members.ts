@@ -11,8 +11,6 @@ import { foldNames } from "../../model/views/name_list.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
 import { VERSION } from "../../base/version.ts";
 
-const DOTENV_USE = /\|\s*dotenv\s*-?\}\}/;
-
 /** Finds a check type by its name. It is a parameter, since `run` starts sooner without the registry. */
 export type TypeLookup = (name: string) => CheckType | undefined;
 
@@ -55,9 +53,6 @@ function listTypeRequirements({ type, fields }: Probed, checkType: TypeLookup): 
   if (known === undefined) return [];
   return [
     ...known.since ? [{ what: `the type ${type}`, since: known.since }] : [],
-    ...Object.values(fields).some((value) => typeof value === "string" && DOTENV_USE.test(value))
-      ? [{ what: "the filter dotenv", since: "0.13.0" } as const]
-      : [],
     ...known.addedValues?.(fields) ?? [],
     ...Object.entries<AddedNames[Release]>(known.addedFields ?? {}).flatMap(([since, names = []]) =>
       names.filter((name) => name in fields)

@@ -7,7 +7,7 @@
  * @module
  */
 import { EXIT_CODE, UsageError } from "../../base/errors.ts";
-import { supports } from "../../base/features.ts";
+import { isTooOld, TOO_OLD } from "../../base/features.ts";
 import { NAME_MAX_BYTES } from "../../base/limits.ts";
 import { printable } from "../../base/printable.ts";
 import { utf8Length } from "../../base/utf8.ts";
@@ -296,8 +296,8 @@ async function putInForce(
     }
     const receipt = byNode.get(node);
     if (after === undefined || receipt?.state === "unreached") return { node, state: "unreached" };
-    if (receipt?.state !== "held" && !supports({ version }, "keyLists")) {
-      return { node, state: "too_old", reason: "it takes the list with 0.13.0" };
+    if (receipt?.state !== "held" && isTooOld({ version })) {
+      return { node, state: "too_old", reason: TOO_OLD };
     }
     const notice = notices.find((it) => it.type === "list_not_taken" && it.members.includes(node));
     const reason = notice

@@ -19,6 +19,7 @@ import { Client } from "./client.ts";
 import { decodeReply } from "./codec.ts";
 import { encodeFrame, readFrame } from "./frames.ts";
 import type { Handshake } from "./protocol.ts";
+import { OLDEST_PEER } from "../../base/features.ts";
 
 Deno.test("gcheck learns the daemon's release, and works with a later one", async () => {
   for (const token of [{}, { token: "secret" }]) {
@@ -44,7 +45,7 @@ Deno.test("a request that the daemon is too old for is not sent, and names the v
   const error = await assertRejects(asking, UnreachableError);
   assertEquals(
     error.message,
-    "the gossipcheckd at 127.0.0.1:5924 is version 0.7.0, and this command needs 0.12.0 or later: " +
+    `the gossipcheckd at 127.0.0.1:5924 is version 0.7.0, and this command needs ${OLDEST_PEER} or later: ` +
       "upgrade the daemon and restart it",
   );
   assertEquals([error.exitCode, handled], [4, 0]);

@@ -26,11 +26,7 @@ import {
   type SilenceScope,
   withEffect,
 } from "../../model/views/silence_model.ts";
-import {
-  findPartsWarning,
-  listWhollyAccepted,
-  scopeOfAccept,
-} from "../../monitoring/silences/accepted_parts.ts";
+import { listWhollyAccepted, scopeOfAccept } from "../../monitoring/silences/accepted_parts.ts";
 import { scopeOfAck } from "../../monitoring/silences/acks.ts";
 import { findUnmatchedScope, problemsIn, resolveScope } from "../../monitoring/silences/scope.ts";
 import { type From, fromTimeMs } from "../../model/views/since.ts";
@@ -39,7 +35,7 @@ import { isoTime } from "../../model/views/text/times.ts";
 import type { ApiClient } from "./api_client.ts";
 import type { EntryWriter } from "./entry_changes.ts";
 
-export { findPartsWarning, listWhollyAccepted, newSilenceId };
+export { listWhollyAccepted, newSilenceId };
 
 const DAY_MS = 86_400_000;
 /** The duration of a silence that is given none. */

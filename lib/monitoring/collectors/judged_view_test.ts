@@ -2,6 +2,7 @@ import { assertEquals } from "@std/assert";
 import { largeFleet } from "../../../tests/support/samples/large_fleet.ts";
 import type { FleetView, MemberStatus } from "../../model/views/fleet_model.ts";
 import { judgedView } from "./judged_view.ts";
+import { OLDEST_PEER } from "../../base/features.ts";
 
 const FLEET = largeFleet(100);
 const FAILING = { ...FLEET.members[99]!, repairing: [] };
@@ -32,7 +33,7 @@ Deno.test("a member that cannot run the schedule hides no failure", async () => 
     const idle = { ...FAILING, name: "idle", standing: "unknown", runs: [], ...other } as const;
     return (await viewOf([FAILING, idle]).view.status()).members[0]!.standing;
   };
-  assertEquals(await standingBeside({ version: "0.12.0" }), "ok");
+  assertEquals(await standingBeside({ version: OLDEST_PEER }), "ok");
   assertEquals(await standingBeside({ version: undefined }), "ok");
   assertEquals(await standingBeside({ version: "0.7.0", runs: FLEET.members[0]!.runs }), "ok");
   assertEquals(await standingBeside({ version: "0.7.0" }), "failing");

@@ -3,17 +3,14 @@
  * applies it.
  * @module
  */
-import { firstReleaseWith, supports } from "../../base/features.ts";
 import { matchesPattern } from "../../model/node_patterns.ts";
 import { type FleetStatus, UNNAMED_PART } from "../../model/views/fleet_model.ts";
-import type { MemberInfo } from "../../model/views/read_model.ts";
 import { allChecks, type ScheduleInfo } from "../../model/views/schedule_model.ts";
 import {
   type AcceptedPartsRecord,
   covers,
   type ListedScope,
 } from "../../model/views/silence_model.ts";
-import { describeSilencedMembers } from "../../model/views/text/silence_scopes.ts";
 import { fitsInEntry, schedulesIn } from "./scope.ts";
 
 /**
@@ -58,22 +55,4 @@ export function listWhollyAccepted(
       !parts.some(({ schedule, check }) => schedule === info.name && check === name)
     ).map(({ name }) => `${info.name}/${name}`)
   );
-}
-
-/**
- * A warning if some members are too old to limit an acceptance to its parts. That includes members outside its
- * scope, because they may send its alerts.
- */
-export function findPartsWarning(
-  { parts }: ListedScope,
-  members: readonly MemberInfo[],
-): string | undefined {
-  const nodes = members.filter((each) =>
-    each.runsGossipcheck && each.state !== "left" && !supports(each, "acceptedParts")
-  ).map(({ name }) => name);
-  if (parts === undefined || nodes.length === 0) return undefined;
-  return `members before ${
-    firstReleaseWith("acceptedParts")
-  } also accept the disks or units that fail later, ` +
-    `so those may raise no alert: upgrade ${describeSilencedMembers({ nodes })}`;
 }

@@ -7,6 +7,10 @@ import { CHANGE_RECORD, nextChange } from "../../checks/runner/change/states.ts"
 import { describeUnended } from "../../checks/runner/change/unfinished.ts";
 import { readPublicReason } from "../../model/private_span.ts";
 import { BlockedChanges, FAILED_CHANGE } from "./blocked_changes.ts";
+import { encode } from "@std/msgpack";
+import { CHECK_RESULT, OUTCOME } from "../../model/check_codec.ts";
+import { EVENT } from "../../monitoring/collectors/codec.ts";
+import { decodeDrain, encodeDrain } from "../drains/states.ts";
 
 const cause = "the restart failed with status 3: disk full";
 
@@ -16,10 +20,14 @@ function makeRecords() {
   return { stored, put, list: () => [...stored] };
 }
 
+/** The same codec, but it writes no mark. The mark is the last item of the rows in these tests. */
+function withoutMark(codec) {
+  return { ...codec, encode: (value) => codec.encode(value).slice(0, -1) };
+}
+
 function assertSeen(present, older) {
   assertMatch(readPublicReason(present), /status 3: disk full$/);
   assertMatch(readPublicReason(older), /status 3: \(hidden\)$/);
-  assertMatch(older.reason, /disk full$/, "admin reads all of it");
 }
 
 Deno.test("the cause of a blocked change keeps its origin", async () => {
@@ -40,7 +48,7 @@ Deno.test("the cause of a blocked change keeps its origin", async () => {
   await restart().failed(schedule, change, { cause, fault: { of: "change" } });
   const present = restart().findBlock(schedule, change).cause;
   const [key] = records.stored.keys();
-  records.put(key, encodeMessage(list(FAILED_CHANGE), [{ digest: "a", cause }]));
+  records.put(key, encodeMessage(list(withoutMark(FAILED_CHANGE)), [{ digest: "a", cause }]));
   assertSeen(present, restart().findBlock(schedule, change).cause);
 });
 
@@ -53,12 +61,10 @@ Deno.test("the cause of an unfinished rollback keeps its origin", () => {
     changesUnits: false,
     timeoutMs: 1,
   };
-  const describe = (record) =>
-    describeUnended({ record: CHANGE_RECORD.decode(CHANGE_RECORD.encode(record), "it") }, {});
-  assertSeen(
-    describe(nextChange(open, { type: "failed", cause })),
-    describe({ ...open, state: "restoring", cause }),
-  );
+  const record = nextChange(open, { type: "failed", cause });
+  const describe = (codec) =>
+    describeUnended({ record: codec.decode(codec.encode(record), "it") }, {});
+  assertSeen(describe(CHANGE_RECORD), describe(withoutMark(CHANGE_RECORD)));
 });
 
 Deno.test("the cause of an owed start keeps its origin", async () => {
@@ -68,4 +74,37 @@ Deno.test("the cause of an owed start keeps its origin", async () => {
   const present = new Owed(records).findRestart(check);
   records.put(`unstarted ${hashSubject(check)}`, encodeUtf8(`later ${cause}`));
   assertSeen(present, new Owed(records).findRestart(check));
+});
+
+Deno.test("the failure of a drain keeps its origin", () => {
+  const present = decodeDrain(encodeDrain({ state: "failed", failure: cause }));
+  const older = decodeDrain(encode([false, cause]));
+  assertSeen({ reason: present.failure }, { reason: older.failure });
+});
+
+Deno.test("the detail of an edit in the history keeps its origin", () => {
+  const event = {
+    type: "edited",
+    atMs: 1,
+    node: "a",
+    kind: "schedule",
+    name: "a",
+    change: "a",
+    id: "a",
+  };
+  const read = (codec) => ({
+    reason: codec.decode(codec.encode({ ...event, detail: cause }), "it").detail,
+  });
+  assertSeen(read(EVENT), read(withoutMark(EVENT)));
+});
+
+Deno.test("a stored result keeps its origin, and admin reads all of its reason", () => {
+  const read = (codec) => codec.decode(codec.encode({ status: "fail", reason: cause }), "it");
+  assertSeen(read(OUTCOME), read(withoutMark(OUTCOME)));
+  assertMatch(read(withoutMark(OUTCOME)).reason, /disk full$/);
+  const refusal = (...mark) => {
+    const stored = ["a", ["fail", "no"], 1, [["refused", cause, ...mark], "", 0, 1]];
+    return CHECK_RESULT.decode(stored, "it").action.end;
+  };
+  assertSeen(refusal(null, true), refusal());
 });

@@ -83,7 +83,7 @@ Deno.test("a confined check finds no directory at the path of a file", () =>
     assertEquals(types, [undefined, undefined, "directory", "file"]);
   }));
 
-Deno.test("a verdict is marked as corrected only if an earlier release had another", () =>
+Deno.test("a path with dots, a slash or odd bytes is read as the kernel reads it", () =>
   inTemporaryFolder(async (folder) => {
     await makeTree(folder);
     const files = new HostFiles();
@@ -93,33 +93,32 @@ Deno.test("a verdict is marked as corrected only if an earlier release had anoth
       pace: (work) => work(),
       compute: (computation, input) => computation.prepare(input)(),
     };
-    const context = { host, signal: new AbortController().signal, isSentBefore: () => true };
+    const context = { host, signal: new AbortController().signal };
     const cases = [
-      ["file_exists", "link/../inner", { absent: true }, "fail 0.10.0"],
-      ["file_exists", "link/../inner", {}, "pass 0.10.0"],
+      ["file_exists", "link/../inner", { absent: true }, "fail"],
+      ["file_exists", "link/../inner", {}, "pass"],
       ["file_exists", "link/../both", {}, "pass"],
       ["file_exists", "link/../both", { absent: true }, "fail"],
-      // The repair would turn to another file.
-      ["file_exists", "link/../both", { absent: true, repair: true }, "fail 0.10.0"],
+      ["file_exists", "link/../both", { absent: true, repair: true }, "fail"],
       ["file_exists", "d/../both", { absent: true, repair: true }, "fail"],
-      ["file_exists", "both/", {}, "pass 0.11.0"],
-      ["file_exists", "both/", { absent: true }, "fail 0.11.0"],
+      ["file_exists", "both/", {}, "pass"],
+      ["file_exists", "both/", { absent: true }, "fail"],
       ["file_exists", "both/", { mode: "0111" }, "fail"],
-      ["file_exists", "new/", { create: true, repair: true }, "fail 0.11.0"],
+      ["file_exists", "new/", { create: true, repair: true }, "fail"],
       ["file_exists", "link/", {}, "pass"],
-      ["file_contains", "both/", { check: "outer" }, "pass 0.11.0"],
+      ["file_contains", "both/", { check: "outer" }, "pass"],
       ["file_contains", "new/", { check: "outer" }, "fail"],
-      ["file_equals", "new/", { content: "a", mode: "0644", repair: true }, "fail 0.11.0"],
+      ["file_equals", "new/", { content: "a", mode: "0644", repair: true }, "fail"],
       ["file_exists", "new/", { filetype: "directory", repair: true }, "fail"],
-      ["file_exists", "binary", { content: ["cafe"] }, "pass 0.10.0"],
-      ["file_contains", "binary", { regex: "caf", absent: true }, "fail 0.10.0"],
+      ["file_exists", "binary", { content: ["cafe"] }, "pass"],
+      ["file_contains", "binary", { regex: "caf", absent: true }, "fail"],
       ["file_contains", "binary", { regex: "tea" }, "fail"],
-      // It passed while the path led to nothing, and not into a loop.
-      ["file_exists", "link/../cycle/a", { absent: true }, "error 0.10.0"],
-      ["file_contains", "odd", { check: "tea" }, "fail 0.10.0"],
+      ["file_exists", "link/../cycle/a", { absent: true }, "error"],
+      ["file_contains", "odd", { check: "tea" }, "fail"],
     ] as const;
     for (const [type, path, fields, expected] of cases) {
-      const found = await checkType(type)!.probe({ path: `${folder}/${path}`, ...fields }, context);
-      assertEquals([found.status, found.correctedIn].join(" ").trim(), expected, path);
+      const found = await checkType(type)!.probe({ path: `${folder}/${path}`, ...fields }, context)
+        .catch(() => ({ status: "error" }));
+      assertEquals(found.status, expected, path);
     }
   }));

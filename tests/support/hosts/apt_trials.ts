@@ -3,7 +3,6 @@
  * @module
  */
 import { assertEquals, assertMatch } from "@std/assert";
-import { PACKAGE_SCRIPT } from "../../../lib/checks/packages/script.ts";
 import type { ContainerOptions } from "./container.ts";
 import { containerTest } from "./container_checks.ts";
 import { MANAGERS } from "./package_repairs.ts";
@@ -29,18 +28,6 @@ export function testApt(name: string, options: ContainerOptions = {}): void {
       host.sh("dpkg-query -W -f '${Version} ' lib other sentinel store tools || :");
     const store = (fields, expected, ...flags) =>
       assertRole(host, { store: { type: "package", name: "store", ...fields } }, expected, flags);
-
-    await test.step("an older schedule's refusal says whether sending it again helps", async () => {
-      const install = async (...operands: string[]) => {
-        const args = ["-c", PACKAGE_SCRIPT, "sh", "install", "--later-siblings=store", ...operands];
-        return (await host.run({ program: "sh", args })).stdout;
-      };
-      for (const flags of [[], ["--dry-run"]]) {
-        assertMatch(await install("store=1-1", ...flags), /^only .* is sent again: apt refuses/m);
-      }
-      assertMatch(await install("store=1-1", "tools=2-1"), /^apt refuses/m);
-      assertEquals(await host.sh("dpkg-query -W -f x lib store tools 2>/dev/null || :"), "");
-    });
 
     await test.step("a version brings its siblings, unless the host forbids one", async () => {
       await host.sh(

@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import { CheckFileError, HostError } from "../../../base/errors.ts";
 import { encodeUtf8 } from "../../../base/utf8.ts";
-import { withoutContent } from "../../../model/reason_patterns.ts";
+import { withoutFileContent } from "../../../model/reason_patterns.ts";
 import { hidePrivateSpan } from "../../../model/private_span.ts";
 import { loadChecks } from "../files/load.ts";
 import { formatProblem } from "../problems.ts";
@@ -154,11 +154,14 @@ Deno.test("a function never takes 0 for a value, and only admin reads which one 
       "",
       text,
     );
-    assertMatch(withoutContent(message), /^template a.conf, line 1: [a-z ]*\(hidden\)[^!]*$/);
-    assertEquals(hidePrivateSpan({ reason: message, ...facts }).reason, withoutContent(message));
+    assertMatch(withoutFileContent(message), /^template a.conf, line 1: [a-z ]*\(hidden\)[^!]*$/);
+    assertEquals(
+      hidePrivateSpan({ reason: message, ...facts }).reason,
+      withoutFileContent(message),
+    );
   }
   const { message, facts } = await assertRejects(() => fillLate("{{tags.zone}}"), HostError);
-  assertEquals([withoutContent(message), facts], [message, {}]);
+  assertEquals([withoutFileContent(message), facts], [message, {}]);
 });
 
 Deno.test("the text false switches nothing on", async () => {

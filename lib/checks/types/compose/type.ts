@@ -90,7 +90,6 @@ const FIELDS = {
 /** The definition of `compose`. */
 export const COMPOSE: CheckType = defineCheckType({
   name: "compose",
-  since: "0.13.0",
   summary: "Passes if the containers of a Docker Compose project match its files, run, and are " +
     "not unhealthy.",
   fields: FIELDS,

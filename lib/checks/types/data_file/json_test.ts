@@ -79,16 +79,12 @@ testEdits("a key with dots gets no nested twin", "json", [
   ['{"a.b":1,"a":{"b":1}}', { ...set({ "a\\.b": 2 }), absent: "a.b" }, '{"a.b":2,"a":{}}'],
 ]);
 
-Deno.test("absent sees a key with dots, but only warns until its schedule is sent again", async () => {
-  const run = (fields, release) =>
-    editFile("json", { absent: "a.b", ...fields }, '{"a.b":1}', { release });
+Deno.test("absent sees a key with dots", async () => {
   for (const repair of [true, false]) {
-    assertEquals((await run({ repair }, "0.11.0")).outcome.status, "fail");
-    const { outcome } = await run({ repair }, "0.10.0");
-    assertEquals([outcome.status, outcome.noAction], ["warning", true]);
+    const { outcome } = await editFile("json", { absent: "a.b", repair }, '{"a.b":1}');
+    assertEquals(outcome.status, "fail");
     assertMatch(outcome.reason, /write the path as/);
   }
-  assertEquals((await run(set({ c: 1 }), "0.10.0")).after, '{"a.b":1,"c":1}');
 });
 
 testEdits("the repair of json leaves a file that its check can read", "json", [

@@ -198,13 +198,17 @@ Deno.test("an ambiguous edit of a section is refused", async () => {
   }
 });
 
-Deno.test("a verdict on a section that differs from that of 0.7.0 is marked as a correction", async () => {
-  const rows = [["k = 2\n  3", "0.8.0"], ["k = 2\n[s]\nk = 2", "0.8.0"], ["k = 1\n  3"], ["k = 2"]];
-  for (const [text, release] of rows) {
+Deno.test("a surplus line of a value fails, and the same key in another section does not", async () => {
+  for (
+    const [text, status] of [["k = 2\n  3", "fail"], ["k = 2\n[s]\nk = 2", "pass"], [
+      "k = 2",
+      "pass",
+    ]]
+  ) {
     const host = new FakeHost();
     host.files.set("/a", `[s]\n${text}`);
     const { outcome } = await probeOn(host, "file_lines", { path: "/a", lines: [SET_KEY] });
-    assertEquals(outcome.correctedIn, release, text);
+    assertEquals(outcome.status, status, text);
   }
 });
 

@@ -205,14 +205,11 @@ Deno.test("without a format, a doubtful edit warns and names that field", async 
   }
 });
 
-Deno.test("an edit that 0.9.0 refused keeps failing until its schedule is sent again", async () => {
-  const run = (text, release) =>
-    editFile("file_lines", { lines: set("  header b") }, text, { release });
-  const { outcome, refusal } = await run(HAPROXY, "0.9.0");
-  assertEquals([outcome.status, outcome.codes[0].type], ["fail", "awaits_resend"]);
-  assertMatch(refusal, /sent again/);
-  assertMatch((await run(HAPROXY, "0.10.0")).after, /header b/);
-  assertMatch((await run(HAPROXY.replace(";", ""), "0.9.0")).after, /header b/);
+Deno.test("a line below the head of a section is edited, whether or not a semicolon follows", async () => {
+  for (const text of [HAPROXY, HAPROXY.replace(";", "")]) {
+    const { after } = await editFile("file_lines", { lines: set("  header b") }, text);
+    assertMatch(after, /header b/);
+  }
 });
 
 Deno.test("in each format, any file is refused or passes after one repair", async () => {

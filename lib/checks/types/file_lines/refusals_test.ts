@@ -74,7 +74,7 @@ testEdits("OpenSSH's headers are known by the path of the file", "file_lines", [
   [`${SSHD}${HAPROXY}`, inFile("/a", { absent: "^Match|^backend b" }), STRAY],
 ]);
 
-Deno.test("an edit that 0.11.0 wrongly refused is made once its schedule is sent again", async () => {
+Deno.test("an edit that only looks harmful is made", async () => {
   const collectd = 'Hostname "a"\n<Plugin ping>\n\tHost "b"\n\tHost "old"\n</Plugin>\n';
   // The path, the text, the removed line, whether that warns, and the format.
   const rows = [
@@ -93,14 +93,9 @@ Deno.test("an edit that 0.11.0 wrongly refused is made once its schedule is sent
   ];
   for (const [path, text, line, warns, format] of rows) {
     const fields = inFile(path, { absent: `^\\Q${line}\\E$` }, format);
-    const { outcome, after } = await editFile("file_lines", fields, text, { release: "0.12.0" });
+    const { outcome, after } = await editFile("file_lines", fields, text);
     assertEquals(after, text.replace(`${line}\n`, ""));
     assertEquals(outcome.codes?.[0].type, warns ? "broad_match" : undefined, text);
-    for (const release of ["0.10.0", "0.11.0"]) {
-      const old = await editFile("file_lines", fields, text, { release });
-      assertEquals([old.outcome.status, old.after], ["fail", text]);
-      assertMatch(old.outcome.reason, /only release 0.12.0 can make this edit/);
-    }
   }
 });
 
@@ -111,10 +106,9 @@ table("a list loses neither its end nor, by its first path, its block", [
   [LIST, { absent: "^a" }, "d = 1;\n", "braces"],
 ]);
 
-Deno.test("a check that passes only without a false refusal starts no dependent check", async () => {
-  const fields = inFile("/a", '  "b",', "braces");
-  const { outcome } = await editFile("file_lines", fields, LIST, { release: "0.11.0" });
-  assertEquals([outcome.status, outcome.codes[0].type], ["pass", "awaits_resend"]);
+Deno.test("an item of a list that is there passes", async () => {
+  const { outcome } = await editFile("file_lines", inFile("/a", '  "b",', "braces"), LIST);
+  assertEquals(outcome, { status: "pass" });
 });
 
 table("a closing bracket stays a part of the value that has opened it", [
@@ -187,24 +181,18 @@ table(
   ].map((last) => [location(last), REMOVAL, location(last, ""), "braces"]),
 );
 
-Deno.test("another reading of slashes changes no host until the schedule is sent again", async () => {
-  const run = (text, lines, release) =>
-    editFile("file_lines", { format: "braces", lines }, text, { release });
+Deno.test("slashes in a value begin no comment", async () => {
+  const run = (text, lines) => editFile("file_lines", { format: "braces", lines }, text);
   const rows = [
-    // It took the rest of the value for another directive, and passed.
-    [location("return 301 //a.test;"), { line: "add_header A", replaces: "add_header" }, "warning"],
-    // It missed the brace, and refused the file.
+    [location("return 301 //a.test;"), { line: "add_header A", replaces: "add_header" }, "fail"],
     [location("location //b {\n  }"), REMOVAL, "fail"],
     [location("location //b {\n  }", ""), REMOVAL, "pass"],
   ];
   for (const [text, lines, status] of rows) {
-    const { outcome } = await run(text, lines, "0.10.0");
-    assertEquals([outcome.status, outcome.codes[0].type], [status, "awaits_resend"], text);
-    assertEquals((await run(text, lines, "0.11.0")).outcome.codes, undefined, text);
+    const { outcome } = await run(text, lines);
+    assertEquals([outcome.status, outcome.codes], [status, undefined], text);
   }
-  assertMatch((await run(rows[1][0], REMOVAL, "0.10.0")).refusal, /sent again/);
-  const same = await run(location("a b; // c"), REMOVAL, "0.10.0");
-  assertEquals(same.after, location("a b; // c", ""));
+  assertEquals((await run(location("a b; // c"), REMOVAL)).after, location("a b; // c", ""));
 });
 
 const set = (key: string, more = {}) => ({

@@ -164,9 +164,7 @@ Deno.test("a mount that the next boot would not repeat fails, as a correction", 
     const found = await check(...row);
     assertMatch(found.reason, reason);
     assertMatch(String(found.steps), steps);
-    assertEquals(found.correctedIn, "0.7.0");
   }
-  assertEquals((await check("ro # ours")).correctedIn, undefined);
 });
 
 Deno.test("absent disables the unit of a mount", async () => {
@@ -206,7 +204,7 @@ Deno.test("an option that a remount of XFS ignores does not pass by its entry al
     assertEquals(judge(option).status, "pass", option);
   }
   for (const option of ["pquota", "noquota", "logbsize=64k", "allocsize=1m", "nodiscard"]) {
-    assertEquals([judge(option).status, judge(option).correctedIn], ["fail", "0.7.0"], option);
+    assertEquals(judge(option).status, "fail", option);
     assertMatch(
       plan("mount", { path: "/a", options: [option] }, see(option)),
       /reboot, or unmount/,

@@ -1,6 +1,5 @@
 /** The check type `updates`, by what its script prints. */
-import { assertEquals, assertRejects } from "@std/assert";
-import { HostError } from "../../../base/errors.ts";
+import { assertEquals } from "@std/assert";
 import { checkType } from "../../registry.ts";
 import { assertOutcomes, assertRefused } from "../../../../tests/support/samples/check_cases.ts";
 import { table } from "../../../../tests/support/plan_tables.ts";
@@ -105,7 +104,7 @@ table("updates", {}, { kept: [] }, [
   [{ pending: 0, exclude: "a*", autoremove: true }, {}, ["patch all --exclude=a* --autoremove"]],
 ]);
 
-Deno.test("updates: a changed codename is skipped only once the schedule is sent again", async () => {
+Deno.test("updates: a changed codename is skipped with skip_unavailable", async () => {
   const host = withApt([0, 0], []);
   const { inspect } = host;
   host.inspect = (script) =>
@@ -115,16 +114,6 @@ Deno.test("updates: a changed codename is skipped only once the schedule is sent
       ? Promise.resolve({ code: 0, output: "Inst bash [1] (2)\n" })
       : inspect(script);
   const fields = { pending: 0, skip_unavailable: true, repair: true };
-  const probe = (isOld: boolean) =>
-    checkType("updates")!.probe(fields, {
-      host,
-      signal: new AbortController().signal,
-      isSentBefore: () => isOld,
-    });
-  assertEquals((await probe(false)).status, "fail");
-  await assertRejects(
-    () => probe(true),
-    HostError,
-    "sent again; the release information of http://x main",
-  );
+  const context = { host, signal: new AbortController().signal };
+  assertEquals((await checkType("updates")!.probe(fields, context)).status, "fail");
 });

@@ -153,22 +153,22 @@ async function checkKey(keys: string, shadow = "*:1:0:99999:7::") {
   host.statuses.set("/srv/.ssh", { mode: 0o755 });
   host.files.set("/etc/shadow", `www:${shadow}:\n`);
   const { outcome } = await probeOn(host, "user", { name: "www", ssh_keys: KEY, repair: true });
-  return [outcome.status, outcome.correctedIn].join(" ").trim();
+  return outcome.status;
 }
 
 Deno.test("a key counts only if sshd skips what stands beside it", async () => {
   assertEquals(await checkKey(` \t${KEY} \r\n`), "pass");
   for (const line of [`\ufeff${KEY}`, `\u00a0${KEY}`, `${KEY}\u00a0`]) {
-    assertEquals(await checkKey(line), "fail 0.7.0");
+    assertEquals(await checkKey(line), "fail");
   }
   assertEquals(await checkKey(`>${KEY}`), "fail");
 });
 
 Deno.test("keys do not pass if a password that does not exist has expired", async () => {
   const rows = {
-    "*:909:0:90:7::": "fail 0.7.0",
-    "!:909:0:90:7::": "fail 0.7.0",
-    "*:0:0::7::": "fail 0.7.0",
+    "*:909:0:90:7::": "fail",
+    "!:909:0:90:7::": "fail",
+    "*:0:0::7::": "fail",
     "*:911:0:90:7::": "pass",
     "*:1:0::7::": "pass",
     "$6$a:909:0:90:7::": "pass",

@@ -4,7 +4,6 @@
  */
 import {
   checkOrder,
-  findPartsWarning,
   findUnaccepted,
   listWhollyAccepted,
   SilenceChanges,
@@ -137,7 +136,6 @@ async function planOrder(
   const changes = await openSilenceChanges(context, (problem) => refuseOrWarn(context, problem));
   const add = await changes.plan(order, id);
   const schedules = given.kind === "accept" ? await apiOf(context).schedules() : [];
-  const members = given.kind === "accept" ? await apiOf(context).members() : [];
   return {
     needs: "operator",
     async send() {
@@ -150,8 +148,6 @@ async function planOrder(
             'only some, list them in the field "except" of the check',
         );
       }
-      const partsWarning = findPartsWarning(done.silence, members);
-      if (partsWarning) warn(context, partsWarning);
       if (given.kind === "silence" && hold !== "repairs" && given.check !== undefined) {
         // The silence has been added, so ignore any error while computing the warning.
         await warnOfUnwatched(context, done.silence).catch((error) => {

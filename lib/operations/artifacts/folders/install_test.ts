@@ -2,7 +2,6 @@ import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { MemoryFolders } from "../../../../tests/support/fakes/memory_folders.ts";
 import { SeededRandom } from "../../../../tests/sim/simulator/time.ts";
 import { HostError, WireError } from "../../../base/errors.ts";
-import { compileExclusions } from "../../../base/path_patterns.ts";
 import {
   CHUNK_BYTES,
   decodeList,
@@ -271,9 +270,8 @@ Deno.test("existing system directories keep their owner and mode at any depth", 
   disk.put("/source/sbin", { type: "directory", mode: 0o700 });
   const find = (path: string) =>
     prepare(disk, { path, deletes: false, keepsTop: true, owner: { userId: 7 } }).find();
-  const { lines, sparesSystemFolder } = find("/usr/local");
+  const { lines } = find("/usr/local");
   assertEquals(lines.map(({ path }) => path), ["bin/wiki", "sbin/", "share/wiki/"]);
-  assertEquals(sparesSystemFolder, true);
   assertEquals(find("/opt/wiki").counts.change, 5);
 });
 
