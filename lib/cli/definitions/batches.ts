@@ -23,7 +23,7 @@ import {
 } from "./command.ts";
 import { BATCH_EXIT_CODES, INVALID_USAGE, NO_DAEMON } from "./exit_codes.ts";
 import { splitPatterns } from "../../base/path_patterns.ts";
-import { ASKING, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
+import { ASKING, FORCING, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
 /** The flag `-exclude` of the commands that take a folder. */
 export const EXCLUDE = {
@@ -163,6 +163,7 @@ export const BATCH_COMMANDS = {
     onClusters: "change",
     flags: {
       ...READING,
+      ...FORCING,
       ...shared("strict"),
       diff: {
         field: "showsFiles",
@@ -380,6 +381,7 @@ export const BATCH_COMMANDS = {
           "With this flag, you can set variables for the template with -var, -vars and " +
           "-vars-inline.",
       },
+      ...FORCING,
       ...shared("var", "vars", "vars-inline"),
       "kill-after": {
         ...SHARED_FLAGS["kill-after"],

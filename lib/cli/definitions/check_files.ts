@@ -8,7 +8,7 @@ import { DIRECTORY, durationBetween, wordList } from "../../base/flags/value_kin
 import { EXCLUDE } from "./batches.ts";
 import { checkNeededFlag, defineCommand, requireChecks } from "./command.ts";
 import { NO_DAEMON } from "./exit_codes.ts";
-import { ASKING, OUTPUT, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
+import { ASKING, FORCING, OUTPUT, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
 const PATHS = wordList({ placeholder: "PATH", split: (text) => text === "" ? [] : [text] });
 
@@ -125,7 +125,7 @@ export const CHECK_FILE_COMMANDS = {
     argument: "[FILE…]",
     maxArguments: Infinity,
     completes: "files",
-    flags: { ...READING, ...OUTPUT },
+    flags: { ...READING, ...FORCING, ...OUTPUT },
     validate: requireChecks,
   }),
   "local-check": defineCommand({

@@ -8,7 +8,7 @@ import { anyText } from "../flag_values.ts";
 import { defineCommand } from "./command.ts";
 import { NO_DAEMON } from "./exit_codes.ts";
 import { SCHEDULE_FLAGS } from "./schedules.ts";
-import { ASKING, shared, SHARED_FLAGS } from "./shared_flags.ts";
+import { ASKING, FORCING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 import type { ValueKind } from "../../base/flags/flag_table.ts";
 
 /** The interval of a role that becomes a new schedule. */
@@ -99,10 +99,12 @@ const ROLLING = {
   },
   force: {
     field: "forces",
-    brief: "deploy even if a new step cannot work",
+    brief: "deploy despite a known mistake",
     on: true,
     meaning: "Deploy in the following cases, in which gcheck would otherwise stop. A change " +
       "that fails is still rolled back.\n" +
+      "- A file has a known mistake, or omits a target or a variable of the stored schedule.\n" +
+      "- A role would replace the schedule of another file, and leave all its members.\n" +
       "- Your change adds a step that the plan marks as `cannot work`.\n" +
       "- You have given a schedule a target that selects no member and looks like a typo, such as " +
       "`rloe=web` or `role=`, or that no longer selects any member.\n" +
@@ -192,6 +194,7 @@ export const DEPLOY_COMMANDS = {
         brief: "exit with 1 if anything would change",
         meaning: "Exit with code 1 if anything would change.",
       },
+      ...FORCING,
       ...SELECTING,
       ...ROLE_FLAGS,
       ...shared("sign", "v"),

@@ -10,7 +10,7 @@ import { SCHEDULE_DEFAULTS } from "../../model/schedule_defaults.ts";
 import { AMOUNT_FLAG } from "../flag_values.ts";
 import { checkNeededFlag, defineCommand, requireTextForDiff } from "./command.ts";
 import { CHANGE_EXIT_CODES } from "./exit_codes.ts";
-import { ASKING, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
+import { ASKING, FORCING, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
 const COUNT = integerBetween({ least: 1, most: SCHEDULE_COUNT_MAX });
 const PERIOD = durationBetween({
@@ -160,6 +160,15 @@ const WAITING = {
       "-timeout, gcheck does not wait.",
   },
 } as const;
+const RESET = {
+  reset: {
+    field: "resetsOmitted",
+    brief: "do not keep an omitted target, drain or limit",
+    on: true,
+    meaning:
+      "Reset an omitted target, drain or repair limit to its default, instead of keeping it.",
+  },
+} as const;
 const CHANGING = shared("comment", "sign");
 /** For a change that takes over parts of the stored schedule. */
 const REPLACING = shared("comment", "sign", "trusted-keys");
@@ -192,8 +201,8 @@ export const SCHEDULE_COMMANDS = {
     details: "A schedule is a set of checks that each targeted member runs repeatedly. Members " +
       "that join later run it too. The subcommands are:\n" +
       "- `add NAME` creates a schedule from the checks in -file. Give either -every or -cron. If " +
-      "the schedule already exists, `add` replaces it and shows the diff; if nothing differs, " +
-      "nothing changes. With -batch-size, the new version runs on a few members first, and is " +
+      "the schedule already exists, `add` replaces it and shows the diff. It keeps an omitted " +
+      "target, drain and repair limits. With -batch-size, the new version runs on a few members first, and is " +
       "rolled back if it fails there.\n" +
       "- `list` lists all schedules, and `show NAME` shows one schedule in full.\n" +
       "- `run NAME` runs the schedule now.\n" +
@@ -239,7 +248,15 @@ export const SCHEDULE_COMMANDS = {
     steps: {
       add: {
         ...OF_SCHEDULE,
-        flags: { ...READING, ...SCHEDULE_FLAGS, ...DRY_RUN, ...WAITING, ...REPLACING },
+        flags: {
+          ...READING,
+          ...SCHEDULE_FLAGS,
+          ...RESET,
+          ...FORCING,
+          ...DRY_RUN,
+          ...WAITING,
+          ...REPLACING,
+        },
       },
       list: { instead: "schedule show NAME", onClusters: "question" },
       show: OF_SCHEDULE,
@@ -316,6 +333,7 @@ export const SCHEDULE_COMMANDS = {
         brief: "with -dry-run: exit with 1 if anything differs",
         meaning: "With -dry-run: exit with code 1 if a schedule would change.",
       },
+      ...FORCING,
       ...REPLACING,
       ...shared("v"),
       ...ASKING,

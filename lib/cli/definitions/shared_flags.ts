@@ -443,5 +443,15 @@ export const ASKING = {
   ...OUTPUT,
 };
 
+/** The flag of every command that refuses a known mistake in a file. */
+export const FORCING = {
+  force: {
+    field: "forces",
+    brief: "accept a known mistake",
+    on: true,
+    meaning: "Only warn of a known mistake, such as a file that cron ignores.",
+  },
+} as const;
+
 /** The flags of every command that reads check files. */
 export const READING = shared("file", "format", "var", "vars", "vars-inline");
