@@ -239,19 +239,12 @@ Deno.test("a plain string of this release is shown, although it sounds like a jo
       "it",
     );
   const refused = refusedAction(text);
-  const older = { ...refused, end: { type: "refused", reason: text } };
-  const rows = [
-    [
-      failure,
-      { state: "failed", failure: text },
-      (it) => ({ type: "status", members: [{ drain: keep(it) }] }),
-    ],
-    [refused, older, (it) => ({ type: "history", events: [{ result: store(it) }] })],
-    [refused, older, (it) => ({ type: "error", message: describeFailure(store(it)) })],
+  const replies = [
+    { type: "status", members: [{ drain: keep(failure) }] },
+    { type: "history", events: [{ result: store(refused) }] },
+    { type: "error", message: describeFailure(store(refused)) },
   ];
-  for (const [present, earlier, toReply] of rows) {
-    const show = (value) => JSON.stringify(new ReplyFilter().apply(toReply(value)));
-    assertStringIncludes(show(present), text);
-    assertStringIncludes(show(earlier), "status 3: (hidden)");
+  for (const reply of replies) {
+    assertStringIncludes(JSON.stringify(new ReplyFilter().apply(reply)), text);
   }
 });

@@ -14,6 +14,7 @@ import { carryOut } from "../../../checks/writer/writer.ts";
 import { compareFolder } from "./compare.ts";
 import { runFolderJob } from "./jobs.ts";
 import { Fingerprints } from "../../../model/fingerprints.ts";
+import { compileExclusions } from "../../../base/path_patterns.ts";
 
 function fill(disk: MemoryFolders, top: string, random: SeededRandom, depth = 0): void {
   disk.put(top, { type: "directory", mode: random.pick([0o755, 0o555]) });
