@@ -73,8 +73,18 @@ export async function decide(task: Task, parts: SharedByRun): Promise<ProbeDecis
 /** Authorizes a check, waits for the dependencies of `order`, and runs the probe. Never rejects. */
 export async function examine(
   task: Task,
-  { mode, dependencies, calls }: SharedByRun,
+  parts: SharedByRun,
   order: Check = task.check,
+): Promise<ProbeAttempt> {
+  const attempt = await attemptProbe(task, parts, order);
+  if (attempt.found) task.run.onExamined?.(task.check.name, attempt.found.outcome);
+  return attempt;
+}
+
+async function attemptProbe(
+  task: Task,
+  { mode, dependencies, calls }: SharedByRun,
+  order: Check,
 ): Promise<ProbeAttempt> {
   const { check, locks } = task;
   const unmet = await findProblem(task) ?? await dependencies.unmet(order);

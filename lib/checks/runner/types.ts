@@ -3,7 +3,7 @@
  * log.
  * @module
  */
-import type { ActionObstacle, Check, CheckResult } from "../../model/check.ts";
+import type { ActionObstacle, Check, CheckResult, Outcome } from "../../model/check.ts";
 import type { OriginView } from "../check_type.ts";
 import type { NamedVersion } from "../../model/secret_versions.ts";
 import type { RecordedService } from "./change/states.ts";
@@ -116,6 +116,8 @@ export interface RunContext {
    * `undefined` after the wait. `found` is the result to report if the check stopped waiting now.
    */
   onWait?(check: Check, what: string | undefined, found: RedactedResult): void;
+  /** Called with the first outcome of a check, before anything is decided from it. It is not redacted. */
+  onExamined?(check: string, outcome: Outcome): void;
   /** Called with the result of a repair that systemd or apt may still reject. Its dependents run meanwhile. */
   onProvisional?(result: RedactedResult): void;
   /** Called with each result as soon as it is final. */

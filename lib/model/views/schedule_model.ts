@@ -268,10 +268,10 @@ export type HoldReason = typeof HOLD_REASONS[number];
 export interface HeldRepair {
   readonly check: string;
   /**
-   * `booting` and `postponed` are never sent to other nodes. `postponed` means that a job waits for another
-   * change.
+   * `booting`, `postponed` and `upgrade` are never sent to other nodes. `postponed` means that a job waits for
+   * another change.
    */
-  readonly why: HoldReason | "booting" | "postponed";
+  readonly why: HoldReason | "booting" | "postponed" | "upgrade";
   /** Whether the member cannot be drained, because no other server is healthy or is about to be. */
   readonly isLastServer?: boolean | undefined;
 }
@@ -344,6 +344,15 @@ export interface EditLost {
 export type ScheduleEvent = ScheduleRan | RepairEvent | EditLost | {
   readonly type: "schedules_changed";
 };
+
+/** The last run of a schedule on this node, if another version of the daemon has made it. */
+export interface RunBeforeUpgrade {
+  readonly schedule: string;
+  readonly version: ScheduleVersion;
+  readonly results: readonly CheckResult[];
+  /** The checks that have corrected drift in the time that the history covers. */
+  readonly drifting: ReadonlySet<string>;
+}
 
 /** Read access to the schedules that a node knows. */
 export interface ScheduleView {

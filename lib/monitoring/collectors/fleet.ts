@@ -33,6 +33,7 @@ import type {
 import { fingerprintOf } from "../../model/views/fleet/fingerprint.ts";
 import {
   type RepairEvent,
+  type RunBeforeUpgrade,
   type ScheduleEvent,
   type ScheduleInfo,
   scheduleOn,
@@ -63,6 +64,7 @@ import {
   nameTargeted,
   serveHistoryAsDelegate,
 } from "./history.ts";
+import { findDrifting, readAllEvents } from "./drift.ts";
 import { MemberTable } from "./member_table.ts";
 import { COLLECTORS, fleetMembers, type FleetPeers, rankCollectors } from "./members.ts";
 import { CHECKS, EVENTS, PUBLISH, READ } from "./methods.ts";
@@ -303,6 +305,18 @@ export class Fleet implements FleetView {
   /** The state of one of this node's checks, without the effects of silences. */
   findCheck(schedule: string, check: string): CheckState | undefined {
     return this.#own.findCheck(schedule, check);
+  }
+
+  /** The schedules that have not run since an upgrade of this daemon. Raises `StoreError`. */
+  listRunsBeforeUpgrade(findIntervalMs: (schedule: string) => number): RunBeforeUpgrade[] {
+    const runs = this.#own.listRunsBeforeUpgrade();
+    const events = runs.length > 0 ? readAllEvents(this.#log) : [];
+    return runs.map(({ schedule, version, checks }) => {
+      const [[firstRunMs = 0] = []] = this.#own.past(schedule).spans;
+      const intervalMs = findIntervalMs(schedule);
+      const drifting = findDrifting(events, { schedule, firstRunMs, intervalMs });
+      return { schedule, version, results: checks.map(({ result }) => result), drifting };
+    });
   }
 
   /** To be called when `accepted`, `acks`, `heldBy` or `isRollingOut` may answer differently. */

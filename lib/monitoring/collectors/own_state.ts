@@ -6,6 +6,7 @@ import { type CheckResult, isFailure, isSuccess } from "../../model/check.ts";
 import { findCode } from "../../model/reason_patterns.ts";
 import { encodeMessage, tryDecode } from "../../base/msgpack_codec.ts";
 import type { Records } from "../../base/platform/records.ts";
+import { VERSION } from "../../base/version.ts";
 import type { Clock } from "../../base/platform/runtime.ts";
 import {
   type CheckState,
@@ -117,6 +118,7 @@ interface NextCheck {
 export class OwnChecks {
   readonly #options: OwnChecksOptions;
   readonly #runs = new Map<string, RunState>();
+  /** The runs that this version of the daemon has stored. */
   readonly #stored = new Map<string, RunState>();
   /**
    * The schedules whose last run is from an earlier boot. That run serves only as the baseline for the next.
@@ -152,9 +154,10 @@ export class OwnChecks {
       }
       const stored = tryDecode(RUN_STATE, bytes);
       if (stored === undefined) continue;
-      const run = { ...stored, isRestored: true };
+      const { release, ...rest } = stored;
+      const run = { ...rest, isRestored: true };
       this.#runs.set(name, run);
-      this.#stored.set(name, run);
+      if (release === VERSION) this.#stored.set(name, run);
     }
   }
 
@@ -215,6 +218,11 @@ export class OwnChecks {
       .filter(({ schedule }) => this.#applied.has(schedule));
     const noted = repairNotes.length > 0 && { repairNotes };
     return { runs, ...late, repairing: this.#repairing, repairs: this.#repairs, ...noted };
+  }
+
+  /** The last runs that another version of the daemon has made. */
+  listRunsBeforeUpgrade(): RunState[] {
+    return [...this.#runs.values()].filter(({ schedule }) => !this.#stored.has(schedule));
   }
 
   /** The state of one check. */
@@ -541,7 +549,8 @@ export class OwnChecks {
   #store(run: RunState): void {
     this.#storeSpans(run.schedule);
     this.#stored.set(run.schedule, run);
-    void this.#options.records.put(run.schedule, encodeMessage(RUN_STATE, run), { lazy: true });
+    const bytes = encodeMessage(RUN_STATE, { ...run, release: VERSION });
+    void this.#options.records.put(run.schedule, bytes, { lazy: true });
   }
 }
 
@@ -549,7 +558,8 @@ export class OwnChecks {
 function findShownHolds({ held, due }: ScheduleRan): EndedRun["holds"] {
   return new Map(held.map(({ check, why }) => {
     // For these, the result has the reason.
-    const isOmitted = why === "booting" || why === "postponed" || due?.has(check);
+    const isOmitted = why === "booting" || why === "postponed" || why === "upgrade" ||
+      due?.has(check);
     return [check, isOmitted ? undefined : why];
   }));
 }

@@ -334,6 +334,7 @@ export class Runs {
       ...(awaitsRepair && { awaitsRepair }),
     } as const;
     publish(ran);
+    this.#host.upgrades.ran(schedule);
     boot.recordRun(name);
     this.reviewLease(results);
     this.#listener.published(
