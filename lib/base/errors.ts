@@ -120,11 +120,6 @@ export interface Problem {
   readonly column?: number;
   /** What is wrong and what was expected. */
   readonly message: string;
-  /**
-   * Set on a warning if the result is certainly not what the author wants. Such a _known mistake_ is refused
-   * unless `-force` is given. Any other warning is a guess.
-   */
-  readonly isCertain?: boolean | undefined;
 }
 
 /** A check file is invalid. No check of it was sent or run. */

@@ -235,15 +235,14 @@ function formatCommand({ command = null, script, stdin }: FieldValues): string {
  * Warns of environment variables that `user` overrides, or whose values look as if they should be expanded.
  * The warnings never quote a value.
  */
-function warnOfEnvironment({ environment = null, user }: FieldValues): Problem[] {
+function warnOfEnvironment({ environment = null, user }: FieldValues): Required<FieldProblem>[] {
   return Object.entries(isObject(environment) ? environment : {}).flatMap(([name, value]) => {
     const cause = user !== undefined && ["HOME", "USER", "LOGNAME", "SHELL"].includes(name)
       ? 'which "user" replaces'
       : new RegExp(`^~/|\\$\\{?(?:${name}|HOME|PATH|PWD|USER)\\b`).test(`${value}`) &&
         "in which nothing is expanded";
     const message = `has ${name}, ${cause}; set it in the command, as in "export ${name}=…; …"`;
-    const isCertain = name === "PATH" && /\$\{?PATH\b/.test(`${value}`);
-    return cause ? { field: "environment", message, isCertain } : [];
+    return cause ? { field: "environment", message } : [];
   });
 }
 

@@ -4,7 +4,6 @@
  * accounts of the members, so it guesses that from the words.
  * @module
  */
-import type { Problem } from "../../../base/errors.ts";
 
 /** A job: its dates, the word in the place of the user, and the next word. */
 const JOB = /^[ \t]*-?(?:@[a-z]+|[\d*][^\s{=]*(?:[ \t]+[^\s{]+){4})[ \t]+(\S+)(?:[ \t]+(\S+))?/;
@@ -31,21 +30,11 @@ const DATE_FIELDS = [
 const NICKNAMES = "@reboot @hourly @daily @midnight @weekly @monthly @yearly @annually".split(" ");
 
 /** An unescaped `%` in the arguments of date(1). Elsewhere it may be meant to begin the input of the job. */
-const DATE_FORMAT = /^[ \t]*-?[\d*@].*(?<![\w.-])date[ \t][^#)`|;&]*(?<!\\)%/;
-
-/** The lines of a text, without what is inside the actions of a template. */
-function splitLines(text: string): string[] {
-  return text.replace(/\{\{[^]{0,2000}?\}\}/g, (action) => action.replace(/[^\n]+/g, "{{}}")).split("\n");
-}
+const DATE_FORMAT = /^[ \t]*-?[\d*@].*\bdate[ \t][^#)`|;&]*(?<!\\)%/;
 
 /** Describes the first fault that any crontab can have; undefined if there is none. */
-export function judgeCrontab(text: string): Problem | undefined {
-  const message = findFault(text);
-  return message === undefined ? undefined : { message, isCertain: true };
-}
-
-function findFault(text: string): string | undefined {
-  for (const [index, line] of splitLines(text).entries()) {
+export function judgeCrontab(text: string): string | undefined {
+  for (const [index, line] of text.replace(/\{\{.*?\}\}/g, "{{}}").split("\n").entries()) {
     const where = `in line ${index + 1}`;
     if (line.endsWith("\r") && !line.trimStart().startsWith("#")) {
       return `has the line end of Windows (CR LF) ${where}, which cron misreads; convert it to LF`;
@@ -77,7 +66,7 @@ function judgeDates(words: readonly string[]): string | undefined {
         ? Number(value) >= min && Number(value) <= max
         : names.split(" ").includes(value.slice(0, 3).toLowerCase());
     // Only the values are judged, since the programs differ in their operators, such as `~` of cronie.
-    const values = word.replace(/[/#]\d+|#L|^L$/g, "").split(/[-,~*]/).filter((value) => value !== "");
+    const values = word.replace(/[/#]\d+/g, "").split(/[-,~*]/).filter((value) => value !== "");
     if (word === "" || !values.every(isRight)) {
       return `the ${what} (${min} to ${max}) in field ${index + 1}`;
     }
@@ -86,16 +75,13 @@ function judgeDates(words: readonly string[]): string | undefined {
 }
 
 /** Like `judgeCrontab`, and also describes the first job that has no user. */
-export function judgeSystemCrontab(text: string): Problem | undefined {
+export function judgeSystemCrontab(text: string): string | undefined {
   const fault = judgeCrontab(text);
   if (fault !== undefined) return fault;
-  const lines = splitLines(text);
-  const withPath = lines.findIndex((line) => JOB.exec(line)?.[1]?.startsWith("/"));
-  const index = withPath === -1 ? lines.findIndex(lacksUser) : withPath;
+  const index = text.split("\n").findIndex(lacksUser);
   if (index === -1) return undefined;
-  const message = `has no user in line ${index + 1}, so cron ignores the job; ` +
+  return `has no user in line ${index + 1}, so cron ignores the job; ` +
     'write one, such as "root", before the command';
-  return { message, isCertain: withPath !== -1 };
 }
 
 function lacksUser(line: string): boolean {

@@ -323,13 +323,3 @@ function joinTargets(
   }
   return steps;
 }
-
-/** Whether a check has an `only_if`, or depends on one of the `checks` that has, such as a gate. */
-export function hasCondition(check: Check, checks: readonly Check[]): boolean {
-  const reached = new Set([check]);
-  for (const { onlyIf, dependsOn = [] } of reached) {
-    if (onlyIf !== undefined) return true;
-    for (const each of checks) if (dependsOn.includes(each.name)) reached.add(each);
-  }
-  return false;
-}

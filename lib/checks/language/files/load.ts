@@ -3,8 +3,7 @@
  * that they include. This is the entry point of the check language, which runs on the client.
  *
  * Invariants:
- * - One error in any file refuses all of them, so nothing is sent or run. So does a known mistake, with
- *   `refusesMistakes`. Other warnings never do.
+ * - One error in any file refuses all of them, so nothing is sent or run. Warnings never do.
  * - Every error names its file, and its line and column if it has a position.
  * - The size of what `for`, variables and aliases would produce is checked before it is built.
  * - Includes, `for`, `vars` and `item` are resolved here. Members receive plain checks, each with at most one
@@ -36,7 +35,7 @@ import type { FormatName } from "../../../base/data_formats/format_names.ts";
 import type { FieldValues } from "../../check_type.ts";
 import { DIFFERS_BY_INCLUDE, readCheckSources } from "../parse.ts";
 import type { CheckSource } from "../check_source.ts";
-import { adviseForce, formatProblem } from "../problems.ts";
+import { formatProblem } from "../problems.ts";
 import { escapedTexts } from "../../variables/fill.ts";
 import { loadVariables, type VariableSources } from "../variables/load.ts";
 import { NO_VARIABLES, type Scope, type Variables } from "../../variables/names.ts";
@@ -44,12 +43,11 @@ import { type LoneName, type SharedVariables, warnOfLoneNames } from "../variabl
 import type { WrittenCheck } from "./extend.ts";
 import { fieldValueOf, listLongIntegers, withVariableIntegers } from "./field_value.ts";
 import { warnOfIgnoredFiles } from "./ignored_files.ts";
-import { hasCondition } from "./include_rules.ts";
 import { type FileUse, IncludeReader } from "./include_reader.ts";
 import { type FileAccess, filesAt } from "./paths.ts";
 import { passwordWarnings } from "../../../model/passwords.ts";
 import { hasSource, withoutSource, withSources } from "./sources.ts";
-import { namesTemplate, warnOfUnfilledName, withTemplates } from "./templates.ts";
+import { findUnfilledName, namesTemplate, unfilledWarning, withTemplates } from "./templates.ts";
 import { asWritten, type SourceNode, type Written } from "../../../base/data_formats/source.ts";
 import type { Translator } from "./translator.ts";
 import { writtenCheck } from "./written.ts";
@@ -72,8 +70,6 @@ export interface LoadOptions extends VariableSources {
   readonly inlineBytes?: number;
   /** Set if the checks will not run. A source at a URL is then not downloaded. */
   readonly isOffline?: boolean;
-  /** Whether a warning with `isCertain` is an error. */
-  readonly refusesMistakes?: boolean;
   /** If set, the caller warns of unused variables, once it has loaded all schedules of a fleet file. */
   readonly sharedVariables?: SharedVariables;
   readonly onVariables?: (variables: GivenVariables) => void;
@@ -107,19 +103,13 @@ export async function loadWritten(
   return loader.written();
 }
 
-async function loaded(asked: LoadOptions, access: FileAccess): Promise<Loader> {
-  const mistakes: Problem[] = [];
-  const warn = ({ isCertain, ...warning }: Problem) => {
-    if (isCertain && asked.refusesMistakes) mistakes.push(warning);
-    else asked.warn?.(warning);
-  };
-  const options = { ...asked, warn };
+async function loaded(options: LoadOptions, access: FileAccess): Promise<Loader> {
   const loneNames: (readonly LoneName[])[] = [];
   const onLoneNames = (names: readonly LoneName[]) => void loneNames.push(names);
   const variableRoots: SourceNode[] = [];
   const onParsed = (root: SourceNode) => void variableRoots.push(root);
   const variables = await loadVariables({ ...options, onLoneNames, onParsed }, access);
-  const given = { access, variables, variableRoots, loneNames: loneNames.flat(), mistakes };
+  const given = { access, variables, variableRoots, loneNames: loneNames.flat() };
   const loader = new Loader(options, given);
   options.onVariables?.({ names: Object.keys(variables.value), used: loader.usedVariables });
   for (const path of options.paths) {
@@ -160,8 +150,6 @@ class Loader {
   /** The uses that have produced each check. Several includes of one file can produce the same check. */
   readonly #makers = new Map<Check, Maker[]>();
   readonly #problems: Problem[] = [];
-  /** The known mistakes that are to be refused. It grows until all is loaded. */
-  readonly #mistakes: readonly Problem[];
   /**
    * The problems and warnings so far, so that a file or template that is used often reports each only once.
    */
@@ -169,15 +157,13 @@ class Loader {
 
   constructor(
     options: LoadOptions,
-    { access, variables, variableRoots, loneNames, mistakes }: {
+    { access, variables, variableRoots, loneNames }: {
       readonly access: FileAccess;
       readonly variables: Written<Variables>;
       readonly variableRoots: readonly SourceNode[];
       readonly loneNames: readonly LoneName[];
-      readonly mistakes: readonly Problem[];
     },
   ) {
-    this.#mistakes = mistakes;
     this.#loneNames = loneNames;
     this.#roots = [...variableRoots];
     this.#options = options;
@@ -251,8 +237,8 @@ class Loader {
       });
       place.field = "source";
       const whole = await withSources(templated, path, { ...this.#access, read, inlineBytes });
-      const unfilled = "source" in check.fields && warnOfUnfilledName(whole.fields, scope);
-      if (unfilled) warn({ ...place, ...unfilled });
+      const name = "source" in check.fields && findUnfilledName(whole.fields.content);
+      if (name) warn({ ...place, message: unfilledWarning(name, "template") });
       return whole;
     } catch (error) {
       if (error instanceof HostError) {
@@ -321,12 +307,9 @@ class Loader {
         }
       }
     }
-    if (this.#problems.length === 0) this.#warnOfIgnoredFiles(checks);
+    if (this.#problems.length === 0) warnOfIgnoredFiles(checks).forEach((each) => this.#warn(each));
     if (this.#problems.length === 0) checks = await this.#spreadFiles(given, checks);
     if (this.#problems.length === 0) this.#warnOfUnusedNames();
-    for (const mistake of this.#mistakes) {
-      this.refuse({ ...mistake, message: adviseForce(mistake.message) });
-    }
     this.#mustUseVariables();
     if (this.#problems.length === 0) {
       const { forBatch, warn } = this.#options;
@@ -381,18 +364,6 @@ class Loader {
       this.#longIntegers ??= listLongIntegers({ type: "array", offset: 0, children: this.#roots });
       return this.#longIntegers;
     });
-  }
-
-  /**
-   * A command that sends the checks knows which members run Debian. Without members, each may, unless the check has
-   * a condition.
-   */
-  #warnOfIgnoredFiles(checks: readonly Check[]): void {
-    for (const { isOfDebian, isCertain, ...warning } of warnOfIgnoredFiles(checks)) {
-      const applies = !isOfDebian ||
-        (this.#options.isOffline && !hasCondition(checks.find(({ name }) => name === warning.check)!, checks));
-      this.#warn({ ...warning, isCertain: isCertain && applies });
-    }
   }
 
   #warnOfUnusedNames(): void {

@@ -14,8 +14,6 @@ export interface Mistake {
   readonly message: string;
   /** Set if the value may be intended. Without this flag, the file is refused. */
   readonly isWarning?: true;
-  /** As in `Problem`. */
-  readonly isCertain?: boolean;
 }
 
 /** Finds the mistakes in a value, including nested values. With `isPrivate`, the messages quote no value. */

@@ -11,9 +11,7 @@ import type { ArtifactName } from "../../../model/artifact.ts";
 import { packSpreadTemplate, packTemplate } from "../../templates/packed.ts";
 import { INPUT } from "../../probes/command_input.ts";
 import { checkType } from "../../registry.ts";
-import type { FieldValues } from "../../check_type.ts";
-import { clientNames, type Scope } from "../../variables/names.ts";
-import { isDefined, mayBeTemplate } from "./ansible_habits.ts";
+import type { Scope } from "../../variables/names.ts";
 import { SOURCES } from "../../variables/template.ts";
 
 /** The context in which the template of a check is read. */
@@ -33,8 +31,7 @@ export interface TemplateOrigin {
 }
 
 const KNOWN_NAME = new RegExp(
-  String.raw`\{\{-? *((?:${SOURCES.join("|")})\.[\w.-]{1,100}) *(?:\||-?\}\})`,
-  "g",
+  String.raw`\{\{-? *(?:${SOURCES.join("|")})\.[\w.-]{1,100} *(?:\||-?\}\})`,
 );
 
 /** Whether a check, or its `only_if`, names a local template. */
@@ -67,7 +64,7 @@ export async function withTemplates(check: Check, origin: TemplateOrigin): Promi
       throw new UsageError(`cannot read ${cause.problem}`, { cause });
     });
     const { readTemplate } = await import("../templates/read.ts");
-    const { template, variableNames, warnings } = readTemplate(path, bytes, origin.scope, fields.path);
+    const { template, variableNames, warnings } = readTemplate(path, bytes, origin.scope);
     variableNames.forEach(origin.onVariable);
     for (const warning of warnings) origin.warn(warning);
     // If variables were renamed, the text differs from the file, so the file cannot be sent in its place.
@@ -84,24 +81,17 @@ export async function withTemplates(check: Check, origin: TemplateOrigin): Promi
   };
 }
 
-/**
- * Warns of a reference, such as `{{node.name}}`, in a content that is sent without rendering. The caller puts the
- * name of the source before the message.
- */
-export function warnOfUnfilledName(
-  { content, path }: FieldValues,
-  scope: Scope,
-): Problem | undefined {
+/** Finds the first reference, such as `{{node.name}}`, in a content that is sent without rendering. */
+export function findUnfilledName(content: FieldValue | undefined): string | undefined {
   const bytes = content === undefined ? undefined : INPUT.read(content);
   const text = bytes instanceof Uint8Array ? decodeUtf8(bytes) : undefined;
-  const all = [...(text ?? "").matchAll(KNOWN_NAME)];
-  // GitHub Actions writes `${{ secrets.x }}`, and many template languages have an `item` or an `env`.
-  const own = mayBeTemplate(path) ? undefined : all.find(({ 1: name, index }) =>
-    text![index - 1] !== "$" &&
-    (/^(?:secrets|node|tags|facts)\./.test(name!) || isDefined(name!, clientNames(scope)))
-  );
-  const name = (own ?? all[0])?.[0].replace(/ *\|$/, "}}");
-  if (name === undefined) return undefined;
-  const message = `has ${name}, which is copied to the file unchanged; to substitute it, use template`;
-  return { message, isCertain: own !== undefined };
+  return KNOWN_NAME.exec(text ?? "")?.[0].replace(/ *\|$/, "}}");
+}
+
+/**
+ * The warning for a reference that `findUnfilledName` has found. The caller puts the name of the source
+ * before it.
+ */
+export function unfilledWarning(name: string, remedy: string): string {
+  return `has ${name}, which is copied to the file unchanged; to substitute it, use ${remedy}`;
 }

@@ -3,8 +3,7 @@
  * @module
  */
 import type { FieldValue } from "../../../model/check.ts";
-import { type Problem, UsageError } from "../../../base/errors.ts";
-import { isDefined } from "../files/ansible_habits.ts";
+import { UsageError } from "../../../base/errors.ts";
 import { quote } from "../../../base/quote.ts";
 import { DEFAULT_KEY, listForms } from "../../../model/member_values.ts";
 import { type Kind, MATCHER } from "../../fields/kinds.ts";
@@ -24,7 +23,7 @@ interface FilledField {
   readonly value: FieldValue | undefined;
   /** As in `FilledFields`. */
   readonly templates: readonly string[];
-  readonly warnings: readonly Problem[];
+  readonly warnings: readonly string[];
 }
 
 /** The fields of a check after substitution. */
@@ -37,7 +36,7 @@ export interface FilledFields {
    */
   readonly templates: readonly string[];
   readonly problems: readonly FieldProblem[];
-  readonly warnings: readonly Problem[];
+  readonly warnings: readonly FieldProblem[];
 }
 
 /** Substitutes all fields of a check. The check's type determines the kind of each field. */
@@ -48,7 +47,7 @@ export function fillFields(
   const values = new Map<string, FieldValue>();
   const templates: string[] = [];
   const problems: FieldProblem[] = [];
-  const warnings: Problem[] = [];
+  const warnings: FieldProblem[] = [];
   let definitions: CheckType["fields"] = COMMON_FIELDS;
   const typeFirst = [...fields].toSorted(([a], [b]) => Number(b === "type") - Number(a === "type"));
   for (const [field, value] of typeFirst) {
@@ -56,7 +55,7 @@ export function fillFields(
       const filled = fillField(value, { field, definitions, names });
       if (filled.value !== undefined) values.set(field, filled.value);
       templates.push(...filled.templates);
-      warnings.push(...filled.warnings.map((warning) => ({ ...warning, field })));
+      warnings.push(...filled.warnings.map((message) => ({ field, message })));
       if (field === "type") {
         definitions = { ...checkType(String(filled.value))?.fields, ...COMMON_FIELDS };
       }
@@ -79,12 +78,8 @@ function fillField(
 ): FilledField {
   if (field === "only_if" && isObject(value)) return fillCondition(value, names);
   const definition = Object.hasOwn(definitions, field) ? definitions[field] : undefined;
-  const warnings: Problem[] = [];
-  // Braces are a placeholder if they are searched for, or if the field also has the variable, as for sed.
-  const isMissed = (name: string) =>
-    !definition?.kind.isSearched && isDefined(name, names!) && !JSON.stringify(value).includes(name);
-  const warn = (message: string, meant?: string) =>
-    warnings.push({ message, isCertain: meant !== undefined && isMissed(meant) });
+  const warnings: string[] = [];
+  const warn = (message: string) => warnings.push(message);
   const filled = fillIn(value, { names, kind: definition?.kind, warn });
   if (filled.isOmitted) return { value: undefined, templates: [], warnings };
   if (filled.later === undefined) return { value: filled.value, templates: [], warnings };
@@ -139,6 +134,6 @@ function fillCondition(
   return {
     value: Object.fromEntries(values),
     templates: templates.map((name) => `only_if.${name}`),
-    warnings: warnings.map(({ field, message, isCertain }) => ({ message: `${field} ${message}`, isCertain })),
+    warnings: warnings.map(({ field, message }) => `${field} ${message}`),
   };
 }

@@ -70,11 +70,11 @@ export async function loadVariables(
     );
   }
   for (const [name, value] of Object.entries(variables)) {
-    const found = warnOfNameInValue(String(value)) ??
+    const message = warnOfNameInValue(String(value)) ??
       (/^\[\s*["'].*,.*\]$/.test(String(value))
-        ? { message: 'is a string, not a list; for the items of "for" write a,b, or use -vars' }
+        ? 'is a string, not a list; for the items of "for" write a,b, or use -vars'
         : undefined);
-    if (found) warn?.({ ...found, file: "-var", message: `${name} ${found.message}` });
+    if (message !== undefined) warn?.({ file: "-var", message: `${name} ${message}` });
   }
   found.push({ value: variables, written: variables });
   const merged = (form: "value" | "written") => mergeVariables(found.map((each) => each[form]));
@@ -118,16 +118,16 @@ async function parseVariables(
     if (names.has(key?.value)) throw source.refusal(`has ${key?.value} twice; remove one`, offset);
     names.add(key?.value);
   }
-  let [warnings, certain] = [0, 0];
+  let warnings = 0;
   const mistakes = [
     ...mistakesIn(root, { isPrivate: true }),
     ...findSectionMistakes(root),
     ...findNamesInValues(root),
   ];
-  for (const { offset, message, isWarning, isCertain } of mistakes) {
+  for (const { offset, message, isWarning } of mistakes) {
     if (!isWarning) throw source.refusal(message, offset);
-    if (++warnings > CHECK_PROBLEMS_MAX && (!isCertain || ++certain > CHECK_PROBLEMS_MAX)) continue;
-    warn?.({ file, ...source.position(offset), message: `the file ${message}`, isCertain });
+    if (++warnings > CHECK_PROBLEMS_MAX) continue;
+    warn?.({ file, ...source.position(offset), message: `the file ${message}` });
   }
   const placeOf = (offset: number) => ({ file, ...source.position(offset) });
   onLoneNames?.([...listPlainNames(root, placeOf), ...listLoneNames(root, placeOf)]);
