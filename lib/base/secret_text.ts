@@ -4,7 +4,7 @@
  */
 import { HostError } from "./errors.ts";
 import { countFitting } from "./lists.ts";
-import { decodeText, wideEncodingOf } from "./text_encoding.ts";
+import { decodeText, findMarkedEncoding } from "./text_encoding.ts";
 import { decodeUtf8, utf8Length } from "./utf8.ts";
 
 /** Maximum size of a secret. */
@@ -65,9 +65,14 @@ export function decodeSecret(bytes: Uint8Array, source: string): string {
       `${source} is over ${SECRET_MAX_BYTES} bytes long, the maximum of a secret`,
     );
   }
-  const text = wideEncodingOf(bytes) === undefined ? decodeUtf8(bytes) : decodeText(bytes).text;
+  const text = decodeText(bytes, { fatal: true });
   if (text === undefined || text.includes("\0")) {
     throw new HostError(`${source} is not text in UTF-8`);
   }
-  return text.replace(/^\ufeff+/, "").replace(/\r?\n$|\r$/, "");
+  // Windows PowerShell writes UTF-16, and turns each line end into CRLF.
+  const isWide = findMarkedEncoding(bytes)?.startsWith("UTF-16");
+  return (isWide ? text.replaceAll("\r\n", "\n") : text).replace(/^\ufeff+/, "").replace(
+    /\r?\n$|\r$/,
+    "",
+  );
 }

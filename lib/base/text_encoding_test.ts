@@ -1,41 +1,39 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertThrows } from "@std/assert";
 import { Buffer } from "node:buffer";
-import { contentLines, decodeText, firstLineNotUtf8, wideEncodingOf } from "./text_encoding.ts";
+import { UsageError } from "./errors.ts";
+import { contentLines, decodeUserFile } from "./text_encoding.ts";
 
-const TEXT = "name: Müller\n\n# 😀\n";
+const TEXT = "name: Müller\n\n# 😀 \ufffd\n";
+const utf16 = (text: string) => Buffer.from(text, "utf16le");
 const utf32 = (text: string) =>
   Buffer.from(Uint32Array.from(text, (each) => each.codePointAt(0)!).buffer);
 
-Deno.test("a text is the same in every encoding, with a byte order mark and with CRLF", () => {
-  const encoders = {
-    "UTF-8": (text: string) => Buffer.from(text),
-    "UTF-16LE": (text: string) => Buffer.from(text, "utf16le"),
-    "UTF-16BE": (text: string) => Buffer.from(text, "utf16le").swap16(),
-    "UTF-32LE": utf32,
-    "UTF-32BE": (text: string) => utf32(text).swap32(),
-  };
-  for (const [encoding, encode] of Object.entries(encoders)) {
-    for (const mark of encoding.startsWith("UTF-32") ? ["\ufeff"] : ["", "\ufeff"]) {
-      for (const end of ["\n", "\r\n"]) {
-        const found = decodeText(encode(mark + TEXT.replaceAll("\n", end)));
-        assertEquals([found.text, found.encoding], [TEXT, encoding]);
-      }
-    }
+Deno.test("a user's file is the same with a byte order mark and with CRLF", () => {
+  for (const text of [TEXT, TEXT.replaceAll("\n", "\r\n")]) {
+    const marked = `\ufeff${text}`;
+    const forms = [Buffer.from(text), Buffer.from(marked), utf16(marked), utf16(marked).swap16()];
+    for (const bytes of forms) assertEquals(decodeUserFile(bytes, "f"), TEXT);
   }
 });
 
-Deno.test("bytes that are not UTF-8 count as Latin-1, and their first line is found", () => {
-  const bytes = Buffer.from("a\r\nMüller\r\n", "latin1");
-  assertEquals(decodeText(bytes), { text: "a\nMüller\n", encoding: "Latin1" });
-  assertEquals([bytes, Buffer.from(TEXT)].map(firstLineNotUtf8), [2, undefined]);
-  const mixed = Buffer.concat([bytes, Buffer.from("Müller")]);
-  assertEquals(decodeText(mixed).text, "a\nMüller\nMüller");
+Deno.test("a user's file in another encoding is refused with the line and the remedy", () => {
+  const refused = [
+    [Buffer.from("a\r\n# Müller\r\nMüller\r\n", "latin1"), 3],
+    [Buffer.from("# a\rMüller\r", "latin1"), 1],
+    [utf16("# a\nb\n"), 1],
+    [utf16("\ufeffa\n\ud800b"), 2],
+    [utf32("\ufeffa\n"), 1],
+    [utf32("\ufeffa\n").swap32(), 1],
+  ] as const;
+  for (const [bytes, line] of refused) {
+    const message = `f line ${line} is not text in UTF-8; save it as UTF-8`;
+    assertThrows(() => decodeUserFile(bytes, "f"), UsageError, message);
+  }
 });
 
-Deno.test("binary data with NUL bytes is not taken for UTF-16", () => {
-  for (const start of ["\0\0\0\0\0\0\0\0", "\x7fELF\x02\x01\x01\0", "sh\0-c\0ls\0", "a\0"]) {
-    assertEquals(wideEncodingOf(Buffer.from(start)), undefined);
-  }
+Deno.test("a comment line of a file of keys may have any bytes", () => {
+  const bytes = Buffer.from(" # Müller\r\nkey\r\n", "latin1");
+  assertEquals(contentLines(decodeUserFile(bytes, "f")), ["key"]);
 });
 
 Deno.test("a comment may follow a value in a list", () => {

@@ -215,11 +215,11 @@ const ROWS: readonly Row[] = [
   ...["no-gzip", "no-br", "cut-gzip", "cut-br", "unknown"].map((name) => raw(name, "error: cannot be compared", { ...FINE, body: ["!fine"] })),
   alone(raw("bomb", "error: longer than 1 MiB", { body: ["!fine"] })),
   raw("latin", "pass", { text: "Störung", from: "latin1" }),
-  raw("called-latin", "pass", { text: "Störung" }),
-  raw("undeclared", "pass", { text: "Störung", from: "latin1" }),
+  raw("called-latin", "pass", { text: "StÃ¶rung", from: "latin1" }),
+  raw("undeclared", "error: bytes that are not UTF-8", { text: "Störung", from: "latin1" }),
   raw("utf-16", "pass", { text: "Störung", from: "utf-16" }),
   raw("koi", "pass", { text: "да", from: "koi8-r" }),
-  raw("meta", "pass", { text: "да", from: "cp1251" }),
+  raw("meta", "error: bytes that are not UTF-8", { text: "да", from: "cp1251" }),
   raw("other-set", "error: unknown character set", { text: "да", from: "x-none", body: ["!да"] }),
 ];
 

@@ -97,7 +97,7 @@ Deno.test("a file that is not a check file is refused with the position of the e
 });
 
 Deno.test("a file that is not UTF-8 is refused with the line", () => {
-  const message = "the file is not UTF-8, perhaps Latin-1; save it as UTF-8";
+  const message = "the file is not text in UTF-8; save it as UTF-8";
   assertEquals(problems(new Uint8Array([0x7b, 0x0a, 0xc3, 0x28])), [`line 2: ${message}`]);
   for (
     const [line, bytes] of [[1, [0xc3, 0x28]], [1, [0xff, 0x0a, 0x7d]], [3, [

@@ -11,6 +11,7 @@
  */
 import type { FieldValue } from "../../model/check.ts";
 import { HostError } from "../../base/errors.ts";
+import { UndecidedError } from "../probes/text/undecoded.ts";
 
 /** Characters of a value that a message shows. */
 const SHOWN_MAX_LENGTH = 200;
@@ -85,12 +86,12 @@ export function toList(value: FieldValue): readonly FieldValue[] {
   throw new HostError(`cannot look for elements in ${shown(value)}`);
 }
 
-/** Whether an element matches; one that cannot be compared does not. */
+/** Whether an element matches; one of another type does not. Raises `UndecidedError`. */
 export function elementMatches(matcher: Matcher, element: FieldValue): boolean {
   try {
     return matcher.matches(element);
   } catch (error) {
-    if (error instanceof HostError) return false;
+    if (error instanceof HostError && !(error instanceof UndecidedError)) return false;
     throw error;
   }
 }

@@ -19,6 +19,7 @@ Deno.test("a value is found in each of its spellings", () => {
       [String.raw`b'it\'s "\xc3\xa9" 50% \\n a&b\nsecond line'`, "b'[x]'"],
       [JSON.stringify(String.raw`it's \x22\xC3\xA9\x22 50% \x5Cn a&b`), '"[x]"'],
       [String.raw`it's "\303\251" 50% \\n a&b, it's "\xe9" 50% \\n a&b`, "[x], [x]"],
+      ['it\'s "\ufffd" 50% \\n a&b', "[x]"],
       ["a second line b", "a [x] b"],
       ["it's another text: it's", "it's another text: it's"],
     ]

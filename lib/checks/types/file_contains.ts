@@ -6,14 +6,15 @@ import type { Outcome } from "../../model/check.ts";
 import { type CheckType, defineCheckType, optional, required, withDefault } from "../check_type.ts";
 import { BOOLEAN, FILE_PATH, LINE_EXPRESSION, listOf, PART } from "../fields/kinds.ts";
 import { searchFile, type Sought } from "../probes/text/text_search.ts";
+import { UndecidedError } from "../probes/text/undecoded.ts";
 
 /** The definition of `file_contains`. */
 export const FILE_CONTAINS: CheckType = defineCheckType({
   name: "file_contains",
   summary: "Passes if a file contains the given strings and matches the given regular " +
     "expressions. A string may be anywhere in the file, while a regular expression must " +
-    "match within one line. The file may be binary, or text in UTF-8, UTF-16 or " +
-    "Latin-1, with LF or CRLF line endings. It must be a regular file, and may be of " +
+    "match within one line. The file may be binary, or text in UTF-8 or UTF-16, " +
+    "with LF or CRLF line endings. It must be a regular file, and may be of " +
     "any size, because it is read in constant memory. Special files under /proc and " +
     "/sys that expose memory or never end are refused. The outcome is error if the file " +
     "system does not respond within 10 s.",
@@ -45,11 +46,15 @@ export const FILE_CONTAINS: CheckType = defineCheckType({
     const isDecided = (found: ReadonlySet<Sought>) =>
       absent ? found.size > 0 : needed.every((each) => found.has(each)) &&
         (alternatives.length === 0 || alternatives.some((each) => found.has(each)));
-    const found = await searchFile(path, sought, isDecided, context);
-    if (found === undefined) return { status: "fail", reason: `${path} does not exist` };
+    const result = await searchFile(path, sought, isDecided, context);
+    if (result === undefined) return { status: "fail", reason: `${path} does not exist` };
+    const { found, undecided } = result;
+    if (isDecided(found) !== isDecided(new Set([...found, ...undecided]))) {
+      throw new UndecidedError(path);
+    }
     if (isDecided(found) !== absent) return { status: "pass" };
     if (absent) return failure(`${path} contains`, sought.filter((each) => found.has(each)));
-    const missing = needed.filter((each) => !found.has(each));
+    const missing = needed.filter((each) => !found.has(each) && !undecided.has(each));
     return failure(`${path} does not contain`, missing.length > 0 ? missing : alternatives);
   },
 });

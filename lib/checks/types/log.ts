@@ -43,6 +43,7 @@ import { type LineFilter, type LineMatches, MatchCounter } from "../probes/logs/
 import { type PatternPlace, readPatternLog } from "../probes/logs/pattern_log.ts";
 import { quoteLine } from "../probes/logs/quoted_line.ts";
 import type { LogReading, Loss } from "../probes/logs/reading.ts";
+import { UNDECIDED } from "../probes/text/undecoded.ts";
 import {
   addLines,
   countLines,
@@ -165,14 +166,15 @@ export const LOG: CheckType = defineCheckType({
     const reading = await readLog(fields, { filter, from }, context);
 
     const nowMs = context.host.services.clock.wallMs();
-    const { count, lines } = reading.matches;
+    const { count, lines, undecided = 0 } = reading.matches;
     const quotes = secret ? [] : quoteMatches(lines, { ...filter, known: before?.recent }, context);
     const window = { nowMs, withinMs, allowed: fields.count };
     // Reset the count after an action, so that the same lines do not trigger the action again.
     const recent = memory && context.followsAction
       ? NO_LINES
       : addLines(await keptLines(before, filter, context), { count, lines: quotes }, window);
-    const last = reading.loss ? { ...reading.loss, atMs: nowMs } : before?.loss;
+    const lost = undecided > 0 ? { reason: `${source} ${UNDECIDED}` } : reading.loss;
+    const last = lost ? { ...lost, atMs: nowMs } : before?.loss;
     const loss = last && Math.abs(nowMs - last.atMs) < withinMs ? last : undefined;
     // A run that has timed out must not overwrite the position, which the next run may be using.
     context.signal.throwIfAborted();

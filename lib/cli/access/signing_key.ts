@@ -4,7 +4,7 @@
  */
 import { UsageError } from "../../base/errors.ts";
 import { inFlag } from "../../base/flag_errors.ts";
-import { decodeText } from "../../base/text_encoding.ts";
+import { decodeLines } from "../../base/text_encoding.ts";
 import { batchSignatureOf, signBatch } from "../../operations/security/batch_signature.ts";
 import { parseSigningKey } from "../../operations/security/signing.ts";
 import { isSshPublicKey, parseSshKey } from "../../operations/security/ssh_keys.ts";
@@ -62,7 +62,7 @@ export async function readOperatorKey(source: string, sources: KeySources): Prom
 /** Reads a key file. Unlike a private key, a public key may be readable by other users. */
 async function readKeyText(path: string, { readInput, readSecret }: KeySources): Promise<string> {
   if (path.endsWith(".pub")) {
-    const { text } = decodeText((await readInput(path, PUBLIC_FILE_MAX_BYTES)).bytes);
+    const text = decodeLines((await readInput(path, PUBLIC_FILE_MAX_BYTES)).bytes);
     if (isSshPublicKey(text)) return text;
   }
   return await readSecret(path);

@@ -5,7 +5,7 @@
 import { UsageError } from "../../base/errors.ts";
 import { inFlag } from "../../base/flag_errors.ts";
 import { printable } from "../../base/printable.ts";
-import { decodeText } from "../../base/text_encoding.ts";
+import { decodeUserFile } from "../../base/text_encoding.ts";
 import {
   type AllowedSigner,
   describeSshOption,
@@ -63,7 +63,7 @@ function requireOneKeyPerLine(text: string, path: string): void {
 }
 
 async function readText(path: string, readInput: CommandContext["readInput"]): Promise<string> {
-  return decodeText((await readInput(path, MAX_BYTES)).bytes).text;
+  return decodeUserFile((await readInput(path, MAX_BYTES)).bytes, path);
 }
 
 function parseKeys(text: string, path: string, options: ReadOptions = {}): AllowedSigner[] {

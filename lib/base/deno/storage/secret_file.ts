@@ -8,7 +8,7 @@
  * @module
  */
 import { errorText, UsageError } from "../../errors.ts";
-import { decodeText } from "../../text_encoding.ts";
+import { decodeUserFile } from "../../text_encoding.ts";
 import { isOnReadOnlyMount } from "../host/mounts.ts";
 import { removeIfExists, writeWholeFile } from "./staged_file.ts";
 import { readUserId } from "../startup/own_process.ts";
@@ -118,7 +118,7 @@ function readFile(path: string, requirements: Requirements): string | undefined 
   try {
     const info = file.statSync();
     checkFile(path, { info, requirements });
-    return readAll(file, info.size);
+    return decodeUserFile(readAll(file, info.size), path);
   } catch (error) {
     throw error instanceof UsageError ? error : unreadable(path, error);
   } finally {
@@ -155,7 +155,7 @@ function isAllowedOnMount(
   return (forbidden & ~requirements.bitsOfMounted) === 0 && isOnReadOnlyMount(path);
 }
 
-function readAll(file: Deno.FsFile, size: number): string {
+function readAll(file: Deno.FsFile, size: number): Uint8Array {
   const bytes = new Uint8Array(size);
   let filled = 0;
   while (filled < size) {
@@ -163,7 +163,7 @@ function readAll(file: Deno.FsFile, size: number): string {
     if (count === null) break;
     filled += count;
   }
-  return decodeText(bytes.subarray(0, filled)).text;
+  return bytes.subarray(0, filled);
 }
 
 function unreadable(path: string, cause: unknown): UsageError {

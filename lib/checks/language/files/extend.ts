@@ -5,7 +5,7 @@
  */
 import { UsageError } from "../../../base/errors.ts";
 import { quote } from "../../../base/quote.ts";
-import { wideEncodingOf } from "../../../base/text_encoding.ts";
+import { findMarkedEncoding } from "../../../base/text_encoding.ts";
 import type { FieldValue, LongIntegers } from "../../../model/check.ts";
 import type { FieldValues } from "../../check_type.ts";
 import { readCheckSources } from "../parse.ts";
@@ -94,8 +94,8 @@ function withBigInts(value: FieldValue, longIntegers: LongIntegers): unknown {
  */
 export function textToExtend(content: Uint8Array): string {
   const source = SourceText.decode(content);
-  const encoding = wideEncodingOf(content);
-  if (encoding === undefined) return new TextDecoder().decode(content);
+  const encoding = findMarkedEncoding(content) ?? "UTF-8";
+  if (encoding === "UTF-8") return new TextDecoder().decode(content);
   throw source.refusal(`is ${encoding}; save it as UTF-8 to add checks to it`);
 }
 

@@ -95,6 +95,9 @@ function decodeTemplate(path: string, bytes: Uint8Array): string {
     );
   }
   const text = new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
-  if (!/[\0\ufffd]/.test(text)) return text;
-  throw new UsageError(`the template ${path} is not text in UTF-8; save it as UTF-8`);
+  const line = text.split("\n").findIndex((each) => /[\0\ufffd]/.test(each)) + 1;
+  if (line === 0) return text;
+  throw new UsageError(
+    `line ${line} of the template ${path} is not text in UTF-8; save it as UTF-8`,
+  );
 }

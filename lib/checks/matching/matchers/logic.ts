@@ -3,6 +3,7 @@
  * @module
  */
 import type { FieldValue } from "../../../model/check.ts";
+import { decide } from "../../probes/text/undecoded.ts";
 import { type MatcherType, shown, toNumber, toText } from "../matcher.ts";
 import { numberOf, requireList } from "../matcher_values.ts";
 import { compareNumbers, isLongInteger } from "../../../base/data_formats/numbers.ts";
@@ -18,6 +19,9 @@ const EQUAL: MatcherType = {
 };
 
 function isEqual(one: FieldValue, other: FieldValue): boolean {
+  if (typeof one === "string" && typeof other === "string") {
+    return decide(one === other, one, other);
+  }
   if (one === null || other === null || typeof one !== "object" || typeof other !== "object") {
     return one === other;
   }

@@ -4,6 +4,7 @@
  */
 import type { FieldValue } from "../../../model/check.ts";
 import { UsageError } from "../../../base/errors.ts";
+import { decide } from "../../probes/text/undecoded.ts";
 import {
   kindOf,
   type Matcher,
@@ -77,7 +78,10 @@ function equalText(expected: string): Matcher {
     // The user may have written it as a number, and numbers match regardless of surrounding white space.
     return { expected, matches: (actual) => toText(actual).trim() === expected };
   }
-  return { expected: shown(expected), matches: (actual) => toText(actual) === expected };
+  return {
+    expected: shown(expected),
+    matches: (actual) => decide(toText(actual) === expected, toText(actual), expected),
+  };
 }
 
 function equalNumber(expected: number): Matcher {

@@ -7,6 +7,7 @@ import { HostError, UsageError } from "../../../base/errors.ts";
 import type { FieldValue } from "../../../model/check.ts";
 import { compileJsonPath } from "../../probes/text/json_path.ts";
 import { linePatterns } from "../../probes/text/line_patterns.ts";
+import { decide, mayContain, mayMatch, UndecidedError } from "../../probes/text/undecoded.ts";
 import { kindOf, type MatcherType, shown, toText } from "../matcher.ts";
 import { expressionOf, textOf } from "../matcher_values.ts";
 import { parseExactJson } from "../../../base/data_formats/numbers.ts";
@@ -19,7 +20,7 @@ const HAVE_PREFIX: MatcherType = {
     const prefix = textOf(value, this.name);
     return {
       expected: `a string that begins with ${shown(prefix)}`,
-      matches: (actual) => toText(actual).startsWith(prefix),
+      matches: (actual) => decide(toText(actual).startsWith(prefix), toText(actual), prefix),
     };
   },
 };
@@ -32,7 +33,7 @@ const HAVE_SUFFIX: MatcherType = {
     const suffix = textOf(value, this.name);
     return {
       expected: `a string that ends with ${shown(suffix)}`,
-      matches: (actual) => toText(actual).endsWith(suffix),
+      matches: (actual) => decide(toText(actual).endsWith(suffix), toText(actual), suffix),
     };
   },
 };
@@ -45,7 +46,7 @@ const CONTAIN_SUBSTRING: MatcherType = {
     const part = textOf(value, this.name);
     return {
       expected: `a string that contains ${shown(part)}`,
-      matches: (actual) => toText(actual).includes(part),
+      matches: (actual) => decide(toText(actual).includes(part), toText(actual), part),
     };
   },
 };
@@ -60,7 +61,11 @@ const MATCH_REGEXP: MatcherType = {
     const expression = expressionOf(pattern);
     return {
       expected: `a string that matches /${pattern}/`,
-      matches: (actual) => expression(toText(actual)),
+      matches(actual) {
+        if (expression(toText(actual))) return true;
+        if (mayMatch(toText(actual), pattern)) throw new UndecidedError();
+        return false;
+      },
     };
   },
 };
@@ -77,9 +82,17 @@ const HAVE_PATTERNS: MatcherType = {
       expected: `lines with ${patterns.map(({ text }) => shown(text)).join(", ")}`,
       matches(actual) {
         const lines = linesOf(toText(actual));
-        return patterns.every(({ finds, inverse, isEmpty }) =>
-          isEmpty || lines.some(finds) !== inverse
-        );
+        let isUndecided = false;
+        for (const { finds, sought, inverse, isEmpty } of patterns) {
+          if (isEmpty) continue;
+          const isFound = lines.some(finds);
+          const mayFind = (line: string) =>
+            "part" in sought ? mayContain(line, sought.part) : mayMatch(line, sought.expression);
+          if (!isFound && lines.some(mayFind)) isUndecided = true;
+          else if (isFound === inverse) return false;
+        }
+        if (isUndecided) throw new UndecidedError();
+        return true;
       },
     };
   },

@@ -2,10 +2,11 @@
  * Turns the body of an HTTP answer into text: decompresses it, and decodes its character set.
  * @module
  */
-import { Buffer, isAscii, isUtf8 } from "node:buffer";
+import { Buffer, isAscii } from "node:buffer";
 import { HostError } from "../../../base/errors.ts";
 import { HTTP_BODY_MAX_BYTES } from "../../../base/limits.ts";
 import { quote } from "../../../base/quote.ts";
+import { decodeText, findMarkedEncoding } from "../../../base/text_encoding.ts";
 
 /** What the headers of an answer say of its body. */
 export interface BodyFormat {
@@ -16,11 +17,6 @@ export interface BodyFormat {
 
 /** The limit of curl. */
 const CODINGS_MAX = 5;
-const BYTE_ORDER_MARKS = { efbbbf: "utf-8", fffe: "utf-16le", feff: "utf-16be" };
-/** An HTML or XML document names its character set within these first bytes. */
-const DECLARATION_MAX_BYTES = 1_024;
-const DECLARATION = /(?:<meta\s[^>]*?charset|^<\?xml\s[^>]*?encoding)\s*=\s*["']?([\w:.-]+)/i;
-const LATIN_1 = "windows-1252";
 
 /**
  * The text of a body; `undefined` stands for one that is too long. `subject` names it in messages.
@@ -45,32 +41,12 @@ export async function bodyText(
     }
   }
   if (body === undefined) throw undecided("is longer than 1 MiB");
-  const charset = charsetOf(body, contentType);
-  if (charset === undefined) return decodeUndeclared(body);
-  let decoder: TextDecoder;
-  try {
-    decoder = new TextDecoder(charset);
-  } catch {
-    if (isAscii(body) && !body.includes(0)) return decodeUndeclared(body);
-    throw undecided(`is in the unknown character set ${quote(charset)}`);
-  }
-  // Many servers declare Latin-1, HTTP's old default, for UTF-8. Real Latin-1 is hardly ever valid UTF-8.
-  return decoder.encoding === LATIN_1 ? decodeUndeclared(body) : decoder.decode(body);
-}
-
-/** Decodes bytes as UTF-8 if they are valid, and otherwise as Latin-1. */
-export function decodeUndeclared(bytes: Uint8Array): string {
-  return new TextDecoder(isUtf8(bytes) ? "utf-8" : LATIN_1).decode(bytes);
-}
-
-function charsetOf(body: Uint8Array, contentType: string): string | undefined {
-  const start = body.subarray(0, 3).toHex();
-  const marked = Object.entries(BYTE_ORDER_MARKS).find(([mark]) => start.startsWith(mark))?.[1];
-  const named = marked ?? /;\s*charset\s*=\s*["']?([^\s;"']+)/i.exec(contentType)?.[1];
-  if (named !== undefined || !/html|xml/i.test(contentType)) return named;
-  const declared = DECLARATION.exec(decodeUndeclared(body.subarray(0, DECLARATION_MAX_BYTES)))?.[1];
-  // A declaration that can be read as ASCII is not in UTF-16.
-  return declared?.replace(/^utf-16.*/i, "utf-8");
+  const charset = /;\s*charset\s*=\s*["']?([^\s;"']+)/i.exec(contentType)?.[1];
+  // ASCII is the same in nearly every character set.
+  const text = decodeText(body, { charset }) ??
+    (isAscii(body) && !body.includes(0) ? decodeText(body) : undefined);
+  if (text !== undefined) return text;
+  throw undecided(`is in the unknown character set ${quote(findMarkedEncoding(body) ?? charset!)}`);
 }
 
 /** `undefined` if the result is too long. Throws if the coding is unknown or the data are damaged. */

@@ -9,7 +9,6 @@ import { quote } from "../../../base/quote.ts";
 import type { ServiceStream } from "../../../base/platform/services.ts";
 import { utf8Length } from "../../../base/utf8.ts";
 import { VERSION } from "../../../base/version.ts";
-import { decodeUndeclared } from "./http_body.ts";
 import { ServiceReader } from "../stream_reader.ts";
 
 /** A request. */
@@ -181,7 +180,7 @@ export class AnswerReader {
   async #line(): Promise<string> {
     const line = await this.#reader.line(HTTP_HEAD_MAX_BYTES - this.#lineBytes);
     this.#lineBytes += line.length;
-    if (line.at(-1) === 0x0a) return decodeUndeclared(line).replace(/\r?\n$/, "");
+    if (line.at(-1) === 0x0a) return new TextDecoder().decode(line).replace(/\r?\n$/, "");
     if (this.#lineBytes >= HTTP_HEAD_MAX_BYTES) {
       throw this.#broken(`sent over ${HTTP_HEAD_MAX_BYTES} bytes of headers`);
     }

@@ -213,6 +213,25 @@ Deno.test("log reads UTF-16, in chunks of any length and after a truncation", as
   await assertRejects(() => other.run(), HostError, "is in UTF-32LE");
 });
 
+Deno.test("log finds ASCII in Latin-1, and is an error if a line may match", async () => {
+  const cases = [
+    [{ regex: "ERROR" }, "fail"],
+    [{ regex: "Störung|ERROR" }, "fail"],
+    [{ regex: "Störung" }, "error"],
+    [{ regex: "ERROR", except: "Störung" }, "error"],
+    [{ regex: "ERROR", except: "rung" }, "pass"],
+    [{ regex: "Prüfung|错误" }, "pass"],
+  ];
+  for (const [fields, status] of cases) {
+    const disk = logBench(fields);
+    await disk.run();
+    disk.write("ERROR St\xf6rung\n");
+    // The line counts for the whole window, and not only in the run that reads it.
+    const statuses = [(await disk.run()).status, (await disk.run()).status];
+    assertEquals(statuses, [status, status], JSON.stringify(fields));
+  }
+});
+
 Deno.test("log reads a file again that a job has rewritten with the same words", async () => {
   const countAfter = async (text, change) => {
     const disk = logBench();

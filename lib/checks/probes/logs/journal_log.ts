@@ -6,7 +6,6 @@
 import { HostError } from "../../../base/errors.ts";
 import { encodeUtf8 } from "../../../base/utf8.ts";
 import type { ProbeContext } from "../../check_type.ts";
-import { decodeUtf8OrLatin1 } from "../text/text_stream.ts";
 import { programError, runScript } from "../programs.ts";
 import { findLogUnits, isUnitPattern, type LogUnits } from "./log_units.ts";
 import { type LineFilter, MatchCounter } from "./matching_lines.ts";
@@ -223,7 +222,7 @@ async function readEntries(
 /** Decodes a journal field: a string, a byte array (if it has control characters), or a list of values. */
 export function decodeJournalField(field: unknown): string {
   if (!Array.isArray(field)) return String(field ?? "");
-  if (typeof field[0] === "number") return decodeUtf8OrLatin1(Uint8Array.from(field));
+  if (typeof field[0] === "number") return new TextDecoder().decode(Uint8Array.from(field));
   return field.map(decodeJournalField).join(" ");
 }
 

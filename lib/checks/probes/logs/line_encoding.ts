@@ -2,27 +2,21 @@
  * Finds the ends of lines in the bytes of a log file, which may be in UTF-16.
  * @module
  */
-import { HostError } from "../../../base/errors.ts";
-import { type WideEncoding, wideEncodingOf } from "../../../base/text_encoding.ts";
 import { encodeUtf8 } from "../../../base/utf8.ts";
+import { findWideEncoding, type WideEncoding } from "../text/text_stream.ts";
 
 const LINE_FEED = 0x0a;
 
-/** The encoding of a log; `undefined` for UTF-8 and Latin-1. */
-export type LogEncoding = Extract<WideEncoding, `UTF-16${string}`> | undefined;
+/** The encoding of a log; `undefined` for UTF-8. */
+export type LogEncoding = WideEncoding | undefined;
 
 /**
  * The encoding of a file, by its first bytes. After a truncation a log has no byte order mark, so it may
  * keep the `earlier` one. Raises `HostError` for UTF-32.
  */
 export function findEncoding(path: string, head: Uint8Array, earlier: LogEncoding): LogEncoding {
-  const found = wideEncodingOf(head);
-  if (found !== "UTF-32LE" && found !== "UTF-32BE") {
-    return found ?? (head.length === 0 || head.includes(0) ? earlier : undefined);
-  }
-  throw new HostError(
-    `${path} is in ${found}; expected UTF-8, UTF-16 or Latin-1: change what its program writes`,
-  );
+  return findWideEncoding(head, path) ??
+    (head.length === 0 || head.includes(0) ? earlier : undefined);
 }
 
 /** The last offset up to this one at which a character may begin. */

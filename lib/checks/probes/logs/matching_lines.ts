@@ -4,9 +4,11 @@
  */
 import { isPlainAlternation, searchSteps } from "../../../base/regular_expression.ts";
 import type { Computation } from "../../../base/platform/host.ts";
+import { UNDECODED } from "../../../base/text_encoding.ts";
 import type { ProbeContext } from "../../check_type.ts";
 import { type LineFinder, lineFinder, linesIn } from "../text/text_search.ts";
-import { decodeUtf8OrLatin1 } from "../text/text_stream.ts";
+import { decodeBlock } from "../text/text_stream.ts";
+import { widenExpression } from "../text/undecoded.ts";
 import { extractWording, Wordings } from "./wordings.ts";
 
 const LINE_FEED = 0x0a;
@@ -45,6 +47,8 @@ export interface LinePair {
 /** The lines of a text that count. */
 export interface LineMatches {
   readonly count: number;
+  /** The further lines that may count, depending on bytes that cannot be decoded. */
+  readonly undecided?: number;
   /**
    * In the order in which their wordings appeared. Secrets are redacted in the wordings, but not in the
    * lines.
@@ -55,22 +59,27 @@ export interface LineMatches {
 /** The matches in a block of whole lines. Lines that differ only in numbers are one pair. */
 export const COUNT_LINES: Computation<
   LineFilter & { readonly block: Uint8Array; readonly hasSenders: boolean },
-  { readonly count: number; readonly pairs: readonly LinePair[] }
+  { readonly count: number; readonly undecided: number; readonly pairs: readonly LinePair[] }
 > = {
   name: "count_lines",
   prepare: ({ regex, except, block, hasSenders }) => () => {
-    const finders = (regex.length === 0 ? ["."] : regex).map((expression) =>
-      lineFinder({ expression })
-    );
-    const exceptions = except.map((expression) => lineFinder({ expression }));
+    const patterns = regex.length === 0 ? ["."] : regex;
+    const narrow = (all: readonly string[]) => all.map((expression) => lineFinder({ expression }));
+    const wide = (all: readonly string[]) => narrow(all.map(widenExpression));
+    const [finders, exceptions] = [narrow(patterns), narrow(except)];
     const keepsColours = [...regex, ...except].some((pattern) => NAMES_COLOUR.test(pattern));
     const find = hasSenders ? findMessages : findLines;
     const pairs = new Map<string, { first: string; last: string }>();
     let count = 0;
+    let undecided = 0;
     for (let start = 0, end; start < block.length; start = end) {
       end = block.indexOf(LINE_FEED, start + CHUNK_BYTES) + 1 || block.length;
-      const text = decodeUtf8OrLatin1(block.subarray(start, end));
-      for (const whole of find(removeNonText(text, keepsColours), finders, exceptions)) {
+      const text = removeNonText(decodeBlock(block.subarray(start, end)), keepsColours);
+      const isExact = !text.includes(UNDECODED) ||
+        [...patterns, ...except].every((pattern) => widenExpression(pattern) === pattern);
+      const certain = find(text, finders, isExact ? exceptions : wide(except));
+      if (!isExact) undecided += find(text, wide(patterns), exceptions).length - certain.length;
+      for (const whole of certain) {
         const line = whole.slice(0, LINE_MAX_LENGTH);
         const key = line.replace(WORD_WITH_DIGIT, "");
         const pair = pairs.get(key);
@@ -79,7 +88,7 @@ export const COUNT_LINES: Computation<
         count++;
       }
     }
-    return { count, pairs: [...pairs.values()] };
+    return { count, undecided, pairs: [...pairs.values()] };
   },
 };
 
@@ -137,6 +146,7 @@ function estimateSteps(pattern: string, bytes: number): number {
 /** Adds up the matches of several blocks. */
 export class MatchCounter implements LineMatches {
   count = 0;
+  undecided = 0;
   readonly #lines = new Map<string, LineMatches["lines"][number]>();
   readonly #wordings = new Wordings();
   readonly #filter: LineFilter;
@@ -164,6 +174,7 @@ export class MatchCounter implements LineMatches {
     const input = { regex, except, block, hasSenders };
     const found = await context.host.compute(COUNT_LINES, input, steps, context);
     this.count += found.count;
+    this.undecided += found.undecided;
     for (let start = 0; start < found.pairs.length; start += COMPARED_LINES) {
       const some = found.pairs.slice(start, start + COMPARED_LINES);
       await context.host.pace(() => some.forEach((pair) => this.#keep(pair)));

@@ -36,6 +36,7 @@ export function joinReadings(
   return {
     matches: {
       count: readings.reduce((sum, { matches }) => sum + matches.count, 0),
+      undecided: readings.reduce((sum, { matches }) => sum + (matches.undecided ?? 0), 0),
       lines: readings.flatMap(({ matches }) => matches.lines),
     },
     isBehind: readings.some(({ isBehind }) => isBehind),

@@ -4,14 +4,14 @@
  */
 import { concat } from "@std/bytes";
 import { HostError } from "../../../base/errors.ts";
-import { decodeText, wideEncodingOf } from "../../../base/text_encoding.ts";
+import { decodeLines, decodeText } from "../../../base/text_encoding.ts";
 import type { ProbeContext } from "../../check_type.ts";
 import { streamChunks } from "./file_chunks.ts";
-import { decodeUtf8OrLatin1 } from "./text_stream.ts";
+import { findWideEncoding } from "./text_stream.ts";
 
 /**
- * The text of the file at `path`; `undefined` if it does not exist. It may be in UTF-8, UTF-16,
- * UTF-32 or Latin-1. Rejects with `HostError`, also if the file is larger than `maxBytes`.
+ * The text of the file at `path`; `undefined` if it does not exist. Bytes that cannot be decoded
+ * become `UNDECODED`. Rejects with `HostError`, also if the file is larger than `maxBytes`.
  */
 export async function readText(
   path: string,
@@ -27,9 +27,6 @@ export async function readText(
     chunks.push(chunk.slice());
   }
   const bytes = concat(chunks);
-  return await context.host.pace(() =>
-    wideEncodingOf(bytes) === undefined
-      ? decodeUtf8OrLatin1(bytes).replace(/^\ufeff/, "")
-      : decodeText(bytes).text
-  );
+  const decode = findWideEncoding(bytes, path) === undefined ? decodeText : decodeLines;
+  return await context.host.pace(() => decode(bytes));
 }

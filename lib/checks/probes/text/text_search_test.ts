@@ -13,11 +13,8 @@ const SAVED: Record<string, (text: string) => Uint8Array> = {
   clean: (text) => Buffer.from(text),
   CRLF: (text) => Buffer.from(crlf(text)),
   "byte order mark": (text) => Buffer.from(`\ufeff${text}`),
-  "Latin-1": (text) => Buffer.from(text, "latin1"),
-  "Latin-1 with CRLF": (text) => Buffer.from(crlf(text), "latin1"),
   "UTF-16LE": (text) => utf16(`\ufeff${crlf(text)}`),
   "UTF-16BE": (text) => utf16(`\ufeff${text}`).swap16(),
-  "UTF-16 without a mark": utf16,
 };
 
 async function statusOf(type: string, bytes: Uint8Array, fields: FieldValues, readBytes = 100) {
@@ -79,16 +76,51 @@ Deno.test("a search of UTF-32 is an error that names the encoding", async () => 
   await assertRejects(search, HostError, "/file is in UTF-32LE");
 });
 
-Deno.test("lines are found in binary data that begins as UTF-16 does", async () => {
-  const starts = ["fffe010a", "fffe01020a", "feff010a", "fffe410000000a", "fffe410000dc0a"];
-  for (const start of starts) {
-    const bytes = Buffer.concat([Buffer.from(start, "hex"), Buffer.from("café=1\r\n")]);
+Deno.test("a search of invalid UTF-16 is an error", async () => {
+  const bytes = Buffer.concat([Buffer.from("fffe410000dc0a", "hex"), Buffer.from("café=1\r\n")]);
+  const search = () => statusOf("file_contains", bytes, { regex: "^caf", absent: true });
+  await assertRejects(search, HostError, "is not valid UTF-16");
+});
+
+Deno.test("a search of Latin-1 is an error only if its result depends on the other bytes", async () => {
+  const text = Buffer.from("Port 22\r\n# Müller\r\n", "latin1");
+  const data = Buffer.from(
+    '{"port": 22, "name": "Müller", "größe": 1, "all": ["Müller"]}',
+    "latin1",
+  );
+  const cases: [string, FieldValues, string][] = [
+    ["file_contains", { all: ["Port 22\n# M", "ller"], regex: "^# M.ller$" }, "pass"],
+    ["file_contains", { check: "Port 22", absent: true }, "fail"],
+    ["file_contains", { check: "Müller" }, "error"],
+    ["file_contains", { check: "Müller", absent: true }, "error"],
+    ["file_contains", { check: "Störung", regex: "(?i)^# möhre", absent: true }, "pass"],
+    ["file_contains", { any: ["Müller", "Port"] }, "pass"],
+    ["file_contains", { all: ["Müller", "Listen"] }, "fail"],
+    ...["(?i)MÜL", "M[äöü]l", "M\\pLl", "M\\xfcl", "M\\x{FC}l", "\\Q# Mü\\El"].map((regex) =>
+      ["file_contains", { regex, absent: true }, "error"] as [string, FieldValues, string]
+    ),
+    ["file_exists", { content: ["Port", "!Störung"] }, "pass"],
+    ["file_exists", { content: ["Port", "!Müller"] }, "error"],
+    ["file_exists", { content: ["Listen", "!/Müller/"] }, "fail"],
+    ["file_exists", { content: { "have-prefix": "Port" } }, "pass"],
+    ["file_exists", { content: { not: { "contain-substring": "Müller" } } }, "error"],
+    ["file_exists", { content: { not: { "match-regexp": "Müller" } } }, "error"],
+    ["file_exists", { content: { "have-patterns": ["!Müller"] } }, "error"],
+    ["file_exists", { content: { "have-patterns": ["!Müller", "!Port"] } }, "fail"],
+    ["json", { values: { port: 22 }, absent: "höhe" }, "pass"],
+    ["json", { values: { name: "Meier" } }, "fail"],
+    ["json", { values: { name: "Müller" } }, "error"],
+    ["json", { values: { name: { not: { equal: "Müller" } } } }, "error"],
+    ["json", { values: { all: { not: { "contain-element": "Müller" } } } }, "error"],
+    ["json", { absent: "größe" }, "error"],
+  ];
+  for (const [type, fields, status] of cases) {
     for (const readBytes of [1, 100]) {
-      const statuses = [
-        await statusOf("file_contains", bytes, { regex: "^caf", absent: true }, readBytes),
-        await statusOf("file_exists", bytes, { content: ["café", "!tea"] }, readBytes),
-      ];
-      assertEquals(statuses, ["fail", "pass"], start);
+      const found = await statusOf(type, type === "json" ? data : text, fields, readBytes)
+        .catch((error) =>
+          error instanceof HostError && /not UTF-8/.test(error.message) ? "error" : error
+        );
+      assertEquals(found, status, JSON.stringify(fields));
     }
   }
 });

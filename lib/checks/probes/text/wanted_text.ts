@@ -13,6 +13,7 @@ import { type LinePattern, linePatterns } from "./line_patterns.ts";
 import type { Attribute } from "../../matching/observed.ts";
 import { readText } from "./read_text.ts";
 import { searchFile, type Sought } from "./text_search.ts";
+import { UndecidedError } from "./undecoded.ts";
 
 /** Makes the attribute `content` of the file at a path. */
 export type WantedText = (path: string, context: ProbeContext) => Attribute;
@@ -61,9 +62,12 @@ async function wrongPatterns(
   const asked = patterns.filter(({ isEmpty }) => !isEmpty);
   const isDecided = (found: ReadonlySet<Sought>) => found.size === asked.length;
   const sought = asked.map((pattern) => pattern.sought);
-  const found = await searchFile(path, sought, isDecided, context) ?? gone(path);
-  return asked.filter(({ sought, inverse }) => found.has(sought) === inverse)
-    .map(({ text }) => text);
+  const { found, undecided } = await searchFile(path, sought, isDecided, context) ?? gone(path);
+  const wrong = asked.filter(({ sought, inverse }) =>
+    !undecided.has(sought) && found.has(sought) === inverse
+  );
+  if (wrong.length === 0 && undecided.size > 0) throw new UndecidedError(path);
+  return wrong.map(({ text }) => text);
 }
 
 function gone(path: string): never {

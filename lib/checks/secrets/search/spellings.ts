@@ -4,6 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { decodeLatin1 } from "../../../base/latin1.ts";
+import { UNDECODED } from "../../../base/text_encoding.ts";
 import { encodeUtf8 } from "../../../base/utf8.ts";
 
 /** No spelling of a character is longer, in bytes. */
@@ -34,6 +35,8 @@ export function listSpellings(character: string): readonly string[] {
     spellings.push(...listEscapes(Buffer.from(character)));
     // Python's `ascii()` escapes the code of such a character, and not its UTF-8.
     if (code <= 0xff) spellings.push(...listEscapes([code]));
+    // A file or an output in Latin-1 loses such a character when it is decoded.
+    if (code >= 0x80) spellings.push(UNDECODED);
     // A reason quotes a command, or an answer, as JSON.
     spellings.push(units.replace(/..../g, "\\u$&"), ...spellings.map(json));
     spellings.push(percent, percent.toUpperCase(), `&#${code};`, `&#x${code.toString(16)};`);

@@ -23,6 +23,7 @@ import { type DataCheck, JUDGE_DATA } from "../../probes/text/data_values.ts";
 import { compileJsonPath } from "../../probes/text/json_path.ts";
 import { BOOLEAN, FILE_PATH, type Kind, listOf, mapOf, MATCHER, TEXT } from "../../fields/kinds.ts";
 import { readText } from "../../probes/text/read_text.ts";
+import { mayContain, UndecidedError } from "../../probes/text/undecoded.ts";
 
 const LOCATION: Kind<string> = {
   name: "path in the file",
@@ -95,8 +96,9 @@ export function defineDataFile(format: DataFileFormat): TypeDefinition<typeof DA
   return {
     name: format.name,
     summary: `Passes if a ${format.title} file has the given values. The outcome is error if the ` +
-      `file is invalid, or larger than ${bytesText(format.maxBytes)}. It may be in UTF-8, ` +
-      "UTF-16, UTF-32 or Latin-1.",
+      `file is invalid, or larger than ${
+        bytesText(format.maxBytes)
+      }. It may be in UTF-8 or UTF-16.`,
     fields: DATA_FIELDS,
     runs: { program: "none" },
     readsFiles: () => false,
@@ -108,6 +110,7 @@ export function defineDataFile(format: DataFileFormat): TypeDefinition<typeof DA
       const text = await readText(path, { maxBytes: format.maxBytes, context });
       if (text === undefined) return { status: "fail", reason: `${path} does not exist` };
       const wanted = listWanted(fields, context);
+      requireDecoded(path, text, wanted.map((each) => each.path));
       const steps = values.reduce(
         (sum, { notation }) => sum + comparisonSteps(notation, text.length),
         text.length * (PARSE_STEPS + wanted.length),
@@ -116,6 +119,12 @@ export function defineDataFile(format: DataFileFormat): TypeDefinition<typeof DA
       return await context.host.compute(JUDGE_DATA, input, steps, context);
     },
   };
+}
+
+/** Raises `UndecidedError` if a word in `sought` may be in bytes of the file that cannot be decoded. */
+export function requireDecoded(path: string, text: string, sought: readonly string[]): void {
+  const words = sought.flatMap((each) => each.match(/[\w\P{ASCII}]+/gu) ?? []);
+  if (words.some((word) => mayContain(text, word))) throw new UndecidedError(path);
 }
 
 /** What a check expects at each path. */

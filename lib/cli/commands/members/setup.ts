@@ -29,7 +29,7 @@ import {
 } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
 import type { MemberInfo } from "../../../model/views/read_model.ts";
-import { decodeText } from "../../../base/text_encoding.ts";
+import { decodeUserFile } from "../../../base/text_encoding.ts";
 import { formatKeyringFile } from "../../../gossip/wire/keyring.ts";
 import { formatJoinToken, type JoinToken, parseJoinToken } from "../../join_token.ts";
 import {
@@ -123,7 +123,7 @@ export async function join(context: ContextOf<"join">): Promise<number> {
   if (SETUP_MACHINE.readsTerminal()) {
     context.printError("Paste the join token, then press Control-D.\n");
   }
-  const token = parseJoinToken(decodeText(await readCheckFile("-")).text);
+  const token = parseJoinToken(decodeUserFile(await readCheckFile("-"), "stdin"));
   if (present === undefined) return await setUp(context, token);
   const { label, clusterId = token.id } = present.configuration.settings;
   const isSame = token.label === label && (token.id === undefined || token.id === clusterId) &&
