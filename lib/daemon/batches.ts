@@ -17,6 +17,7 @@ import { BatchRuns } from "./batches/batch_runs.ts";
 import type { Catalog } from "../operations/schedules/catalog.ts";
 import type { Core } from "./core.ts";
 import { EarlierBatches } from "./batches/earlier_batches.ts";
+import { FirstJoin } from "./batches/first_join.ts";
 import { logBatches } from "./events.ts";
 import type { GuardedRuns } from "./batches/guarded_runs.ts";
 import { OriginAges } from "./batches/origin_ages.ts";
@@ -58,6 +59,14 @@ export class Batches {
     this.order = new BatchOrder({ ...common, node, events, hasState: !!state.wasInUse });
     const clocks = new OriginClocks({ node: name, clock, origins: dissemination });
     this.inputs = new StoredInputs(calls, timers);
+    const firstJoin = new FirstJoin({
+      records: records("first_start"),
+      hadMembers: (state.known?.addresses().length ?? 0) > 0,
+      clock: node.lag.suspendClock,
+    });
+    events.on("member_changed", ({ name: member }) => {
+      if (member !== name && common.members.isUp(member)) firstJoin.note();
+    });
     this.runs = new BatchRuns({
       events,
       queue: this.order.queue,
@@ -67,7 +76,8 @@ export class Batches {
       earlier: new EarlierBatches({
         node,
         hasLostState: () => !state.wasInUse && node.hasRefuted,
-        firstStart: settings.ephemeral ? records("first_start") : undefined,
+        firstJoin,
+        isEphemeral: settings.ephemeral ?? false,
         clock,
       }),
       origins: {

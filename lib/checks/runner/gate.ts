@@ -37,7 +37,7 @@ export interface GateOptions {
   readonly signal: AbortSignal;
   /** Must abort `signal`. */
   readonly expire: () => void;
-  /** Called at once when the batch begins to wait for another run. */
+  /** Called at once when the batch begins to wait for another run, or for a download. */
   readonly onBlocked?: (() => void) | undefined;
   /**
    * Called at the first wait that counts. Resolves with the time by which `limit` was too long; negative if it
@@ -92,6 +92,11 @@ export class Gate implements Disposable {
       this.#update();
     };
     return { [Symbol.dispose]: leave };
+  }
+
+  /** Call this before a download. It is the batch's own time, but a crash in it does not end the batch. */
+  noteDownload(): void {
+    this.#options.onBlocked?.();
   }
 
   /** Like `Slot.take`. The wait is the batch's own time while one of its checks has a slot. */

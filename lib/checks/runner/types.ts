@@ -105,7 +105,7 @@ export interface RunContext {
    */
   readonly signal?: AbortSignal;
   /** For a batch: is told of each wait for another run, and is passed before each change. */
-  readonly gate?: Pick<Gate, "enter" | "takeSlot" | "pass">;
+  readonly gate?: Pick<Gate, "enter" | "takeSlot" | "pass" | "noteDownload">;
   /**
    * For a batch: called before each change, and before each command that must not run twice. The result resolves
    * with a reason if that step must not start.

@@ -295,8 +295,8 @@ export const SHARED_FLAGS = {
     unset: `${formatDuration(ROLLOUT_EXPIRES_DEFAULT_MS)} for a roll-out, and otherwise ` +
       `${formatDuration(ACTIONS_EXPIRE_DEFAULT_MS)}`,
     meaning: "How long the batch stays valid after you send it. A member that is down " +
-      "still runs the batch if it comes back within this time, and so does a new member. " +
-      "A roll-out or a batch with -limit gets no new members, and none after its end. After " +
+      "still runs the batch if it comes back within this time. No member starts a " +
+      "roll-out or a batch with -limit after its end. After " +
       "this time, no member starts the batch, even if it has been waiting there for another " +
       "batch. Without this flag, a batch that waits only for its order still runs.",
   },

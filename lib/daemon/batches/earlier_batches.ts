@@ -1,25 +1,27 @@
 /**
- * Decides whether this node runs a batch that was issued before the daemon started. The node's journal may
- * have been wiped or restored from a backup since, or have had no room for the end of that batch. So it asks the
- * origin whether it has already reported on it.
+ * Decides whether this node runs a batch that was issued before the daemon started, or before it joined.
+ *
+ * - A batch from before the first join was not meant for this machine, so it runs only if it merely observes.
+ * - The node's journal may have been restored from a backup, or have had no room for the end of a batch. So it asks
+ *   the origin whether it has already reported on it.
  * @module
  */
 import { RESULTS_COUNTS } from "../api/origin_results.ts";
 import { WireError } from "../../base/errors.ts";
-import { bytes, count, decodeMessage, encodeMessage, oneOf } from "../../base/msgpack_codec.ts";
+import { bytes, oneOf } from "../../base/msgpack_codec.ts";
 import type { Dissemination } from "../../gossip/batches/dissemination.ts";
 import type { PeerView } from "../../gossip/batches/types.ts";
 import { CALL_MAX_BYTES, type Method, type PeerCalls } from "../../gossip/transport/peer_calls.ts";
 import type { Batch } from "../../model/batch.ts";
-import { changesHost } from "../../checks/effects.ts";
+import { changesHost, runsCommand } from "../../checks/effects.ts";
 import { type ReadBody, readBody } from "../../model/body.ts";
 import type { Outcome } from "../../model/check.ts";
 import type { BatchId } from "../../model/id.ts";
 import { BATCH_ID } from "../../model/id_codec.ts";
 import { decodeReport, type Report } from "../../model/report.ts";
-import type { Records } from "../../base/platform/records.ts";
 import type { Clock } from "../../base/platform/runtime.ts";
 import { isUp } from "../../model/views/read_model.ts";
+import type { FirstJoin } from "./first_join.ts";
 
 /** Timeout of the call to an origin that is up. */
 const UP_TIMEOUT_MS = 15_000;
@@ -49,23 +51,24 @@ const LOST_REPORT: Method<BatchId, Uint8Array> = {
 /** Why a batch must not run: the outcome of all its checks, unless the origin has returned this node's `report`. */
 export type RerunRefusal = Outcome & { readonly report?: Report | undefined };
 
-const TOO_OLD: Outcome = {
+const NOT_MEANT: Outcome = {
   status: "skipped",
-  reason: "the batch was sent before the first start of this ephemeral node",
+  reason: "the batch was sent before this node first joined the cluster",
   planned: true,
 };
-const NOT_AGAIN: Readonly<Record<Reported | "unknown", Outcome | undefined>> = {
+/** The origin may be waiting for a member with this name, so this must not count as a pass. */
+const STATE_LOST: Outcome = {
+  status: "error",
+  reason: "not run: this node has lost its state since the batch was sent, and may be another " +
+    "machine; send the batch again if it must run here",
+};
+const NOT_AGAIN: Readonly<Record<Reported, Outcome | undefined>> = {
   nothing: undefined,
   start: {
     status: "error",
     reason: "not run again: this node had started the batch, and has lost its record of that",
   },
   end: { status: "skipped", reason: "not run again: the origin has the report of this node" },
-  unknown: {
-    status: "error",
-    reason: "not run: this node has lost its state, and the origin does not say whether the " +
-      "batch has run here; send it again if it must",
-  },
 };
 
 export interface EarlierBatchesOptions {
@@ -76,8 +79,9 @@ export interface EarlierBatchesOptions {
   };
   /** Whether this node's state is new although the cluster already knew its name. */
   readonly hasLostState: () => boolean;
-  /** Stores the time of the first start. Given only if this node is ephemeral. */
-  readonly firstStart?: Records | undefined;
+  readonly firstJoin: Pick<FirstJoin, "isEarlier">;
+  /** An ephemeral node runs no batch from before its first join, even if that only observes. */
+  readonly isEphemeral: boolean;
   readonly clock: Clock;
 }
 
@@ -87,24 +91,11 @@ export interface EarlierBatchesOptions {
 export class EarlierBatches {
   readonly #options: EarlierBatchesOptions;
   readonly #startMs: number;
-  /** The time since the first start of an ephemeral node; `Infinity` for any other. */
-  readonly #lifeMs: () => number;
 
-  /** Raises `StoreError` and `WireError`. */
   constructor(options: EarlierBatchesOptions) {
-    const { node: { calls }, firstStart, clock } = options;
+    const { node: { calls }, clock } = options;
     this.#options = options;
     this.#startMs = clock.nowMs();
-    const [stored] = firstStart?.list() ?? [];
-    if (firstStart === undefined) this.#lifeMs = () => Infinity;
-    else if (stored === undefined) {
-      // Use the monotonic clock, because the wall clock of a new machine may be about to jump.
-      this.#lifeMs = () => clock.nowMs() - this.#startMs;
-      void firstStart.put("at", encodeMessage(count(), Math.floor(clock.wallMs())));
-    } else {
-      const atMs = decodeMessage(stored[1], { codec: count(), what: "the first start" });
-      this.#lifeMs = () => clock.wallMs() - atMs;
-    }
     calls.serve(REPORTED, (id, from) => this.#answer(id, from));
     calls.serve(LOST_REPORT, (id, from) => {
       const progress = options.node.dissemination.progress(id)?.get(from);
@@ -123,15 +114,18 @@ export class EarlierBatches {
     body: ReadBody,
     { wasQueued = false } = {},
   ): Promise<RerunRefusal | undefined> | undefined {
-    const { node: { dissemination }, clock, hasLostState } = this.#options;
-    const ageMs = dissemination.ageMs(batch.id) ?? 0;
-    // No need to ask: the origin starts a held batch only on members without a report, and every node needs
+    const { node: { dissemination, peers }, clock, hasLostState, firstJoin } = this.#options;
+    // No need to ask: the origin starts a held batch only on its members without a report, and every node needs
     // the keys.
-    if (ageMs <= clock.nowMs() - this.#startMs || batch.held || body.type === "keys") return;
-    if (ageMs > this.#lifeMs()) return Promise.resolve(TOO_OLD);
-    if (body.type !== "checks") return;
+    if (batch.held || body.type === "keys") return;
+    const ageMs = dissemination.ageMs(batch.id) ?? 0;
+    const isBeforeJoin = batch.origin.name !== peers.self.name && firstJoin.isEarlier(ageMs);
+    if (isBeforeJoin && this.#options.isEphemeral) return Promise.resolve(NOT_MEANT);
+    const isRefused = isBeforeJoin && !onlyObserves(body);
+    if (!isRefused && (ageMs <= clock.nowMs() - this.#startMs || body.type !== "checks")) return;
     return this.#ask(batch).then(async (reported) => {
       const outcome = wasQueued && reported === "start" ? undefined : NOT_AGAIN[reported];
+      if (outcome === undefined && isRefused) return hasLostState() ? STATE_LOST : NOT_MEANT;
       // A node with a new state may be another machine, of which the report is not true.
       if (outcome === undefined || reported !== "end" || hasLostState()) return outcome;
       return { ...outcome, report: await this.#fetchReport(batch) };
@@ -160,8 +154,8 @@ export class EarlierBatches {
     return "end";
   }
 
-  async #ask({ id, origin: { name } }: Batch): Promise<Reported | "unknown"> {
-    const { node: { calls, peers }, hasLostState } = this.#options;
+  async #ask({ id, origin: { name } }: Batch): Promise<Reported> {
+    const { calls, peers } = this.#options.node;
     const timeoutMs = isUp(peers.peer(name)) ? UP_TIMEOUT_MS : DOWN_TIMEOUT_MS;
     const asked = await calls.call(name, REPORTED, id, timeoutMs);
     if (asked.ok) return asked.response;
@@ -170,6 +164,11 @@ export class EarlierBatches {
       const counted = await calls.call(name, RESULTS_COUNTS, request, timeoutMs);
       if (counted.ok) return counted.response[0]?.counts?.answered ? "end" : "nothing";
     }
-    return hasLostState() ? "unknown" : "nothing";
+    return "nothing";
   }
+}
+
+/** Whether a batch changes nothing, and runs no command of a user. */
+function onlyObserves(body: ReadBody): boolean {
+  return !changesHost(body) && !("checks" in body && body.checks.some(runsCommand));
 }

@@ -26,6 +26,7 @@ async function decide({ stored = encodeReport(REPORT), failure, hasLostState = f
         },
       },
       hasLostState: () => hasLostState,
+      firstJoin: { isEarlier: () => hasLostState },
       clock: { nowMs: () => 0 },
     });
   start({ serve: ({ name }, handler) => handlers.set(name, handler) });
@@ -38,7 +39,7 @@ async function decide({ stored = encodeReport(REPORT), failure, hasLostState = f
           : { ok: true, response: handlers.get(name)(request, "member") },
       ),
   });
-  const { report, ...outcome } = await member.findRefusal(BATCH, { type: "checks" });
+  const { report, ...outcome } = await member.findRefusal(BATCH, { type: "checks", checks: [] });
   return [outcome, report];
 }
 

@@ -1,6 +1,7 @@
 /**
  * Records in the journal which batches wait and have not begun, so that the next session of the daemon queues
- * them again. Any other run that a stop or a crash cuts short is reported as interrupted.
+ * them again. So it does with a `copy` that has not begun to write (`journal/interrupted.ts`). Any other run that a
+ * stop or a crash cuts short is reported as interrupted.
  *
  * Invariants:
  * - A batch does nothing that must not happen twice while the journal may say that it waits.

@@ -8,6 +8,7 @@ import { type Check, type CheckResult, type Outcome, resultOf } from "../../mode
 import { isRecordedCommand, runsCommand } from "../../checks/effects.ts";
 import { withShortReason } from "../../checks/outcomes.ts";
 import { findRepair, followsUpgrade, isDetached } from "../../checks/repairs/traits.ts";
+import { isFolderCopy } from "../../model/description.ts";
 import type { Report } from "../../model/report.ts";
 import { tagsReport } from "../../model/tag_change.ts";
 
@@ -76,6 +77,16 @@ export function followingChecks({ body, started, ended }: InterruptedRun): reado
   const acted = read.checks.filter(({ name }) => started.has(name));
   return read.checks.filter((check) => followsUpgrade(check, acted)).map(({ name }) => name)
     .filter((name) => !started.has(name) && !ended.some(({ check }) => check === name));
+}
+
+/**
+ * Whether a run is a `copy` that has not begun to write, so that it can start again. Later batches may need its
+ * file. A guard may have drained the member, and ends that only for a run that it resumes.
+ */
+export function isUnwrittenCopy({ body, started, ended }: InterruptedRun): boolean {
+  const read = readBody(body);
+  if (read.type !== "checks" || read.guard || started.size + ended.length > 0) return false;
+  return isFolderCopy(read.checks) || read.checks.every((check) => findRepair(check)?.endCommand);
 }
 
 const UNDECIDED: Outcome = {

@@ -39,6 +39,7 @@ import {
   detachedOf,
   followingChecks,
   type InterruptedRun,
+  isUnwrittenCopy,
   reportOfInterrupted,
   type ResumableRun,
 } from "./interrupted.ts";
@@ -412,6 +413,10 @@ export class Journal implements BatchStore {
           continue;
         }
         const run = this.#interruptedRun(batch);
+        if (isUnwrittenCopy(run)) {
+          queued.push(batch);
+          continue;
+        }
         const report = reportOfInterrupted(run);
         const detached = detachedOf(run);
         const following = followingChecks(run);

@@ -58,7 +58,7 @@ export function parseIdentity(text: string, { path }: { path: string }): NodeIde
   if (identity !== undefined) return identity;
   throw new StoreError(
     `${path}/identity.json is not a node's identity; restore it from a backup, or move ${path} ` +
-      "away: batches that have not expired may then run again",
+      "away: this node then joins as a new member",
   );
 }
 

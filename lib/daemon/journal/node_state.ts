@@ -124,8 +124,8 @@ export function openState(options: OpenStateOptions): LocalState {
     runtime.log.write(
       "warn",
       "state_not_kept",
-      "the state is in memory only (-state-dir none): after a restart, batches that have not expired may " +
-        "run again, results that were not acknowledged are lost, and -peers is needed to rejoin",
+      "the state is in memory only (-state-dir none): after a restart, this node skips the commands " +
+        "that it has missed, results that were not acknowledged are lost, and -peers is needed to rejoin",
     );
     const batches = new MemoryBatchStore(runtime);
     return {
@@ -159,8 +159,8 @@ export function openState(options: OpenStateOptions): LocalState {
     if (!(error instanceof WireError)) throw error;
     throw new StoreError(
       `this version cannot read the state of node ${JSON.stringify(name)} (${error.message}); ` +
-        "use the version that wrote it, or move the directory away: batches that have not expired " +
-        "may then run again",
+        "use the version that wrote it, or move the directory away: this node then joins as a " +
+        "new member",
       { cause: error },
     );
   }

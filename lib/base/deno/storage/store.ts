@@ -419,7 +419,7 @@ function mustBeKnown(layout: number, { maxLayout = Infinity }: SqliteStoreOption
   if (layout <= maxLayout) return;
   throw new Error(
     `a later version wrote it (layout ${layout}; this version reads up to ${maxLayout}); install ` +
-      "that version again, or move the directory away: batches that have not expired may then run again",
+      "that version again, or move the directory away: this node then joins as a new member",
   );
 }
 
@@ -440,7 +440,7 @@ function advice(text: string): string {
     return "; the directory must exist and be writable by this user, or choose another -state-dir";
   }
   if (DAMAGED.test(text)) {
-    return "; restore it from a backup, or move it away: batches that have not expired may then run again";
+    return "; restore it from a backup, or move it away: this node then joins as a new member";
   }
   return "";
 }

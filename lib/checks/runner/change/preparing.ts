@@ -97,7 +97,10 @@ async function fetchArtifacts(
 ): Promise<string | undefined> {
   const { pipeline, locks: { slot }, stopping } = task;
   const pulls = plan?.operations.flatMap(({ pulls }) => pulls ?? []) ?? [];
-  if (pulls.length > 0) slot.release();
+  if (pulls.length > 0) {
+    task.run.gate?.noteDownload();
+    slot.release();
+  }
   try {
     for (const pull of pulls) await requireArtifacts(pipeline).pull(pull, stopping);
   } catch (error) {

@@ -116,7 +116,7 @@ Deno.test("with -state-dir none a node says what that costs, and asks the origin
     assertEquals(warning["level"], "warn");
     assertMatch(
       String(warning["message"]),
-      /-state-dir none.*batches that have not expired may run again.*-peers/,
+      /-state-dir none.*skips the commands that it has missed.*-peers/,
     );
     await allMeet(cluster.nodes);
     await cluster.check(cluster.writeStampCheck());
@@ -196,7 +196,7 @@ Deno.test("a second daemon on the same state ends with one line; a corrupt one i
     Deno.writeFileSync(database, new Uint8Array(size).fill(0x5a));
     assertMatch(
       await refusal(cluster.restart(0)),
-      /^gossipcheckd: state database .*: file is not a database; restore it .* may then run again$/,
+      /^gossipcheckd: state database .*: file is not a database; restore it .* joins as a new member$/,
     );
   });
 });

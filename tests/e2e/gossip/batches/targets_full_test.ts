@@ -203,10 +203,13 @@ Deno.test("a batch that has expired is run by nobody who comes later, and still 
     assertEquals(batches.map((batch) => batch.expires_at), [null, undefined]);
     assertEquals(batches[1]?.batch, report.batch);
   }, { timeoutMs: PATIENCE_MS });
-  await cluster.add("late");
+  const late = await cluster.add("late");
   // It takes both from the same digests, if it takes them at all.
-  await eventually(() => assert(lasting.lines().includes("late")), { timeoutMs: PATIENCE_MS });
-  assertEquals(short.lines().sort(), ran);
+  await late.events.wait(({ event }) => event === "batch_done", {
+    what: "a report",
+    timeoutMs: PATIENCE_MS,
+  });
+  assertEquals([short.lines().sort(), lasting.lines().includes("late")], [ran, false]);
   const shown = await cluster.results(String(report.batch), () => {});
   assertEquals(shown.states["done"], ran);
 });

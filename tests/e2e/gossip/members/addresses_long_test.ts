@@ -164,19 +164,19 @@ Deno.test({
     Deno.addSignalListener("SIGUSR2", () => suspendedMs += 7_200_000);`;
   const wrap = withCode(code, { folder: cluster.directory });
   const node = await cluster.add("n00", { wrap });
-  const file = cluster.writeStampCheck();
-  await cluster.check(file);
-  await cluster.add("before");
-  await eventually(() => assertEquals(cluster.stamps(), ["before", "n00"]), {
-    timeoutMs: 60_000,
-  });
+  await cluster.check(
+    cluster.writeChecks("root.json", { root: { type: "file_exists", path: "/" } }),
+  );
+  const isAccepted = ({ event }) => event === "batch_accepted";
+  const before = await cluster.add("before");
+  await before.events.wait(isAccepted, { what: "the batch", timeoutMs: 60_000 });
   await cluster.node(1).leave();
   cluster.nodes.pop();
   node.signal("SIGUSR2");
   const late = await cluster.add("late");
   await late.waitFor("join", { name: "n00", timeoutMs: 60_000 });
   await new Promise((resolve) => setTimeout(resolve, 3_000));
-  assertEquals(cluster.stamps(), ["before", "n00"]);
+  assertEquals(late.events.all.filter(isAccepted), []);
 });
 
 Deno.test({

@@ -114,16 +114,18 @@ for (const wallMs of STEPS_MS) {
   });
 }
 
-Deno.test("a new member runs what has not expired, and nothing that expired while all machines were suspended", async () => {
+Deno.test("a member that returns runs what has not expired, and nothing that expired while all machines were suspended", async () => {
   for (
     const [wallMs, runs] of [[0, 1], [HOUR_MS / 2, 1], [HOUR_MS, 0], [400 * DAY_MS, 0]] as const
   ) {
     using bench = new Bench();
-    await bench.add("a", "b");
+    await bench.add("a", "b", "late");
+    const late = bench.daemons[2]!;
+    late.kill();
     await bench.run(bench.daemons[0]!);
     // The monotonic clock stands still meanwhile.
     for (const { host } of bench.daemons) host.jumpClock({ wallMs });
-    await bench.add("late");
+    await late.start();
     await bench.pass(60_000);
     assertEquals(bench.daemons.map(({ actions }) => actions.length), [1, 1, runs], `${wallMs} ms`);
   }
