@@ -29,7 +29,7 @@ fail() {
   exit 1
 }
 
-# Prints the folder of this platform, named by the target triple of Rust and Deno.
+# Prints the target triple of this platform, as Rust and Deno name it.
 platform() {
   system=$(uname -s)
   machine=$(uname -m)
@@ -76,22 +76,22 @@ sha256_of() {
   fi
 }
 
-# fetch_sums PATH: gets the list of checksums, from this path on the server unless it is given
+# fetch_sums: gets the list of checksums, from the server unless it is given
 fetch_sums() {
   if [ -z "${GOSSIPCHECK_SUMS:-}" ]; then
-    fetch "$base/$1" "$work/SHA256SUMS"
+    fetch "$base/SHA256SUMS" "$work/SHA256SUMS"
   else
     cp "$GOSSIPCHECK_SUMS" "$work/SHA256SUMS" || fail "cannot read $GOSSIPCHECK_SUMS"
   fi
 }
 
-# fetch_verified PATH: downloads a file of the release, and checks its SHA-256
+# fetch_verified NAME: downloads a file of the release, and checks its SHA-256
 fetch_verified() {
-  name=${1##*/}
-  wanted=$(awk -v path="$1" -v name="$name" \
-    '{ sub(/^[*]/, "", $2) } $2 == path || $2 == name { print $1 }' "$work/SHA256SUMS")
+  name=$1
+  wanted=$(awk -v name="$name" \
+    '{ sub(/^[*]/, "", $2) } $2 == name { print $1 }' "$work/SHA256SUMS")
   [ -n "$wanted" ] || fail "SHA256SUMS does not list $name: nothing was installed"
-  fetch "$base/$1" "$work/$name"
+  fetch "$base/$name" "$work/$name"
   found=$(sha256_of "$work/$name")
   [ "$found" = "$wanted" ] ||
     fail "$name: its SHA-256 is $found, expected $wanted as in SHA256SUMS: nothing was installed"
@@ -221,7 +221,7 @@ package_suffix() {
 # upgrade_package SUFFIX: upgrades the package, which restarts a running daemon
 upgrade_package() {
   use_work "${TMPDIR:-/tmp}/gossipcheck-install.XXXXXX" || fail "cannot create a temporary folder"
-  fetch_sums SHA256SUMS
+  fetch_sums
   package=$(awk -v end="$1" \
     'substr($2, length($2) - length(end) + 1) == end { print $2; exit }' "$work/SHA256SUMS")
   [ -n "$package" ] || fail "SHA256SUMS lists no package *$1: nothing was installed"
@@ -257,15 +257,9 @@ build_from_git() {
 
 download_executable() {
   target=$(platform)
-  # A release on GitHub has no folders. Older releases, and copies of one folder, have no other files.
-  (fetch_sums SHA256SUMS) 2>/dev/null || fetch_sums "$target/SHA256SUMS"
-  case $(awk '{ sub(/^[*]/, "", $2); printf " %s ", $2 }' "$work/SHA256SUMS") in
-    *" gossipcheck-$target "*) path=gossipcheck-$target ;;
-    *" gossipcheck "* | *" $target/gossipcheck "*) path=$target/gossipcheck ;;
-    *) fail "SHA256SUMS does not list gossipcheck-$target: nothing was installed" ;;
-  esac
-  fetch_verified "$path"
-  [ -e "$work/gossipcheck" ] || mv "$work/$path" "$work/gossipcheck"
+  fetch_sums
+  fetch_verified "gossipcheck-$target"
+  mv "$work/gossipcheck-$target" "$work/gossipcheck"
   is_executable ||
     fail "gossipcheck cannot be started: it is no program for $target: nothing was installed"
   chmod 755 "$work/gossipcheck"

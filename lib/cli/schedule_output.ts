@@ -23,7 +23,6 @@ import {
 } from "../operations/schedules/versions.ts";
 import { authorText } from "../model/views/author.ts";
 import { compareNames, describeNames } from "../model/views/name_list.ts";
-import { withOldNames } from "../model/views/records/old_names.ts";
 import {
   isCommittedVersion,
   lacksMajority,
@@ -274,11 +273,11 @@ function failuresText(all: readonly StageFailureRecord[], options: TextOptions):
 export function changeRecord(change: ScheduleChange): ScheduleChangeRecord {
   const { receipts, dryRun, isDifferenceShown: _, runsOn: _names, restores: _version, ...fields } =
     change;
-  return withOldNames<ScheduleChangeRecord>("ScheduleChange", {
+  return {
     ...fields,
     dry_run: dryRun,
     members: receipts?.toSorted((a, b) => compareNames(a.node, b.node)),
-  });
+  };
 }
 
 /**

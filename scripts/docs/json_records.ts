@@ -8,7 +8,6 @@ import { ROLE_OF } from "../../lib/daemon/http/api/writes.ts";
 import { ERROR_STATUS } from "../../lib/daemon/http/errors.ts";
 import { FETCH_STATUSES } from "../../lib/model/fetch.ts";
 import { STANDINGS } from "../../lib/model/views/fleet_model.ts";
-import { newNameOf, OLD_NAMES } from "../../lib/model/views/records/old_names.ts";
 import { RECEIVER_KINDS } from "../../lib/model/views/receiver_model.ts";
 import { HOLDS, SILENCE_KINDS } from "../../lib/model/views/silence_model.ts";
 import { EXIT_CODE_BY_VERDICT } from "../../lib/model/views/verdict.ts";
@@ -85,8 +84,6 @@ const CHOICES: Readonly<Record<string, readonly string[]>> = {
 
 /** One field of a record. */
 export interface Field extends DeclaredProperty {
-  /** Its name in release 0.2.0, if that was another. */
-  readonly oldName?: string;
   /** The title of the record from which it is inherited. */
   readonly from?: string;
 }
@@ -112,12 +109,11 @@ function titleOf(name: string): string | undefined {
   return TITLES[name] ?? /^(\w+)Record$/.exec(name)?.[1];
 }
 
-function fieldsOf({ name, base, properties }: Declaration, all: readonly Declaration[]): Field[] {
-  const oldNames = Object.entries(OLD_NAMES).find(([title]) => title === titleOf(name))?.[1];
-  const own = properties.map((property) => (
-    { ...property, oldName: oldNames?.find((old) => newNameOf(old) === property.name) }
-  ));
-  if (base === undefined) return own;
+function fieldsOf(
+  { name, base, properties: own }: Declaration,
+  all: readonly Declaration[],
+): Field[] {
+  if (base === undefined) return [...own];
   const partial = /^Partial<(\w+)>$/.exec(base)?.[1];
   const parent = all.find((each) => each.name === (partial ?? base));
   if (parent === undefined) throw new Error(`${name} extends ${base}; expected X or Partial<X>`);
@@ -152,20 +148,14 @@ function schemaOf(type: string): Schema {
 /** The schema of a record. Later releases may add properties. */
 function recordSchema({ comment, fields }: JsonRecord): object {
   const described = (text: string) => text.replace(/`(\w+)Record`/g, "$1") || undefined;
-  const properties = fields.flatMap(({ name, oldName, type, comment }) => {
-    const old = {
-      ...schemaOf(type),
-      deprecated: true,
-      description: `The old name of \`${name}\`.`,
-    };
-    const present = [name, { ...schemaOf(type), description: described(comment) }];
-    return oldName ? [present, [oldName, old]] : [present];
-  });
+  const properties = fields.map((
+    { name, type, comment },
+  ) => [name, { ...schemaOf(type), description: described(comment) }]);
   return {
     type: "object",
     description: described(comment),
     required: fields.filter(({ isOptional }) => !isOptional)
-      .flatMap(({ name, oldName }) => oldName ? [name, oldName] : [name]),
+      .map(({ name }) => name),
     properties: Object.fromEntries(properties),
   };
 }

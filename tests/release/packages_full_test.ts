@@ -32,9 +32,9 @@ testRelease("SHA256SUMS covers the release", async () => {
     args: ["--check", "SHA256SUMS"],
     directory: RELEASE,
   });
-  for (const { name, isFile } of Deno.readDirSync(RELEASE)) {
+  for (const { name } of Deno.readDirSync(RELEASE)) {
     if (name === "SHA256SUMS") continue;
-    assertStringIncludes(checked, `${name}${isFile ? "" : "/gossipcheck"}: OK`);
+    assertStringIncludes(checked, `${name}: OK`);
   }
 });
 

@@ -149,11 +149,11 @@ export async function previewAgain(
 }
 
 /** Raises `UsageError` if a schedule is too large for its stages, which store two versions in one entry. */
-export function requireStages({ edits, facts }: FileComparison): void {
+export function requireStages({ edits }: FileComparison): void {
   for (const { plan, draft } of edits) {
     if (!hasNewDefinition(plan) || !runsAtOnce(draft)) continue;
     const stage = { definition: plan.next.present!, nodes: plan.change.runsOn ?? [] };
-    requireRoom(plan.name, withStage(plan, stage), facts.members);
+    requireRoom(plan.name, withStage(plan, stage));
   }
 }
 

@@ -31,7 +31,6 @@ import {
   type MemberDryRun,
   type PlanStep,
 } from "./steps.ts";
-import { isTooOld } from "../../base/features.ts";
 import { digestChecks } from "../../operations/schedules/release_marks.ts";
 import type { AdoptedFile } from "./moved_files.ts";
 import { joinRestoration } from "../../operations/schedules/restoration.ts";
@@ -145,7 +144,6 @@ async function dryRunSchedule(
   if (draft === undefined || !runsAtOnce(draft) || access === "view") return [];
   const { name: schedule, target } = draft;
   const restoration = plan.next.present === plan.versions.present ? undefined : draft.restoration;
-  const restores = (member: MemberInfo) => !!restoration && !isTooOld(member);
   const isAdmin = access === "admin";
   const changed = new Set(plan.change.differences?.map(({ check }) => check));
   for (const { name } of restoration?.checks ?? []) changed.add(name);
@@ -161,22 +159,20 @@ async function dryRunSchedule(
     selectMembers(members, target).filter(isUp),
     (member) =>
       [
-        restores(member),
         ...listNewSecrets(secrets, member.name),
         ...listAdopted(member).map((it) => it.name),
       ].join(),
   );
   const runs = await Promise.all(Array.from(groups.values(), async (group) => {
     const added = [...placeholders, ...listAdopted(group[0]!)];
-    const checks = restores(group[0]!) ? joinRestoration(draft) : draft.checks;
+    const checks = restoration ? joinRestoration(draft) : draft.checks;
     const adapted = adaptChecks(markAsPreview([...checks, ...added], schedule), {
       secrets: listNewSecrets(secrets, group[0]!.name),
       isAdmin,
     });
     const nodes = group.map(({ name }) => name);
     const order = { checks: adapted.checks, nodes, showsFiles: isAdmin, isRollback, signer };
-    const isStored = isKnown && added.length === 0 && adapted.withNewSecret.size === 0 &&
-      !members.filter(isUp).some(isTooOld);
+    const isStored = isKnown && added.length === 0 && adapted.withNewSecret.size === 0;
     const answers = isStored
       ? await dryRunStoredOn(context, order, { schedule, digest: digestChecks(checks) })
       : await dryRunOn(context, order);

@@ -2,7 +2,6 @@
  * Finds what stays on the members after a `rollback` that has succeeded.
  * @module
  */
-import { OLDEST_PEER } from "../../base/features.ts";
 import { listLastingEdits } from "../../checks/repairs/restoring_checks.ts";
 import {
   findManagedPath,
@@ -124,10 +123,8 @@ function listPurged(
 
 function explainUnrestored(check: Check, results: ResultsByCheck | undefined): string | undefined {
   const head = `${nameSubject(check)} is not restored`;
-  if (results === undefined) return `${head} yet: the member does not answer`;
-  const { outcome } = results.get(check.name) ?? {};
-  // Only a member that is too old is not asked about the check.
-  if (!outcome) return `${head}: the member is older than ${OLDEST_PEER}`;
+  const { outcome } = results?.get(check.name) ?? {};
+  if (outcome === undefined) return `${head} yet: the member does not answer`;
   if (outcome.status === "pass") return undefined;
   return outcome.status === "fail" ? `${head} yet` : outcome.reason;
 }

@@ -6,7 +6,6 @@ import type { Severity } from "../check.ts";
 import { matchesNames, matchesPattern } from "../node_patterns.ts";
 import type { ReceiptRecord, Time } from "./records/json_types.ts";
 import { compareNames } from "./name_list.ts";
-import { withOldNames } from "./records/old_names.ts";
 import { isoTime } from "./text/times.ts";
 
 /** The purposes of a silence. */
@@ -226,7 +225,7 @@ export function withEffect(silences: readonly SilenceInfo[], effect: Effect): Si
 export function silenceRecord(silence: SilenceInfo): SilenceRecord {
   const { id, kind = "silence", nodes, target, matched, schedule, check, windows } = silence;
   const { author, comment, createdAtMs, nextAtMs, endsAtMs, untilMs = endsAtMs } = silence;
-  return withOldNames("Silence", {
+  return {
     id,
     kind,
     effects: effectsOf(silence),
@@ -240,7 +239,7 @@ export function silenceRecord(silence: SilenceInfo): SilenceRecord {
     cron: windows?.cron,
     time_zone: windows?.zone,
     window_ms: windows?.durationMs,
-  });
+  };
 }
 
 /** The record of a change of a silence. */

@@ -226,9 +226,7 @@ export class AuditLog {
 
   #format(record: AuditRecord): string {
     const when = new Date(this.#clock.wallMs()).toISOString();
-    const oldNames = record.event === "batch_accepted" &&
-      { runsHere: record.runs_here, dryRun: record.dry_run };
-    return jsonText({ when, ...record, ...oldNames });
+    return jsonText({ when, ...record });
   }
 
   #append(line: string): void {

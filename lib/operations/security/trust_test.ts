@@ -78,7 +78,7 @@ Deno.test("the default set-up has a token and a log, lets every batch in, and ha
   trust.close();
   assertEquals(logged, []);
   assertStringIncludes(audit[0] ?? "", '"event":"batch_accepted"');
-  assertStringIncludes(audit[0] ?? "", '"runs_here":true,"checks":["a"],"runsHere":true');
+  assertStringIncludes(audit[0] ?? "", '"runs_here":true,"checks":["a"]}');
   assertEquals(audit.slice(1), ["closed"]);
 });
 

@@ -92,25 +92,6 @@ Deno.test({ name: "replaces an older version, also one that is running", ignore 
   });
 });
 
-Deno.test(
-  { name: "installs from a release that has the executable in a folder", ignore },
-  async () => {
-    const [body, sums] = release("1").values();
-    const listed = (path: string) => sums.replace(`gossipcheck-${TARGET}`, path);
-    const folder = {
-      [`/${TARGET}/gossipcheck`]: body,
-      [`/${TARGET}/SHA256SUMS`]: listed("gossipcheck"),
-    };
-    for (const files of [folder, { ...folder, "/SHA256SUMS": listed(`${TARGET}/gossipcheck`) }]) {
-      await inWorld(new Map(Object.entries(files)), async (world) => {
-        const { code, output } = await world.install();
-        assertEquals(code, 0, output);
-        assertEquals(world.installed().gcheck, body);
-      });
-    }
-  },
-);
-
 interface Refusal {
   readonly name: string;
   /** What is changed about a good release. */

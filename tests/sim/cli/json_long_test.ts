@@ -1,32 +1,23 @@
 /** All JSON has one style, and is what the shipped schema says. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { newNameOf, OLD_NAMES } from "../../../lib/model/views/records/old_names.ts";
 import { Ajv2020 } from "../../../lib/base/npm/ajv.ts";
 import OUTPUT_SCHEMA from "../../../docs/output.schema.json" with { type: "json" };
 import { DaemonWorld, notifying, repaired } from "../simulator/daemons.ts";
 
 const SNAKE_CASE = /^[a-z][a-z0-9]*(_[a-z0-9]+)*$/;
-const OLD = new Set<string>(Object.values(OLD_NAMES).flat());
 const SCHEMAS = OUTPUT_SCHEMA.$defs;
 
-/** Parses JSON in which each name is in `snake_case`, or is old and has the value of the new one. */
+/** Parses JSON in which each name is in `snake_case`. */
 function parsed(text: string) {
   return JSON.parse(text, function (name, value) {
-    if (OLD.has(name)) assertEquals(this[newNameOf(name)], value, name);
-    else if (name !== "" && !Array.isArray(this)) assertMatch(name, SNAKE_CASE);
+    if (name !== "" && !Array.isArray(this)) assertMatch(name, SNAKE_CASE);
     return value;
   });
 }
 
-Deno.test("each field of a record is in snake_case, or is a deprecated name of 0.2.0", () => {
+Deno.test("each field of a record is in snake_case", () => {
   for (const { properties } of Object.values(SCHEMAS)) {
-    for (const [name, { deprecated = false }] of Object.entries(properties)) {
-      assertEquals(deprecated, OLD.has(name), name);
-      assertMatch(deprecated ? newNameOf(name) : name, SNAKE_CASE);
-    }
-  }
-  for (const [title, names] of Object.entries(OLD_NAMES)) {
-    for (const name of names) assert(name in SCHEMAS[title].properties, `${title}.${name}`);
+    for (const name of Object.keys(properties)) assertMatch(name, SNAKE_CASE);
   }
 });
 
@@ -54,13 +45,13 @@ Deno.test("gcheck prints the records of the schema, and notifications have their
   };
 
   const add = "schedule add base -file checks.json -every 10s -max-repairing 1 -max-failures 2";
-  assertEquals((await print(`${add} -dry-run`, "ScheduleChange")).dryRun, true);
+  assertEquals((await print(`${add} -dry-run`, "ScheduleChange")).dry_run, true);
   await print(`${add} -alert-when 1 -arbiters n0,n1,n2`, "ScheduleChange");
   n1.break("motd");
   await world.pass(30_000);
   const schedule = await print("schedule show base", "Schedule");
-  assertEquals([schedule.every_ms, schedule.everyMs], [10_000, 10_000]);
-  assertEquals([schedule.arbiters_named, schedule.arbitersNamed], [true, undefined]);
+  assertEquals(schedule.every_ms, 10_000);
+  assertEquals(schedule.arbiters_named, true);
   await print("schedule list", "Schedules");
   await print("silence add -nodes n0 -for 1h", "SilenceChange");
   await print("silence list", "Silences");

@@ -66,7 +66,7 @@ export function stagedMembers(plan: Plan, { members, schedules }: ClusterFacts):
     );
   }
   const nodes = able.map((each) => each.name);
-  requireRoom(name, withStage(plan, { definition, nodes }), members);
+  requireRoom(name, withStage(plan, { definition, nodes }));
   const others = [...new Set(targeted).difference(new Set(able))].map((each) => each.name);
   if (others.length > 0) {
     warn(

@@ -24,7 +24,6 @@ import type { ArrivedResults } from "../report_format.ts";
 import { jsonText } from "../../../base/printable.ts";
 import { type BatchReport, owedNodes } from "../batch_report.ts";
 import { listedVerdict, skippedCount } from "../verdict.ts";
-import { withOldNames } from "./old_names.ts";
 import { isoTime } from "../text/times.ts";
 import type {
   ActionRecord,
@@ -286,7 +285,7 @@ export function tokenRecord(
   },
 ): TokenRecord {
   const { name, role, author, refusal, createdAtMs, expiresAtMs, paths } = token;
-  return withOldNames("Token", {
+  return {
     name,
     role,
     author,
@@ -294,7 +293,7 @@ export function tokenRecord(
     created_at: isoTime(createdAtMs),
     ...(expiresAtMs !== undefined && { expires_at: isoTime(expiresAtMs) }),
     ...(paths && { paths }),
-  });
+  };
 }
 
 /** The record of an error in a check file, with its properties in a fixed order. */

@@ -6,7 +6,6 @@ import type { Severity } from "../../check.ts";
 import { type AuthorRecord, authorRecord } from "../author.ts";
 import { describeNames } from "../name_list.ts";
 import type { Integer, ReceiptRecord, Time } from "./json_types.ts";
-import { withOldNames } from "./old_names.ts";
 import { lacksMajority, type ScheduledCheck, type ScheduleInfo } from "../schedule_model.ts";
 import { describeSettings } from "../../schedule_settings.ts";
 import { isoTime } from "../text/times.ts";
@@ -212,7 +211,7 @@ type SettingKey = "target" | "max_repairs" | "repair_window_ms" | "arbiters" | "
 /** The record of a schedule. */
 export function scheduleRecord(schedule: ScheduleInfo): ScheduleRecord {
   const { nextRunAtMs } = schedule;
-  return withOldNames<ScheduleRecord>("Schedule", {
+  return {
     name: schedule.name,
     version: schedule.version.counter,
     state: stateOf(schedule),
@@ -232,13 +231,13 @@ export function scheduleRecord(schedule: ScheduleInfo): ScheduleRecord {
     staged_checks: schedule.stage?.checks.map(checkRecord),
     deploy_warning: schedule.deployWarning?.reason,
     next_run_at: nextRunAtMs === undefined ? undefined : isoTime(nextRunAtMs),
-  });
+  };
 }
 
 function checkRecord(check: ScheduledCheck): ScheduledCheckRecord {
   const { name, type, title, description, severity, hasAction: has_action } = check;
   const same = check.same && { same: true, ...(check.same.tag && { same_tag: check.same.tag }) };
-  return withOldNames("ScheduledCheck", {
+  return {
     name,
     type,
     title,
@@ -246,7 +245,7 @@ function checkRecord(check: ScheduledCheck): ScheduledCheckRecord {
     severity,
     has_action,
     ...same,
-  });
+  };
 }
 
 function stateOf(schedule: ScheduleInfo): ScheduleRecord["state"] {

@@ -19,7 +19,7 @@ import { eventually } from "../../../support/process.ts";
 
 const patience = { timeoutMs: PATIENCE_MS };
 /** What differs between two readings. */
-const TIMES = /^(heard_at|next_run_at|nextRunAt)$/;
+const TIMES = /^(heard_at|next_run_at)$/;
 
 function timeless(document: unknown): unknown {
   return JSON.parse(JSON.stringify(document, (key, value) => TIMES.test(key) ? undefined : value));

@@ -55,7 +55,6 @@ Deno.test("batches and actions are on record: who sent and signed them, and how 
       event: "batch_accepted",
       ...of,
       runs_here: true,
-      runsHere: true,
       checks: ["passes", "fixes", "hangs"],
     },
   ]);
