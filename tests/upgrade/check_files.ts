@@ -50,7 +50,7 @@ export function writeCheckFiles(sources: Sources, folder: string): string[] {
 }
 
 /** The texts of the examples and of the blocks in JSON, YAML and TOML, by a name for each. */
-export function checkFilesOf({ directory }: Sources): Map<string, string> {
+function checkFilesOf({ directory }: Sources): Map<string, string> {
   const read = (name: string) => Deno.readTextFileSync(join(directory, name));
   const files = new Map(namesIn(directory, "examples").map((name) => [name, read(name)]));
   for (const [name, check] of Object.entries(UNDOCUMENTED)) {

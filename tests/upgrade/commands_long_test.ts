@@ -1,5 +1,5 @@
 /**
- * One session of an operator gives the same exit codes, outcomes and JSON fields with each release
+ * One session of an operator gives the same exit codes, outcomes and JSON fields with the last release
  * as with this version, and with the client of one and the daemon of the other.
  */
 import { assertEquals } from "@std/assert";

@@ -16,9 +16,8 @@ import { WireError } from "../../lib/base/errors.ts";
 
 /** The kinds that the last release never reads, and why that does no harm. Review them with each release. */
 const UNREAD = {
-  "trust.refusals_since": "the last release does not open it",
   "fleet.test_writes": "no version reads it",
-  "deployments.watches": "the last release does not open it",
+  "schedules.upgrade_holds": "the last release does not open it",
 };
 
 /** The kinds that the story does not store, and why the last release cannot misread them. */

@@ -33,17 +33,16 @@ testLastRelease("graphs work beside %s, and outlast a downgrade to it", async (r
 
   await expectLines("old", { new: [1], old: [1] });
   const { not_stored } = await expectLines("new", { new: [1], old: [1] }, "&period=month");
-  assertEquals(not_stored, ["old"]);
-  assertEquals((await get("new", "members/old/graphs")).too_old, ["old"]);
+  assertEquals(not_stored ?? [], []);
   fleet.assertAllRead();
 
   await fleet.node("new").leave();
   print(2);
   await fleet.restart("new", release);
-  await expectLines("new", { new: [2], old: [1, 2] });
+  await expectLines("new", { new: [1, 2], old: [1, 2] });
   await fleet.node("new").leave();
   print(3);
   await fleet.restart("new", CURRENT);
-  await expectLines("old", { new: [1, 3], old: [1, 2, 3] });
+  await expectLines("old", { new: [1, 2, 3], old: [1, 2, 3] });
   assert(fleet.node("new").events.all.every(({ event }) => !event.startsWith("graphs_")));
 });

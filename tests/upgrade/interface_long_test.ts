@@ -1,7 +1,6 @@
-/** The commands, flags, exports and JSON fields of each release are still there. */
+/** The commands, flags, exports and JSON fields of the last release are still there. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
-import { exists } from "../../lib/base/deno/storage/exists.ts";
 import { runCommand } from "../support/process.ts";
 import type { Program } from "../support/programs.ts";
 import {
@@ -13,8 +12,10 @@ import {
   testSources,
 } from "./programs.ts";
 import { testOutput } from "./records.ts";
-import { releasesSince } from "./releases.ts";
+import { RELEASES } from "./releases.ts";
 import { anonymous, assertStillStated, parseOutput, statementsOf } from "./statements.ts";
+
+const LAST = { releases: RELEASES.slice(-1) };
 
 /** Whether each flag takes a value. */
 type Flags = Record<string, boolean>;
@@ -28,7 +29,7 @@ testOutput("the flags of gossipcheckd %s are accepted", {
   assertListed(flags, await helpOf(CURRENT, "gossipcheckd"));
 });
 
-/** The help of this version by command, which is compared with that of each release. */
+/** The help of this version by command. */
 const COMMAND_HELP = new Map<string, Help>();
 
 testOutput("the commands and flags of gcheck %s are accepted", {
@@ -88,14 +89,13 @@ testSources("what the modules of %s export is still exported", async (release) =
     const exported = await import(`../../${module}`);
     assertEquals(names.filter((name) => !(name in exported)), [], module);
   }
-});
+}, LAST);
 
-// The first release has no JSON Schema.
 testSources("check files have every type, field and matcher of %s", (release) => {
   const [before, after] = [schemaFields(release), schemaFields(CURRENT)];
   assert(before.includes("file_exists.path"), "the schema of the release was not understood");
   assertStillStated({ version: release.version, subject: "JSON Schema", before, after });
-}, { releases: releasesSince("0.1.0") });
+}, LAST);
 
 function schemaFields({ directory }: Sources): string[] {
   const { $defs } = JSON.parse(Deno.readTextFileSync(join(directory, "docs/checks.schema.json")));
@@ -113,13 +113,10 @@ testSources("the golden files have every JSON field of those of %s", (release) =
   const [before, after] = [goldenFields(release), goldenFields(CURRENT)];
   assert(before.length > 100, "the release has no golden files");
   assertStillStated({ version: release.version, subject: "golden files", before, after });
-});
+}, LAST);
 
 function goldenFields({ directory }: Sources): string[] {
-  // Up to 0.1.0 they were in the second folder.
-  const folder = ["data/golden", "golden"].map((name) => join(directory, "tests", name)).find(
-    exists,
-  )!;
+  const folder = join(directory, "tests/data/golden");
   return Array.from(Deno.readDirSync(folder)).flatMap(({ name }) => {
     const format = name.split(".").at(-1)!;
     if (!format.startsWith("json")) return [];

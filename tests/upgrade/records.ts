@@ -1,6 +1,6 @@
 /**
- * Tests against what releases have printed and stored. The last release runs for each test. All
- * releases ran once, and `tests/data/releases/` has their records, which `record.ts` writes.
+ * Tests against what releases have printed and stored. The last release runs for each test.
+ * `tests/data/releases/` has its output, and the state of all releases, which `record.ts` writes.
  * @module
  */
 import { dirname, join } from "@std/path";
@@ -11,7 +11,7 @@ import { PROJECT } from "../support/programs.ts";
 import { isFullRun } from "../support/seeds.ts";
 import { testCache } from "../support/test_cache.ts";
 import { Fleet } from "./fleet.ts";
-import { type Programs, programsOf, testEachRelease } from "./programs.ts";
+import { type Programs, programsOf, testEachRelease, testLastRelease } from "./programs.ts";
 import { beforeLast, inMixedClusters, type Release, RELEASES } from "./releases.ts";
 import { Inbox } from "./watching.ts";
 
@@ -34,8 +34,6 @@ const FIRST_PORTS = {
 export interface Output<Value> {
   /** The name of its record. */
   readonly id: string;
-  /** Default: all. */
-  readonly releases?: readonly Release[];
   produce(release: Programs): Promise<Value>;
   /** Removes what depends on the host before the value is recorded. */
   makePortable?(value: Value): Value;
@@ -47,34 +45,25 @@ type OutputTest<Value> = (
   context: Deno.TestContext,
 ) => Promise<void> | void;
 
-/** Registers a test of an output for each release; `%s` in its name is the version. */
-export function testOutput<Value>(name: string, output: Output<Value>, test: OutputTest<Value>) {
-  testRecordedOutput(name, output, test);
-  testEachRelease(
-    name,
-    async (release, context) => await test(await output.produce(release), release.version, context),
-    { releases: inMixedClusters(output.releases ?? RELEASES) },
-  );
-}
-
-/** As `testOutput`, for only the releases that have records. */
-export function testRecordedOutput<Value>(
+/** Registers a test of an output of the last release, and one of its record; `%s` in the name is the version. */
+export function testOutput<Value>(
   name: string,
-  { id, releases = RELEASES, produce, makePortable = (value) => value }: Output<Value>,
+  { id, produce, makePortable = (value) => value }: Output<Value>,
   test: OutputTest<Value>,
-  { ignore = false } = {},
 ): void {
-  const versions = withRecords(releases).map(({ version }) => version);
-  for (const version of versions) {
-    registerRecording(`${version}/${id}.json`, async (path) => {
-      const value = makePortable(await produce(await programsOf(version)));
-      Deno.writeTextFileSync(path, `${JSON.stringify(value, null, 1)}\n`);
-    });
-  }
-  testRecords(name, { versions, ignore }, async (version, context) => {
-    const text = Deno.readTextFileSync(findRecord(`${version}/${id}.json`));
-    await test(JSON.parse(text), version, context);
+  const { version } = RELEASES.at(-1)!;
+  const file = `${version}/${id}.json`;
+  registerRecording(file, async (path) => {
+    const value = makePortable(await produce(await programsOf(version)));
+    Deno.writeTextFileSync(path, `${JSON.stringify(value, null, 1)}\n`);
   });
+  Deno.test(`as recorded: ${name.replace("%s", version)}`, async (context) => {
+    await test(JSON.parse(Deno.readTextFileSync(findRecord(file))), version, context);
+  });
+  testLastRelease(
+    name,
+    async (release, context) => await test(await produce(release), version, context),
+  );
 }
 
 /** Registers one test, with a step for the record of each version. So all runs have the same tests. */

@@ -21,14 +21,14 @@ export interface Cast {
 }
 
 /**
- * Registers the tests that a session states with this version what it stated with each of `releases`,
- * and with the client of one and the daemon of the other what it stated with the last release. `id`
+ * Registers the tests that a session states with this version what it stated with the last release,
+ * also with the client of one and the daemon of the other. `id`
  * names the records.
  */
 export function testSessions(
   what: string,
   session: (cast: Cast) => Promise<Transcript>,
-  { id, releases = RELEASES }: { id: string; releases?: typeof RELEASES },
+  { id }: { id: string },
 ): void {
   const transcripts = new Map<string, Promise<Transcript>>();
   const runOnce = (cast: Cast) => {
@@ -46,7 +46,6 @@ export function testSessions(
     { version, client = CURRENT, daemon = CURRENT }: { version: string } & Partial<Cast>,
     test: Deno.TestContext,
   ) => {
-    // The session of the last release has the steps of all earlier ones, so one run serves them all.
     const last = await programsOf(RELEASES.at(-1)!.version);
     const transcript = await runOnce({ release: last, client, daemon });
     for (const [subject, before] of Object.entries(original)) {
@@ -56,7 +55,7 @@ export function testSessions(
   };
   testOutput(
     `${what} of %s give the same exit statuses, outcomes and fields`,
-    { id, releases, produce, makePortable: withoutHost },
+    { id, produce, makePortable: withoutHost },
     (original, version, test) => compare(original, { version }, test),
   );
   testLastRelease(

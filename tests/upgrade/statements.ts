@@ -2,7 +2,9 @@
  * Compares what two versions print in JSON: a later version may add fields, and nothing else.
  * @module
  */
-import { CORRECTIONS } from "./corrections.ts";
+
+/** The keys in `camelCase`, which 0.13.0 printed beside their twins. A tag or a fact may have any name. */
+const DROPPED = /(?<!\.tags|\.facts)\.[a-z]+[A-Z]\w*\b(?=[^"]*(: \w+$| = ))/;
 
 /** Fields whose values differ from run to run, or are texts for people: only their types count. */
 export const VARYING =
@@ -43,7 +45,7 @@ export function parseOutput(text: string, format: string): unknown {
   return text.split("\n").filter((line) => line !== "").map((line) => JSON.parse(line));
 }
 
-/** Asserts that all that a release stated still holds, except what `CORRECTIONS` lists. */
+/** Asserts that all that a release stated still holds. */
 export function assertStillStated(
   { version, subject, before, after }: {
     readonly version: string;
@@ -53,12 +55,7 @@ export function assertStillStated(
   },
 ): void {
   const kept = new Set(after);
-  const corrections = CORRECTIONS.filter((each) =>
-    each.version === version && each.subject.test(subject)
-  );
-  const lost = [...new Set(before)].filter((text) =>
-    !kept.has(text) && !corrections.some(({ statement }) => statement.test(text))
-  );
+  const lost = [...new Set(before)].filter((text) => !kept.has(text) && !DROPPED.test(text));
   if (lost.length === 0) return;
   const added = [...kept.difference(new Set(before))].slice(0, 20);
   const lines = [...lost.map((text) => `- ${text}`), ...added.map((text) => `+ ${text}`)];

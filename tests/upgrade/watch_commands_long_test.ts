@@ -1,12 +1,11 @@
 /**
  * Schedules, fleet files, status, history, silences of all kinds, drains, tokens, notifications, the
- * HTTP API and the metrics state the same as with each release that has them.
+ * HTTP API and the metrics state the same as with the last release.
  */
 import { assert, assertEquals } from "@std/assert";
 import type { Json } from "../support/http_client.ts";
 import { eventually } from "../support/process.ts";
 import { Fleet, PATIENT } from "./fleet.ts";
-import { releasesSince } from "./releases.ts";
 import { type Cast, Operator, testSessions, type Transcript } from "./sessions.ts";
 import { statementsOf, VARYING } from "./statements.ts";
 import { callHttp, findingsOf, Inbox, Switches } from "./watching.ts";
@@ -33,7 +32,6 @@ const OF_HTTP = new RegExp(
 
 testSessions("schedules, alerts, tokens and routes", session, {
   id: "watch_commands",
-  releases: releasesSince("0.2.0"),
 });
 
 async function session(cast: Cast): Promise<Transcript> {

@@ -7,17 +7,10 @@ import { fleetOf, managed, startLab } from "../../sim/operations/schedules/deplo
 import { check, notifying, repaired, WorldDaemon } from "../../sim/simulator/daemons.ts";
 import { shopRole } from "../../sim/simulator/service.ts";
 import { StateSampler } from "./samples.ts";
-import { ApiClient } from "../../../lib/daemon/api/api_client.ts";
-import { EntryWriter } from "../../../lib/daemon/api/entry_changes.ts";
-import { encodeMessage } from "../../../lib/base/msgpack_codec.ts";
-import { markFor } from "../../../lib/cli/commands/schedules/mark_renewal.ts";
+import { encodeMessage, tryDecode } from "../../../lib/base/msgpack_codec.ts";
+import { RUN_STATE } from "../../../lib/monitoring/collectors/codec.ts";
 import { CUTOFF } from "../../../lib/daemon/order/batch_order.ts";
 import { newBatchId } from "../../../lib/model/id.ts";
-import {
-  digestChecks,
-  encodeRenewal,
-  RENEWALS,
-} from "../../../lib/operations/schedules/release_marks.ts";
 
 /** The setting `http` of the daemons. */
 export const HTTP = { hostname: "127.0.0.1", port: 3507 };
@@ -127,14 +120,12 @@ async function administer({ run, world }, sampler: StateSampler) {
 /** Writes the records that would need an upgrade, or a batch that is lost for good. */
 async function plantRare({ world }) {
   const [first] = world.daemons;
-  const api = new ApiClient((request) => world.until(first.ask(request), 60_000));
-  const writer = new EntryWriter(api, () => ({ user: "operator", atMs: 0 }));
-  const value = encodeRenewal({ checks: digestChecks([]), mark: markFor({}, []) });
-  await writer.write(await api.entry(RENEWALS, "base"), {
-    collection: RENEWALS,
-    key: "base",
-    value,
-  });
+  await world.until(first.stop({ graceMs: 0 }), 60_000);
+  const where = "collection = 'fleet.runs' AND key = 'audit'";
+  const [{ value }] = first.disk.query(`SELECT value FROM record WHERE ${where}`);
+  const run = encodeMessage(RUN_STATE, { ...tryDecode(RUN_STATE, value), release: undefined });
+  first.disk.query(`UPDATE record SET value = x'${run.toHex()}' WHERE ${where}`);
+  await world.until(first.start(), 10_000);
   const by = newBatchId({ wallMs: 1, random: world.random });
   const cutoff = encodeMessage(CUTOFF, { by, rank: 1, wallMs: 1 });
   first.disk.query(`INSERT INTO record VALUES ('order', 'cutoff', x'${cutoff.toHex()}')`);

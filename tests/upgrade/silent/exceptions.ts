@@ -4,7 +4,7 @@
  * @module
  */
 
-/** An intended difference. Even a correction changes no host: see `lib/checks/corrections.ts`. */
+/** An intended difference. Even a correction changes no host: see `lib/operations/schedules/upgrade_holds.ts`. */
 export interface Exception {
   /** Matches the difference, as a failing test prints it. */
   readonly difference: RegExp;
