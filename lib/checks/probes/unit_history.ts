@@ -6,6 +6,7 @@
  */
 import { CHECK_TIMEOUT_MS } from "../../base/limits.ts";
 import type { ProbeContext } from "../check_type.ts";
+import { findPeriodMs, isCrashLoop, LOOP_OVER_MS, mayBeInCrashLoop } from "./crash_loop.ts";
 import { nonBlankLines } from "./programs.ts";
 import type { WorkloadEnd } from "./workloads/workload.ts";
 
@@ -31,11 +32,6 @@ export const HISTORY_PROPERTIES: readonly string[] = [
   "Type",
   "Unit",
 ];
-
-/** Two automatic restarts within this time are a crash loop. */
-const LOOP_PERIOD_MAX_MS = 60_000;
-/** A crash loop is over after a run of this time, or of twice its period if that is longer. */
-const STABLE_MS = 10_000;
 
 /** Ids of the messages of systemd (sd-messages.h). */
 const RESTART_SCHEDULED = "5eb03494b6584870a536b337290809b3";
@@ -70,16 +66,6 @@ export function uptimeMs(unit: UnitProperties, context: ProbeContext): number | 
   return Number.isNaN(ms) ? undefined : Math.max(0, ms);
 }
 
-/** Whether `isRestartingOften` can be true after this number of automatic restarts, and a run of this time. */
-export function mayBeInCrashLoop(restarts: number, ranMs: number): boolean {
-  return restarts >= 2 && ranMs < 2 * LOOP_PERIOD_MAX_MS;
-}
-
-/** The rule for a crash loop, from the time between the last two restarts and the time since the last. */
-export function isRestartingOften(periodMs: number, ranMs: number): boolean {
-  return periodMs <= LOOP_PERIOD_MAX_MS && ranMs < Math.max(STABLE_MS, 2 * periodMs);
-}
-
 /**
  * Whether systemd keeps restarting a running unit. `NRestarts` has no timestamps, so they are read from the
  * journal. If the journal has none, a recently started unit is watched until it restarts again or is stable.
@@ -87,12 +73,10 @@ export function isRestartingOften(periodMs: number, ranMs: number): boolean {
 export async function isInCrashLoop(unit: UnitProperties, context: ProbeContext): Promise<boolean> {
   const restarts = Number(unit.NRestarts);
   const ranMs = uptimeMs(unit, context) ?? Infinity;
-  if (!mayBeInCrashLoop(restarts, ranMs)) return false;
-  const [before, last] = (await messagesOf(unit, [RESTART_SCHEDULED], context)).slice(-2);
-  if (before !== undefined && last !== undefined) {
-    return isRestartingOften(last.atMs - before.atMs, ranMs);
-  }
-  const watchMs = Math.min(STABLE_MS - ranMs, (context.timeoutMs ?? CHECK_TIMEOUT_MS) / 2);
+  if (!(restarts >= 2 && mayBeInCrashLoop(ranMs))) return false;
+  const periodMs = findPeriodMs(await messagesOf(unit, [RESTART_SCHEDULED], context));
+  if (periodMs !== undefined) return isCrashLoop(periodMs, ranMs);
+  const watchMs = Math.min(LOOP_OVER_MS - ranMs, (context.timeoutMs ?? CHECK_TIMEOUT_MS) / 2);
   for (let watchedMs = 0; watchedMs < watchMs; watchedMs += 1_000) {
     context.stalled?.();
     const { output } = await context.host.inspect(RESTARTS_SCRIPT, {

@@ -5,7 +5,8 @@
 import { ignoreHostError } from "../../base/errors.ts";
 import { withChangeOrder } from "../../model/change_groups.ts";
 import { readUnitPorts, type UnitPorts } from "../probes/sockets.ts";
-import { DOCKER, readContainerLog } from "../probes/workloads/docker.ts";
+import { readContainerLines } from "../probes/docker/containers.ts";
+import { DOCKER } from "../probes/workloads/docker.ts";
 import { SYSTEMD } from "../probes/workloads/systemd.ts";
 import {
   describeWorkload,
@@ -35,6 +36,8 @@ const SUPERVISORS: Readonly<Record<WorkloadKind, Supervisor>> = {
 
 /** Docker may store the last lines of a container after its end. */
 const LOG_DELAY_MS = 50;
+/** The lines in which a crash is searched. Docker may have started the container again since. */
+const LOG_LINES = 500;
 
 /** Reads units and containers, their ports and their logs. It changes nothing. */
 export class HostServiceReader {
@@ -104,7 +107,9 @@ export class HostServiceReader {
     const end = ends.findLast(({ atMs, how }) => atMs >= sinceMs && how !== "requested");
     const untilMs = (end?.atMs ?? Infinity) + LOG_DELAY_MS;
     const lines = await ignoreHostError(
-      this.#pipeline.units.ask((it) => readContainerLog(workload.name, untilMs, it), DOCKER),
+      this.#pipeline.units.askDocker((context) =>
+        readContainerLines(workload.name, { untilMs, lines: LOG_LINES }, context)
+      ),
     );
     const source = describeWorkload(workload);
     return {

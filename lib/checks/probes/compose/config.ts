@@ -7,7 +7,7 @@ import { createHash } from "node:crypto";
 import type { ProbeContext } from "../../probe_context.ts";
 import { nonBlankLines } from "../programs.ts";
 import type { ComposeContainer } from "./containers.ts";
-import { parseOutput, runDocker } from "./docker.ts";
+import { parseOutput, runDocker } from "../docker/client.ts";
 import { findFolder, type ProjectSpec, selectProject } from "./spec.ts";
 
 type ByName<T> = Readonly<Record<string, T>>;

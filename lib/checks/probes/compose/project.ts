@@ -22,8 +22,9 @@ import {
   readConfig,
   type ServiceConfig,
 } from "./config.ts";
-import { type ComposeContainer, isInCrashLoop, readContainers } from "./containers.ts";
-import { isOldCompose, requireCompose } from "./docker.ts";
+import { type ComposeContainer, readContainers } from "./containers.ts";
+import { isInCrashLoop } from "../docker/containers.ts";
+import { isOldCompose, requireCompose } from "./version.ts";
 import { findFolder, type ProjectSpec } from "./spec.ts";
 
 /** A running one-shot service, or a health check without a result, counts as starting for at most this time. */

@@ -60,14 +60,22 @@ export interface Workload extends WorkloadName, WorkloadRun {
    * - `on demand`: a socket or the bus starts it when it is needed.
    */
   readonly trigger?: "task" | "on demand" | undefined;
+  /** Whether it is meant to stay: an enabled unit, or a container with a restart policy. */
+  readonly isEnabled?: boolean | undefined;
+  /** Whether its supervisor takes a clean end for the end of its work. */
+  readonly mayFinish?: boolean | undefined;
 }
 
 /** A past end of a workload. */
 export interface WorkloadEnd {
   /** In Unix milliseconds. */
   readonly atMs: number;
-  /** `requested`: somebody has stopped it. The other two ends came by themselves. */
-  readonly how: "requested" | "clean" | "error";
+  /**
+   * - `requested`: somebody has asked its supervisor to stop it.
+   * - `clean`: the supervisor calls it a success.
+   * - `signal`: it has exited with 130 or 143, as many programs do after INT or TERM.
+   */
+  readonly how: "requested" | "clean" | "signal" | "error";
   /** Known only for a container. */
   readonly exitCode?: number | undefined;
 }
@@ -78,8 +86,8 @@ export interface Supervisor {
   readonly name: string;
   /** All workloads that have started, or those of `names`. One that has `ended` may be missing. */
   list(names: readonly string[] | undefined, context: ProbeContext): Promise<Workload[]>;
-  /** The last ends that the supervisor remembers, the oldest first. */
-  listEnds(name: string, context: ProbeContext): Promise<WorkloadEnd[]>;
+  /** The last ends that the supervisor remembers, the oldest first; `undefined` if it has no history of the workload. */
+  listEnds(name: string, context: ProbeContext): Promise<WorkloadEnd[] | undefined>;
 }
 
 /** Names a workload for people: `shop.service`, or `container shop-web-1`. */

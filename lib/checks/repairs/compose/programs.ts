@@ -3,8 +3,8 @@
  * @module
  */
 import { SERVICE_LOG_HEAD } from "../../../model/excerpts.ts";
-import { LABEL } from "../../probes/compose/containers.ts";
-import { ENTER_PROJECT } from "../../probes/compose/docker.ts";
+import { LABEL } from "../../probes/docker/containers.ts";
+import { ENTER_PROJECT } from "../../probes/docker/client.ts";
 import { findFolder, type ProjectSpec, selectProject } from "../../probes/compose/spec.ts";
 import type { Project } from "../../probes/compose/project.ts";
 import { programShell } from "../plan_text.ts";

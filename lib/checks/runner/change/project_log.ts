@@ -2,13 +2,12 @@
  * Reads the log of the container that has made the change of a Compose project fail.
  * @module
  */
-import { quoteWord } from "../../../base/quote.ts";
-import { listExits } from "../../probes/compose/containers.ts";
+import { ignoreHostError } from "../../../base/errors.ts";
+import { limitCalls } from "../../probes/docker/client.ts";
+import { listContainerEnds, readContainerLines } from "../../probes/docker/containers.ts";
 import { findCrashedPart, findFaultyPart } from "./states.ts";
 import type { ChangedService } from "./services.ts";
-import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 
-const LOG_MAX_BYTES = 1024 * 1024;
 /** The rollback waits for the log, because it replaces the container. */
 const LOG_TIMEOUT_MS = 3_000;
 
@@ -27,24 +26,21 @@ export async function readContainerLog(
   service: ChangedService,
   { sinceMs, lines }: { readonly sinceMs: number; readonly lines: number },
 ): Promise<ContainerLog | undefined> {
-  const { units, host } = service.task.pipeline;
+  const { units } = service.task.pipeline;
   const now = await units.readService(service);
   const starts = new Set(service.parts?.map(({ invocation }) => invocation));
   const started = now.parts?.filter(({ invocation }) => !starts.has(invocation));
   const crashed = findCrashedPart(service, now);
   const part = crashed ?? findFaultyPart(service, now) ?? started?.findLast((it) => it.isLasting);
   if (part === undefined) return undefined;
-  const since = (sinceMs / 1_000).toFixed(3);
-  const logs = `docker logs --since ${since} --tail ${lines} ${quoteWord(part.id)}`;
-  const { output } = await host.runShell(`${TOOL_ENVIRONMENT}; exec ${logs}`, {
-    id: crypto.randomUUID(),
-    environment: {},
-    timeoutMs: LOG_TIMEOUT_MS,
-    outputLimitBytes: LOG_MAX_BYTES,
-  });
+  const output = await ignoreHostError(
+    units.askDocker((context) =>
+      readContainerLines(part.id, { sinceMs, lines }, limitCalls(context, LOG_TIMEOUT_MS))
+    ),
+  );
   // Docker shows no exit code for a container that runs again.
   const exitCode = crashed && (crashed.isDown ? crashed.exitCode : await units.askDocker(
-    async (context) => (await listExits(part, context)).at(-1)?.code,
+    async (context) => (await listContainerEnds(part.id, context))?.at(-1)?.exitCode,
   ));
-  return { source: part.name, text: output, exitCode };
+  return { source: part.name, text: output?.join("\n") ?? "", exitCode };
 }

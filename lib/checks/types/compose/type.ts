@@ -18,7 +18,8 @@ import {
 } from "../../check_type.ts";
 import { BOOLEAN, type Kind, listOf, NAME, PATH } from "../../fields/kinds.ts";
 import { discoverProject } from "../../probes/compose/discover.ts";
-import { requireCompose, withRemainingTime } from "../../probes/compose/docker.ts";
+import { requireCompose } from "../../probes/compose/version.ts";
+import { withRemainingTime } from "../../probes/docker/client.ts";
 import { formatConfigCommand, type ProjectSpec } from "../../probes/compose/spec.ts";
 import {
   listDoubts,

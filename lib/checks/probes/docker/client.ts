@@ -1,6 +1,7 @@
 /**
- * Asks the programs `docker` and `docker compose`. Their output may contain secrets, so errors quote only what
- * Docker says about its own state.
+ * Asks the programs `docker` and `docker compose`. All readers of Docker use this client, so they ask the daemon
+ * that the repairs change: that of the user's current context. The output may contain secrets, so errors quote only
+ * what Docker says about its own state.
  * @module
  */
 import { HostError } from "../../../base/errors.ts";
@@ -11,8 +12,6 @@ import type { ProbeContext } from "../../probe_context.ts";
 import { TOOL_ENVIRONMENT } from "../../writer/tools.ts";
 import { programError, type ProgramOutput } from "../programs.ts";
 
-/** The oldest supported release of Compose: its major and its minor version. */
-const OLDEST_COMPOSE = [2, 24] as const;
 const OUTPUT_MAX_BYTES = 16 * 1024 * 1024;
 /** The part of a check's remaining time that one call may take, so that the error can name Docker. */
 const TIMEOUT_SHARE = 0.8;
@@ -34,6 +33,9 @@ if [ -d /run/systemd/system ] && systemctl -q is-active docker.socket; then
   case $(systemctl is-active docker.service) in inactive | failed | deactivating) exit ${STOPPED} ;; esac
 fi`;
 
+/** Docker has not answered in time. */
+export class DockerTimeoutError extends HostError {}
+
 /** How `docker` is run. */
 export interface DockerCall {
   readonly folder?: string;
@@ -50,6 +52,11 @@ export function withRemainingTime(context: ProbeContext): ProbeContext {
       return Math.max(2, endMs - clock.nowMs());
     },
   };
+}
+
+/** The context in which each call of Docker may take this time. */
+export function limitCalls(context: ProbeContext, timeoutMs: number): ProbeContext {
+  return { ...context, timeoutMs: timeoutMs / TIMEOUT_SHARE };
 }
 
 /** Runs `docker`, which may fail. Rejects with `HostError` if it is missing, stopped or does not answer. */
@@ -75,7 +82,7 @@ exec docker "$@" ${stdin === undefined ? "" : "<&6 6<&-"}`;
   });
   if (end.type === "signaled") throw new HostError(`docker was ended by ${end.signal}`);
   if (end.type !== "exited") {
-    throw new HostError(`docker did not answer within ${Math.ceil(timeoutMs / 1_000)} s`);
+    throw new DockerTimeoutError(`docker did not answer within ${Math.ceil(timeoutMs / 1_000)} s`);
   }
   if (end.code === NOT_INSTALLED) throw new HostError("the program docker is not installed");
   if (end.code === STOPPED) throw new HostError("docker.service is stopped; start it");
@@ -88,24 +95,6 @@ export async function askDocker(args: readonly string[], context: ProbeContext):
   const output = await runDocker(args, context);
   if (output.code !== 0) throw programError(`docker ${args[0]} failed`, output);
   return output.stdout;
-}
-
-/** Whether a version of Compose is not supported. A build without a number, such as `dev`, is taken as new. */
-export function isOldCompose(version: string): boolean {
-  const [, major, minor] = /^v?(\d+)\.(\d+)/.exec(version) ?? [];
-  return (Number(major) - OLDEST_COMPOSE[0] || Number(minor) - OLDEST_COMPOSE[1]) < 0;
-}
-
-/** Rejects with `HostError` if Compose is missing or too old. */
-export async function requireCompose(context: ProbeContext): Promise<void> {
-  const { code, stdout } = await runDocker(["compose", "version", "--short"], context);
-  const needed = `${OLDEST_COMPOSE.join(".")} or later`;
-  if (code !== 0) {
-    throw new HostError(`"docker compose" is not installed; install the Compose plugin, ${needed}`);
-  }
-  if (isOldCompose(stdout)) {
-    throw new HostError(`docker compose ${stdout.trim()} is too old; install ${needed}`);
-  }
 }
 
 /** Parses what Docker has printed. The error of the parser would quote it. Raises `HostError`. */
