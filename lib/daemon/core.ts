@@ -143,6 +143,7 @@ export class Core {
         requiresSignatures: trust.requiresSignatures,
         keysDigest: abbreviateKeys(trust.trustedKeys),
         admit: (batch) => this.#admit(batch),
+        strangerRefusal: trust.strangerRefusal,
         onMemberChange: (name, removed) => {
           if (removed && !isActive(removed.state)) this.expired.add(removed);
           awaited.notice(name);

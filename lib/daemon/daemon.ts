@@ -312,6 +312,12 @@ export class Daemon {
     return { nodes: sockets.datagrams.local.port, clients: clients?.local.port };
   }
 
+  /** Whether it asks a helper process which account has opened a connection. */
+  get looksUpAccounts(): boolean {
+    const { trust, bound } = this.#core.resources;
+    return (trust.strangerRefusal ?? (bound.clients && trust.clientRefusal)) !== undefined;
+  }
+
   /** Whether detached actions of an earlier session still ran at the start. */
   get awaitsDetached(): boolean {
     const resumableBatches = this.#core.resources.state.resumable ?? [];

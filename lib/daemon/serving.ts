@@ -149,6 +149,7 @@ export class Serving {
       drop: (input) => node.drops.add(input),
       token: trust.token?.token,
       tokenFile: trust.token?.file,
+      strangerRefusal: trust.clientRefusal,
     });
   }
 

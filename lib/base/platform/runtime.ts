@@ -70,6 +70,9 @@ export interface DatagramSocket {
   close(): void;
 }
 
+/** Who is at the other end of a connection. `other` includes other hosts, and what cannot be known. */
+export type PeerAccount = "own" | "root" | "other";
+
 /** One TCP connection. */
 export interface ByteStream {
   /** Socket address of the other end. */
@@ -85,6 +88,8 @@ export interface ByteStream {
   close(): void;
   /** Makes `close` discard the written bytes that the other end has not received, if the platform can. */
   discardOnClose?(): void;
+  /** The account that has opened an accepted connection, and still has it open. Default: `other`. */
+  findPeerAccount?(): Promise<PeerAccount>;
 }
 
 /** A listening TCP socket. */

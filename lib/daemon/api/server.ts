@@ -74,6 +74,8 @@ export interface ClientServerOptions extends Credentials {
   readonly random: Random;
   /** How many files the program may have open at once. Default: any number. */
   readonly openFilesMax?: number;
+  /** If set, the requests of all accounts but this program's own and root are refused with this reason. */
+  readonly strangerRefusal?: string | undefined;
   /** The release that is named to clients. Default `VERSION`. */
   readonly release?: string;
 }
@@ -160,13 +162,14 @@ export class ClientServer {
       if (client === undefined) return;
       // Without a token, a connection counts as authenticated only after a valid request.
       if (this.#options.token !== undefined) this.#limit.authenticate(stream);
-      const { service, timers } = this.#options;
+      const { service, timers, strangerRefusal } = this.#options;
+      const refusal = strangerRefusal && await this.#judgeAccount(stream, strangerRefusal);
       const served = new ServedConnection({
         ...client,
         stream,
         timers,
         handle: (request, signal) => service.handle(request, signal, client.caller),
-        admit: (request) => this.#admit(stream, request),
+        admit: (request) => refusal || this.#admit(stream, request),
         onIdle: () => this.#limit.release(stream),
         report: (error) => this.#report(stream, error),
       });
@@ -181,6 +184,13 @@ export class ClientServer {
       this.#limit.remove(stream);
       if (this.#limit.size < this.#maxUnauthenticated / 2) this.#limitLogged = false;
     }
+  }
+
+  async #judgeAccount(stream: ByteStream, message: string): Promise<Reply | undefined> {
+    if ((await stream.findPeerAccount?.() ?? "other") !== "other") return undefined;
+    const remote = formatAddress(stream.remote);
+    this.#options.log.write("warn", "client_unauthorised", message, { remote });
+    return { type: "error", code: "forbidden", message };
   }
 
   #report(stream: ByteStream, error: unknown): void {

@@ -295,8 +295,8 @@ export const DAEMON_SETTINGS = {
   insecure: {
     field: "insecure",
     on: true,
-    meaning: "Turn off two protections on every address: the daemon runs actions from other " +
-      "members even without a cluster key, and accepts gcheck without a token. Anyone who can " +
+    meaning: "Trust other hosts and accounts: their members even without a cluster key, and " +
+      "their gcheck even without a token. Anyone who can " +
       "reach its ports can then run any command on this host.",
   },
   "trusted-keys": {

@@ -4,17 +4,17 @@
  */
 import { concat } from "@std/bytes";
 import { StreamError, WireError } from "../../base/errors.ts";
-import { messageVersion } from "../../gossip/batches/codec.ts";
+import { carriesBatch, messageVersion } from "../../gossip/batches/codec.ts";
 import type { DisseminationOptions } from "../../gossip/batches/context.ts";
 import { Dissemination } from "../../gossip/batches/dissemination.ts";
 import type { GossipEvent } from "../../gossip/batches/types.ts";
 import type { BatchStore } from "../journal/batch_store.ts";
 import { isCallMessage } from "../../gossip/transport/call_codec.ts";
 import { Calls } from "../../gossip/transport/calls.ts";
-import type { Session } from "../../gossip/transport/header.ts";
+import { decodeLinkHeader, type Session } from "../../gossip/transport/header.ts";
 import { Transport, type TransportMembers } from "../../gossip/transport/transport.ts";
 import type { LinkEffects, StreamEnd, StreamSend } from "../../gossip/transport/types.ts";
-import type { Address, Network, Timers } from "../../base/platform/runtime.ts";
+import type { Address, ByteStream, Network, Timers } from "../../base/platform/runtime.ts";
 import { TimerSet } from "../../base/platform/timer_set.ts";
 import type { Envelope } from "../../gossip/wire/envelope.ts";
 import { StreamReader } from "../../gossip/wire/stream_reader.ts";
@@ -38,6 +38,11 @@ export interface DisseminationHostOptions
   readonly excludes?: ((name: string) => boolean) | undefined;
   /** Lengthens the timeouts of calls and of retransmissions. Default: a meter that watches no timer. */
   readonly lag?: Lag;
+  /**
+   * If set, batches and the calls that need trust are taken only from this node's own account on its host.
+   * Those of anybody else are refused with this reason.
+   */
+  readonly strangerRefusal?: string | undefined;
   /** The journal. */
   readonly store: Pick<BatchStore, "keep">;
   /** Handles the events of dissemination. */
@@ -81,6 +86,7 @@ export class DisseminationHost {
       // A user message has one byte for its type in front of the payload.
       packetRoomBytes: () => envelope.packetRoomBytes() - envelope.partOverheadBytes - 1,
       versionOf: messageVersion,
+      ...(options.strangerRefusal && { needsTrust: (message) => this.#needsTrust(message) }),
       openStream: (send, ended, connected) => {
         const withdrawal = new AbortController();
         void this.#exchange(send, connected, withdrawal.signal).then((end) => {
@@ -89,12 +95,12 @@ export class DisseminationHost {
         return () => withdrawal.abort();
       },
       // In a microtask: the ack is sent first, and the membership has finished with the packet.
-      deliver: (message, { from, kind }) =>
+      deliver: (message, { from, kind }, distrust) =>
         queueMicrotask(() => {
           if (timers.closed) return;
           if (kind === "notice") this.dissemination.receiveNotice(message, from);
-          else if (isCallMessage(message)) this.calls.receive(message, from);
-          else this.dissemination.receive(message, from);
+          else if (isCallMessage(message)) this.calls.receive(message, from, distrust);
+          else this.dissemination.receive(message, from, distrust);
         }),
       drop,
       sessionChanged: options.onSession,
@@ -125,9 +131,17 @@ export class DisseminationHost {
     });
   }
 
+  /** As in `StreamServerOptions`. Raises `WireError`. */
+  judgeSender(stream: ByteStream, payload: Uint8Array): Promise<string | undefined> | undefined {
+    const { strangerRefusal } = this.#options;
+    if (!strangerRefusal || !this.#needsTrust(decodeLinkHeader(payload).body)) return undefined;
+    return Promise.resolve(stream.findPeerAccount?.())
+      .then((account) => account === "own" ? undefined : strangerRefusal);
+  }
+
   /** Handles a user message that came on a stream; returns the sealed ack if it was accepted. */
-  receiveStream(from: Address, payload: Uint8Array): Uint8Array | undefined {
-    const ack = this.transport.receiveStream(from, payload);
+  receiveStream(from: Address, payload: Uint8Array, distrust?: string): Uint8Array | undefined {
+    const ack = this.transport.receiveStream(from, payload, distrust);
     return ack && this.#seal(ack, { reply: true });
   }
 
@@ -140,6 +154,16 @@ export class DisseminationHost {
   close(): void {
     this.#timers.close();
     this.calls.close();
+  }
+
+  #needsTrust(message: Uint8Array): boolean {
+    try {
+      return isCallMessage(message) ? this.calls.needsTrust(message) : carriesBatch(message);
+    } catch (error) {
+      if (!(error instanceof WireError)) throw error;
+      // Its receiver drops and counts it.
+      return false;
+    }
   }
 
   /** Each message has its own connection and deadline: a peer that does not read delays no other. */

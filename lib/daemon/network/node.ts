@@ -102,6 +102,8 @@ export interface NodeOptions {
   readonly onKeysChange?: () => void;
   /** Why a batch is refused; `undefined` accepts it. */
   readonly admit: (batch: Batch) => Refusal | undefined;
+  /** As in `DisseminationHostOptions`. */
+  readonly strangerRefusal?: string | undefined;
   /** Handles the events of dissemination. */
   readonly onGossipEvent: (event: GossipEvent) => void;
   /** Called after a member has changed in any way, or was removed: then with its last state. */
@@ -214,7 +216,8 @@ export class Node {
       envelope,
       timers,
       drops: this.drops,
-      onMessage: (from, message) => this.#onStreamMessage(from, message),
+      onMessage: (from, message, distrust) => this.#onStreamMessage(from, message, distrust),
+      judgeSender: (stream, payload) => this.#disseminationHost.judgeSender(stream, payload),
       adopt: (stream, payload) => this.bulk.adopt(stream, payload),
     });
     this.#finder = new PeerFinder({
@@ -462,6 +465,7 @@ export class Node {
       store: state.batches,
       restored: state.takeRestored?.(),
       admit: this.#options.admit,
+      strangerRefusal: this.#options.strangerRefusal,
       onEvent: this.#options.onGossipEvent,
       onSession: (next) => this.#publish({ session: next }),
     });
@@ -483,9 +487,13 @@ export class Node {
     }
   }
 
-  #onStreamMessage(from: StreamSender, message: StreamMessage): Uint8Array | undefined {
+  #onStreamMessage(
+    from: StreamSender,
+    message: StreamMessage,
+    distrust?: string,
+  ): Uint8Array | undefined {
     return message.type === "user"
-      ? this.#disseminationHost.receiveStream(from, message.payload)
+      ? this.#disseminationHost.receiveStream(from, message.payload, distrust)
       : this.membership.receiveStream(from, message);
   }
 

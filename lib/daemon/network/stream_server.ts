@@ -44,7 +44,16 @@ export interface StreamServerOptions {
   /** Counts input that is dropped. */
   readonly drops: Pick<Drops, "add">;
   /** Handles a message; returns the sealed reply to write, if any. */
-  readonly onMessage: (from: StreamSender, message: StreamMessage) => Uint8Array | undefined;
+  readonly onMessage: (
+    from: StreamSender,
+    message: StreamMessage,
+    distrust?: string,
+  ) => Uint8Array | undefined;
+  /** If a message needs a trusted sender: resolves with why the other end of its stream is not one. */
+  readonly judgeSender?: (
+    stream: ByteStream,
+    payload: Uint8Array,
+  ) => Promise<string | undefined> | undefined;
   /** Takes over a connection whose message opens a lasting stream. Returns whether it did. */
   readonly adopt?: (stream: ByteStream, payload: Uint8Array) => boolean;
 }
@@ -166,8 +175,13 @@ export class StreamServer {
       this.#finish(stream);
       isAdopted = message?.type === "user" && !!this.#options.adopt?.(stream, message.payload);
       if (isAdopted) return;
+      const judging = message?.type === "user"
+        ? this.#options.judgeSender?.(stream, message.payload)
+        : undefined;
+      const distrust = judging && await judging;
+      if (judging && !this.#limit.has(stream)) return;
       const reply = message &&
-        onMessage({ ...stream.remote, compresses: reader.compressed }, message);
+        onMessage({ ...stream.remote, compresses: reader.compressed }, message, distrust);
       if (reply !== undefined) await stream.write(reply);
     } catch (error) {
       const why = late ? overdue() : this.#reason(stream, error);

@@ -64,7 +64,7 @@ export function openNativeCalls(): NativeCalls {
 function remainingNeeds(settings: DaemonSettings, daemon: Daemon): RemainingNeeds {
   const keepsState = settings.stateDirectory !== "none";
   return {
-    processes: needsProcesses(settings) || daemon.awaitsDetached,
+    processes: needsProcesses(settings) || daemon.awaitsDetached || daemon.looksUpAccounts,
     // Connecting to the Unix socket of the HTTP engine counts as writing.
     files: keepsState || (settings.keyringFile ?? settings.http) !== undefined,
     interfaces: needsInterfaces(settings),

@@ -210,6 +210,12 @@ export function messageVersion(message: Uint8Array): number {
   return message[1] ?? 0;
 }
 
+/** Whether a message has a batch, or a part of one. Raises `WireError`. */
+export function carriesBatch(message: Uint8Array): boolean {
+  const { type } = decodeGossip(message);
+  return type === "batch" || type === "part";
+}
+
 /**
  * Reads one message, whole and valid or not at all. Byte strings in it are views of `bytes`. Raises
  * `WireError`.

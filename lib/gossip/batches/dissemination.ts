@@ -187,14 +187,15 @@ export class Dissemination {
   }
 
   /**
-   * Handles one message, sent by the member `from` if that is known. A bad one is dropped.
+   * Handles one message, sent by the member `from` if that is known. A bad one is dropped. With `distrust`,
+   * its batches are refused for that reason.
    */
-  receive(payload: Uint8Array, from?: string): void {
+  receive(payload: Uint8Array, from?: string, distrust?: string): void {
     const message = receiveGossip(this.#context, payload, from);
     if (message === undefined) return;
     switch (message.type) {
       case "batch":
-        return this.#intake.takeBatches(message, payload.length);
+        return this.#intake.takeBatches(message, payload.length, distrust);
       case "sums":
         return this.#antiEntropy.takeSums(message);
       case "digest":
@@ -202,7 +203,7 @@ export class Dissemination {
       case "offer":
         return this.#intake.takeOffer(message);
       case "part":
-        return this.#intake.takePart(message);
+        return this.#intake.takePart(message, distrust);
       case "want":
       case "want_part":
         return this.#takeRequest(message);

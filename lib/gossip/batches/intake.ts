@@ -141,9 +141,9 @@ export class Intake {
 
   /**
    * Accepts new batches of other nodes, and pushes them on unless they were asked for. `bytes`: the
-   * size of the message.
+   * size of the message. With `distrust`, they are refused for that reason.
    */
-  takeBatches(message: BatchMessage, bytes: number): void {
+  takeBatches(message: BatchMessage, bytes: number, distrust?: string): void {
     const copyBytes = Math.floor(bytes / message.copies.length);
     const pauseMs = this.#context.ages.waitedMs();
     const mayHaveExpired: BatchId[] = [];
@@ -154,8 +154,9 @@ export class Intake {
       // Only the correction makes it expired, and the correction may be too large.
       const mayBeFresh = !message.asked && !isExpired(sent) && !this.knows(batch.id);
       if (mayBeFresh && isExpired(copy)) mayHaveExpired.push(batch.id);
-      else if (this.#isAcceptable(copy, message.from, copyBytes)) this.#takeNew(copy, message);
-      else this.#passOn(batch.id, message);
+      else if (this.#isAcceptable(copy, message.from, copyBytes, distrust)) {
+        this.#takeNew(copy, message);
+      } else this.#passOn(batch.id, message);
     }
     if (mayHaveExpired.length === 0) return;
     // The sender answers with the present age, or not at all if the batch has expired.
@@ -173,11 +174,11 @@ export class Intake {
   }
 
   /** Handles `part`, and accepts the batch after its last part. */
-  takePart(part: PartMessage): void {
+  takePart(part: PartMessage, distrust?: string): void {
     const { downloads } = this.#parts;
-    const whole = downloads.takePart(part);
+    const whole = downloads.takePart(part, distrust);
     if (whole === undefined) return;
-    this.takeBatches(whole, part.offset);
+    this.takeBatches(whole, part.offset, downloads.findDistrust(part.batchId));
     // The download is still open if the batch was refused, or has expired.
     downloads.end(part.batchId);
   }
@@ -292,7 +293,12 @@ export class Intake {
   }
 
   /** Whether a copy is new, has not expired and is not refused. */
-  #isAcceptable(copy: BatchCopy, from: NodeReference, copyBytes: number): boolean {
+  #isAcceptable(
+    copy: BatchCopy,
+    from: NodeReference,
+    copyBytes: number,
+    distrust?: string,
+  ): boolean {
     const { batch } = copy;
     if (this.knows(batch.id)) return false;
     if (isExpired(copy)) {
@@ -305,7 +311,9 @@ export class Intake {
       return false;
     }
     // Check the refusal before the rate. Otherwise forged batches could use up an origin's rate.
-    const refusal = this.#context.admit(batch);
+    const refusal = distrust === undefined
+      ? this.#context.admit(batch)
+      : { reason: distrust, toOrigin: distrust };
     if (refusal !== undefined) this.#parts.antiEntropy.refused(batch.id, from);
     // A batch beyond its origin's rate gets no refusal message. It is fetched later, and the origin waits for
     // its report.

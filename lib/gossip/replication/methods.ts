@@ -87,6 +87,7 @@ export const DIFFERENCES: Method<DifferencesRequest, DifferencesPage> = {
 /** Fetches the newest version of a key. */
 export const FETCH: Method<KeyOfMap, Entry | undefined> = {
   name: "replica.fetch",
+  needsTrust: "response",
   request: row<KeyOfMap>({ name: ENTRY_NAME, key: ENTRY_NAME }),
   response: optional(ENTRY),
 };
@@ -110,6 +111,7 @@ export const PUSH_RECEIPT: Method<KeyOfMap & Version, Receipt> = {
 /** Pushes an entry; the response says whether the receiver holds it, and so forwards it. */
 export const PUSH: Method<Push, boolean> = {
   name: "replica.push",
+  needsTrust: "request",
   runsLate: true,
   request: row<Push>({ entry: ENTRY, last: optional(ENTRY_NAME) }),
   response: boolean,

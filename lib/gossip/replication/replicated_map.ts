@@ -104,6 +104,8 @@ export class ReplicatedMap {
   readonly #entries = new Map<string, Entry>();
   /** Why entries were refused, by hash, so that they are not fetched in every round. */
   readonly #refused: BoundedMap<string, string>;
+  /** Why the senders of entries were not trusted, by hash. Another sender may still bring such an entry. */
+  readonly #turnedAway = new BoundedMap<string, string>({ max: KEYS_MAX });
   /** By key: the last version of a peer that was refused for its signature. */
   readonly #distrusted = new BoundedMap<string, DistrustedEntry>({ max: DISTRUSTED_MAX });
   readonly #distrustListeners: (() => void)[] = [];
@@ -162,7 +164,7 @@ export class ReplicatedMap {
     const held = this.get(version.key);
     if (held?.hash === version.hash) return { state: "held" };
     if (!isNewer(version, held)) return { state: "replaced" };
-    const reason = this.#refused.get(version.hash);
+    const reason = this.#refused.get(version.hash) ?? this.#turnedAway.get(version.hash);
     if (reason === undefined) return { state: "missing" };
     return { state: "refused", reason: truncateUtf8(reason, REASON_MAX_BYTES).text };
   }
@@ -201,10 +203,15 @@ export class ReplicatedMap {
     return this.#inTurn(() => this.#put(entry));
   }
 
-  /** Takes an entry from a peer if it is newer. Resolves with whether this node holds it now. */
-  merge(entry: Entry): Promise<boolean> {
+  /**
+   * Takes an entry from a peer if it is newer. Resolves with whether this node holds it now.
+   *
+   * @param distrust why that peer is not trusted
+   */
+  merge(entry: Entry, distrust?: string): Promise<boolean> {
     return this.#inTurn(async () => {
       if (!this.lacks(entry)) return this.get(entry.key)?.hash === entry.hash;
+      if (distrust !== undefined) return this.#turnAway(entry, distrust);
       const obsolete = this.#rules.isObsolete?.(entry) ?? false;
       const refusal = obsolete ? undefined : this.#refusal(entry);
       if (obsolete && this.#entries.has(entry.key) && this.#refusal(entry) === undefined) {
@@ -364,6 +371,12 @@ export class ReplicatedMap {
       this.#host.log.write("warn", "edit_lost", "an edit lost against a concurrent one", fields);
     }
     return held;
+  }
+
+  #turnAway(entry: Entry, reason: string): false {
+    if (this.byOperators && !this.#turnedAway.has(entry.hash)) this.#logRefusal(entry, reason);
+    this.#turnedAway.set(entry.hash, reason);
+    return false;
   }
 
   #noteDistrust(entry: Entry): void {

@@ -110,10 +110,10 @@ export class Replication {
     calls.serve(VERSIONS, (name) => firstListed(entries(name)));
     calls.serve(DIFFERENCES, (request) => listDifferences(entries(request.name), request));
     calls.serve(FETCH, ({ name, key }) => this.#maps.get(name)?.get(key));
-    calls.serve(PUSH, async ({ entry, last }) => {
+    calls.serve(PUSH, async ({ entry, last }, _from, distrust) => {
       // Only a new entry travels down the tree. Anti-entropy sends no `last`.
-      if (last !== undefined) this.#noteFresh(entry);
-      const holds = await this.#maps.get(entry.collection)?.merge(entry) ?? false;
+      if (last !== undefined && !distrust) this.#noteFresh(entry);
+      const holds = await this.#maps.get(entry.collection)?.merge(entry, distrust) ?? false;
       if (holds && last !== undefined && last > self) {
         this.#push(entry, this.#peers().filter((name) => name > self && name <= last));
       }
@@ -196,7 +196,9 @@ export class Replication {
   /** Takes a member's entry of one key, if that member answers and its entry is newer. */
   async pull(member: string, { name, key }: { name: string; key: string }): Promise<void> {
     const fetched = await this.#options.calls.call(member, FETCH, { name, key });
-    if (fetched.ok && fetched.response) await this.#maps.get(name)?.merge(fetched.response);
+    if (fetched.ok && fetched.response) {
+      await this.#maps.get(name)?.merge(fetched.response, fetched.distrust);
+    }
   }
 
   /** The receipts that delegates get of many members. Call `confirm` for the others. */
@@ -319,7 +321,8 @@ export class Replication {
       if (!map.lacks(version)) continue;
       const fetched = await calls.call(peer, FETCH, { name, key: version.key });
       if (!fetched.ok) return false;
-      if (fetched.response !== undefined) await map.merge(fetched.response);
+      if (fetched.response !== undefined) await map.merge(fetched.response, fetched.distrust);
+      if (fetched.distrust !== undefined) break;
     }
     const theirs = new Map(comparison.theirs.map((version) => [version.key, version]));
     let { room } = comparison;

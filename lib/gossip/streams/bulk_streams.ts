@@ -70,7 +70,7 @@ export interface BulkService {
   /** Serves a kind of stream. `accept` returns what uses the stream, or undefined to refuse it. */
   serve<Request>(
     method: BulkMethod<Request>,
-    accept: (request: Request, from: string) => Promise<BulkHandler | undefined>,
+    accept: (request: Request, from: string, distrust?: string) => Promise<BulkHandler | undefined>,
   ): void;
   /** Opens a stream to another member; undefined if it refuses or does not answer. */
   open<Request>(
@@ -107,11 +107,11 @@ export class BulkStreams implements BulkService {
 
   serve<Request>(
     method: BulkMethod<Request>,
-    accept: (request: Request, from: string) => Promise<BulkHandler | undefined>,
+    accept: (request: Request, from: string, distrust?: string) => Promise<BulkHandler | undefined>,
   ): void {
     const { calls, random, timers } = this.#options;
-    calls.serve(method, async (request, from) => {
-      const use = await accept(request, from);
+    calls.serve(method, async (request, from, distrust) => {
+      const use = await accept(request, from, distrust);
       if (!use || this.#isClosed || this.#served + this.#granted.size >= SERVED_MAX) {
         return undefined;
       }

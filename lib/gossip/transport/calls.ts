@@ -74,18 +74,26 @@ interface Served {
   untilMs: number;
 }
 
-interface Handler extends Pick<Method<unknown, unknown>, "hasPriority" | "runsLate"> {
-  readonly run: (body: Uint8Array, from: string) => Promise<Uint8Array>;
+interface Handler
+  extends Pick<Method<unknown, unknown>, "hasPriority" | "runsLate" | "needsTrust"> {
+  readonly run: (body: Uint8Array, from: string, distrust?: string) => Promise<Uint8Array>;
 }
+
+/** An answer with its sender. */
+type Answer = AnswerMessage & { readonly from: string; readonly distrust: string | undefined };
 
 /** The calls that one node makes and serves. */
 export class Calls implements PeerCalls {
   readonly #options: CallsOptions;
-  readonly #requests: Requests<AnswerMessage & { readonly from: string }>;
+  readonly #requests: Requests<Answer>;
   readonly #handlers = new Map<string, Handler>();
   readonly #delays: CallDelays;
   /** By caller and nonce. */
   readonly #served = new Map<string, Map<string, Served>>();
+  /** The nonces of this node's open calls whose answers need trust. */
+  readonly #guardedCalls = new Set<string>();
+  /** This node's encoded answers that need trust. */
+  readonly #guardedAnswers = new WeakSet<Uint8Array>();
   #servedCount = 0;
   #closed = false;
 
@@ -103,13 +111,13 @@ export class Calls implements PeerCalls {
   /** Raises `Error` if the method has a handler already. */
   serve<Request, Response>(
     method: Method<Request, Response>,
-    handler: (request: Request, from: string) => Response | Promise<Response>,
+    handler: (request: Request, from: string, distrust?: string) => Response | Promise<Response>,
   ): void {
     const { name } = method;
     if (this.#handlers.has(name)) throw new Error(`the method ${name} is served twice`);
-    const run: Handler["run"] = async (body, from) => {
+    const run: Handler["run"] = async (body, from, distrust) => {
       const request = decodeMessage(body, { codec: method.request, what: `a request of ${name}` });
-      return encodeBody(method.response, await handler(request, from));
+      return encodeBody(method.response, await handler(request, from, distrust));
     };
     this.#handlers.set(name, { ...method, run });
   }
@@ -132,17 +140,19 @@ export class Calls implements PeerCalls {
     if (this.#closed || this.#options.peers.peer(to) === undefined) return UNANSWERED;
     if (!this.supports(to)) return UNSUPPORTED;
     timeoutMs *= this.#options.lag.factor;
+    let key = "";
     try {
       const body = encodeBody(method.request, request);
-      const answer = await new Promise<(AnswerMessage & { from: string }) | undefined>((resolve) =>
+      const answer = await new Promise<Answer | undefined>((resolve) =>
         this.#requests.ask(
-          (nonce) =>
-            this.#planOf(
-              to,
-              { type: "call", nonce, method: method.name, body },
-              timeoutMs,
-              method.hasPriority,
-            ),
+          (nonce) => {
+            if (method.needsTrust === "response") {
+              key = nonce.toHex();
+              this.#guardedCalls.add(key);
+            }
+            const call = { type: "call", nonce, method: method.name, body } as const;
+            return this.#planOf(to, call, timeoutMs, method.hasPriority);
+          },
           timeoutMs,
           (answered) => resolve(answered?.response),
         )
@@ -150,15 +160,27 @@ export class Calls implements PeerCalls {
       if (answer?.from !== to || answer.status === "failed") return UNANSWERED;
       if (answer.status === "unsupported") return UNSUPPORTED;
       const what = `a response of ${method.name}`;
-      return { ok: true, response: decodeMessage(answer.body, { codec: method.response, what }) };
+      const response = decodeMessage(answer.body, { codec: method.response, what });
+      return { ok: true, response, ...(answer.distrust && { distrust: answer.distrust }) };
     } catch (error) {
       this.#dropFor(error, to, method.name);
       return UNANSWERED;
+    } finally {
+      this.#guardedCalls.delete(key);
     }
   }
 
+  /** Whether a `call` or an `answer` is the message that `needsTrust` of its method names. Raises `WireError`. */
+  needsTrust(encoded: Uint8Array): boolean {
+    if (this.#guardedAnswers.has(encoded)) return true;
+    const message = decodeCall(encoded);
+    return message.type === "answer"
+      ? this.#guardedCalls.has(message.nonce.toHex())
+      : this.#handlers.get(message.method)?.needsTrust === "request";
+  }
+
   /** Handles a `call` or an `answer` of the member `from`. A bad one is dropped. */
-  receive(encoded: Uint8Array, from: string): void {
+  receive(encoded: Uint8Array, from: string, distrust?: string): void {
     let message;
     try {
       message = decodeCall(encoded);
@@ -167,8 +189,9 @@ export class Calls implements PeerCalls {
       return this.#options.drop(error.reason, { from, detail: error.message });
     }
     // The answer to a call that has timed out, or was sent twice, is no fault.
-    if (message.type === "answer") this.#requests.answer(message.nonce, { ...message, from });
-    else void this.#handle(message, from);
+    if (message.type === "answer") {
+      this.#requests.answer(message.nonce, { ...message, from, distrust });
+    } else void this.#handle(message, from, distrust);
   }
 
   /** Ends the calls that wait as `unanswered`, and answers no more. */
@@ -185,14 +208,10 @@ export class Calls implements PeerCalls {
   ): DeliveryPlan {
     const { clock, lag: { factor } } = this.#options;
     const untilMs = clock.nowMs() + timeoutMs;
-    const copy = (datagram: boolean): CallMessage => {
+    const copy = (datagram: boolean): Uint8Array => {
       const sentMs = Math.max(0, Math.floor(clock.nowMs()));
-      return {
-        ...call,
-        datagram,
-        sentMs,
-        remainingMs: Math.max(0, Math.ceil(untilMs - clock.nowMs())),
-      };
+      const remainingMs = Math.max(0, Math.ceil(untilMs - clock.nowMs()));
+      return encodeCall({ ...call, datagram, sentMs, remainingMs });
     };
     let isInFlight = false;
     return {
@@ -201,6 +220,7 @@ export class Calls implements PeerCalls {
       maxDelayMs: RETRY_MAX_MS,
       sendDatagram: () => {
         if (this.#requests.size > DATAGRAM_CALLS_MAX) return undefined;
+        if (call.body.length >= PACKET_MAX_BYTES) return undefined;
         if (!this.#sendDatagram(to, copy(true))) return undefined;
         return (this.#options.transport.timeoutMs(to) + HANDLER_DELAY_MS) * factor;
       },
@@ -219,9 +239,9 @@ export class Calls implements PeerCalls {
     };
   }
 
-  async #handle(call: CallMessage, from: string): Promise<void> {
-    const { nonce, method, body, datagram } = call;
-    const { hasPriority = false, runsLate } = this.#handlers.get(method) ?? {};
+  async #handle(call: CallMessage, from: string, distrust?: string): Promise<void> {
+    const { nonce, method, datagram } = call;
+    const { hasPriority = false, runsLate, needsTrust } = this.#handlers.get(method) ?? {};
     const served = { datagram, untilMs: this.#findDeadline(call, from) };
     const isLate = () => this.#options.clock.nowMs() > served.untilMs;
     if (isLate() && !runsLate) return;
@@ -248,17 +268,19 @@ export class Calls implements PeerCalls {
       if (ofCaller.size === 0) this.#served.delete(from);
     };
     const cancelTimeout = this.#options.timers.after(HANDLER_TIMEOUT_MS, end);
-    const answer = { type: "answer", nonce, ...await this.#run(method, body, from) } as const;
+    const answer = { type: "answer", nonce, ...await this.#run(call, from, distrust) } as const;
     cancelTimeout();
     if (this.#closed || isLate()) return end();
-    if (served.datagram && this.#sendDatagram(from, answer)) return end();
+    const encoded = encodeCall(answer);
+    if (needsTrust === "response") this.#guardedAnswers.add(encoded);
+    if (served.datagram && this.#sendDatagram(from, encoded)) return end();
     const isAbandoned = () => {
       if (!isLate()) return false;
       // The queue does not call `done` for a message that it never sends.
       end();
       return true;
     };
-    this.#send(from, answer, { hasPriority, isAbandoned, done: end });
+    this.#send(from, encoded, { hasPriority, isAbandoned, done: end });
   }
 
   /** The time, by this node's clock, at which the caller has given up at the latest. */
@@ -270,14 +292,14 @@ export class Calls implements PeerCalls {
   }
 
   async #run(
-    method: string,
-    request: Uint8Array,
+    { method, body }: CallMessage,
     from: string,
+    distrust?: string,
   ): Promise<Pick<AnswerMessage, "status" | "body">> {
     const handler = this.#handlers.get(method);
     if (handler === undefined) return { status: "unsupported", body: NO_BYTES };
     try {
-      return { status: "ok", body: await handler.run(request, from) };
+      return { status: "ok", body: await handler.run(body, from, distrust) };
     } catch (error) {
       // No request of another node may end this one.
       this.#dropFor(error, from, method);
@@ -286,20 +308,18 @@ export class Calls implements PeerCalls {
   }
 
   /** An unverified member may be invented: the link sends it nothing until it has answered a ping. */
-  #sendDatagram(to: string, message: CallMessage | AnswerMessage): boolean {
+  #sendDatagram(to: string, encoded: Uint8Array): boolean {
     const { peers, transport } = this.#options;
     if (to === peers.self.name || peers.peer(to)?.unverified) return false;
-    return message.body.length < PACKET_MAX_BYTES &&
-      transport.sendDatagram(to, encodeCall(message));
+    return transport.sendDatagram(to, encoded);
   }
 
   #send(
     name: string,
-    message: CallMessage | AnswerMessage,
+    encoded: Uint8Array,
     how: Required<Pick<OutgoingMessage, "done" | "isAbandoned" | "hasPriority">>,
   ): void {
     const { peers, transport } = this.#options;
-    const encoded = encodeCall(message);
     if (name === peers.self.name) {
       how.done(true);
       return queueMicrotask(() => this.receive(encoded, name));

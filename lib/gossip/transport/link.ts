@@ -59,6 +59,11 @@ export interface LinkOptions {
   readonly clock: Clock;
   /** Draws sessions. */
   readonly random: Random;
+  /**
+   * Whether a message counts only if its sender is trusted, which only a stream can show. In packets it is not
+   * acknowledged, so its sender opens a stream. Default: every sender is trusted.
+   */
+  readonly needsTrust?: ((message: Uint8Array) => boolean) | undefined;
 }
 
 /** A message on its way. */
@@ -158,7 +163,7 @@ export class Link {
     const outgoing = { request, header, isSecondTry: false };
     if (peer?.degraded === "udp") return this.#sendFragments(outgoing, PACKETS_ONLY_TIMEOUT_MS);
     const isReachable = peer?.state === "alive" && peer.degraded === undefined &&
-      !request.streamFirst;
+      !request.streamFirst && !this.#options.needsTrust?.(message);
     if (!isReachable || message.length > PACKETS_FIRST_MAX_BYTES) return this.#openStream(outgoing);
     const cancelTimer = message.length > FRAGMENT_MIN_BYTES
       ? this.#effects.setTimer(INCOMPLETE_TIMEOUT_MS, { type: "incomplete", id })
@@ -183,6 +188,7 @@ export class Link {
     const { peers, packetRoomBytes } = this.#options;
     const peer = peers.peer(to);
     if (peer?.state !== "alive" || peer.degraded === "tcp") return false;
+    if (this.#options.needsTrust?.(message)) return false;
     if (linkHeaderBytes(peers.self.name) + message.length > packetRoomBytes()) return false;
     const header = this.#sessions.next(to, "datagram");
     if (header === undefined) return false;
@@ -244,8 +250,12 @@ export class Link {
     this.#sendFragments(stream, PACKETS_ONLY_TIMEOUT_MS);
   }
 
-  /** Handles what a peer wrote on a stream; returns the ack to write back if it was accepted. */
-  receiveStream(from: Address, payload: Uint8Array): Uint8Array | undefined {
+  /**
+   * Handles what a peer wrote on a stream; returns the ack to write back if it was accepted.
+   *
+   * @param distrust why the sender is not trusted
+   */
+  receiveStream(from: Address, payload: Uint8Array, distrust?: string): Uint8Array | undefined {
     const opened = this.#open(from, payload);
     if (opened === undefined) return undefined;
     const { header, body } = opened;
@@ -259,7 +269,7 @@ export class Link {
     if (rejection !== undefined) return this.#drop(header, rejection);
     this.#sessions.accept(header);
     this.#reassembly.discard(header);
-    this.#effects.deliver(body, header);
+    this.#effects.deliver(body, header, distrust);
     return ack;
   }
 
@@ -374,7 +384,7 @@ export class Link {
   #receiveDatagram(header: LinkHeader, body: Uint8Array): void {
     const rejection = this.#sessions.check(header);
     // A network may duplicate a packet.
-    if (rejection?.duplicate) return;
+    if (rejection?.duplicate || this.#options.needsTrust?.(body)) return;
     if (rejection !== undefined) return this.#drop(header, rejection);
     this.#sessions.accept(header);
     // A copy: the body is a view of the whole packet.
@@ -397,6 +407,7 @@ export class Link {
   }
 
   #receiveReassembled(header: LinkHeader, message: Uint8Array): void {
+    if (this.#options.needsTrust?.(message)) return;
     this.#sendFragmentAck(header, encodeFragmentAck("complete"));
     this.#sessions.accept(header);
     this.#effects.deliver(message, header);

@@ -18,6 +18,11 @@ export interface Method<Request, Response> {
   readonly hasPriority?: boolean;
   /** Whether it runs even after its caller has given up, because its effect is still wanted. */
   readonly runsLate?: boolean;
+  /**
+   * The message that a node without a cluster key takes only from its own account. The receiver of that message
+   * gets `distrust`, the reason to refuse it, if it comes from anybody else.
+   */
+  readonly needsTrust?: "request" | "response";
 }
 
 /**
@@ -28,7 +33,7 @@ export type CallFailure = "unsupported" | "unanswered";
 
 /** How a call ended. */
 export type CallResult<Response> =
-  | { readonly ok: true; readonly response: Response }
+  | { readonly ok: true; readonly response: Response; readonly distrust?: string }
   | { readonly ok: false; readonly failure: CallFailure };
 
 /** The calls of one node. */
@@ -36,7 +41,7 @@ export interface PeerCalls {
   /** Answers the requests of a method. `from` is the name of the calling member. */
   serve<Request, Response>(
     method: Method<Request, Response>,
-    handler: (request: Request, from: string) => Response | Promise<Response>,
+    handler: (request: Request, from: string, distrust?: string) => Response | Promise<Response>,
   ): void;
   /** Calls a member, which may be this node. Never rejects. Default timeout: 5 s; longer on a slow node. */
   call<Request, Response>(

@@ -122,8 +122,8 @@ export class Transport implements MessageSender {
       },
       sent: (id, ok) => this.#sent(id, ok),
       reachable: (name, ok) => ok ? members.streamWorked(name) : members.streamFailed(name),
-      deliver: (message, source) => {
-        if (!options.excludes?.(source.from)) deliver(message, source);
+      deliver: (message, source, distrust) => {
+        if (!options.excludes?.(source.from)) deliver(message, source, distrust);
       },
       drop,
       sessionChanged,
@@ -180,9 +180,9 @@ export class Transport implements MessageSender {
     this.#link.receivePacket(from, payload);
   }
 
-  /** Handles a user message that came on a stream; returns the ack to write back if it was accepted. */
-  receiveStream(from: Address, payload: Uint8Array): Uint8Array | undefined {
-    return this.#link.receiveStream(from, payload);
+  /** Handles a user message that came on a stream, as `Link.receiveStream` does. */
+  receiveStream(from: Address, payload: Uint8Array, distrust?: string): Uint8Array | undefined {
+    return this.#link.receiveStream(from, payload, distrust);
   }
 
   #reads(name: string, message: Uint8Array): boolean {

@@ -101,8 +101,8 @@ export interface LinkEffects {
    * acknowledged the message. `false` does not exclude that the message was delivered.
    */
   sent(id: number, ok: boolean): void;
-  /** Delivers a received message, or a notice as often as it comes. */
-  deliver(message: Uint8Array, header: Pick<LinkHeader, "from" | "kind">): void;
+  /** Delivers a received message, or a notice as often as it comes. `distrust` is as for `receiveStream`. */
+  deliver(message: Uint8Array, header: Pick<LinkHeader, "from" | "kind">, distrust?: string): void;
   /** Reports whether a stream to a member worked. */
   reachable(name: string, ok: boolean): void;
   /** Counts input that was dropped. */

@@ -59,17 +59,19 @@ export class FileServer {
 
   constructor(options: FileServerOptions) {
     this.#options = options;
-    options.calls.serve(READ_PART, (request, from) => this.read(request, from));
+    options.calls.serve(READ_PART, (request, from, distrust) => this.read(request, from, distrust));
     options.bulk.serve(
       STREAM_PARTS,
-      (_, from) =>
-        Promise.resolve((channel) => answerParts(channel, (request) => this.read(request, from))),
+      (_, from, distrust) =>
+        Promise.resolve((channel) =>
+          answerParts(channel, (request) => this.read(request, from, distrust))
+        ),
     );
     options.calls.serve(END_TRANSFER, (id, from) => this.end(id, from));
   }
 
-  /** Answers a request for a range. Rejects with `WireError` if its order is no fetch. */
-  async read(request: PartRequest, caller?: string): Promise<PartAnswer> {
+  /** Answers a request for a range, or refuses it for `distrust`. Rejects with `WireError` if its order is no fetch. */
+  async read(request: PartRequest, caller?: string, distrust?: string): Promise<PartAnswer> {
     const { timers } = this.#options;
     const key = keyOf(request.transfer, caller);
     const known = this.#transfers.get(key);
@@ -78,7 +80,11 @@ export class FileServer {
       const last = this.#ended.get(key);
       if (last || request.order === undefined || this.#isClosed) return last ?? UNKNOWN;
       if (this.#transfers.size >= SERVED_MAX) return WAIT;
-      transfer = new Transfer({ ...request, order: request.order }, caller, this.#options);
+      transfer = new Transfer(
+        { ...request, order: request.order, distrust },
+        caller,
+        this.#options,
+      );
     }
     known?.cancelIdle();
     this.#transfers.set(key, { transfer, cancelIdle: timers.after(IDLE_MS, () => this.#end(key)) });
@@ -127,14 +133,17 @@ class Transfer {
 
   /** Raises `WireError`. */
   constructor(
-    { order, takesArchive = false }: PartRequest & { readonly order: Batch },
+    { order, takesArchive = false, distrust }: PartRequest & {
+      readonly order: Batch;
+      readonly distrust: string | undefined;
+    },
     caller: string | undefined,
     { access, auditOf }: FileServerOptions,
   ) {
     this.#wanted = decodeWantedFile(order.body);
     this.#takesArchive = takesArchive;
     this.#audit = auditOf(order, this.#wanted.path);
-    this.#turn = this.#open(order, caller, access).catch((error) => this.#fail(error));
+    this.#turn = this.#open(order, caller, access, distrust).catch((error) => this.#fail(error));
   }
 
   read(request: PartRequest): Promise<PartAnswer> {
@@ -153,10 +162,11 @@ class Transfer {
     order: Batch,
     caller: string | undefined,
     access: FileServerOptions["access"],
+    distrust: string | undefined,
   ): Promise<void> {
     const { path } = this.#wanted;
     const { signal } = this.#closing;
-    const refusal = await access.refusal(order, path, caller);
+    const refusal = distrust ?? await access.refusal(order, path, caller);
     if (refusal !== undefined) {
       this.#audit.refused(refusal);
       return void this.#stop(failed("refused", refusal));

@@ -54,6 +54,7 @@ const TRANSFER: Codec<Uint8Array> = bytes({ min: TRANSFER_ID_BYTES, max: TRANSFE
 /** Reads a range of a file. */
 export const READ_PART: Method<PartRequest, PartAnswer> = {
   name: "file.read",
+  needsTrust: "request",
   request: row<PartRequest>({
     transfer: TRANSFER,
     order: optional(BATCH),

@@ -17,7 +17,10 @@ import type { Timers } from "../../base/platform/runtime.ts";
 import { type PartAnswer, type PartRequest, READ_PART } from "./methods.ts";
 
 /** The caller sends each request in one frame. An answer has two frames: its header, and then its data. */
-export const STREAM_PARTS: BulkMethod<boolean> = defineBulkMethod("file.stream", boolean);
+export const STREAM_PARTS: BulkMethod<boolean> = {
+  ...defineBulkMethod("file.stream", boolean),
+  needsTrust: "request",
+};
 
 const NO_DATA = new Uint8Array();
 

@@ -68,23 +68,35 @@ export function needsProcesses(
   );
 }
 
-/** The properties of a node that decide whether other nodes may run actions on it. */
+/** The flags that decide whom a node trusts. */
 export interface NetworkFlags {
-  /** The address on which this node listens for other nodes. */
-  readonly bound: Address;
-  /** Whether traffic of other nodes is accepted only if it is encrypted with a cluster key. */
-  readonly onlyEncrypted: boolean;
-  /** Whether the operator allows it anyway. */
-  readonly insecure: boolean;
+  /** The cluster's key, in base64. */
+  readonly encryptionKey?: string;
+  /** The file of the cluster's keys. */
+  readonly keyringFile?: string;
+  /** Whether a node with a key also accepts traffic that is not encrypted. Default `refuse`. */
+  readonly plaintext?: "refuse" | "accept" | "send";
+  /** Whether the operator accepts commands from anybody. */
+  readonly insecure?: boolean;
 }
 
 /**
- * Returns why the actions of batches from other nodes do not run here; undefined if they do. Without this
- * rule, anybody who can reach a port without a cluster key could run any command on this machine.
+ * Why a node refuses the batches, replicated entries and fetches of other hosts and accounts; undefined if it
+ * trusts all members. The remedy comes first, because a refusal is cut to the size of its batch.
  */
-export function networkActionsRefusal(flags: NetworkFlags): string | undefined {
-  const { bound, onlyEncrypted, insecure } = flags;
-  if (onlyEncrypted || insecure || isLoopback(bound.host)) return undefined;
+export function strangerRefusal(flags: NetworkFlags): string | undefined {
+  const hasKey = (flags.encryptionKey ?? flags.keyringFile) !== undefined;
+  if (flags.insecure || (hasKey && (flags.plaintext ?? "refuse") === "refuse")) return undefined;
+  const remedy = hasKey ? "-plaintext refuse" : "-keyring-file";
+  return `this node needs ${remedy} or -insecure to trust other hosts and accounts`;
+}
+
+/**
+ * Why a node that listens at `bound` runs no actions of other nodes; undefined if it does. Anybody who could
+ * reach its port may have written a schedule that it has stored.
+ */
+export function networkActionsRefusal(flags: NetworkFlags, bound: Address): string | undefined {
+  if (strangerRefusal(flags) === undefined || isLoopback(bound.host)) return undefined;
   const where = formatAddress(bound);
   return `this node listens at ${where} without requiring a cluster key, so it runs no actions that ` +
     `come from the network: give every node -keyring-file, or -insecure`;

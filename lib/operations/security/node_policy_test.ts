@@ -73,14 +73,12 @@ Deno.test("with -no-actions, only these check types let a daemon give up startin
 });
 
 Deno.test("the network may run actions over a key, on loopback, or where the operator insists", () => {
-  const open = { bound: { host: "192.0.2.1", port: 3505 }, onlyEncrypted: false, insecure: false };
-  assertMatch(networkActionsRefusal(open) ?? "", /^this node listens at 192\.0\.2\.1:3505 without/);
+  const refusal = (host: string, flags = {}) => networkActionsRefusal(flags, { host, port: 3505 });
+  assertMatch(refusal("192.0.2.1") ?? "", /^this node listens at 192\.0\.2\.1:3505 without/);
   for (const host of ["0.0.0.0", "::", "10.0.0.1", "2001:db8::1"]) {
-    assertEquals(networkActionsRefusal({ ...open, bound: { host, port: 1 } }) === undefined, false);
+    assertEquals(refusal(host) === undefined, false);
   }
-  for (const host of ["127.0.0.1", "127.8.8.8", "::1"]) {
-    assertEquals(networkActionsRefusal({ ...open, bound: { host, port: 1 } }), undefined);
-  }
-  assertEquals(networkActionsRefusal({ ...open, onlyEncrypted: true }), undefined);
-  assertEquals(networkActionsRefusal({ ...open, insecure: true }), undefined);
+  for (const host of ["127.0.0.1", "127.8.8.8", "::1"]) assertEquals(refusal(host), undefined);
+  assertEquals(refusal("192.0.2.1", { keyringFile: "f" }), undefined);
+  assertEquals(refusal("192.0.2.1", { insecure: true }), undefined);
 });

@@ -6,8 +6,8 @@
  * - With trusted keys, a batch is accepted only if one of them has signed it, and the signature is currently
  *   valid. A refused batch is neither run nor forwarded.
  * - If the node keeps an audit log, a batch that cannot be recorded there does not run.
- * - A node that is reachable from the network and accepts unencrypted traffic runs no actions from other
- *   nodes, unless `-insecure` is given.
+ * - Unless `-insecure` is given, a node that accepts unencrypted traffic trusts only its own account on its host.
+ *   If it is reachable from the network, it also runs no actions from other nodes.
  * - If the trusted keys cannot be reloaded, the previous keys stay in effect.
  * - Errors about a key or token file name the file, and never quote its content.
  * @module
@@ -45,8 +45,10 @@ import { type ClientToken, clientToken } from "./tokens/client_token.ts";
 import {
   type CheckTypeTraits,
   networkActionsRefusal,
+  type NetworkFlags,
   nodePolicy,
   type PolicyFlags,
+  strangerRefusal,
 } from "./node_policy.ts";
 import { type Admission, type Signed, TrustGate } from "./gate.ts";
 import {
@@ -62,21 +64,13 @@ import { TakenListFile } from "./taken_list_file.ts";
 const TOKEN_REMEDY = "keep state (-state-dir) or give -token-file";
 
 /** The operator's choices about who may do what. */
-export interface TrustSettings extends PolicyFlags {
+export interface TrustSettings extends PolicyFlags, NetworkFlags {
   /** The file of the keys whose batches run; absent if every batch is accepted. */
   readonly trustedKeysFile?: string;
   /** Whether templates may list members although there are trusted keys. */
   readonly allowsMemberLists?: boolean;
   /** The file of the token that clients must know; absent for the one in the state directory. */
   readonly tokenFile?: string;
-  /** The cluster's key, in base64. */
-  readonly encryptionKey?: string;
-  /** The file of the cluster's keys. */
-  readonly keyringFile?: string;
-  /** Whether a node with a key also accepts traffic that is not encrypted. Default `refuse`. */
-  readonly plaintext?: "refuse" | "accept" | "send";
-  /** Whether the operator accepts commands from anybody. */
-  readonly insecure?: boolean;
 }
 
 /** The runtime interfaces that `Trust` needs. */
@@ -153,7 +147,9 @@ export class Trust {
   readonly takenFile: TakenListFile;
   /** The policy for batches. */
   readonly policy: Policy;
-  /** The token of clients; undefined if every user of the machine can control this node. */
+  /** Why members of other hosts and accounts are refused; undefined if they are not. */
+  readonly strangerRefusal: string | undefined;
+  /** The token of clients; undefined if this node has none. */
   readonly token: ClientToken | undefined;
 
   /**
@@ -167,10 +163,8 @@ export class Trust {
     this.policy = nodePolicy(settings, { readRulesFile, knownTypes: options.checkTypes });
     this.#gate = new TrustGate({ file: settings.trustedKeysFile, readRulesFile, clock });
     this.takenFile = new TakenListFile(() => this.#gate.file, runtime);
-    const { insecure = false, plaintext = "refuse" } = settings;
-    const hasClusterKey = (settings.encryptionKey ?? settings.keyringFile) !== undefined;
-    const onlyEncrypted = hasClusterKey && plaintext === "refuse";
-    this.#networkActionsRefusal = networkActionsRefusal({ bound, onlyEncrypted, insecure });
+    this.strangerRefusal = strangerRefusal(settings);
+    this.#networkActionsRefusal = networkActionsRefusal(settings, bound);
     this.token = clients && clientToken({
       named: settings.tokenFile,
       own: runtime.stateFile({ name, file: "token" }),
@@ -210,6 +204,13 @@ export class Trust {
   /** Describes each line of the trusted keys that is skipped, because it has a key of another type. */
   get skippedKeys(): readonly string[] {
     return this.#gate.skipped;
+  }
+
+  /** Why clients of other accounts than this node's own and root are refused; undefined if they are not. */
+  get clientRefusal(): string | undefined {
+    if (this.token !== undefined || this.#options.settings.insecure) return undefined;
+    return `this daemon has no token, so it serves only its own account and root: ${TOKEN_REMEDY}, ` +
+      "or start it with -insecure";
   }
 
   /** Whether other nodes may change this node: either outsiders cannot reach it, or `-insecure` is given. */
@@ -454,7 +455,7 @@ export class Trust {
   /** Logs, at the start, what the flags mean for authorization. */
   logStart(): void {
     const { runtime: { log }, settings } = this.#options;
-    if (this.#options.clients !== undefined && this.token === undefined) {
+    if (this.#options.clients !== undefined && this.token === undefined && settings.insecure) {
       const who = isLoopback(this.#options.clients.host)
         ? "any local user"
         : "anyone who can reach it";
@@ -462,7 +463,9 @@ export class Trust {
       log.write("warn", "clients_unchecked", text);
     }
     if (this.#networkActionsRefusal !== undefined) {
-      log.write("warn", "network_actions_refused", this.#networkActionsRefusal);
+      log.write("warn", "network_actions_refused", this.strangerRefusal!);
+    } else if (this.strangerRefusal !== undefined) {
+      log.write("info", "own_account_only", this.strangerRefusal);
     }
     if ((settings.plaintext ?? "refuse") !== "refuse") {
       const text =

@@ -67,6 +67,9 @@ function bench(options: BenchOptions = {}) {
   return { trust, files, logged, audit, time };
 }
 
+const OWN_ACCOUNT = "info own_account_only: this node needs -keyring-file or -insecure to trust " +
+  "other hosts and accounts";
+
 Deno.test("the default set-up has a token and a log, lets every batch in, and has nothing to warn of", () => {
   const { trust: open, files, logged, audit } = bench();
   const trust = open();
@@ -76,18 +79,17 @@ Deno.test("the default set-up has a token and a log, lets every batch in, and ha
   assertEquals(trust.admit(BATCH), undefined);
   trust.accepted(BATCH, { runsHere: true, summary: { type: "checks", names: ["a"] } });
   trust.close();
-  assertEquals(logged, []);
+  assertEquals(logged, [OWN_ACCOUNT]);
   assertStringIncludes(audit[0] ?? "", '"event":"batch_accepted"');
   assertStringIncludes(audit[0] ?? "", '"runs_here":true,"checks":["a"]}');
   assertEquals(audit.slice(1), ["closed"]);
 });
 
-Deno.test("a node without state warns that it has neither token nor log", () => {
+Deno.test("a node without state warns that it has no log", () => {
   const { trust, logged } = bench({ keepsState: false });
   trust().logStart();
   assertEquals(logged, [
-    "warn clients_unchecked: any local user can control this daemon: it has no token; keep state " +
-    "(-state-dir) or give -token-file",
+    OWN_ACCOUNT,
     "warn audit_not_kept: no audit log is kept of what runs here (-state-dir none)",
   ]);
 });
@@ -116,7 +118,10 @@ Deno.test("over a network without a key, the start says once that no actions of 
   const rules = trust();
   rules.logStart();
   assertEquals(logged.length, 1);
-  assertStringIncludes(logged[0] ?? "", "warn network_actions_refused: this node listens at");
+  assertStringIncludes(
+    logged[0] ?? "",
+    "warn network_actions_refused: this node needs -keyring-file or",
+  );
   assertStringIncludes(
     rules.contextOf(BATCH, false).refusal ?? "",
     "without requiring a cluster key",
@@ -162,11 +167,12 @@ Deno.test("trusted keys are read at the start and again on demand, a bad file ch
   files.set("keys", `${SIGNER}\n`);
   await trust.reload();
   assertEquals(logged.map((line) => line.split(":")[0]), [
+    "info own_account_only",
     "info trusted_keys",
     "error trusted_keys_failed",
     "info trusted_keys",
   ]);
-  assertStringIncludes(logged[1] ?? "", "the previous keys stay trusted");
+  assertStringIncludes(logged[2] ?? "", "the previous keys stay trusted");
   assertEquals(audit, ["reopened", "reopened"]);
   files.delete("keys");
   assertThrows(open, UsageError, "keys is not there");

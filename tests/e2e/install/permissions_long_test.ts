@@ -94,7 +94,7 @@ Deno.test(
         assertStringIncludes(await assertNamesFlag(start(flags), "write"), "-state-dir none");
       const trial = "-bind 127.0.0.1:2000";
       const { code, stderr } = await runCommand(start(trial), WAIT);
-      assertMatch(stderr, /remembers nothing.*every local user can run commands/);
+      assertMatch(stderr, /remembers nothing.*no audit log/);
       assertEquals(code, 0);
       await assertExits("-bind :2000");
       await assertExits(`${trial} -cli-bind :2001`);

@@ -306,7 +306,7 @@ export class WorldDaemon {
       alertLeftAfterMs: 600_000,
       plaintext: "refuse",
       label: "",
-      // Without keys a node that others reach refuses actions of batches from the network.
+      // Otherwise a node without a key takes nothing from other hosts.
       insecure: true,
       ...this.#world.settings,
       ...this.settings,

@@ -1,7 +1,8 @@
 /**
- * Runs our `gcheck` as another user of this machine, without access to files of the test's user.
+ * Runs our programs as another user of this machine, without access to files of the test's user.
  * @module
  */
+import { basename } from "@std/path";
 import type { CommandLine } from "../process.ts";
 import { commandOf, PROJECT } from "../programs.ts";
 
@@ -16,20 +17,20 @@ export const OTHER_USER_FOLDER = "/mnt/folder";
  * user can reach them, in a mount namespace that ends with the program.
  */
 const SCRIPT = `set -eu
-  program=$1 cache=$2 project=$3 folder=$4
-  shift 4
+  program=$1 name=$2 cache=$3 project=$4 folder=$5
+  shift 5
   mount -t tmpfs -o mode=755 tmpfs /mnt
   mkdir /mnt/cache /mnt/project ${OTHER_USER_FOLDER}
-  : > /mnt/program
-  chmod 755 /mnt/program
-  mount --bind "$program" /mnt/program
+  : > "/mnt/$name"
+  chmod 755 "/mnt/$name"
+  mount --bind "$program" "/mnt/$name"
   if [ "$cache" != "" ]; then mount --bind "$cache" /mnt/cache; fi
   mount --bind "$project" /mnt/project
   mount --bind "$folder" ${OTHER_USER_FOLDER}
   cd /mnt/project
   exec setpriv --reuid=${OTHER_USER_ID} --regid=${OTHER_USER_ID} --clear-groups \\
     env -i PATH=/usr/bin:/bin HOME=/nonexistent NO_COLOR=1 DENO_DIR=/mnt/cache \\
-    /mnt/program "$@"`;
+    "/mnt/$name" "$@"`;
 
 /** What is missing to run a program as another user here; `undefined` if nothing is. */
 export function missingForOtherUser(): string | undefined {
@@ -42,15 +43,24 @@ export async function gcheckAsOther(
   args: readonly string[],
   { folder }: { folder: string },
 ): Promise<CommandLine> {
-  const gcheck = commandOf("gcheck", args);
+  return (await asOtherUser({ folder }))(commandOf("gcheck", args));
+}
+
+/** Returns a function that makes a command line of one of our programs run as that user. */
+export async function asOtherUser(
+  { folder }: { folder: string },
+): Promise<(line: CommandLine) => CommandLine> {
   // Each file in the folder has its own mode.
   await Deno.chmod(folder, 0o755);
-  const program = Deno.realPathSync(gcheck.program);
-  const cache = program === Deno.realPathSync(Deno.execPath()) ? await denoDirectory() : "";
-  const mounted = [program, cache, PROJECT, folder];
-  return {
-    program: "unshare",
-    args: ["-m", "sh", "-c", SCRIPT, "other", ...mounted, ...gcheck.args],
+  const denoCache = await denoDirectory();
+  return (line) => {
+    const program = Deno.realPathSync(line.program);
+    const cache = program === Deno.realPathSync(Deno.execPath()) ? denoCache : "";
+    const mounted = [program, basename(line.program), cache, PROJECT, folder];
+    return {
+      program: "unshare",
+      args: ["-m", "sh", "-c", SCRIPT, "other", ...mounted, ...line.args],
+    };
   };
 }
 

@@ -10,6 +10,7 @@ import { AddressError, StreamError } from "../../errors.ts";
 import { DATAGRAM_MAX_BYTES, LISTEN_BACKLOG } from "../../limits.ts";
 import { KeyedLimiter } from "../../platform/keyed_limiter.ts";
 import type { SocketOptions } from "./socket_options.ts";
+import { SocketOwners } from "./socket_owners.ts";
 import { defaultInterfaces4, defaultInterfaces6, ROUTE_FILES } from "./routes.ts";
 import { readThroughShellSync } from "../host/helper.ts";
 import type {
@@ -18,6 +19,7 @@ import type {
   Datagram,
   DatagramSocket,
   Network,
+  PeerAccount,
   StreamListener,
 } from "../../platform/runtime.ts";
 import { startTimer } from "../runtime.ts";
@@ -228,6 +230,7 @@ class DenoDatagramSocket implements DatagramSocket {
 
 class DenoStreamListener implements StreamListener {
   readonly #listener: Deno.TcpListener;
+  readonly #owners = new SocketOwners();
   #closed = false;
   readonly local: Address;
 
@@ -241,7 +244,7 @@ class DenoStreamListener implements StreamListener {
       try {
         const connection = await this.#listener.accept();
         connection.setNoDelay(true);
-        return new DenoByteStream(connection);
+        return new AcceptedStream(connection, this.#owners);
       } catch {
         // The listener is closed, or a connection ended before it was accepted, or the process has no
         // free file descriptor. The pause limits the load of the retries in the last case.
@@ -308,6 +311,21 @@ export class DenoByteStream implements ByteStream {
     return new StreamError(`cannot ${doing} ${formatAddress(this.remote)} (TCP): ${reason}`, {
       cause: error,
     });
+  }
+}
+
+class AcceptedStream extends DenoByteStream {
+  readonly #local: Address;
+  readonly #owners: SocketOwners;
+
+  constructor(connection: Deno.Conn, owners: SocketOwners) {
+    super(connection);
+    this.#local = addressOf(connection.localAddr);
+    this.#owners = owners;
+  }
+
+  findPeerAccount(): Promise<PeerAccount> {
+    return this.#owners.findAccount({ local: this.#local, remote: this.remote });
   }
 }
 

@@ -18,14 +18,13 @@ export interface StateNeeds {
 
 /** The warning of a daemon for which `canKeepState` is false. */
 export const STATE_NOT_KEPT =
-  "this daemon has no permission to write files: it remembers nothing when it stops, keeps no audit " +
-  "log, and every local user can run commands through it";
+  "this daemon has no permission to write files: it remembers nothing when it stops, and keeps no " +
+  "audit log";
 
 /** The warnings of a daemon without state that `STATE_NOT_KEPT` replaces. */
 export const COVERED_WARNINGS: readonly string[] = [
   "state_not_kept",
   "audit_not_kept",
-  "clients_unchecked",
 ];
 
 /**

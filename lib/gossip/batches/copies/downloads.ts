@@ -53,6 +53,8 @@ interface Download {
   /** Whether a source has not acknowledged its request, and no part or offer has come since. */
   isStalled: boolean;
   request?: PartRequest | undefined;
+  /** Why the sender of one of its parts is not trusted. */
+  distrust?: string | undefined;
 }
 
 /** A `want_part` that is not answered yet. */
@@ -113,11 +115,12 @@ export class Downloads {
   }
 
   /** Handles a part. After the last one, returns the batch as the message that would have carried it whole. */
-  takePart(part: PartMessage): BatchMessage | undefined {
+  takePart(part: PartMessage, distrust?: string): BatchMessage | undefined {
     const download = this.#downloads.get(part.batchId);
     if (download?.request === undefined || download.source.from.name !== part.from.name) return;
     const missingBytes = download.source.contentBytes - download.receivedBytes;
     if (part.offset !== download.receivedBytes || part.bytes.length > missingBytes) return;
+    download.distrust ??= distrust;
     if (missingBytes === 0) return this.#complete(download, part);
     // No request is for less. Smaller parts could keep a download running for ever.
     if (part.bytes.length < Math.min(PART_MIN_BYTES, missingBytes)) return;
@@ -137,6 +140,11 @@ export class Downloads {
     download.isStalled = false;
     this.#request(download);
     return undefined;
+  }
+
+  /** Why the sender of any part of a download is not trusted. */
+  findDistrust(batchId: BatchId): string | undefined {
+    return this.#downloads.get(batchId)?.distrust;
   }
 
   /** Ends the download of a batch, if there is one. Returns its offers. */

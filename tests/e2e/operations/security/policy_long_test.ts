@@ -64,7 +64,7 @@ Deno.test("flags that no node can follow stop it with a line that names them", a
     [[`-allow-actions=${loose}.no`], `flag -allow-actions: ${loose}.no does not exist`],
     [["-no-actions", `-allow-actions=${loose}`], "contradict each other"],
     [[`-trusted-keys=${loose}`], "can be written by others (mode 0666)"],
-    [["-cli-bind=0.0.0.0:0"], "anyone who can reach it can control this daemon"],
+    [["-insecure=false", "-cli-bind=0.0.0.0:0"], "anyone who can reach it can control this daemon"],
     [["-token-file=/nowhere/token"], "flag -token-file: /nowhere/token does not exist"],
   ];
   for (const [flags, expected] of cases) {
@@ -81,11 +81,11 @@ Deno.test("flags that no node can follow stop it with a line that names them", a
 });
 
 Deno.test({
-  name: "reached over a network without a key, a node runs checks but no action of another's batch",
+  name: "reached over a network without a key, a node refuses another's batch",
   ignore: NO_NETWORK !== undefined,
   fn: async () => {
     await using network = await TestNetwork.create(2);
-    await using cluster = new TestCluster();
+    await using cluster = new TestCluster({ flags: ["-insecure=false"] });
     const add = (index: number, ...flags: string[]) => {
       const host = network.host(index);
       return cluster.add(`h${index}`, {
@@ -108,9 +108,8 @@ Deno.test({
       /"ran\\n"/,
       "its own client's batch runs",
     );
-    const refused = JSON.stringify(closed.result("h1", "a"));
-    assertStringIncludes(refused, "without requiring a cluster key");
-    assertStringIncludes(refused, '"status":"fail"');
+    assertEquals(closed.states["refused"], ["h1"]);
+    assertStringIncludes(JSON.stringify(closed.report), "needs -keyring-file or -insecure");
 
     const address = second.address;
     await second.kill();

@@ -156,7 +156,7 @@ Deno.test("a token of the operator's own choice is taken, and none is made besid
     await assertMissing(token);
   }));
 
-Deno.test("a daemon that keeps no state has no token, and warns of it", () =>
+Deno.test("a daemon that keeps no state has no token, and with -insecure warns of it", () =>
   withFolder(async () => {
     await using node = await GossipcheckNode.start({ name: "open" });
     const warning = node.events.all.find(({ event }) => event === "clients_unchecked");

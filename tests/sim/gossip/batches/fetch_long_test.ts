@@ -155,7 +155,7 @@ Deno.test("each restriction of a node holds for a fetch", async () => {
   const [n0, n1, , n3] = world.daemons;
   const { status, ends, folder } = await fetch(n0);
   assertEquals([status, [...folder.files.keys()]], [1, ["n0/app.log"]]);
-  ["-no-actions", "checks of type command", "without requiring a cluster key"]
+  ["-no-actions", "checks of type command", "needs -keyring-file or -insecure"]
     .forEach((text, index) => assertStringIncludes(ends[index + 1], text));
   assertEquals(n1.audit.at(-1).event, "fetch_refused");
   assertEquals((await fetch(n3, "-nodes n3")).ends, ["fetched"]);
