@@ -32,7 +32,7 @@ export function findVersion(
 
 /** The secrets that one version of a schedule needs. `name` and `version` are the schedule's. */
 export interface ScheduleSecretNeeds extends NamedVersion {
-  /** The versions of the secrets that it was sent with; absent before release 0.7.0. */
+  /** The versions of the secrets that it was sent with; absent in older records. */
   readonly secrets: readonly NamedVersion[] | undefined;
   /** Whether a check of the schedule may use the secret with this name. */
   uses(secret: string): boolean;

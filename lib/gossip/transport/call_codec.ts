@@ -35,9 +35,9 @@ export interface CallMessage {
   readonly body: Uint8Array;
   /** Whether it is sent as a `datagram` of the link; a small answer then is one too. */
   readonly datagram: boolean;
-  /** When this copy was sent, by the caller's monotonic clock. Releases up to 0.7.0 omit it. */
+  /** When this copy was sent, by the caller's monotonic clock. */
   readonly sentMs?: number | undefined;
-  /** How long the caller waits from then on. Releases up to 0.7.0 omit it. */
+  /** How long the caller waits from then on. */
   readonly remainingMs?: number | undefined;
 }
 

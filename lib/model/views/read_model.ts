@@ -156,21 +156,20 @@ export interface BatchInfo extends BatchState {
     readonly refused: number;
     /** Members with an outcome other than `pass` and `repaired`. */
     readonly notPassing: number;
-    /** Outcomes `repaired` on all members; absent from release 0.1.0. */
+    /** Outcomes `repaired` on all members. */
     readonly repaired?: number;
-    /** Set if an action has started on a member that does not pass; absent before release 0.5.0. */
+    /** Set if an action has started on a member that does not pass. */
     readonly hasActed?: boolean;
     /**
      * How many of the `notPassing` members fail only because a dry run has found changes to make. Absent if
-     * 0, and before release 0.6.0.
+     * 0.
      */
     readonly planned?: number;
     /**
-     * For a dry run or a `copy`: the number of changes or planned changes. Absent if 0, and before release
-     * 0.6.0.
+     * For a dry run or a `copy`: the number of changes or planned changes. Absent if 0.
      */
     readonly changes?: number;
-    /** Members on which it waits, as for an earlier batch. Absent if 0, and before release 0.12.0. */
+    /** Members on which it waits, as for an earlier batch. Absent if 0. */
     readonly waiting?: number;
   };
 }

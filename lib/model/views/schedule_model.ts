@@ -22,7 +22,7 @@ export interface ScheduledCheck {
   /** Present if it is compared across members. */
   readonly same?: Same;
   readonly description?: string;
-  /** Set if its failures name parts, such as disks. Absent before 0.13.0. */
+  /** Set if its failures name parts, such as disks. */
   readonly hasParts?: boolean | undefined;
 }
 

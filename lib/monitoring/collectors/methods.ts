@@ -38,7 +38,7 @@ export interface Publication {
 export interface Collected extends Publication {
   readonly name: string;
   readonly heardAtMs: number;
-  /** Set if the collector has it from before its own start, and so does not know its validity. Absent in 0.9.0. */
+  /** Set if the collector has it from before its own start, and so does not know its validity. */
   readonly isRestored?: boolean | undefined;
 }
 
@@ -72,7 +72,7 @@ export interface ChecksRequest {
   readonly skip: number;
   /**
    * Whether to leave out the checks that pass, and measured values. A member before
-   * 0.3.0 ignores it.
+   *
    */
   readonly findings?: boolean;
 }

@@ -63,9 +63,9 @@ export interface DeploymentStep {
   readonly restoredKey?: string | undefined;
   /** If it has taken over a stage whose members have no baseline: the checks that fail without that stage. */
   readonly oldFailures?: readonly string[] | undefined;
-  /** The first of the checks that it adds or changes. A retry is recognized by them. Absent in 0.9.0. */
+  /** The first of the checks that it adds or changes. A retry is recognized by them. Absent in older records. */
   readonly changedChecks?: readonly string[] | undefined;
-  /** The number of members in its target at the start, for people. Absent in 0.10.0. */
+  /** The number of members in its target at the start, for people. Absent in older records. */
   readonly targeted?: number | undefined;
 }
 
@@ -110,15 +110,15 @@ export interface Deployment {
   readonly judgesAll: boolean;
   /** The abandoned deployments whose stages and baselines it has taken over. */
   readonly continues: readonly string[];
-  /** Whether their versions work, so that a failure returns to them. Absent in 0.12.0. */
+  /** Whether their versions work, so that a failure returns to them. Absent in older records. */
   readonly mayReturn?: boolean | undefined;
-  /** Whether it has stopped after such a return, and not to keep a fix. Absent in 0.12.0. */
+  /** Whether it has stopped after such a return, and not to keep a fix. Absent in older records. */
   readonly hasReturned?: boolean | undefined;
   /** The index of the first step that has not passed yet. */
   readonly turn: number;
-  /** Absent in 0.9.0. */
+  /** Absent in older records. */
   readonly open?: readonly OpenFailure[] | undefined;
-  /** As `hasPartialOutage` has found at its start. Absent in 0.9.0. */
+  /** As `hasPartialOutage` has found at its start. Absent in older records. */
   readonly hasOutage?: boolean | undefined;
   /** `continued`: a later deployment has taken over all its stages. */
   readonly state: "running" | "committed" | "aborted" | "continued";
@@ -137,7 +137,7 @@ export interface Deployment {
   readonly errorLine?: string | undefined;
   /** Present once the members have rolled back those schedules. */
   readonly rollbackEnd?: RollbackEnd | undefined;
-  /** When a later deploy has found that the failures of `rollbackEnd` have ended. Absent in 0.11.0. */
+  /** When a later deploy has found that the failures of `rollbackEnd` have ended. Absent in older records. */
   readonly recoveredAtMs?: number | undefined;
   /** Whether it has ended before any change, because another client had begun. Its command then starts over. */
   readonly hasGivenWay?: boolean | undefined;

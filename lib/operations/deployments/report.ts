@@ -33,16 +33,16 @@ export interface ReportQuery {
   readonly prepares?: boolean | undefined;
   /**
    * Whether it only runs the schedules of the file that this member has not got yet, once. Such failures are
-   * unconfirmed, and decide nothing. A member of 0.10.0 ignores this.
+   * unconfirmed, and decide nothing.
    */
   readonly runsOnce?: boolean | undefined;
-  /** Asks only for `sightings`. A new number discards the earlier runs. A member of 0.11.0 ignores this. */
+  /** Asks only for `sightings`. A new number discards the earlier runs. */
   readonly lookout?: number | undefined;
   /** Whether it also runs the checks with `severity: warning` of other schedules. An audit has hundreds. */
   readonly withWarnings?: boolean | undefined;
   /** Whether a voter of `schedule` also lists its lease holders. */
   readonly withLeases?: boolean | undefined;
-  /** Whether it also tests its disk, and if it could be drained for `schedule`. A member of 0.12.0 ignores this. */
+  /** Whether it also tests its disk, and if it could be drained for `schedule`. */
   readonly withDrainTest?: boolean | undefined;
   /** Whether that test counts no other server. */
   readonly isAlone?: boolean | undefined;
@@ -57,11 +57,11 @@ export interface NewFailure {
   readonly isNew?: boolean | undefined;
   /** Whether it has also failed in the hour before the deployment. */
   readonly isFlaky?: boolean | undefined;
-  /** Whether it has failed without a break for `LASTING_MS`. Absent in 0.9.0. */
+  /** Whether it has failed without a break for `LASTING_MS`. */
   readonly isLasting?: boolean | undefined;
-  /** Whether the check has a repair or an action. Absent in 0.9.0. */
+  /** Whether the check has a repair or an action. */
   readonly hasRepair?: boolean | undefined;
-  /** Whether it depends on a service of its schedule, and so sees only its own member. Absent in 0.9.0. */
+  /** Whether it depends on a service of its schedule, and so sees only its own member. */
   readonly isOfOwnService?: boolean | undefined;
   /** What every token may read of the reason. */
   readonly summary?: string | undefined;
@@ -111,13 +111,13 @@ export interface ScheduleProgress {
   readonly isRepairing: boolean;
   /** Whether it has started, restarted or reloaded a service, or has run an action. */
   readonly hasRestarted: boolean;
-  /** Present if it was drained for these repairs: whether it still is. Absent in 0.10.0. */
+  /** Present if it was drained for these repairs: whether it still is. */
   readonly drain?: "active" | "ended" | undefined;
   /** Whether it has made a change that a rollback leaves in place, such as a migration. */
   readonly isIrreversible?: boolean | undefined;
-  /** The old failures that have ended with this version, as `SCHEDULE/CHECK`. Absent in 0.9.0. */
+  /** The old failures that have ended with this version, as `SCHEDULE/CHECK`. */
   readonly fixed?: readonly string[] | undefined;
-  /** Whether the version that it had before this one was a fix too, to which it can return. Absent in 0.12.0. */
+  /** Whether the version that it had before this one was a fix too, to which it can return. */
   readonly hasEarlierFix?: boolean | undefined;
   /** As in `StagedChanges`. */
   readonly originals?: SavedOriginals | undefined;
@@ -130,7 +130,7 @@ export interface ScheduleProgress {
 export interface DeploymentReport {
   /** Whether the member sees the client's lease. */
   readonly isLive: boolean;
-  /** Set if it knows of an abort, which the client may not have received yet. Absent in 0.12.0. */
+  /** Set if it knows of an abort, which the client may not have received yet. */
   readonly isAborted?: boolean | undefined;
   readonly schedules: readonly ScheduleProgress[];
   /** The newest inspection, once it has ended. */
@@ -145,15 +145,15 @@ export interface DeploymentReport {
   readonly warnings?: readonly NewFailure[] | undefined;
   /** Why the member cannot write its state. */
   readonly storeError?: string | undefined;
-  /** The number of checks that cannot detect a bad change, because they fail in the baseline. Absent in 0.8.0. */
+  /** The number of checks that cannot detect a bad change, because they fail in the baseline. */
   readonly oldFailureCount?: number | undefined;
-  /** In the answer to `prepares`: the first of those checks. Absent in 0.9.0. */
+  /** In the answer to `prepares`: the first of those checks. */
   readonly oldFailures?: readonly OldFailure[] | undefined;
-  /** In a voter's answer to `withLeases`: the members to which it has leased a slot. Absent in 0.9.0. */
+  /** In a voter's answer to `withLeases`: the members to which it has leased a slot. */
   readonly leaseHolders?: readonly string[] | undefined;
-  /** In the answer to `withDrainTest`. Absent in 0.12.0. */
+  /** In the answer to `withDrainTest`. */
   readonly drainTest?: "running" | "last server" | "passed" | undefined;
-  /** In the answer to `lookout`: the results on which the last two runs agree. Absent in 0.11.0. */
+  /** In the answer to `lookout`: the results on which the last two runs agree. */
   readonly sightings?: readonly Sighting[] | undefined;
 }
 

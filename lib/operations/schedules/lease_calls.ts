@@ -51,7 +51,7 @@ export interface LeaseRequest {
   /** The index of the slot, from 0; absent without `maxRepairing`. */
   readonly slot?: number;
   readonly durationMs: number;
-  /** The id of the roster whose votes are counted; absent before 0.3.0. */
+  /** The id of the roster whose votes are counted. */
   readonly roster?: string;
 }
 
@@ -92,7 +92,7 @@ export interface ReleaseResponse {
   readonly failed: readonly string[];
   /** Whether the voter may have handed the lease over to new voters that the holder does not know yet. */
   readonly changing: boolean;
-  /** The members that have waited longest for a slot. Absent in 0.12.0. */
+  /** The members that have waited longest for a slot. */
   readonly waiting?: readonly string[] | undefined;
 }
 

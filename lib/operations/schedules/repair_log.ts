@@ -79,7 +79,7 @@ interface History {
   readonly wasInterrupted?: boolean | undefined;
   /** What has asked for the last repair, as `findRequest` names it. */
   readonly request?: string | undefined;
-  /** The `digestVersion` of the version that made the last repair. Absent before 0.12.0. */
+  /** The `digestVersion` of the version that made the last repair. Absent in older records. */
   readonly digest?: string | undefined;
 }
 

@@ -40,7 +40,7 @@ export interface AssignedVersion {
 
 /** A version of an unfinished deployment, and the members that keep it until their turn. */
 export interface KeptVersion extends AssignedVersion {
-  /** The members that had it before their turn. They return to it if the new version fails. Absent in 0.12.0. */
+  /** The members that had it before their turn. They return to it if the new version fails. Absent in older records. */
   readonly former?: readonly string[] | undefined;
   /** The members that need it, because the present version fails there. By default, all of `nodes`. */
   readonly fixed?: readonly string[] | undefined;

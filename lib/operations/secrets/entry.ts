@@ -77,7 +77,7 @@ export interface SecretComparison {
   readonly name: string;
   readonly salt: Uint8Array;
   readonly commitment: Uint8Array;
-  /** Whether it asks about the staged value. A member of 0.12.0 compares the current one all the same. */
+  /** Whether it asks about the staged value. */
   readonly isOfStaged?: boolean | undefined;
 }
 

@@ -16,7 +16,7 @@ import { PUBLIC_KEY_BYTES } from "./signing.ts";
 export interface TrustingMembers {
   readonly members: readonly string[];
   readonly keys: readonly Uint8Array[];
-  /** The names that one of the members gives the keys, in the same order. Absent before 0.13.0. */
+  /** The names that one of the members gives the keys, in the same order. */
   readonly names?: readonly string[] | undefined;
 }
 

@@ -17,7 +17,7 @@ export class WaitNotices implements Disposable {
   readonly #print: (text: string) => void;
   /** The causes that have their line. */
   readonly #shown = new Set<string>();
-  /** By `waitsFor`: the causes that have none yet. A member of 0.11.0 names no blocker. */
+  /** By `waitsFor`: the causes that have none yet. */
   readonly #gathered = new Map<string, { nodes: Set<string>; blocker?: string | undefined }>();
   #cancelTimer: (() => void) | undefined;
 

@@ -62,11 +62,11 @@ export interface IncidentRecord {
   /** As in `Incident`. */
   readonly news?: number | undefined;
   readonly hasLines?: boolean | undefined;
-  /** The `serial` of the message that has reported it, or that it has joined. A sender of 0.10.0 drops it. */
+  /** The `serial` of the message that has reported it, or that it has joined. */
   readonly serial?: number | undefined;
   /** Set if the receiver knows that its check flaps, or will learn it when the incident is sent. */
   readonly isFlapping?: boolean | undefined;
-  /** For `member_failed`: the `hashIncident` of the sender that has reported it. A sender of 0.11.0 drops it. */
+  /** For `member_failed`: the `hashIncident` of the sender that has reported it. */
   readonly sender?: number | undefined;
   /** For older senders, which do not read `members`: their number, and the parts of an `overflow`. */
   readonly count?: number | undefined;
@@ -83,18 +83,17 @@ export interface MessageRecord {
   readonly serial: number;
   /** How many times in a row the alert has started soon after its previous end, on a member that had it. */
   readonly starts: number;
-  /** Short hashes of the last members that had the alert in those starts. A sender of 0.10.0 drops them. */
+  /** Short hashes of the last members that had the alert in those starts. */
   readonly recentMembers?: readonly number[] | undefined;
   /** Identifies the last end of the alert that was attempted; 0 if there was none. */
   readonly lastEnd: number;
   /** The number of members that it named. */
   readonly count: number;
   /**
-   * An upper bound of the members that all messages have named since the alert began. Default: `count`. A
-   * sender of 0.11.0 drops it.
+   * An upper bound of the members that all messages have named since the alert began. Default: `count`.
    */
   readonly totalCount?: number | undefined;
-  /** For mail: the id of the first notification about the open alert. A sender of 0.11.0 drops it. */
+  /** For mail: the id of the first notification about the open alert. */
   readonly thread?: string | undefined;
   /** When the alert began, in Unix milliseconds, for people. */
   readonly startedAtMs?: number | undefined;
@@ -103,9 +102,9 @@ export interface MessageRecord {
    * incidents are deleted.
    */
   readonly resolution?: Resolution | undefined;
-  /** When the receiver last accepted a message, in Unix milliseconds. A sender of 0.8.0 drops it. */
+  /** When the receiver last accepted a message, in Unix milliseconds. */
   readonly acceptedAtMs?: number | undefined;
-  /** The `serial` of the last earlier end that the receiver has accepted. A sender of 0.10.0 drops it. */
+  /** The `serial` of the last earlier end that the receiver has accepted. */
   readonly endSerial?: number | undefined;
 }
 

@@ -43,7 +43,7 @@ const DESCRIPTION_MAX_BYTES = 255;
 
 /** How far a request reaches back. */
 export interface GraphSpan {
-  /** Default: 24 hours. 0.12.0 ignores it. */
+  /** Default: 24 hours. */
   readonly spanMs?: number | undefined;
 }
 

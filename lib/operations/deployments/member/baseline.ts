@@ -32,15 +32,15 @@ export interface ScheduleBaseline {
   /** Those of them that no repair was going to fix. The others had only drifted. */
   readonly lasting: readonly string[];
   readonly flaky: readonly string[];
-  /** The checks that had a warning. Absent in a baseline of 0.8.0. */
+  /** The checks that had a warning. Absent in older records. */
   readonly warned?: readonly string[] | undefined;
   /** Whether the checks with `severity: warning` have run too. */
   readonly withWarnings?: boolean | undefined;
-  /** The checks that did not run, such as for their `only_if`. Absent in a baseline of 0.8.0. */
+  /** The checks that did not run, such as for their `only_if`. Absent in older records. */
   readonly skipped?: readonly string[] | undefined;
-  /** Absent in a baseline of 0.9.0. */
+  /** Absent in older records. */
   readonly fixed?: readonly FixedCheck[] | undefined;
-  /** Whether the deployment may have caused its failures, whose end then proves no fix. Absent in 0.10.0. */
+  /** Whether the deployment may have caused its failures, whose end then proves no fix. Absent in older records. */
   readonly isLate?: boolean | undefined;
 }
 

@@ -37,7 +37,7 @@ export interface RollbackHead {
   readonly baseNumber?: number | undefined;
   readonly base?: string | undefined;
   readonly listeners?: readonly ServicePorts[] | undefined;
-  /** The newest last. A rollback covers only that one, or all entries if there is none. Absent in 0.12.0. */
+  /** The newest last. A rollback covers only that one, or all entries if there is none. Absent in older records. */
   readonly layers?: readonly RollbackLayer[] | undefined;
   /**
    * - `restoring`: the stage is withdrawn, and the old files are not all back yet.
