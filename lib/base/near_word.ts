@@ -2,6 +2,7 @@
  * Finds the known word that a mistyped one was probably meant to be.
  * @module
  */
+import { levenshteinDistance } from "./npm/leven.ts";
 
 /** Only this many characters are compared. No known word is that long. */
 const COMPARED_LENGTH = 80;
@@ -37,22 +38,6 @@ export function nearWord(word: string, known: readonly string[]): string | undef
 export function withNearest(message: string, nearest: string | undefined): string {
   if (nearest === undefined) return message;
   return `${message}: the nearest known one is ${JSON.stringify(nearest)}`;
-}
-
-/** The function of Deno's standard library would keep a table of 4 MB in every process. */
-function levenshteinDistance(from: string, to: string): number {
-  const others = [...to];
-  // The distances from the characters read so far to each prefix of `to`.
-  let row = Array.from({ length: others.length + 1 }, (_, length) => length);
-  for (const character of from) {
-    const next = [row[0]! + 1];
-    for (const [at, other] of others.entries()) {
-      const replaced = row[at]! + (character === other ? 0 : 1);
-      next.push(Math.min(replaced, row[at + 1]! + 1, next[at]! + 1));
-    }
-    row = next;
-  }
-  return row.at(-1)!;
 }
 
 function sorted(word: string): string {

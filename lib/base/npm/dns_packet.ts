@@ -1,6 +1,5 @@
 /**
- * `dns-packet` (MIT): encodes and decodes messages of DNS, for the name server of the tests. Programs
- * do without it: they need few of its records, and it takes long to load.
+ * `dns-packet` (MIT): encodes and decodes messages of DNS.
  * @module
  */
 // @ts-types="npm:@types/dns-packet@5.6.5"
@@ -8,7 +7,9 @@ export {
   type Answer,
   AUTHORITATIVE_ANSWER,
   decode,
+  type DecodedPacket,
   encode,
   type Packet,
+  RECURSION_DESIRED,
   TRUNCATED_RESPONSE,
 } from "npm:dns-packet@5.6.1";

@@ -4,11 +4,7 @@ import {
   decodeCertificate,
   decodePemCertificates,
 } from "../../../lib/checks/probes/tls/certificate.ts";
-import {
-  decodeAnswer,
-  type DnsQuestion,
-  RECORD_TYPES,
-} from "../../../lib/checks/probes/dns_messages.ts";
+import { decodeAnswer, RECORD_TYPES } from "../../../lib/checks/probes/dns_messages.ts";
 import {
   decodeCertificateList,
   decodeServerHello,
@@ -23,8 +19,6 @@ import { type Subject, subject } from "../subject.ts";
 const ISSUED = new TestCa().issue({ names: ["web.test", "10.0.0.1", "::1"] });
 const DER = Uint8Array.fromBase64(ISSUED.certificate.replaceAll(/-----.*?-----/g, ""));
 const encoder = new TextEncoder();
-
-const TYPES = Object.keys(RECORD_TYPES) as DnsQuestion["type"][];
 
 const ANSWERS: Answer[] = [
   { type: "A", name: "web.test", data: "10.0.0.1" },
@@ -73,7 +67,8 @@ export const SERVICE_DECODERS: readonly Subject[] = [
       // Mutations change a copy, and slice() copies no Buffer.
       new Uint8Array(encode({ id: 1, type: "response", answers }))
     ),
-    decode: (bytes) => TYPES.map((type) => decodeAnswer(bytes, { name: "web.test", type }).records),
+    decode: (bytes) =>
+      RECORD_TYPES.map((type) => decodeAnswer(bytes, { name: "web.test", type }).records),
     errors: [WireError],
   }),
 ];
