@@ -199,3 +199,12 @@ export function ipv4ToNumber(host: string): number | undefined {
 function dotted(bytes: Uint8Array, at: number): string {
   return `${bytes[at]}.${bytes[at + 1]}.${bytes[at + 2]}.${bytes[at + 3]}`;
 }
+
+/**
+ * The form in which DNS and certificates have a name: `grün.test` is `xn--grn-ioa.test`. An ASCII name is
+ * returned as it is. The result is `undefined` for an invalid international name.
+ */
+export function toAsciiName(name: string): string | undefined {
+  if (!/\P{ASCII}/u.test(name)) return name;
+  return /^[\w.*\P{ASCII}-]+$/u.test(name) ? URL.parse(`http://${name}`)?.hostname : undefined;
+}

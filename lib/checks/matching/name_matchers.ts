@@ -3,7 +3,7 @@
  * `2001:DB8:0::A` is `2001:db8::a`. Both sides of a comparison are brought into one form.
  * @module
  */
-import { ipFromBytes, ipToBytes, isIp } from "../../base/address.ts";
+import { ipFromBytes, ipToBytes, isIp, toAsciiName } from "../../base/address.ts";
 import type { FieldValue } from "../../model/check.ts";
 import { type Kind, MATCHER } from "../fields/kinds.ts";
 import type { Matcher } from "./matcher.ts";
@@ -18,14 +18,16 @@ const PARTS: Readonly<Record<string, (text: string) => string>> = {
 };
 
 /**
- * A name in lower case without a dot at its end, or an IP address in canonical text, perhaps with the
+ * A name in lower-case ASCII without a dot at its end, or an IP address in canonical text, perhaps with the
  * length of a prefix. Each word of a text is converted: `10 MX.Test.` becomes `10 mx.test`.
  */
 export function canonicalName(text: string): string {
   return text.replaceAll(
     /[^\s/]+/g,
     (word) =>
-      isIp(word) ? ipFromBytes(ipToBytes(word)) : word.toLowerCase().replace(/(?<=.)\.$/, ""),
+      isIp(word)
+        ? ipFromBytes(ipToBytes(word))
+        : (toAsciiName(word) ?? word).toLowerCase().replace(/(?<=.)\.$/, ""),
   );
 }
 

@@ -2,7 +2,7 @@
  * What the checks of network services have in common: fields, timeout, and which outcome an error is.
  * @module
  */
-import { isIp, splitHostPort } from "../../base/address.ts";
+import { isIp, splitHostPort, toAsciiName } from "../../base/address.ts";
 import { quote } from "../../base/quote.ts";
 import type { FieldValue, Outcome } from "../../model/check.ts";
 import { formatDuration } from "../../base/duration.ts";
@@ -14,7 +14,7 @@ import { duration, integer, type Kind, quantity, TEXT } from "../fields/kinds.ts
 import { type Attribute, measured } from "../matching/observed.ts";
 import type { Quantity } from "../fields/quantity.ts";
 
-/** A DNS name, or an IP address without brackets; a link-local one with its zone: `fe80::1%eth0`. */
+/** A DNS name in its ASCII form, or an IP address without brackets; a link-local one with its zone: `fe80::1%eth0`. */
 export const HOST: Kind<string> = {
   name: "host",
   schema: { type: "string", minLength: 1, maxLength: 253 },
@@ -22,22 +22,14 @@ export const HOST: Kind<string> = {
     const text = TEXT.read(value);
     if (isIpWithZone(text)) return text;
     try {
-      if (!/[:\p{Cc}]/u.test(text)) return splitHostPort(text, { defaultPort: 1 }).hostname;
+      const name = /[:\p{Cc}]/u.test(text) ? undefined : toAsciiName(text);
+      if (name !== undefined) return splitHostPort(name, { defaultPort: 1 }).hostname;
     } catch (error) {
       if (!(error instanceof AddressError)) throw error;
     }
     throw new UsageError(`is ${quote(text)}; expected a name or an IP address, without a port`);
   },
-  warning(value) {
-    const ascii = toPunycode(`${value}`);
-    return ascii ? `is not ASCII, so DNS does not know it; write ${quote(ascii)}` : undefined;
-  },
 };
-
-/** The ASCII form of an internationalized host name; undefined for any other name. */
-export function toPunycode(name: string): string | undefined {
-  return /[^\0-\x7f]/.test(name) ? URL.parse(`http://${name}`)?.hostname : undefined;
-}
 
 /** Whether a text is an IP address; one of IPv6 may have a zone. */
 export function isIpWithZone(text: string): boolean {

@@ -53,7 +53,6 @@ Deno.test("a field with another meaning elsewhere gets a warning", async () => {
     [{ ...lines("a"), path: "/etc/fstab", repair: true }, /use the type mount/],
     [command({ directory: "/app", action: "rm -r tmp" }), /begin it with "cd .app &&"/],
     [command({ environment: { A: "1" }, action: "make" }), /does not get A/],
-    [{ type: "port", host: "büro.test", port: 1, open: false }, /write "xn--bro-hoa.test"/],
     [{ type: "mount", path: "/dev/sdb1", absent: true }, /write the mount point/],
     [{ type: "mount", path: "/swap", filesystem: "swap" }, /write none/],
     [absent("telnet,ftp"), /as a list/],

@@ -2,7 +2,7 @@
  * Check type `dns`: asks a name server for records.
  * @module
  */
-import { ipToBytes, isIp } from "../../../base/address.ts";
+import { ipToBytes, isIp, toAsciiName } from "../../../base/address.ts";
 import { HostError, ServiceError, UsageError } from "../../../base/errors.ts";
 import { quote } from "../../../base/quote.ts";
 import {
@@ -37,16 +37,15 @@ const NAME_MAX_LENGTH = 254;
 /** The timeout for one of several name servers in resolv.conf, after which the next one is tried. */
 const SERVER_TIMEOUT_MS = 3_000;
 
-const RECORDS = Object.keys(RECORD_TYPES) as DnsQuestion["type"][];
-
 /** A DNS name, or an IP address for a reverse lookup. */
 const DNS_NAME: Kind<string> = {
   name: "name",
   schema: { type: "string", minLength: 1, maxLength: NAME_MAX_LENGTH },
   read(value) {
     const text = TEXT.read(value);
-    const isName = text.length <= NAME_MAX_LENGTH && NAME_PATTERN.test(text);
-    if (isName || isIp(text)) return text.replace(/\.$/, "");
+    const name = toAsciiName(text) ?? text;
+    const isName = name.length <= NAME_MAX_LENGTH && NAME_PATTERN.test(name);
+    if (isName || isIp(name)) return name.replace(/\.$/, "");
     throw new UsageError(`is ${quote(text)}; expected a name such as www.example.com`);
   },
 };
@@ -71,7 +70,7 @@ export const DNS: CheckType = defineCheckType({
     "referral to another server.",
   fields: {
     name: required(DNS_NAME, "The fully qualified name; no search domain is added."),
-    record: withDefault(choice(...RECORDS, "address"), {
+    record: withDefault(choice(...RECORD_TYPES, "address"), {
       default: "A",
       summary: "Record type. With PTR, `name` can be an IP address. The special type `address` " +
         "looks up both A and AAAA records. If you set neither `server` nor `port`, " +

@@ -23,6 +23,7 @@ const ZONE: Zone = {
   "caa.test": [{ type: "CAA", data: { flags: 0, tag: "issue", value: "ca.test" } }],
   "1.0.0.10.in-addr.arpa": [{ type: "PTR", data: "web.test" }],
   "long.test": Array.from({ length: 40 }, (_, at) => ({ type: "TXT", data: `${at} `.repeat(50) })),
+  "xn--grn-ioa.test": [{ type: "CNAME", data: "xn--bro-hoa.test" }],
   "no.test": NXDOMAIN,
   "empty.test": [],
   "broken.test": SERVFAIL,
@@ -47,6 +48,7 @@ Deno.test("dns compares the records of every type", async () => {
     { name: "text.test", record: "TXT", answers: "v=spf1 -all" },
     { name: "caa.test", record: "CAA", answers: '0 issue "ca.test"' },
     { name: "10.0.0.1", record: "PTR", answers: "web.test" },
+    { name: "Grün.test.", record: "CNAME", answers: "büro.test" },
     // Too long for UDP.
     { name: "long.test", record: "TXT", answers: { "have-len": 40 } },
     { name: "web.test", record: "address", answers: ["10.0.0.2"], within: "9s" },
