@@ -36,7 +36,12 @@ export function isTooOld(
 }
 
 /** The first release that has each feature. */
-export const FEATURES = {} as const satisfies Record<string, Release>;
+export const FEATURES = {
+  /** As a client: refuses a mistyped target itself, and so sends no `refusesMistyped`. */
+  targetReview: "0.14.0",
+  /** Keeps the answer of a health endpoint while its schedule is paused. */
+  pausedHealth: "0.14.0",
+} as const satisfies Record<string, Release>;
 
 /** The name of a feature that not every release has. */
 export type Feature = keyof typeof FEATURES;

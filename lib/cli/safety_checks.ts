@@ -1,7 +1,6 @@
 /**
  * Catches command lines that are valid, but would probably affect more members than the operator intended.
- * A command that was typed in a terminal is refused. A script only gets a warning, so that it keeps
- * working.
+ * A known mistake is refused. A guess prints a warning, and asks if there is a terminal.
  * @module
  */
 import { UsageError } from "../base/errors.ts";
@@ -9,40 +8,60 @@ import { printable } from "../base/printable.ts";
 import type { CommandContext, ContextWith } from "./commands/context.ts";
 import type { TargetReview } from "../model/views/target_review.ts";
 
-/** The flags that restrict where, when or whether a command runs. */
-const RESTRICTING_FLAG =
-  /^--?(target|nodes|failed-of|alive-only|limit|batch-size|max-failures|stage-delay|dry-run)(?==|$)/;
+/**
+ * The flags that restrict where, when or whether a command runs, each with the start of a value that `gcheck`
+ * would accept. That tells them from the flags of `openssl req -nodes` and `terraform apply -target=ADDRESS`.
+ */
+const RESTRICTING_FLAGS: ReadonlyMap<string, RegExp> = new Map(Object.entries({
+  "target": /[=<>~]/,
+  "server": /:/,
+  "nodes": /^[^-]/,
+  "cluster": /^[^-]/,
+  "healthy": /^[^-]/,
+  "failed-of": /^[^-]/,
+  "limit": /^\d/,
+  "batch-size": /^\d/,
+  "max-failures": /^\d/,
+  "stage-delay": /^\d/,
+  "drain": /^\d/,
+  "alive-only": /^/,
+  "dry-run": /^/,
+}));
 
 /** A command that takes its host down, at the start of a shell command or after an operator. */
 const SHUTDOWN =
   /(?:^|[;&|({\n]|sh\s+-c\s)\s*['"]?(?:(?:sudo|exec|nohup|then|else|do)\s+)*(?:\S*\/)?(?:reboot|poweroff|halt|shutdown(?![^;&|\n]*\s(?:-[ck]|--show|--help)\b)|(?:tel)?init\s+[06]|systemctl\s+(?:-\S+\s+)*(?:reboot|poweroff|halt|kexec))(?![^\s;&|)'"])/;
 
-/** Raises `UsageError` with the message if the command was typed; otherwise prints a warning. */
-export function refuseOrWarn(
-  context: Pick<CommandContext, "isTyped" | "printError">,
-  message: string,
-): void {
-  if (context.isTyped) throw new UsageError(`${message}; nothing was sent`);
-  warn(context, message);
+/** The error for a known mistake. Its message should name the way to insist. */
+export function makeRefusal(message: string): UsageError {
+  return new UsageError(`${message}; nothing was sent`);
 }
 
-/** Prints the warnings about a target, each after `head`. If the command was typed, it refuses a mistake instead. */
+/** Refuses a target with a known mistake, or prints the warnings about it, each after `head`. */
 export function refuseOrWarnOfTarget(
-  context: Pick<CommandContext, "isTyped" | "printError">,
-  { mistake, warnings }: Pick<TargetReview, "mistake" | "warnings">,
+  context: Pick<CommandContext, "printError">,
+  { refusal, warnings }: Pick<TargetReview, "refusal" | "warnings">,
   head = "",
 ): void {
-  if (mistake !== undefined) refuseOrWarn(context, head + mistake);
-  for (const each of warnings.filter((it) => it !== mistake)) warn(context, head + each);
+  if (refusal !== undefined) throw makeRefusal(head + refusal);
+  for (const each of warnings) warn(context, head + each);
 }
 
-/** Prints warnings. If the command was typed, it then asks, and raises `UsageError` after a "no". */
+/** Prints warnings, and then calls `askToContinue` if there were any. */
 export async function askOrWarn(
   context: ContextWith<"dryRun">,
   messages: readonly string[],
 ): Promise<void> {
   for (const message of messages) warn(context, message);
-  if (messages.length === 0 || !context.isTyped || context.settings.dryRun) return;
+  if (messages.length > 0) await askToContinue(context);
+}
+
+/** On a terminal, asks whether to go on after a warning. Raises `UsageError` after a "no". */
+export async function askToContinue(
+  context: ContextWith<"dryRun" | "forces" | "isConfirmed">,
+): Promise<void> {
+  const { dryRun, forces, isConfirmed } = context.settings;
+  if (!context.interactive || dryRun || forces || isConfirmed) return;
   if (!await context.confirm?.("Continue?")) throw new UsageError("nothing was sent");
 }
 
@@ -53,14 +72,23 @@ export function warn({ printError }: Pick<CommandContext, "printError">, message
 
 /**
  * The message for flags such as `-nodes` that come after the remote command, and are therefore passed to
- * that command instead of limiting it. Undefined if there are none.
+ * that command instead of limiting it. Undefined if there are none. With two dashes, a flag may well be the
+ * command's own, so the mistake is known only with one.
  */
-export function misplacedFlags(words: readonly string[]): string | undefined {
-  const flags = [...new Set(words.flatMap((word) => RESTRICTING_FLAG.exec(word)?.[0] ?? []))];
+export function misplacedFlags(
+  words: readonly string[],
+): { readonly message: string; readonly isKnown: boolean } | undefined {
+  const found = words.flatMap((word, at) => {
+    const [, flag, name = "", value = words[at + 1] ?? ""] =
+      /^(--?([a-z-]+))(?:=(.*))?$/s.exec(word) ?? [];
+    return RESTRICTING_FLAGS.get(name)?.test(value) ? flag! : [];
+  });
+  const flags = [...new Set(found)];
   if (flags.length === 0) return undefined;
   const [are, them] = flags.length === 1 ? ["is an argument", "it"] : ["are arguments", "them"];
-  return `${flags.join(" and ")} after the command ${are} of the command, not of gcheck: put ` +
-    `${them} before "run", or put -- before the command if that is meant`;
+  const message = `${flags.join(" and ")} after the command ${are} of the command, not of ` +
+    `gcheck: put ${them} before "run", or put -- before the command if that is meant`;
+  return { message, isKnown: flags.some((flag) => !flag.startsWith("--")) };
 }
 
 /** The warning about a command of `run` that reboots or powers off; undefined for any other. */
@@ -68,6 +96,11 @@ export function shutdownWarning(words: readonly string[]): string | undefined {
   if (!SHUTDOWN.test(words.join(" "))) return undefined;
   return "run does not wait for a host that goes down, so all members may be down at once, also " +
     'with -batch-size: "gcheck reboot" waits until each is back';
+}
+
+/** Whether a command of `run` begins with a reboot or power-off, so that no condition precedes it. */
+export function startsWithShutdown(words: readonly string[]): boolean {
+  return SHUTDOWN.exec(words.join(" "))?.index === 0;
 }
 
 /** Matches `pgrep` or `pkill` with its arguments. */

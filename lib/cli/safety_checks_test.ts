@@ -2,12 +2,16 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { misplacedFlags, selfMatchWarning, shutdownWarning } from "./safety_checks.ts";
 
 Deno.test("flags for targets, stages and dry runs are found in each of their spellings", () => {
-  for (const word of ["-nodes", "--nodes", "-target=a=b", "--dry-run", "-batch-size=1", "-limit"]) {
-    assertMatch(misplacedFlags(["touch", "x", word]) ?? "", /^-\S+ after the command is an/, word);
-  }
-  for (const word of ["-v", "-h", "--timeout=1", "--target-dir=x", "nodes", "echo -nodes a"]) {
-    assertEquals(misplacedFlags(["cp", word]), undefined, word);
-  }
+  const judge = (line) => misplacedFlags(line.split(" "))?.isKnown;
+  const known = ["-nodes a", "-nodes=a", "-target=a=b", "-dry-run", "-limit 1", "-cluster eu"];
+  for (const flag of known) assertEquals(judge(`touch x ${flag}`), true, flag);
+  for (const flag of known) assertEquals(judge(`touch x -${flag}`), false, flag);
+  const own = [
+    ...["df -h", "cp --target-dir=x", "curl --timeout=1", "echo nodes", "java -server App"],
+    ...["openssl req -nodes -x509", "openssl pkcs12 -nodes", "terraform apply -target=module.a"],
+  ];
+  for (const line of own) assertEquals(judge(line), undefined, line);
+  assertEquals(misplacedFlags(["sh", "-c", "echo -nodes a"]), undefined);
 });
 
 Deno.test("a command that takes its host down is told from one that only has the word", () => {

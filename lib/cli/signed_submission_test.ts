@@ -57,9 +57,9 @@ Deno.test("-sign signs every part of the batch", async () => {
   const plain: Signed = { target: {}, held: false, expiresInMs: 900_000, body: CHECKS };
   const cases: [string[], Signed][] = [
     [["check", "-file=f"], plain],
-    [["check", "-file=f", "-nodes=a,web-*", "-target=role=web,zone!=", "-expires=never"], {
+    [["check", "-file=f", "-nodes=a,web-*", "-target=role=web,zone!=b", "-expires=never"], {
       ...plain,
-      target: { where: "role=web,zone!=", nodes: ["a", "web-*"] },
+      target: { where: "role=web,zone!=b", nodes: ["a", "web-*"] },
       expiresInMs: 0,
       hasDeadline: true,
     }],

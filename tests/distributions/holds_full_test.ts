@@ -116,7 +116,7 @@ for (const [tool, { make, install, hold, holds, root }] of Object.entries(TOOLS)
     if (tool.startsWith("apt")) return;
     await host.sh(`${make.replace(USE_RPM, "")}
       make next 3 'Obsoletes: used < 3' 'Provides: used = 3'; make app 3; finish`);
-    const { stdout } = await host.run(commandOf("gcheck", ["patch"]));
+    const { stdout } = await host.run(commandOf("gcheck", ["patch", "-nodes=*"]));
     assertMatch(stdout, /app 2-1 -> 3-1[^]*warning: kept used/);
     await host.sh("rpm -q used");
   }, { root });

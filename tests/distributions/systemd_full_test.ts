@@ -43,17 +43,23 @@ for (const [name, root] of Object.entries({ "Debian 12": debianRoot, "Debian 13"
 
     await publish("web", 2);
     const [backup, docker, shop] = await Promise.all(["backup", "docker", "shop"].map(pid));
-    assertMatch(await gcheck("patch"), /libweb 1 -> 2\n[^]*until a restart: gossipcheck, shop\n/);
-    assertMatch(await gcheck("patch"), /until a restart: gossipcheck, shop\n/);
+    assertMatch(
+      await gcheck("patch -nodes=*"),
+      /libweb 1 -> 2\n[^]*until a restart: gossipcheck, shop\n/,
+    );
+    assertMatch(await gcheck("patch -nodes=*"), /until a restart: gossipcheck, shop\n/);
     assertEquals(await pid("shop"), shop);
     await assertRows(container, [
       [check, /^fail: a restart is required by gossipcheck \(libweb.so\), shop \(libweb.so\)$/],
       [{ ...check, except: ["shop", "gossipcheck.service"] }, "pass"],
     ]);
-    assertMatch(await gcheck("patch -restart -dry-run", 1), /restart shop, restart gossipcheck/);
+    assertMatch(
+      await gcheck("patch -nodes=* -restart -dry-run", 1),
+      /restart shop, restart gossipcheck/,
+    );
 
     await publish("core", 2);
-    const restarted = await gcheck("patch -restart", 1);
+    const restarted = await gcheck("patch -nodes=* -restart", 1);
     assertMatch(restarted, /warning +a reboot is required by docker \(libcore.so\)/);
     assertMatch(restarted, /restarted shop, restarted gossipcheck/);
     assertNotEquals(await pid("shop"), shop);
@@ -62,7 +68,7 @@ for (const [name, root] of Object.entries({ "Debian 12": debianRoot, "Debian 13"
     await container.sh(`cp /bin/sleep /opt/app; cd /etc/systemd/system
       printf '%s\\n' '[Service]' 'ExecStart=/opt/app 1d' >app.service
       systemctl start app; sleep 1; rm /opt/app; cp /bin/false /opt/app`);
-    assertMatch(await gcheck("patch -restart", 1), /failed after the restart: app/);
+    assertMatch(await gcheck("patch -nodes=* -restart", 1), /failed after the restart: app/);
 
     // A command of the test must not run in a container that shuts down: nsenter would hang.
     const send = async (line) => {
@@ -75,11 +81,11 @@ for (const [name, root] of Object.entries({ "Debian 12": debianRoot, "Debian 13"
       const id = await container.sh("cat /id");
       assertMatch(await eventually(() => gcheck(`results ${id}`), WAIT), /PASS/);
     };
-    await send("patch -restart -reboot");
+    await send("patch -nodes=* -restart -reboot");
     assertEquals(await container.sh(OLD_CODE), "");
 
     await container.sh(`systemd-run --quiet systemd-inhibit --what=shutdown --who=APT sleep 1d
       until systemd-inhibit --list | grep -q APT; do sleep 0.1; done`);
-    await send("reboot -force");
+    await send("reboot -nodes=* -force");
   }, { root, boot: true });
 }

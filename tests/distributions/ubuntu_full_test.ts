@@ -37,7 +37,7 @@ containerTest("a host with the defaults of Ubuntu 26.04", async (host, test) => 
       web: { type: "package", name: "web" },
     }, /^repaired/);
     await host.sh(`${MAKE_DEBS} rm -r /packages; make_deb agent 2; make_deb web 2; publish`);
-    assertMatch(await gcheck("patch"), /web 1 -> 2\n.*1 package changed/);
+    assertMatch(await gcheck("patch", "-nodes=*"), /web 1 -> 2\n.*1 package changed/);
   });
 
   await test.step("the firewall role", () => tryFirewall(host));

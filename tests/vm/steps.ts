@@ -154,7 +154,7 @@ export const STEPS: Readonly<Record<string, (machine: VirtualMachine) => Promise
     const old = await machine.sh("uname -r");
     // apt would keep the kernel back, since the repository lacks what it recommends.
     const sent = await machine.sh(`echo 'APT::Install-Recommends false;' >/etc/apt/apt.conf.d/lean
-      gcheck patch -reboot -no-wait`);
+      gcheck patch -nodes '*' -reboot -no-wait`);
     await machine.rebootDuring(`gcheck results -v -timeout 30m ${sent} || :; sleep 300`);
     await machine.sh(BOOTED);
     assertNotEquals(await machine.sh("uname -r"), old);

@@ -49,15 +49,19 @@ export function describeTerminal(): Terminal {
   };
 }
 
-/** Whether stdin is a regular file that is not empty. */
-export function stdinIsFile(): boolean {
-  try {
-    const status = process.getBuiltinModule("node:fs").fstatSync(0);
-    return status.isFile() && status.size > 0;
-  } catch {
-    // Stdin is closed.
-    return false;
-  }
+/** Prints the offset of the stdin of a process, which Deno cannot ask for. macOS has no `/proc`. */
+const STDIN_OFFSET = 'cat "/proc/$1/fdinfo/0" || lsof -a -p "$1" -d 0 -o -Fo';
+
+/**
+ * Whether stdin is a regular file that is not empty, and is at offset 0. A `while read` loop, or a shell that
+ * reads its script from the file, has moved the offset. Reads nothing. For such a file, it starts a shell.
+ */
+export async function isStdinUnreadFile(): Promise<boolean> {
+  // Deno opens /dev/null in place of a closed stdin.
+  const status = process.getBuiltinModule("node:fs").fstatSync(0);
+  if (!status.isFile() || status.size === 0) return false;
+  const { runHelperSync } = await import("./host/helper.ts");
+  return /^(?:pos:\s*|o0[tx])0$/m.test(runHelperSync(STDIN_OFFSET, [String(Deno.pid)]) ?? "");
 }
 
 /** Reads a line from the terminal of stdin. It is empty at the end of the input, and after an abort. */

@@ -69,6 +69,8 @@ export interface FlagText {
   readonly tradeOff?: string;
   /** Sentences that follow the default in help, each after a space. */
   readonly note?: string;
+  /** Set if all is allowed without the setting. A blank value is then an error. */
+  readonly restricts?: true;
   /** Set if the setting is not allowed in a configuration file. It names the sources that are allowed. */
   readonly only?: "flag" | "flag or variable";
 }

@@ -45,10 +45,14 @@ export type WarnOfSetting = (message: string) => void;
 
 /**
  * Warns of a setting without a value, which typically comes from a template with an unset variable. There
- * is no warning for a list whose default is empty, because a blank value then means just that.
+ * is no warning for a list whose default is empty, because a blank value then means just that. Raises
+ * `UsageError` for a setting that `restricts`.
  */
 export function warnOfBlank(source: string, flag: Flag, warn: WarnOfSetting): void {
   if (takesList(flag) && "default" in flag && flag.default === "") return;
+  if (flag.restricts) {
+    throw new UsageError(`${source} has no value, and would allow all: give it one, or remove it`);
+  }
   warn(`${source} has no value, and is ignored: give it one, or remove it`);
 }
 

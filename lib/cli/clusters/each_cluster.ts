@@ -169,15 +169,15 @@ export function askMembers(sites: readonly Site[]): Promise<ClusterPart<MemberIn
 export function reviewInClusters(
   { settings: { target: { where } } }: CommandContext,
   parts: readonly ClusterPart<MemberInfo[]>[],
-): Pick<TargetReview, "mistake" | "warnings"> {
+): Pick<TargetReview, "refusal" | "warnings"> {
   const members = parts.flatMap(({ report }) => report ?? []);
-  if (members.length === 0) return { mistake: undefined, warnings: [] };
-  const { mistake, warnings } = reviewTarget({ where }, members);
+  if (members.length === 0) return { refusal: undefined, warnings: [] };
+  const { mistake, refusal, warnings } = reviewTarget({ where }, members);
   const unreached = parts.filter(({ gap }) => gap?.state === "unreached");
-  if (unreached.length === 0) return { mistake, warnings };
+  if (unreached.length === 0) return { refusal, warnings };
   // A value that no member has is probably meant for the missing clusters.
-  const noted = mistake && `${mistake} (without ${listClusters(unreached)}: not reached)`;
-  return { mistake: noted, warnings: noted ? [noted] : [] };
+  const note = (message: string) => `${message} (without ${listClusters(unreached)}: not reached)`;
+  return { refusal: refusal && note(refusal), warnings: mistake ? [note(mistake)] : [] };
 }
 
 /** Whether `-nodes` has a name without wildcards. */

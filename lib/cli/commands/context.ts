@@ -119,8 +119,6 @@ export interface CommandContext<Settings extends CommonSettings = CommonSettings
   readonly readHeight?: () => number | undefined;
   /** Whether stdin and stderr are terminals: a person is watching. */
   readonly interactive: boolean;
-  /** Whether the user typed this command directly, rather than running a script that contains it. */
-  readonly isTyped: boolean;
   /** Whether to print everything without truncation (`-v`). */
   readonly verbose: boolean;
   /** Whether stderr is a terminal that can redraw a line. */
@@ -165,8 +163,8 @@ export interface CommandContext<Settings extends CommonSettings = CommonSettings
   readonly sourceFiles: () => Promise<SourceFiles>;
   /** Gives up the permission that reading a further source folder would need. */
   readonly onSourcesRead?: () => void;
-  /** Whether stdin is redirected from a file that is not empty. */
-  readonly stdinIsFile: () => boolean;
+  /** For `run`: whether stdin is a regular file that is not empty, and of which nothing has been read. */
+  readonly hasUnreadFile?: boolean;
   /** Asks the person at the terminal, if `interactive`. Resolves with false after Control-C or `withdrawn`. */
   readonly confirm?: (question: string, withdrawn?: AbortSignal) => Promise<boolean>;
   /** Reads a file with a secret, or stdin for `-`. Raises `UsageError`. */

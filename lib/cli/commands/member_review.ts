@@ -19,7 +19,7 @@ import {
   reviewTarget,
 } from "../../model/views/target_review.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
-import { refuseOrWarnOfTarget } from "../safety_checks.ts";
+import { askToContinue, refuseOrWarnOfTarget } from "../safety_checks.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 import { type TypeLookup, usesRecentFeature, warnOfOlderMembers } from "./older_members.ts";
@@ -61,13 +61,14 @@ export function mayBeMistyped({ where, nodes = [] }: Target): boolean {
   return where !== undefined || (nodes.length > 1 && nodes.some(isPattern));
 }
 
-/** Refuses or warns of a `-target` or `-nodes` that is probably mistyped. */
+/** Refuses a `-target` with a known mistake, and warns of one or of `-nodes` that may be mistyped. */
 export async function reviewTargetFlags(context: CommandContext): Promise<void> {
   const { target } = context.settings;
   // The command itself refuses an unknown name, and a target that selects no member.
   const nodes = target.nodes?.filter(isPattern);
   const review = reviewTarget(target, await apiOf(context).members(), { ...target, nodes });
   refuseOrWarnOfTarget(context, review.isEmpty ? { ...review, warnings: [] } : review);
+  if (review.isDoubtful && !review.isEmpty) await askToContinue(context);
 }
 
 /** One warning for each `only_if` that no member meets, or that misreads a fact. */

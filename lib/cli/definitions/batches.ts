@@ -466,8 +466,7 @@ export const BATCH_COMMANDS = {
   reboot: defineCommand({
     brief: "do a rolling reboot",
     summary: "reboot members one at a time, and wait until each is back",
-    details: "Select the members with -target or -nodes. As a safety check, gcheck refuses the " +
-      "command if you type it in a terminal without selecting members. To reboot all members, " +
+    details: "You must select the members, with -target or -nodes. To reboot all members, " +
       "give `-nodes '*'`. The reboot is sent as a batch, and rolled out to one member at a time. " +
       "Use -batch-size to reboot several members at once.\n\n" +
       "Before a member reboots, it waits until any other changes that are running on it have " +
@@ -506,8 +505,7 @@ export const BATCH_COMMANDS = {
   patch: defineCommand({
     brief: "install package updates",
     summary: "install pending package updates, on one member at a time",
-    details: "Select the members with -target or -nodes. As a safety check, gcheck refuses the " +
-      "command if you type it in a terminal without selecting members. To patch all members, " +
+    details: "You must select the members, with -target or -nodes. To patch all members, " +
       "give `-nodes '*'`. The upgrade is sent as a batch, and rolled out to one member at a " +
       "time.\n\n" +
       "Each member refreshes its package index, completes any interrupted installation, and " +

@@ -216,9 +216,9 @@ export const SCHEDULE_COMMANDS = {
       "- `remove NAME` deletes the schedule.\n" +
       "- `export DIRECTORY` writes all schedules to that directory, as a fleet file with its " +
       "check files.\n\n" +
-      "After `pause` or `remove`, the health endpoint `/healthz/NAME` returns 503 on every " +
-      "member, so a load balancer that uses it takes all members out of service. To stop only " +
-      "the repairs, use `gcheck silence add -hold repairs` instead.",
+      "After `pause`, the health endpoint `/healthz/NAME` keeps its last answer. After " +
+      "`remove`, it returns 503 on every member, which empties a load balancer that uses it. To " +
+      "stop only the repairs, use `gcheck silence add -hold repairs`.",
     exitCodes: {
       ...CHANGE_EXIT_CODES,
       1: "A member refused the change or already has a newer change, a stage " +

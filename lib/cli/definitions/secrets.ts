@@ -79,7 +79,19 @@ export const SECRET_COMMANDS = {
       },
       list: {},
       rollback: { needs: "the NAME of the secret", completes: "secrets", flags: SECRET_CHANGE },
-      remove: { needs: "the NAME of the secret", completes: "secrets", flags: SECRET_CHANGE },
+      remove: {
+        needs: "the NAME of the secret",
+        completes: "secrets",
+        flags: {
+          ...SECRET_CHANGE,
+          force: {
+            field: "forces",
+            brief: "remove it even if a schedule uses it",
+            on: true,
+            meaning: "Remove the secret even if a schedule uses it.",
+          },
+        },
+      },
     },
     flags: { ...shared("v"), ...ASKING },
     validate({ args: [step], given, settings: { files = ["-"], signKeyFile } }) {

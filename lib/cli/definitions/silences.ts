@@ -165,7 +165,18 @@ export const SILENCE_COMMANDS = {
     steps: {
       start: {
         instead: "-nodes NAME",
-        flags: { ...SILENCING, for: { ...SILENCING.for, unset: "1h" }, ...OWN_NODE, ...TIMING },
+        flags: {
+          ...SILENCING,
+          for: { ...SILENCING.for, unset: "1h" },
+          ...OWN_NODE,
+          ...TIMING,
+          force: {
+            field: "forces",
+            brief: "also for a name that no member has",
+            on: true,
+            meaning: "Allow names and targets of members that have not joined yet.",
+          },
+        },
       },
       end: { instead: "-nodes NAME", flags: { ...OWN_NODE, ...shared("comment", "sign") } },
     },
@@ -226,6 +237,12 @@ export const SILENCE_COMMANDS = {
     flags: {
       ...SILENCING,
       for: { ...SILENCING.for, meaning: "How long the failure is accepted. The maximum is 366d." },
+      force: {
+        field: "forces",
+        brief: "accept all disks or units while none fails",
+        on: true,
+        meaning: "If no disk or unit of the check fails now, accept all of them.",
+      },
       ...shared("v"),
       ...ASKING,
     },

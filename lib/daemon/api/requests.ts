@@ -119,7 +119,7 @@ export const REQUESTS = {
       wait: boolean,
       /** Whether to also send `lines` replies for commands that have the field `follow`. Default false. */
       follow: optional(boolean),
-      /** Whether a target with a condition that is probably mistyped gets `bad_request`. */
+      /** Whether a probably mistyped target gets `bad_request`. Only for clients without `targetReview`. */
       refusesMistyped: optional(boolean),
     },
     replies: ["accepted", "state", "progress", "lines"],

@@ -26,7 +26,11 @@ import {
   type SilenceScope,
   withEffect,
 } from "../../model/views/silence_model.ts";
-import { listWhollyAccepted, scopeOfAccept } from "../../monitoring/silences/accepted_parts.ts";
+import {
+  listPassingChecks,
+  listWhollyAccepted,
+  scopeOfAccept,
+} from "../../monitoring/silences/accepted_parts.ts";
 import { scopeOfAck } from "../../monitoring/silences/acks.ts";
 import { findUnmatchedScope, problemsIn, resolveScope } from "../../monitoring/silences/scope.ts";
 import { type From, fromTimeMs } from "../../model/views/since.ts";
@@ -56,6 +60,8 @@ export interface SilenceOrder extends SilenceScope {
   readonly cron?: string;
   readonly time_zone?: string;
   readonly comment?: string;
+  /** Whether to add it even if that is a known mistake. */
+  readonly force?: boolean;
 }
 
 /** The fields that each kind does not accept. */
@@ -72,8 +78,10 @@ export interface SilenceChangesOptions {
   readonly author: string;
   readonly clock: Clock;
   readonly random: Pick<Random, "bytes">;
-  /** Called with each name that matches nothing, before anything is written. It may throw. */
+  /** Called with each name that matches nothing, before anything is written. */
   readonly warn: (problem: string) => void;
+  /** How the user writes the field `force`, such as `-force`. */
+  readonly forceName: string;
 }
 
 /**
@@ -124,7 +132,11 @@ export class SilenceChanges {
 
   /** Compares an order with the cluster. Returns the function that adds its silence. */
   async plan(order: SilenceOrder, id?: string): Promise<() => Promise<SilenceChange>> {
-    const { api, clock, warn } = this.#options;
+    const { api, clock, warn, forceName } = this.#options;
+    const refuse = (problem: string) => {
+      if (order.force) return;
+      throw new UsageError(`${problem}; if you mean it, give ${forceName}; nothing was sent`);
+    };
     const { kind, hold, comment = "" } = order;
     const times = timesOf(order, Math.floor(clock.wallMs()));
     const members = await api.members();
@@ -132,10 +144,28 @@ export class SilenceChanges {
     const { nodes, target, schedule, check } = resolveScope(order, schedules);
     const named = kind === "maintenance" ? orSelf(order, members) : { nodes, target };
     let scope: ListedScope = { ...withMembers(named, members), schedule, check };
-    // A script may silence a member or a schedule that it is about to add.
-    for (const problem of findUnmatchedScope(scope, members, schedules)) warn(problem);
+    const unmatched = findUnmatchedScope(scope, members, schedules);
+    // A script may silence a member or a schedule that it is about to add. But after a mistyped maintenance,
+    // the work begins on a member that still gets requests.
+    if (kind === "maintenance" && unmatched.length > 0) {
+      const names = scope.nodes?.filter((name) => !isPattern(name));
+      const [unknown] = findUnmatchedScope({ nodes: names }, members, []);
+      const coversAny = members.some(({ name }) => coversMember(scope, name));
+      if (unknown !== undefined || !coversAny) refuse(unknown ?? unmatched[0]!);
+    }
+    for (const problem of unmatched) warn(problem);
     if (kind === "ack") scope = await this.#withProblem(scope);
-    if (kind === "accept") scope = scopeOfAccept(scope, await api.status());
+    if (kind === "accept") {
+      const status = await api.status();
+      const [passing] = listPassingChecks(scope, status);
+      if (passing !== undefined) {
+        refuse(
+          `no disk or unit of ${passing} fails now, so all would be accepted: accept it while ` +
+            'it fails, or list it in the field "except" of the check',
+        );
+      }
+      scope = scopeOfAccept(scope, status);
+    }
     const fields = { ...scope, ...times, kind: kind === "silence" ? undefined : kind, hold };
     return () => this.#write({ ...fields, comment }, id);
   }

@@ -128,13 +128,22 @@ Deno.test("an error names the file, the line and what to do", async () => {
   );
 });
 
-Deno.test("a setting without a value is ignored with a warning, unless it is a plain list", async () => {
-  const names = ["trusted-keys", "allow-actions", "no-actions", "checks", "keyring-file", "notify"];
+Deno.test("a restriction without a value is an error", async () => {
+  for (const name of ["trusted-keys", "allow-actions", "allow-commands", "no-actions", "checks"]) {
+    await assertRejects(() => load({ [MAIN]: `${name}:\n` }), UsageError, `${name} has no value`);
+  }
+  await assertRejects(() => load({ [MAIN]: 'trusted-keys: ""' }), UsageError, "trusted-keys");
+  const env = { GOSSIPCHECK_TRUSTED_KEYS: "" };
+  await assertRejects(() => load({}, [], env), UsageError, "KEYS has no value");
+});
+
+Deno.test("another setting without a value is ignored with a warning, unless it is a plain list", async () => {
+  const names = ["keyring-file", "notify"];
   const text = [...names, "peers", "tags"].map((name) => `${name}:\n`).join("");
-  const env = { GOSSIPCHECK_ALLOW_COMMANDS: "", GOSSIPCHECK_PEERS: "" };
+  const env = { GOSSIPCHECK_NAME: "", GOSSIPCHECK_PEERS: "" };
   const { warnings } = await load({ [MAIN]: text }, [], env);
   assertEquals(warnings.map((each) => each.split(" has no value")[0]), [
-    "variable GOSSIPCHECK_ALLOW_COMMANDS",
+    "variable GOSSIPCHECK_NAME",
     ...names.map((name, index) => `${MAIN}:${index + 1}: ${name}`),
   ]);
 });

@@ -301,6 +301,7 @@ export const DAEMON_SETTINGS = {
   },
   "trusted-keys": {
     field: "trustedKeysFile",
+    restricts: true,
     value: FILE,
     unset: "none, so batches need no signature",
     meaning: "A file with public keys. The member then runs and forwards a batch only if it is " +
@@ -316,11 +317,13 @@ export const DAEMON_SETTINGS = {
   },
   "no-actions": {
     field: "noActions",
+    restricts: true,
     on: true,
     meaning: "Run checks, but no actions. The results show each action as refused.",
   },
   "allow-actions": {
     field: "allowActionsFile",
+    restricts: true,
     value: FILE,
     unset: "none, so every command is allowed",
     meaning: "File with the commands that actions may run, one per line. A command must match a " +
@@ -328,6 +331,7 @@ export const DAEMON_SETTINGS = {
   },
   "allow-commands": {
     field: "allowCommandsFile",
+    restricts: true,
     value: FILE,
     unset: "none, so these checks may run the same commands as actions",
     meaning: "File with the commands that checks of type `command` may run, in the same format " +
@@ -369,6 +373,7 @@ export const DAEMON_SETTINGS = {
   },
   checks: {
     field: "checkTypes",
+    restricts: true,
     value: wordList({ placeholder: "TYPE,…" }),
     unset: "all",
     meaning: "Check types that this member runs, separated by commas.",

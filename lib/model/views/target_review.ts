@@ -34,6 +34,10 @@ export interface TargetReview {
    * member has, contradicts another condition, or excludes nobody by a typo, as `role!=bd` and `role!=db*` do.
    */
   readonly mistake: string | undefined;
+  /** The first mistake that is known to exclude nobody, as `role!=` and `rol!=db`, with the way to insist. */
+  readonly refusal: string | undefined;
+  /** Whether a mistake may select too many members, although it may also be meant, as `canary!=true`. */
+  readonly isDoubtful: boolean;
   /**
    * The first mistake or, if the target is empty, the first near miss or empty value, as in `role=wbe`. A word that may be
    * meant for members that have not joined yet does not count.
@@ -50,6 +54,10 @@ interface TargetWarning {
   readonly nearest?: string | undefined;
   /** As `mistake` in `TargetReview`. */
   readonly isMistake?: boolean;
+  /** For a mistake in a condition that excludes members. */
+  readonly exclusion?: TargetCondition | undefined;
+  /** Whether its value is no single value, as `db*`. */
+  readonly isMalformed?: boolean;
   /** Whether it resembles a known word, and is probably a typo of that. */
   readonly isNearMiss?: boolean;
   /** Whether it continues the series of a known word, as `eu-3` does for `eu-1`. */
@@ -82,12 +90,39 @@ export function reviewTarget(
     ...new Set(found.toSorted((a, b) => rank(a) - rank(b)).map((it) => it.message)),
   ];
   const more = messages.splice(WARNINGS_MAX).length;
+  const widening = found.filter(({ exclusion }) => exclusion && !isInsisted(exclusion));
+  const known = widening.find((it) =>
+    it.isNearMiss || it.isMalformed || it.misreadsFact || it.exclusion!.value === ""
+  );
   return {
     isEmpty,
     mistake: found.find(({ isMistake }) => isMistake)?.message,
+    refusal: known && `${known.message}; ${describeInsisting(known.exclusion!)}`,
+    isDoubtful: widening.length > 0,
     typo: found.find(isTypo)?.message,
     warnings: more > 0 ? [...messages, `the target has ${more} more that no member has`] : messages,
   };
+}
+
+/** Whether a target has a condition that excludes members. Only then can its review have a `refusal`. */
+export function hasExclusion({ where }: Target): boolean {
+  return where !== undefined &&
+    listConditions(parseExpression(where)).some((each) => isExclusion(...each));
+}
+
+/** Whether a condition is true for a member that lacks its tag. */
+function isExclusion({ operator }: TargetCondition, isNegated: boolean): boolean {
+  return operator.startsWith("!") !== isNegated;
+}
+
+/** Whether a condition has the form `tag!~^value$`, which is taken as it is written. */
+function isInsisted({ operator, value }: TargetCondition): boolean {
+  return operator.endsWith("~") && /^\^[^|]*\$$/.test(value);
+}
+
+function describeInsisting({ name, operator, value }: TargetCondition): string {
+  const pattern = /^[\w-]*$/.test(value) ? value : "VALUE";
+  return `if you mean it, write ${name}${operator.startsWith("!") ? "!~" : "~"}^${pattern}$`;
 }
 
 /** Says that no member has a name, with the nearest known name if there is one. */
@@ -143,10 +178,12 @@ export function findNearMiss(where: string, members: readonly Tagged[]): string 
 function reviewConditions(where: string, members: readonly Tagged[]): TargetWarning[] {
   const expression = parseExpression(where);
   const known = valuesByName(members);
-  const found = listConditions(expression).flatMap(([condition, isNegated]) =>
-    reviewFact(condition, known) ?? reviewTag(condition, known) ??
-      reviewValue(condition, known, isNegated) ?? []
-  );
+  const found = listConditions(expression).flatMap(([condition, isNegated]) => {
+    const excludes = isExclusion(condition, isNegated);
+    const warning = reviewFact(condition, known) ?? reviewTag(condition, known) ??
+      reviewValue(condition, known, excludes);
+    return warning?.isMistake && excludes ? { ...warning, exclusion: condition } : warning ?? [];
+  });
   const contradiction = findContradiction(expression);
   return contradiction ? [{ message: contradiction, isMistake: true }, ...found] : found;
 }
@@ -180,14 +217,13 @@ function reviewTag({ name }: TargetCondition, known: KnownValues): TargetWarning
 function reviewValue(
   { name, operator, value }: TargetCondition,
   known: KnownValues,
-  isNegated: boolean,
+  excludes: boolean,
 ): TargetWarning | undefined {
   const values = known.get(name)!;
   const testsEquality = operator === "=" || operator === "!=";
   if (!testsEquality || values.has(value)) return undefined;
   const { nearest, ...likeness } = compareWord(value, [...values]);
   const unknown = `no member has the value ${JSON.stringify(value)} of ${JSON.stringify(name)}`;
-  const excludes = operator === (isNegated ? "=" : "!=");
   if (!excludes && value === "") {
     return { message: `${unknown}: write a value after ${operator}`, isBlank: true };
   }
@@ -198,7 +234,7 @@ function reviewValue(
   }
   if (NO_SINGLE_VALUE.test(value) || values.has(value.split(/\s/, 1)[0]!)) {
     const remedy = "put a comma between conditions, or use !~ with a regular expression";
-    return { message: `${excludesNone}: ${remedy}`, isMistake: true };
+    return { message: `${excludesNone}: ${remedy}`, isMistake: true, isMalformed: true };
   }
   // A failed exclusion reaches too many members, so any resemblance counts, also that of `db` and `lb`.
   const unnumbered = [...values].filter((each) => !continuesSeries(value, each));

@@ -54,6 +54,8 @@ const FLEET = [
 Deno.test("each name and value that matches no member gets a warning, with the nearest one", () => {
   const target = { where: "role=lb or role=wbe or zone=us", nodes: ["lb-1", "wbe-1", "wbe-*"] };
   assertEquals(reviewTarget(target, FLEET), {
+    refusal: undefined,
+    isDoubtful: false,
     isEmpty: false,
     mistake: undefined,
     typo: undefined,

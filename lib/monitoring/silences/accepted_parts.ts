@@ -17,16 +17,8 @@ import { fitsInEntry, schedulesIn } from "./scope.ts";
  * The scope with the parts that fail in it now, also those that are accepted already. A check stays wholly
  * covered if none of its parts fails, or if they are too many to list.
  */
-export function scopeOfAccept(scope: ListedScope, { members }: FleetStatus): ListedScope {
-  const found = members.flatMap(({ name: node, runs }) =>
-    runs.flatMap(({ schedule, checks }) =>
-      checks.flatMap(({ result: { check }, failingParts = [] }) =>
-        failingParts.length > 0 && covers(scope, { node, schedule, check })
-          ? { node, schedule, check, names: failingParts.toSorted() }
-          : []
-      )
-    )
-  );
+export function scopeOfAccept(scope: ListedScope, status: FleetStatus): ListedScope {
+  const found = listFailingParts(scope, status);
   const byCheck = [...Map.groupBy(found, (it) => `${it.schedule}/${it.check}`).values()]
     .filter((same) => !same.some(({ names }) => names.includes(UNNAMED_PART)));
   if (byCheck.length === 0) return scope;
@@ -41,6 +33,23 @@ export function scopeOfAccept(scope: ListedScope, { members }: FleetStatus): Lis
   });
   return [byMember, byCheck.map(unite)].map((parts) => ({ ...scope, parts })).find(fitsInEntry) ??
     scope;
+}
+
+/** The checks with parts, as `SCHEDULE/CHECK`, of which no part fails in the scope. */
+export function listPassingChecks(scope: ListedScope, status: FleetStatus): string[] {
+  return listWhollyAccepted({ ...scope, parts: listFailingParts(scope, status) }, status.schedules);
+}
+
+function listFailingParts(scope: ListedScope, { members }: FleetStatus) {
+  return members.flatMap(({ name: node, runs }) =>
+    runs.flatMap(({ schedule, checks }) =>
+      checks.flatMap(({ result: { check }, failingParts = [] }) =>
+        failingParts.length > 0 && covers(scope, { node, schedule, check })
+          ? { node, schedule, check, names: failingParts.toSorted() }
+          : []
+      )
+    )
+  );
 }
 
 /** The checks with parts, as `SCHEDULE/CHECK`, of which an acceptance also covers the parts that fail later. */

@@ -74,32 +74,21 @@ Deno.test("slips, and what happened", async (t) => {
     assertEquals([code, screen.includes("warning"), cluster.stamps()], [0, false, ["db-1"]]);
   });
 
-  await t.step("a script gets a warning, also if only stderr is a terminal", async () => {
-    const flags = await gcheck(web1, "run", ...slip);
-    assertMatch(flags.stderr, /^gcheck: warning: -nodes and -dry-run after the command/);
+  await t.step("a script is refused too; a guess only warns", async () => {
+    for (const args of [["run", ...slip], ["-target=rol!=db", "run", stamp]]) {
+      assertEquals([(await gcheck(web1, ...args)).code, cluster.stamps().length], [2, 1]);
+    }
+    const flags = await gcheck(web1, "run", "sh", "-c", stamp, "--dry-run");
+    assertMatch(flags.stderr, /^gcheck: warning: --dry-run after the command/);
     assertEquals([flags.code, cluster.stamps().length], [0, 4]);
-    const tag = await onTerminal(web1, ["-target=rol!=db", "run", stamp], {
+    const tag = await onTerminal(web1, ["-target=canary!=true", "run", stamp], {
       redirect: "</dev/null",
     });
     assertMatch(
       unwrapped(tag.screen),
-      /gcheck: warning: flag -target: no member has a tag or fact "rol"/,
+      /gcheck: warning: flag -target: no member has a tag or fact "canary"/,
     );
     assertEquals([tag.code, cluster.stamps().length], [0, 7]);
-  });
-
-  await t.step("a script that a person starts gets a warning; sudo changes nothing", async () => {
-    const line = commandOf("gcheck", ["-server", web1.clientAddress, "-target=rol!=db"]);
-    const words = [line.program, ...line.args, "-nodes=none", "run", "true"];
-    // Stands in for sudo, which stays the parent of its command.
-    await Deno.symlink("/bin/sh", cluster.path("sudo"));
-    const asParent = (shell: string) => [shell, "-c", '"$@"; exit', "sh"];
-    const [script, sudo] = [asParent("/bin/sh"), asParent(cluster.path("sudo"))];
-    const cases = [[script, false], [sudo, true], [[...script, ...sudo], false]] as const;
-    for (const [[program, ...args], isTyped] of cases) {
-      const { screen } = await runOnTerminal({ ...line, program, args: [...args, ...words] });
-      assertMatch(screen, isTyped ? /^gcheck: flag -target/ : /^gcheck: warning: flag -target/);
-    }
   });
 
   const startedAt = new Date().toISOString();

@@ -65,11 +65,11 @@ Deno.test("run and copy", async (test) => {
     assertStringIncludes(windows.stderr, "has the line ends of Windows");
   });
 
-  await test.step("a redirected file without -stdin gets a warning", async () => {
+  await test.step("a redirected file without -stdin is refused", async () => {
     const redirect = `<'${write("input", "echo hello\n")}'`;
     const { code, screen } = await runOnTerminal(line("run", "sh"), { redirect });
-    assertEquals(code, 0);
-    assertStringIncludes(screen, "warning: stdin is a file, but the command does not get it");
+    assertEquals(code, 2);
+    assertStringIncludes(screen, "stdin is a file, but the command would not get it");
   });
 
   await test.step("-follow shows the id and lines before the end, and each line once", async () => {

@@ -136,7 +136,7 @@ Deno.test(`one client patches and watches two distant sites, one behind NAT${bec
     );
     await watched(/PASS +2 clusters, 4 \w+ answered: 4 passed$/);
     assertMatch(
-      await gcheck("-cluster shop,eu patch -healthy base"),
+      await gcheck("-cluster shop,eu -nodes=* patch -healthy base"),
       /^eu\/n1, eu\/n2, shop\/n1, shop\/n2:\n {2}\| app 1 -> 2\n[^]*exit 0$/m,
     );
     assertEquals(patchedSites(), "shop shop eu eu");
@@ -146,8 +146,8 @@ Deno.test(`one client patches and watches two distant sites, one behind NAT${bec
     for (const host of ["eu", "shop"]) await hosts.run("echo 3 | tee */published", { host });
     await hosts.run("rm up", { host: "shop" });
     const [stopped, partial] = await Promise.all([
-      gcheck("-cluster shop,eu patch"),
-      gcheck("-cluster eu,shop patch"),
+      gcheck("-cluster shop,eu -nodes=* patch"),
+      gcheck("-cluster eu,shop -nodes=* patch"),
     ]);
     assertMatch(stopped, /^shop: not reached: .*\neu: not started: .*\nINCOMPLETE .*\nexit 3$/m);
     assertMatch(partial, /app 2 -> 3\n[^]*^shop: not reached: .*\nINCOMPLETE .*\nexit 3$/m);
@@ -157,6 +157,9 @@ Deno.test(`one client patches and watches two distant sites, one behind NAT${bec
     await network.heal(link);
     await watched(/^shop\/n1, shop\/n2 +base\/up +fail[^]*\nFAIL +2 clusters, .*$(?![^])/m);
     await inOps("kill $(cat watch.pid)");
-    assertMatch(await gcheck("-cluster all patch"), /^shop\/n1, shop\/n2:\n.*2 -> 3\n[^]*exit 0$/m);
+    assertMatch(
+      await gcheck("-cluster all -nodes=* patch"),
+      /^shop\/n1, shop\/n2:\n.*2 -> 3\n[^]*exit 0$/m,
+    );
     assertEquals(patchedSites(), "shop shop eu eu eu eu shop shop");
   }));

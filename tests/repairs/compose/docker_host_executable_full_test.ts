@@ -42,7 +42,7 @@ data: { type: mount, path: /var/lib/docker }`,
       for path in /usr/sbin/dockerd /usr/bin/containerd-shim-runc-v2; do
         cp -p $path $path.new; mv $path.new $path
       done`);
-    const { stdout } = await tryShell(host, "gcheck -timeout 170s patch -restart 2>&1");
+    const { stdout } = await tryShell(host, "gcheck -timeout 170s patch -nodes=* -restart 2>&1");
     assertMatch(stdout, /a reboot is required by containerd .*, docker/);
     assertEquals(await host.sh(starts), before, stdout);
   });

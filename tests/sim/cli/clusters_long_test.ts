@@ -125,9 +125,11 @@ Deno.test("a cluster that is not reached is named by each command in each format
       assertMatch(stdout, named[format] ?? /\bus\b[^]*not reached: no gossipcheckd answers/);
     }
   }
-  const typed = { ...options, isTyped: true };
-  assertEquals((await gcheck("check c.json -target zone=west", typed)).status, 3);
-  assertMatch((await gcheck("check c.json -target zone!=west", typed)).stderr, /without us: not r/);
+  assertEquals((await gcheck("check c.json -target zone=west", options)).status, 3);
+  assertMatch(
+    (await gcheck("check c.json -target zone!=west", options)).stderr,
+    /without us: not r/,
+  );
   assertMatch(
     (await gcheck("status", { columns: 100 })).stdout,
     /^INCOMPLETE +cluster us is not reached; elsewhere, all checks pass on 2 members\n/,
@@ -150,7 +152,7 @@ Deno.test("a target need not select a member in each cluster, but must in one", 
     assertEquals(status, command === "status" ? 3 : 2);
   }
   assertEquals((await gcheck("status -target role=web -o nagios")).status, 3);
-  const typed = await gcheck("check c.json -target rol!=db", { ...options, isTyped: true });
+  const typed = await gcheck("check c.json -target rol!=db", options);
   assertMatch(typed.stderr, /no member has a tag or fact "rol".*nothing was sent/);
   for (const command of ["status", "list-members", "history -since 1s"]) {
     assertMatch((await gcheck(`${command} -nodes eu/c`)).stderr, /no member is named "eu\/c"/);
@@ -177,7 +179,7 @@ Deno.test("a roll-out goes cluster by cluster, and stops at the first that fails
     world.network.schedule.after(500, note);
   };
   note();
-  const patched = await gcheck("-cluster=us,eu patch");
+  const patched = await gcheck("-cluster=us,eu -nodes * patch");
   assertEquals([patched.status, order], [0, [1, 0]], patched.stdout + patched.stderr);
   assertMatch(patched.stdout, /^eu\/a, eu\/b, us\/a, us\/b:\n {2}\| libc 1 -> 2$/m);
 
@@ -424,7 +426,7 @@ Deno.test("the target is compared with a cluster that is back by its turn", asyn
     assertMatch(stdout, pattern);
     assertEquals(status, exitCode, target);
   }
-  const typed = { file: check("disk"), wrap: secondIsLate(), isTyped: true };
+  const typed = { file: check("disk"), wrap: secondIsLate() };
   const line = "check c.json -batch-size 1 -nodes till -target rol!=db";
   assertMatch((await sites.gcheck(line, typed)).stdout, /^us: refused: .*no member has a tag/m);
 });
@@ -517,7 +519,7 @@ Deno.test("the delay of apply passes only between two clusters that change", asy
 Deno.test("a silence has one id on all clusters, and the lists name each cluster", async () => {
   using sites = await twoClusters({ eu: ["a", "web"], us: ["a", "till"] });
   const { gcheck } = sites;
-  const added = await gcheck("silence add -nodes w*,t* -for 1h", { isTyped: true });
+  const added = await gcheck("silence add -nodes w*,t* -for 1h");
   const [, id] = /^eu, us:\n {2}silence (\w+) added/.exec(added.stdout) ?? [];
   assert(id, added.stdout + added.stderr);
   assertMatch(

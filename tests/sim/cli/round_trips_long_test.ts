@@ -179,7 +179,7 @@ Deno.test("a question takes at most 4 round trips, and a change 6, on one connec
     ["results", QUESTION],
     ["results -nodes nobody", QUESTION, 2],
   ]);
-  await run([["run -dry-run -target role=web true", QUESTION]], { isTyped: true });
+  await run([["run -dry-run -target role=web true", QUESTION]]);
   await run([["copy -no-wait large /srv/large", CHANGE]], {
     readInput: () => Promise.resolve({ bytes: new Uint8Array(2 * INPUT_IN_BATCH_MAX_BYTES) }),
   });
@@ -265,20 +265,21 @@ Deno.test("unchanged schedules add no round trip to apply", async () => {
   await far(["apply f.json -dry-run -strict", FOLLOW_UP], { ...changed, token });
 });
 
-Deno.test("the daemon refuses a mistyped target that a person has typed; a script is warned", async () => {
+Deno.test("an exclusion is compared with the members first, and a mistyped one is refused", async () => {
   using world = await DaemonWorld.of(1);
   const far = farClient(world);
   await world.daemons[0].gcheck("tags set role=web");
   const line = "run -dry-run -target role!=wbe true";
   const problem = 'no member has the value "wbe" of "role", so none is excluded: the nearest ' +
     'known one is "web"';
-  const typed = await far([line, QUESTION, 2], { isTyped: true });
-  assertEquals(typed.stderr, `gcheck: flag -target: ${problem}; nothing was sent\n`);
+  const typed = await far([line, QUESTION, 2]);
+  const remedy = "if you mean it, write role!~^wbe$";
+  assertEquals(typed.stderr, `gcheck: flag -target: ${problem}; ${remedy}; nothing was sent\n`);
   assertEquals(
     (await world.daemons[0].gcheck("results -output jsonl")).stdout.split("\n").length,
     2,
   );
-  assertStringIncludes((await far([line, QUESTION])).stderr, `warning: flag -target: ${problem}\n`);
+  await far(["run -dry-run -target role!~^wbe$ true", FOLLOW_UP]);
 });
 
 Deno.test("a silence for a mistyped member or tag names the nearest one", async () => {

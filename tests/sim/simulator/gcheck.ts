@@ -30,7 +30,7 @@ export interface CommandResult {
 export interface CommandParts
   extends
     Pick<CommandContext, "client" | "clock" | "timers" | "random">,
-    Partial<Pick<CommandContext, "columns" | "isTyped">> {
+    Partial<Pick<CommandContext, "columns">> {
   /** The clients of several clusters, by their names. */
   readonly clusters?: ReadonlyMap<string, Requester>;
   /** The content of every check file, before it is written as JSON. */
@@ -96,7 +96,6 @@ export async function startCommand(
       readInput: async () => ({ bytes: await read(input) }),
       openDownloadFolder: () => Promise.resolve(folder!),
       sourceFiles: () => Promise.resolve(sources),
-      stdinIsFile: () => false,
       user: () => "ada",
       ...replaced,
     };

@@ -18,7 +18,7 @@ export async function startDaemon(container: Container, ...further: string[]) {
     assertEquals((await gcheck("list-members")).code, 0, await container.sh("cat /daemon.log"));
   }, { timeoutMs: 60_000, intervalMs: 500 });
   return async (flags: string, expected = 0) => {
-    const { code, stdout, stderr } = await gcheck(`patch ${flags}`.trim());
+    const { code, stdout, stderr } = await gcheck(`patch -nodes=* ${flags}`.trim());
     assertEquals(code, expected, stdout + stderr);
     return stdout + stderr;
   };

@@ -15,7 +15,7 @@ import { clientNames, NO_VARIABLES } from "../../../checks/variables/names.ts";
 import { bytesText } from "../../../base/byte_size.ts";
 import { UsageError } from "../../../base/errors.ts";
 import { INPUT_MAX_BYTES, RECHECK_DEFAULT_MS } from "../../../base/limits.ts";
-import { refuseOrWarn, warn } from "../../safety_checks.ts";
+import { makeRefusal, warn } from "../../safety_checks.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
 import type { PlannedChange } from "../planned_change.ts";
 import { nameOf, planCommand } from "./run.ts";
@@ -40,8 +40,7 @@ export async function planCopy(context: ContextOf<"copy">): Promise<PlannedChang
   const { mode, owner, group, validateCommand, dryRun } = settings;
   requireDestination(destination, source);
   if (settings.maxFileBytes > ARTIFACT_MAX_BYTES) {
-    refuseOrWarn(
-      context,
+    throw makeRefusal(
       `flag -max-size is ${bytesText(settings.maxFileBytes)}; maximum ${
         bytesText(ARTIFACT_MAX_BYTES)
       }`,

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Reply } from "../../../daemon/api/protocol.ts";
-import { UnreachableError, UsageError } from "../../../base/errors.ts";
+import { UnreachableError } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
 import type { Check } from "../../../model/check.ts";
 import { pause } from "../../../base/platform/on_abort.ts";
@@ -12,7 +12,8 @@ import { BOOT_TIMEOUT_MS } from "../../definitions/batches.ts";
 import type { CommandContext, ContextOf, ContextWith, Requester } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { seeLater } from "./find_batch.ts";
-import { planChecks } from "./send_batch.ts";
+import { isForAll, planChecks } from "./send_batch.ts";
+import { makeRefusal } from "../../safety_checks.ts";
 import type { PlannedChange } from "../planned_change.ts";
 import { sendAhead } from "../send_ahead.ts";
 import type { SettingsFor } from "../../client_flags.ts";
@@ -48,12 +49,11 @@ export async function planForHosts(
   context: ContextOf<"reboot" | "patch">,
   checks: readonly Check[],
 ): Promise<PlannedChange> {
-  const { command, target, failedOf, limit, dryRun } = context.settings;
-  const isForAll = (target.where ?? target.nodes ?? failedOf ?? limit) === undefined;
-  if (context.isTyped && isForAll && !dryRun) {
-    throw new UsageError(
+  const { command, dryRun } = context.settings;
+  if (isForAll(context.settings) && !dryRun) {
+    throw makeRefusal(
       `${command} without a target would ${command} every member: give -target or -nodes, or ` +
-        "-nodes '*' for all; nothing was sent",
+        "-nodes '*' for all",
     );
   }
   return await planChecks(await overRestart(context), checks);

@@ -17,16 +17,18 @@ import { passwordWarnings } from "../../../model/passwords.ts";
 import { decodeUtf8 } from "../../../base/utf8.ts";
 import type { SettingsWith } from "../../client_flags.ts";
 import {
+  askOrWarn,
+  makeRefusal,
   misplacedFlags,
-  refuseOrWarn,
   selfMatchWarning,
   shutdownWarning,
+  startsWithShutdown,
   warn,
 } from "../../safety_checks.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
 import type { PlannedChange } from "../planned_change.ts";
 import { apiOf } from "../daemon_replies.ts";
-import { planChecks } from "./send_batch.ts";
+import { isForAll, planChecks } from "./send_batch.ts";
 import { sendAhead } from "../send_ahead.ts";
 import {
   hasPrivateKey,
@@ -45,16 +47,8 @@ export async function planRun(context: ContextOf<"run">): Promise<PlannedChange>
   if (scriptFile === undefined && words.join("").trim() === "") {
     throw new UsageError("the command of run is blank");
   }
-  const misplaced = settings.wordsAreVerbatim ? undefined : misplacedFlags(words);
-  if (misplaced !== undefined) refuseOrWarn(context, misplaced);
-  await refuseMemberAsProgram(context);
-  const shutdown = scriptFile === undefined ? shutdownWarning(words) : undefined;
-  if (shutdown !== undefined) warn(context, shutdown);
-  const selfMatch = scriptFile === undefined ? selfMatchWarning(words) : undefined;
-  if (selfMatch !== undefined) warn(context, selfMatch);
-  if (!sendsStdin && scriptFile !== "-" && settings.signKeyFile !== "-" && context.stdinIsFile()) {
-    warn(context, "stdin is a file, but the command does not get it: give -stdin, or -script FILE");
-  }
+  refuseUnsentInput(context);
+  await reviewWords(context);
   const program: Probed["fields"] = scriptFile === undefined
     ? { command: words.length === 1 ? words[0]! : words }
     : { command: [nameOf(scriptFile), ...words], script: await readScript(context, scriptFile) };
@@ -80,18 +74,44 @@ export async function planRun(context: ContextOf<"run">): Promise<PlannedChange>
   return await planCommand(await overRestart(context), { ...check, detach: true }, input);
 }
 
-/** Raises `UsageError` for a typed `run web-2 uptime` or `run -nodes web-1 web-2 uptime`, which would run `web-2`. */
+/** Raises `UsageError` if stdin is a file that nothing has read, and that nothing would send. */
+function refuseUnsentInput({ settings, hasUnreadFile }: ContextOf<"run">): void {
+  const { sendsStdin, scriptFile, signKeyFile, tokenFile } = settings;
+  if (!hasUnreadFile || sendsStdin || [scriptFile, signKeyFile, tokenFile].includes("-")) return;
+  throw makeRefusal(
+    "stdin is a file, but the command would not get it: give -stdin to send it, or </dev/null",
+  );
+}
+
+/** Refuses the known mistakes in the words of the command, and warns of the probable ones. */
+async function reviewWords(context: ContextOf<"run">): Promise<void> {
+  const { words = [], scriptFile, wordsAreVerbatim, rollout, detaches, dryRun } = context.settings;
+  const misplaced = wordsAreVerbatim ? undefined : misplacedFlags(words);
+  if (misplaced?.isKnown) throw makeRefusal(misplaced.message);
+  const line = scriptFile === undefined ? words : [];
+  const shutdown = shutdownWarning(line);
+  if (!wordsAreVerbatim && scriptFile === undefined) {
+    await refuseMemberAsProgram(context);
+    const isUnguarded = rollout === undefined ? isForAll(context.settings) : !detaches;
+    if (startsWithShutdown(line) && isUnguarded && !dryRun) {
+      throw makeRefusal(`${shutdown}; put -- before the command if that is meant`);
+    }
+  }
+  for (const guess of [shutdown, selfMatchWarning(line)]) if (guess) warn(context, guess);
+  if (misplaced) await askOrWarn(context, [misplaced.message]);
+}
+
+/** Raises `UsageError` for `run web-2 uptime` or `run -nodes web-1 web-2 uptime`, which would run `web-2`. */
 async function refuseMemberAsProgram(context: ContextOf<"run">): Promise<void> {
-  const { words: [first, second] = [], target, wordsAreVerbatim, scriptFile } = context.settings;
-  if (!context.isTyped || second === undefined || wordsAreVerbatim || scriptFile) return;
-  if (target.where !== undefined || target.nodes?.includes(first!)) return;
-  // Few programs end in a digit, so most commands with -nodes save the request.
-  if (target.nodes !== undefined && !/\d$/.test(first!)) return;
+  const { words: [first = "", second] = [], target } = context.settings;
+  if (second === undefined || target.where !== undefined || target.nodes?.includes(first)) return;
+  // A member may be named after its program, as `mysql` is. Few programs end in a number.
+  if (!/^[^./]*\d(?:\.|$)/.test(first)) return;
   if (!(await apiOf(context).members()).some(({ name }) => name === first)) return;
   const nodes = [...target.nodes ?? [], first].join();
-  throw new UsageError(
+  throw makeRefusal(
     `${first} is the name of a member: put "-nodes ${nodes}" before the command, or -- if it is ` +
-      "the program; nothing was sent",
+      "the program",
   );
 }
 

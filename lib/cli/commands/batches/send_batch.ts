@@ -4,7 +4,7 @@
  * Invariants:
  * - Planning only reads from the cluster. Artifacts and the batch are sent only by `send`.
  * - The body is encoded once, here, and exactly those bytes are signed and sent.
- * - With `-sign`, the target is checked for typos before anything is signed.
+ * - A target that excludes members is checked for typos before anything is sent or signed.
  * - A batch is sent at most once. After a lost connection, `gcheck` only asks for its results again.
  * - A timeout or Control-C never cancels a batch. At most, it pauses a roll-out (`pause.ts`).
  * @module
@@ -33,6 +33,7 @@ import {
   owedLines,
   unjoinedLines,
 } from "../../../model/views/text/batch_status.ts";
+import { hasExclusion } from "../../../model/views/target_review.ts";
 import { lacksNodes } from "../../../model/views/verdict.ts";
 import { type Output, printOutput } from "../../output.ts";
 import {
@@ -57,7 +58,7 @@ import {
 import type { TypeLookup } from "../older_members.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { listArtifacts } from "../../../model/artifact.ts";
-import type { CommandField } from "../../client_flags.ts";
+import type { CommandField, SettingsWith } from "../../client_flags.ts";
 
 /** The context of a command that sends checks. `check` and `run` have all flags that shape a batch. */
 type BatchContext = ContextWith<CommandField<"check" | "run">>;
@@ -68,6 +69,11 @@ export async function sendChecks(
   checks: readonly Check[],
 ): Promise<number> {
   return await (await planChecks(context, checks)).send();
+}
+
+/** Whether no flag selects members. */
+export function isForAll({ target, failedOf, limit }: SettingsWith<"failedOf" | "limit">): boolean {
+  return (target.where ?? target.nodes ?? failedOf ?? limit) === undefined;
 }
 
 /** Plans `sendChecks`. For checks from files, pass `checkType` to get warnings about older members. */
@@ -85,8 +91,8 @@ export async function planChecks(
     given,
     (api) => [needsMembers && api.members(), healthy && api.schedules()],
   );
-  // Nothing must be signed for a mistyped target.
-  const checksFirst = needsMembers || signKeyFile !== undefined;
+  // Only a mistake in an exclusion selects too many members, so other targets save the round trip.
+  const checksFirst = needsMembers || signKeyFile !== undefined || hasExclusion(settings.target);
   if (isReviewed && checksFirst) await reviewTargetFlags(context);
   const chosen = failedOf === undefined
     ? settings
@@ -117,16 +123,13 @@ export async function planChecks(
         batch,
         isOrdered ? await withPrecedence(context, signer) : signer,
       );
-      const isUnchecked = isReviewed && !checksFirst;
-      const isRefusing = isUnchecked && context.isTyped;
       // Compute the warnings in parallel with the batch. If the daemon fails, `show` reports that.
       const warned = Promise.allSettled([
-        isUnchecked && !isRefusing && reviewTargetFlags(context),
+        isReviewed && !checksFirst && reviewTargetFlags(context),
         needsReview(checks, checkType) &&
         review(context, checks, chosen.target, checkType),
       ]);
-      return await show(isRefusing ? refusingMistyped(request) : request)
-        .finally(() => warned);
+      return await show(request).finally(() => warned);
     },
   };
 }
@@ -140,14 +143,6 @@ async function review(
   const members = await apiOf(context).members();
   const warnings = await reviewForMembers(checks, target, members, checkType);
   for (const warning of warnings) warn(context, warning);
-}
-
-/** Asks the daemon to refuse a mistyped target itself, which saves a round trip. */
-function refusingMistyped(source: RequestSource): RequestSource {
-  return async (daemon) => {
-    const request = typeof source === "function" ? await source(daemon) : source;
-    return { ...request, refusesMistyped: true };
-  };
 }
 
 /**

@@ -39,21 +39,21 @@ Deno.test("run sends a command with its flags, and shows what it wrote", async (
   await assertRejects(() => new CommandBench().run("run", " "), UsageError, "is blank");
 });
 
-Deno.test("a typed reboot or patch needs a target; a script and a dry run do not", async () => {
+Deno.test("reboot and patch need a target, unless they are a dry run", async () => {
   const members = [{ type: "members", members: [{ name: "a", self: true }] }];
   const batch = [
     { type: "accepted", batchId: "01JA0000000000000000000000", nodes: [] },
     { type: "settled" },
   ];
   for (const command of ["reboot", "patch"]) {
-    const typed = new CommandBench({ interactive: true });
+    const typed = new CommandBench();
     await assertRejects(
       () => typed.run(command),
       UsageError,
       "-nodes '*' for all; nothing was sent",
     );
     assertEquals(typed.requests, []);
-    for (const [interactive, ...flags] of [[false], [true, "-nodes=*"], [true, "-dry-run"]]) {
+    for (const [interactive, ...flags] of [[false, "-nodes=*"], [true, "-dry-run"]]) {
       const bench = new CommandBench({ interactive, script: [members, batch, batch] });
       await bench.run(command, ...flags);
       assert(bench.requests.some(({ type }) => type === "check"));

@@ -7,12 +7,12 @@ import { STEP_DONE } from "../../../daemon/api/entry_changes.ts";
 import { EXIT_CODE, UsageError } from "../../../base/errors.ts";
 import { nameProblem } from "../../../model/schedule_codec.ts";
 import type { ControlStep } from "../../../operations/schedules/definition.ts";
-import { pauseWarning } from "../../../model/views/records/schedule_records.ts";
+import { listPauseWarnings } from "../../../model/views/records/schedule_records.ts";
 import { decodeVersions, tryDecodeVersions } from "../../../operations/schedules/versions.ts";
 import { printOutput } from "../../output.ts";
 import { listOutput, printChange, showOutput } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
-import { warn } from "../../safety_checks.ts";
+import { askOrWarn } from "../../safety_checks.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { removeEntry, writerOf } from "../entries.ts";
@@ -21,6 +21,7 @@ import { addSchedule } from "./schedule_add.ts";
 import { readSchedules, warnOfDropped } from "./schedule_plan.ts";
 import { rollBack } from "./schedule_rollback.ts";
 import { runSchedule } from "./schedule_run.ts";
+import { sendAhead } from "../send_ahead.ts";
 import { withUnaccepted } from "../notices.ts";
 
 /** Runs the subcommand. Returns the exit code. */
@@ -35,6 +36,7 @@ export async function schedule(context: ContextOf<"schedule">): Promise<number> 
   if (problem !== undefined) throw new UsageError(problem);
   if (step === "add") return await addSchedule(context, name);
   if (step === "rollback") return await rollBack(context, name);
+  const ahead = sendAhead(context, (api) => [step === "pause" && api.members()]);
   const { schedules, entries } = await readSchedules(context, { names: [name] });
   const current = entries.get(name)!;
   const { entry } = current;
@@ -49,25 +51,17 @@ export async function schedule(context: ContextOf<"schedule">): Promise<number> 
     throw unknownSchedule(name, schedules);
   }
   if (step === "run") return await runSchedule(context, info, entry);
-  const asks = step === "pause" && context.isTyped && !info.paused;
-  if (asks && !await confirmPause(context, name)) return EXIT_CODE.failed;
+  if (step === "pause" && !info.paused) {
+    await askOrWarn(context, listPauseWarnings(name, await apiOf(ahead).members()));
+  }
   if (step !== "show") {
     const writer = writerOf(context, await signerOf(context));
     const { receipts } = await writer.controlSchedule(entry, step, context.clock.wallMs());
-    if (step === "pause" && !asks) warn(context, pauseWarning(name));
     const change = STEP_DONE[step];
     return printChange(context, { schedule: name, version: entry.counter, change, receipts });
   }
   printOutput(context, showOutput(info, decodeVersions(entry.value), context.clock.wallMs()));
   return EXIT_CODE.ok;
-}
-
-/** A pause can empty a load balancer, so a user at a terminal is asked first. */
-async function confirmPause(context: ContextOf<"schedule">, name: string): Promise<boolean> {
-  warn(context, pauseWarning(name));
-  if (await context.confirm?.(`Pause schedule ${name}?`) ?? true) return true;
-  context.printError("gcheck: nothing was sent\n");
-  return false;
 }
 
 async function list(context: CommandContext): Promise<number> {

@@ -25,7 +25,7 @@ import {
   type ScheduleChange,
 } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
-import { askOrWarn, refuseOrWarnOfTarget, warn } from "../../safety_checks.ts";
+import { askOrWarn, askToContinue, refuseOrWarnOfTarget, warn } from "../../safety_checks.ts";
 import { timeZoneWarning } from "../../time_zones.ts";
 import { invalidChecks, readChecks } from "../check_file.ts";
 import type { CommandContext, ContextWith } from "../context.ts";
@@ -49,7 +49,7 @@ export async function addSchedule(context: CommandContext, name: string): Promis
   if (draft === undefined) return invalidChecks(context);
   const signer = await signerOf(context);
   const facts = await readFacts(context, name);
-  checkTarget(context, facts.members);
+  if (checkTarget(context, facts.members)) await askToContinue(context);
   checkSameTags(context, draft, facts.members);
   await reviewChecks(context, draft, facts.members);
   checkScheduleGuard(draft, facts.schedules, facts.members);
@@ -170,16 +170,21 @@ function requireSchedulable({ name, type, fields }: Check): void {
   if (why !== undefined) throw new UsageError(`check ${JSON.stringify(name)} ${why}`);
 }
 
-/** Checks the target for typos. A target without members gets only a warning, since they may join later. */
+/**
+ * Checks the target for typos, and returns whether it may select too many members. A target without members
+ * gets only a warning, since they may join later.
+ */
 export function checkTarget(
-  context: CommandContext,
+  context: ContextWith<"forces">,
   members: readonly MemberInfo[],
   head = "",
-): void {
-  const review = reviewTarget(context.settings.target, members);
-  if (!review.isEmpty) return refuseOrWarnOfTarget(context, review, head);
-  for (const warning of review.warnings) warn(context, head + warning);
-  if (!review.typo) warn(context, `${head}the target selects none of the present members`);
+): boolean {
+  const { target, forces } = context.settings;
+  const { refusal, warnings, isEmpty, isDoubtful, typo } = reviewTarget(target, members);
+  const isRefused = !isEmpty && !forces;
+  refuseOrWarnOfTarget(context, { refusal: isRefused ? refusal : undefined, warnings }, head);
+  if (isEmpty && !typo) warn(context, `${head}the target selects none of the present members`);
+  return isRefused && isDoubtful;
 }
 
 /** Prints the warnings of `reviewForMembers`. */

@@ -9,7 +9,7 @@ import { isSecretName, SECRET_NAME_RULE, SECRETS } from "../../../operations/sec
 import { printOutput } from "../../output.ts";
 import { signerOf } from "../../signed_submission.ts";
 import { reviewTarget } from "../../../model/views/target_review.ts";
-import { warn } from "../../safety_checks.ts";
+import { makeRefusal, warn } from "../../safety_checks.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { requireKnownNames } from "../members/list_members.ts";
@@ -124,8 +124,12 @@ async function planRemove(given: ContextOf<"secret">, name: string): Promise<Sec
     const effect = defaulting.length === 0
       ? "without it, those checks report an error"
       : `without it, members use the default in ${[...new Set(defaulting)].join(", ")}, and ` +
-        "repairs write that default: pause the schedule until the secret is set again";
-    warn(context, `secret ${name}: ${describeUsers(users)}; ${effect}`);
+        "repairs write that default";
+    const problem = `secret ${name}: ${describeUsers(users)}; ${effect}`;
+    if (!given.settings.forces) {
+      throw makeRefusal(`${problem}: change the schedule first, or give -force`);
+    }
+    warn(context, problem);
   }
   return planSecretRemoval(context, known, signer);
 }

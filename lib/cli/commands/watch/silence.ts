@@ -31,7 +31,7 @@ import { table, type TextOptions } from "../../../model/views/text/table.ts";
 import { type Output, printOutput } from "../../output.ts";
 import { receiptsStatus, receiptsText } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
-import { refuseOrWarn, warn } from "../../safety_checks.ts";
+import { askOrWarn, warn } from "../../safety_checks.ts";
 import { timeZoneWarning } from "../../time_zones.ts";
 import type { CommandContext, ContextOf, ContextWith } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
@@ -118,14 +118,14 @@ async function planNamed(
 }
 
 async function planOrder(
-  context: ContextWith<"comment" | "cron" | "from" | "hold" | "silenceMs" | "timeZone">,
+  context: ContextWith<"comment" | "cron" | "forces" | "from" | "hold" | "silenceMs" | "timeZone">,
   given: SilenceOrder,
   id?: string,
 ): Promise<PlannedChange> {
   const { target: { nodes, where: target }, silenceMs, from, cron, timeZone } = context.settings;
-  const { hold, comment } = context.settings;
+  const { hold, comment, forces: force } = context.settings;
   const times = { for: silenceMs, from, cron, time_zone: timeZone };
-  const order = { ...given, nodes, target, hold, comment, ...times };
+  const order = { ...given, nodes, target, hold, comment, force, ...times };
   checkOrder(order, (field) => `-${field.replace("_", "-")}`);
   const warning = timeZone && timeZoneWarning(timeZone);
   if (warning) warn(context, warning);
@@ -133,8 +133,10 @@ async function planOrder(
   if (mayBeMistyped(context.settings.target) && !context.collector) {
     await reviewTargetFlags(context);
   }
-  const changes = await openSilenceChanges(context, (problem) => refuseOrWarn(context, problem));
+  const unmatched: string[] = [];
+  const changes = await openSilenceChanges(context, (problem) => unmatched.push(problem));
   const add = await changes.plan(order, id);
+  await askOrWarn(context, unmatched);
   const schedules = given.kind === "accept" ? await apiOf(context).schedules() : [];
   return {
     needs: "operator",
@@ -276,7 +278,8 @@ async function openSilenceChanges(
 ): Promise<SilenceChanges> {
   const writer = writerOf(context, await signerOf(context));
   const { clock, random, user } = context;
-  return new SilenceChanges({ api: apiOf(context), writer, author: user(), clock, random, warn });
+  const options = { writer, author: user(), clock, random, warn, forceName: "-force" };
+  return new SilenceChanges({ api: apiOf(context), ...options });
 }
 
 function printChange(context: CommandContext, done: SilenceChange): number {

@@ -54,7 +54,10 @@ function start(line: string, status, { listBatches, ...context } = {}) {
     yield* {
       status: [schedule, { type, members: [status], collectors: ["a"] }],
       schedules: [schedule, { type: "entry", entry: { value: new Uint8Array(), counter: 1 } }],
-      members: [{ type, members: [{ name: "web-2", state: "alive", tags: {} }] }],
+      members: [{
+        type,
+        members: [{ name: "web-2", state: "alive", tags: {}, runsGossipcheck: true }],
+      }],
       history: [{ type, events: query?.check === "web/app" ? [EVENT] : [], unanswered: [] }],
       batches: [{
         type,
@@ -150,9 +153,9 @@ Deno.test("the name of a member in place of a schedule suggests -nodes", async (
   }
 });
 
-Deno.test("the name of a member in place of a typed program suggests -nodes", async () => {
+Deno.test("the name of a member in place of a program suggests -nodes", async () => {
   for (const [flags, nodes] of [["", "web-2"], ["-nodes web-1 ", "web-1,web-2"]]) {
-    const { status, stderr } = await gcheck(`run ${flags}web-2 uptime`, TALL, { isTyped: true });
+    const { status, stderr } = await gcheck(`run ${flags}web-2 uptime`, TALL);
     assertStringIncludes(stderr, `put "-nodes ${nodes}" before the command`);
     assertEquals(status, 2);
   }
@@ -190,11 +193,12 @@ Deno.test("a narrowed history names the member and the cause of a roll-out that 
   }
 });
 
-Deno.test("a typed schedule pause warns of the load balancer and asks before it sends", async () => {
+Deno.test("schedule pause warns of members that would leave the load balancer, and asks", async () => {
   const questions = [];
   const confirm = (question) => Promise.resolve(questions.push(question) < 0);
-  const { status, stderr } = await gcheck("schedule pause web", TALL, { isTyped: true, confirm });
-  assertEquals([status, questions], [1, ["Pause schedule web?"]]);
+  const terminal = { interactive: true, confirm };
+  const { status, stderr } = await gcheck("schedule pause web", TALL, terminal);
+  assertEquals([status, questions], [2, ["Continue?"]]);
   assertMatch(stderr, /503[^]*nothing was sent/);
 });
 

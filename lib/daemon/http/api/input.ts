@@ -157,6 +157,7 @@ const SILENCE: { readonly [K in keyof SilenceOrder]-?: (value: unknown) => Silen
   from: (value) => parseFrom(textUpTo(value, NAME_MAX_BYTES)),
   cron: (value) => textUpTo(value, NAME_MAX_BYTES).trim(),
   time_zone: (value) => textUpTo(value, NAME_MAX_BYTES),
+  force: (value) => booleanOf(JSON.stringify(value)),
 };
 
 /** Reads a `NewSilenceRecord`. `known` restricts the allowed fields, and `kind` is the default kind. */

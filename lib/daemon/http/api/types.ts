@@ -125,6 +125,8 @@ export interface NewSilenceRecord extends SilenceScope {
   readonly time_zone?: string;
   readonly hold?: Hold;
   readonly comment?: string;
+  /** As `-force` of `gcheck maintenance start` and `gcheck accept`. */
+  readonly force?: boolean;
 }
 
 /** Why a change is made. */

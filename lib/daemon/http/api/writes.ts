@@ -16,7 +16,7 @@ import { type ControlStep, DEFINITIONS } from "../../../operations/schedules/def
 import { cancelRecord } from "../../../model/views/records/json_records.ts";
 import { compareNames } from "../../../model/views/name_list.ts";
 import {
-  pauseWarning,
+  listPauseWarnings,
   type ScheduleChangeRecord,
 } from "../../../model/views/records/schedule_records.ts";
 import {
@@ -91,7 +91,8 @@ function changesOf(
   const { caller: { token: author = OWNER_NAME }, context: { clock, random } } = client;
   const warn = (problem: string) => void warnings.push(problem);
   const writer = writerOf(client, comment);
-  return new SilenceChanges({ api: client, writer, author, clock, random, warn });
+  const forceName = '"force": true';
+  return new SilenceChanges({ api: client, writer, author, clock, random, warn, forceName });
 }
 
 /** Pauses, resumes or runs a schedule. */
@@ -109,7 +110,8 @@ export async function controlSchedule(
   const members = membersOf(
     await writerOf(client, comment).controlSchedule(definition, step, wallMs),
   );
-  const warnings = step === "pause" ? [pauseWarning(key)] : undefined;
+  const found = step === "pause" ? listPauseWarnings(key, await client.members()) : [];
+  const warnings = found.length > 0 ? found : undefined;
   return { schedule: key, version: definition.counter, change: STEP_DONE[step], members, warnings };
 }
 

@@ -132,11 +132,30 @@ Deno.test("metrics: a check passes only by a recent run of the present version",
   await expect("current", "fail", [0], false);
   node.run({ motd: PASS }, "a=1");
   node.define({ motd: "critical" }, { counter: 3, paused: true });
-  await expect("paused", "unknown", [], false);
+  await expect("paused", "unknown", [], true);
   node.define({ motd: "critical" }, { counter: 3 });
   await expect("current", "pass", [1], true);
   node.stopping = true;
   await expect("current", "pass", [1], false);
+});
+
+Deno.test("health: a pause keeps the last answer, until the first run after it", async () => {
+  for (const [outcome, lateMs, answer] of [[PASS, 0, true], [FAIL, 0, false], [PASS, 1, false]]) {
+    const node = nodeWith();
+    const pass = async (ms) => {
+      for (let part = 0; part < 8; part++) {
+        await node.clock.pass(ms / 8);
+        node.own.state();
+      }
+      return node.isHealthy();
+    };
+    node.run({ motd: outcome });
+    assertEquals(await pass(2 * OVERDUE_MS * lateMs), answer);
+    node.define({ motd: "critical" }, { paused: true });
+    assertEquals(await pass(2 * OVERDUE_MS), answer);
+    node.define({ motd: "critical" });
+    assertEquals([await pass(8), await pass(2 * OVERDUE_MS)], [answer, false]);
+  }
 });
 
 Deno.test("health: a node that served stays in its pool while a rollback withdraws its run", () => {

@@ -42,6 +42,8 @@ export class OwnSchedules {
   readonly #source: MetricSource;
   /** Kept until the schedules change: listing them copies all their checks. */
   #infos: readonly ScheduleInfo[] | undefined;
+  /** The state in which each schedule was last read, with the time of its run. A pause keeps `overdue`. */
+  readonly #seen = new Map<string, { state: OwnSchedule["state"]; runAtMs: number | undefined }>();
 
   constructor(source: MetricSource) {
     this.#source = source;
@@ -87,10 +89,13 @@ export class OwnSchedules {
     // Otherwise a load balancer would lose its whole pool.
     const hasRecentEarlierRun = state === "waiting" && run !== undefined &&
       clock.wallMs() - run.atMs <= schedules.overdueAfterMs(info.name, run.durationMs);
-    const isRecent = state === "current" || hasRecentEarlierRun;
+    const isPaused = this.#keepsAnswer(info.name, state, run);
+    const isRecent = state === "current" || hasRecentEarlierRun ||
+      (isPaused && (run !== undefined || !!info.job));
     // A rollback discards a run that had failures, even if the member has already restored its files and is
     // serving again.
-    const isRolledBack = state === "waiting" && run === undefined && !!info.isRollback &&
+    const isRolledBack = (state === "waiting" || isPaused) && run === undefined &&
+      !!info.isRollback &&
       !info.awaitsRun && schedules.wasHealthy(info.name);
     const isHealthy = (isRecent || isRolledBack) && !isStopping() &&
       !healthProblem(
@@ -99,6 +104,19 @@ export class OwnSchedules {
         (check) => schedules.isExempt(info.name, check),
       );
     return { info, state, run, checks, isHealthy };
+  }
+
+  /**
+   * Whether the last run counts regardless of its age: from a pause until the first run after it, unless it was
+   * overdue before. Otherwise a pause or a resume would empty a load balancer.
+   */
+  #keepsAnswer(name: string, state: OwnSchedule["state"], run: RunState | undefined): boolean {
+    const seen = this.#seen.get(name);
+    const before = seen?.runAtMs === run?.atMs ? seen?.state : undefined;
+    if (state === "paused" && before === "overdue") return false;
+    if (state === "waiting" && before === "paused") return true;
+    this.#seen.set(name, { state, runAtMs: run?.atMs });
+    return state === "paused";
   }
 }
 

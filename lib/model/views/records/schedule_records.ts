@@ -2,6 +2,8 @@
  * Schedules in JSON, for `gcheck schedule` and the HTTP API.
  * @module
  */
+import { firstReleaseWith, supports } from "../../../base/features.ts";
+import type { MemberInfo } from "../read_model.ts";
 import type { Severity } from "../../check.ts";
 import { type AuthorRecord, authorRecord } from "../author.ts";
 import { describeNames } from "../name_list.ts";
@@ -121,7 +123,7 @@ export interface SchedulesRecord {
 
 /** What a command has done to a schedule. */
 export interface ScheduleChangeRecord {
-  /** Only in the HTTP API, after a pause: a warning about the effect on load balancers. */
+  /** Only in the HTTP API, after a pause: a warning about members of an earlier release. */
   readonly warnings?: readonly string[];
   readonly schedule: string;
   readonly version: Integer;
@@ -288,9 +290,14 @@ export function scheduleDetailRecord(
   return { ...record, checks };
 }
 
-/** The warning that follows `gcheck schedule pause`. */
-export function pauseWarning(schedule: string): string {
-  return `until it is resumed, /healthz/${schedule} answers with 503 on every member, which empties ` +
-    "a load balancer that asks it; to stop only repairs, resume it and use " +
-    `"gcheck silence add -schedule ${schedule} -hold repairs -for 2h"`;
+/** The warning about a pause, if some members then fail their health endpoint. */
+export function listPauseWarnings(schedule: string, members: readonly MemberInfo[]): string[] {
+  const isOld = (each: MemberInfo) =>
+    each.runsGossipcheck && each.state !== "left" && !supports(each, "pausedHealth");
+  if (!members.some(isOld)) return [];
+  return [
+    `members before ${firstReleaseWith("pausedHealth")} answer /healthz/${schedule} with 503 ` +
+    "while it is paused, so a load balancer drops them; to stop only repairs, use " +
+    `"gcheck silence add -schedule ${schedule} -hold repairs -for 2h"`,
+  ];
 }

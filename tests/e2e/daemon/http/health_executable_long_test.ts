@@ -68,7 +68,7 @@ Deno.test("health follows the checks of a node, and discovery its members", asyn
     Deno.writeTextFileSync(up, "");
     await becomes("/healthz/web", OK);
     await gcheck("schedule pause web");
-    assertEquals(await get(port, "/healthz/web"), UNAVAILABLE);
+    assertEquals(await get(port, "/healthz/web"), OK);
     await gcheck("schedule resume web");
     await becomes("/healthz/web", OK);
     await gcheck("maintenance start -nodes *");

@@ -34,7 +34,7 @@ Deno.test("patch reboots in the same drain after a restart, and drains only for 
     const { world, origin, member, packages, reboot } = await patchedWorld();
     using _ = world;
     await origin.addSchedule("web", "-every 1h", check("nginx"));
-    const batch = await send(origin, "patch -reboot -drain 2s -healthy web");
+    const batch = await send(origin, "patch -nodes * -reboot -drain 2s -healthy web");
     await world.passUntil(() => packages.isUpgrading, MINUTE);
     await world.until(Promise.resolve(stop(member)), MINUTE);
     await member.start();
@@ -159,7 +159,7 @@ Deno.test("patch without -restart names the services that run old code", async (
   const { world, origin, packages } = await patchedWorld();
   using _ = world;
   packages.published = ["libssl"];
-  const batch = await send(origin, "patch");
+  const batch = await send(origin, "patch -nodes *");
   await world.pass(2 * MINUTE);
   assertMatch(await results(origin, batch), /old code runs until a restart: nginx/);
 });
@@ -170,7 +170,7 @@ Deno.test("patch -restart restarts in the same drain, unless a reboot has made t
     using _ = world;
     packages.published = published;
     await origin.addSchedule("web", "-every 1h", check("nginx"));
-    const batch = await send(origin, "patch -restart -reboot -drain 2s -healthy web");
+    const batch = await send(origin, "patch -nodes * -restart -reboot -drain 2s -healthy web");
     await world.passUntil(() => packages.isUpgrading, MINUTE);
     await member.start();
     await (restarts === 0 ? reboot() : world.pass(2 * MINUTE));

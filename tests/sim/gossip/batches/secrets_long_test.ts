@@ -279,7 +279,9 @@ Deno.test("each rotation is repaired at once, and -wait counts only the runs aft
   const typo = await run(n0, "apply f.json -prune", FIRST, keeping("kk"));
   assertEquals([typo.status, typo.stdout], [2, ""]);
   assertStringIncludes(typo.stderr, "would remove the secret k, but schedule k uses it");
-  assertStringIncludes((await run(n0, "secret remove k")).stderr, "schedule k uses it");
+  const refused = await run(n0, "secret remove k");
+  assertMatch(refused.stderr, /schedule k uses it.*-force; nothing was sent/);
+  assertEquals([refused.status, (await run(n0, "secret remove k -force")).status], [2, 0]);
   await world.pass(5_000);
   const { stdout } = await n0.gcheck("status k -o json");
   assertStringIncludes(stdout, "gcheck secret set k");

@@ -35,8 +35,8 @@ async function watching(...full) {
   await n0.addSchedule("base", "-every 1m", { disks: { type: "disk", all: true, free: ">10%" } });
   await world.pass(4 * MINUTE);
   return Object.assign(world, {
-    async accept() {
-      const output = await n0.gcheck("accept base/disks -for 1h -comment known");
+    async accept(flags = "") {
+      const output = await n0.gcheck(`accept base/disks -for 1h -comment known ${flags}`);
       await world.pass(MINUTE);
       return output;
     },
@@ -97,9 +97,14 @@ Deno.test("a further acceptance covers what fails then, also what is accepted al
   assertEquals(await world.listSent(["abc"]), ["firing n0"]);
 });
 
-Deno.test("an acceptance without parts, as earlier releases stored it, covers all disks and says so", async () => {
+Deno.test("while no disk fails, an acceptance needs -force; it then covers all disks and says so", async () => {
   using world = await watching("");
-  assertStringIncludes((await world.accept()).stderr, "covers all disks or units of base/disks");
+  assertMatch((await world.accept()).stderr, /no disk or unit of base\/disks fails now.*-force/);
+  assertEquals(await world.list(), "no silences\n");
+  assertStringIncludes(
+    (await world.accept("-force")).stderr,
+    "covers all disks or units of base/disks",
+  );
   assertStringIncludes(await world.list(), "(all parts of base/disks, also those that fail later)");
   assertEquals([await world.listSent(["abc"]), await world.readHealth()], [[], [0, true]]);
 });

@@ -209,7 +209,7 @@ Deno.test("a silence holds one effect, starts later, recurs, and follows its tar
   assertEquals(setTime(`${sunday}04:00:00Z`), []);
   const [{ starts_at, window_ms, matched }] = await world.listed();
   assertEquals([starts_at, window_ms, matched.length], ["2040-01-08T02:00:00.000Z", 2 * HOUR, 3]);
-  assertMatch((await n0.gcheck("schedule pause base")).stderr, /503.*-hold repairs/);
+  assertEquals((await n0.gcheck("schedule pause base")).stderr, "");
 
   for (
     const [line, error] of [

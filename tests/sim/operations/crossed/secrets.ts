@@ -43,7 +43,7 @@ export class MarkedSecrets {
   }
 
   async remove(): Promise<void> {
-    const line = `secret remove ${this.#operator.random.pick(NAMES)}`;
+    const line = `secret remove ${this.#operator.random.pick(NAMES)} -force`;
     this.#review(await this.#operator.gcheck(line));
   }
 

@@ -10,7 +10,7 @@ import { check, notifying, repaired } from "../../simulator/daemons.ts";
 import { fleetOf, managed, startHosts, startLab, withSecret } from "./deploy_lab.ts";
 
 const typing = (confirm) => ({
-  context: { interactive: true, isTyped: true, confirm: (text) => Promise.resolve(confirm(text)) },
+  context: { interactive: true, confirm: (text) => Promise.resolve(confirm(text)) },
 });
 
 async function withReleases(words, start = () => startHosts(2)) {

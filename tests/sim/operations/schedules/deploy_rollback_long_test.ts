@@ -197,8 +197,8 @@ Deno.test("other commands warn once of a part of the target that matches no memb
     "check -file app.json",
   ];
   for (const target of [["-target", "role=web or role=wbe"], ["-nodes", "n0,wbe*"]]) {
-    for (const [line, isTyped] of lines.flatMap((line) => [[line, false], [line, true]])) {
-      const context = { ...makeFileContext(lab.files), isTyped };
+    for (const line of lines) {
+      const context = makeFileContext(lab.files);
       const argv = [...target, ...line.split(" ")];
       const { status, stderr } = await lab.world.daemons[0].gcheck(argv, { context });
       assertEquals([status, stderr.match(/"wbe/g)?.length], [0, 1], `${line}: ${stderr}`);

@@ -40,7 +40,7 @@ Deno.test("reboot waits for a new boot id and the end of the boot; the origin is
     }
   };
   machines().catch((error) => world.fail(error));
-  const result = await origin.gcheck("reboot");
+  const result = await origin.gcheck("reboot -nodes *");
   assertEquals([result.status, order[2]], [0, origin], result.stdout + result.stderr);
   assertMatch(result.stdout, /3 nodes answered: 0 passed, 3 repaired/);
   assertMatch(result.stderr, /n0, which coordinates this roll-out, is its last member/);
@@ -51,7 +51,7 @@ Deno.test("a member that does not reboot, or does not return, stops the roll-out
   using world = await DaemonWorld.of(2);
   const [origin, member] = world.daemons;
   for (const [index, expected] of [/still failing 30s after/, /unreached/].entries()) {
-    const batch = await send(origin, "reboot -boot-timeout 30s");
+    const batch = await send(origin, "reboot -nodes * -boot-timeout 30s");
     await world.passUntil(() => started(member)[index], MINUTE);
     member.detached.end(started(member)[index]);
     if (index === 1) await member.shutDown();

@@ -126,7 +126,7 @@ Deno.test("secret rollback restores the previous value for a day, and schedule r
   assertEquals((await n0.gcheck("secret rollback key")).status, 2);
 
   await set(n0, "secret set key -nodes n*", "key-value-4");
-  await n0.gcheck("secret remove key");
+  await n0.gcheck("secret remove key -force");
   assert(!stores(n1, "key-value") && !n1.dumpState().includes("key-value"));
 });
 

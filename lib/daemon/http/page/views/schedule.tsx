@@ -51,7 +51,7 @@ export function ScheduleView({ name, route }: { name: string; route: Route }): V
                 label="Pause"
                 path={`${path}/pause`}
                 question={`No member runs ${name} until you resume it, and /healthz/${name} ` +
-                  "returns 503 to load balancers on all members. To block only repairs, use a silence."}
+                  "keeps its last answer, even if the service fails. To block only repairs, use a silence."}
                 done={`${name} is paused.`}
               />
             )}
