@@ -23,16 +23,19 @@ export interface JoinToken {
   readonly id?: string | undefined;
   /** The name that `init` has given to the cluster. */
   readonly name?: string | undefined;
+  /** Set if a member requires signatures. */
+  readonly isSigned?: true | undefined;
 }
 
 /** The line of a token, without a line feed. */
-export function formatJoinToken({ peers, label, keys, id, name }: JoinToken): string {
+export function formatJoinToken({ peers, label, keys, id, name, isSigned }: JoinToken): string {
   const json = JSON.stringify({
     peers,
     label,
     keys: JSON.parse(formatKeyringFile(keys)),
     id,
     name,
+    isSigned,
   });
   return PREFIX + Buffer.from(json).toString("base64url");
 }
@@ -44,7 +47,7 @@ export function parseJoinToken(text: string): JoinToken {
   if (line === undefined) throw new UsageError(`stdin contains no join token: ${expected}`);
   try {
     const json = Buffer.from(line.slice(PREFIX.length), "base64url").toString();
-    const { peers, label, keys, id, name } = JSON.parse(json);
+    const { peers, label, keys, id, name, isSigned } = JSON.parse(json);
     if (peers.length > 0 && typeof label === "string") {
       return {
         peers: peers.map((peer: string) => formatAddress(parsePeerAddress(peer, 0))),
@@ -52,6 +55,7 @@ export function parseJoinToken(text: string): JoinToken {
         keys: parseKeyringFile(JSON.stringify(keys)),
         ...(id !== undefined && { id: CLUSTER_ID.parse(`${id}`, undefined as never) }),
         ...(name !== undefined && { name: NODE_NAME_SETTING.parse(`${name}`, undefined as never) }),
+        ...(isSigned === true && { isSigned }),
       };
     }
   } catch {

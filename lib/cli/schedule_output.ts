@@ -77,7 +77,13 @@ const STATE_STYLES: Readonly<Record<ScheduleRecord["state"], Style>> = {
   blocked: "red",
 };
 
-const NOT_RECEIVED: Readonly<Record<Exclude<MemberReceipt["state"], "held">, string>> = {
+/** A member's receipt, or the client's finding that a list of keys is not in force there yet. */
+export interface ShownReceipt extends Omit<MemberReceipt, "state"> {
+  readonly state: MemberReceipt["state"] | "pending";
+}
+
+const NOT_RECEIVED: Readonly<Record<Exclude<ShownReceipt["state"], "held">, string>> = {
+  pending: "not yet",
   replaced: "a newer change replaces it",
   refused: "refused",
   unreached: "unreachable; it gets the change when it returns",
@@ -291,9 +297,11 @@ export function changeStatus({ failures, receipts = [], results }: ScheduleChang
 }
 
 /** The exit code after a replicated change. */
-export function receiptsStatus(receipts: readonly MemberReceipt[]): number {
+export function receiptsStatus(receipts: readonly ShownReceipt[]): number {
   const states = new Set(receipts.map(({ state }) => state));
-  if (states.has("refused") || states.has("replaced")) return EXIT_CODE.failed;
+  if (states.has("refused") || states.has("replaced") || states.has("pending")) {
+    return EXIT_CODE.failed;
+  }
   return states.has("unreached") || states.has("too_old") ? EXIT_CODE.unanswered : EXIT_CODE.ok;
 }
 
@@ -356,7 +364,7 @@ const NOT_RECEIVED_ON_TERMINAL = {
 /** Says how many members have received a replicated change, and why the others have not. */
 export function receiptsText(
   change: string,
-  receipts: readonly MemberReceipt[],
+  receipts: readonly ShownReceipt[],
   options: TextOptions,
 ): string {
   const { columns, terminal, verbose } = options;

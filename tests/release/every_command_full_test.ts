@@ -127,7 +127,7 @@ const SESSION = [
   "token revoke ci",
   "keygen -sign -name ada -out ada.key >ada.pub",
   "keys sign -sign ada.key -force",
-  ["keys trust ada.pub -sign ada.key -yes", 2, /signatures are not required/],
+  ["keys trust ada.pub -sign ada.key -yes", 2, /no member requires signatures/],
   "keys list >keys",
   "keys install -key-file new.key",
   "keys use -key-file new.key",

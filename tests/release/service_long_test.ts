@@ -159,9 +159,12 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
         assertMatch((await gcheck(db, "join", token)).stderr, /web-2 requires signatures/),
       WAIT,
     );
+    const signedToken = await web.sh("gcheck join-token");
     await gcheck(spare, "leave -sign /root/ada");
+    const refused = await gcheck(spare, "join", signedToken);
+    assertMatch(`${refused.code} ${refused.stderr}`, /^2 .*-no-signatures/);
     assertEquals(await spare.sh("find /etc/gossipcheck -type f"), "");
-    await spare.sh(`echo ${token} | gcheck join`);
+    await spare.sh(`echo ${signedToken} | gcheck join -no-signatures`);
   });
 
   await test.step("a host with state starts a cluster without an id, and moves back", async () => {

@@ -95,34 +95,42 @@ testLastRelease("a deploy sends nothing if a member of %s will refuse its key", 
 });
 
 testLastRelease(
-  "a member of %s takes the list of keys after its upgrade, and keeps it",
+  "a removal reaches a member of %s, and a list of its gcheck restores no key",
   async (release) => {
     await using fleet = await Fleet.create(release, { signed: true });
-    const keygen = ["keygen", "-sign", "-name=bea", `-out=${fleet.path("bea.key")}`];
+    const keygen = (name) => {
+      const args = ["keygen", "-sign", `-name=${name}`, `-out=${fleet.path(`${name}.key`)}`];
+      return mustRun(CURRENT.command("gcheck", args));
+    };
     const alice = Deno.readTextFileSync(fleet.path("trusted"));
-    const team = alice + await mustRun(CURRENT.command("gcheck", keygen));
-    Deno.writeTextFileSync(fleet.path("team"), team);
+    const [bea, cy] = await Promise.all(["bea", "cy"].map(keygen));
     // Each member has a file of its own.
     fleet.settings.flags.shift();
     for (const [name, programs] of [["a", CURRENT], ["b", release]]) {
-      Deno.writeTextFileSync(fleet.path(`keys-${name}`), alice, { mode: 0o644 });
+      Deno.writeTextFileSync(fleet.path(`keys-${name}`), alice + bea, { mode: 0o644 });
       await fleet.add(name, programs, {}, [`-trusted-keys=${fleet.path(`keys-${name}`)}`]);
     }
     await fleet.converged();
     const { run, upgrade } = operate(fleet);
-    const text = await run(["keys", "trust", fleet.path("team"), ...fleet.signing, "-yes"], 3);
-    assertMatch(text, /on 1 of 2 members\n.*b: too old/);
-    assertEquals(Deno.statSync(fleet.path("keys-a")).mode & 0o777, 0o644);
-    const listNotices = async (client) => {
-      const { stdout } = await fleet.gcheck("a", ["status", "-output=json"], client);
-      return JSON.parse(stdout).notices?.map(({ type }) => type);
+    const trust = (text, status, client, ...flags) => {
+      Deno.writeTextFileSync(fleet.path("team"), text);
+      const args = ["keys", "trust", fleet.path("team"), ...fleet.signing, "-yes", ...flags];
+      return run(args, status, client);
     };
-    assertEquals(await listNotices(release), ["keys_differ"]);
+    const assertTrusted = (text) => {
+      for (const name of NAMES) {
+        assertEquals(Deno.readTextFileSync(fleet.path(`keys-${name}`)), text);
+      }
+    };
+    await trust(alice, 0, CURRENT, "-stolen");
+    assertTrusted(alice);
+    assertEquals(Deno.statSync(fleet.path("keys-a")).mode & 0o777, 0o644);
     await upgrade("b");
-    await eventually(async () => assertEquals(await listNotices(CURRENT), undefined));
+    await trust(alice + bea + cy, 1, release);
+    assertTrusted(alice + cy);
     await fleet.node("b").leave();
     await fleet.restart("b", release);
     await fleet.converged();
-    await run(["run", `-sign=${fleet.path("bea.key")}`, "true"]);
+    await run(["run", `-sign=${fleet.path("cy.key")}`, "true"]);
   },
 );

@@ -4,7 +4,7 @@
  */
 import { ROLES } from "../../operations/security/tokens/caller.ts";
 import { UsageError } from "../../base/errors.ts";
-import { INPUT_FILE, oneOf, SIGNER_NAME } from "../../base/flags/value_kinds.ts";
+import { INPUT_FILE, oneOf, SIGNER_NAME, wordList } from "../../base/flags/value_kinds.ts";
 import { TOKEN_PATHS } from "../flag_values.ts";
 import { defineCommand } from "./command.ts";
 import { CHANGE_EXIT_CODES, INVALID_USAGE, NO_DAEMON } from "./exit_codes.ts";
@@ -154,8 +154,8 @@ export const ACCESS_COMMANDS = {
       "signed it. It never signs an entry that a member refuses.\n\n" +
       "`trust FILE` makes the public keys in FILE the trusted keys of the members, also of those " +
       "that are down or join later. It shows which member gains or loses which key, and asks. " +
-      "Before it removes a key, it signs that key's entries as `sign` does. A member with fewer " +
-      "keys than the others gains none, unless -nodes has its exact name.",
+      "Before it removes a key, it signs that key's entries as `sign` does. A removed key " +
+      "comes back only with -grant, and a stolen one never.",
     exitCodes: {
       0: "The step succeeded on every member.",
       1: "The step failed on a member, or was not sent because a member cannot " +
@@ -204,6 +204,14 @@ export const ACCESS_COMMANDS = {
             meaning: "Remove the keys first, although their schedules, silences, tokens and " +
               "secrets then stop. Afterwards, show each of those entries, and ask whether to sign " +
               "it. With -yes, none is signed.",
+          },
+          grant: {
+            field: "grantedKeys",
+            brief: "give these keys what they have lost or lack",
+            value: wordList({ placeholder: "NAME,…" }),
+            unset: "none",
+            meaning: "The names or fingerprints of keys in FILE that may come back after a " +
+              "removal, or reach the members that lack them.",
           },
           "dry-run": { ...SHARED_FLAGS["dry-run"], meaning: "Show the changes, and make none." },
           ...shared("target", "nodes", "trusted-keys"),

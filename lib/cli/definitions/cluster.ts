@@ -275,6 +275,13 @@ export const CLUSTER_COMMANDS = {
     argumentRefusal: "join takes no argument: it reads the token from stdin",
     flags: {
       ...NODE,
+      "no-signatures": {
+        field: "needsNoSignatures",
+        brief: "join a signed cluster without -trusted-keys",
+        on: true,
+        meaning: "Join without -trusted-keys, although other members require signatures. Root " +
+          "on any member can then run commands on this host.",
+      },
       ...LOCAL_DAEMON,
       timeout: {
         ...SHARED_FLAGS.timeout,

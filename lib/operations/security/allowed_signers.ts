@@ -59,6 +59,11 @@ export function hasKey(keys: readonly Uint8Array[], key: Uint8Array): boolean {
   return keys.some((each) => equals(each, key));
 }
 
+/** The public keys of some signers. */
+export function listKeys(signers: readonly AllowedSigner[]): Uint8Array[] {
+  return signers.map(({ publicKey }) => publicKey);
+}
+
 /** A hash of a set of public keys, in hexadecimal. Their order and repetitions do not count. */
 export function digestKeys(keys: readonly Uint8Array[]): string {
   const distinct = [...new Set(keys.map((key) => key.toHex()))].sort();

@@ -2,7 +2,7 @@
  * The signed lists of operators' keys that `gcheck keys trust` writes: their content, their encoding and their
  * replicated map. `key_list_rules.ts` decides what a member does with them.
  *
- * Each list is an entry of its own, under the hash of its content. So no entry replaces or removes a list, and a
+ * Each list is an entry of its own, under the hash of its content. So no entry overwrites a list, and a
  * member that was down can follow a chain of lists in which each one adds the signer of the next. Only
  * the removal of a stolen key deletes lists.
  * @module
@@ -19,12 +19,13 @@ import {
   optional,
   row,
   text,
+  trailing,
   tryDecode,
 } from "../../base/msgpack_codec.ts";
 import type { Entry } from "../../gossip/replication/entry.ts";
 import { KEYS_MAX, type MapRules } from "../../gossip/replication/replicated_map.ts";
 import { TARGET, type Target } from "../../model/target.ts";
-import { type AllowedSigner, hasKey, isSignerName } from "./allowed_signers.ts";
+import { type AllowedSigner, hasKey, isSignerName, listKeys } from "./allowed_signers.ts";
 import { verifySigner } from "./countersignatures.ts";
 import { PUBLIC_KEYS } from "./key_survey.ts";
 import { PUBLIC_KEY_BYTES } from "./signing.ts";
@@ -42,6 +43,14 @@ export interface GainCondition {
   readonly atMs: number;
 }
 
+/** The place of a list among the others. */
+export interface ListChain {
+  /** The ids of the lists that its signer has seen. */
+  readonly replaces: readonly string[];
+  /** The removed keys that never come back. */
+  readonly stolen: readonly Uint8Array[];
+}
+
 /** What an operator signs. */
 export interface KeyList {
   /** The id of the cluster that it is for. */
@@ -52,13 +61,15 @@ export interface KeyList {
   readonly signedBy: Uint8Array;
   /** The keys to trust. */
   readonly signers: readonly AllowedSigner[];
-  /** The keys that it leaves out, and that members trusted or that had signed a list when it was signed. */
+  /** The keys that it takes away, and those that the lists before it have taken away. */
   readonly removed: readonly Uint8Array[];
   readonly target: Target;
-  /** For the members that had fewer keys than the others, or could not be asked. */
+  /** For the members that may lack keys on purpose. */
   readonly conditions: readonly GainCondition[];
   /** Whether the keys that it leaves out may be in a thief's hands. */
   readonly isStolen?: boolean | undefined;
+  /** Absent in 0.13.0. */
+  readonly chain?: ListChain | undefined;
 }
 
 /** A list with the key of its entry. */
@@ -68,6 +79,9 @@ export interface StoredKeyList extends KeyList {
 
 const PUBLIC_KEY = bytes({ min: PUBLIC_KEY_BYTES, max: PUBLIC_KEY_BYTES });
 const NAME = text({ min: 1, max: NAME_MAX_BYTES });
+
+/** The encoding of the id of a list. */
+export const LIST_ID = text({ max: 64 });
 
 /** The encoding of a list. */
 export const KEY_LIST = row<KeyList>({
@@ -79,6 +93,7 @@ export const KEY_LIST = row<KeyList>({
   target: TARGET,
   conditions: list(row<GainCondition>({ members: list(NAME), keys: PUBLIC_KEYS, atMs: count() })),
   isStolen: optional(boolean),
+  chain: trailing(row<ListChain>({ replaces: list(LIST_ID), stolen: PUBLIC_KEYS })),
 });
 
 /** The rules of the map. A member with trusted keys also stores only the lists of signers that it trusts. */
@@ -114,7 +129,7 @@ export function verifyKeyList(entry: Entry): StoredKeyList | undefined {
   const { signedBy, signers } = stored;
   const signer = verifySigner(entry);
   const isValid = signer !== undefined && equals(signer, signedBy) &&
-    hasKey(signers.map(({ publicKey }) => publicKey), signedBy) &&
+    hasKey(listKeys(signers), signedBy) &&
     signers.every(({ name }) => isSignerName(name));
   return isValid ? stored : undefined;
 }

@@ -10,7 +10,7 @@
  * @module
  */
 import { errorText } from "../../base/errors.ts";
-import { count, encodeMessage, row, text, tryDecode } from "../../base/msgpack_codec.ts";
+import { count, encodeMessage, list, row, trailing, tryDecode } from "../../base/msgpack_codec.ts";
 import { within } from "../../base/platform/on_abort.ts";
 import { type OpenRecords, readRecord, type Records } from "../../base/platform/records.ts";
 import type { Clock, Log, Timers } from "../../base/platform/runtime.ts";
@@ -20,26 +20,33 @@ import type { ReplicatedMap } from "../../gossip/replication/replicated_map.ts";
 import type { Replication } from "../../gossip/replication/replication.ts";
 import type { TargetedMember } from "../../model/target.ts";
 import type { NoticeRecord } from "../../model/views/view/notices.ts";
-import { digestKeys, fingerprint } from "./allowed_signers.ts";
-import { decodeKeyList, KEY_LIST_RULES, type StoredKeyList, verifyKeyList } from "./key_list.ts";
+import { digestKeys, fingerprint, listKeys } from "./allowed_signers.ts";
+import {
+  decodeKeyList,
+  KEY_LIST_RULES,
+  LIST_ID,
+  type StoredKeyList,
+  verifyKeyList,
+} from "./key_list.ts";
 import {
   applyList,
-  chooseList,
   compareLists,
+  findNextStep,
   findObstacle,
-  listLeftovers,
+  findWriteRefusal,
   type ListObstacle,
   listPending,
-  type ListPosition,
   type ListReader,
-  listVoided,
+  type ListStep,
+  listUndeleted,
+  type TakenLists,
 } from "./key_list_rules.ts";
 import type { Trust } from "./trust.ts";
 
 /** The collection with the position of the last list that this member has taken. */
 const TAKEN_RECORDS = "trust.taken_list";
 const TAKEN_KEY = "last";
-const POSITION = row<ListPosition>({ atMs: count(), id: text({ max: 64 }) });
+const POSITION = row<TakenLists>({ atMs: count(), id: LIST_ID, heads: trailing(list(LIST_ID)) });
 /** The pause before a member tries a list again that it could not take. */
 const RETRY_MS = 30_000;
 /** The pause after a list has arrived. A member that was cut off gets several in a row, and must judge them together. */
@@ -48,7 +55,7 @@ const SETTLE_MS = 500;
 const FILE_WAIT_MS = 2_000;
 
 export interface KeyListFollowerOptions {
-  readonly trust: Pick<Trust, "trustedKeys" | "takenFile" | "readKeysFile" | "writeKeysFile">;
+  readonly trust: Pick<Trust, "trustedSigners" | "takenFile" | "readKeysFile" | "writeKeysFile">;
   readonly replication: Pick<Replication, "map" | "synced" | "isCurrent">;
   /** This member as targets see it. */
   readonly self: () => TargetedMember;
@@ -75,7 +82,7 @@ export class KeyListFollower {
   readonly #startedAtMs: number;
   /** Whether the map has been current since the start. The other maps may follow later. */
   #hasAllLists = false;
-  #taken: ListPosition | undefined;
+  #taken: TakenLists | undefined;
   /** Why the file could not be replaced in the last attempt. */
   #failure: string | undefined;
   #lastReview: Promise<void> = Promise.resolve();
@@ -92,6 +99,8 @@ export class KeyListFollower {
     this.#taken = stored && tryDecode(POSITION, stored);
     this.#map = options.replication.map({
       ...KEY_LIST_RULES,
+      writeRefusal: (entry) =>
+        findWriteRefusal(decodeKeyList(entry)!, [...this.#lists.values()], this.#read()),
       makesRoom: (entry) => this.#makesRoom(entry),
       isObsolete: ({ key }) => this.#voided.has(key),
       afterSync: () => this.#afterSync(),
@@ -127,8 +136,8 @@ export class KeyListFollower {
       );
     if (list === undefined) return [];
     const obstacle = findObstacle(list, reader);
-    const after = applyList(list, reader).map((it) => it.publicKey);
-    if (digestKeys(after) === digestKeys(reader.keys!)) return [];
+    const after = listKeys(applyList(list, reader));
+    if (digestKeys(after) === digestKeys(listKeys(reader.signers!))) return [];
     if (obstacle === undefined && this.#failure === undefined) return [];
     const [cause, remedy] = obstacle ? describeObstacle(obstacle, list) : [
       this.#failure,
@@ -148,12 +157,13 @@ export class KeyListFollower {
     if (list !== undefined) this.#lists.set(list.id, list);
   }
 
-  /** Rule 11. */
+  /** Rule 12. */
   #makesRoom(entry: Entry): boolean {
     const list = verifyKeyList(entry);
     if (!list?.isStolen) return false;
-    const freed = listVoided(list, [...this.#lists.values(), list], this.#read())
-      .reduce((sum, { id }) => sum + this.#map.get(id)!.content.length, 0);
+    const reader = { ...this.#read(), isCurrent: () => true };
+    const { voided = [] } = findNextStep([...this.#lists.values(), list], reader) ?? {};
+    const freed = voided.reduce((sum, { id }) => sum + (this.#map.get(id)?.content.length ?? 0), 0);
     return freed >= entry.content.length;
   }
 
@@ -171,11 +181,11 @@ export class KeyListFollower {
 
   #read(): ListReader {
     const { self, cluster, trust, clock, replication } = this.#options;
-    const positions = [this.#taken, trust.takenFile.find(cluster())].flatMap((each) => each ?? []);
+    const positions = [trust.takenFile.find(cluster()), this.#taken].flatMap((each) => each ?? []);
     return {
       member: self(),
       cluster: cluster(),
-      keys: trust.trustedKeys,
+      signers: trust.trustedSigners,
       taken: positions.sort(compareLists).at(-1),
       wallMs: clock.wallMs(),
       isCurrent: ({ id, atMs }) =>
@@ -199,7 +209,7 @@ export class KeyListFollower {
   async #takeAll(): Promise<void> {
     if (this.#lists.size === 0) return;
     const { trust, log, onKeysChange } = this.#options;
-    const before = digestKeys(trust.trustedKeys ?? []);
+    const before = digestKeys(listKeys(trust.trustedSigners ?? []));
     try {
       while (!this.#timers.closed && this.#choose() !== undefined) await this.#takeNext();
       this.#failure = undefined;
@@ -209,35 +219,34 @@ export class KeyListFollower {
       this.#failure = failure;
     }
     if (this.#timers.closed) return;
-    this.#delete(listLeftovers([...this.#lists.values()], this.#read()));
-    if (digestKeys(trust.trustedKeys ?? []) !== before) onKeysChange();
+    this.#delete(listUndeleted([...this.#lists.values()], this.#read()));
+    if (digestKeys(listKeys(trust.trustedSigners ?? [])) !== before) onKeysChange();
     this.#onReview();
     this.#cancelRetry();
-    if (listPending([...this.#lists.values()], this.#read()).length === 0) return;
+    const pending = listPending([...this.#lists.values()], this.#read());
+    if (pending.length === 0 && this.#failure === undefined) return;
     this.#cancelRetry = this.#timers.after(RETRY_MS, () => this.review());
   }
 
-  #choose(): StoredKeyList | undefined {
-    return chooseList([...this.#lists.values()], this.#read());
+  #choose(): ListStep | undefined {
+    return findNextStep([...this.#lists.values()], this.#read());
   }
 
   async #takeNext(): Promise<void> {
     const { trust, log } = this.#options;
     // Root may have removed the signer from the file without a reload.
     await trust.readKeysFile();
-    const list = this.#choose();
-    if (list === undefined || this.#timers.closed) return;
-    const { atMs, id, signedBy } = list;
-    const origin = this.#map.get(id)!.writer;
-    const reader = this.#read();
-    await trust.writeKeysFile(applyList(list, reader), { signedBy, origin });
-    this.#delete(listVoided(list, [...this.#lists.values()], reader));
-    this.#taken = { atMs, id };
+    const step = this.#choose();
+    if (step === undefined || this.#timers.closed) return;
+    const { id, signedBy, cluster } = step.list;
+    await trust.writeKeysFile(step.signers, { signedBy, origin: this.#map.get(id)!.writer });
+    this.#delete(step.voided);
+    this.#taken = step.taken;
     const error = await this.#records.put(TAKEN_KEY, encodeMessage(POSITION, this.#taken));
     if (error !== undefined && !this.#timers.closed) {
       log.write("error", "store_failed", error.message);
     }
-    await trust.takenFile.write(list);
+    await trust.takenFile.write({ ...step.taken, cluster });
   }
 }
 

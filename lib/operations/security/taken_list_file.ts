@@ -1,13 +1,13 @@
 /**
- * The file `trusted-keys.taken`, beside the trusted keys: it names the last list of `gcheck keys trust` that the
+ * The file `trusted-keys.taken`, beside the trusted keys: it names the last lists of `gcheck keys trust` that the
  * member has taken. Without it, a member that has lost its state would take that list again, and undo root's edit.
  * @module
  */
 import { errorText, GossipcheckError } from "../../base/errors.ts";
-import type { StoredKeyList } from "./key_list.ts";
+import type { TakenLists } from "./key_list_rules.ts";
 import type { Log } from "../../base/platform/runtime.ts";
 
-type TakenList = Pick<StoredKeyList, "cluster" | "atMs" | "id">;
+type TakenList = TakenLists & { readonly cluster: string };
 
 /** As in `TrustRuntime`. */
 interface TakenListRuntime {
@@ -36,7 +36,9 @@ export class TakenListFile {
     try {
       const text = file && runtime.readSecretFile(findTakenListPath(file));
       const [, cluster, atMs, id] = /^(\S+) (\d{1,16}) ([0-9a-f]{64})$/m.exec(text ?? "") ?? [];
-      if (id !== undefined) this.#atStart = { cluster: cluster!, atMs: Number(atMs), id };
+      const heads = /^heads (.*)$/m.exec(text ?? "")?.[1]?.split(" ");
+      if (id === undefined) return;
+      this.#atStart = { cluster: cluster!, atMs: Number(atMs), id, ...heads && { heads } };
     } catch (error) {
       this.#report(error);
     }
@@ -48,11 +50,12 @@ export class TakenListFile {
   }
 
   /** Records a list. */
-  async write({ cluster, atMs, id }: TakenList): Promise<void> {
+  async write({ cluster, atMs, id, heads }: TakenList): Promise<void> {
     const { readSecretFile, createSecretFile, replaceRulesFile } = this.#runtime;
     const file = this.#keysFile();
     if (file === undefined) return;
-    const [path, text] = [findTakenListPath(file), `${cluster} ${atMs} ${id}\n`];
+    const path = findTakenListPath(file);
+    const text = `${cluster} ${atMs} ${id}\n${heads ? `heads ${heads.join(" ")}\n` : ""}`;
     try {
       this.#runtime.removeUnfinishedSecretFile(path);
       if (readSecretFile(path) === undefined) createSecretFile(path, text);

@@ -58,6 +58,7 @@ import { Interrupted } from "../interrupted.ts";
 import {
   planTrustedKeys,
   readGivenKeys,
+  refuseUnprotected,
   requireTrusted,
   warnIfUnprotected,
 } from "./trusted_keys.ts";
@@ -157,7 +158,8 @@ export async function joinToken(context: ContextOf<"join-token">): Promise<numbe
   const name = configured.given.find((each) =>
     each.name === "cluster-name" && each.source.startsWith(CLUSTER_FILE)
   )?.texts[0];
-  context.print(`${formatJoinToken({ peers, label, keys, id, name })}\n`);
+  const isSigned = members.some((it) => it.requiresSignatures && it.state !== "left") || undefined;
+  context.print(`${formatJoinToken({ peers, label, keys, id, name, isSigned })}\n`);
   return EXIT_CODE.ok;
 }
 
@@ -240,7 +242,7 @@ async function keepRunning(
   if (!isUnchanged) await systemctl("enable");
   const change = isUnchanged ? "nothing was changed" : "its service now runs, and is enabled";
   context.print(`this host is in the cluster already: ${change}\n`);
-  if (settings.trustedKeysFile === undefined) {
+  if (settings.trustedKeysFile === undefined && !context.settings.needsNoSignatures) {
     // A repeated command succeeds even if the daemon does not answer.
     warnIfUnprotected(context, await apiOf(context).members().catch(() => []));
   }
@@ -299,7 +301,11 @@ function exemptFromNeedrestart(context: CommandContext): void {
 
 /** Writes key and configuration and starts the service; removes both if the node does not come up. */
 async function setUp(context: ContextOf<"init" | "join">, cluster: JoinToken): Promise<number> {
-  const trusted = planTrustedKeys(await readGivenKeys(context), await configuration());
+  const configured = await configuration();
+  const trusted = planTrustedKeys(await readGivenKeys(context), configured);
+  const mayBeUnprotected = (trusted.setting ?? configured.settings.trustedKeysFile) === undefined &&
+    !context.settings.needsNoSignatures;
+  if (mayBeUnprotected && cluster.isSigned) throw refuseUnprotected("nothing was changed");
   const remedy = await findExecmemRemedy();
   if (remedy) {
     warn(
@@ -329,16 +335,19 @@ async function setUp(context: ContextOf<"init" | "join">, cluster: JoinToken): P
   rollback.defer(async () => void await systemctl("stop"));
   const isFirst = cluster.peers.length === 0;
   const members = await start(context, { step: "restart", isFirst });
+  const name = printable(members.find(({ self }) => self)?.name ?? "");
+  // The token may be older than the signatures.
+  if (mayBeUnprotected && members.some((each) => each.requiresSignatures)) {
+    throw refuseUnprotected(`it has left again, and "gcheck forget ${name}" unlists it`);
+  }
   rollback.move();
   exemptFromNeedrestart(context);
   await systemctl("enable");
-  const name = printable(members.find(({ self }) => self)?.name ?? "");
   context.print(
     isFirst
       ? describeStart(name, { cluster: cluster.name, requiresSignatures })
       : `${name} has joined the cluster: ${members.length} members are alive\n`,
   );
-  if (!requiresSignatures) warnIfUnprotected(context, members);
   if (!isFirst) await warnOfGaps(context, members.find(({ self }) => self)!.name);
   return EXIT_CODE.ok;
 }

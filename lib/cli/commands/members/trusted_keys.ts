@@ -75,6 +75,14 @@ export function requireTrusted(
   );
 }
 
+/** The error of `join` for a host that would require no signatures in a cluster that does. */
+export function refuseUnprotected(outcome: string): UsageError {
+  return new UsageError(
+    "the cluster requires signatures, and this host would run unsigned commands: give " +
+      `-trusted-keys FILE, or -no-signatures if that is intended; ${outcome}`,
+  );
+}
+
 /** For a member without trusted keys: warns if others require signatures. */
 export function warnIfUnprotected(context: CommandContext, members: readonly MemberInfo[]): void {
   const names = members.filter((each) => each.requiresSignatures && !each.self)

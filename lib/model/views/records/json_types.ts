@@ -414,7 +414,7 @@ export interface KeyChangeRecord {
   readonly members: readonly string[];
   readonly gains: readonly OperatorKeyRecord[];
   readonly loses: readonly OperatorKeyRecord[];
-  /** The listed keys that they do not gain, because they have fewer keys than the others. */
+  /** The keys in the file that they do not gain: removed ones, and those that need `-grant`. */
   readonly withheld: readonly OperatorKeyRecord[];
   /** If false, they cannot take the list. */
   readonly trusts_signer: boolean;
@@ -563,9 +563,9 @@ export interface ReceiptRecord {
   readonly node: string;
   /**
    * `held`: the member has stored the change. `replaced`: it already has a newer change. `too_old`: its
-   * release does not support the feature.
+   * release does not support the feature. `pending`: it takes the list of `keys trust` as soon as it can.
    */
-  readonly state: "held" | "replaced" | "refused" | "unreached" | "too_old";
+  readonly state: "held" | "replaced" | "refused" | "unreached" | "too_old" | "pending";
   /** Why the member refused the change, or which feature it lacks. */
   readonly reason?: string;
 }

@@ -1,14 +1,16 @@
 /**
- * A model of `keys trust` on whole daemons. Operators change the list, also two at once and across a partition,
- * while members go down and join. Root on `n0` is in other hands: it forges lists, and replays real ones.
+ * A model of `keys trust` on whole daemons. Operators change the list, also two at once, across a partition, from
+ * old checkouts and with wrong clocks, while members go down and join. Root on `n0` is in other hands: it forges
+ * lists, and replays real ones.
  *
  * The promises are checked on the members' files, and use nothing of `key_list_rules.ts`:
- * 1. A member changes its keys only for a list of this cluster whose signer it trusts at that moment, and gains
- *    only keys of that list.
- * 2. It never takes a list after a later one, and none twice.
- * 3. A member that is up with fewer keys than most others gains none by that command.
- * 4. In the end, each member that trusts the signer of the last list has no other keys than those. It has all of
- *    them, unless it has had fewer keys than another member.
+ * 1. A member gains a key only from a list of this cluster that has it, and whose signer it trusts at that moment.
+ *    A list that its command has refused gives no key.
+ * 2. A member that has lost a key by a removal gains it again only if a command has named it with `-grant`.
+ * 3. A key that was removed as stolen comes back by no command that could see this removal.
+ * 4. In the end, a member that trusts the signer of a removal, and always has, lacks the removed key unless
+ *    `-grant` has named it since.
+ * 5. If all members trust the signer of a last list, it is in force on all of them.
  *
  * As a program it tries the seeds from the first argument to the second (default: 1 to 100).
  * @module
@@ -25,6 +27,8 @@ import {
   offer,
   onLaptop,
   parseNames,
+  run,
+  shiftClock,
   startCluster,
 } from "./operators.ts";
 
@@ -35,10 +39,13 @@ const MEMBERS_MAX = 7;
 const TALLY = new PromiseTally([
   "1 a member takes the keys of a trusted list",
   "1 a member ignores a forged list",
+  "1 a list with a wrong date is refused",
   "2 a member ignores an old list",
-  "3 a member with fewer keys gains none",
-  "4 all members end with the last list",
-  "4 all members end with one of two concurrent lists",
+  "2 an old checkout restores no key",
+  "2 -grant restores a key",
+  "3 a stolen key stays removed",
+  "4 a removal holds in the end",
+  "5 all members end with the last list",
 ]);
 
 const keysOf = (daemon) => new Set(listTrusted([daemon])[0].split("+"));
@@ -46,7 +53,7 @@ const join = (names) => [...names].sort().join("+");
 
 /** Plays a seed. Rejects with its steps if a promise is broken, and resolves with the number of changed files. */
 export async function assertPromises(seed) {
-  using world = await startCluster(["ada+bo", "ada+bo", "ada+bo", "ada+bo", "ada"], { seed });
+  using world = await startCluster([...Array(4).fill("ada+bo+cy"), "ada"], { seed });
   const story = new Story(world);
   try {
     for (let step = 0; step < STEPS; step++) await story.step();
@@ -66,10 +73,8 @@ class Story {
   /** The lists that operators have asked for, in their order. Those of one `round` are concurrent. */
   #lists = [];
   #round = 0;
-  /** The members that have had fewer keys than another one. */
-  #restricted = new Set();
-  /** The members that have taken more than one list. */
-  #takers = new Set();
+  /** By member: the keys that it has lost. */
+  #lost = new Map();
   #broken = [];
   #isCut = false;
 
@@ -95,7 +100,6 @@ class Story {
     const world = this.#world;
     const kind = this.#pick("trust trust trust two down up join cut forge forge".split(" "));
     const daemon = this.#pick(this.#up);
-    this.#noteRestricted();
     this.steps.push(`${kind} ${daemon.name}: ${listTrusted(world.daemons).join(" ")}`);
     if (kind === "trust") await this.#trust([daemon]);
     if (kind === "two") await this.#trust([daemon, this.#pick(this.#up)]);
@@ -121,62 +125,72 @@ class Story {
     for (const daemon of this.#honest) if (!daemon.host.running) await daemon.start();
     await world.pass(90_000);
     assertEquals(this.#broken, []);
-    const sent = this.#lists.filter(({ isSent }) => isSent);
-    const last = sent.filter(({ round }) => round === sent.at(-1).round);
-    // Allowance "concurrent lists": either of two may win.
-    const isLast = ({ by, keys }) =>
-      this.#honest.every((daemon) => {
-        const own = keysOf(daemon);
-        const isWhole = own.size === keys.size || this.#restricted.has(daemon);
-        return !own.has(by) || (own.isSubsetOf(keys) && isWhole);
-      });
-    if (last.length === 1) TALLY.note("4 all members end with the last list");
-    if (last.length > 1) TALLY.note("4 all members end with one of two concurrent lists");
-    assert(last.length === 0 || last.some(isLast), `in the end: ${listTrusted(world.daemons)}`);
+    for (const list of this.#lists.filter(({ isSent }) => isSent)) this.#assertRemoved(list);
+
+    const [by] = this.#honest.map(keysOf).reduce((a, b) => a.intersection(b));
+    if (by === undefined) return;
+    const keys = new Set([by, "new"]);
+    this.#lists.push({ by, keys, granted: keys, round: ++this.#round });
+    // A clock that was ahead within the tolerance has dated a list.
+    await world.pass(300_000);
+    const line = `keys trust ${join(keys)} -sign ${by} -yes -grant ${by},new`;
+    const { text } = await run(this.#honest[0], line);
+    await world.pass(30_000);
+    assertEquals(listTrusted(this.#honest), this.#honest.map(() => join(keys)), text);
+    TALLY.note("5 all members end with the last list");
+  }
+
+  /** Promise 4. */
+  #assertRemoved({ by, removed, round }) {
+    for (const daemon of this.#honest) {
+      if (!keysOf(daemon).has(by) || this.#lost.get(daemon).has(by)) continue;
+      // Allowance "own signature": a list has its signer, who was trusted where it was written.
+      const back = this.#lists.filter((it) => it.round >= round && it.isSent)
+        .flatMap((it) => [it.by, ...it.granted]);
+      const gone = removed.difference(new Set(back));
+      if (gone.size > 0) TALLY.note("4 a removal holds in the end");
+      assert(gone.isDisjointFrom(keysOf(daemon)), `${daemon.name} trusts one of ${join(gone)}`);
+    }
   }
 
   /** One operator for each daemon changes the list through it, all at once. */
   async #trust(daemons) {
     const world = this.#world;
     const round = ++this.#round;
-    const before = new Map(this.#up.map((daemon) => [daemon, keysOf(daemon)]));
-    const isSettled = !this.#isCut && daemons.length === 1 && await this.#settle(before);
     const commands = [];
     for (const daemon of daemons) {
-      const by = this.#pick([...keysOf(daemon)]);
-      const keys = new Set([by, ...OPERATORS.filter(() => world.random.next() < 0.6)]);
-      const list = { by, keys, round };
+      const before = keysOf(daemon);
+      const by = this.#pick([...before]);
+      const some = (names, share) => [...names].filter(() => world.random.next() < share);
+      const checkout = this.#pick([before, this.#pick(this.#lists)?.keys ?? before]);
+      const keys = new Set([by, ...some(checkout, 0.8), ...some(OPERATORS, 0.25)]);
+      const granted = new Set(some(keys, this.#pick([0, 0, 1])));
+      const isStolen = world.random.next() < 0.15;
+      const aheadMs = this.#pick([0, 0, 0, 0, 200_000, 320_000, -200_000, -400_000]);
+      const list = { by, keys, granted, isStolen, round, daemon, removed: new Set() };
+      const stolen = this.#lists.filter((it) => it.isStolen && it.daemon === daemon && it.isHeld)
+        .filter((it) => keys.has(it.by) && before.has(it.by)).flatMap((it) => [...it.removed]);
+      for (const key of some(stolen, 0.5)) for (const set of [keys, granted]) set.add(key);
       this.#lists.push(list);
-      const line = `keys trust ${join(keys)} -sign ${by} -yes -timeout 30s`;
-      const { ended } = await daemon.startGcheck(line, onLaptop());
+      const line = `keys trust ${join(keys)} -sign ${by} -yes -timeout 30s` +
+        (granted.size > 0 ? ` -grant ${[...granted]}` : "") + (isStolen ? " -stolen" : "");
+      const laptop = onLaptop({ clock: shiftClock(world, aheadMs) });
+      const { ended } = await daemon.startGcheck(line, laptop);
       commands.push(ended.then(({ status, stdout, stderr }) => {
+        this.steps.push(`  ${daemon.name} ${line} (${aheadMs} ms): ${status} ${stderr}`);
         list.isSent = stdout.includes("the list is in force");
-        this.steps.push(`  ${daemon.name} ${line}: ${status} ${stderr}`);
+        list.isRefused = !list.isSent;
+        list.isHeld = list.isSent && daemons.length === 1;
+        if (list.isSent) list.removed = parseRemoved(stdout).intersection(before);
+        if (stderr.includes("your clock")) TALLY.note("1 a list with a wrong date is refused");
+        if (stderr.includes("by an earlier list")) TALLY.note("2 an old checkout restores no key");
+        for (const key of stolen.filter((key) => granted.has(key) && !before.has(key))) {
+          TALLY.note("3 a stolen key stays removed");
+          if (list.isHeld && keysOf(daemon).has(key)) this.#broken.push(`stolen ${key} is back`);
+        }
       }));
     }
     await world.until(Promise.all(commands), 300_000);
-    // Allowance "missed restriction": a list restricts only the members whose keys its command could read.
-    if (!isSettled) return;
-    const list = this.#lists.at(-1);
-    for (const [daemon, keys] of before) {
-      const richer = [...before.values()].filter((it) =>
-        it.size > keys.size && keys.isSubsetOf(it)
-      );
-      const hasFewer = richer.some((it) =>
-        richer.filter((other) => join(other) === join(it)).length > world.daemons.length / 2
-      );
-      if (hasFewer && keys.has(list.by) && list.isSent && !list.keys.isSubsetOf(keys)) {
-        TALLY.note("3 a member with fewer keys gains none");
-      }
-      assert(!hasFewer || keysOf(daemon).isSubsetOf(keys), `${daemon.name} has gained a key`);
-    }
-  }
-
-  /** Waits for earlier lists to arrive, and says whether none has. */
-  async #settle(before) {
-    await this.#world.pass(25_000);
-    this.#noteRestricted();
-    return [...before].every(([daemon, keys]) => join(keys) === join(keysOf(daemon)));
   }
 
   /**
@@ -194,45 +208,47 @@ class Story {
       ...real,
     ]);
     if (!real.includes(entry)) TALLY.note("1 a member ignores a forged list");
-    else if (this.#takers.has(victim)) TALLY.note("2 a member ignores an old list");
+    else if (this.#lost.get(victim).size > 0) TALLY.note("2 a member ignores an old list");
     await offer(world, victim, entry);
-  }
-
-  #noteRestricted() {
-    const all = this.#world.daemons.map(keysOf).reduce((a, b) => a.union(b));
-    for (const daemon of this.#honest) {
-      if (keysOf(daemon).size < all.size) this.#restricted.add(daemon);
-    }
   }
 
   /** Checks promises 1 and 2 at each write of a member's file. */
   #watch(daemon) {
     const { files } = daemon;
-    // Two lists can give a member the same keys, so keep each sequence of lists that explains its writes.
-    let histories = [[]];
+    /** By key: the round of the first list that may have taken it away. */
+    const lost = new Map();
+    this.#lost.set(daemon, lost);
     files.set = (path, text) => {
       if (path === KEYS_FILE) {
         const [before, after] = [keysOf(daemon), new Set(parseNames(text).split("+"))];
-        const fitting = this.#lists.filter((each) =>
-          before.has(each.by) &&
-          [each.keys, each.keys.intersection(before)].some((keys) => join(keys) === join(after))
-        );
-        histories = histories.flatMap((taken) =>
-          fitting.filter((each) =>
-            each.round >= (taken.at(-1)?.round ?? 0) && !taken.includes(each)
-          )
-            .map((each) => [...taken, each])
-        );
-        if (histories.length === 0) {
-          this.#broken.push(`${daemon.name}: ${join(before)} to ${join(after)}`);
+        const trusted = this.#lists.filter((it) => before.has(it.by) && !it.isRefused);
+        for (const key of after.difference(before)) {
+          const isAsked = !lost.has(key) ||
+            this.#lists.some((it) =>
+              !it.isRefused && it.round >= lost.get(key) && (it.granted.has(key) || it.by === key)
+            );
+          if (lost.has(key)) TALLY.note("2 -grant restores a key");
+          if (isAsked && trusted.some(({ keys }) => keys.has(key))) continue;
+          this.#broken.push(`${daemon.name} gains ${key}: ${join(before)} to ${join(after)}`);
+        }
+        for (const key of before.difference(after)) {
+          // Allowance "concurrent lists": the newer one also drops the keys that only the other has added.
+          const last = trusted.findLast(({ keys }) => !keys.has(key));
+          const isRemoval = last &&
+            (last.isSent === undefined ? last.daemon === daemon : last.removed.has(key));
+          if (isRemoval) lost.set(key, trusted.find(({ keys }) => !keys.has(key)).round);
         }
         this.changes++;
         TALLY.note("1 a member takes the keys of a trusted list");
-        if (histories[0]?.length > 1) this.#takers.add(daemon);
       }
       return Map.prototype.set.call(files, path, text);
     };
   }
+}
+
+/** The names of the keys that a plan takes away. */
+function parseRemoved(plan) {
+  return new Set(plan.matchAll(/^ {2}- (\S+)/gm).map(([, name]) => name));
 }
 
 if (import.meta.main) {

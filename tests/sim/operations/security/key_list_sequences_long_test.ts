@@ -4,7 +4,6 @@ import { formatAllowedSigners } from "../../../../lib/operations/security/allowe
 import { KEY_LISTS } from "../../../../lib/operations/security/key_list.ts";
 import { check } from "../../simulator/daemons.ts";
 import {
-  addMember,
   editKeys,
   forgeList,
   formatKeys,
@@ -29,54 +28,6 @@ async function start(world, daemon) {
   await daemon.start();
   await world.pass(15_000);
 }
-
-/** Two members with the role `web`, and a database. All trust `ada`. */
-async function startWithDatabase() {
-  const world = await startCluster(["ada", "ada", "ada"]);
-  await must(world.daemons[0], "tags set role=db -nodes n2 -sign ada");
-  await world.pass(3_000);
-  return world;
-}
-
-Deno.test("-target keeps a key off the database, also after its restart and a list for all", async () => {
-  using world = await startWithDatabase();
-  const [n0, , db] = world.daemons;
-  const { stdout } = await must(n0, "keys trust ada+ci -sign ada -yes -target role!=db");
-  assertMatch(stdout, /n0, n1:\n {2}\+ ci [^]*on 2 of 2 members/);
-  await start(world, db);
-  await addMember(world, "ada");
-  await world.pass(15_000);
-  assertEquals(listTrusted(world.daemons), ["ada+ci", "ada+ci", "ada", "ada+ci"]);
-  await must(n0, "keys trust ada+bo+ci -sign ada -yes");
-  await must(n0, "tags set role=web -nodes n2 -sign ada");
-  await world.pass(35_000);
-  assertEquals(listTrusted([n0, db]), ["ada+bo+ci", "ada"]);
-});
-
-Deno.test("a member has fewer keys also while all members with more are down", async () => {
-  using world = await startWithDatabase();
-  const [n0, n1, db] = world.daemons;
-  await must(n0, "keys trust ada+ci -sign ada -yes -target role!=db");
-  n0.kill();
-  await stop(world, n1);
-  await must(db, "keys trust ada+bo+ci -sign ada -yes", { status: 3 });
-  await n0.start();
-  await start(world, n1);
-  assertEquals(listTrusted(world.daemons), ["ada+bo+ci", "ada+bo+ci", "ada"]);
-});
-
-Deno.test("a member that was forgotten while down gains keys only if it had all", async () => {
-  using world = await startCluster(["ada+bo", "ada+bo", "ada+bo", "ada"]);
-  const [n0, , web, db] = world.daemons;
-  web.kill();
-  await stop(world, db);
-  await must(n0, "forget n2 -sign ada", { status: 3 });
-  await must(n0, "forget n3 -sign ada");
-  await must(n0, "keys trust ada+bo+cy -sign ada -yes");
-  await web.start();
-  await start(world, db);
-  assertEquals(listTrusted([web, db]), ["ada+bo+cy", "ada"]);
-});
 
 Deno.test("the same list again ends root's edit on a member that is down", async () => {
   using world = await startCluster(["ada", "ada", "ada"]);
@@ -273,7 +224,7 @@ Deno.test("root's edit outlives the state of its member", async () => {
   await start(world, n1);
   await world.pass(60_000);
   assertEquals(listTrusted([n1]), ["ada"]);
-  await must(n0, "keys trust ada+cy -sign ada -yes -nodes n0,n1");
+  await must(n0, "keys trust ada+cy -sign ada -yes");
   assertEquals(listTrusted([n1]), ["ada+cy"]);
 });
 
@@ -285,21 +236,8 @@ Deno.test("a member that claims thousands of keys does not block a removal", asy
     publicKey: Uint8Array.fromHex(index.toString(16).padStart(64, "0")),
   }));
   await editKeys(world, liar, formatAllowedSigners(invented));
-  await must(n0, "keys trust ada -sign ada -yes -stolen -nodes n0");
+  await must(n0, "keys trust ada -sign ada -yes -stolen", { status: 1 });
   assertEquals(listTrusted([n0]), ["ada"]);
-});
-
-Deno.test("a member that is down gets the keys for which -nodes has named it, and later ones", async () => {
-  using world = await startCluster(["ada", "ada", "ada", "ada"]);
-  const [n0, , web, db] = world.daemons;
-  web.kill();
-  await stop(world, db);
-  await must(n0, "keys trust ada+bo -sign ada -yes -nodes n0,n1,n2", { status: 3 });
-  await must(n0, "keys trust ada -sign ada -yes -nodes n3", { status: 3 });
-  await must(n0, "keys trust ada+bo+cy -sign ada -yes", { status: 3 });
-  await web.start();
-  await start(world, db);
-  assertEquals(listTrusted([web, db]), ["ada+bo+cy", "ada"]);
 });
 
 Deno.test("a key is not removed if it has signed a schedule during the question", async () => {

@@ -77,67 +77,49 @@ Deno.test("a colleague leaves while a member is down: nothing stops, and her key
   assertEquals(listStored(n0).length, 1);
 });
 
-Deno.test("a member with fewer keys gains none unless it is named, also if it is down", async () => {
+Deno.test("the first list gives a member that lacks a key none without -grant, also if it is down", async () => {
   using world = await startCluster(["ada+bo+cy", "ada+bo+cy", "ada+bo+cy", "ada+cy", "ada+cy"]);
   const [n0, , web, db, downDb] = world.daemons;
   assertEquals(await listNotices(n0), ["keys_differ n3,n4"]);
-  await deploy(n0, "base", "ada");
-  await must(n0, "status");
   web.kill();
   await stop(world, downDb);
-  const first = await must(n0, "keys trust ada+bo+di -sign ada -yes -nodes n*", { status: 3 });
-  assertMatch(first.stdout, /n3:\n {2}- cy .*\n {2}has fewer keys .* gains bo, di only if -nodes/);
-  // The two that are down miss a chain: di signs the second list, and ada the third.
-  await must(n0, "keys trust ada+bo+di+ed -sign di -yes", { status: 3 });
-  await must(n0, "keys trust ada+di+ed+flo -sign ada -yes", { status: 3 });
+  const refused = await must(n0, "keys trust ada+bo+cy+di -sign ada -yes", { status: 2 });
+  assertMatch(refused.text, /n3: no change\n {2}does not gain bo, di\n[^]*give -grant bo/);
+  assertEquals(listStored(n0), []);
+  // A removal needs no flag.
+  const first = await must(n0, "keys trust ada+bo+di -sign ada -yes", { status: 3 });
+  assertMatch(first.stdout, /n3:\n {2}- cy .*\n {2}does not gain bo, di\n/);
+  await must(n0, "keys trust ada+bo+di+ed -sign di -yes", { status: 2 });
+  await must(n0, "keys trust ada+bo+ed -sign ada -yes", { status: 3 });
   await start(world, web);
   await start(world, downDb);
-  assertEquals(listTrusted([web, db, downDb]), ["ada+di+ed+flo", "ada", "ada"]);
-  await must(n0, "keys trust ada+di -sign ada -yes -nodes n3");
-  assertEquals(listTrusted([web, db, downDb]), ["ada+di+ed+flo", "ada+di", "ada"]);
-});
+  assertEquals(listTrusted([web, db, downDb]), ["ada+bo+ed", "ada", "ada"]);
+  await must(n0, "keys trust ada+bo+ed -sign ada -yes -grant bo,ed");
+  assertEquals(listTrusted(world.daemons), Array(5).fill("ada+bo+ed"));
 
-Deno.test("a member that root has restricted since the last list gains no key while it is down", async () => {
-  using world = await startCluster(["ada", "ada", "ada"]);
-  const [n0, , db] = world.daemons;
-  await stop(world, db);
-  await must(n0, "keys trust ada+bo -sign ada -yes", { status: 3 });
-  await start(world, db);
-  assertEquals(listTrusted([db]), ["ada+bo"]);
+  // From now on, root's edit is named, and lasts until the next list.
   await editKeys(world, db, formatKeys("ada"));
-  await stop(world, db);
-  await must(n0, "keys trust ada+bo+cy -sign ada -yes", { status: 3 });
-  await start(world, db);
-  assertEquals(listTrusted(world.daemons), ["ada+bo+cy", "ada+bo+cy", "ada"]);
+  assertEquals(await listNotices(n0), ["keys_differ n3"]);
+  await must(n0, "keys trust ada+bo+ed -sign ada -yes");
+  assertEquals(listTrusted([db]), ["ada+bo+ed"]);
 });
 
-Deno.test("a member outside the target keeps its keys, and a new one follows the target", async () => {
-  using world = await startCluster(["ada+bo", "ada+bo"]);
-  const [n0] = world.daemons;
-  const { stdout } = await must(n0, "keys trust ada -sign ada -yes -nodes n0,n2");
-  assertMatch(stdout, /n1: outside the target; keeps keys that are not on the list/);
-  await addMember(world, "ada+bo");
-  await addMember(world, "ada+bo");
-  await world.pass(15_000);
-  assertEquals(listTrusted(world.daemons), ["ada", "ada+bo", "ada", "ada+bo"]);
-});
-
-Deno.test("keys trust refuses a list that locks out its signer, or turns signatures on", async () => {
+Deno.test("keys trust refuses a list that locks out its signer, and turns no signatures on", async () => {
   using world = await startCluster(["ada", "ada", undefined]);
   const [n0, , open] = world.daemons;
   for (
     const [words, expected, text] of [
-      ["bo -sign ada -nodes n0", /lacks the key of -sign/],
-      ["ada+bo -sign ada", /not required on n2.*keys sign/],
-      ["ada+bo -sign bo -nodes n0", /is not trusted on n0/],
-      ["ada -sign ada -nodes none", /no member is in the target/],
+      ["bo -sign ada", /lacks the key of -sign/],
+      ["ada+bo -sign ada -grant cy", /-grant names cy, and ada\+bo has 0 keys/],
+      ["ada+bo -sign bo", /is not trusted on n0/],
       ["team -sign ada", /team line 2 has a key of type ssh-rsa/, formatKeys("ada") + RSA_LINE],
     ]
   ) {
     assertMatch((await must(n0, `keys trust ${words} -yes`, { status: 2, text })).stderr, expected);
   }
   assertEquals(listStored(n0), []);
-  await offer(world, open, forgeList(world, { by: "ada", keys: "ada+bo" }));
+  const { stdout } = await must(open, "keys trust ada+bo -sign ada -yes", { status: 1 });
+  assertMatch(stdout, /on 2 of 3 members\n.*n2.*requires no signatures/);
   await world.pass(60_000);
   assertEquals(listTrusted(world.daemons.slice(0, 2)), ["ada+bo", "ada+bo"]);
   assertEquals(await listNotices(n0), ["signatures_optional n2"]);

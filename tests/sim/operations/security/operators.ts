@@ -78,8 +78,8 @@ export async function editKeys(world, daemon, text) {
   await world.pass(3_000);
 }
 
-/** The options of a command on a laptop. With `answer`, it has a terminal. */
-export function onLaptop({ answer, text, ...options } = {}) {
+/** The options of a command on a laptop. With `answer`, it has a terminal. `clock` replaces its clock. */
+export function onLaptop({ answer, text, clock, ...options } = {}) {
   const readSecret = (name) => {
     const encoded = Uint8Array.fromHex(PKCS8_PREFIX + makeSeed(name)).toBase64();
     const label = "PRIVATE KEY-----";
@@ -89,7 +89,12 @@ export function onLaptop({ answer, text, ...options } = {}) {
     Promise.resolve({ bytes: new TextEncoder().encode(text ?? formatKeys(names)) });
   const terminal = answer &&
     { interactive: true, confirm: (question) => Promise.resolve(answer(question)) };
-  return { context: { readSecret, readInput, ...terminal }, ...options };
+  return { context: { readSecret, readInput, ...terminal, ...clock && { clock } }, ...options };
+}
+
+/** The laptop's clock, ahead by some milliseconds. */
+export function shiftClock({ operator: { host: { clock } } }, aheadMs) {
+  return { nowMs: () => clock.nowMs(), wallMs: () => clock.wallMs() + aheadMs };
 }
 
 /** Runs `gcheck` on a laptop. `text` is all its output. */
@@ -111,14 +116,14 @@ export async function listNotices(at) {
   return notices.map(({ type, members }) => `${type} ${members}`);
 }
 
-/** The entry of a list that no `gcheck` has made. `signer` signs it, whoever the list names. */
-export function forgeList(world, { by, keys, signer = by, ...fields }) {
+/** The entry of a list as the `gcheck` of 0.13.0 or a thief makes it. `signer` signs it, whoever the list names. */
+export function forgeList(world, { by, keys, signer = by, removes, ...fields }) {
   const { key, value } = encodeKeyList({
     cluster: CLUSTER,
     atMs: Math.floor(world.operator.host.clock.wallMs()),
     signedBy: keyOf(by).publicKey,
     signers: listSigners(keys),
-    removed: [],
+    removed: removes ? listSigners(removes).map(({ publicKey }) => publicKey) : [],
     target: {},
     conditions: [],
     ...fields,
