@@ -27,6 +27,7 @@ import {
   describeAttributes,
   findLinkEnd,
   type ManagedFile,
+  noteOtherLinks,
   type OtherAccounts,
 } from "./whole_file.ts";
 
@@ -138,8 +139,8 @@ export function planEdit(
   const lacks = [{ kind: "path", name: path, refusal }] as const;
   return [{
     kind: "write",
-    words: summary.words,
-    report: summary.done,
+    words: summary.words + noteOtherLinks(file),
+    report: summary.done + noteOtherLinks(file),
     path,
     content: { base64: content.toBase64() },
     // The digest of what the probe has read. The writer does not replace a file that has changed since.

@@ -173,6 +173,13 @@ export function listChanges(
   return changes.filter((change) => typeof change === "string");
 }
 
+/** A note to follow the words for a write, which replaces the file under one of its names only. */
+export function noteOtherLinks(file: FileStatus | undefined): string {
+  const count = file?.otherLinks;
+  if (count === undefined) return "";
+  return ` (${count} other hard link${count === 1 ? " keeps" : "s keep"} the old file)`;
+}
+
 /** The operation that writes the file; none if it is as wanted. */
 export function planFile(wanted: ManagedFile, seen: SeenFile): Operation[] {
   const { path, mode, newMode, owner, group, validate, secret, replace_link } = wanted;
@@ -188,8 +195,8 @@ export function planFile(wanted: ManagedFile, seen: SeenFile): Operation[] {
   const octal = (digits?: string) => digits === undefined ? undefined : parseInt(digits, 8);
   return [{
     kind: "write",
-    words: `write ${path}${replacesLink ? " in place of its link" : ""}`,
-    report: `${file ? "changed" : "created"}: ${changes.join(", ")}`,
+    words: `write ${path}${replacesLink ? " in place of its link" : noteOtherLinks(file)}`,
+    report: `${file ? "changed" : "created"}: ${changes.join(", ")}${noteOtherLinks(file)}`,
     ...hasPreview &&
       { preview: `would ${file ? "change" : "create"}: ${describePreview(changes)}` },
     path,

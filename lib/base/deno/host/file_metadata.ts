@@ -29,9 +29,9 @@ const MISSING_SCRIPT = `
   exit 14
 `;
 
-/** Prints mode (hexadecimal), user, group, size, time, device and inode, then the target of a link. */
+/** Prints mode (hexadecimal), user, group, size, time, device, inode and links, then the target of a link. */
 const STATUS_SCRIPT = `
-  stat $GOSSIPCHECK_FOLLOW -c "%f %u %g %s %Y %d %i" -- "$GOSSIPCHECK_PATH" && {
+  stat $GOSSIPCHECK_FOLLOW -c "%f %u %g %s %Y %d %i %h" -- "$GOSSIPCHECK_PATH" && {
     [ -n "$GOSSIPCHECK_FOLLOW" ] || [ ! -L "$GOSSIPCHECK_PATH" ] || readlink -- "$GOSSIPCHECK_PATH"
     exit 0
   }
@@ -91,9 +91,9 @@ export async function fileStatusThroughHelper(
   const variables = { ...options.variables, GOSSIPCHECK_FOLLOW: follow ? "-L" : "" };
   const { code, stdout } = await runHelper(STATUS_SCRIPT, { ...options, variables });
   if (code === MISSING) return undefined;
-  const [, mode, userId, groupId, size, seconds, dev, ino, target] =
+  const [, mode, userId, groupId, size, seconds, dev, ino, nlink, target] =
     new TextDecoder().decode(stdout).match(
-      /^([0-9a-f]+) (\d+) (\d+) (\d+) (-?\d+) (\d+) (\d+)\n(?:(.*)\n)?$/s,
+      /^([0-9a-f]+) (\d+) (\d+) (\d+) (-?\d+) (\d+) (\d+) (\d+)\n(?:(.*)\n)?$/s,
     ) ?? [];
   if (code !== 0 || mode === undefined) throw new DeniedError(path);
   return fileStatusOf({
@@ -104,6 +104,7 @@ export async function fileStatusThroughHelper(
     mtime: new Date(Number(seconds) * 1_000),
     dev: Number(dev),
     ino: Number(ino),
+    nlink: Number(nlink),
   }, target);
 }
 

@@ -18,9 +18,9 @@ const TYPES: ReadonlyMap<number, FileType> = new Map([
 
 /** The status of a file. `linkTarget` is where it leads, if it is a symbolic link. */
 export function fileStatusOf(
-  { mode, uid, gid, size, mtime, atime, birthtime, dev, ino }:
+  { mode, uid, gid, size, mtime, atime, birthtime, dev, ino, nlink }:
     & Pick<Deno.FileInfo, "mode" | "uid" | "gid" | "size" | "mtime" | "dev" | "ino">
-    & Partial<Pick<Deno.FileInfo, "atime" | "birthtime">>,
+    & Partial<Pick<Deno.FileInfo, "atime" | "birthtime" | "nlink">>,
   linkTarget?: string,
 ): FileStatus {
   const bits = mode ?? 0;
@@ -37,6 +37,7 @@ export function fileStatusOf(
   if (mtime) status.modifiedMs = mtime.getTime();
   if (isTouched) status.isTouched = isTouched;
   if (typeof ino === "number") status.identity = `${dev}:${ino}`;
+  if (status.type === "file" && nlink && nlink > 1) status.otherLinks = nlink - 1;
   if (linkTarget !== undefined) status.linkTarget = linkTarget;
   return status;
 }

@@ -20,8 +20,8 @@ const LINE_MAX_BYTES = 5_000;
 const DEVICES_MAX = 100;
 const TIMEOUT_MS = 2_000;
 
-const PRINT_STATUSES = 'exec stat -c "%f %u %g %s %d %i %n" -- "$@"';
-const STATUS_LINE = /([\da-f]+) (\d+) (\d+) (\d+) (\d+) (\d+) ([^\n]+)\n/gy;
+const PRINT_STATUSES = 'exec stat -c "%f %u %g %s %d %i %h %n" -- "$@"';
+const STATUS_LINE = /([\da-f]+) (\d+) (\d+) (\d+) (\d+) (\d+) (\d+) ([^\n]+)\n/gy;
 const PRINT_DIGESTS = 'exec sha256sum -- "$@"';
 const DIGEST_LINE = /([\da-f]{64}) {2}([^\n]+)\n/gy;
 /** An absolute path that the programs print as it is, and that has no `.` or `..` for Deno to simplify. */
@@ -81,7 +81,7 @@ export class DenoFileSurvey implements FileSurvey {
 async function readStatuses(paths: readonly string[]): Promise<(FileStatus | undefined)[]> {
   const text = paths.length < STATUSES_MIN ? "" : await printLines(PRINT_STATUSES, paths);
   const statuses = new Map<string, FileStatus>();
-  for (const [, mode, uid, gid, size, dev, ino, path] of text.matchAll(STATUS_LINE)) {
+  for (const [, mode, uid, gid, size, dev, ino, nlink, path] of text.matchAll(STATUS_LINE)) {
     const status = fileStatusOf({
       mode: parseInt(mode!, 16),
       uid: Number(uid),
@@ -89,6 +89,7 @@ async function readStatuses(paths: readonly string[]): Promise<(FileStatus | und
       size: Number(size),
       dev: Number(dev),
       ino: Number(ino),
+      nlink: Number(nlink),
       mtime: null,
     });
     statuses.set(path!, status);
