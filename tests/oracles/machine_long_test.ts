@@ -210,6 +210,18 @@ containerTest(
       [{ type: "user", name: "anna", repair: true }, unavailable],
       [{ type: "group", name: "anna", repair: true }, unavailable],
     ]);
+    for (
+      const [source, path, line] of [
+        ["nis", "/etc/yp.conf", "ypserver 127.0.0.1"],
+        ["winbind", "/etc/samba/smb.conf", "security = ADS"],
+      ]
+    ) {
+      await container.sh(`printf '%s: files ${source}\\n' passwd group >/etc/nsswitch.conf`);
+      await assertRows(container, [[{ type: "user", name: "anna", absent: true }, "pass"]]);
+      await container.sh(`mkdir -p /etc/samba; echo '${line}' >${path}`);
+      const down = new RegExp(`^error: .*directory service ${source} is unavailable`);
+      await assertRows(container, [[{ type: "user", name: "anna", repair: true }, down]]);
+    }
     await container.sh("! grep ^anna: /etc/passwd /etc/group");
   },
 );
