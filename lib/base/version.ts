@@ -25,7 +25,7 @@ export interface ProtocolVersions {
  * message needs no new version. Every member must be able to read `current`, so raise it at least one release
  * after `max`. A cluster can then be upgraded node by node.
  *
- * - 3: releases up to 0.1.0.
+ * - 3: the oldest.
  * - 4: adds `call` and `answer`.
  * - 5: adds `offer`, `want_part` and `part`, and the flag `cancelled` of a copy.
  */

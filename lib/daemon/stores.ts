@@ -93,7 +93,7 @@ function openSilences(
     onEdit(entry, silence, change) {
       const { key: name, hash: id, writer: origin } = entry;
       const { createdAtMs: atMs, author: user, comment, schedule, check } = silence;
-      // A client before 0.3.0 names the author only in a silence that it adds.
+      // An older entry names the author only in its value.
       const inValue = { atMs, user: user || undefined, comment: comment || undefined };
       const author = entry.author ?? (change === "added" ? inValue : undefined);
       const { signer } = trust.judgeEntry(entry);

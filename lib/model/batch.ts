@@ -183,7 +183,7 @@ export function lifetimeMs({ issuedAtMs, expiresAtMs }: Batch): number {
 }
 
 /**
- * Whether the sender has chosen the expiry of a batch that changes hosts. Programs up to 0.10.0 do not say so,
+ * Whether the sender has chosen the expiry of a batch that changes hosts. Older batches do not say so,
  * but a lifetime other than the default does.
  */
 export function hasChosenExpiry(batch: Batch): boolean {

@@ -3,8 +3,7 @@
  * them. They are separate from `output`, so code that reads only `output`, such as notifications, cannot show
  * them.
  *
- * When an action is encoded, each excerpt is appended to the output after a heading line. A daemon of release
- * 0.6.0 hides what follows these lines from other roles, but it would pass an unknown field on to them.
+ * When an action is encoded, each excerpt is appended to the output after a heading line.
  * @module
  */
 
@@ -57,7 +56,7 @@ export function splitOutput(whole: string): ActionTexts {
 
 /**
  * The output of an action for roles other than `admin`, and for alerts. After the failed start of a service,
- * releases up to 0.9.0 have one line of its log there.
+ * an older result has one line of its log there.
  */
 export function readPublicOutput(action: ActionTexts & { readonly droppedBytes: number }): string {
   const { output, excerpts, droppedBytes } = action;

@@ -10,8 +10,12 @@
  * @module
  */
 import { andMore } from "../base/lists.ts";
-import { carriedCodes, type Coded, type OutcomeCode } from "./outcome_code.ts";
-import { findCode, isLinesReason, NO_NEWS } from "./reason_patterns.ts";
+import { carriedCodes, type Coded, findCode, type OutcomeCode } from "./outcome_code.ts";
+
+/** Follows the count of lines if the line with the last new words has expired. */
+const NO_NEWS = ", none with new words";
+/** The head of `describeLines`, and the first line that it quotes. */
+const HEAD = /^(\d+ lines? [^"]*): "((?:[^"\\]|\\.)*)/;
 
 /** A number, an id with a digit, or the name of a day or month. */
 const VARYING =
@@ -23,6 +27,9 @@ const UNSPACED_NUMBER =
 /** A JSON string. It does not match if it is truncated, or if a redaction has broken an escape. */
 const JSON_TEXT = String.raw`"(?:[^"\\\0-\x1f]|\\["\\bfnrt]|\\u[\da-f]{4})*"`;
 const QUOTED_LINES = new RegExp(`^([^"]*): (${JSON_TEXT}(?:, ${JSON_TEXT})*)(?:[,;] )?(.*)$`, "s");
+
+/** Precedes the cause of a loss in the reason of a log. */
+export const LOSS_TEXT = "lines may be lost";
 
 /** The lines that a reason quotes. */
 export interface QuotedLines {
@@ -73,7 +80,7 @@ export function describeLines(
  * last new words has expired. The earlier result then still applies.
  */
 export function findNews(outcome: Coded): string {
-  const { text = "", news = "" } = findCode(outcome, "log_lines") ?? {};
+  const { text = "", news = "" } = findLinesCode(outcome) ?? {};
   // Senders without codes find news only at the start of a reason, and all senders must agree.
   return outcome.reason?.startsWith(text) ? extractWords(news) : "";
 }
@@ -98,8 +105,20 @@ export function splitLogLines(
   outcome: Coded,
 ): { readonly head: string; readonly lines: string[]; readonly rest: string } | undefined {
   const [, head = "", quotes, rest = ""] = QUOTED_LINES.exec(outcome.reason ?? "") ?? [];
-  if (quotes === undefined || !findCode(outcome, "log_lines")) return undefined;
+  if (quotes === undefined || !findLinesCode(outcome)) return undefined;
   return { head, lines: JSON.parse(`[${quotes}]`), rest };
+}
+
+/** Whether a reason counts the lines of a log, for a schedule. */
+export function isLinesReason(reason: string): boolean {
+  return /^\d+ lines? within /.test(reason);
+}
+
+/** The code of `describeLines`. A reason that was truncated or redacted has lost it, so its head is read. */
+function findLinesCode(outcome: Coded): { text: string; news?: string | undefined } | undefined {
+  if (carriedCodes(outcome)) return findCode(outcome, "log_lines");
+  const [, text, news] = HEAD.exec(outcome.reason ?? "") ?? [];
+  return text === undefined ? undefined : { text, news: text.endsWith(NO_NEWS) ? "" : news };
 }
 
 /** The lines that the reason in the record of an alert quotes, with their quotes. */

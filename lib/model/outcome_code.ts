@@ -95,6 +95,16 @@ export function carriedCodes({ reason = "", codes }: Coded): readonly OutcomeCod
     : undefined;
 }
 
+/** The first code of a type that an outcome carries. */
+export function findCode<T extends OutcomeCode["type"]>(
+  outcome: Coded,
+  type: T,
+): OutcomeCode & { readonly type: T } | undefined {
+  return carriedCodes(outcome)?.find((code): code is OutcomeCode & { type: T } =>
+    code.type === type
+  );
+}
+
 /**
  * Removes the codes that an outcome's reason no longer contains. Returns the same object if there are none.
  */

@@ -39,13 +39,13 @@ export interface Precedence {
   readonly after: readonly Predecessor[];
   /** The origin's own batches with a higher rank than this had not ended when it issued this one. */
   readonly endedRank: number;
-  /** Further batches, of any origin, that had not ended then. Absent from releases up to 0.10.0. */
+  /** Further batches, of any origin, that had not ended then. Absent in older batches. */
   readonly underway?: readonly BatchId[];
   /** The members that were suspect or down for the origin. This batch may end without them before they notice. */
   readonly suspects?: readonly string[];
   /**
    * The origin has restarted, and does not know whether its batches up to this rank had ended. Its others up to
-   * `endedRank` had, unless `underway` names them. Absent from releases up to 0.11.0.
+   * `endedRank` had, unless `underway` names them. Absent in older batches.
    */
   readonly unknownRank?: number;
 }
@@ -70,7 +70,7 @@ export interface Ranked {
   readonly precedence?: Precedence;
 }
 
-/** The rank of a batch; its time of issue if a program before 0.2.0 has issued or signed it. */
+/** The rank of a batch; its time of issue if it has none. */
 export function rankOf({ precedence, issuedAtMs }: Ranked): number {
   return precedence?.rank ?? issuedAtMs;
 }

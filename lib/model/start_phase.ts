@@ -5,7 +5,7 @@
  */
 import type { Outcome } from "./check.ts";
 import { ReasonError } from "./private_span.ts";
-import { findCode } from "./reason_patterns.ts";
+import { findCode } from "./outcome_code.ts";
 
 /** Why a member cannot list the schedules. */
 export const UNSYNCED_SCHEDULES =

@@ -52,7 +52,7 @@ export function programHelp(flags: FlagTable, text: ProgramText): string {
   return lines.join("\n") + "\n";
 }
 
-/** The version text, which `-version` prints: `gcheck 0.2.0 (commit 1a2b3c4)`. */
+/** The version text, which `-version` prints: `gcheck 1.2.3 (commit 1a2b3c4)`. */
 export function versionText(program: string): string {
   return `${program} ${VERSION}${COMMIT === undefined ? "" : ` (commit ${COMMIT})`}\n`;
 }

@@ -150,7 +150,7 @@ export function detachCall(
   if ("shell" in call) return { command: call.shell };
   const { steps } = call.order;
   const count = 1 + steps.findLastIndex(needsWriter);
-  const order = { ...call.order, steps: steps.slice(0, count), answersInJson: true };
+  const order = { ...call.order, steps: steps.slice(0, count) };
   const start = (writer?.command ?? []).map(quoteWord).join(" ");
   const rest = (steps.slice(count) as ShellStep[]).map(toShellLine);
   return {

@@ -1,6 +1,6 @@
 /**
- * The scripts that identify the `copy` of a file and the repair of `file_equals`. Members up to 0.5.0 run
- * them. Later members recognize them, and let the writer do the same work (`copy.ts`).
+ * The scripts that identify the `copy` of a file and the repair of `file_equals`. No member runs
+ * them: it recognizes them, and lets the writer do the same work (`copy.ts`).
  *
  * A node's `-allow-commands` identifies a script by its SHA-256, so these texts must not change.
  * @module

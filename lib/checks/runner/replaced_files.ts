@@ -57,7 +57,7 @@ const STORED_FILE = row<StoredFile>({
 interface Wanted {
   readonly digest: string;
   readonly isSecret: boolean;
-  /** The path that it manages. It is empty after a restore, and absent if release 0.8.0 wrote the record. */
+  /** The path that it manages. It is empty after a restore, and absent in older records. */
   readonly path?: string;
 }
 

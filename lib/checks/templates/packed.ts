@@ -47,8 +47,7 @@ export function packSpreadTemplate(
 }
 
 /**
- * A template with secrets in its variables is wrapped, so that a member before 0.7.0 refuses it.
- * That member would otherwise write the references literally.
+ * A template with secrets in its variables is wrapped. Stored schedules have this form.
  */
 function encodeTemplate(template: Omit<FileTemplate, "text">): string {
   const isWrapped = listTemplateReferences(template).length > 0;

@@ -15,7 +15,7 @@ import { createHash } from "node:crypto";
 import { bytesText } from "../../base/byte_size.ts";
 import { formatDuration } from "../../base/duration.ts";
 import { encodeUtf8 } from "../../base/utf8.ts";
-import { describeLines } from "../../model/log_reason.ts";
+import { describeLines, LOSS_TEXT } from "../../model/log_reason.ts";
 import { formatPerformance } from "../../model/performance.ts";
 import {
   type CheckType,
@@ -52,7 +52,6 @@ import {
   type RecentLines,
   selectQuotes,
 } from "../probes/logs/recent_lines.ts";
-import { LOSS_TEXT } from "../../model/reason_patterns.ts";
 
 const FIELDS = {
   path: optional(

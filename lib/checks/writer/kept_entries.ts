@@ -51,7 +51,7 @@ interface Anchor {
 /** The old state of a path. If it has neither `status` nor `kept`, the path did not exist. */
 interface KeptEntry extends PathChange {
   /**
-   * In the format of `describeOld`. Lists written by 0.6.0 lack this field, `wanted`, `mount` and `anchor`.
+   * In the format of `describeOld`. Older lists lack this field, `wanted`, `mount` and `anchor`.
    */
   readonly old?: string;
   /** The mount point above the path. */

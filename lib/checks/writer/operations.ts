@@ -174,8 +174,4 @@ export interface WriterOrder extends WriterFolders {
   readonly reviewAs?: string | undefined;
   /** When the change was sent, in Unix milliseconds: the time of the written files. Default: now. */
   readonly sentAtMs?: number | undefined;
-  /**
-   * Makes a writer of 0.8.0 that runs only this order answer in JSON, as later ones always do.
-   */
-  readonly answersInJson?: boolean;
 }

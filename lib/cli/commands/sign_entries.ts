@@ -44,6 +44,7 @@ import type { ContextOf } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 import { writerOf } from "./entries.ts";
 import { Interrupted } from "./interrupted.ts";
+import { TOO_OLD } from "../../base/features.ts";
 
 type Context = ContextOf<"keys">;
 
@@ -136,7 +137,7 @@ function requireReadyMembers(survey: KeySurvey, publicKey: Uint8Array): void {
   const names = (members: readonly string[]) => describeNames(members, { maxColumns: 60 });
   if (survey.tooOld.length > 0) {
     throw new UsageError(
-      `nothing was signed: keys sign needs 0.12.0 on all members; upgrade ${names(survey.tooOld)}`,
+      `nothing was signed: members are ${TOO_OLD}: ${names(survey.tooOld)}`,
     );
   }
   if (survey.unanswered.length > 0) {

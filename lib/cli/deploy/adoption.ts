@@ -1,6 +1,6 @@
 /**
- * What a deployment inherits from an interrupted command that had no record: `apply -batch-size`, or a `deploy`
- * of 0.7.0. The members of such a stage have no baseline, and have saved no files.
+ * What a deployment inherits from an interrupted command that had no record: `apply -batch-size`.
+ * The members of such a stage have no baseline, and have saved no files.
  * @module
  */
 import { findServiceTraits } from "../../checks/repairs/restarts.ts";

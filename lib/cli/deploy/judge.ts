@@ -134,7 +134,7 @@ export class DeploymentJudge {
   readonly entries: Map<string, string> = new Map();
   /** As in `Situation`. */
   readonly thresholds: Map<string, number> = new Map();
-  /** As in the record, from which a daemon of 0.12.0 drops it. */
+  /** As in the record. */
   mayReturn: boolean;
   /** Present if members keep the versions of an unfinished deployment. */
   kept: KeptVersions | undefined;

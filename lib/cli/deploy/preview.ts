@@ -6,7 +6,7 @@
  * @module
  */
 import { type Check, isSettled, markAsPreview } from "../../model/check.ts";
-import { findCode } from "../../model/reason_patterns.ts";
+import { findCode } from "../../model/outcome_code.ts";
 import type { Target } from "../../model/target.ts";
 import { runsAtOnce } from "../../operations/schedules/timing.ts";
 import { isTargeted } from "../../model/views/member_selection.ts";

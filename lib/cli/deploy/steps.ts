@@ -9,7 +9,7 @@ import { actionText, findRepair, hasOwnAction } from "../../checks/repairs/trait
 import { findWaiting } from "../../model/change_groups.ts";
 import { type Check, type CheckResult, isSettled } from "../../model/check.ts";
 import { withoutMemberValues } from "../../model/member_values.ts";
-import { findCode } from "../../model/reason_patterns.ts";
+import { findCode } from "../../model/outcome_code.ts";
 import { BATCH_LABEL } from "../../model/views/node_results.ts";
 import type { PlanStepRecord } from "../../model/views/records/plan_records.ts";
 import {

@@ -7,9 +7,8 @@ import type { ByteStream } from "../../base/platform/runtime.ts";
 import type { SshProcess } from "../../base/platform/ssh_process.ts";
 import { printable } from "../../base/printable.ts";
 import { RELAY_MESSAGE_MAX_BYTES, type RelayStatus, STATUS_MARK } from "./relay_protocol.ts";
+import { OLDEST_PEER } from "../../base/features.ts";
 
-/** The first release with a relay. */
-const RELAY_RELEASE = "0.12.0";
 /** The exit codes of the shell if it finds no `ssh`, and of `ssh` for its own errors. */
 const [NOT_FOUND, SSH_FAILED] = [127, 255];
 const QUOTED_MAX_LENGTH = 300;
@@ -37,7 +36,7 @@ export async function awaitRelay(ssh: SshProcess, host: string): Promise<void> {
     case "old":
       throw fail(
         "version",
-        `${host} has ${quoteRemote(detail)}, and ssh:// needs ${RELAY_RELEASE} or later`,
+        `${host} has ${quoteRemote(detail)}, and ssh:// needs ${OLDEST_PEER} or later`,
         "upgrade it",
       );
     case "no-sudo":

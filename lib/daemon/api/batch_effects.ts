@@ -17,17 +17,17 @@ export function countEffects(
   { dryRun, command }: Partial<BatchDescription> = {},
 ): { readonly changes?: number } {
   if (!dryRun && !isCopy(command)) return {};
-  const changes = parts.reduce((sum, part) => sum + countReport(part, command), 0);
+  const changes = parts.reduce((sum, part) => sum + countReport(part), 0);
   return changes === 0 ? {} : { changes };
 }
 
-function countReport(progress: MemberProgress, command: string | undefined): number {
+function countReport(progress: MemberProgress): number {
   if (progress.state !== "done") return 0;
   const known = COUNTED.get(progress.report);
   if (known !== undefined) return known;
   const answered = nodeResults({ node: "", ...progress });
   const results = answered.state === "done" ? answered.results : [];
-  const { length } = results.filter((result) => findEffect(toEffectSource(result), command));
+  const { length } = results.filter((result) => findEffect(toEffectSource(result)));
   COUNTED.set(progress.report, length);
   return length;
 }

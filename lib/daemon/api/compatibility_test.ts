@@ -59,7 +59,7 @@ Deno.test("a daemon that names no release is too old", async () => {
   const asking = assertRejects(
     () => collect(client.request(MEMBERS)),
     UnreachableError,
-    "is version 0.1.0",
+    "is version unknown",
   );
   const stream = (await listener.accept())!;
   await hear(stream);

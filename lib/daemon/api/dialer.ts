@@ -36,9 +36,6 @@ import {
 
 const DIAL_ATTEMPTS = 3;
 
-/** The only release whose daemon does not state its version. */
-const UNSTATED_RELEASE = "0.1.0";
-
 /** A daemon that is reached over the network. */
 export interface DirectRoute {
   /** Where connections are made. */
@@ -84,7 +81,7 @@ interface HandshakeOptions {
 export interface DaemonIdentity {
   /** Its name in the cluster; proven if there is a token. */
   readonly node: string;
-  /** Its release, such as `0.2.0`. */
+  /** Its release, such as `1.2.3`. */
   readonly release: string;
   /** The daemon's information about the client's token. Waiting for it may take a round trip. */
   readonly grant?: Promise<WelcomedToken>;
@@ -303,7 +300,7 @@ export class Dialer {
     { release, proof }: Handshake & { type: "welcome" },
     secrets?: SessionSecrets,
   ): string {
-    if (release === undefined) return UNSTATED_RELEASE;
+    if (release === undefined) return "unknown";
     if (secrets && !isProof(proof, { ...secrets, prover: "daemon", texts: [release] })) {
       throw this.#unauthorised("a message was changed on its way");
     }

@@ -84,7 +84,7 @@ export type Handshake =
   /** From the daemon: the handshake is complete. */
   | {
     readonly type: "welcome";
-    /** The daemon's release, such as `0.9.0`. */
+    /** The daemon's release, such as `1.2.3`. */
     readonly release?: string;
     /** The name that results and audit logs give the client's token; absent for the daemon's own. */
     readonly token?: string;

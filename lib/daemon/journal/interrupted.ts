@@ -94,7 +94,7 @@ const UNDECIDED: Outcome = {
   reason: "the node went down before this check was decided; it is not run again",
 };
 
-/** A command may have run without a record: that of a check that only observes, or any before release 0.12.0. */
+/** A command may have run without a record: that of a check that only observes, or any in an older journal. */
 const COMMAND_UNDECIDED = {
   status: "error",
   reason: "interrupted: the node went down, and the command may have run; it is not run again",

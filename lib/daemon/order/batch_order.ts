@@ -107,7 +107,7 @@ export class BatchOrder {
     this.#options = options;
     this.#contact = contact;
     this.#own = own;
-    this.#rollouts = new RolloutEnds({ batches, peers, calls, overlaps, records: endRecords });
+    this.#rollouts = new RolloutEnds({ batches, peers, calls, records: endRecords });
     this.queue = this.#makeQueue(overlaps);
     const predecessors = new Predecessors({
       self,

@@ -66,12 +66,6 @@ export class Overlaps {
     return isInContact && !this.#hasOriginReturned(local);
   }
 
-  /** Whether this member has been in contact since the issue of a batch, whatever became of its origin. */
-  hasStayedInContact(batch: Batch, ageMs: number): boolean {
-    const { clock, contact } = this.#options;
-    return !this.#mayBeSuspect(batch) && contact.isUnbroken(clock.nowMs() - ageMs);
-  }
-
   /** Whether `later` may start beside a running batch, as far as is known without a question. */
   allows(running: LocalBatch, later: Batch): boolean {
     if (rankOf(running.batch) >= rankOf(later)) return true;

@@ -16,7 +16,6 @@ import type { Dissemination } from "../../gossip/batches/dissemination.ts";
 import { isResumable, isSettled } from "../../gossip/batches/stages.ts";
 import type { PeerView } from "../../gossip/batches/types.ts";
 import type { Method, PeerCalls } from "../../gossip/transport/peer_calls.ts";
-import type { Overlaps } from "./overlaps.ts";
 import { isAwaited, OwnBatches } from "./own_batches.ts";
 
 /** Asks the origin of a roll-out whether it had ended when `later` was sent. */
@@ -27,10 +26,9 @@ const HAD_ENDED: Method<{ readonly rollout: BatchId; readonly later: BatchId }, 
 };
 
 export interface RolloutEndsOptions {
-  readonly batches: Pick<Dissemination, "ageMs" | "awaitsStage" | "batch" | "batches" | "progress">;
+  readonly batches: Pick<Dissemination, "awaitsStage" | "batch" | "batches" | "progress">;
   readonly peers: Pick<PeerView, "peer">;
   readonly calls: PeerCalls;
-  readonly overlaps: Pick<Overlaps, "ask" | "hasStayedInContact">;
   /** Has the id of each unexpired roll-out of this node that has ended without a member. */
   readonly records: Records;
 }
@@ -88,15 +86,9 @@ export class RolloutEnds {
 
   /** Asks the origin of a roll-out. Resolves with `undefined` if it does not answer. */
   async hadEnded(rollout: Batch, later: BatchId): Promise<boolean | undefined> {
-    const { batches, calls, overlaps } = this.#options;
-    const { id, origin: { name: origin } } = rollout;
-    const result = await calls.call(origin, HAD_ENDED, { rollout: id, later });
-    if (result.ok) return result.response;
-    if (result.failure !== "unsupported") return undefined;
-    // An origin of 0.11.0 also counts a pause, a stop and its own restart as the end.
-    if (overlaps.hasStayedInContact(rollout, batches.ageMs(id) ?? Infinity)) return false;
-    const underway = await overlaps.ask(origin, [rollout], later);
-    return underway && !underway.includes(id);
+    const { id, origin } = rollout;
+    const result = await this.#options.calls.call(origin.name, HAD_ENDED, { rollout: id, later });
+    return result.ok ? result.response : undefined;
   }
 
   #track(batch: Batch): void {

@@ -41,7 +41,7 @@ export interface EntryContent {
   readonly writer: string;
   /** Absent if the entry removes the key. */
   readonly value?: Uint8Array;
-  /** Absent if a daemon or a client before 0.3.0 wrote it. Such a daemon keeps it unread. */
+  /** Absent in older entries. */
   readonly author?: Author;
 }
 
@@ -62,7 +62,7 @@ export interface Entry extends EntryContent, Version {
   readonly signature: Uint8Array;
   /**
    * The hashes of the versions that it follows, the newest first. The node that it is written through
-   * adds them, and one before 0.3.0 drops them: they are not signed, and serve only `isConcurrent`.
+   * adds them. They are not signed, and serve only `isConcurrent`.
    */
   readonly ancestors?: readonly string[];
 }

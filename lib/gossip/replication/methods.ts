@@ -47,7 +47,7 @@ const VERSION_LIST = list(
  */
 export type Currency = "current" | "ready" | "waiting";
 
-/** Asks whether the receiver has caught up. Since 0.3.0. */
+/** Asks whether the receiver has caught up. */
 export const CURRENCY: Method<boolean, Currency> = {
   name: "replica.currency",
   hasPriority: true,
@@ -69,7 +69,7 @@ export const VERSIONS: Method<string, readonly Version[]> = {
   response: VERSION_LIST,
 };
 
-/** Lists the versions of a large map that may differ from those of the caller. Since 0.4.0. */
+/** Lists the versions of a large map that may differ from those of the caller. */
 export const DIFFERENCES: Method<DifferencesRequest, DifferencesPage> = {
   name: "replica.differences",
   request: row<DifferencesRequest>({

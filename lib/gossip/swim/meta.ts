@@ -40,21 +40,21 @@ export interface Presence {
   readonly protocol: ProtocolVersions;
   /** What it knows of its machine. */
   readonly facts?: Facts;
-  /** Its release, such as `0.2.0`. Absent for 0.1.0, and if the tags leave no room for it. */
+  /** Its release, such as `1.2.3`. Absent if the tags leave no room for it. */
   readonly version?: string;
   /** Where it serves HTTP. Absent without `-http`, and if the tags leave no room for it. */
   readonly http?: HttpEndpoint;
-  /** The cluster that it claims to belong to. Absent before 0.3.0, and if the tags leave no room for it. */
+  /** The cluster that it claims to belong to. Absent if the tags leave no room for it. */
   readonly cluster?: string;
   /** Whether it is forgotten soon after it has gone. */
   readonly ephemeral?: true;
   /** Whether it has found that no member reaches it. Absent if the tags leave no room for that. */
   readonly unreachable?: boolean;
-  /** Whether it has trusted keys. Absent before 0.12.0, and if anything else would lose its room. */
+  /** Whether it has trusted keys. Absent if anything else would lose its room. */
   readonly requiresSignatures?: boolean | undefined;
   /** Whether it has notices for `gcheck status`. Published only together with `requiresSignatures`. */
   readonly hasNotices?: boolean;
-  /** Hexadecimal digits of a hash of its trusted keys. Absent before 0.13.0, and if there is no room. */
+  /** Hexadecimal digits of a hash of its trusted keys. Absent if there is no room. */
   readonly keysDigest?: string | undefined;
 }
 

@@ -3,8 +3,7 @@
  * `-v` keep the exact reason.
  * @module
  */
-import type { Coded, OutcomeCode } from "../outcome_code.ts";
-import { findCode, findCodes } from "../reason_patterns.ts";
+import { carriedCodes, type Coded, findCode, type OutcomeCode } from "../outcome_code.ts";
 import { plural } from "./text/counts.ts";
 import { findFileReport, FOLDER_STEPS } from "./display_patterns.ts";
 
@@ -12,6 +11,9 @@ import { findFileReport, FOLDER_STEPS } from "./display_patterns.ts";
  * The prefix that dash, bash and BusyBox put before their own error messages when they run a check's command.
  */
 const SHELL_PREFIX = /^gossipcheck-action: (?:(?:line )?\d+: |eval: ){0,3}/gm;
+
+const FAILED_COMMAND =
+  /(?<=^(?:last known: |flapping: )*)("(?:[^"\\]|\\.)*"): status is (\d+) \((.+)\), expected 0$/s;
 
 /** Service states that add nothing to "running" or "not running", and are therefore omitted. */
 const PLAIN_STATES = ["active", "inactive", "running", "started", "stopped"];
@@ -44,7 +46,7 @@ export function withPlainShellName(output: string): string {
  * source is `exit 1 of "lag.sh"`. Parts of the reason that have no code are unchanged.
  */
 export function shortReason(outcome: Worded): Cause {
-  return reword(outcome, findCodes(outcome));
+  return reword(outcome, carriedCodes(outcome) ?? findFailedCommand(outcome.reason));
 }
 
 /** `shortReason` in one line: `340 s behind (exit 1 of "lag.sh")`. */
@@ -54,8 +56,13 @@ export function shortReasonText(outcome: Worded): string {
 
 /** Rewords the reason of an alert so that the error message of a failed command comes first. */
 export function withCauseFirst(reason: string): string {
-  const codes = findCodes({ reason }).filter(({ type }) => type === "command_failed");
-  return joinCause(reword({ reason }, codes));
+  return joinCause(reword({ reason }, findFailedCommand(reason)));
+}
+
+/** The code of a failed command, for a reason without codes: that of an alert, or one that is partly hidden. */
+function findFailedCommand(reason = ""): OutcomeCode[] {
+  const [text, command = "", status, line = ""] = FAILED_COMMAND.exec(reason) ?? [];
+  return text ? [{ type: "command_failed", text, command, status: Number(status), line }] : [];
 }
 
 /**

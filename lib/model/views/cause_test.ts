@@ -1,50 +1,50 @@
 import { assertEquals } from "@std/assert";
 import { describeCopy, shortReasonText, withCauseFirst } from "./cause.ts";
 
-/** A reason as a member without codes writes it, its short form, and that after a repair. */
-const REASONS = [
+const flag = (attribute, value, note) => ({ type: "flag", subject: "a", attribute, value, note });
+const updates = (kind, count, names, expected) => ({
+  type: "updates",
+  kind,
+  count,
+  names,
+  expected,
+});
+const differing = (noun, groups) => ({ type: "no_majority", noun, scope: "", groups });
+
+/** A code, its short form, and that after a repair. */
+const CODES = [
+  [flag("running", false, "failed"), "a has failed", "a had failed"],
+  [flag("running", false, "inactive"), "a is not running"],
+  [flag("enabled", false, "static"), "a is not enabled (static)"],
+  [flag("running", true, "active"), "a is running, but should not be"],
+  [updates("pending", 1, "lib", "0"), "1 update pending: lib", "1 update was pending: lib"],
+  [updates("security", 2, "a, b", "0"), "2 security updates pending: a, b"],
+  [updates("pending", 3, "a, b, c", "<=2"), "3 updates pending, expected <=2: a, b, c"],
+  [{ type: "not_installed", names: '"a", "b"', count: 2 }, 'packages "a", "b" are not installed'],
+  [{ type: "installed", name: '"telnet"' }, 'package "telnet" is installed'],
+  [differing("content", "web-1 | web-2"), "web-1 and web-2 differ"],
   [
-    "service nginx: running is false (failed), expected true",
-    "nginx has failed",
-    "nginx had failed",
-  ],
-  [
-    "service a: running is false (inactive), expected true; enabled is false (static), expected true",
-    "a is not running; a is not enabled (static)",
-  ],
-  [
-    "still failing 5s after the action: service a: running is true (active), expected false",
-    "still failing 5s after the action: a is running, but should not be",
-  ],
-  [
-    "updates (apt, by lists of 5m40s ago): pending is 1 (shoplib), expected 0",
-    "1 update pending: shoplib",
-    "1 update was pending: shoplib",
-  ],
-  [
-    "updates (dnf): security is 2 (a, b), expected 0; pending is 3 (a, b, c), expected <=2",
-    "2 security updates pending: a, b; 3 updates pending, expected <=2: a, b, c",
-  ],
-  ['packages "a", "b" do not exist', 'packages "a", "b" are not installed'],
-  ['package "telnet" exists', 'package "telnet" is installed'],
-  [
-    "no content has a majority of the members with role=web: web-1 | web-2",
-    "web-1 and web-2 differ",
-  ],
-  [
-    'no version has a majority of the members: "1" on a | "2" on b',
+    differing("version", '"1" on a | "2" on b'),
     'the version differs among the members: "1" on a | "2" on b',
   ],
-  ['flapping: "lag": status is 1 ($& behind), expected 0', 'flapping: $& behind (exit 1 of "lag")'],
-  ['/a: mode is "0644", expected "0600"', '/a: mode is "0644", expected "0600"'],
 ];
 
-Deno.test("a reason without codes is shortened by its form, but not in an alert", () => {
-  for (const [reason, short, past] of REASONS) {
-    assertEquals(shortReasonText({ status: "fail", reason }), short);
-    if (past) assertEquals(shortReasonText({ status: "repaired", reason }), past);
+Deno.test("each code has a short form", () => {
+  for (const [code, short, past] of CODES) {
+    const reason = Object.values(code).join(" ");
+    const outcome = { reason, codes: [{ ...code, text: reason }] };
+    assertEquals(shortReasonText({ status: "fail", ...outcome }), short);
+    if (past) assertEquals(shortReasonText({ status: "repaired", ...outcome }), past);
   }
-  assertEquals(withCauseFirst(REASONS[0][0]), REASONS[0][0]);
+});
+
+Deno.test("without codes, only the reason of a failed command is reworded", () => {
+  const command = 'flapping: "lag": status is 1 ($& behind), expected 0';
+  const service = "service nginx: running is false (failed), expected true";
+  for (const reword of [withCauseFirst, (reason) => shortReasonText({ reason })]) {
+    assertEquals(reword(command), 'flapping: $& behind (exit 1 of "lag")');
+    assertEquals(reword(service), service);
+  }
 });
 
 Deno.test("the words follow from the codes of an outcome, whatever its reason says", () => {

@@ -4,14 +4,12 @@
  * @module
  */
 import type { CheckResult } from "../check.ts";
-import { readCopyOutput } from "../reason_patterns.ts";
 import { plural } from "./text/counts.ts";
 
 /** What `findEffect` needs of a result. A JSON record of an outcome has it. */
 export interface EffectSource {
   readonly status: string;
   readonly action?: { readonly end: string } | undefined;
-  readonly output?: string | undefined;
   readonly copy?: ChangeEffect | undefined;
 }
 
@@ -31,11 +29,10 @@ export interface ChangeCounts {
 }
 
 /** A result as `findEffect` needs it. */
-export function toEffectSource({ outcome, action, output, copy }: CheckResult): EffectSource {
+export function toEffectSource({ outcome, action, copy }: CheckResult): EffectSource {
   return {
     status: outcome.status,
     action: action && { end: action.end.type },
-    output: output?.text,
     copy,
   };
 }
@@ -45,29 +42,25 @@ export function isCopy(command = ""): boolean {
   return command.startsWith("copy ");
 }
 
-/** Whether a result is a change or a planned change. `command` is the command of its batch, if any. */
+/** Whether a result is a change or a planned change. */
 export function findEffect(
-  { status, action, output = "", copy }: EffectSource,
-  command?: string,
+  { status, action, copy }: EffectSource,
 ): ChangeEffect | undefined {
   if (status === "repaired") return "changed";
   if (action?.end === "would_run") return "planned";
-  if (status !== "pass") return undefined;
-  // An older member reports a copy only in its output.
-  return copy ?? (isCopy(command) ? readCopyOutput(output) : undefined);
+  return status === "pass" ? copy : undefined;
 }
 
 /** Counts the effects in the results of each member; undefined if there are none. */
 export function countChanges(
   members: readonly (readonly EffectSource[])[],
-  command?: string,
 ): ChangeCounts | undefined {
-  const changes = members.map((results) => results.filter((each) => findEffect(each, command)))
+  const changes = members.map((results) => results.filter((each) => findEffect(each)))
     .filter((results) => results.length > 0);
   if (changes.length === 0) return undefined;
   const results: Record<string, number> = {};
   for (const { status } of changes.flat()) results[status] = (results[status] ?? 0) + 1;
-  return { effect: findEffect(changes[0]![0]!, command)!, members: changes.length, results };
+  return { effect: findEffect(changes[0]![0]!)!, members: changes.length, results };
 }
 
 /** `5 members would change`, or `2 of 5 members changed` for a batch with this many members. */

@@ -41,7 +41,7 @@ export interface ScheduleInfo extends ScheduleSettings, UnmatchedAlerts {
   readonly writer: string;
   /** The name of the trusted key that signed it. */
   readonly signer?: string;
-  /** Absent if a client before 0.3.0 has written it. */
+  /** Absent in older entries. */
   readonly author?: Author;
   /** Who last paused, resumed or ran it. */
   readonly controlAuthor?: Author;

@@ -3,7 +3,7 @@
  * @module
  */
 import { type CheckResult, isFailure, isSuccess } from "../../model/check.ts";
-import { findCode } from "../../model/reason_patterns.ts";
+import { findCode } from "../../model/outcome_code.ts";
 import { encodeMessage, tryDecode } from "../../base/msgpack_codec.ts";
 import type { Records } from "../../base/platform/records.ts";
 import { VERSION } from "../../base/version.ts";

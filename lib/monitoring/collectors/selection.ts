@@ -1,6 +1,5 @@
 /**
- * Selects one schedule or check of a status by its name. The client does this, because a daemon before
- * 0.4.0 has no such filter.
+ * Selects one schedule or check of a status by its name.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";

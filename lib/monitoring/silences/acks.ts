@@ -113,8 +113,8 @@ function isOfOneCheck({ schedule, check }: ListedScope): boolean {
 }
 
 /**
- * Restores the original severities of an acknowledgement's open problems. An entry of `acks.open` that was
- * stored before 0.4.0 lacks them.
+ * Restores the original severities of an acknowledgement's open problems. An older entry of `acks.open`
+ * lacks them.
  */
 export function withSeverities(open: OpenProblems, given: ListedScope): OpenProblems {
   const warnings = given.problems?.filter(isWarning) ?? [];

@@ -44,7 +44,7 @@ export const SILENCE_FIELDS: Fields<Silence> = {
   endsAtMs: TIME,
   author: text({ max: NAME_MAX_BYTES }),
   comment: text({ max: COMMENT_MAX_BYTES }),
-  // A member before 0.3.0 ignores the rest.
+  // An older entry lacks the rest.
   kind: optional(oneOf(SILENCE_KINDS)),
   hold: optional(oneOf(HOLDS)),
   target: optional(text({ min: 1, max: TARGET_MAX_BYTES })),
@@ -58,7 +58,7 @@ export const SILENCE_FIELDS: Fields<Silence> = {
     nodes: optional(list(NAME)),
     severity: optional(oneOf(["warning"])),
   }))),
-  // A member before 0.13.0 ignores this, and accepts all parts.
+  // An entry without this accepts all parts.
   parts: trailing(list(row<AcceptedPartsRecord>({
     schedule: NAME,
     check: CHECK,

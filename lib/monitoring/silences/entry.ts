@@ -1,9 +1,7 @@
 /**
  * Encodes a silence as the value of a replicated entry, and chooses its map.
  *
- * A member before 0.3.0 ignores the fields that it does not know. It treats every silence as one
- * that suppresses alerts and blocks repairs from the start. So only silences that do at least that are in the
- * map that such a member has. All others are in a second map.
+ * The first map has the silences that suppress alerts and block repairs from the start. All others are in a second map.
  * @module
  */
 import { UsageError, WireError } from "../../base/errors.ts";
@@ -17,7 +15,7 @@ import { cronTimes } from "../../operations/schedules/cron.ts";
 import { SILENCE_FIELDS } from "./codec.ts";
 import { effectsOf, HOLDS, type Silence } from "../../model/views/silence_model.ts";
 
-/** The collection that a member before 0.3.0 has too. */
+/** The first collection of silences. */
 export const SILENCES = "silences";
 /** All collections of silences. */
 export const SILENCE_COLLECTIONS = [SILENCES, "silences2"] as const;

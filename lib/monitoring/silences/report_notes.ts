@@ -5,7 +5,7 @@
 import { REPORT_NOTES_MAX } from "../../base/limits.ts";
 import type { ReadBody } from "../../model/body.ts";
 import { mayChangeHost } from "../../checks/effects.ts";
-import { findCode } from "../../model/reason_patterns.ts";
+import { findCode } from "../../model/outcome_code.ts";
 import type { Report } from "../../model/report.ts";
 import type { SilenceInfo } from "../../model/views/silence_model.ts";
 import { silenceNotes } from "../../model/views/text/silences.ts";

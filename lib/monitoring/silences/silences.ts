@@ -87,7 +87,7 @@ interface Counted {
  * The silences that one node stores. Each lasts until its age reaches its duration, provided that the node
  * trusts its signature. This node's wall clock is used instead for:
  * - a silence with a start time or with windows;
- * - a silence without an exact age, such as one that was added through release 0.2.0.
+ * - a silence without an exact age.
  */
 export class Silences {
   readonly #options: SilencesOptions;

@@ -84,7 +84,7 @@ export async function listHistory(
 /** The deployments that have ended lately, and had reached a member or have failed on one. */
 export function listEnds(host: Host): DeploymentEnd[] {
   return host.store.all().flatMap((deployment) => {
-    // The time of the decision identifies the message, also for a sender of 0.8.0.
+    // The time of the decision identifies the message.
     const { endedAtMs: atMs = 0, steps, cause, errorLine, rollbackEnd, commitEnd } = deployment;
     if (host.clock.wallMs() - atMs > REPAIR_NEWS_MS) return [];
     // Its client is still making the final plan.

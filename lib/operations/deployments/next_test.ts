@@ -40,14 +40,12 @@ Deno.test("a deployment waits for every report, and not for a lost observer", ()
   assertEquals(decide([member("a", "changed")], { ends: "deployment" }).type, "commit");
 });
 
-Deno.test("on unchanged members, a check counts if it fails on half of them, and a flaky one once it lasts", () => {
-  const observe = (count, more = {}) =>
+Deno.test("on unchanged members, a check counts if it fails on half of them", () => {
+  const observe = (count) =>
     decide(
-      ["x", "y", "z"].map((node, at) => member(node, "observer", at < count ? ["lb"] : [], more)),
+      ["x", "y", "z"].map((node, at) => member(node, "observer", at < count ? ["lb"] : [])),
     );
   assertEquals([observe(1).unconfirmed.length, observe(2).type], [1, "abort"]);
-  assertEquals(observe(3, { isFlaky: true }).unconfirmed.length, 3);
-  assertEquals(observe(2, { isFlaky: true, isLasting: true }).type, "abort");
 });
 
 Deno.test("a failure waits for a later step that repairs its member, and then rolls both back", () => {

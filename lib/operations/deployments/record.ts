@@ -124,7 +124,7 @@ export interface Deployment {
   readonly state: "running" | "committed" | "aborted" | "continued";
   /** Why it was aborted. Publish it through `toPublicCause`. */
   readonly cause?: string | undefined;
-  /** Says that no cause of it quotes a service. Absent before 0.11.0; those of 0.9.0 may quote one. */
+  /** Says that no cause of it quotes a service. Absent in older records, which may quote one. */
   readonly hasPlainCause?: boolean | undefined;
   /** The schedules that the abort has withdrawn, or has prevented from being sent. */
   readonly rolledBack: readonly string[];

@@ -67,7 +67,7 @@ interface History {
   /** When the last repair ended. */
   readonly endMs: number;
   readonly running?: RunningRepair | undefined;
-  /** The hash of the check. Release 0.2.0 did not store it, so its repairs count for the current check. */
+  /** The hash of the check. An older record lacks it, so its repairs count for the current check. */
   readonly content?: string | undefined;
   /** For each of `startsMs`, in reverse order: whether the check had found only a warning. */
   readonly forWarning?: readonly boolean[] | undefined;

@@ -1,6 +1,5 @@
 /**
- * The request of `schedule run` with flags. It is an entry in a separate map under the schedule's name,
- * because a release before 0.5.0 could not read a control with these fields.
+ * The request of `schedule run` with flags. It is an entry in a separate map under the schedule's name.
  * @module
  */
 import { boolean, count, decodeMessage, encodeMessage } from "../../base/msgpack_codec.ts";

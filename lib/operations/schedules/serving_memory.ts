@@ -43,7 +43,7 @@ interface CheckForm {
   readonly check: string;
   /** The hash of the check's definition. */
   readonly hash: string;
-  /** The hash of its fields with this member's variables and secrets. Release 0.6.0 did not store it. */
+  /** The hash of its fields with this member's variables and secrets. Absent in older records. */
   readonly fingerprint?: string | undefined;
 }
 

@@ -2,8 +2,7 @@
  * The versions in the entry of a schedule: the current version, the previous one, and during a roll-out a new
  * version that only some members run.
  *
- * `gcheck` writes and signs each stage of a roll-out, so no daemon leads it. A member before
- * 0.3.0 reads only the current version, and keeps running it until the roll-out has ended.
+ * `gcheck` writes and signs each stage of a roll-out, so no daemon leads it.
  * @module
  */
 import { GossipcheckError, UsageError } from "../../base/errors.ts";

@@ -126,8 +126,7 @@ export function isSecretName(name: string): boolean {
 
 /** The commitment to a value: HMAC-SHA-256 with the salt as its key. */
 export function commitTo({ salt, value }: SaltedValue): Uint8Array {
-  // A member before 0.7.0 would treat a binary value as text. The suffix makes it refuse the
-  // value.
+  // The suffix is a part of the signed commitments.
   const suffix = isBinarySecret(value) ? "\0binary" : "";
   return new Uint8Array(createHmac("sha256", salt).update(value + suffix).digest());
 }

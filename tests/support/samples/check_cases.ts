@@ -5,7 +5,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import type { FieldValue } from "../../../lib/model/check.ts";
 import type { FieldValues } from "../../../lib/checks/check_type.ts";
-import { findCodes } from "../../../lib/model/reason_patterns.ts";
+import { carriedCodes } from "../../../lib/model/outcome_code.ts";
 import { parseCheckFile } from "./check_file.ts";
 import { checkType } from "../../../lib/checks/registry.ts";
 import { CheckFileError, HostError } from "../../../lib/base/errors.ts";
@@ -14,7 +14,7 @@ import { FakeHost } from "../fakes/fake_host.ts";
 /** Fields of a check, and its outcome: `pass`, the reason of a failure, or an error. */
 export type Case = readonly [FieldValues, string];
 
-/** Probes a type with the fields of each case. Its codes must be those that an older member's reason gives. */
+/** Probes a type with the fields of each case. The reason must contain the strings of its codes. */
 export async function assertOutcomes(
   type: string,
   { host = new FakeHost(), cases }: { readonly host?: FakeHost; readonly cases: readonly Case[] },
@@ -24,8 +24,7 @@ export async function assertOutcomes(
     const probing = checkType(type)?.probe(fields, { host, signal });
     const found = await probing?.then(
       (outcome) => {
-        const read = findCodes({ reason: outcome.reason });
-        if (read.length > 0) assertEquals(outcome.codes, read, `the codes of ${outcome.reason}`);
+        assertEquals(carriedCodes(outcome), outcome.codes, `the codes of ${outcome.reason}`);
         return outcome.status === "pass" ? "pass" : outcome.reason;
       },
       (error) => error instanceof HostError ? `error: ${error.message}` : Promise.reject(error),

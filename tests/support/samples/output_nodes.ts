@@ -66,7 +66,19 @@ export function planned(): NodeResults[] {
   const action = { output: "", droppedBytes: 0, durationMs: 0 };
   const command = "systemctl restart nginx\nsleep 1";
   const refused = { type: "refused", reason: "this node runs no actions (-no-actions)" } as const;
-  const down = fail("nginx", "service nginx: running is false (inactive), expected true");
+  const text = "service nginx: running is false (inactive), expected true";
+  const code = {
+    type: "flag",
+    text,
+    subject: "nginx",
+    attribute: "running",
+    value: false,
+    note: "inactive",
+  } as const;
+  const down = {
+    ...fail("nginx", text),
+    outcome: { status: "fail", reason: text, codes: [code] },
+  } as const;
   return [
     ...["web-1", "web-2"].map((node) =>
       done(node, [{ ...down, action: { ...action, end: { type: "would_run", command } } }])

@@ -7,6 +7,8 @@ import { describePhase } from "../../../lib/model/views/text/phases.ts";
 import { statusOnScreen } from "../../../lib/model/views/text/status_screen.ts";
 import { MEMBER_SAMPLE, RUN_SAMPLE } from "./fleet_samples.ts";
 
+const SILENCE_END_MS = Date.parse("2027-01-15T08:50:00Z");
+
 const NOW_MS = 1_800_000_000_000;
 const BATCH_ID = "01MA5ACRPNEKSAZ5FS44EFBPJ6";
 const ago = (seconds: number) => NOW_MS - 1_000 * seconds;
@@ -195,7 +197,7 @@ export const SCREEN_CASES = {
     edit(400, {
       kind: "silence",
       name: "5f0c",
-      detail: "keeps web-3 in maintenance until 2027-01-15T08:50:00Z",
+      silence: { kind: "maintenance", subject: "web-3", untilMs: SILENCE_END_MS },
     }),
     { type: "member", atMs: ago(300), node: "web-3", change: "failed", seenBy: ["db-1"] },
     batch(140, ["run"], {
@@ -228,13 +230,19 @@ export const SCREEN_CASES = {
       })
     ),
     ...[
-      "keeps web-3 in maintenance until 2027-01-15T08:50:00Z",
-      "holds alerts and repairs of */* on all members until 2027-01-15T08:50:00Z",
-      'holds alerts of shop/* on web-1 for 2h at "0 3 * * 0" (UTC), next from 2027-01-17T03:00:00Z until 2027-01-17T05:00:00Z',
-      "acknowledges shop/nginx on web-2 until it is resolved, at most until 2027-01-16T08:00:00Z",
-    ].flatMap((detail) => [
-      edit(600, { kind: "silence", name: "5f0c", detail }),
-      edit(60, { kind: "silence", name: "5f0c", detail, change: "removed" }),
+      { kind: "maintenance", subject: "web-3", untilMs: SILENCE_END_MS },
+      { kind: "silence", subject: "all members", untilMs: SILENCE_END_MS },
+      {
+        kind: "silence",
+        subject: "only alerts of shop/* on web-1",
+        recurrence: 'for 2h at "0 3 * * 0" (UTC)',
+        fromMs: Date.parse("2027-01-17T03:00:00Z"),
+        untilMs: Date.parse("2027-01-17T05:00:00Z"),
+      },
+      { kind: "ack", subject: "shop/nginx on web-2", untilMs: Date.parse("2027-01-16T08:00:00Z") },
+    ].flatMap((silence) => [
+      edit(600, { kind: "silence", name: "5f0c", silence }),
+      edit(60, { kind: "silence", name: "5f0c", silence, change: "removed" }),
     ]).sort((a, b) => a.atMs - b.atMs),
   ]),
   rollout_healthy: progress(

@@ -86,9 +86,10 @@ Deno.test("a number in a field that may be meant as a text gets a warning", asyn
   assertEquals(await warnings("{not: 3.10}"), [`has ${version}`]);
   assertEquals(await warnings('"{{vars.x}}"'), [`has {{vars.x}}, ${version}`]);
   assertEquals(await warnings('{and: [{lt: 0.50}, {gt: "{{vars.x}}"}, 1.0, "3.10"]}'), []);
-  assertEquals(await warnings("{ge: 9007199254740993}"), [
-    "has 9007199254740993, which is rounded; put it in quotes to compare it exactly",
-  ]);
+  const bound = await load({
+    "c.yaml": "a: {type: matching, content: x, matches: {ge: 9007199254740993}}",
+  });
+  assertEquals([bound.fields.matches, bound.warnings], [{ ge: "9007199254740993" }, []]);
 });
 
 Deno.test("a mode in octal keeps its digits", async () => {

@@ -22,11 +22,8 @@ export function fieldValueOf(
     // A mode is compared digit by digit.
     if (field === "mode" && /^0o[0-7]+$/.test(written)) return written.slice(2).padStart(4, "0");
     if (BOUND_NAMES.includes(key)) {
-      // Send a number even if that rounds it: nodes before 0.2.0 would refuse a string.
-      if (isLongInteger(written) && BigInt(written) !== BigInt(value as number)) {
-        warn?.(`has ${written}, which is rounded; put it in quotes to compare it exactly`);
-      }
-      return value as number;
+      const isRounded = isLongInteger(written) && BigInt(written) !== BigInt(value as number);
+      return isRounded ? written : value as number;
     }
     const warning = trailingZeroWarning(written);
     if (warning !== undefined) warn?.(`has ${warning}`);

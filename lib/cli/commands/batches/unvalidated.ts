@@ -13,7 +13,7 @@ import { findEffect, toEffectSource } from "../../../model/views/changes.ts";
  * service. `isValidatedCopy` is true for `copy -validate`.
  */
 export function skipsValidate(
-  { nodes, state }: BatchReport,
+  { nodes }: BatchReport,
   checks: readonly Check[],
   isValidatedCopy: boolean,
 ): boolean {
@@ -28,7 +28,7 @@ export function skipsValidate(
     node.state === "done" &&
     node.results.some((result) =>
       validated.has(result.check) &&
-      findEffect(toEffectSource(result), state?.command) === "planned"
+      findEffect(toEffectSource(result)) === "planned"
     )
   );
 }

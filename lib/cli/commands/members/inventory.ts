@@ -19,7 +19,7 @@ import { type Output, printOutput } from "../../output.ts";
 import type { CommandContext, ContextWith } from "../context.ts";
 import { deriveContext } from "../derived_context.ts";
 import { sendChecks } from "../batches/send_batch.ts";
-import { findCode } from "../../../model/reason_patterns.ts";
+import { findCode } from "../../../model/outcome_code.ts";
 
 const PACKAGE = "package:";
 /** The batch expires soon, because nobody waits for the results of a late member. */

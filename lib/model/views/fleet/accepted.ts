@@ -48,7 +48,7 @@ export function listUnacceptedParts(
   if (state === undefined) return [];
   const { outcome } = state.result;
   if (isSuccess(outcome) || outcome.status === "skipped") return [];
-  // A state of 0.12.0 has parts without names, until the next run.
+  // An older stored state has parts without names, until the next run.
   const failing = state.failingParts ?? (state.parts ? [] : [UNNAMED_PART]);
   const accepted = silences.filter((each) => covers(each, subject))
     .map((each) => listAcceptedParts(each, subject));

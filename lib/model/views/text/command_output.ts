@@ -70,15 +70,9 @@ export function groupOutputs(nodes: readonly NodeResults[]): Iterable<OutputGrou
         output === undefined ? [] : [{ check, output, node: printable(progress.node) }]
       )
   );
-  // Members before 0.2.0 send no digest. Group their complete output with an equal output of a
-  // successful command.
-  const digests = new Map<string, string | undefined>();
-  for (const { output: { text, droppedBytes, digest, status, binary } } of outputs) {
-    if (droppedBytes === 0 && status === 0 && !binary) digests.set(text, digest);
-  }
   const groups = new Map<string, OutputGroup>();
   for (const { check, output, node } of outputs) {
-    const { text, droppedBytes, status = 0, digest = digests.get(text) ?? text } = output;
+    const { text, droppedBytes, status = 0, digest = text } = output;
     const key = JSON.stringify([check, digest, status, output.digest ? 0 : droppedBytes]);
     const group = groups.get(key) ?? { check, output, nodes: [] };
     group.nodes.push(node);

@@ -4,7 +4,8 @@
  */
 import { printable } from "../../../base/printable.ts";
 import type { CheckResult } from "../../check.ts";
-import { findCode, withoutColors } from "../../reason_patterns.ts";
+import { withoutColors } from "../../reason_patterns.ts";
+import { findCode } from "../../outcome_code.ts";
 import { describeCopy, describeRollback, shortReason, withPlainShellName } from "../cause.ts";
 import { describeNames } from "../name_list.ts";
 import { DOWN } from "../view/labels.ts";

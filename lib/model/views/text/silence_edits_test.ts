@@ -1,13 +1,12 @@
 import { assertEquals } from "@std/assert";
 import { findSilenceEdit } from "../author.ts";
 import { describeSilenceEdit, spanFrom } from "./silence_edits.ts";
-import { silenceText, summarizeSilence } from "./silences.ts";
-import { isoSeconds } from "./times.ts";
+import { summarizeSilence } from "./silences.ts";
 
 const HOUR = 3_600_000;
 const windows = { cron: "0 3 * * 0", zone: "UTC", durationMs: 2 * HOUR };
 
-Deno.test("the edit of a silence reads the same from its data, and from the text of an older release", () => {
+Deno.test("the edit of a silence is described from its data", () => {
   for (
     const [fields, expected] of [
       [{ nodes: ["*"] }, "all members for 1h"],
@@ -28,12 +27,17 @@ Deno.test("the edit of a silence reads the same from its data, and from the text
     ]
   ) {
     const info = { id: "1", createdAtMs: 0, endsAtMs: HOUR, author: "", comment: "", ...fields };
-    const events = [{ silence: summarizeSilence(info) }, { detail: silenceText(info, isoSeconds) }];
-    for (const event of events) {
-      const silence = findSilenceEdit({ kind: "silence", ...event });
-      const format = spanFrom(0, "", { isPast: true });
-      const text = describeSilenceEdit(silence, { change: "added", comment: "why" }, format);
-      assertEquals([silence.kind, text], [fields.kind ?? "silence", `${expected}: why`]);
-    }
+    const silence = summarizeSilence(info);
+    const format = spanFrom(0, "", { isPast: true });
+    const text = describeSilenceEdit(silence, { change: "added", comment: "why" }, format);
+    assertEquals([silence.kind, text], [fields.kind ?? "silence", `${expected}: why`]);
   }
+});
+
+Deno.test("a stored edit without data shows its text", () => {
+  const silence = findSilenceEdit({ kind: "silence", detail: "holds alerts on a" });
+  assertEquals(
+    describeSilenceEdit(silence, { change: "added" }, spanFrom(0, "")),
+    "holds alerts on a",
+  );
 });

@@ -66,7 +66,6 @@ function describeEffect(
   const isAll = isShort && schedule === "*" && check === "*";
   const preposition = isAll ? "on" : "of";
   const effects = effectsOf(silence);
-  // The long form is stored in the history and parsed by `readSilenceEdit`, so its words must stay.
   const what = isShort
     ? effects.map((each) => each === "alerts" ? "suppresses alerts" : `blocks ${each}`).join(
       " and ",

@@ -90,13 +90,12 @@ function describeUnchanged(report: BatchReport): string | undefined {
 }
 
 /** What a batch has changed or would change. The status has a headline of its own. */
-function findChanges({ nodes, state, fleet, clusters }: BatchReport): ChangeCounts | undefined {
+function findChanges({ nodes, fleet }: BatchReport): ChangeCounts | undefined {
   if (fleet !== undefined) return undefined;
-  const command = (state ?? clusters?.parts.find(({ report }) => report)?.report?.state)?.command;
   const members = nodes.map((each) =>
     each.state === "done" ? each.results.map(toEffectSource) : []
   );
-  return countChanges(members, command);
+  return countChanges(members);
 }
 
 /** The counts without the results that are changes. */

@@ -39,12 +39,15 @@ Deno.test("a dry run is a plan, unless something else is wrong", () => {
 });
 
 Deno.test("a copy says whether it has changed a file, and another command is not read so", () => {
-  const [changed, same] = [[wrote("changed: content")], [wrote("unchanged")]];
+  const [changed, same] = [[{ ...PASS, copy: "changed" }], [wrote("unchanged")]];
   const copy = { command: "copy a /a" };
   assertEquals(lastLine([changed, changed], copy), "0 PASS 2 members changed");
   assertEquals(lastLine([same], copy), "0 PASS nothing changed on 1 member");
-  assertEquals(lastLine([[wrote("would create: mode 644")]], copy), "0 PLAN 1 member would change");
-  assertEquals(lastLine([changed], { command: "cat a" }), "0 PASS 1 member answered: 1 passed");
+  assertEquals(lastLine([[{ ...PASS, copy: "planned" }]], copy), "0 PLAN 1 member would change");
+  assertEquals(
+    lastLine([[wrote("changed: content")]], { command: "cat a" }),
+    "0 PASS 1 member answered: 1 passed",
+  );
   const planned = { command: "uptime", dryRun: true };
   assertEquals(lastLine([[SKIPPED]], planned), "0 PLAN 1 member would run the command");
 });

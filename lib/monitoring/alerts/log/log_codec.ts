@@ -31,7 +31,7 @@ import {
   type RecordVersion,
 } from "./notification_log.ts";
 import { type IncidentStamp, RESOLUTIONS } from "../observe/proofs.ts";
-import { isLinesReason } from "../../../model/reason_patterns.ts";
+import { isLinesReason } from "../../../model/log_reason.ts";
 
 /** Maximum length of the reason in an incident's record. */
 export const RECORD_REASON_BYTES = 120;

@@ -47,7 +47,7 @@ export class StoredLog {
     if (await written !== undefined) this.#checksums = undefined;
   }
 
-  /** Starts to write a snapshot of a large log. After a downgrade, release 0.7.0 reads only that. */
+  /** Starts to write a snapshot of a large log. */
   compact(log: NotificationLog): void {
     this.#checksums = undefined;
     if (isLarge(log)) void this.write(log);

@@ -1,7 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { check, DaemonWorld, repaired } from "../../../../tests/sim/simulator/daemons.ts";
 import { listFiringSets, MEMBER_ALERTS_MAX } from "../text/label_sets.ts";
-import { encodeLedger } from "../log/old_ledger.ts";
 import { parseReceivers } from "../receiver_settings.ts";
 import { labelKey } from "../receivers/alertmanager.ts";
 
@@ -107,26 +106,6 @@ Deno.test("a pause, a silence and a member that is off are no recovery, also aft
     "the schedule was removed: a n1",
     "the schedule was removed: a n2",
   ]);
-});
-
-Deno.test("an alert of version 0.2.0 is kept while it holds, and then ended", async () => {
-  using world = await started(2, 1);
-  const [n0, n1] = world.daemons;
-  const old = { schedule: "base", check: "a", severity: "critical" };
-  const counts = { serial: 1, starts: 1, recovery: 0, count: 1, marks: [] };
-  const told = [{ kind: "check", state: "firing", ...old, ...counts }];
-  await n0.daemon.replication.find("notify_ledgers").write(
-    "pager",
-    encodeLedger({ serial: 1, told }),
-  );
-  n1.break("a");
-  await world.after(90_000);
-  const alert = { labels: { alertname: "gossipcheck_check", ...old }, atMs: world.nowMs };
-  world.alerts.set(labelKey(alert), alert);
-  await n0.start();
-  assertEquals(await world.after(TIMEOUT_MS + 10_000), []);
-  n1.fix("a");
-  assertEquals(await world.after(30_000), ["resolved: a n1", "resolved: a undefined"]);
 });
 
 Deno.test("after a partition, the former senders end what only they have posted", async () => {

@@ -5,7 +5,6 @@
  */
 import { findRules } from "../kinds.ts";
 import type { Observation } from "../observe/observation.ts";
-import { mayBeCutOff } from "../observe/proofs.ts";
 import { type LabelSet, readSubject } from "../receivers/alertmanager.ts";
 import type { ChannelHost } from "./channel.ts";
 
@@ -17,12 +16,11 @@ export function signAnnotations(set: LabelSet, sender: string): LabelSet["annota
 /** Those of some firing alerts that only their own sender may end, which is out of reach. Never rejects. */
 export async function findForeignAlerts(
   firing: readonly LabelSet[],
-  { proofs, status }: Observation,
+  { proofs }: Observation,
   { self, isolation }: Pick<ChannelHost, "self" | "isolation">,
 ): Promise<Set<LabelSet>> {
   const isOutOfReach = async (sender: string | undefined) => {
-    // A sender of 0.11.0 does not name itself, so it may be any member.
-    if (sender === undefined) return status.members.some(({ state }) => mayBeCutOff(state));
+    if (sender === undefined) return false;
     const state = proofs.findState(sender);
     if (sender === self || state === undefined || state === "left") return false;
     return state === "failed" || !await isolation.reaches(sender);

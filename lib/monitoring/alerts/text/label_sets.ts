@@ -136,7 +136,7 @@ class FiringSetBuilder {
   /** Adds a set for each member of an alert, and one for each severity of the members without a slot. */
   addAlert(compared: ComparedAlert): void {
     const { key, subject, alert, groups } = compared;
-    const { before, cluster, due } = this.#context;
+    const { cluster, due } = this.#context;
     const message = due?.get(key);
     const lasting = groups.filter((group) => !message?.ended.includes(group));
     const withoutSlot = lasting.flatMap((group) =>
@@ -146,9 +146,6 @@ class FiringSetBuilder {
       const set = groupAlert({ ...alert, ...subject }, incidents, cluster);
       this.sets.set(`${key} ${severity}`, { key, set, isNews: message !== undefined });
     }
-    // An alert with the labels of an earlier release (see `findSetId`) fires as long as any incident lasts.
-    const old = before.get(`${key} old`);
-    if (old !== undefined && lasting.length > 0) this.sets.set(`${key} old`, old);
   }
 
   /** Adds a set for each member of a group. Returns the incidents for which no slot is left. */
@@ -228,9 +225,9 @@ function listIncidents(group: IncidentGroup, { proofs }: Observation): readonly 
 /** The id of an alert that was read from Alertmanager. */
 export function findSetId(
   key: string,
-  { labels: { node, at, severity, cluster_id } }: LabelSet,
+  { labels: { node, at, severity } }: LabelSet,
 ): string {
-  if (node === undefined) return `${key} ${cluster_id ? severity : "old"}`;
+  if (node === undefined) return `${key} ${severity}`;
   return `${key} ${hashIncident(node, readTime(at))}`;
 }
 

@@ -171,16 +171,13 @@ function findObstacle(member: GraphsGatherer["members"][number]): CallFailure | 
   return member.unsupported ? "unsupported" : undefined;
 }
 
-/** A member of 0.12.0 has no marks, and stores nothing. */
 async function readMarks(
   node: string,
   request: GraphedCheckSpan,
   { calls, clock }: GraphsGatherer,
 ): Promise<{ node: string; isAnswered: boolean; isStored: boolean; marks: GraphMarkRecord[] }> {
   const result = await calls.call(node, MARKS, request);
-  if (!result.ok) {
-    return { node, isAnswered: result.failure === "unsupported", isStored: false, marks: [] };
-  }
+  if (!result.ok) return { node, isAnswered: false, isStored: false, marks: [] };
   const atMs = Math.floor(clock.wallMs());
   const { schedule, check } = request;
   const marks = result.response.marks.map((mark) => ({

@@ -61,9 +61,7 @@ export function weigh(
       part === "observer" && named.includes(node) && absenceReason !== "upkeep" &&
       lost === undefined
     );
-    // A member of 0.9.0 reports a flaky check before its failure has lasted.
-    const steady = seen.filter(({ isFlaky, isLasting }) => isLasting || !isFlaky).length;
-    (steady > 0 && 2 * steady >= asked.length ? certain : unconfirmed).push(...seen);
+    (seen.length > 0 && 2 * seen.length >= asked.length ? certain : unconfirmed).push(...seen);
   }
   return { certain, unconfirmed };
 }

@@ -7,7 +7,7 @@ import { encodeMessage, tryDecode } from "../../../base/msgpack_codec.ts";
 import { truncateUtf8 } from "../../../base/utf8.ts";
 import { type Check, type CheckResult, isAtMostWarning, isSuccess } from "../../../model/check.ts";
 import { findWaiting } from "../../../model/change_groups.ts";
-import { findCode } from "../../../model/reason_patterns.ts";
+import { findCode } from "../../../model/outcome_code.ts";
 import { matchesTarget } from "../../../model/target.ts";
 import { readRecord, type Records } from "../../../base/platform/records.ts";
 import { findDeployment, type Schedule } from "../../schedules/catalog.ts";

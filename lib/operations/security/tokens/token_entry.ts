@@ -51,8 +51,7 @@ export interface TokenInfo extends TokenGrant {
 }
 
 /**
- * The wire format of a grant. A daemon before 0.3.0 knows only these three roles, and ignores
- * `later`.
+ * The wire format of a grant. Other roles and restrictions are in `later`.
  */
 export interface SentGrant extends Pick<TokenGrant, "createdAtMs" | "author"> {
   readonly role: "view" | "check" | "admin";
@@ -75,8 +74,7 @@ export const GRANT_FIELDS: Fields<SentGrant> = {
 };
 
 /**
- * Converts the grant in a value to its wire format. `later` is omitted if a daemon before 0.3.0
- * can enforce the whole grant.
+ * Converts the grant in a value to its wire format. `later` is omitted if the role is the whole grant.
  */
 export function sentGrant<T extends TokenGrant>(
   { role, expiresAtMs, paths, ...rest }: T,
@@ -101,10 +99,8 @@ const KEY = checked(bytes({ max: TOKEN_KEY_BYTES }), (key, at) => {
 const { later, ...FIRST_FIELDS } = GRANT_FIELDS;
 
 /**
- * The codec of a stored token. A daemon before 0.3.0 would give a restricted token too many
- * permissions. The real key of such a token is therefore in `laterKey`, and `storedKey` has a dummy that no
- * proof matches. The older daemon still accepts and forwards the entry, which replaces any earlier token of
- * that name, but it never accepts the token.
+ * The codec of a stored token. The real key of a restricted token is in `laterKey`, and `storedKey` has a
+ * dummy that no proof matches. So a daemon that ignores the restrictions never accepts the token.
  */
 const STORED = mapped<StoredToken, SentGrant & TokenVerifier & { readonly laterKey?: Uint8Array }>(
   row({ ...FIRST_FIELDS, storedKey: KEY, serverKey: KEY, later, laterKey: optional(KEY) }),

@@ -1,6 +1,5 @@
 /**
- * No decision depends on the words of a member. Each test runs with the present words, with other words, and
- * with the present words but without the facts that release 0.7.0 does not send.
+ * No decision depends on the words of a member. Each test runs with the present words, and with other words.
  */
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { parseNamedToken } from "../../../../lib/operations/security/tokens/named_token.ts";
@@ -17,7 +16,6 @@ const WORDED = ["reason", "text", "news", "after"];
 const MEMBERS = {
   current: (_key, value) => value,
   reworded: (key, value) => WORDED.includes(key) ? value?.toUpperCase() : value,
-  older: (key, value) => ["privateSpan", "blocked", "copy"].includes(key) ? undefined : value,
 };
 
 function testMembers(title: string, test): void {

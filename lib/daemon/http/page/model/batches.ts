@@ -79,9 +79,9 @@ function labelChanges(count: number): Labelled {
   return { tone: "repaired", label: counted(count, "change") };
 }
 
-/** The tone of a result of a batch, which may have a `command`. */
-export function resultTone(result: Result, command?: string): Tone {
-  const effect = findEffect(result, command);
+/** The tone of a result of a batch. */
+export function resultTone(result: Result): Tone {
+  const effect = findEffect(result);
   return effect === undefined ? outcomeTone(result) : effect === "planned" ? effect : "repaired";
 }
 
@@ -114,7 +114,7 @@ export function reportState(report: ReportRecord): BatchPhase {
   if (report.partial) return batchState(report);
   const { nodes = 0, skipped_nodes = 0 } = report.summary;
   const all = report.nodes.map(({ results = [] }) => results);
-  const hasEffect = (result: Result) => findEffect(result, report.command) !== undefined;
+  const hasEffect = (result: Result) => findEffect(result) !== undefined;
   const failures = all.map((results) => results.filter((result) => !succeeded(result)))
     .filter(({ length }) => length > 0);
   const counts = {
@@ -129,7 +129,7 @@ export function reportState(report: ReportRecord): BatchPhase {
     ).length,
   };
   // A report does not say that it is a dry run, so infer that from the results.
-  const isPlan = all.flat().some((result) => findEffect(result, report.command) === "planned");
+  const isPlan = all.flat().some((result) => findEffect(result) === "planned");
   return batchState({ ...report, counts, ...isPlan && { dry_run: true } });
 }
 
@@ -156,7 +156,7 @@ export function describeDuration(nodes: readonly NodeRecord[]): string | undefin
 }
 
 /** The state of one member in a batch. */
-export function nodeState(node: NodeRecord, command?: string): Labelled {
+export function nodeState(node: NodeRecord): Labelled {
   const { state, results = [], skip_reason, running, waits_for, blocker } = node;
   const phase = waits_for === undefined ? describePhase(node) : waitText(waits_for, blocker);
   if (running || phase) return { tone: "busy", label: phase ?? "running" };
@@ -167,9 +167,7 @@ export function nodeState(node: NodeRecord, command?: string): Labelled {
     const why = skip_reason?.replace("rollout", "roll-out").replaceAll("_", " ");
     return { tone: "skipped", label: `skipped: ${why}` };
   }
-  const tones = results.filter(({ planned }) => !planned).map((result) =>
-    resultTone(result, command)
-  );
+  const tones = results.filter(({ planned }) => !planned).map((result) => resultTone(result));
   const tone = tones.sort(compareTones)[0] ?? (state === "done" ? "pass" : "unknown");
   if (tone === "repaired") return labelChanges(tones.filter((each) => each === tone).length);
   if (results.some(({ undone }) => undone)) return { tone, label: "rolled back" };

@@ -88,7 +88,6 @@ export function BatchView({ id }: { id: string }): VNode {
                       key={check}
                       title={report.command === undefined ? check : "Output"}
                       groups={groups}
-                      command={report.command}
                     />
                   )}
                 </Some>
@@ -170,7 +169,7 @@ function Steps({ report, state }: { report: ReportRecord; state: BatchPhase }): 
 function Progress({ report, state }: { report: ReportRecord; state: BatchPhase }): VNode {
   const tiles = report.nodes.map((node) => ({
     name: node.node,
-    ...nodeState(node, report.command),
+    ...nodeState(node),
   }))
     .sort((a, b) => compareNaturally(a.name, b.name));
   const tones = tiles.map(({ tone }) => tone);
@@ -266,10 +265,9 @@ function outputOf({ result }: ResultGroup): string {
 }
 
 function Results(
-  { title, groups, command }: {
+  { title, groups }: {
     title: string;
     groups: readonly ResultGroup[];
-    command: string | undefined;
   },
 ): VNode {
   const usual = groups[0]!;
@@ -281,7 +279,7 @@ function Results(
           {(group) => {
             const { result, nodes } = group;
             const { action, output, dropped_bytes = action?.dropped_bytes } = result;
-            const tone = resultTone(result, command);
+            const tone = resultTone(result);
             return (
               <div class="item" key={nodes[0]}>
                 <Mark tone={tone} label={TONES[tone]} />
