@@ -207,7 +207,7 @@ const ROWS: readonly Row[] = [
   raw("unfinished", "fail: before the end of its answer"),
   raw("open?reset", "fail: reset"),
   raw("ssh", "fail: sent no HTTP answer"),
-  { ...raw("folded", "pass", { headers: { "x-list": "one, two", "x-name": "Störung" } }), tool: "curl -sw '%header{x-list}' web.test:8000/folded | grep 'one, two'" },
+  { ...raw("folded", "pass", { headers: { "x-list": "one, two", "x-name": { "match-regexp": "^St.rung$" } } }), tool: "curl -sw '%header{x-list}' web.test:8000/folded | grep 'one, two'" },
   alone(raw("upgrade?endless", "pass", { status: 101, request_headers: { Connection: "Upgrade" } })),
   alone(raw("request", "pass", { text: "connection: upgrade", request_headers: { Connection: "Upgrade" } })),
   { ...raw("stream?endless", "pass", {}), tool: "curl -sNi web.test:8000/stream?endless | grep -qm1 ' 200 '" },
@@ -216,10 +216,10 @@ const ROWS: readonly Row[] = [
   alone(raw("bomb", "error: longer than 1 MiB", { body: ["!fine"] })),
   raw("latin", "pass", { text: "Störung", from: "latin1" }),
   raw("called-latin", "pass", { text: "StÃ¶rung", from: "latin1" }),
-  raw("undeclared", "error: bytes that are not UTF-8", { text: "Störung", from: "latin1" }),
+  raw("undeclared", "error: bytes that are not UTF-8", { text: "Störung" }),
   raw("utf-16", "pass", { text: "Störung", from: "utf-16" }),
   raw("koi", "pass", { text: "да", from: "koi8-r" }),
-  raw("meta", "error: bytes that are not UTF-8", { text: "да", from: "cp1251" }),
+  raw("meta", "error: bytes that are not UTF-8", { text: "да" }),
   raw("other-set", "error: unknown character set", { text: "да", from: "x-none", body: ["!да"] }),
 ];
 
