@@ -1,7 +1,8 @@
 /**
- * Finds the paths that `purge` must keep: the paths in its own check file, and the paths in all schedules.
+ * Finds the paths that `purge` and `delete` must keep: those in their own check file, and those in the schedules.
  * @module
  */
+import { join } from "@std/path";
 import { literalPath } from "../base/paths.ts";
 import type { Check } from "../model/check.ts";
 import { fillChecks, type NodeValues } from "./variables/node.ts";
@@ -65,18 +66,39 @@ export function listPathManagers(
   own: Pick<KnownSchedule, "name" | "checks">,
   { listSchedules, values }: PurgeAccess,
 ): ReturnType<PathHistory["listManagers"]> {
-  const others = listSchedules()?.filter(({ name, isTargeted }) => isTargeted && name !== own.name);
-  if (others === undefined) {
-    throw new UnsyncedError();
-  }
-  const unreadable = others.find(({ isUnreadable }) => isUnreadable);
-  if (unreadable) throw new HostError(`this member cannot read schedule ${unreadable.name}`);
+  const others = listOtherSchedules(own.name, listSchedules);
   const known = values();
   return [own, ...others].flatMap(({ name: schedule, checks }) =>
     checks.filter(({ skip }) => !skip).map((check) => fillPaths(check, known))
       .filter((check) => managesPartOf(check, path))
       .map((check) => ({ schedule, extent: findManagedPath(check)!.extent }))
   );
+}
+
+/**
+ * Lists the paths that the schedules on this member manage, other than `own`. Raises
+ * `HostError` if they cannot be known.
+ */
+export function listScheduledPaths(
+  own: string | undefined,
+  { listSchedules, values }: PurgeAccess,
+): string[] {
+  const known = values();
+  return listOtherSchedules(own, listSchedules).flatMap(({ checks }) => checks)
+    .filter((check) => !check.skip && !restoresOriginal(check))
+    .flatMap((check) => findManagedPath(fillPaths(check, known)) ?? [])
+    .flatMap(({ path, extent }) => extent === "absence" ? [] : join(path, "."));
+}
+
+function listOtherSchedules(
+  own: string | undefined,
+  listSchedules: PurgeAccess["listSchedules"],
+): KnownSchedule[] {
+  const others = listSchedules()?.filter(({ name, isTargeted }) => isTargeted && name !== own);
+  if (others === undefined) throw new UnsyncedError();
+  const unreadable = others.find(({ isUnreadable }) => isUnreadable);
+  if (unreadable) throw new HostError(`this member cannot read schedule ${unreadable.name}`);
+  return others;
 }
 
 /** Fills in the variables of `path` and `linked_to`. A variable without a value keeps its braces. */

@@ -98,13 +98,15 @@ export async function probeFolder(
   // Only the node knows where the links in the path lead.
   const problem = findExclusionProblem(exclude, [realPath]);
   if (problem !== undefined) throw new HostError(`exclude ${problem}`);
-  const spared = deletes ? await findSpared([path, realPath], context) : [];
+  const { managed, uncertainty } = deletes ? listManaged(context) : { managed: [] };
+  const spared = await findSpared([path, realPath], managed, context);
   const artifacts = requireArtifacts(context);
   const request = { content: artifact, path: realPath, exclude, deletes, spared, owner };
   const found = await artifacts.compareFolder(
     { ...request, isRepaired, isConfined, readsContents },
     signal,
   );
+  if (uncertainty && found.counts.remove > 0) throw uncertainty;
   return {
     realPath,
     found,
@@ -113,13 +115,29 @@ export async function probeFolder(
   };
 }
 
-/** The relative paths in a directory that other checks manage, including through a link such as `current`. */
-async function findSpared(tops: readonly string[], context: ProbeContext): Promise<string[]> {
+/** The paths that other checks manage, and why those of the other schedules are missing. */
+function listManaged(context: ProbeContext): { managed: string[]; uncertainty?: HostError } {
+  const own = context.managedPaths?.() ?? [];
+  try {
+    return { managed: [...new Set([...own, ...context.scheduledPaths?.() ?? []])] };
+  } catch (error) {
+    if (!(error instanceof HostError)) throw error;
+    return { managed: [...own], uncertainty: error };
+  }
+}
+
+/** The managed paths that are in a directory, relative to it, including through a link such as `current`. */
+async function findSpared(
+  tops: readonly string[],
+  paths: readonly string[],
+  context: ProbeContext,
+): Promise<string[]> {
   const { wholeHost = context.host } = context;
-  const all = await Promise.all((context.managedPaths?.() ?? []).map(async (managed) => {
-    const { folder, name } = splitEntryPath(managed);
+  const byFolder = Map.groupBy(paths, (path) => splitEntryPath(path).folder);
+  const all = await Promise.all(Array.from(byFolder, async ([folder, inside]) => {
     const real = await wholeHost.realPath(folder || "/", context).catch(() => undefined);
-    return real === undefined ? [managed] : [managed, joinEntryPath(real, name)];
+    if (real === undefined) return inside;
+    return [...inside, ...inside.map((path) => joinEntryPath(real, splitEntryPath(path).name))];
   }));
   return all.flat().flatMap((managed) =>
     tops.flatMap((top) => (isWithin(managed, top) && managed.slice(top.length + 1)) || [])

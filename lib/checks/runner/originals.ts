@@ -1,11 +1,11 @@
 /**
- * Keeps the originals of the files that schedules overwrite, however the version has reached this member. A file
- * that was written by hand exists nowhere else, and `gcheck rollback` restores it from here.
+ * Keeps the originals of the files that schedules and batches overwrite. A file that was written by hand exists
+ * nowhere else. `gcheck rollback` restores those of a schedule from here.
  *
  * Invariants:
  * - The copy and its record are durable before the write. If they cannot be stored, the repair is refused.
  * - The repair of drift begins no takeover: it replaces an unwanted edit.
- * - No copy is made of a confidential file that a schedule has managed before, since it has an old secret.
+ * - No copy is made of a confidential file that was managed before, since it has an old secret.
  * @module
  */
 import { HostError, ignoreHostError } from "../../base/errors.ts";
@@ -30,7 +30,7 @@ import type { Clock } from "../../base/platform/runtime.ts";
 import { NOTHING } from "../writer/entry_states.ts";
 import type { Attributes, OrderStep } from "../writer/operations.ts";
 import { type RollbackParts, runProgram } from "./change/rollback.ts";
-import { isConfidential } from "./confidential.ts";
+import { isConfidential, listPaths } from "./confidential.ts";
 import type { FileTask } from "./file_texts.ts";
 import { findPrecedent } from "./replaced_files.ts";
 import type { PurgeAccess } from "../purge_scope.ts";
@@ -41,6 +41,9 @@ const REMEMBERED_MAX = 20;
 const DAY_MS = 86_400_000;
 /** A path is forgotten this long after its last write. */
 const RECORD_MS = 365 * DAY_MS;
+
+/** Stands for all batches in the key of a record. */
+const BATCHES = "";
 
 const TEXT = text({ max: 1024 * 1024 });
 const ATTRIBUTES = record<Attributes>({
@@ -99,7 +102,9 @@ export class Originals {
   async keep(task: WritingTask, operations: readonly Operation[]): Promise<boolean> {
     const { run: { schedule, version }, check, revealed } = task;
     const path = findManagedPath(check)?.path;
-    if (!schedule || version === undefined || !path || restoresOriginal(check)) return false;
+    if (!path || restoresOriginal(check)) return false;
+    if (!schedule) await this.#keepForBatch(task, operations);
+    if (!schedule || version === undefined) return false;
     const realPath = findManagedPath(revealed.real)?.path;
     const operation = operations.find((each) => "path" in each && each.path === realPath);
     const setsAttributes = operation?.kind === "attributes";
@@ -125,6 +130,38 @@ export class Originals {
     if (error) throw new HostError(`not started: cannot record the original: ${error.message}`);
     await this.#prune(task);
     return begun?.isUnmanagedCopy ?? false;
+  }
+
+  /**
+   * Saves the file that a batch replaces, unless a batch or a schedule has written it. Nothing restores it, so the
+   * record has only the written states, and may be lost.
+   */
+  async #keepForBatch(task: WritingTask, operations: readonly Operation[]): Promise<void> {
+    const { host, closing: signal, purge } = task.pipeline;
+    const paths = listPaths(task);
+    const operation = operations.find((each) => "path" in each && paths.includes(each.path));
+    const state = operation && findWrittenState(operation);
+    if (!state || !("path" in operation) || purge?.archive === undefined) return;
+    const { path } = operation;
+    const shownPath = task.revealed.output(path);
+    const earlier = this.#listRecords(shownPath).flatMap(([, bytes]) => decode(bytes));
+    const mayBeOriginal = earlier.length === 0 || !isConfidential(task);
+    if (mayBeOriginal && (operation.kind === "write" || replacesFile(operation))) {
+      const { state: before, status } = await readPathState(path, { host, signal });
+      if (status?.type === "file" && !earlier.some(({ written }) => written.includes(before))) {
+        await this.#save(task, { archive: purge.archive, path, shownPath });
+      }
+    }
+    const written = [...this.list(BATCHES, shownPath)[0]?.written ?? [], state];
+    const next = {
+      version: 0,
+      atMs: this.#wallMs(),
+      before: NOTHING,
+      written: written.slice(-REMEMBERED_MAX),
+    };
+    const bytes = encodeMessage(TAKEOVERS, [next]);
+    void this.#records.put(`${shownPath}\n${BATCHES}`, bytes, { lazy: true });
+    await this.#prune(task);
   }
 
   /** Saves what is at the path; undefined if that cannot be restored. A removed file is not copied. */
@@ -153,20 +190,34 @@ export class Originals {
     const shownPath = findManagedPath(check)!.path;
     const wasManaged = findPrecedent(task) !== "none" || this.#hasWritten(shownPath, before);
     if (wasManaged && isConfidential(task)) return { takeover };
-    const copy = `${purge.archive}/${nameArchiveFolder(this.#wallMs())}${shownPath}`;
+    const copy = await this.#save(task, { archive: purge.archive, path, shownPath });
+    return { takeover: { ...takeover, copy }, isUnmanagedCopy: !wasManaged };
+  }
+
+  /** Copies a file into the archive, and resolves with the path of the copy. */
+  async #save(
+    task: WritingTask,
+    { archive, path, shownPath }: Record<"archive" | "path" | "shownPath", string>,
+  ): Promise<string> {
+    const copy = `${archive}/${nameArchiveFolder(this.#wallMs())}${shownPath}`;
     const steps: OrderStep[] = [
-      { kind: "directory", path: purge.archive, ifNew: { mode: 0o700 }, createsParents: true },
+      { kind: "directory", path: archive, ifNew: { mode: 0o700 }, createsParents: true },
       { kind: "write", path: copy, content: { copy: path }, createsParents: true },
     ];
     const { problem } = await runOrder(task.pipeline, { steps }, newLimits(task));
     if (problem) throw new HostError(`not started: cannot save the original: ${problem}`);
-    return { takeover: { ...takeover, copy }, isUnmanagedCopy: !wasManaged };
+    return copy;
   }
 
   /** Whether any schedule has given a path this state. */
   #hasWritten(path: string, state: string): boolean {
-    return this.#records.list({ from: `${path}\n`, before: `${path}\v` })
-      .some(([, bytes]) => decode(bytes).some(({ written }) => written.includes(state)));
+    return this.#listRecords(path).some(([key, bytes]) =>
+      key !== `${path}\n${BATCHES}` && decode(bytes).some(({ written }) => written.includes(state))
+    );
+  }
+
+  #listRecords(path: string) {
+    return this.#records.list({ from: `${path}\n`, before: `${path}\v` });
   }
 
   /** Deletes old records and copies, at most once a day. */

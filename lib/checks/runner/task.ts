@@ -26,7 +26,12 @@ import {
 } from "../../model/check.ts";
 import type { TargetedMember } from "../../model/target.ts";
 import type { DetachedActions, ReadSecrets } from "../../base/platform/host.ts";
-import { findPurgeScope, listPathManagers, type PurgeAccess } from "../purge_scope.ts";
+import {
+  findPurgeScope,
+  listPathManagers,
+  listScheduledPaths,
+  type PurgeAccess,
+} from "../purge_scope.ts";
 import type { Records } from "../../base/platform/records.ts";
 import type { WrittenFile } from "../../base/platform/writer.ts";
 import type { ActionPolicy } from "./authorize.ts";
@@ -217,6 +222,8 @@ export function makeProbe(
     precedesRestart: task.precedesRestart,
     isBulk: task.isBulk,
     managedPaths: task.managedPaths,
+    scheduledPaths: purge &&
+      (() => listScheduledPaths(run.schedule ?? check.previews, purge)),
     hasRebooted: boot?.id === undefined ? undefined : !!task.hasRebooted,
     findPurgeScope: purge && (() => findPurgeScope(check, task.allChecks?.() ?? [], purge)),
     findRequiredPackages: purge && self && (() => findRequiredPackages(purge, self())),

@@ -76,6 +76,7 @@ export async function act(
     await pipeline.replaced?.keep(task, intent.plan);
     if (check.action === undefined) {
       // The repair is the command itself, as in a `copy`.
+      if (!task.run.schedule) await pipeline.originals?.keep(task, intent.plan?.operations ?? []);
       const reason = await task.run.journal?.commandStarting?.(check);
       if (reason !== undefined) return refusedAction(reason);
     } else await recordStart(task, intent);

@@ -211,3 +211,46 @@ Deno.test("rollback restores a JSON file that two checks have edited", async () 
   await lab.run("rollback app -stage-delay 0s");
   assertEquals(lab.texts("/srv/a"), ['{"a": 1.0}']);
 });
+
+Deno.test("check and copy keep the originals too, and nothing that they have written", async () => {
+  using lab = await start(1);
+  const { run, put, files, world: { daemons: [member] } } = lab;
+  const send = (line, content) => {
+    Object.assign(files, { "once.json": content, text: content });
+    return run(line);
+  };
+  const link = { type: "file_exists", path: "/srv/a", linked_to: "/srv/b", repair: true };
+  await send("check once.json", { link: { ...link, replace_file: true } });
+  assertEquals(listCopies(member), ["hand a\n"]);
+  await send("copy text /srv/b", "one");
+  await send("check once.json", { b: managed("/srv/b", "two") });
+  await send("copy text /srv/b", "three");
+  put("/srv/text", "hand text");
+  await send("copy text /srv", "four");
+  put("/srv/b", "hotfix");
+  await send("copy text /srv/b", "five");
+  assertEquals(listCopies(member).sort(), ["hand a\n", "hand b\n", "hand text", "hotfix"]);
+  assertEquals(lab.texts("/srv/b"), ["five"]);
+});
+
+Deno.test("delete spares what another schedule of the member manages, until it no longer does", async () => {
+  using lab = await start(2);
+  const { run, put, files, folders, texts } = lab;
+  folders.put("/site/index", "shop");
+  const site = { type: "directory_equals", path: "/srv/site", source: "/site", repair: true };
+  files["site.json"] = { site: { ...site, delete: true } };
+  files["own.json"] = { conf: managed("/srv/site/{{node.name}}.conf", "settings") };
+  await run(`deploy site.json ${QUICK}`);
+  await run("deploy own.json -nodes n0 -stage-delay 0s");
+  for (const line of ["schedule run site", "copy -delete /site /srv/site", "check site.json"]) {
+    for (const name of ["stray", "n1.conf"]) put(`/srv/site/${name}`, "by hand");
+    await run(line);
+    await lab.world.pass(30_000);
+    const left = ["n0.conf", "n1.conf", "stray"].flatMap((name) => texts(`/srv/site/${name}`));
+    assertEquals(left.filter(Boolean), ["settings"], line);
+  }
+  await run("schedule remove own");
+  await run("schedule run site");
+  await lab.world.pass(30_000);
+  assertEquals(texts("/srv/site/n0.conf"), [undefined, undefined]);
+});
