@@ -16,7 +16,7 @@ const TREE = String.raw`
   echo inner | tee d/both d/inner d/unwanted "$(printf '\377')"
   echo outer | tee both outer unwanted edited revoked
   ln -s "$(printf '\377')" odd
-  printf '\377\376\001\ncafe=1\n' >binary
+  printf '\377\000\001\ncafe=1\n' >binary
 `;
 
 const makeTree = (folder: string) => mustRun({ program: "/bin/sh", args: ["-c", TREE, folder] });
