@@ -130,7 +130,7 @@ async function readSections(path: string, source: SourceText) {
   ) {
     throw new UsageError(
       `${path} is a check file, not a fleet file: "gcheck check" runs it once, and ` +
-        '"gcheck schedule add" repeats it; see "gcheck help fleet"',
+        '"gcheck deploy" makes it a schedule; see "gcheck help fleet"',
     );
   }
   for (const [name, { key }] of top) {

@@ -119,6 +119,7 @@ const SESSION = [
   ["notify test", 2, /receiver/],
   "secret set db -nodes web-1 -file new.key",
   "secret set db -nodes web-1 -file cert.pem",
+  ["secret send fleet.yaml", 2, /no key "secrets"/],
   "secret list",
   "secret rollback db",
   "secret remove db",

@@ -31,6 +31,8 @@ export const SECRET_COMMANDS = {
       "- `set NAME` reads the value from stdin or from -file, and sends it to the members that " +
       "you select with -target or -nodes. If a member that matches your selection is down, or " +
       "joins later, it gets the value from another member that has it.\n" +
+      "- `send FILE` sends the secrets of a fleet file to the members that lack them. It changes " +
+      "no schedule, value or target.\n" +
       "- `list` shows which members have which version of each secret, and which members are " +
       "missing it.\n" +
       "- `rollback NAME` restores the previous value, which members keep for one day.\n" +
@@ -43,11 +45,12 @@ export const SECRET_COMMANDS = {
     examples: [
       "secret set db -target role=web",
       "secret set tls.key -file site.key -nodes 'lb-*'",
+      "secret send fleet.yaml",
       "secret list",
       "secret rollback db",
       "secret remove db",
     ],
-    argument: "[NAME]",
+    argument: "[NAME|FILE]",
     argumentRefusal: "a secret must not be an argument, because other users could see it: " +
       "pipe it to gcheck secret set NAME, or give -file FILE",
     steps: {
@@ -77,6 +80,7 @@ export const SECRET_COMMANDS = {
           ...SECRET_CHANGE,
         },
       },
+      send: { needs: "a fleet FILE", flags: SECRET_CHANGE },
       list: {},
       rollback: { needs: "the NAME of the secret", completes: "secrets", flags: SECRET_CHANGE },
       remove: {

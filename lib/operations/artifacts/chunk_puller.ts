@@ -36,7 +36,7 @@ const SEARCHED_AT_ONCE = 16;
 /** Raised if none of the members that are up has a wanted chunk. */
 export class ArtifactLost extends HostError {
   constructor() {
-    super("no member that is up has the artifact: apply the file again, or repeat the copy");
+    super("no member that is up has the artifact: deploy the file again, or repeat the copy");
   }
 }
 

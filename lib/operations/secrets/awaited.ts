@@ -37,7 +37,7 @@ export function findAwaited(
     const isStaged = entry?.counter === version && readSecretDefinition(entry)?.staged;
     const isDropped = isKnown && valueVersion(entry) < version && !isStaged;
     return `version ${version} of secret ${name}` +
-      (isDropped ? ", which a deploy has dropped: apply or deploy the schedule again" : "");
+      (isDropped ? ", which a deploy has dropped: deploy the schedule again" : "");
   };
   const awaited: AwaitedSecret[] = [];
   for (const { name: secret, version } of schedule.secrets ?? []) {

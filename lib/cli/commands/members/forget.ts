@@ -128,6 +128,6 @@ export function warnOfVoters(
   if (lacksMajority(info)) return warn(context, blockedText(info));
   const keeps = `schedule ${name} keeps ${lost.join(", ")} among its voters`;
   if (arbitersNamed) {
-    warn(context, `${keeps}: name others with "gcheck schedule add ${name} -arbiters"`);
+    warn(context, `${keeps}: deploy it with other -arbiters`);
   }
 }

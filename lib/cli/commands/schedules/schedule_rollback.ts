@@ -117,7 +117,7 @@ function restoring(context: CommandContext, facts: ClusterFacts & Stored): Plan 
   if (previous === undefined) {
     throw new UsageError(
       `schedule ${name} has no earlier version: it is new, was written by an older gcheck, or is ` +
-        'too large; "gcheck schedule add" replaces it',
+        'too large; "gcheck deploy" replaces it',
     );
   }
   const definition = decodeDefinition(previous);

@@ -43,6 +43,7 @@ export async function secret(context: ContextOf<"secret">): Promise<number> {
     });
     return EXIT_CODE.ok;
   }
+  if (step === "send") return await (await import("./secret_send.ts")).sendSecrets(context, name);
   // The argument may be a value that was typed in the wrong place.
   if (!isSecretName(name)) {
     throw new UsageError(`bad name of a secret: expected ${SECRET_NAME_RULE}`);

@@ -264,7 +264,7 @@ export function blockedText({ name, brakes: limits, missingArbiters = [] }: Sche
   return `repairs of ${name} are blocked: no quorum, because ` +
     `${missingArbiters.length} of ${limits.arbiters.length} voters are down or have lost their state ` +
     `(${missingArbiters.join(", ")}); start them or fix the network; only if they are lost for ` +
-    `good, and never during a partition, repeat "gcheck schedule add ${name}" with -arbiters auto`;
+    `good, and never during a partition, deploy ${name} again with -arbiters auto`;
 }
 
 /** Says that a roll-out of a schedule has not ended, and what to do. */

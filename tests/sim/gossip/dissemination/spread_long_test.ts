@@ -76,7 +76,7 @@ Deno.test("a member that has just started waits for the others, and holds nothin
   await world.pass(5 * 60_000);
   assertEquals([idle.logged, idle.files.chunks.size], [[], 0]);
   idle.hasJoined = false;
-  assertMatch(String(await world.pull(published, [idle])), /apply the file again/);
+  assertMatch(String(await world.pull(published, [idle])), /deploy the file again/);
 });
 
 Deno.test("an upload keeps the chunks that it shares with a roll-out that ends meanwhile", async () => {
@@ -99,7 +99,7 @@ Deno.test("an artifact outlives its origin, until no member has it", async () =>
   assertWithin(await world.pull(published, [world.add()]), 3);
   for (const member of world.members) member.kill();
   const ends = await world.pull(published, [world.add(), world.add()]);
-  for (const end of ends) assertMatch(String(end), /apply the file again/);
+  for (const end of ends) assertMatch(String(end), /deploy the file again/);
 });
 
 Deno.test("three members hold a schedule's artifact, and all drop what nothing names", async () => {

@@ -175,7 +175,7 @@ export const UNRELATED: readonly string[] = [
   // These have a model of their own, in `deploy_model`.
   ...["plan", "deploy", "rollback"],
   // To a schedule it is a `secret set`.
-  ...["secret rollback"],
+  ...["secret rollback", "secret send"],
   // The faults shut down and start the members.
   ...["init", "join-token", "join", "leave"],
   ...["token create", "token list", "token revoke"],

@@ -81,7 +81,7 @@ Deno.test("a chosen voter is replaced after ten minutes, and a named one stays",
   ]);
   assertMatch(
     (await spare.gcheck(`forget ${gone.name}`)).stderr,
-    /^[^\n]*schedule named keeps n\d among its voters: name others[^\n]*\n$/,
+    /^[^\n]*schedule named keeps n\d among its voters: deploy it with other[^\n]*\n$/,
   );
   await spare.addSchedule("named", `${ONE_AT_A_TIME} -arbiters auto`);
   await world.pass(10_000);
@@ -169,7 +169,10 @@ Deno.test("a lost majority is shown before a repair is needed, and -arbiters end
     }
     await left.addSchedule("base", ONE_AT_A_TIME);
     assertEquals((await shown(left)).state, "blocked");
-    await left.addSchedule("base", flags);
+    // As the status advises.
+    const file = repaired("motd");
+    const deployed = await left.gcheck(`deploy base.json -arbiters ${arbiters}`, { file });
+    assertEquals(deployed.status, loss === "kill" ? 3 : 0, deployed.stdout + deployed.stderr);
     await assertRepairs(world, left);
     assertEquals((await shown(left)).state, "active");
   }

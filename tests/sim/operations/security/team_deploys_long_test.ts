@@ -123,3 +123,29 @@ Deno.test("deploy says at once that a member lacks a secret which nobody passes 
   await setSecret();
   assertEquals((await run(n0, `plan ${words}`, role)).text.includes("would refuse"), false);
 });
+
+Deno.test("secret send gives a new member its secrets, and an outdated file changes nothing", async () => {
+  using world = await startCluster(["ada"]);
+  const [n0] = world.daemons;
+  const fleet = (every, nodes = "*") => ({
+    schedules: { app: { file: "app.json", every } },
+    secrets: { db: { nodes, file: "db" } },
+  });
+  await must(n0, "apply f.json -sign ada", { file, input: fleet("1h"), text: "value" });
+  const send = (options) =>
+    must(n0, "secret send f.json -sign ada", { input: fleet("2h"), text: "value", ...options });
+  assertStringIncludes((await send({ text: "stale" })).text, "no member lacks a secret");
+  const n1 = await addMember(world, "ada");
+  await world.pass(15_000);
+  assertStringIncludes((await send({ text: "stale", status: 2 })).text, "has another value");
+  assertStringIncludes(
+    (await send({ input: fleet("1h", "n1"), status: 2 })).text,
+    "another target",
+  );
+  assertEquals(n1.secretFiles.size, 0);
+  await send();
+  assertStringIncludes([...n1.secretFiles.values()].join(), "value");
+  const [{ version, every_ms }] =
+    JSON.parse((await run(n0, "schedule list -o json")).stdout).schedules;
+  assertEquals([version, every_ms], [1, 3_600_000]);
+});

@@ -75,6 +75,7 @@ const ARGUMENTS = {
   "tags unset": "x -nodes=b",
   "forget": "nobody",
   "secret set": "made -file=@/copied -nodes=a -dry-run",
+  "secret send": "@/none",
   "secret list": "",
   "secret rollback": "none",
   "secret remove": "none",
