@@ -122,6 +122,15 @@ export interface Problem {
   readonly message: string;
 }
 
+/** A warning about a check file. */
+export interface Warning extends Problem {
+  /**
+   * Set if the result is certainly not what the author wants. Such a _known mistake_ is refused
+   * unless `-force` is given. Any other warning is a guess.
+   */
+  readonly isCertain?: boolean | undefined;
+}
+
 /** A check file is invalid. No check of it was sent or run. */
 export class CheckFileError extends GossipcheckError {
   /** The errors of the file, at least one. */

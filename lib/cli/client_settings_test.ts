@@ -446,6 +446,14 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     server: { hostname: "::1", port: 5925, tls: true },
     namesServer: true,
   }],
+  [["schedule", "add", "a", "-file=f", "-every=1m", "-reset"], {
+    command: "schedule",
+    argument: "add",
+    secondArgument: "a",
+    files: ["f"],
+    everyMs: 60_000,
+    resetsOmitted: true,
+  }],
   [["facts", "-server=web-1"], {
     command: "facts",
     server: { hostname: "web-1", port: 5924 },

@@ -3,13 +3,17 @@
  * for `-diff`.
  * @module
  */
+import type { Warning } from "../base/errors.ts";
 import { printable } from "../base/printable.ts";
 import { quote } from "../base/quote.ts";
 import {
+  contradict,
   madeAndRemoved,
   managedInPrunedFolder,
   managedTwice,
 } from "../checks/language/files/managed_twice.ts";
+import { listConditions } from "../checks/language/files/include_rules.ts";
+import type { ScheduleSettings } from "../model/schedule_settings.ts";
 import type { Check } from "../model/check.ts";
 import { withoutMemberValues } from "../model/member_values.ts";
 import type { Target } from "../model/target.ts";
@@ -39,11 +43,14 @@ export function listCoveringChecks(
     .flatMap(({ checks }) => checks);
 }
 
-/** A warning for each path that two schedules manage on the same member. */
+/**
+ * A warning for each path that two schedules manage on the same member. It is a known mistake if both always
+ * enforce states that exclude each other.
+ */
 export function sharedPathWarnings(
-  schedules: readonly NamedSchedule[],
+  schedules: readonly (NamedSchedule & Pick<ScheduleSettings, "timing" | "job">)[],
   members: readonly MemberInfo[],
-): string[] {
+): Warning[] {
   const all = schedules.flatMap((schedule) =>
     schedule.checks.map((check) => ({ schedule, check }))
   );
@@ -56,23 +63,33 @@ export function sharedPathWarnings(
   // does not delete the files of another check in its schedule.
   const meet = (a: typeof all[number], b: typeof all[number]) =>
     a.schedule !== b.schedule && overlap(a.schedule, b.schedule);
+  // Schedules with -cron may take turns on purpose.
+  const isConstant = ({ schedule: { timing, job, checks }, check }: typeof all[number]) =>
+    timing.type === "every" && !job && listConditions(check, checks).length === 0;
   return [
-    ...managedTwice(all, meet).map(({ path, first, second }) =>
-      `the checks ${nameOf(first)} and ${nameOf(second)} both manage ${shown(path)} on the same ` +
-      "members, and may overwrite each other's changes: remove one"
-    ),
-    ...madeAndRemoved(all, meet).map(({ subject, first, second }) =>
-      `the check ${nameOf(first)} creates ${printable(subject)} and ${
-        nameOf(second)
-      } removes it on the ` +
-      "same members, so each may revert the other's change: remove one"
-    ),
-    ...managedInPrunedFolder(all, meet).map(({ path, first, second }) =>
-      `the check ${nameOf(second)} manages ${shown(path)} in the folder of ${
-        nameOf(first)
-      }, which ` +
-      "deletes the files that are not in its source: exclude that path there, or put both into one schedule"
-    ),
+    ...managedTwice(all, meet).map(({ path, first, second }) => ({
+      isCertain: [first, second].every(isConstant) && contradict(first.check, second.check),
+      message:
+        `the checks ${nameOf(first)} and ${nameOf(second)} both manage ${
+          shown(path)
+        } on the same ` +
+        "members, and may overwrite each other's changes: remove one",
+    })),
+    ...madeAndRemoved(all, meet).map(({ subject, first, second }) => ({
+      isCertain: [first, second].every(isConstant),
+      message:
+        `the check ${nameOf(first)} creates ${printable(subject)} and ${
+          nameOf(second)
+        } removes it on the ` +
+        "same members, so each may revert the other's change: remove one",
+    })),
+    ...managedInPrunedFolder(all, meet).map(({ path, first, second }) => ({
+      message:
+        `the check ${nameOf(second)} manages ${shown(path)} in the folder of ${
+          nameOf(first)
+        }, which ` +
+        "deletes the files that are not in its source: exclude that path there, or put both into one schedule",
+    })),
   ];
 }
 

@@ -3,8 +3,9 @@
  * A known mistake is refused. A guess prints a warning, and asks if there is a terminal.
  * @module
  */
-import { UsageError } from "../base/errors.ts";
+import { UsageError, type Warning } from "../base/errors.ts";
 import { printable } from "../base/printable.ts";
+import { adviseForce } from "../checks/language/problems.ts";
 import type { CommandContext, ContextWith } from "./commands/context.ts";
 import type { TargetReview } from "../model/views/target_review.ts";
 
@@ -35,6 +36,18 @@ const SHUTDOWN =
 /** The error for a known mistake. Its message should name the way to insist. */
 export function makeRefusal(message: string): UsageError {
   return new UsageError(`${message}; nothing was sent`);
+}
+
+/** Raises `UsageError` for the first of these known mistakes. With `-force`, it warns of each instead. */
+export function refuseMistakes(context: ContextWith<"forces">, mistakes: readonly string[]): void {
+  if (mistakes.length > 0 && !context.settings.forces) throw makeRefusal(adviseForce(mistakes[0]!));
+  for (const each of mistakes) warn(context, each);
+}
+
+/** Prints the warnings that are guesses, and returns the known mistakes. */
+export function warnOfGuesses(context: CommandContext, warnings: readonly Warning[]): string[] {
+  for (const { message, isCertain } of warnings) if (!isCertain) warn(context, message);
+  return warnings.flatMap(({ message, isCertain }) => isCertain ? message : []);
 }
 
 /** Refuses a target with a known mistake, or prints the warnings about it, each after `head`. */

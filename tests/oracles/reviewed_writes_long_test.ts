@@ -171,12 +171,12 @@ containerTest("what systemd or apt rejects has not been repaired", async (host, 
       template: /^fail.*undone: systemd cannot load each@yearly.timer/,
       once: /^fail.*undone: systemd cannot load once.timer/,
       fine: /^repaired/,
-      fresh: /^repaired.*systemd cannot load fresh.service/,
+      fresh: /^fail.*undone: systemd cannot load fresh.service/,
     });
     for (const name of ["job.timer", "each@yearly.timer"]) {
       assertMatch(await show("NextElapseUSecRealtime", name), /\d/);
     }
-    await host.sh(`cd ${UNITS}; ! grep 03.30 *.timer && ls fine.service fresh.service`);
+    await host.sh(`cd ${UNITS}; ! grep 03.30 *.timer && ls fine.service && ! ls fresh.service`);
     assertEquals(await host.sh("cat /runs"), "run");
   });
 

@@ -24,6 +24,7 @@ import type { Matcher } from "../matching/matcher.ts";
 import { compileMatcher } from "../matching/matchers/registry.ts";
 import { pathPartProblem, pathPatternProblem, pathProblem } from "./path_fields.ts";
 import {
+  describeContradiction,
   parseQuantity,
   portableQuantity,
   type Quantity,
@@ -80,6 +81,8 @@ export interface Kind<T> {
    * Why this value must not be written literally in a check file. It is still valid if a member fills it in.
    */
   refusal?(value: string | number | boolean): string | undefined;
+  /** Describes a value that is a known mistake (see `Warning`). The text follows the name of the field. */
+  mistake?(value: string | number | boolean, field: string): string | undefined;
   /** A warning if the value is probably a mistake. The text follows the name of the field. */
   warning?(value: string | number | boolean, field: string): string | undefined;
 }
@@ -306,6 +309,7 @@ export function quantity(...units: readonly [Unit, ...Unit[]]): Kind<Quantity> {
     isNumeric: true,
     schema: MATCHER.schema,
     portable: (value) => typeof value === "string" ? portableQuantity(value, units) : value,
+    mistake: (value, field) => describeContradiction(String(value), { units, field }),
     warning: (value, field) => quantityWarning(String(value), { units, field }),
     read(value) {
       if (typeof value === "string" || typeof value === "number") {

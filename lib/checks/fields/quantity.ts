@@ -111,17 +111,25 @@ export function portableQuantity(text: string, units: readonly Unit[]): string {
   ).join(",");
 }
 
+/** Describes comparisons that no value meets. The text follows the name of the field. */
+export function describeContradiction(
+  text: string,
+  { units, field }: { readonly units: readonly Unit[]; readonly field: string },
+): string | undefined {
+  const comparisons = comparisonsOf(text, units);
+  return units.every((unit) =>
+      isSatisfiable(comparisons.filter((each) => each.unit === unit), field)
+    )
+    ? undefined
+    : `is ${quote(text)}, which no value meets: all comparisons between commas must be true`;
+}
+
 /** Warns of valid comparisons that are probably mistakes. The text follows the name of the field. */
 export function quantityWarning(
   text: string,
   { units, field }: { readonly units: readonly Unit[]; readonly field: string },
 ): string | undefined {
   const comparisons = comparisonsOf(text, units);
-  if (
-    !units.every((unit) => isSatisfiable(comparisons.filter((each) => each.unit === unit), field))
-  ) {
-    return `is ${quote(text)}, which no value meets: all comparisons between commas must be true`;
-  }
   const [{ operator, amount, unit, bound }, second] = comparisons as [Comparison, Comparison?];
   if (operator !== "" || second !== undefined) return undefined;
   const remedies = [

@@ -19,6 +19,7 @@ import {
   adviseOnSection,
   adviseOnValue,
   findJinja,
+  mayBeTemplate,
   warnOfOperator,
 } from "./files/ansible_habits.ts";
 import { adviseOnColon, findJoinedField } from "./files/yaml_layout.ts";
@@ -243,7 +244,9 @@ export class CheckReader {
   #reviewCondition(condition: Condition, found: FoundCheck): Condition {
     if (condition.type !== "check") {
       const message = warnOfOperator(condition.target.where ?? "");
-      if (message !== undefined) this.#problems.warnAtField(found, { field: "only_if", message });
+      if (message !== undefined) {
+        this.#problems.warnAtField(found, { field: "only_if", message, isCertain: true });
+      }
       return condition;
     }
     const { type } = condition.check;
@@ -251,8 +254,12 @@ export class CheckReader {
       type: checkType(type)!,
       isCondition: true,
       isTemplate: (field) => found.templates.includes(`only_if.${field}`),
-      warn: ({ field, message }) =>
-        this.#problems.warnAtField(found, { field: "only_if", message: `${field} ${message}` }),
+      warn: ({ field, message, isCertain }) =>
+        this.#problems.warnAtField(found, {
+          field: "only_if",
+          message: `${field} ${message}`,
+          isCertain,
+        }),
       refuse: ({ field, message }) =>
         this.#refuseReviewed(found, { field: "only_if", message: `${field} ${message}` }),
     });
@@ -271,12 +278,21 @@ export class CheckReader {
   /** Substitutes the references whose values the client knows. */
   #fill(found: FoundCheck, names: Names | undefined): FoundCheck {
     const content = found.fields.get("content")?.value;
-    const jinja = names && typeof content === "string" ? findJinja(content) : undefined;
-    if (jinja) this.#problems.warnAtField(found, { field: "content", message: jinja.message });
+    const path = found.fields.get("path")?.value;
+    const jinja = names && typeof content === "string" && findJinja(content, names, path);
+    if (jinja) {
+      const { message, isCertain } = jinja;
+      this.#problems.warnAtField(found, { field: "content", message, isCertain });
+    }
     if (!found.fields.values().some(({ value }) => hasBraces(value))) return found;
     const raw = new Map([...found.fields].map(([field, { value }]) => [field, value]));
     const { values, templates, problems, warnings } = fillFields(raw, names);
-    for (const warning of warnings) this.#problems.warnAtField(found, warning);
+    for (const { isCertain, ...warning } of warnings) {
+      this.#problems.warnAtField(found, {
+        ...warning,
+        isCertain: isCertain && !mayBeTemplate(path),
+      });
+    }
     for (const problem of problems) this.#problems.addAtField(found, problem);
     const open = new Set([...templates, ...problems.map(({ field }) => field)]);
     const fields = new Map<string, FoundField>();

@@ -2,7 +2,7 @@
  * The input of the parser: a check file as a syntax tree, and the includes that it came through.
  * @module
  */
-import type { Problem } from "../../base/errors.ts";
+import type { Warning } from "../../base/errors.ts";
 import type { Check } from "../../model/check.ts";
 import type { Positions, SourceNode as Node } from "../../base/data_formats/source.ts";
 import type { Scope, ScopeVariables } from "../variables/names.ts";
@@ -43,4 +43,4 @@ export interface IncludeEntry {
 }
 
 /** Gets a warning: something in a file that is accepted, but probably not what its author meant. */
-export type Warn = (warning: Problem) => void;
+export type Warn = (warning: Warning) => void;

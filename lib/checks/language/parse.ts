@@ -20,7 +20,7 @@ import {
 import type { CheckSource, IncludeEntry, Warn } from "./check_source.ts";
 import { dependencyProblems, expandDependencies } from "./common.ts";
 import { applyIncludeRules, type IncludeRules, type RuledCheck } from "./files/include_rules.ts";
-import { madeAndRemoved, managedTwice } from "./files/managed_twice.ts";
+import { contradict, madeAndRemoved, managedTwice } from "./files/managed_twice.ts";
 import { findRiskyLayouts } from "./files/risky_layouts.ts";
 import { mistakesIn } from "./files/mistakes.ts";
 import { adviseOnPlaybook } from "./files/ansible_habits.ts";
@@ -206,7 +206,12 @@ class CheckFileReader {
       if (found === undefined) continue;
       const message = `is ${quote(withoutMemberValues(path))}, which check ` +
         `${quote(first.check.name)} also manages; they may overwrite each other: remove one`;
-      this.#problems.warnAtField(found, { field: "path", message });
+      // With another condition or order, one may be meant to follow the other.
+      const rules = ({ onlyIf, dependsOn, after }: Check) =>
+        JSON.stringify([onlyIf, dependsOn, after]);
+      const isCertain = rules(first.check) === rules(second.check) &&
+        contradict(first.check, second.check);
+      this.#problems.warnAtField(found, { field: "path", message, isCertain });
     }
     for (const { subject, first, second } of madeAndRemoved(checks, shareMembers)) {
       const found = this.#reader.found.find(({ name }) => name === second.check.name);

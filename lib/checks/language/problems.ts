@@ -2,14 +2,14 @@
  * Collects the errors and warnings of a check file, each with its position.
  * @module
  */
-import { CheckFileError, type Problem } from "../../base/errors.ts";
+import { CheckFileError, type Problem, type Warning } from "../../base/errors.ts";
 import { CHECK_PROBLEMS_MAX } from "../../base/limits.ts";
 import { quote } from "../../base/quote.ts";
 import type { FieldProblem } from "../fields/fields.ts";
 import type { CheckSource, Warn } from "./check_source.ts";
 
 /** The file of a check, as messages name it. */
-export type ProblemSource = Pick<CheckSource, "positions" | "file" | "includedAt">;
+export type ProblemSource = Pick<CheckSource, "positions" | "file" | "includedAt" | "amend">;
 
 /** Where a check and its fields are written. */
 export interface LocatedCheck {
@@ -25,6 +25,7 @@ export class ProblemList {
   readonly #warn: Warn | undefined;
   /** The values that already have a warning, so that a `for` does not repeat it for each item. */
   readonly #warned = new Set<string>();
+  readonly #mistaken = new Set<string>();
 
   constructor(warn: Warn | undefined) {
     this.#warn = warn;
@@ -57,16 +58,19 @@ export class ProblemList {
     this.add(check.source, offset, { check: check.name, ...problem });
   }
 
-  /** Reports a warning, unless its position already has one. */
-  warn(source: ProblemSource, offset: number, warning: Problem): void {
+  /** Reports a warning, unless its position already has one. A guess never displaces a known mistake. */
+  warn(source: ProblemSource, offset: number, { isCertain, ...warning }: Warning): void {
+    // A translated file must have the same outcomes as in its original program.
+    const mark = isCertain && source.amend === undefined && { isCertain };
+    const warned = mark ? this.#mistaken : this.#warned;
     const place = `${source.file}:${offset}`;
-    if (this.#warned.has(place) || this.#warned.size === CHECK_PROBLEMS_MAX) return;
-    this.#warned.add(place);
-    this.#warn?.({ ...warning, ...locate(source, offset) });
+    if (warned.has(place) || warned.size === CHECK_PROBLEMS_MAX) return;
+    warned.add(place);
+    this.#warn?.({ ...warning, ...mark, ...locate(source, offset) });
   }
 
   /** Like `addAtField`, for a warning. */
-  warnAtField(check: LocatedCheck, warning: FieldProblem): void {
+  warnAtField(check: LocatedCheck, warning: Warning): void {
     const offset = check.fields.get(warning.field ?? "")?.valueOffset ?? check.keyOffset;
     this.warn(check.source, offset, { check: check.name, ...warning });
   }
@@ -97,4 +101,9 @@ export function formatProblem(problem: Problem): string {
     ...(field === undefined ? [] : [`field ${quote(field)}`]),
   ].join(", ");
   return [where, what, message].filter((part) => part !== "").join(": ");
+}
+
+/** The message of a known mistake that is refused. */
+export function adviseForce(message: string): string {
+  return `${message} (-force accepts it)`;
 }

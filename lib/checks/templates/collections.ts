@@ -52,9 +52,9 @@ export function findCollectionKind(value: Value): CollectionKind | undefined {
 export function findWrittenCollection(
   name: string,
   values: readonly Value[],
-): CollectionKind | undefined {
+): Value {
   const written = name === "join" ? listItems(values[1]) : WRITES_ARGUMENTS.has(name) ? values : [];
-  return written.map(findCollectionKind).find((kind) => kind !== undefined);
+  return written.find(findCollectionKind);
 }
 
 /** Whether Go's notation of a value is also its JSON, as with `[]` and `[80]`. */

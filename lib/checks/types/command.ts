@@ -4,13 +4,12 @@
  */
 import { quote } from "../../base/quote.ts";
 import { isPerformanceData, truncatePerformance } from "../../model/performance.ts";
-import { HostError } from "../../base/errors.ts";
+import { HostError, type Warning } from "../../base/errors.ts";
 import { COMMAND_OUTPUT_MAX_BYTES, PERFORMANCE_MAX_BYTES } from "../../base/limits.ts";
 import type { OutputStream } from "../../base/platform/host.ts";
 import {
   type CheckType,
   defineCheckType,
-  type FieldProblem,
   type FieldValues,
   optional,
   type ProbeOutcome,
@@ -235,14 +234,15 @@ function formatCommand({ command = null, script, stdin }: FieldValues): string {
  * Warns of environment variables that `user` overrides, or whose values look as if they should be expanded.
  * The warnings never quote a value.
  */
-function warnOfEnvironment({ environment = null, user }: FieldValues): Required<FieldProblem>[] {
+function warnOfEnvironment({ environment = null, user }: FieldValues): Warning[] {
   return Object.entries(isObject(environment) ? environment : {}).flatMap(([name, value]) => {
     const cause = user !== undefined && ["HOME", "USER", "LOGNAME", "SHELL"].includes(name)
       ? 'which "user" replaces'
       : new RegExp(`^~/|\\$\\{?(?:${name}|HOME|PATH|PWD|USER)\\b`).test(`${value}`) &&
         "in which nothing is expanded";
     const message = `has ${name}, ${cause}; set it in the command, as in "export ${name}=…; …"`;
-    return cause ? { field: "environment", message } : [];
+    const isCertain = name === "PATH" && /\$\{?PATH\b/.test(`${value}`);
+    return cause ? { field: "environment", message, isCertain } : [];
   });
 }
 

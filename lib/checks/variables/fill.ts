@@ -87,8 +87,8 @@ export interface FillOptions {
   readonly contentType?: string | undefined;
   /** Set for the value of a variable, in which references to secrets are kept as references. */
   readonly keepsReferences?: boolean;
-  /** Gets each warning, as a message that follows the name of the field. */
-  readonly warn?: (message: string) => void;
+  /** Gets each warning, as a message that follows the name of the field, and the name that was perhaps meant. */
+  readonly warn?: (message: string, meant?: string) => void;
 }
 
 /**
@@ -130,7 +130,7 @@ export function fillIn(value: FieldValue, options: FillOptions): Filled {
     filled = modes.map((mode) => filler.fill(value, mode)!)
       .find((other) => valueProblem(kind, other) === undefined) ?? filled;
   }
-  if (filler.warning !== undefined) warn?.(filler.warning);
+  if (filler.warning !== undefined) warn?.(filler.warning.message, filler.warning.meant);
   return { value: filled, later };
 }
 
@@ -164,7 +164,7 @@ class Filler {
   /** The first expression that only each node knows. */
   later: string | undefined;
   /** The first warning of the latest `fill`. */
-  warning: string | undefined;
+  warning: { readonly message: string; readonly meant?: string } | undefined;
 
   constructor(
     names: Names,
@@ -231,7 +231,7 @@ class Filler {
     const segments = reduced.map(({ segment }) => segment);
     const quote = place.key === this.#urlKey ? quoteForUrl : this.#quote;
     const texts = quote?.(segments, (message) => {
-      this.warning ??= message;
+      this.warning ??= { message };
     });
     if (mode !== "template") return texts?.join("") ?? withSecretsAsText(segments, place.syntax);
     return writeTemplate(
@@ -268,7 +268,9 @@ class Filler {
     if (mode === "text") return textsOf(text);
     if (typeof value === "number" && !BOUND_NAMES.includes(key)) {
       const warning = trailingZeroWarning(String(text));
-      if (warning !== undefined) this.warning ??= `has ${shown(expression)}, ${warning}`;
+      if (warning !== undefined) {
+        this.warning ??= { message: `has ${shown(expression)}, ${warning}` };
+      }
     }
     if (mode === "template") {
       // Write a string as an expression, so that the node can still convert it to a number.

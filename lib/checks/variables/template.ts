@@ -106,7 +106,9 @@ export function parseTemplate(text: string, { keepsBraces = false } = {}): reado
 }
 
 /** A warning about double braces in a text part that look like a mistyped variable, if it has any. */
-export function mistypedVariable(text: string): string | undefined {
+export function mistypedVariable(
+  text: string,
+): { readonly message: string; readonly meant: string } | undefined {
   const found = text.matchAll(VARIABLE_LIKE).find(([, name]) => !GO_WORDS.includes(name!));
   if (found === undefined) return undefined;
   const [braces, name = ""] = found;
@@ -114,8 +116,9 @@ export function mistypedVariable(text: string): string | undefined {
   const source = nearWord(first, SOURCES);
   const isComplete = source === "item" || (source !== undefined && rest.length > 0);
   const meant = isComplete ? [source, ...rest].join(".") : `vars.${name}`;
-  return `has ${quote(braces)}, which is no variable and stays as written; ` +
+  const message = `has ${quote(braces)}, which is no variable and stays as written; ` +
     `write {{${meant}}} for a variable, or ${BRACES} for the two braces`;
+  return { message, meant };
 }
 
 /** Writes a template that `parseTemplate` reads as these parts. */

@@ -15,6 +15,7 @@
 import { UnreachableError, UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
 import { withoutTokens } from "../../base/secret_paths.ts";
+import type { GivenVariables, LoadOptions } from "../../checks/language/files/load.ts";
 import { isPattern } from "../../model/node_patterns.ts";
 import {
   type ClusterPart,
@@ -48,8 +49,20 @@ export function readingOnce(context: CommandContext): CommandContext {
       return results.get(key)!;
     };
   };
+  const load = once(async (options: LoadOptions) => {
+    const given: GivenVariables[] = [];
+    const checks = await context.loadChecks({
+      ...options,
+      onVariables: (each) => void given.push(each),
+    });
+    return { checks, given };
+  });
   return deriveContext(context, {
-    loadChecks: once(context.loadChecks),
+    async loadChecks(options) {
+      const { checks, given } = await load(options);
+      for (const each of given) options.onVariables?.(each);
+      return checks;
+    },
     readInput: once(context.readInput),
     readSecret: once(context.readSecret),
     checkFile: { ...context.checkFile, read: once((path) => context.checkFile.read(path)) },

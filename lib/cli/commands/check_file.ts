@@ -137,16 +137,21 @@ export interface FileRead<T> {
 
 /** Loads the files of `-file`. Raises `UsageError` without that flag. */
 export async function readCheckFiles<T>(
-  context: ContextWith<"files" | "format" | "inlineVariables" | "variableFiles" | "variables">,
+  context: ContextWith<
+    "files" | "forces" | "format" | "inlineVariables" | "variableFiles" | "variables"
+  >,
   load: (options: LoadOptions) => Promise<T>,
 ): Promise<FileRead<T>> {
+  const { command, forces } = context.settings;
+  const isSent = !["local-check", "convert", "render"].includes(command);
   const { files: paths = [], format, variables, variableFiles, inlineVariables } = context.settings;
   if (paths.length === 0) throw new UsageError("no check file: give -file FILE");
   const file = paths.map(shownPath).join(", ");
   try {
     const found = await load({
       paths,
-      forBatch: !["local-check", "convert", "render"].includes(context.settings.command),
+      forBatch: isSent,
+      refusesMistakes: isSent && !forces,
       ...(["validate", "render"].includes(context.settings.command) && { isOffline: true }),
       ...(["schedule", "apply", "plan", "deploy"].includes(context.settings.command) &&
         { inlineBytes: SCHEDULE_MAX_BYTES }),

@@ -1,6 +1,6 @@
 /**
- * Warnings that need the list of members: checks that no member would run, and conditions that a member
- * would interpret differently than intended.
+ * Warnings that need the list of members: checks that no member would run, and targets that seem to be
+ * mistyped.
  * @module
  */
 import { listSome } from "../../base/lists.ts";
@@ -34,25 +34,23 @@ export function needsReview(
   return usesRecentFeature(checks, checkType) ||
     checks.some((check) =>
       check.onlyIf?.type === "target" ||
-      listSectionTargets(check).length > 0 ||
-      listTemplates(check).some(({ text }) => text.includes("tags."))
+      listSectionTargets(check).length > 0
     );
 }
 
 /** The warnings about checks that are sent to a target. */
-export async function reviewForMembers(
+export function reviewForMembers(
   checks: readonly Check[],
   target: Target,
   all: readonly MemberInfo[],
   checkType: TypeLookup,
-): Promise<string[]> {
+): string[] {
   const members = all.filter((member) => member.runsGossipcheck && isTargeted(member, target));
   if (members.length === 0) return [];
   return [
     ...warnOfLeftOut(checks, members, all),
     ...warnOfMistypedSections(checks, all),
     ...warnOfOlderMembers(checks, members, checkType),
-    ...await warnOfFalseTags(checks, members),
   ];
 }
 
@@ -135,25 +133,4 @@ function listSectionTargets(check: Check): Target[] {
     ...keys.filter((key) => SECTION_KEY.test(key)).map(readTarget),
     ...listTemplates(check).flatMap(({ variables }) => variables.map(({ target }) => target)),
   ].filter(({ where, nodes }) => where ?? nodes);
-}
-
-/** The warnings about tags such as `tls=no` in the conditions of templates. */
-async function warnOfFalseTags(
-  checks: readonly Check[],
-  members: readonly MemberInfo[],
-): Promise<string[]> {
-  const templates = checks.flatMap(listTemplates).filter(({ text }) => text.includes("tags."));
-  if (templates.length === 0) return [];
-  const { looksFalse, runTrial } = await import("../../checks/language/templates/trial.ts");
-  const tags = members.map(({ tags }) => tags).filter((own) => Object.values(own).some(looksFalse));
-  if (tags.length === 0) return [];
-  const warnings = templates.flatMap((template) =>
-    runTrial(template, tags).warnings.filter(({ isOfTag }) => isOfTag).map(
-      ({ offset, message }) => {
-        const line = template.text.slice(0, offset).split("\n").length;
-        return `${template.file}: line ${line}: the template ${message}`;
-      },
-    )
-  );
-  return [...new Set(warnings)];
 }

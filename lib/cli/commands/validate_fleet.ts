@@ -7,14 +7,15 @@ import { LineError, withSource } from "../../base/flag_errors.ts";
 import { shownPath } from "../../base/paths.ts";
 import type { SourceText } from "../../base/data_formats/source.ts";
 import { SharedVariables } from "../../checks/language/variables/near_misses.ts";
+import { adviseForce } from "../../checks/language/problems.ts";
 import { mustCompile } from "../../model/target.ts";
 import { parseFleetFile, parseFleetSecrets } from "../fleet_file.ts";
 import { sharedPathWarnings } from "../managed_files.ts";
 import { warn } from "../safety_checks.ts";
 import { printWarning, readCheckFiles } from "./check_file.ts";
-import type { CommandContext } from "./context.ts";
+import type { ContextWith } from "./context.ts";
 import { deriveContext } from "./derived_context.ts";
-import { draftOf } from "./schedules/schedule_add.ts";
+import { draftOf } from "./schedules/schedule_draft.ts";
 import type { Draft } from "./schedules/schedule_plan.ts";
 import { findSizeProblem } from "./schedules/schedule_size.ts";
 
@@ -28,7 +29,7 @@ export interface FleetValidation {
 
 /** Finds the errors of a fleet file and of the check files that it names. */
 export async function validateFleet(
-  context: CommandContext,
+  context: ContextWith<"forces">,
   path: string,
   source: SourceText,
 ): Promise<FleetValidation> {
@@ -67,7 +68,11 @@ export async function validateFleet(
   if (problems.length === 0) {
     for (const warning of sharedVariables.listWarnings()) printWarning(context, file, warning);
   }
-  for (const warning of sharedPathWarnings(drafts, [])) warn(context, warning);
+  for (const { message, isCertain } of sharedPathWarnings(drafts, [])) {
+    if (isCertain && !context.settings.forces) {
+      problems.push({ file, message: adviseForce(message) });
+    } else warn(context, message);
+  }
   return {
     schedules: drafts.map(({ name }) => name),
     checks: drafts.flatMap(({ name, checks }) => checks.map((check) => `${name}/${check.name}`)),

@@ -17,7 +17,8 @@ import { findRefusal } from "./refusals.ts";
 import { isChange } from "./steps.ts";
 import { LACKS_SECRET, listSecretGaps } from "./secret_gaps.ts";
 import { findSignatureRefusal } from "./signature_refusals.ts";
-import { warn } from "../safety_checks.ts";
+import { adviseForce } from "../../checks/language/problems.ts";
+import { makeRefusal, warn } from "../safety_checks.ts";
 
 /** Makes the plan. On a terminal it asks, and asks again if the plan has gained a step meanwhile. */
 export async function agreeOnPlan(
@@ -65,6 +66,11 @@ async function approve(
     return false;
   }
   if (refusal !== undefined) warn(context, `${refusal.problem}: it keeps the old version`);
+  for (const each of compared.mistakes) {
+    if (forces) warn(context, each);
+    else context.printError(`gcheck: ${printable(makeRefusal(adviseForce(each)).message)}\n`);
+  }
+  if (!forces && compared.mistakes.length > 0) return false;
   const gaps = await listSecretGaps(context, compared, previews);
   for (const gap of gaps) warn(context, gap);
   const problem = forces ? undefined : findRefusal(previews, compared.facts.members) ??

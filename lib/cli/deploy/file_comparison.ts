@@ -29,10 +29,11 @@ import { findStep } from "../../operations/deployments/lineage.ts";
 import { isDeployed } from "../../operations/deployments/record.ts";
 import { digestVersion } from "../../operations/schedules/version_digest.ts";
 import type { Plan } from "../commands/schedules/schedule_plan.ts";
-import { listMistakes } from "../commands/schedules/origins.ts";
+import { describeOtherOrigins } from "../commands/schedules/origins.ts";
 
 /** A file, compared with the definitions of a cluster. */
-export interface FileComparison extends Pick<FleetChange, "secrets" | "signer" | "unlisted"> {
+export interface FileComparison
+  extends Pick<FleetChange, "secrets" | "signer" | "unlisted" | "mistakes"> {
   /** In the order in which they are sent. */
   readonly edits: readonly ScheduleEdit[];
   readonly file: FleetFile;
@@ -66,15 +67,20 @@ export async function compareInput(
   context: CommandContext,
   { file, cluster, caller, silences }: DeployInput,
 ): Promise<FileComparison> {
-  const { steps, secrets, signer, unlisted } = await compareFleet(context, file, cluster, {
-    isDeployed: true,
-  });
+  const { steps, secrets, signer, unlisted, mistakes } = await compareFleet(
+    context,
+    file,
+    cluster,
+    {
+      isDeployed: true,
+    },
+  );
   requireSharers(file, secrets?.planned ?? []);
   const drafts = new Map(file.wanted.map(({ draft }) => [draft.name, draft]));
   const access = caller.role === "admin" || caller.role === "check" ? caller.role : "view";
   const plans = access === "admin" ? steps.map(({ plan }) => plan) : [];
   return {
-    ...{ file, secrets, signer, unlisted, caller },
+    ...{ file, secrets, signer, unlisted, mistakes, caller },
     restoredAuthors: await findRestoredAuthors(context, plans),
     edits: steps.map(({ name, plan, recordOrigin }, index) => ({
       plan,
@@ -162,5 +168,7 @@ export function warnOfMistakes(
   context: CommandContext,
   { file, edits, facts }: FileComparison,
 ): void {
-  for (const each of listMistakes(file, edits.map(({ plan }) => plan), facts)) warn(context, each);
+  for (const each of describeOtherOrigins(file, edits.map(({ plan }) => plan), facts)) {
+    warn(context, each);
+  }
 }

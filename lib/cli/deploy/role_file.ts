@@ -21,7 +21,8 @@ import { deriveContext } from "../commands/derived_context.ts";
 import { readIfFleet } from "../commands/fleet_source.ts";
 import { type FleetFile, readFleetFile, readSchedule } from "../commands/schedules/fleet_reader.ts";
 import { type ClusterFacts, readCluster, readStored } from "../commands/schedules/schedule_plan.ts";
-import { locateArgument } from "../commands/schedules/origins.ts";
+import { hasTarget, keepOmitted } from "../commands/schedules/kept_settings.ts";
+import { locateFile } from "../commands/schedules/origins.ts";
 
 /** The flags of a role, and its file. */
 type RoleSettings = SettingsWith<CommandField<"plan" | "deploy"> | "files">;
@@ -64,7 +65,7 @@ export async function readWanted(
   const state = await readState(context, [name]);
   const { present, stage } = (await readStored(context, name, state.cluster)).versions;
   const existing = present ?? stage?.definition;
-  if (existing === undefined && !hasTarget(context.settings) && !context.interactive) {
+  if (existing === undefined && !hasTarget(context.settings.target) && !context.interactive) {
     return await refuseRole(
       context,
       `the new schedule ${name} needs a target: give -target CONDITIONS, or -nodes '*' for all members`,
@@ -74,7 +75,8 @@ export async function readWanted(
   checkScheduleFlags(new Set(["file", ...listGivenFlags(settings)]), settings);
   const own = deriveContext(context, { settings });
   const wanted = await readSchedule(own, { name, place: shownPath(path) });
-  const origin = { ...await locateArgument(context), isRole: true };
+  const isNamedByFile = context.settings.name === undefined;
+  const origin = { ...await locateFile(context), isRole: true, isNamedByFile };
   return wanted && { file: { wanted: [wanted], listsAllSchedules: false, origin }, ...state };
 }
 
@@ -122,10 +124,6 @@ function chooseName({ name: given }: RoleSettings, path: string): string {
   );
 }
 
-function hasTarget({ target }: RoleSettings): boolean {
-  return target.where !== undefined || target.nodes !== undefined;
-}
-
 /** The flags of a role that have a value. */
 function listGivenFlags(settings: RoleSettings): string[] {
   const values: Readonly<Record<string, unknown>> = {
@@ -142,7 +140,7 @@ function listGivenFlags(settings: RoleSettings): string[] {
 function completeSettings(given: RoleSettings, existing: Definition | undefined): RoleSettings {
   const hasTiming = given.everyMs !== undefined || given.cron !== undefined;
   if (existing === undefined) return hasTiming ? given : { ...given, everyMs: ROLE_EVERY_MS };
-  const { timing, brakes: limits, guard, alertAfter, job } = existing;
+  const { timing, alertAfter, job } = existing;
   const hasOwnAlertAfter = existing.isAlertAfterGiven ||
     alertAfter !== defaultAlertAfter(timing, job);
   const kept = {
@@ -150,20 +148,9 @@ function completeSettings(given: RoleSettings, existing: Definition | undefined)
       ? !hasTiming && { everyMs: timing.everyMs }
       : given.everyMs === undefined && { cron: timing.cron, timeZone: timing.zone },
     isJob: job,
-    maxRepairing: limits.maxRepairing,
-    maxRepairs: limits.maxRepairs,
-    repairWindowMs: limits.repairWindowMs,
-    haltAfter: limits.maxFailures,
-    drainMs: guard?.drainMs,
-    healthy: guard?.schedule,
-    healthyTimeoutMs: guard?.timeoutMs,
     alertAfter: hasOwnAlertAfter && !given.isJob ? alertAfter : undefined,
     alertWhen: existing.alertWhen,
     failWhen: existing.failWhen,
   } satisfies Partial<RoleSettings>;
-  const missing = Object.entries(kept).filter(([field, value]) =>
-    value !== undefined && given[field as keyof typeof kept] === undefined
-  );
-  const target = hasTarget(given) ? given.target : existing.target;
-  return { ...given, ...Object.fromEntries(missing), target };
+  return keepOmitted(given, existing, kept);
 }

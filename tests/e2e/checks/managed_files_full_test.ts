@@ -179,7 +179,10 @@ Deno.test("files that must be equal or recent, and two thresholds", (t) =>
           equals("kept", { source: undefined, content: `a\n${content}\n`, action, ...more });
         assertEquals((await apply({ one: kept("good") }, "-batch-size", "1")).stderr, "");
         const { stderr } = await apply({ two: kept("other") }, "-dry-run");
-        assertMatch(stderr, /warning: the checks two\/check and one\/check both manage .*kept/);
+        assertMatch(
+          stderr,
+          /apply would refuse this: the checks one\/check and two\/check both manage .*kept/,
+        );
 
         const shown = async (check: object, ...flags: string[]) =>
           (await apply({ one: check }, "-dry-run", ...flags)).stdout;

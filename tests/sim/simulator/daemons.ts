@@ -456,13 +456,13 @@ export class WorldDaemon {
     return { ended: ended.finally(() => client.close()) };
   }
 
-  /** Runs `gcheck schedule add`. Rejects if it is refused. */
+  /** Runs `gcheck schedule add -reset`. Rejects if it is refused. */
   async addSchedule(
     name = "base",
     flags: string | readonly string[] = "-every 10s",
     file: object = repaired("motd"),
   ): Promise<void> {
-    const line = ["schedule", "add", name, "-file", "checks.json", ...wordsOf(flags)];
+    const line = ["schedule", "add", name, "-file", "checks.json", "-reset", ...wordsOf(flags)];
     const { stdout, stderr } = await this.gcheck(line, { file });
     if (stdout === "" || stderr.includes("checks.json")) throw new Error(stdout + stderr);
   }

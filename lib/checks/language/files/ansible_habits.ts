@@ -2,14 +2,20 @@
  * Recognizes Ansible and Jinja syntax that users write out of habit, and suggests the equivalent.
  * @module
  */
+import { UsageError } from "../../../base/errors.ts";
 import { quote } from "../../../base/quote.ts";
 import type { FieldValue } from "../../../model/check.ts";
 import type { CheckType } from "../../check_type.ts";
 import { valueProblem } from "../../fields/fields.ts";
+import type { Names } from "../../variables/fill.ts";
 import { propertyNamed, type SourceNode } from "../../../base/data_formats/source.ts";
 
 const JINJA_BLOCK =
-  /\{%[-+]?\s*(?:end)?(if|elif|else|for|set|include|import|from|extends|block|macro|raw|filter)\b[^\n]{0,200}?%\}|\{#-?\s[^\n]{0,200}?#\}/;
+  /\{%[-+]?\s*(?:end)?(if|elif|else|for|set|include|import|from|extends|block|macro|raw|filter)\b[^\n]{0,200}?%\}|\{#-?\s[^\n]{0,200}?#\}/g;
+
+/** The path of a file that another program may render. */
+const TEMPLATE_PATH =
+  /\.(?:j2|jinja2?|sls|c?tm?pl|template|hbs|mustache|njk|liquid|twig|html?|vue|js|md)$|\/templates?\//;
 
 const GO_FORMS: Readonly<Record<string, string>> = {
   for: "{{range vars.list}} {{.}} {{end}}",
@@ -65,19 +71,51 @@ const STATES: Readonly<Record<string, readonly [field: string, value: string]>> 
   directory: ["filetype", "directory"],
 };
 
-/** Finds the first Jinja block or comment in a string. These are not rendered, so they deserve a warning. */
+/** Whether the file at a path may be the template of another program, whose syntax must stay as written. */
+export function mayBeTemplate(path: FieldValue | undefined): boolean {
+  return TEMPLATE_PATH.test(String(path));
+}
+
+/** Whether a name such as `vars.port` is a variable that has a value. */
+export function isDefined(name: string, names: Names): boolean {
+  try {
+    return name.startsWith("vars.") && names(name).type !== "none";
+  } catch (error) {
+    if (error instanceof UsageError) return false;
+    throw error;
+  }
+}
+
+/**
+ * Finds a Jinja block or comment in the text of the file at `path`. These are not rendered. That is a known mistake
+ * if the block needs a value of the role, which no later program has.
+ */
 export function findJinja(
   text: string,
-): { readonly offset: number; readonly message: string } | undefined {
-  const found = JINJA_BLOCK.exec(text);
-  if (found === null) return undefined;
+  names: Names,
+  path: FieldValue | undefined,
+): { readonly offset: number; readonly message: string; readonly isCertain: boolean } | undefined {
+  const all = [...text.matchAll(JINJA_BLOCK)];
+  const isOwn = (word: string) =>
+    /^(?:(?:vars|tags|facts|secrets)\.|ansible_|inventory_hostname|node\.(?:name|address)$)/.test(
+      word,
+    ) ||
+    isDefined(`vars.${word.split(".")[0]}`, names);
+  const own = mayBeTemplate(path)
+    ? undefined
+    : all.find(([block, keyword]) =>
+      ["if", "elif", "for"].includes(keyword!) &&
+      block.replace(/"[^"]*"|'[^']*'|\bfor\b.*?\bin\b/g, "").match(/[a-z_][\w.]*/gi)?.some(isOwn)
+    );
+  const found = own ?? all[0];
+  if (found === undefined) return undefined;
   const form = GO_FORMS[found[1] ?? "#"] ?? "{{if vars.x}} … {{else}} … {{end}}";
   const message = `has ${quote(found[0])} of Jinja, which is copied to the file unchanged; ` +
     `write ${form} instead, or {{"${found[0].slice(0, 2)}"}} for these two characters`;
-  return { offset: found.index, message };
+  return { offset: found.index, message, isCertain: own !== undefined };
 }
 
-/** Returns a warning if a target uses `==` or `=~`. The second character would become part of the value. */
+/** Describes the known mistake of a target that uses `==` or `=~`. The second character would become part of the value. */
 export function warnOfOperator(where: string): string | undefined {
   const unquoted = where.replace(/"[^"]*"|'[^']*'/g, "x").replace(/\s+/g, " ");
   const [, operator] = /(?:^|[,( ])[^=~!,( ]+ ?(!?=[=~])/.exec(unquoted) ?? [];

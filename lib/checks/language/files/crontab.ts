@@ -4,6 +4,7 @@
  * accounts of the members, so it guesses that from the words.
  * @module
  */
+import type { Warning } from "../../../base/errors.ts";
 
 /** A job: its dates, the word in the place of the user, and the next word. */
 const JOB = /^[ \t]*-?(?:@[a-z]+|[\d*][^\s{=]*(?:[ \t]+[^\s{]+){4})[ \t]+(\S+)(?:[ \t]+(\S+))?/;
@@ -30,11 +31,23 @@ const DATE_FIELDS = [
 const NICKNAMES = "@reboot @hourly @daily @midnight @weekly @monthly @yearly @annually".split(" ");
 
 /** An unescaped `%` in the arguments of date(1). Elsewhere it may be meant to begin the input of the job. */
-const DATE_FORMAT = /^[ \t]*-?[\d*@].*\bdate[ \t][^#)`|;&]*(?<!\\)%/;
+const DATE_FORMAT = /^[ \t]*-?[\d*@](?:(?!\s#).)*(?<![\w.-])date[ \t][^#)`|;&]*(?<!\\)%/;
+
+/** The lines of a text, without what is inside the actions of a template. */
+function splitLines(text: string): string[] {
+  return text.replace(/\{\{[^]{0,2000}?\}\}/g, (action) => action.replace(/[^\n]+/g, "{{}}")).split(
+    "\n",
+  );
+}
 
 /** Describes the first fault that any crontab can have; undefined if there is none. */
-export function judgeCrontab(text: string): string | undefined {
-  for (const [index, line] of text.replace(/\{\{.*?\}\}/g, "{{}}").split("\n").entries()) {
+export function judgeCrontab(text: string): Warning | undefined {
+  const message = findFault(text);
+  return message === undefined ? undefined : { message, isCertain: true };
+}
+
+function findFault(text: string): string | undefined {
+  for (const [index, line] of splitLines(text).entries()) {
     const where = `in line ${index + 1}`;
     if (line.endsWith("\r") && !line.trimStart().startsWith("#")) {
       return `has the line end of Windows (CR LF) ${where}, which cron misreads; convert it to LF`;
@@ -75,13 +88,16 @@ function judgeDates(words: readonly string[]): string | undefined {
 }
 
 /** Like `judgeCrontab`, and also describes the first job that has no user. */
-export function judgeSystemCrontab(text: string): string | undefined {
+export function judgeSystemCrontab(text: string): Warning | undefined {
   const fault = judgeCrontab(text);
   if (fault !== undefined) return fault;
-  const index = text.split("\n").findIndex(lacksUser);
+  const lines = splitLines(text);
+  const withPath = lines.findIndex((line) => JOB.exec(line)?.[1]?.startsWith("/"));
+  const index = withPath === -1 ? lines.findIndex(lacksUser) : withPath;
   if (index === -1) return undefined;
-  return `has no user in line ${index + 1}, so cron ignores the job; ` +
+  const message = `has no user in line ${index + 1}, so cron ignores the job; ` +
     'write one, such as "root", before the command';
+  return { message, isCertain: withPath !== -1 };
 }
 
 function lacksUser(line: string): boolean {

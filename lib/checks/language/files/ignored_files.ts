@@ -4,7 +4,7 @@
  * @module
  */
 import { join } from "@std/path";
-import type { Problem } from "../../../base/errors.ts";
+import type { Warning } from "../../../base/errors.ts";
 import { quote } from "../../../base/quote.ts";
 import { isObject } from "../../../base/data_formats/json_values.ts";
 import { decodeLatin1 } from "../../../base/latin1.ts";
@@ -19,20 +19,25 @@ interface FileReader {
   readonly program: string;
   /** Its group is the name of the file, if that matters. */
   readonly path: RegExp;
-  readonly name?: { readonly wrong: RegExp; readonly advice: string; readonly program?: string };
+  readonly name?: { readonly wrong: RegExp; readonly advice: string; readonly isOfDebian?: true };
   /** Describes a wrong mode, with a right one. */
   readonly judgeMode?: (mode: number, group: string) => string | undefined;
   readonly needsRoot?: boolean;
   readonly needsLastNewline?: boolean;
   /** Describes a wrong content, to follow the name of its field. It quotes nothing, since the file may be secret. */
-  readonly judgeText?: (text: string, name: string) => string | undefined;
+  readonly judgeText?: (text: string, name: string) => Warning | undefined;
 }
 
 const CRON_NAME = {
-  program: "cron of Debian and Ubuntu",
+  isOfDebian: true,
   wrong: /[^\w-]/,
   advice: 'use only letters, digits, "_" and "-"',
-};
+} as const;
+
+const DEBIAN_CRON = "cron of Debian and Ubuntu";
+
+/** The name of a file that is meant to be ignored. */
+const SET_ASIDE = /(?:\.(?:disabled?|off|bak|old|orig|save|dist|example|sample|md|txt)|~)$/;
 
 /** The names in a directory of apt: letters, digits and some punctuation, with one of the `endings`. */
 function aptName(
@@ -101,8 +106,14 @@ const READERS: readonly FileReader[] = [{
 /** Matches a reference that each member fills in. Its value is unknown here. */
 const REFERENCE = /\{\{.*?\}\}/g;
 
+/** Why a reader ignores a file. */
+export interface IgnoredFile extends Warning {
+  /** Set if other distributions read the file, so that it is a known mistake only on a member with Debian. */
+  readonly isOfDebian?: boolean | undefined;
+}
+
 /** Returns a warning for each reason why its reader will ignore the file of a check. */
-export function warnOfIgnoredFiles(checks: readonly Check[]): Problem[] {
+export function warnOfIgnoredFiles(checks: readonly Check[]): IgnoredFile[] {
   return checks.flatMap((check) => {
     const managed = check.skip || check.action === undefined ? undefined : findManagedPath(check);
     if (managed === undefined || ["absence", "folder"].includes(managed.extent)) return [];
@@ -117,17 +128,24 @@ export function warnOfIgnoredFiles(checks: readonly Check[]): Problem[] {
 }
 
 /** Says why its reader will ignore a file that is copied to a path, or into a directory under its own `name`. */
-export function warnOfIgnoredCopy(destination: string, name: string): string | undefined {
+export function warnOfIgnoredCopy(destination: string, name: string): IgnoredFile | undefined {
   for (const path of [join(destination), join(destination, name)]) {
     const filled = fillReferences(path);
     const reader = READERS.find((each) => each.path.test(filled));
     if (reader?.name === undefined) continue;
     const written = reader.path.exec(filled)![1] ?? "";
     if (written.startsWith(".") || !reader.name.wrong.test(written)) return undefined;
-    const { advice, program = reader.program } = reader.name;
-    return `${program} ignores the file ${quote(path)}; in its name, ${advice}`;
+    const { advice, isOfDebian } = reader.name;
+    const program = isOfDebian ? DEBIAN_CRON : reader.program;
+    const message = `${program} ignores the file ${quote(path)}; in its name, ${advice}`;
+    return { message, isOfDebian, isCertain: isMeantToBeRead(filled) };
   }
   return undefined;
+}
+
+/** A source of apt can name a key of any name in `signed-by`. */
+function isMeantToBeRead(path: string): boolean {
+  return !SET_ASIDE.test(path) && !path.startsWith("/etc/apt/trusted.gpg.d/");
 }
 
 /** Replaces each reference by a harmless value. In apt's directories, one at the end may supply the ending. */
@@ -136,14 +154,20 @@ function fillReferences(path: string): string {
   return path.replace(REFERENCE, "x") + (isOpen ? ".disabled" : "");
 }
 
-function listFaults({ fields }: Check, reader: FileReader, name: string): Problem[] {
-  const faults: Problem[] = [];
-  const add = (field: string, what: string, rest: string, program = reader.program) =>
-    faults.push({ field, message: `${what}, so ${program} ignores the file${rest}` });
+function listFaults({ fields }: Check, reader: FileReader, name: string): IgnoredFile[] {
+  const faults: IgnoredFile[] = [];
   const { path, mode, owner = "root", group = "root", content } = fields;
+  // A check that writes no job or rule may be meant to switch off the file of a package.
+  const isCertain = isMeantToBeRead(String(path)) &&
+    (content ?? fields.lines ?? fields.linked_to ?? "") !== "";
+  const add = (field: string, what: string, rest: string, isOfDebian?: boolean) => {
+    const program = isOfDebian ? DEBIAN_CRON : reader.program;
+    const message = `${what}, so ${program} ignores the file${rest}`;
+    faults.push({ field, message, isCertain, isOfDebian });
+  };
   if (reader.name?.wrong.test(name)) {
-    const { advice, program } = reader.name;
-    add("path", `is ${quote(String(path))}`, `; in its name, ${advice}`, program);
+    const { advice, isOfDebian } = reader.name;
+    add("path", `is ${quote(String(path))}`, `; in its name, ${advice}`, isOfDebian);
   }
   const isOctal = typeof mode === "string" && /^[0-7]+$/.test(mode);
   const fault = isOctal && reader.judgeMode?.(parseInt(mode, 8), String(group));
@@ -155,21 +179,26 @@ function listFaults({ fields }: Check, reader: FileReader, name: string): Proble
     add("content", "has no newline after its last line", "; add one");
   }
   const field = content === undefined ? "lines" : "content";
-  const message = reader.judgeText?.(
+  const found = reader.judgeText?.(
     content === undefined ? readLines(fields.lines) : readText(content),
     name,
   );
-  return message === undefined ? faults : [...faults, { field, message }];
+  return found ? [...faults, { ...found, field, isCertain: isCertain && found.isCertain }] : faults;
 }
 
 /** apt tells the format of a key from the ending of its file. */
-function judgeKey(text: string, name: string): string | undefined {
+function judgeKey(text: string, name: string): Warning | undefined {
   if (name.endsWith(".gpg") && /^\s*-----BEGIN PGP PUBLIC KEY BLOCK-----/.test(text)) {
-    return 'is an ASCII-armored key, so apt before 3.0 ignores the file; end its name with ".asc"';
+    return {
+      message:
+        'is an ASCII-armored key, so apt before 3.0 ignores the file; end its name with ".asc"',
+    };
   }
   // The first byte of a public key packet (RFC 9580, section 4.2).
   if (name.endsWith(".asc") && /^[\x98-\x9a\xc6]/.test(text)) {
-    return 'is a binary key, so apt before 3.0 ignores the file; end its name with ".gpg"';
+    return {
+      message: 'is a binary key, so apt before 3.0 ignores the file; end its name with ".gpg"',
+    };
   }
   return undefined;
 }

@@ -114,6 +114,7 @@ Deno.test("a job that cron will reject or cut gets a warning", async () => {
     ].map((time) => `${time} root true`).concat(
       "# 0 24 * * * root date +%F\r",
       "0 0 * * * root tar cf /$(date +\\%F).tar /etc",
+      "0 0 * * * root backup # as date +%F",
       '0 0 * * * root mail -s "$(date -I)" root%Hello',
     ),
   };
@@ -162,7 +163,7 @@ Deno.test("a copy warns of a name that cron or sudo will ignore", () => {
   const warning = 'sudo ignores the file "/etc/sudoers.d/a.conf"; in its name, use no ".", ' +
     'and no "~" at its end';
   for (const path of ["/etc/sudoers.d", "/etc/sudoers.d/", "/etc/sudoers.d/a.conf"]) {
-    assertEquals(warnOfIgnoredCopy(path, "a.conf"), warning);
+    assertEquals(warnOfIgnoredCopy(path, "a.conf")?.message, warning);
   }
   for (const path of ["/etc/sudoers.d/a", "/etc/sudoers", "/etc/cron.d/{{node.name}}", "/etc"]) {
     assertEquals(warnOfIgnoredCopy(path, "a.conf"), undefined, path);

@@ -364,8 +364,8 @@ export class IncludeReader {
 
   #report(mistakes: readonly Mistake[], { path, positions }: OpenFile, field: string): void {
     const { warn, refuse } = this.#options;
-    for (const { offset, message, isWarning } of mistakes) {
-      const problem = { file: shownPath(path), ...positions.position(offset), field, message };
+    for (const { offset, isWarning, ...rest } of mistakes) {
+      const problem = { file: shownPath(path), ...positions.position(offset), field, ...rest };
       (isWarning ? warn : refuse)(problem);
     }
   }

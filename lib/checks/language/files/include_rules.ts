@@ -14,7 +14,7 @@ import { UsageError } from "../../../base/errors.ts";
 import { ACTION_TIMEOUT_DEFAULT_MS, CHECK_NAME_MAX_BYTES } from "../../../base/limits.ts";
 import { truncateUtf8 } from "../../../base/utf8.ts";
 import { findChangeGroups, findWaiting } from "../../../model/change_groups.ts";
-import type { Check } from "../../../model/check.ts";
+import type { Check, Condition } from "../../../model/check.ts";
 import { dependencyOrder, listAwaited } from "../../../model/dependencies.ts";
 import { mustCompile } from "../../../model/target.ts";
 import { describeCycle, expandDependencies, explainUnknown } from "../common.ts";
@@ -322,4 +322,13 @@ function joinTargets(
     }
   }
   return steps;
+}
+
+/** The `only_if` of a check, and those of the `checks` on which it depends, such as its gates. */
+export function listConditions(check: Check, checks: readonly Check[]): Condition[] {
+  const reached = new Set([check]);
+  for (const { dependsOn = [] } of reached) {
+    for (const each of checks) if (dependsOn.includes(each.name)) reached.add(each);
+  }
+  return [...reached].flatMap(({ onlyIf }) => onlyIf ?? []);
 }

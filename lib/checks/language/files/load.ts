@@ -3,7 +3,8 @@
  * that they include. This is the entry point of the check language, which runs on the client.
  *
  * Invariants:
- * - One error in any file refuses all of them, so nothing is sent or run. Warnings never do.
+ * - One error in any file refuses all of them, so nothing is sent or run. So does a known mistake, with
+ *   `refusesMistakes`. Other warnings never do.
  * - Every error names its file, and its line and column if it has a position.
  * - The size of what `for`, variables and aliases would produce is checked before it is built.
  * - Includes, `for`, `vars` and `item` are resolved here. Members receive plain checks, each with at most one
@@ -16,6 +17,7 @@ import {
   HostError,
   type Problem,
   UsageError,
+  type Warning,
   WireError,
 } from "../../../base/errors.ts";
 import {
@@ -35,7 +37,7 @@ import type { FormatName } from "../../../base/data_formats/format_names.ts";
 import type { FieldValues } from "../../check_type.ts";
 import { DIFFERS_BY_INCLUDE, readCheckSources } from "../parse.ts";
 import type { CheckSource } from "../check_source.ts";
-import { formatProblem } from "../problems.ts";
+import { adviseForce, formatProblem } from "../problems.ts";
 import { escapedTexts } from "../../variables/fill.ts";
 import { loadVariables, type VariableSources } from "../variables/load.ts";
 import { NO_VARIABLES, type Scope, type Variables } from "../../variables/names.ts";
@@ -43,11 +45,12 @@ import { type LoneName, type SharedVariables, warnOfLoneNames } from "../variabl
 import type { WrittenCheck } from "./extend.ts";
 import { fieldValueOf, listLongIntegers, withVariableIntegers } from "./field_value.ts";
 import { warnOfIgnoredFiles } from "./ignored_files.ts";
+import { listConditions } from "./include_rules.ts";
 import { type FileUse, IncludeReader } from "./include_reader.ts";
 import { type FileAccess, filesAt } from "./paths.ts";
 import { passwordWarnings } from "../../../model/passwords.ts";
 import { hasSource, withoutSource, withSources } from "./sources.ts";
-import { findUnfilledName, namesTemplate, unfilledWarning, withTemplates } from "./templates.ts";
+import { namesTemplate, warnOfUnfilledName, withTemplates } from "./templates.ts";
 import { asWritten, type SourceNode, type Written } from "../../../base/data_formats/source.ts";
 import type { Translator } from "./translator.ts";
 import { writtenCheck } from "./written.ts";
@@ -70,6 +73,8 @@ export interface LoadOptions extends VariableSources {
   readonly inlineBytes?: number;
   /** Set if the checks will not run. A source at a URL is then not downloaded. */
   readonly isOffline?: boolean;
+  /** Whether a warning with `isCertain` is an error. */
+  readonly refusesMistakes?: boolean;
   /** If set, the caller warns of unused variables, once it has loaded all schedules of a fleet file. */
   readonly sharedVariables?: SharedVariables;
   readonly onVariables?: (variables: GivenVariables) => void;
@@ -103,13 +108,19 @@ export async function loadWritten(
   return loader.written();
 }
 
-async function loaded(options: LoadOptions, access: FileAccess): Promise<Loader> {
+async function loaded(asked: LoadOptions, access: FileAccess): Promise<Loader> {
+  const mistakes: Problem[] = [];
+  const warn = ({ isCertain, ...warning }: Warning) => {
+    if (isCertain && asked.refusesMistakes) mistakes.push(warning);
+    else asked.warn?.(warning);
+  };
+  const options = { ...asked, warn };
   const loneNames: (readonly LoneName[])[] = [];
   const onLoneNames = (names: readonly LoneName[]) => void loneNames.push(names);
   const variableRoots: SourceNode[] = [];
   const onParsed = (root: SourceNode) => void variableRoots.push(root);
   const variables = await loadVariables({ ...options, onLoneNames, onParsed }, access);
-  const given = { access, variables, variableRoots, loneNames: loneNames.flat() };
+  const given = { access, variables, variableRoots, loneNames: loneNames.flat(), mistakes };
   const loader = new Loader(options, given);
   options.onVariables?.({ names: Object.keys(variables.value), used: loader.usedVariables });
   for (const path of options.paths) {
@@ -150,6 +161,8 @@ class Loader {
   /** The uses that have produced each check. Several includes of one file can produce the same check. */
   readonly #makers = new Map<Check, Maker[]>();
   readonly #problems: Problem[] = [];
+  /** The known mistakes that are to be refused. It grows until all is loaded. */
+  readonly #mistakes: readonly Problem[];
   /**
    * The problems and warnings so far, so that a file or template that is used often reports each only once.
    */
@@ -157,13 +170,15 @@ class Loader {
 
   constructor(
     options: LoadOptions,
-    { access, variables, variableRoots, loneNames }: {
+    { access, variables, variableRoots, loneNames, mistakes }: {
       readonly access: FileAccess;
       readonly variables: Written<Variables>;
       readonly variableRoots: readonly SourceNode[];
       readonly loneNames: readonly LoneName[];
+      readonly mistakes: readonly Problem[];
     },
   ) {
+    this.#mistakes = mistakes;
     this.#loneNames = loneNames;
     this.#roots = [...variableRoots];
     this.#options = options;
@@ -182,7 +197,7 @@ class Loader {
     if (this.#isNew(problem)) this.#problems.push(problem);
   }
 
-  #warn(warning: Problem): void {
+  #warn(warning: Warning): void {
     if (this.#isNew(warning)) this.#options.warn?.(warning);
   }
 
@@ -215,7 +230,7 @@ class Loader {
         `makes the checks over ${CHECKS_MAX_LENGTH} bytes long; use gcheck copy`,
       );
     };
-    const warn = (warning: Problem) => this.#warn(warning);
+    const warn = (warning: Warning) => this.#warn(warning);
     const place = { file: shownPath(path), check: check.name, field: "template" };
     try {
       const scope = { variables, item };
@@ -237,8 +252,8 @@ class Loader {
       });
       place.field = "source";
       const whole = await withSources(templated, path, { ...this.#access, read, inlineBytes });
-      const name = "source" in check.fields && findUnfilledName(whole.fields.content);
-      if (name) warn({ ...place, message: unfilledWarning(name, "template") });
+      const unfilled = "source" in check.fields && warnOfUnfilledName(whole.fields, scope);
+      if (unfilled) warn({ ...place, ...unfilled });
       return whole;
     } catch (error) {
       if (error instanceof HostError) {
@@ -307,9 +322,12 @@ class Loader {
         }
       }
     }
-    if (this.#problems.length === 0) warnOfIgnoredFiles(checks).forEach((each) => this.#warn(each));
+    if (this.#problems.length === 0) this.#warnOfIgnoredFiles(checks);
     if (this.#problems.length === 0) checks = await this.#spreadFiles(given, checks);
     if (this.#problems.length === 0) this.#warnOfUnusedNames();
+    for (const mistake of this.#mistakes) {
+      this.refuse({ ...mistake, message: adviseForce(mistake.message) });
+    }
     this.#mustUseVariables();
     if (this.#problems.length === 0) {
       const { forBatch, warn } = this.#options;
@@ -364,6 +382,19 @@ class Loader {
       this.#longIntegers ??= listLongIntegers({ type: "array", offset: 0, children: this.#roots });
       return this.#longIntegers;
     });
+  }
+
+  /**
+   * A command that sends the checks knows which members run Debian. Without members, each may, unless the check has
+   * a condition.
+   */
+  #warnOfIgnoredFiles(checks: readonly Check[]): void {
+    for (const { isOfDebian, isCertain, ...warning } of warnOfIgnoredFiles(checks)) {
+      const check = checks.find(({ name }) => name === warning.check)!;
+      const applies = !isOfDebian ||
+        (this.#options.isOffline && listConditions(check, checks).length === 0);
+      this.#warn({ ...warning, isCertain: isCertain && applies });
+    }
   }
 
   #warnOfUnusedNames(): void {

@@ -50,6 +50,15 @@ export function managedTwice<T extends { readonly check: Check }>(
   );
 }
 
+/** Whether two checks of one path cannot both pass: they want other contents, or other values at one place. */
+export function contradict(one: Check, other: Check): boolean {
+  const [a, b] = [findManagedPath(one)!, findManagedPath(other)!];
+  const describe = ({ fields: { content, source, template } }: Check) =>
+    JSON.stringify([content, source, template]);
+  const areWhole = a.extent === "file" && b.extent === "file";
+  return disagree(a, b) || (areWhole && describe(one) !== describe(other));
+}
+
 /**
  * Finds each subject, such as `user "bob"`, that one check creates (`first`) and another removes (`second`).
  * Removing only some versions of a package is not a conflict.

@@ -14,6 +14,8 @@ export interface Mistake {
   readonly message: string;
   /** Set if the value may be intended. Without this flag, the file is refused. */
   readonly isWarning?: true;
+  /** As in `Warning`. */
+  readonly isCertain?: boolean;
 }
 
 /** Finds the mistakes in a value, including nested values. With `isPrivate`, the messages quote no value. */

@@ -88,7 +88,7 @@ Deno.test("a template that orders versions as strings gets a warning", async () 
   for (
     const each of ['ge tags.release "9"', "lt facts.os_version vars.least", 'gt vars.least "10"']
   ) {
-    assertMatch(await review(each), /as a string, so that "10" is less than "9"/);
+    assertMatch(await review(each), /as a string, so that "10" is less than "9(\.2)?"/);
   }
   for (const each of ["ge tags.release 9", 'lt tags.zone "m"', 'eq tags.release "9"']) {
     assertEquals(await review(each), "", each);

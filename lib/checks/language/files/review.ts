@@ -5,6 +5,7 @@
  * - It rewrites spellings that nodes before 0.2.0 would refuse or misread.
  * @module
  */
+import type { Warning } from "../../../base/errors.ts";
 import { quote } from "../../../base/quote.ts";
 import type { FieldValue } from "../../../model/check.ts";
 import type { CheckType, FieldValues } from "../../check_type.ts";
@@ -13,6 +14,7 @@ import { COMMAND } from "../../fields/kinds.ts";
 import { canWarn, type Quantity, warnOfDirection } from "../../fields/quantity.ts";
 import {
   everyLineProblem,
+  lineMistake,
   lineProblem,
   lineWarning,
   patternWarning,
@@ -34,7 +36,7 @@ export interface ReviewOptions {
   /** Whether the check is the `only_if` of another one. */
   readonly isCondition?: boolean;
   /** Gets each warning. */
-  warn(warning: FieldProblem): void;
+  warn(warning: Warning): void;
   /** Called for each field that nodes would accept, but that would give a wrong outcome. */
   refuse(problem: FieldProblem): void;
 }
@@ -43,20 +45,23 @@ export interface ReviewOptions {
 export function reviewFields(fields: FieldValues, options: ReviewOptions): FieldValues {
   const entries = Object.entries(fields).map(([field, value]) => {
     const { kind } = options.type.fields[field]!;
-    const warn = (message: string | undefined) => {
-      if (message !== undefined) options.warn({ field, message });
+    const warn = (message: string | undefined, isCertain?: boolean) => {
+      if (message !== undefined) options.warn({ field, message, isCertain });
     };
     const why = whyIgnored(field, fields, options.type);
     if (why !== undefined) warn(`has no effect ${why}; remove it`);
     const reviewLine = (sought: SoughtLine) => {
       const message = lineProblem(sought);
-      if (message === undefined) warn(lineWarning(sought));
-      else options.refuse({ field, message });
+      if (message !== undefined) return options.refuse({ field, message });
+      warn(lineMistake(sought), true);
+      warn(lineWarning(sought));
     };
     if (kind.isLineExpression) {
       for (const expression of [value].flat().map(String)) {
         reviewLine({ expression });
-        if (field === "except" && !options.isTemplate(field)) warn(everyLineProblem(expression));
+        if (field === "except" && !options.isTemplate(field)) {
+          warn(everyLineProblem(expression), true);
+        }
       }
     }
     if (field === "warn" && !options.isTemplate(field)) {
@@ -64,7 +69,7 @@ export function reviewFields(fields: FieldValues, options: ReviewOptions): Field
         const problem = whyNeverWarns(name, fields, options);
         if (problem !== undefined) options.refuse({ field, message: `${name} ${problem}` });
       }
-      const inner = (each: FieldProblem) => warn(`${each.field} ${each.message}`);
+      const inner = (each: Warning) => warn(`${each.field} ${each.message}`, each.isCertain);
       return [field, reviewFields(value as FieldValues, { ...options, warn: inner })] as const;
     }
     if (typeof value === "object") {
@@ -77,6 +82,7 @@ export function reviewFields(fields: FieldValues, options: ReviewOptions): Field
     if (options.isTemplate(field)) return [field, value] as const;
     const message = kind.refusal?.(value);
     if (message !== undefined) options.refuse({ field, message });
+    warn(kind.mistake?.(value, field), true);
     warn((kind.isShell && !kind.warning ? COMMAND : kind).warning?.(value, field));
     if (kind.name === "comparison" && !options.isCondition) {
       warn(warnOfDirection(field, kind.read(value) as Quantity));

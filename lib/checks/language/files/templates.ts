@@ -4,14 +4,16 @@
  */
 import { equals } from "@std/bytes";
 import { dirname, isAbsolute, join } from "@std/path";
-import { type Problem, UnreadableError, UsageError } from "../../../base/errors.ts";
+import { UnreadableError, UsageError, type Warning } from "../../../base/errors.ts";
 import { decodeUtf8, encodeUtf8 } from "../../../base/utf8.ts";
-import type { Check, FieldValue, Probed } from "../../../model/check.ts";
+import type { Check, Probed } from "../../../model/check.ts";
 import type { ArtifactName } from "../../../model/artifact.ts";
 import { packSpreadTemplate, packTemplate } from "../../templates/packed.ts";
 import { INPUT } from "../../probes/command_input.ts";
 import { checkType } from "../../registry.ts";
-import type { Scope } from "../../variables/names.ts";
+import type { FieldValues } from "../../check_type.ts";
+import { clientNames, type Scope } from "../../variables/names.ts";
+import { isDefined, mayBeTemplate } from "./ansible_habits.ts";
 import { SOURCES } from "../../variables/template.ts";
 
 /** The context in which the template of a check is read. */
@@ -22,7 +24,7 @@ export interface TemplateOrigin {
   readonly read: (path: string) => Promise<Uint8Array>;
   /** Called with each variable that the template refers to. */
   readonly onVariable: (name: string) => void;
-  readonly warn: (warning: Problem) => void;
+  readonly warn: (warning: Warning) => void;
   /**
    * Reads the template as an artifact. Present only if the template is to be distributed separately from its
    * check.
@@ -31,7 +33,8 @@ export interface TemplateOrigin {
 }
 
 const KNOWN_NAME = new RegExp(
-  String.raw`\{\{-? *(?:${SOURCES.join("|")})\.[\w.-]{1,100} *(?:\||-?\}\})`,
+  String.raw`\{\{-? *((?:${SOURCES.join("|")})\.[\w.-]{1,100}) *(?:\||-?\}\})`,
+  "g",
 );
 
 /** Whether a check, or its `only_if`, names a local template. */
@@ -64,7 +67,12 @@ export async function withTemplates(check: Check, origin: TemplateOrigin): Promi
       throw new UsageError(`cannot read ${cause.problem}`, { cause });
     });
     const { readTemplate } = await import("../templates/read.ts");
-    const { template, variableNames, warnings } = readTemplate(path, bytes, origin.scope);
+    const { template, variableNames, warnings } = readTemplate(
+      path,
+      bytes,
+      origin.scope,
+      fields.path,
+    );
     variableNames.forEach(origin.onVariable);
     for (const warning of warnings) origin.warn(warning);
     // If variables were renamed, the text differs from the file, so the file cannot be sent in its place.
@@ -81,17 +89,27 @@ export async function withTemplates(check: Check, origin: TemplateOrigin): Promi
   };
 }
 
-/** Finds the first reference, such as `{{node.name}}`, in a content that is sent without rendering. */
-export function findUnfilledName(content: FieldValue | undefined): string | undefined {
+/**
+ * Warns of a reference, such as `{{node.name}}`, in a content that is sent without rendering. The caller puts the
+ * name of the source before the message.
+ */
+export function warnOfUnfilledName(
+  { content, path }: FieldValues,
+  scope: Scope,
+): Warning | undefined {
   const bytes = content === undefined ? undefined : INPUT.read(content);
   const text = bytes instanceof Uint8Array ? decodeUtf8(bytes) : undefined;
-  return KNOWN_NAME.exec(text ?? "")?.[0].replace(/ *\|$/, "}}");
-}
-
-/**
- * The warning for a reference that `findUnfilledName` has found. The caller puts the name of the source
- * before it.
- */
-export function unfilledWarning(name: string, remedy: string): string {
-  return `has ${name}, which is copied to the file unchanged; to substitute it, use ${remedy}`;
+  const all = [...(text ?? "").matchAll(KNOWN_NAME)];
+  // GitHub Actions writes `${{ secrets.x }}`, and many template languages have an `item` or an `env`.
+  const own = mayBeTemplate(path)
+    ? undefined
+    : all.find(({ 1: name, index }) =>
+      text![index - 1] !== "$" &&
+      (/^(?:secrets|node|tags|facts)\./.test(name!) || isDefined(name!, clientNames(scope)))
+    );
+  const name = (own ?? all[0])?.[0].replace(/ *\|$/, "}}");
+  if (name === undefined) return undefined;
+  const message =
+    `has ${name}, which is copied to the file unchanged; to substitute it, use template`;
+  return { message, isCertain: own !== undefined };
 }

@@ -2,11 +2,12 @@
  * Reads the template of a file on the client. A trial run finds its mistakes before anything is sent.
  * @module
  */
-import { CheckFileError, type Problem, UsageError } from "../../../base/errors.ts";
+import { CheckFileError, UsageError, type Warning } from "../../../base/errors.ts";
 import { TEMPLATE_FILE_MAX_BYTES } from "../../../base/limits.ts";
 import { findJinja } from "../files/ansible_habits.ts";
 import { SourceText } from "../../../base/data_formats/source.ts";
-import type { Scope, Variables } from "../../variables/names.ts";
+import type { FieldValue } from "../../../model/check.ts";
+import { clientNames, type Scope, type Variables } from "../../variables/names.ts";
 import { readSections } from "../../variables/sections.ts";
 import { renameVariables } from "../../templates/language.ts";
 import type { FileTemplate } from "../../templates/packed.ts";
@@ -18,22 +19,28 @@ export interface ReadTemplate {
   readonly template: FileTemplate;
   readonly variableNames: ReadonlySet<string>;
   /** Probable mistakes, each with its position in the template. */
-  readonly warnings: readonly Problem[];
+  readonly warnings: readonly Warning[];
 }
 
 /**
- * Reads a template. `path` is its name in messages. Raises `UsageError`, or `CheckFileError` with the
+ * Reads a template. `path` is its name in messages, and `destination` the path of the file that it writes. Raises `UsageError`, or `CheckFileError` with the
  * position of the first error in the template.
  */
-export function readTemplate(path: string, bytes: Uint8Array, scope: Scope): ReadTemplate {
+export function readTemplate(
+  path: string,
+  bytes: Uint8Array,
+  scope: Scope,
+  destination?: FieldValue,
+): ReadTemplate {
   let text = decodeTemplate(path, bytes);
   const source = new SourceText(text);
-  const place = ({ offset, message }: Trial["warnings"][number]) => ({
+  const place = ({ offset, message, isCertain }: Trial["warnings"][number]) => ({
     file: path,
     ...source.position(offset),
     message: `the template ${message}`,
+    ...isCertain && { isCertain },
   });
-  const jinja = [findJinja(text) ?? []].flat().map(place);
+  const jinja = [findJinja(text, clientNames(scope), destination) ?? []].flat().map(place);
   const file = path.slice(path.lastIndexOf("/") + 1);
   const item = scope.item && { item: scope.item.written, itemNumbers: markNumbers(scope.item) };
   let trial: Trial;

@@ -3,7 +3,8 @@
  * @module
  */
 import type { FieldValue } from "../../../model/check.ts";
-import { UsageError } from "../../../base/errors.ts";
+import { UsageError, type Warning } from "../../../base/errors.ts";
+import { isDefined } from "../files/ansible_habits.ts";
 import { quote } from "../../../base/quote.ts";
 import { DEFAULT_KEY, listForms } from "../../../model/member_values.ts";
 import { type Kind, MATCHER } from "../../fields/kinds.ts";
@@ -23,7 +24,7 @@ interface FilledField {
   readonly value: FieldValue | undefined;
   /** As in `FilledFields`. */
   readonly templates: readonly string[];
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Warning[];
 }
 
 /** The fields of a check after substitution. */
@@ -36,7 +37,7 @@ export interface FilledFields {
    */
   readonly templates: readonly string[];
   readonly problems: readonly FieldProblem[];
-  readonly warnings: readonly FieldProblem[];
+  readonly warnings: readonly Warning[];
 }
 
 /** Substitutes all fields of a check. The check's type determines the kind of each field. */
@@ -47,15 +48,20 @@ export function fillFields(
   const values = new Map<string, FieldValue>();
   const templates: string[] = [];
   const problems: FieldProblem[] = [];
-  const warnings: FieldProblem[] = [];
+  const warnings: Warning[] = [];
   let definitions: CheckType["fields"] = COMMON_FIELDS;
   const typeFirst = [...fields].toSorted(([a], [b]) => Number(b === "type") - Number(a === "type"));
   for (const [field, value] of typeFirst) {
     try {
-      const filled = fillField(value, { field, definitions, names });
+      const filled = fillField(value, {
+        field,
+        definitions,
+        names,
+        repairs: fields.get("repair") === true,
+      });
       if (filled.value !== undefined) values.set(field, filled.value);
       templates.push(...filled.templates);
-      warnings.push(...filled.warnings.map((message) => ({ field, message })));
+      warnings.push(...filled.warnings.map((warning) => ({ ...warning, field })));
       if (field === "type") {
         definitions = { ...checkType(String(filled.value))?.fields, ...COMMON_FIELDS };
       }
@@ -70,7 +76,8 @@ export function fillFields(
 
 function fillField(
   value: FieldValue,
-  { field, definitions, names }: {
+  { field, definitions, names, repairs }: {
+    readonly repairs: boolean;
     readonly field: string;
     readonly definitions: CheckType["fields"];
     readonly names: Names | undefined;
@@ -78,8 +85,14 @@ function fillField(
 ): FilledField {
   if (field === "only_if" && isObject(value)) return fillCondition(value, names);
   const definition = Object.hasOwn(definitions, field) ? definitions[field] : undefined;
-  const warnings: string[] = [];
-  const warn = (message: string) => warnings.push(message);
+  const warnings: Warning[] = [];
+  // Braces may be a placeholder in a command, in what is only searched for, and beside the variable itself.
+  const isMissed = (name: string) =>
+    !definition?.kind.isShell && (repairs || !definition?.kind.isSearched) &&
+    isDefined(name, names!) &&
+    !JSON.stringify(value).includes(name);
+  const warn = (message: string, meant?: string) =>
+    warnings.push({ message, isCertain: meant !== undefined && isMissed(meant) });
   const filled = fillIn(value, { names, kind: definition?.kind, warn });
   if (filled.isOmitted) return { value: undefined, templates: [], warnings };
   if (filled.later === undefined) return { value: filled.value, templates: [], warnings };
@@ -134,6 +147,9 @@ function fillCondition(
   return {
     value: Object.fromEntries(values),
     templates: templates.map((name) => `only_if.${name}`),
-    warnings: warnings.map(({ field, message }) => `${field} ${message}`),
+    warnings: warnings.map(({ field, message, isCertain }) => ({
+      message: `${field} ${message}`,
+      isCertain,
+    })),
   };
 }

@@ -2,7 +2,7 @@
  * Loads the variables of check files: those of files, and those of the command line.
  * @module
  */
-import { CheckFileError, type Problem } from "../../../base/errors.ts";
+import { CheckFileError, type Warning } from "../../../base/errors.ts";
 import { CHECK_PROBLEMS_MAX } from "../../../base/limits.ts";
 import { shownPath } from "../../../base/paths.ts";
 import type { Language } from "../../../base/data_formats/format_names.ts";
@@ -35,7 +35,7 @@ export interface VariableSources {
   /** The variables of `-var`, which replace all others. */
   readonly variables?: Variables;
   /** Gets each warning as it is found, also if the files are then refused. */
-  readonly warn?: (warning: Problem) => void;
+  readonly warn?: (warning: Warning) => void;
   /** Called with the variables of each file that may be misspelled, for `warnOfLoneNames`. */
   readonly onLoneNames?: (names: readonly LoneName[]) => void;
   /** Called with the syntax tree of each file. */
@@ -70,11 +70,11 @@ export async function loadVariables(
     );
   }
   for (const [name, value] of Object.entries(variables)) {
-    const message = warnOfNameInValue(String(value)) ??
+    const found = warnOfNameInValue(String(value)) ??
       (/^\[\s*["'].*,.*\]$/.test(String(value))
-        ? 'is a string, not a list; for the items of "for" write a,b, or use -vars'
+        ? { message: 'is a string, not a list; for the items of "for" write a,b, or use -vars' }
         : undefined);
-    if (message !== undefined) warn?.({ file: "-var", message: `${name} ${message}` });
+    if (found) warn?.({ ...found, file: "-var", message: `${name} ${found.message}` });
   }
   found.push({ value: variables, written: variables });
   const merged = (form: "value" | "written") => mergeVariables(found.map((each) => each[form]));
@@ -118,16 +118,16 @@ async function parseVariables(
     if (names.has(key?.value)) throw source.refusal(`has ${key?.value} twice; remove one`, offset);
     names.add(key?.value);
   }
-  let warnings = 0;
+  let [warnings, certain] = [0, 0];
   const mistakes = [
     ...mistakesIn(root, { isPrivate: true }),
     ...findSectionMistakes(root),
     ...findNamesInValues(root),
   ];
-  for (const { offset, message, isWarning } of mistakes) {
+  for (const { offset, message, isWarning, isCertain } of mistakes) {
     if (!isWarning) throw source.refusal(message, offset);
-    if (++warnings > CHECK_PROBLEMS_MAX) continue;
-    warn?.({ file, ...source.position(offset), message: `the file ${message}` });
+    if (++warnings > CHECK_PROBLEMS_MAX && (!isCertain || ++certain > CHECK_PROBLEMS_MAX)) continue;
+    warn?.({ file, ...source.position(offset), message: `the file ${message}`, isCertain });
   }
   const placeOf = (offset: number) => ({ file, ...source.position(offset) });
   onLoneNames?.([...listPlainNames(root, placeOf), ...listLoneNames(root, placeOf)]);

@@ -39,8 +39,10 @@ export function findSectionMistakes({ children = [] }: SourceNode): Mistake[] {
         message: "has a section in a section, which is not used; move it to the top",
       }));
     const message = value && whyUnused(name, value);
-    return [...message === undefined ? [] : [{ offset, message }], ...inner]
-      .map((each) => ({ ...each, isWarning: true as const }));
+    // An empty section loses nothing, and a plain name may be a variable.
+    const isCertain = value?.type !== "null" && /[^\w-]/.test(name);
+    return [...message === undefined ? [] : [{ offset, message, isCertain }], ...inner]
+      .map((each) => ({ isCertain: true, ...each, isWarning: true as const }));
   });
 }
 
@@ -159,20 +161,24 @@ export function warnOfLoneNames(names: readonly LoneName[], used: ReadonlySet<st
  * Returns a warning if a value contains a reference such as `{{secrets.db}}`, which is never substituted
  * there.
  */
-export function warnOfNameInValue(text: string): string | undefined {
-  const [name] = NAME_IN_BRACES.exec(text) ?? [];
+export function warnOfNameInValue(
+  text: string,
+): Pick<Mistake, "message" | "isCertain"> | undefined {
+  const [name, source] = NAME_IN_BRACES.exec(text) ?? [];
   if (name === undefined) return undefined;
   const whole = name.replace(/\s/g, "");
   const [, secret] = /^\{\{secrets\.(.+)/.exec(whole) ?? [];
-  return `has ${whole}}} in a value, where it stays as written; ` +
+  const message = `has ${whole}}} in a value, where it stays as written; ` +
     'write it in the check, in the template, or in the "with" of an include' +
     (secret ? `, or as { $secret: ${secret} }` : "");
+  // Many other template languages have these two names.
+  return { message, isCertain: source !== "item" && source !== "env" };
 }
 
 /** Applies `warnOfNameInValue` to all strings in a value. */
 export function findNamesInValues({ offset, value, children = [] }: SourceNode): Mistake[] {
-  const message = typeof value === "string" ? warnOfNameInValue(value) : undefined;
-  if (message !== undefined) return [{ offset, message, isWarning: true }];
+  const found = typeof value === "string" ? warnOfNameInValue(value) : undefined;
+  if (found !== undefined) return [{ offset, ...found, isWarning: true }];
   return children.flatMap(findNamesInValues);
 }
 

@@ -63,15 +63,16 @@ export function lineProblem(sought: SoughtLine): string | undefined {
   return `has ${quote(text)}, which never matches, since no line has a line feed; ${ACROSS_LINES}`;
 }
 
-/**
- * Warns of an expression that has sed's syntax, contains a backspace, or expects a dot to match a line feed.
- */
+/** Describes the known mistake of an expression whose `\b` the parser of the file has made a backspace. */
+export function lineMistake(sought: SoughtLine): string | undefined {
+  if ("part" in sought || !sought.expression.includes("\b")) return undefined;
+  return "has a backspace; for a word boundary, write \\b in single quotes, or \\\\b in double ones";
+}
+
+/** Warns of an expression that has sed's syntax, or expects a dot to match a line feed. */
 export function lineWarning(sought: SoughtLine): string | undefined {
   if ("part" in sought) return undefined;
   const { expression } = sought;
-  if (expression.includes("\b")) {
-    return "has a backspace; for a word boundary, write \\b in single quotes, or \\\\b in double ones";
-  }
   const basic = warnOfBasicSyntax(expression);
   if (basic !== undefined) return basic;
   if (!/\(\?[imU]*s[imU]*[:)].*(?<!\\)\./s.test(expression)) return undefined;

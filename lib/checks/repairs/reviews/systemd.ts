@@ -51,7 +51,7 @@ export class SystemdReview implements ToolReview {
   #describeRejection({ name, loadState }: LoadedUnit): Omit<ReviewFinding, "concerns"> {
     const problem = `systemd cannot load ${name} (${loadState}); see journalctl -u ${name}`;
     const before = this.#before.get(name);
-    if (before?.loadState !== "loaded") return { problem, isWarning: true };
+    if (before === undefined || isRejected(before.loadState)) return { problem, isWarning: true };
     // Such a unit stays active, but triggers nothing until it is restarted. An elapsed timer would run its job twice.
     const isDead = /\.(?:socket|timer|path)$/.test(name) &&
       RUNNING_STATES.includes(before.activeState) && before.subState !== "elapsed";

@@ -213,7 +213,7 @@ Deno.test("the advice on a suspicious item works", () => {
     [["}", "}"], /as a "block"/, [marked({ block: "}\n}" })]],
   ];
   for (const [items, advice, fixed] of rows) {
-    assert(warnOfRules(items).some((warning) => advice.test(warning)), String(advice));
+    assert(warnOfRules(items).some((warning) => advice.test(warning.message)), String(advice));
     assertEquals(warnOfRules(fixed), []);
   }
 });

@@ -2,6 +2,7 @@
  * The blocks of OpenSSH's configuration, which end only at the next `Match` or `Host`.
  * @module
  */
+import type { Warning } from "../../../base/errors.ts";
 import { BLANK_OR_COMMENT, measureIndent } from "./ini.ts";
 import { type Line, type LineChange, nameLine } from "./lines.ts";
 import { type LineRule, listWritten } from "./rules.ts";
@@ -19,13 +20,14 @@ export function isOpensshPath(path: string): boolean {
 }
 
 /**
- * Warns if a new option lands in an existing block, also in place of an indented one. An item that indents
- * its line, places it with `before`, or has `each`, means that block.
+ * Describes a new option that lands in an existing block, also in place of an indented one. An item that indents
+ * its line, places it with `before`, or has `each`, means that block. It is a known mistake in a `Match` block
+ * that the check does not write.
  */
 export function describeOptionInBlock(
   { lines, changes }: { readonly lines: readonly Line[]; readonly changes: readonly LineChange[] },
   rules: readonly LineRule[],
-): string | undefined {
+): Warning | undefined {
   const everywhere = new Set(rules.filter(({ each }) => each).flatMap(listWritten));
   const isNew = ({ old, line = "" }: LineChange) =>
     old === undefined || BLANK_OR_COMMENT.test(old.text) ||
@@ -42,8 +44,10 @@ export function describeOptionInBlock(
     // If `before` matches nothing, the line is added at the end.
     if (placed.has(text) && at < lastOld) continue;
     const [keyword] = header.text.trim().split(/\s/);
-    return `a new option applies only to the block that begins in ${nameLine(header)}; ` +
+    const message = `a new option applies only to the block that begins in ${nameLine(header)}; ` +
       `give the item before: "^${keyword} ", or indent its line if that is meant`;
+    const isOwn = rules.flatMap(listWritten).some((each) => each.trim() === header!.text.trim());
+    return { message, isCertain: !isOwn && /^match$/i.test(keyword!) };
   }
   return undefined;
 }

@@ -118,7 +118,7 @@ table("a closing bracket stays a part of the value that has opened it", [
   ['a = "{}\n}"\n', { absent: "^a" }, /half of a value in line 2/],
 ]);
 
-Deno.test("a new option of OpenSSH warns if it lands in a block that its item does not mean", async () => {
+Deno.test("a new option of OpenSSH is not written into a block that its item does not mean", async () => {
   const path = "/etc/ssh/sshd_config";
   const line = "UseDNS no";
   const rows = [
@@ -136,10 +136,15 @@ Deno.test("a new option of OpenSSH warns if it lands in a block that its item do
     [`${SSHD}  UseDNS yes\n`, { line, replaces: "UseDNS", each: true }, false],
     [`${SSHD}Match all\n`, line, false],
   ];
-  for (const [text, lines, warns] of rows) {
+  const inBlock = /only to the block that begins in line 2/;
+  for (const [text, lines, isRefused] of rows) {
+    const { outcome, after } = await editFile("file_lines", inFile(path, lines, "plain"), text);
+    assertEquals([inBlock.test(outcome.reason), after === text], [isRefused, isRefused], text);
+  }
+  // The check that writes the header may mean its block, and options of `Host` are often not indented.
+  for (const [text, lines] of [[SSHD, [SSHD.split("\n")[1], line]], ["Port 22\nHost a\n", line]]) {
     const { outcome } = await editFile("file_lines", inFile(path, lines, "plain"), text);
-    const warning = outcome.codes?.[0].text ?? "";
-    assertMatch(warning, warns ? /only to the block that begins in line 2/ : /^$/, text);
+    assertMatch(outcome.codes[0].text, inBlock);
   }
   const other = await editFile("file_lines", inFile("/a", line, "plain"), SSHD);
   assertEquals(other.outcome.codes, undefined);

@@ -2,14 +2,19 @@
  * The items of the field `lines` of `file_lines`: their syntax, and the usual mistakes in them.
  * @module
  */
-import { UsageError } from "../../../base/errors.ts";
+import { UsageError, type Warning } from "../../../base/errors.ts";
 import { quote } from "../../../base/quote.ts";
 import { tokensOf } from "../../../base/regular_expression.ts";
 import type { FieldValue } from "../../../model/check.ts";
 import { describe, isObject } from "../../../base/data_formats/json_values.ts";
 import { type Kind, listOf } from "../../fields/kinds.ts";
 import { matchLines } from "../../probes/text/line_matches.ts";
-import { everyLineProblem, lineProblem, lineWarning } from "../../probes/text/line_patterns.ts";
+import {
+  everyLineProblem,
+  lineMistake,
+  lineProblem,
+  lineWarning,
+} from "../../probes/text/line_patterns.ts";
 import { findPossibleReference } from "./references.ts";
 
 const KEYS = ["line", "replaces", "before", "absent", "section", "block", "marker"] as const;
@@ -93,7 +98,7 @@ export function listWritten(rule: LineRule): string[] {
 }
 
 /** Warns of items that would mean something different in sed or Ansible. The warnings never quote a line. */
-export function warnOfRules(value: FieldValue): string[] {
+export function warnOfRules(value: FieldValue): Warning[] {
   const items = [value].flat().map((each) => isObject(each) ? each : { line: each });
   const toKey = (section: unknown, text: unknown) => JSON.stringify([section, text]);
   const byLine = Map.groupBy(items.keys(), (at) => toKey(items[at]!.section, items[at]!.line));
@@ -117,9 +122,13 @@ export function warnOfRules(value: FieldValue): string[] {
         '"replaces"; write the whole line',
       ...EXPRESSIONS.map((field) => {
         const expression = item[field];
-        const warning = typeof expression === "string" && !expression.includes("{{") &&
-          (lineWarning({ expression }) ?? warnOfPlainText(expression));
-        return warning && `item ${at + 1}: "${field}" ${warning}`;
+        if (typeof expression !== "string" || expression.includes("{{")) return undefined;
+        const pasted = warnOfPlainText(expression);
+        const mistake = lineMistake({ expression }) ??
+          (pasted?.isCertain ? pasted.message : undefined);
+        const warning = mistake ?? lineWarning({ expression }) ?? pasted?.message;
+        return warning &&
+          { message: `item ${at + 1}: "${field}" ${warning}`, isCertain: !!mistake };
       }),
       key !== undefined && !isList &&
       `has a setting without "replaces" in item ${at + 1}, so other values of it stay in the ` +
@@ -128,23 +137,28 @@ export function warnOfRules(value: FieldValue): string[] {
       `has a "before" in lower case in item ${at + 1}, and without a match the line is added at ` +
         'the end; begin it with "(?i)"',
       before === "BOF" &&
-      `has "before: BOF" in item ${
-        at + 1
-      }, which is a regular expression; write one that matches the first line`,
+      {
+        message: `has "before: BOF" in item ${at + 1}, which is a regular expression; ` +
+          "write one that matches the first line",
+        isCertain: true,
+      },
       line !== undefined && first < at &&
       `has the line of item ${first + 1} again in item ${at + 1}, but the file gets it only ` +
         'once; write several lines in their order as a "block"',
-    ].filter((each) => typeof each === "string");
+    ].flatMap((each) => each ? typeof each === "string" ? { message: each } : each : []);
   });
 }
 
 /** Warns of literal text that seems to have been pasted as a regular expression: `ALL=(ALL)` or `$PATH`. */
-function warnOfPlainText(expression: string): string | undefined {
+function warnOfPlainText(expression: string): Warning | undefined {
   const tokens = tokensOf(expression).map(({ token }) => token.length > 1 ? "\0" : token).join("");
-  const what = /[\w=] ?\([\w :]+\)(?![*+?\0])/.test(tokens)
-    ? "parentheses that only make a group"
-    : /\$[\w{]/.test(tokens) && "a $ that means the end of the line";
-  return what ? `has ${what}; put plain text between \\Q and \\E` : undefined;
+  const isCertain = /\$[\w{]/.test(tokens);
+  const what = isCertain
+    ? "a $ that means the end of the line"
+    : /[\w=] ?\([\w :]+\)(?![*+?\0])/.test(tokens) && "parentheses that only make a group";
+  return what
+    ? { message: `has ${what}; put plain text between \\Q and \\E`, isCertain }
+    : undefined;
 }
 
 /** Raises `UsageError`. */

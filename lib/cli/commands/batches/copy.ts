@@ -15,7 +15,9 @@ import { clientNames, NO_VARIABLES } from "../../../checks/variables/names.ts";
 import { bytesText } from "../../../base/byte_size.ts";
 import { UsageError } from "../../../base/errors.ts";
 import { INPUT_MAX_BYTES, RECHECK_DEFAULT_MS } from "../../../base/limits.ts";
-import { makeRefusal, warn } from "../../safety_checks.ts";
+import { makeRefusal, refuseMistakes, warn, warnOfGuesses } from "../../safety_checks.ts";
+import { apiOf } from "../daemon_replies.ts";
+import { hasDebian } from "../member_mistakes.ts";
 import type { CommandContext, ContextOf } from "../context.ts";
 import type { PlannedChange } from "../planned_change.ts";
 import { nameOf, planCommand } from "./run.ts";
@@ -52,7 +54,14 @@ export async function planCopy(context: ContextOf<"copy">): Promise<PlannedChang
   if (listing?.type === "folder") return await planFolder(context, listing, destination);
   const { warnOfIgnoredCopy } = await import("../../../checks/language/files/ignored_files.ts");
   const ignored = warnOfIgnoredCopy(destination, nameOf(source));
-  if (ignored !== undefined) warn(context, ignored);
+  if (ignored !== undefined) {
+    const applies = !ignored.isOfDebian ||
+      hasDebian(await apiOf(context).members(), settings.target);
+    refuseMistakes(
+      context,
+      warnOfGuesses(context, [{ ...ignored, isCertain: ignored.isCertain && applies }]),
+    );
+  }
   const { bytes, mode: sourceMode = NEW_FILE_MODE } = listing
     ? { bytes: undefined, mode: listing.mode }
     : await readSmallSource(context, source);

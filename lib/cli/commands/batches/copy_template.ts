@@ -2,14 +2,15 @@
  * The source of `copy -template`.
  * @module
  */
-import { CheckFileError, type Problem, UsageError } from "../../../base/errors.ts";
+import { CheckFileError, UsageError, type Warning } from "../../../base/errors.ts";
 import { CHECK_FILE_MAX_BYTES } from "../../../base/limits.ts";
 import { shownPath } from "../../../base/paths.ts";
 import { packTemplate } from "../../../checks/templates/packed.ts";
 import { readTemplate } from "../../../checks/language/templates/read.ts";
-import { formatProblem } from "../../../checks/language/problems.ts";
+import { adviseForce, formatProblem } from "../../../checks/language/problems.ts";
 import { loadVariables } from "../../../checks/language/variables/load.ts";
 import type { FieldValue } from "../../../model/check.ts";
+import { makeRefusal } from "../../safety_checks.ts";
 import { printWarning } from "../check_file.ts";
 import type { ContextOf } from "../context.ts";
 
@@ -19,16 +20,19 @@ export async function templateInput(
   source: string,
   bytes: Uint8Array,
 ): Promise<FieldValue> {
-  const { variables, variableFiles, inlineVariables } = context.settings;
+  const { variables, variableFiles, inlineVariables, forces, secondArgument } = context.settings;
   const read = async (path: string) => (await context.readInput(path, CHECK_FILE_MAX_BYTES)).bytes;
-  const warn = (warning: Problem) => printWarning(context, shownPath(source), warning);
+  const warn = (warning: Warning) => {
+    if (!warning.isCertain || forces) return printWarning(context, shownPath(source), warning);
+    throw makeRefusal(adviseForce(`${warning.file}: ${formatProblem(warning)}`));
+  };
   try {
     const loaded = await loadVariables({ variables, variableFiles, inlineVariables, warn }, {
       read,
     });
     const { template, variableNames, warnings } = readTemplate(shownPath(source), bytes, {
       variables: loaded,
-    });
+    }, secondArgument);
     warnings.forEach(warn);
     const unused = Object.keys(variables ?? {}).find((name) => !variableNames.has(name));
     if (unused === undefined) return packTemplate(template);

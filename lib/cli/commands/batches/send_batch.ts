@@ -42,7 +42,7 @@ import {
   signerOf,
   type UnsignedBatch,
 } from "../../signed_submission.ts";
-import { warn } from "../../safety_checks.ts";
+import { refuseMistakes, warn, warnOfGuesses } from "../../safety_checks.ts";
 import type { CommandContext, ContextWith } from "../context.ts";
 import { apiOf, makeTimeoutError, repliesTo } from "../daemon_replies.ts";
 import { warnOfExpiry } from "./pause.ts";
@@ -55,6 +55,7 @@ import {
   reviewForMembers,
   reviewTargetFlags,
 } from "../member_review.ts";
+import { dependsOnMembers, reviewOnMembers } from "../member_mistakes.ts";
 import type { TypeLookup } from "../older_members.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { listArtifacts } from "../../../model/artifact.ts";
@@ -98,6 +99,10 @@ export async function planChecks(
     ? settings
     : await (await import("./failed_of.ts")).failedTarget(context, failedOf);
   if ("exitCode" in chosen) return planNothing(chosen.exitCode);
+  if (checks.some(dependsOnMembers) && settings.command === "check") {
+    const found = await reviewOnMembers(checks, await apiOf(context).members(), chosen.target);
+    refuseMistakes(context, warnOfGuesses(context, found));
+  }
   const guard = settings.healthy === undefined
     ? undefined
     : await (await import("../guard.ts")).guardFor(context, checks, chosen.target);
@@ -141,7 +146,7 @@ async function review(
   checkType: TypeLookup,
 ): Promise<void> {
   const members = await apiOf(context).members();
-  const warnings = await reviewForMembers(checks, target, members, checkType);
+  const warnings = reviewForMembers(checks, target, members, checkType);
   for (const warning of warnings) warn(context, warning);
 }
 

@@ -96,6 +96,7 @@ async function warnOfRefusal(
   for (const gap of await listSecretGaps(context, compared, previews)) {
     warn(context, `deploy would refuse this plan: ${gap}`);
   }
+  for (const each of compared.mistakes) warn(context, `deploy would refuse this plan: ${each}`);
   const refusal = findRefusal(previews, compared.facts.members);
   if (refusal !== undefined) warn(context, `deploy would refuse this plan: ${printable(refusal)}`);
   try {

@@ -15,6 +15,7 @@ import {
   type RunningVersions,
 } from "../../../operations/deployments/rollback_choice.ts";
 import { unknownSchedule } from "../../../monitoring/collectors/selection.ts";
+import { listPresent } from "../schedules/known_mistakes.ts";
 import { sharedPathWarnings } from "../../managed_files.ts";
 import { warn } from "../../safety_checks.ts";
 import type { ContextOf } from "../context.ts";
@@ -143,13 +144,13 @@ function requireNoNewConflict(
   stored: readonly Stored[],
   { members }: ClusterFacts,
 ): void {
-  const before = stored.flatMap(({ name, versions: { present } }) =>
-    present ? { name, ...present } : []
-  );
+  const before = listPresent(stored);
   const after = before.map((each) =>
     wanted.find(({ draft }) => draft.name === each.name)?.draft ?? each
   );
-  const known = new Set(sharedPathWarnings(before, members));
-  const conflict = sharedPathWarnings(after, members).find((each) => !known.has(each));
+  const known = new Set(sharedPathWarnings(before, members).map(({ message }) => message));
+  const conflict = sharedPathWarnings(after, members).map(({ message }) => message).find((each) =>
+    !known.has(each)
+  );
   if (conflict !== undefined) throw refuse(`after this rollback, ${conflict}, or give -force`);
 }

@@ -14,7 +14,7 @@ import {
   type ScheduleChange,
 } from "../../schedule_output.ts";
 import type { Signer } from "../../signed_submission.ts";
-import { askOrWarn } from "../../safety_checks.ts";
+import { askOrWarn, refuseMistakes, warn } from "../../safety_checks.ts";
 import { invalidChecks } from "../check_file.ts";
 import type { ContextOf } from "../context.ts";
 import { printNextRuns } from "./schedule_add.ts";
@@ -31,7 +31,7 @@ import { withFirstResults } from "./first_results.ts";
 import { compareFleet, type FleetStep } from "./fleet_comparison.ts";
 import { readFleetFile, readSource } from "./fleet_reader.ts";
 import { folderDifferences } from "./folder_differences.ts";
-import { findRecordedOrigin, listMistakes, recordOrigins } from "./origins.ts";
+import { describeOtherOrigins, findRecordedOrigin, recordOrigins } from "./origins.ts";
 import { hasFileContent } from "../../../operations/schedules/file_difference.ts";
 import { makeConfirmation } from "../entries.ts";
 
@@ -43,11 +43,14 @@ export async function planApply(context: ContextOf<"apply">): Promise<PlannedCha
   const { wanted } = file;
   const names = wanted.map(({ draft }) => draft.name);
   const cluster = await readCluster(context, { names, all: true });
-  const { steps, secrets, signer, unlisted } = await compareFleet(context, file, cluster);
+  const { steps, secrets, signer, unlisted, mistakes } = await compareFleet(context, file, cluster);
   if (showsFiles && steps.some(({ plan }) => plan.next.present && plan.current.hidden)) {
     throw new UsageError("flag -diff needs an admin token: leave it out");
   }
-  await askOrWarn(context, listMistakes(file, steps.map(({ plan }) => plan), cluster));
+  if (dryRun && !context.settings.forces) {
+    for (const each of mistakes) warn(context, `apply would refuse this: ${each}`);
+  } else refuseMistakes(context, mistakes);
+  await askOrWarn(context, describeOtherOrigins(file, steps.map(({ plan }) => plan), cluster));
   const staged = steps.filter(({ members }) => members.length > 0);
   return {
     needs: dryRun ? undefined : "admin",

@@ -6,12 +6,13 @@ import { UsageError } from "../../../base/errors.ts";
 import { withSource } from "../../../base/flag_errors.ts";
 import { matchesPattern } from "../../../model/node_patterns.ts";
 import { SCHEDULES_MAX } from "../../../operations/schedules/definition.ts";
-import { listCoveringChecks, sharedPathWarnings } from "../../managed_files.ts";
+import { listCoveringChecks } from "../../managed_files.ts";
 import { type Signer, signerOf } from "../../signed_submission.ts";
-import { warn } from "../../safety_checks.ts";
+import { listOmissions, listPresent, reviewSharedPaths } from "./known_mistakes.ts";
 import type { CommandContext, ContextWith } from "../context.ts";
+import { warn } from "../../safety_checks.ts";
 import { checkScheduleGuard } from "../guard.ts";
-import { checkSameTags, checkTarget, reviewChecks } from "./schedule_add.ts";
+import { checkSameTags, checkTarget, reviewChecks } from "./schedule_draft.ts";
 import {
   type ClusterFacts,
   compareHidden,
@@ -51,12 +52,14 @@ export interface FleetChange {
   readonly signer: Signer | undefined;
   /** The schedules that are not in the file, and that stay because `-prune` was not given. */
   readonly unlisted: readonly string[];
+  /** The known mistakes of the change, which need `-force`. */
+  readonly mistakes: readonly string[];
 }
 
 /** Compares a file with the cluster. If it `isDeployed`, `deploy` chooses the stages. Raises `UsageError`. */
 export async function compareFleet(
   context: ContextWith<"dryRun" | "prunes">,
-  { wanted, secrets: values, listsAllSchedules, origin }: FleetFile,
+  { wanted, secrets: values, listsAllSchedules, origin, rollback }: FleetFile,
   cluster: ClusterFacts,
   { isDeployed = false } = {},
 ): Promise<FleetChange> {
@@ -84,7 +87,7 @@ export async function compareFleet(
   const staying = unlisted.filter((each) => !isPruned(each));
   const remaining = [
     ...plans.map(({ name, next }) => ({ name, ...next.present! })),
-    ...staying.flatMap(({ name, versions: { present } }) => present ? { name, ...present } : []),
+    ...listPresent(staying),
   ];
   const secrets = values &&
     await planFleetSecrets(context, values, {
@@ -111,9 +114,18 @@ export async function compareFleet(
       recordOrigins(context, { origin, wanted }, { plans: [plan], cluster, signer });
     return { ...step, plan, recordOrigin };
   });
-  for (const warning of sharedPathWarnings(remaining, cluster.members)) warn(context, warning);
+  const { members } = cluster;
+  const mistakes = [
+    ...listOmissions({ origin, wanted }, plans, cluster),
+    ...reviewSharedPaths(context, { stored: [...plans, ...unlisted], after: remaining, members }),
+  ];
+  for (const { draft } of wanted) {
+    mistakes.push(...await reviewChecks(context, draft, members, `schedule ${draft.name}: `));
+  }
+  // A rollback restores a version as it was.
+  if (rollback !== undefined) mistakes.splice(0).forEach((each) => warn(context, each));
   const others = staying.filter(isOwn).map(({ name }) => name);
-  return { steps, secrets, signer, unlisted: others };
+  return { steps, secrets, signer, unlisted: others, mistakes };
 }
 
 async function planSchedules(
@@ -129,7 +141,6 @@ async function planSchedules(
   for (const each of wanted) {
     const own = deriveContext(each.context, { client: comparing });
     plans.push(await planWanted({ ...each, context: own }, cluster));
-    await reviewChecks(own, each.draft, cluster.members, `schedule ${each.draft.name}: `);
   }
   return plans;
 }

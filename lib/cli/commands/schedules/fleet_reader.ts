@@ -12,11 +12,11 @@ import { parseFleetFile, parseFleetName, parseFleetSecrets } from "../../fleet_f
 import { warn } from "../../safety_checks.ts";
 import { printWarning } from "../check_file.ts";
 import type { CommandContext, ContextWith } from "../context.ts";
-import { draftOf } from "./schedule_add.ts";
+import { draftOf } from "./schedule_draft.ts";
 import type { Draft } from "./schedule_plan.ts";
 import { deriveContext } from "../derived_context.ts";
 import { type FleetSecret, readFleetSecrets } from "../secrets/fleet_secrets.ts";
-import { type FileOrigin, locateArgument } from "./origins.ts";
+import { type FileOrigin, locateFile } from "./origins.ts";
 import type { GivenVariables } from "../../../checks/language/files/load.ts";
 import type { Deployment } from "../../../operations/deployments/record.ts";
 
@@ -73,7 +73,7 @@ export async function readFleetFile(
   const fleet = await parseFleetName(shownPath(argument), source);
   const listed = await parseFleetSecrets(shownPath(argument), source, (it) => warn(context, it));
   const secrets = listed && await readFleetSecrets(context, listed.secrets, fleet);
-  const origin = { ...await locateArgument(context), fleet };
+  const origin = { ...await locateFile(context), fleet };
   return { wanted, secrets, origin, listsAllSchedules: !listed?.areAlone };
 }
 

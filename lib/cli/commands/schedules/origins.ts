@@ -24,6 +24,8 @@ export interface FileOrigin {
   readonly fleet?: string | undefined;
   /** A role that is deployed alone does not take its schedule out of a fleet file with a name. */
   readonly isRole?: boolean;
+  /** Set if the schedule of a role has its name from the file. */
+  readonly isNamedByFile?: boolean;
 }
 
 interface SentFile {
@@ -36,11 +38,12 @@ interface SentFile {
 
 type Cluster = Pick<ClusterFacts, "schedules" | "members">;
 
-/** The origin of the file that the argument names. */
-export async function locateArgument(
-  { locateFile, settings: { argument: path = "" } }: CommandContext,
+/** The origin of a file; by default, of the one that the argument names. */
+export async function locateFile(
+  context: CommandContext,
+  path: string = context.settings.argument ?? "",
 ): Promise<FileOrigin> {
-  return await locateFile?.(path) ?? { path };
+  return await context.locateFile?.(path) ?? { path };
 }
 
 /** The origin that the cluster has recorded for a schedule. */
@@ -51,37 +54,19 @@ export function findRecordedOrigin(
   return schedules.find((each) => each.name === name)?.origin;
 }
 
-/** What the changes would do that the operator has probably not intended. */
-export function listMistakes(
-  { origin: own, wanted }: SentFile,
+/** Warns of each changed schedule that came from another file. That is only a guess: it may be a copy of this one. */
+export function describeOtherOrigins(
+  { origin: own }: SentFile,
   plans: readonly Plan[],
   cluster: Cluster,
 ): string[] {
   return plans.flatMap(({ name, change: { change } }) => {
     const last = findRecordedOrigin(cluster, name);
     if (own === undefined || last === undefined || change === "unchanged") return [];
-    const isForeign = own.fleet && last.fleet ? own.fleet !== last.fleet : own.path !== last.path;
+    if (own.fleet && last.fleet ? own.fleet === last.fleet : own.path === last.path) return [];
     const source = `${last.path}${last.fleet ? ` (${last.fleet})` : ""}`;
-    const given = wanted.find(({ draft }) => draft.name === name)?.variables;
-    const missing = last.variables.filter((each) =>
-      given?.used.has(each) && !given.names.includes(each)
-    );
-    return [
-      ...isForeign
-        ? [
-          `${
-            change === "removed" ? "-prune removes" : "this replaces"
-          } schedule ${name}, which came from another file: ${source}`,
-        ]
-        : [],
-      ...missing.length > 0
-        ? [
-          `schedule ${name} was last deployed with variables that are not given now: ${
-            missing.join(", ")
-          }`,
-        ]
-        : [],
-    ];
+    const verb = change === "removed" ? "-prune removes" : "this replaces";
+    return `${verb} schedule ${name}, which came from another file: ${source}`;
   });
 }
 

@@ -208,7 +208,9 @@ function nextVersion({ random }: Operator): { settings: object; file: object } {
 function addWeb(operator: Operator, flags = "", more = {}): Promise<void> {
   const { settings, file: checks } = nextVersion(operator);
   const file = { ...checks, ...more };
-  return define(operator, `schedule add web -file web.json ${flagsOf(settings)}${flags}`, { file });
+  return define(operator, `schedule add web -file web.json -reset ${flagsOf(settings)}${flags}`, {
+    file,
+  });
 }
 
 async function define(operator: Operator, line: string, files: object): Promise<void> {

@@ -154,14 +154,13 @@ Deno.test("likely mistakes are named, and a fleet file with a name prunes only i
   files["a.json"] = { conf: managed("/srv/conf", "{{vars.workers | default '2'}}") };
   files["b.json"] = files["a.json"];
   await run("deploy a.json -nodes n0 -var workers=16");
-  assertMatch(await run("deploy a.json"), /last changed by [^]*not given now: workers/);
+  assertMatch(
+    await run("deploy a.json -force"),
+    /last changed by [^]*not given now: repeat -var workers=/,
+  );
   assertMatch(
     await run("plan other/a.json -every 1m"),
     /replaces schedule a, which came from another file: a.json/,
-  );
-  assertMatch(
-    await run("schedule add a -file a.json -every 1m", 2, typing(() => false)),
-    /repeat -nodes n0/,
   );
   files.value = "a-password";
   const fleet = (name, schedule) => ({

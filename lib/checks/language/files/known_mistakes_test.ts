@@ -1,0 +1,138 @@
+/** Sorts the warnings about a role: a known mistake is refused, and a guess only warns. */
+import { assertEquals } from "@std/assert";
+import { CheckFileError } from "../../../base/errors.ts";
+import { loadChecks } from "./load.ts";
+
+/** Loads a role with the file `t` and the variables `vars`. */
+async function judge({ role, t = "", vars = {} }, options = {}): Promise<string> {
+  const files = { "role.json": JSON.stringify(role), "vars.json": JSON.stringify(vars), t };
+  let verdict = "accepted";
+  try {
+    await loadChecks({
+      paths: ["role.json"],
+      variableFiles: ["vars.json"],
+      isOffline: true,
+      refusesMistakes: true,
+      warn() {
+        verdict = "warned";
+      },
+      ...options,
+    }, {
+      read: (path) => Promise.resolve(new TextEncoder().encode(files[path])),
+      list: () => Promise.resolve(undefined),
+    });
+    return verdict;
+  } catch (error) {
+    if (!(error instanceof CheckFileError)) throw error;
+    return "refused";
+  }
+}
+
+const conf = (more) => ({
+  type: "file_equals",
+  path: "/etc/a",
+  repair: true,
+  mode: "0644",
+  ...more,
+});
+const check = (a, more = {}) => ({ role: { a }, ...more });
+const template = (t, vars = {}, path = "/etc/a") =>
+  check(conf({ template: "t", path }), { t, vars });
+const source = (t, more = {}) => check(conf({ source: "t", ...more }), { t, vars: { port: 1 } });
+const content = (text, more = {}) => check(conf({ content: text, ...more }), { vars: { port: 1 } });
+const JOB = "0 3 * * * root /job\n";
+const cron = (text, more = {}) => content(text, { path: "/etc/cron.d/job", ...more });
+const lines = (item) => check({ type: "file_lines", path: "/a", lines: [item] });
+const variables = (vars) => check({ type: "port", port: 80 }, { vars });
+const command = (more) => check({ type: "command", command: "a", ...more }, { vars: { port: 1 } });
+const twice = (more) => ({
+  role: { a: conf({ content: "1" }), b: conf({ content: "2", ...more }) },
+});
+
+/** Each row has a known mistake, and then similar roles that may be right. */
+const ROWS = {
+  "a list in Go's notation": [
+    template("{{vars.a}}", { a: ["x", "y"] }),
+    template("{{vars.a}}", { a: [80] }),
+    template("{{print vars.a | sha256sum}}", { a: ["x", "y"] }),
+  ],
+  "a map of a section": [template("{{vars.a}}", { a: 1, "target a=b": { a: { b: 1 } } })],
+  "a list of members": [template('{{members "role=web"}}')],
+  "no as a condition": [
+    template("{{if vars.tls | default false}}on{{end}}", { tls: "no" }),
+    template("{{with vars.root}}PermitRootLogin {{.}}{{end}}", { root: "no" }),
+    template('{{if and vars.a (ne vars.a "no")}}on{{end}}', { a: "no" }),
+  ],
+  "versions in the wrong order": [
+    template('{{if ge vars.v "9.6"}}a{{end}}', { v: "14" }),
+    template('{{if ge vars.v "12"}}a{{end}}', { v: "14" }),
+  ],
+  "Jinja in a template": [
+    template("{# a #}{% if tls %}on{% endif %}", { tls: true }),
+    template("{% if is_state('tls') %}on{% endif %}", { tls: true }),
+    template("{% if tls %}on{% endif %}", { tls: true }, "/srv/page.j2"),
+  ],
+  "Jinja in a content": [content("{% if vars.a %}{% endif %}"), content("{% if a %}{% endif %}")],
+  "a variable without vars": [
+    content("{{ port }}"),
+    content("{{ instance }}"),
+    content("{{ port }}", { path: "/srv/templates/a" }),
+    command({ command: "grep {{port}} a" }),
+    content("{{port}} {{vars.port}}"),
+  ],
+  "a reference in a source": [
+    source("{{ item.a }} {{secrets.db}}"),
+    source("${{ secrets.db }}"),
+    source("{{ vars.other }}"),
+    source("{{ node.name }}", { path: "/srv/tree.vue" }),
+  ],
+  "a reference in a variable": [variables({ a: "{{secrets.db}}" }), variables({ a: "{{item.a}}" })],
+  "a misspelled section": [variables({ "host a": { b: 1 } }), variables({ "member a": null })],
+  "an operator of another language": [command({ only_if: "role==web" })],
+  "a cron file without its last newline": [cron(JOB.trim())],
+  "a wrong time": [cron("0 24 * * * root /job\n")],
+  "a job without a user": [cron("0 3 * * * /job\n"), cron("0 3 * * * test /job\n")],
+  "a name that Debian's cron ignores": [
+    cron(JOB, { path: "/etc/cron.d/a.cron" }),
+    cron(JOB, { path: "/etc/cron.d/a.cron", only_if: "os_family=redhat" }),
+    cron(JOB, { path: "/etc/cron.d/a.disabled" }),
+  ],
+  "a script that is not executable": [
+    content("true", { path: "/etc/cron.daily/a" }),
+    check({ type: "file_exists", path: "/etc/cron.daily/a", mode: "0644", repair: true }),
+  ],
+  "a name that sudo ignores": [content("a", { path: "/etc/sudoers.d/a.b" })],
+  "a name that apt ignores": [
+    content("a", { path: "/etc/apt/preferences.d/a.conf" }),
+    content("a", { path: "/etc/apt/trusted.gpg.d/a.key" }),
+  ],
+  "two contents of one file": [twice({}), twice({ content: "1" }), twice({ after: "a" })],
+  "a comparison that nothing meets": [
+    check({ type: "disk", path: "/", free: ">20%,<10%" }),
+    check({ type: "disk", path: "/", free: "<10%" }),
+  ],
+  "no package name": [check({ type: "package", name: "a b" })],
+  "a device as a mount point": [check({ type: "mount", path: "/dev/sda1" })],
+  "a PATH that is not expanded": [
+    command({ environment: { PATH: "/opt:$PATH" } }),
+    command({ environment: { PROMPT: "$USER" } }),
+  ],
+  "a backspace": [lines({ absent: "a\b" }), lines({ absent: "a\\|b" })],
+  "text after the end of a line": [lines({ absent: "a=$HOME" }), lines({ absent: "ALL=(ALL)" })],
+  "BOF of Ansible": [lines({ line: "a", before: "BOF" })],
+};
+
+Deno.test("a known mistake is refused, unless it is forced", async () => {
+  for (const [name, [mistake]] of Object.entries(ROWS)) {
+    const verdicts = [await judge(mistake), await judge(mistake, { refusesMistakes: false })];
+    assertEquals(verdicts, ["refused", "warned"], name);
+  }
+});
+
+Deno.test("a role that resembles a known mistake only gets a warning", async () => {
+  for (const [name, [, ...guesses]] of Object.entries(ROWS)) {
+    for (const [at, guess] of guesses.entries()) {
+      assertEquals(await judge(guess), "warned", `${name}, guess ${at + 1}`);
+    }
+  }
+});

@@ -1,0 +1,31 @@
+import { assertEquals } from "@std/assert";
+import { packTemplate } from "../../checks/templates/packed.ts";
+import { reviewOnMembers } from "./member_mistakes.ts";
+
+const file = (path, content, more = {}) => (
+  { name: "a", type: "file_equals", action: ":", fields: { path, content, repair: true }, ...more }
+);
+const template = (text, more = {}) =>
+  file("/a", packTemplate({ file: "t", text, variables: [] }), more);
+const forWeb = { onlyIf: { type: "target", target: { where: "role=web" } } };
+
+Deno.test("a mistake is known only if the tags or facts of a member that runs the check show it", async () => {
+  const version = template('{{if ge facts.os_version "9"}}a{{end}}');
+  const job = ["/etc/cron.d/a.cron", "0 3 * * * root a\n"] as const;
+  const rows = [
+    [template("{{if tags.tls}}a{{end}}"), { tags: { tls: "no" } }, [true]],
+    [template("{{if tags.tls}}a{{end}}"), { tags: { tls: "yes" } }, []],
+    [template("{{if tags.tls}}a{{end}}", forWeb), { tags: { tls: "no" } }, []],
+    [template("{{if tags.tls}}{{tags.tls}}{{end}}"), { tags: { tls: "no" } }, [false]],
+    [template("{{if tags.shard}}a{{end}}"), { tags: { shard: "0" } }, [false]],
+    [version, { facts: { os_version: "12" } }, [true]],
+    [version, { facts: { os_version: "8.10" } }, []],
+    [file(...job), { facts: { os_family: "debian" } }, [true]],
+    [file(...job), { facts: { os_family: "redhat" } }, []],
+    [file(...job, forWeb), { facts: { os_family: "debian" } }, []],
+  ];
+  for (const [at, [check, member, expected]] of rows.entries()) {
+    const found = await reviewOnMembers([check], [{ name: "m", tags: {}, ...member }]);
+    assertEquals(found.map(({ isCertain }) => isCertain), expected, `row ${at + 1}`);
+  }
+});

@@ -1,0 +1,100 @@
+/**
+ * Finds the known mistakes that show only when a file is compared with the stored schedules: omissions that would
+ * widen or undo a schedule, and schedules that would contradict each other. They are refused without `-force`.
+ * @module
+ */
+import { quoteWord } from "../../../base/quote.ts";
+import { isTargeted } from "../../../model/views/member_selection.ts";
+import type { MemberInfo } from "../../../model/views/read_model.ts";
+import { sharedPathWarnings } from "../../managed_files.ts";
+import { warn } from "../../safety_checks.ts";
+import type { CommandContext } from "../context.ts";
+import type { FleetFile } from "./fleet_reader.ts";
+import { hasTarget } from "./kept_settings.ts";
+import type { Definition } from "../../../operations/schedules/definition.ts";
+import { findRecordedOrigin } from "./origins.ts";
+import type { ClusterFacts, Plan, Stored } from "./schedule_plan.ts";
+
+/** Describes each target or variable that a file or its flags have left out, and that would change a schedule. */
+export function listOmissions(
+  { origin, wanted }: Pick<FleetFile, "origin" | "wanted">,
+  plans: readonly Plan[],
+  cluster: Pick<ClusterFacts, "schedules" | "members">,
+): string[] {
+  return wanted.flatMap(({ draft: { name, target }, variables }) => {
+    const plan = plans.find((each) => each.name === name)!;
+    const before = plan.versions.present?.target;
+    if (origin === undefined || before === undefined || plan.change.change === "unchanged") {
+      return [];
+    }
+    const last = findRecordedOrigin(cluster, name);
+    const found: string[] = [];
+    const wasForAll = before.where === undefined && (before.nodes?.includes("*") ?? true);
+    if (!origin.isRole && !hasTarget(target) && !wasForAll) {
+      const keys = [
+        before.where && `target: ${JSON.stringify(before.where)}`,
+        before.nodes && `nodes: ${JSON.stringify(before.nodes)}`,
+      ].filter(Boolean).join(" and ");
+      found.push(
+        `schedule ${name} would spread to all members: keep its ${keys}, or write nodes: "*"`,
+      );
+    }
+    const missing = (last?.variables ?? []).filter((each) =>
+      variables?.used.has(each) && !variables.names.includes(each)
+    );
+    if (missing.length > 0) {
+      const flags = missing.map((each) => `-var ${quoteWord(each)}=VALUE`).join(" ");
+      found.push(
+        `schedule ${name} was last deployed with variables that are not given now: ` +
+          `repeat ${flags}, or the -vars that had them`,
+      );
+    }
+    const members = cluster.members.filter((each) =>
+      each.state !== "left" && isTargeted(each, before)
+    );
+    const leavesAll = members.length > 0 && !members.some((each) => isTargeted(each, target));
+    if (origin.isNamedByFile && origin.path !== last?.path && leavesAll) {
+      found.push(
+        `${origin.path} would replace schedule ${name}${
+          last ? ` from ${last.path}` : ""
+        }, and leave all ` +
+          `its members: give -name with another name, or -name ${name} to move the schedule`,
+      );
+    }
+    return found;
+  });
+}
+
+/**
+ * Warns of what two schedules both manage, and returns the known mistakes among that which are new. `stored` has all
+ * schedules before the change, and `after` those after it.
+ */
+export function reviewSharedPaths(
+  context: CommandContext,
+  { stored, after, members }: {
+    readonly stored: readonly Stored[];
+    readonly after: Parameters<typeof sharedPathWarnings>[0];
+    readonly members: readonly MemberInfo[];
+  },
+): string[] {
+  const byName = <T extends { readonly name: string }>(all: readonly T[]) =>
+    all.toSorted((a, b) => a.name < b.name ? -1 : 1);
+  const listCertain = (all: typeof after) =>
+    sharedPathWarnings(byName(all), members).flatMap(({ message, isCertain }) =>
+      isCertain ? message : []
+    );
+  const warnings = sharedPathWarnings(after, members);
+  if (warnings.some(({ isCertain }) => isCertain)) {
+    const known = new Set(listCertain(listPresent(stored)));
+    const added = listCertain(after).filter((each) => !known.has(each));
+    // A token from which contents are hidden cannot compare them.
+    if (added.length > 0 && !stored.some(({ current }) => current.hidden)) return added;
+  }
+  for (const { message } of warnings) warn(context, message);
+  return [];
+}
+
+/** The present versions of stored schedules, with their names. */
+export function listPresent(stored: readonly Stored[]): (Definition & { readonly name: string })[] {
+  return stored.flatMap(({ name, versions: { present } }) => present ? { name, ...present } : []);
+}

@@ -1,0 +1,116 @@
+/** Known mistakes and omissions are refused before anything is sent, and `-force` sends them. */
+import { assertEquals, assertMatch } from "@std/assert";
+import { managed, startHosts } from "./deploy_lab.ts";
+
+const PATH = "/srv/conf";
+const role = (text) => ({ conf: managed(PATH, text) });
+
+Deno.test("a known mistake needs -force in each command, and a rollback restores it", async () => {
+  using lab = await startHosts(2);
+  const { files, run } = lab;
+  files["app.json"] = { defaults: { port: 1 }, ...role("{{ port }}") };
+  files["fleet.json"] = { schedules: { app: { file: "app.json", every: "1m" } } };
+  const add = "schedule add app -file app.json -every 1m";
+  const deploy = "deploy app.json -nodes n*";
+  for (
+    const line of [
+      "validate app.json",
+      "validate fleet.json",
+      "check app.json",
+      "plan fleet.json",
+      "apply fleet.json",
+      add,
+      deploy,
+    ]
+  ) {
+    assertMatch(await run(line, 2), /no variable[^]*-force/, line);
+  }
+  assertMatch(await run("schedule list"), /no schedule/i);
+  await run("validate app.json -force");
+  assertMatch(await run(`${deploy} -force`), /warning: has "{{ port }}"/);
+  files["app.json"] = role("right");
+  await run(deploy);
+  await run("rollback app");
+  assertEquals(lab.texts(PATH), ["{{ port }}", "{{ port }}"]);
+});
+
+Deno.test("schedule add keeps an omitted target, drain and limits, unless it has -reset", async () => {
+  using lab = await startHosts(2);
+  const add = async (text, flags = "") => {
+    lab.files["app.json"] = role(text);
+    await lab.run(`schedule add app -file app.json -every 1m ${flags}`.trim());
+    return await lab.run("schedule add app -file app.json -every 1m -reset -dry-run");
+  };
+  const first = await add("1", "-nodes n0 -drain 1s -max-repairs 7 -max-failures 2");
+  assertMatch(first, /n0/);
+  const withoutVersion = (text) => text.replace(/version \d+/g, "");
+  assertEquals(withoutVersion(await add("2")), withoutVersion(first));
+  assertMatch(await add("3", "-max-repairs 9"), /n0[^]*9/);
+  assertMatch(await add("4", "-reset"), /unchanged/);
+});
+
+Deno.test("a fleet file that drops a target needs -force, or a target of all members", async () => {
+  using lab = await startHosts(2);
+  const { files, run } = lab;
+  const list = (more) => {
+    files["fleet.json"] = { schedules: { app: { file: "app.json", every: "1m", ...more } } };
+  };
+  files["app.json"] = role("1");
+  list({ nodes: "n0" });
+  await run("deploy fleet.json");
+  list({});
+  const spread = /would spread to all members: keep its nodes: \["n0"\]/;
+  for (const [line, code] of [["plan", 0], ["apply -dry-run", 0], ["deploy", 1], ["apply", 2]]) {
+    assertMatch(await run(`${line} fleet.json`, code), spread);
+  }
+  assertEquals(lab.texts(PATH).map((text) => text === "1"), [true, false]);
+  list({ nodes: "*" });
+  await run("deploy fleet.json");
+  await run("rollback app");
+  list({});
+  await run("apply fleet.json -force");
+});
+
+Deno.test("an omitted variable that the role still uses needs -force", async () => {
+  for (const send of ["deploy app.json", "schedule add app -file app.json -every 1m -wait"]) {
+    using lab = await startHosts(1);
+    const { files, run } = lab;
+    files["app.json"] = { defaults: { db: "test" }, ...role("{{vars.db}}") };
+    await run(`${send} -nodes n0 -var db=live`);
+    assertMatch(await run(send, send.startsWith("deploy") ? 1 : 2), /repeat -var db=/);
+    assertEquals(lab.texts(PATH), ["live"]);
+    await run(`${send} -force`);
+    files["app.json"] = { defaults: { db: "next" }, ...role("{{vars.db}}") };
+    await run(send);
+    await run(`${send} -var db=live`);
+    files["app.json"] = role("plain");
+    await run(send);
+  }
+});
+
+Deno.test("another file of the same name takes a schedule from all its members only with -name", async () => {
+  using lab = await startHosts(2);
+  const { files, run } = lab;
+  // The lab has this file in every folder.
+  files["app.json"] = role("1");
+  await run("deploy live/app.json -nodes n0");
+  assertMatch(await run("plan test/app.json -nodes n1"), /would refuse.*leave all its members/);
+  assertMatch(await run("deploy test/app.json -nodes n1", 1), /from live\/app.json.*give -name/);
+  await run("deploy clone/app.json -every 2m");
+  await run("deploy clone/app.json -nodes n1");
+  await run("deploy test/app.json -nodes n0 -name app");
+});
+
+Deno.test("a schedule that contradicts another needs -force, which does not block later changes", async () => {
+  using lab = await startHosts(2);
+  const { files, run } = lab;
+  Object.assign(files, { "a.json": role("1"), "b.json": role("2"), "same.json": role("1") });
+  await run("deploy a.json -nodes n0");
+  await run("deploy b.json -nodes n1");
+  assertMatch(await run("deploy b.json -nodes n*", 1), /a\/conf and b\/conf both manage/);
+  assertMatch(await run("schedule add b -file b.json -every 1m -nodes n*", 2), /both manage/);
+  assertMatch(await run("plan same.json -nodes n0"), /warning: the checks/);
+  await run("schedule add night -file b.json -cron @yearly -nodes n0");
+  await run("schedule add b -file b.json -every 1m -nodes n* -force");
+  await run("schedule add b -file b.json -every 2m");
+});
