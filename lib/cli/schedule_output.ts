@@ -298,7 +298,7 @@ export function changeStatus({ failures, receipts = [], results }: ScheduleChang
 
 /** The exit code after a replicated change. */
 export function receiptsStatus(receipts: readonly ShownReceipt[]): number {
-  const states = new Set(receipts.map(({ state }) => state));
+  const states = new Set(receipts.filter((each) => !each.long_down).map(({ state }) => state));
   if (states.has("refused") || states.has("replaced") || states.has("pending")) {
     return EXIT_CODE.failed;
   }

@@ -27,7 +27,7 @@ export function openClusterState(
     name,
     place,
     runtime,
-    failedKeptMs: settings.forgetAfterMs,
+    failedKeptMs: settings.forgetAfterMs ?? Infinity,
     choose: (choice) => {
       chosen = chooseState(choice, options);
     },

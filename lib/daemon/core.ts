@@ -6,7 +6,6 @@
 import { EventBus } from "../base/event_bus.ts";
 import type { Refusal } from "../gossip/batches/types.ts";
 import { Replication } from "../gossip/replication/replication.ts";
-import { LAN_SETTINGS } from "../gossip/swim/config.ts";
 import type { PeerCalls } from "../gossip/transport/peer_calls.ts";
 import type { LocalState } from "./journal/node_state.ts";
 import { ClusterIdentity, type ClusterMove } from "../gossip/identity/cluster_identity.ts";
@@ -105,7 +104,7 @@ export class Core {
     const { events } = this;
     this.resources = resources;
     this.allowsMemberLists = settings.allowsMemberLists ?? false;
-    this.forgetAfterMs = settings.forgetAfterMs ?? LAN_SETTINGS.failedKeptMs;
+    this.forgetAfterMs = settings.forgetAfterMs ?? Infinity;
 
     const envelope = clusterEnvelope(settings, runtime);
     this.#envelope = envelope;

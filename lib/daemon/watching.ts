@@ -56,6 +56,7 @@ export function startWatching(
     findAwaitedSecrets: (user) => secrets.keeper.findAwaited(user),
     isRepairSilenced: (schedule, check) => silences.matches({ node: name, schedule, check }),
     isAccepted,
+    wasInMaintenance: (wallMs) => silences.wasInMaintenance(wallMs),
     publish: (event) => events.publish(event),
     endActions: runtime.endActions,
     hasFailedMember: (schedule) => drains.hasFailed(schedule),

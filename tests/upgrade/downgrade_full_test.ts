@@ -34,6 +34,7 @@ const UNSAMPLED = {
   "order.open_targets": "it is a set of ids without values",
   "order.ended_rollouts": "it is a set of ids without values",
   "order.underway": "the last release does not open it",
+  "schedules.cron": "the last release does not open it",
   "queued_runs": "it is a set of ids without values",
   "aside/": "it lists the ids of clusters, whose state consists of the other kinds",
 };

@@ -70,7 +70,8 @@ export async function putInForce(
       return { node, state: "pending", reason: "it requires no signatures" };
     }
     const receipt = byNode.get(node);
-    if (after === undefined || receipt?.state === "unreached") return { node, state: "unreached" };
+    if (receipt?.state === "unreached") return receipt;
+    if (after === undefined) return { node, state: "unreached" };
     const notice = notices.find((it) => it.type === "list_not_taken" && it.members.includes(node));
     const reason = notice
       ? `${notice.problem}; ${notice.remedy}`

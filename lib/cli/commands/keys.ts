@@ -133,11 +133,16 @@ async function sendOperation(
   return builder.report({ elapsedMs: clock.nowMs() - startMs });
 }
 
-/** The members that have left and may return. Ephemeral members never return, so they are not included. */
-async function shutDownMembers(context: CommandContext, { state }: BatchReport): Promise<string[]> {
-  if (!state?.left) return [];
+/** The members that have left, or have been down for long, and may return. Ephemeral members never return, so they are not included. */
+async function shutDownMembers(
+  context: CommandContext,
+  { state, nodes }: BatchReport,
+): Promise<string[]> {
+  const leftOut = nodes.filter((each) => each.state === "skipped" && each.reason === "not_alive");
+  const absent = [...state?.left ?? [], ...leftOut.map(({ node }) => node)];
+  if (absent.length === 0) return [];
   const members = await apiOf(context).members();
-  return state.left.filter((name) => !members.find((each) => each.name === name)?.ephemeral);
+  return absent.filter((name) => !members.find((each) => each.name === name)?.ephemeral);
 }
 
 function refuseForAbsent(context: CommandContext, names: readonly string[]): number {

@@ -18,6 +18,7 @@ import type { SchedulePreview } from "./preview.ts";
 import type { StepMembers } from "./step_members.ts";
 import { isChange } from "./steps.ts";
 import { listRollbackLeftovers } from "./rollback_leftovers.ts";
+import { isIncompleteWithout } from "../../model/views/long_down.ts";
 
 /**
  * Plans those schedules again for which a deployment can have changed the result. The others keep their
@@ -126,7 +127,7 @@ function listNotPassing({ results, draft }: SchedulePreview): StageFailureRecord
 /** The result of a deployment whose schedules have these final records. */
 export function findResult(
   records: readonly DeployedScheduleRecord[],
-  { secrets }: FileComparison,
+  { secrets, facts }: FileComparison,
 ): DeployRecord["result"] {
   // Beside a change, the halt of an unchanged schedule is an old failure.
   const hasChange = records.some(({ version }) => version !== undefined);
@@ -135,6 +136,8 @@ export function findResult(
   const statuses = secrets?.listStatuses(records.flatMap((it) => it.left_out)) ?? [];
   const hasFailed = records.some(({ result }) => result === "failed");
   if (hasFailed || statuses.includes(EXIT_CODE.failed)) return "failed";
-  const isWhole = records.every((each) => each.left_out.length === 0 && isInEffect(each));
+  const isWhole = records.every((each) =>
+    !isIncompleteWithout(each.left_out, facts.members) && isInEffect(each)
+  );
   return isWhole && !statuses.includes(EXIT_CODE.unanswered) ? "deployed" : "incomplete";
 }

@@ -138,12 +138,12 @@ async function receiptsOf(
 }
 
 async function receiptOf(
-  { name, state, version }: Peer,
+  { name, state, version, isLongDown }: Peer,
   entry: Entry,
   { replication, calls }: EntryService,
   known: Receipt | undefined,
 ): Promise<Omit<MemberReceipt, "node">> {
-  if (state === "dead") return { state: "unreached" };
+  if (state === "dead") return { state: "unreached", ...isLongDown && { long_down: true } };
   if (!calls.supports(name)) return { state: "too_old" };
   const receipt = known ?? await replication.confirm(name, entry);
   if (receipt === undefined || receipt.state === "missing") return { state: "unreached" };

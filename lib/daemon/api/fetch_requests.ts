@@ -40,7 +40,9 @@ export async function* fetchFiles(
     return yield { type: "error", code: "refused", message, kind: refusal.kind };
   }
   const targeted = listTargeted(service.peers, order.target);
-  const isAsked = ({ state }: { state: string }) => !request.aliveOnly || state === "alive";
+  const hasRecent = targeted.some(({ isLongDown }) => !isLongDown);
+  const isAsked = ({ state, isLongDown }: typeof targeted[number]) =>
+    request.aliveOnly ? state === "alive" : !(isLongDown && hasRecent);
   const asked = targeted.filter(isAsked).map(({ name }) => name);
   if (asked.length === 0) {
     const which = request.aliveOnly ? "no member that is alive" : "no member";

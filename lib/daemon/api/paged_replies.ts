@@ -107,6 +107,7 @@ function listMembers(members: Members, peers: MembershipPeers): MemberInfo[] {
       version,
       runsGossipcheck,
       ephemeral: ephemeral || undefined,
+      isLongDown: peers.peer(member.name)?.isLongDown || undefined,
       requiresSignatures: meta.requiresSignatures,
       unsupported,
       self: member.name === self,

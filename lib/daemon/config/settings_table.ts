@@ -158,18 +158,18 @@ export const DAEMON_SETTINGS = {
   "forget-after": {
     field: "forgetAfterMs",
     value: FORGET_AFTER,
-    unset: "24h",
+    unset: "never",
     meaning: "How long to keep listing another member after it has failed or left. After this " +
       "time, that member is forgotten: it no longer counts in batches or in the status, and its " +
       "alerts are resolved. Use the same value on all members.",
-    tradeOff: "With `never`, a failed member stays visible until you run `gcheck forget`. A " +
-      "shorter time suits short-lived machines.",
+    tradeOff:
+      "A dead server then ends its own alert. For short-lived machines, prefer `-ephemeral`.",
   },
   ephemeral: {
     field: "ephemeral",
     on: true,
-    meaning: "Mark this member as autoscaled. An ephemeral member does not run batches that were " +
-      "sent before its first start. When the member stops, the cluster forgets it without an " +
+    meaning: "Mark this member as autoscaled. " +
+      "When the member stops, the cluster forgets it without an " +
       "alert. An ephemeral member is chosen as a voter (arbiter) for a schedule only if no other " +
       "members are available.",
   },

@@ -104,7 +104,7 @@ export interface OpenStateOptions {
   readonly name: string;
   /** Where the node is, to recognize its state. Default: it is not checked. */
   readonly place?: NodePlace;
-  /** How long the membership keeps a failed member, if the operator has set that. */
+  /** How long the membership keeps a failed member. */
   readonly failedKeptMs?: number | undefined;
   /** Called before the state is read, if there is a state directory. */
   readonly choose?: (choice: StateChoice) => void;

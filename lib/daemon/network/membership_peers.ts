@@ -3,10 +3,13 @@
  * @module
  */
 import type { Peer, PeerView } from "../../gossip/batches/types.ts";
-import type { Address } from "../../base/platform/runtime.ts";
+import type { Address, Clock } from "../../base/platform/runtime.ts";
 import { decodeMeta, type Presence } from "../../gossip/swim/meta.ts";
 import type { Member } from "../../gossip/swim/types.ts";
 import { NODE_PROTOCOL, type ProtocolVersions } from "../../base/version.ts";
+
+/** After this time, commands no longer wait for a member that is down. The status still counts it. */
+export const LONG_DOWN_MS: number = 24 * 3_600_000;
 
 /** The part of the membership machine that is read. */
 export interface Members {
@@ -47,6 +50,7 @@ export type MemberMeta =
 /** Reads the membership on demand; each member's metadata is decoded once. */
 export class MembershipPeers implements PeerView {
   readonly #members: Members;
+  readonly #clock: Pick<Clock, "nowMs"> | undefined;
   readonly #decoded = new WeakMap<Uint8Array, MemberMeta>();
   /**
    * A cache, since dissemination reads several peers for each message. A member that changes becomes a new
@@ -56,8 +60,10 @@ export class MembershipPeers implements PeerView {
   /** A cache, since dissemination reads all members three times for each batch. */
   #others: { readonly of?: readonly Member[]; readonly peers: readonly Peer[] } = { peers: [] };
 
-  constructor(members: Members) {
+  /** Without a `clock`, no member has been down for long. */
+  constructor(members: Members, clock?: Pick<Clock, "nowMs">) {
     this.#members = members;
+    this.#clock = clock;
   }
 
   /** This node. */
@@ -97,8 +103,8 @@ export class MembershipPeers implements PeerView {
   }
 
   #addPeer(member: Member): Peer {
-    const { name, address, state, degraded, incarnation } = member;
-    const peer = Object.assign(new Verification(name, this.#members), {
+    const { address, state, degraded, incarnation } = member;
+    const peer = Object.assign(new ChangingPeer(member, this.#members, this.#clock), {
       address,
       state,
       ...this.meta(member),
@@ -114,13 +120,23 @@ export class MembershipPeers implements PeerView {
 }
 
 /** The part of a peer that changes while its member stays the same object. */
-class Verification {
+class ChangingPeer {
   readonly name: string;
+  readonly #member: Member;
   readonly #members: Members;
+  readonly #clock: Pick<Clock, "nowMs"> | undefined;
 
-  constructor(name: string, members: Members) {
-    this.name = name;
+  constructor(member: Member, members: Members, clock: Pick<Clock, "nowMs"> | undefined) {
+    this.name = member.name;
+    this.#member = member;
     this.#members = members;
+    this.#clock = clock;
+  }
+
+  get isLongDown(): boolean {
+    const { state, stateSinceMs } = this.#member;
+    if (state === "alive" || state === "suspect" || this.#clock === undefined) return false;
+    return this.#clock.nowMs() - stateSinceMs > LONG_DOWN_MS;
   }
 
   get unverified(): boolean {

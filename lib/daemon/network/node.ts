@@ -155,7 +155,7 @@ export class Node {
     this.#swimHost = this.#makeSwimHost();
     const session = newSession(random);
     const { facts = new Map(), http, cluster } = options;
-    const { forgetAfterMs } = settings;
+    const { forgetAfterMs = Infinity } = settings;
     this.#presence = {
       session,
       protocol: NODE_PROTOCOL,
@@ -189,7 +189,7 @@ export class Node {
       timers,
     });
     this.membership.restore(options.state.known?.former() ?? []);
-    this.peers = new MembershipPeers(this.membership);
+    this.peers = new MembershipPeers(this.membership, clock);
     this.#disseminationHost = this.#makeDisseminationHost(session);
     this.dissemination = this.#disseminationHost.dissemination;
     this.calls = this.#disseminationHost.calls;

@@ -12,7 +12,6 @@ import { formatDuration } from "../../base/duration.ts";
 import { UsageError } from "../../base/errors.ts";
 import { nearWord, withNearest } from "../../base/near_word.ts";
 import { BATCH_BODY_MAX_BYTES } from "../../base/limits.ts";
-import type { NodeState } from "../wire/messages.ts";
 import type { Collection, Peer, PeerView, RestoredCollection, Submission } from "./types.ts";
 import { type GossipContext, isGone, mayJoinSoon } from "./context.ts";
 import { isPattern } from "../../model/node_patterns.ts";
@@ -65,6 +64,7 @@ export function issueBatch(context: GossipContext, submission: Submission): Issu
  * Chooses the members that the batch waits for, and those that are left out. Alive members come first. For a
  * held batch their order is random, so that the first stage is a fair sample. Suspect and failed members come
  * last, so that they do not stop a roll-out, and a sample includes them only if there are too few others.
+ * Members that have been down for long are left out.
  */
 function chooseMembers(
   { peers, random }: GossipContext,
@@ -73,14 +73,17 @@ function chooseMembers(
   const { limit, rollout, aliveOnly = false } = submission;
   const targeted = listTargeted(peers, target)
     .filter(({ state }) => limit === undefined || state !== "left");
-  const inState = (accept: (state: NodeState) => boolean) =>
-    targeted.filter(({ state }) => accept(state)).map(({ name }) => name);
-  const alive = inState((state) => state === "alive");
+  const listNames = (accept: (peer: Peer) => boolean | undefined) =>
+    targeted.filter(accept).map(({ name }) => name);
+  const alive = listNames(({ state }) => state === "alive");
+  const longDown = listNames(({ isLongDown }) => isLongDown);
   const others = [
-    ...inState((state) => state === "suspect"),
-    ...inState((state) => state === "dead" || state === "left"),
+    ...listNames(({ state }) => state === "suspect"),
+    ...listNames(({ state, isLongDown }) => (state === "dead" || state === "left") && !isLongDown),
+    ...longDown,
   ];
-  const total = aliveOnly ? alive.length : targeted.length;
+  // A batch for only such members cannot pass without them.
+  const total = aliveOnly ? alive.length : targeted.length - longDown.length || targeted.length;
   if (total === 0) {
     const which = aliveOnly ? "no member that is alive" : "no member";
     throw new UsageError(`the target names ${which}; list-members shows them all`);

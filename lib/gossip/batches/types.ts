@@ -56,6 +56,8 @@ export interface Peer extends NodeReference {
   readonly deadSinceMs?: number;
   /** Like `deadSinceMs`, for a member that has left. It includes this node's earlier sessions. */
   readonly leftSinceMs?: number;
+  /** Whether it has been down for so long that commands do not wait for it. */
+  readonly isLongDown?: boolean;
   /** Whether the member has not answered this node yet, so that its address is unproven. */
   readonly unverified?: boolean;
 }

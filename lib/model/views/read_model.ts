@@ -37,6 +37,8 @@ export interface MemberInfo {
   readonly version?: string;
   /** Whether it runs with `-ephemeral`. */
   readonly ephemeral?: boolean;
+  /** Whether it has been down for over a day. Commands name it, but do not fail because it is missing. */
+  readonly isLongDown?: boolean;
   /** Whether it claims to have trusted keys; absent if it does not say. Nobody verifies the claim. */
   readonly requiresSignatures?: boolean | undefined;
   /** Whether it accepts batches; other members of a memberlist cluster do not. */

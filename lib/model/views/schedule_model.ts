@@ -379,8 +379,8 @@ export interface ScheduleView {
    * Whether this node was healthy according to its last results, even if a rollback has since discarded them.
    */
   wasHealthy(name: string): boolean;
-  /** Whether a run of a job was due on this node, and has not happened. */
-  isJobOverdue(name: string): boolean;
+  /** Whether a run of a job or a cron schedule was due on this node, and has not happened. */
+  isRunMissed(name: string): boolean;
   /** Whether the schedule's `alertAfter` is the default, and was not set by an operator. */
   hasDefaultAlertAfter(name: string): boolean;
   /** The Unix time at which the run of a job began on this node; undefined if none is under way. */

@@ -47,6 +47,8 @@ export interface SecretMember {
    * started.
    */
   readonly changedAtMs?: number | undefined;
+  /** As in `MemberInfo`. */
+  readonly isLongDown?: boolean | undefined;
 }
 
 /** A secret, without its value. */

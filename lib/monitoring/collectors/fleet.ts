@@ -165,7 +165,7 @@ export class Fleet implements FleetView {
       clock,
       overdueAfterMs: (schedule, lastRunMs) => schedules.overdueAfterMs(schedule, lastRunMs),
       hasMissedRun: (schedule, atMs) => schedules.hasMissedRun(schedule, atMs),
-      isJobOverdue: (schedule) => schedules.isJobOverdue(schedule),
+      isRunMissed: (schedule) => schedules.isRunMissed(schedule),
       hasDefaultAlertAfter: (schedule) => schedules.hasDefaultAlertAfter(schedule),
       isInMaintenance: options.isInMaintenance,
       record: (event) => this.#log.append(event),

@@ -76,8 +76,8 @@ export interface OwnChecksOptions {
   readonly overdueAfterMs: (schedule: string, lastRunMs?: number) => number;
   /** Whether another run of a schedule was due after the run that began at `atMs`. */
   readonly hasMissedRun: (schedule: string, atMs: number) => boolean;
-  /** Whether a run of a job was due, and has not happened. */
-  readonly isJobOverdue: (schedule: string) => boolean;
+  /** Whether a run of a job or a cron schedule was due, and has not happened. */
+  readonly isRunMissed: (schedule: string) => boolean;
   /** As in `ScheduleView`. */
   readonly hasDefaultAlertAfter: (schedule: string) => boolean;
   /** Whether this node is in maintenance, or drained for a change. Default: it is not. */
@@ -202,10 +202,9 @@ export class OwnChecks {
     this.#skipPause();
     const late = { overdue: [] as string[], waiting: [] as string[] };
     for (const [name, { info, sinceMs, outdated }] of this.#applied) {
-      if (info.job) {
-        if (this.#options.isJobOverdue(name)) late.overdue.push(name);
-        continue;
-      }
+      const isMissed = this.#options.isRunMissed(name);
+      if (isMissed) late.overdue.push(name);
+      if (isMissed || info.job) continue;
       const run = this.#runOf(name);
       const limitMs = overdueAfterMs(name, run?.durationMs);
       const isRecent = run?.version.hash === info.version.hash && run !== outdated &&

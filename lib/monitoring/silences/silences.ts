@@ -161,6 +161,24 @@ export class Silences {
     return withEffect(this.list(), "drain").some((silence) => covers(silence, { node }));
   }
 
+  /** Whether this node was in a maintenance at a Unix time. One that an operator has ended does not count. */
+  wasInMaintenance(wallMs: number): boolean {
+    const self = this.#options.self();
+    return this.#maps.some((map) =>
+      map.entries().some((entry) => {
+        const held = this.#read(entry);
+        if (typeof held === "string" || !map.trusts(entry)) return false;
+        const { kind, removed, createdAtMs, endsAtMs } = held.silence;
+        if (
+          kind !== "maintenance" || removed || wallMs < createdAtMs || wallMs >= endsAtMs
+        ) return false;
+        const period = periodAt(held.silence, wallMs);
+        return period !== undefined && period.nextAtMs === undefined &&
+          matchesTarget(held.target, self);
+      })
+    );
+  }
+
   /** The acknowledgements that have not ended, and have at least this age. */
   acks(minAgeMs = 0): SilenceInfo[] {
     const { self, others } = this.#options;

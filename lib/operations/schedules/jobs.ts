@@ -19,7 +19,7 @@ import type { Schedule } from "./catalog.ts";
 /** How long an open run waits while no member makes progress. */
 export const STALL_MS: number = 3_600_000;
 /** How late a run may start. */
-const START_GRACE_MS = 2 * 60_000;
+export const START_GRACE_MS: number = 2 * 60_000;
 /** A deadline is extended by at least this much, to limit the number of writes. */
 const STEP_MS = 60_000;
 
@@ -72,8 +72,7 @@ export class Jobs {
       if (this.#states.delete(name)) void this.#records.put(name, undefined, { lazy: true });
       return;
     }
-    const { definition: { timing }, control: { paused, removals } } = schedule;
-    const times = JSON.stringify([timing, paused, removals]);
+    const times = describeTimes(schedule);
     if (state?.times !== times) this.#store(name, { ...state, times, sinceMs: this.#wallMs() });
   }
 
@@ -130,6 +129,11 @@ export class Jobs {
     this.#states.set(name, state);
     void this.#records.put(name, encodeMessage(JOB_STATE, state), { lazy: true });
   }
+}
+
+/** A key that changes whenever the times of a schedule's runs change. */
+export function describeTimes({ definition: { timing }, control }: Schedule): string {
+  return JSON.stringify([timing, control.paused, control.removals]);
 }
 
 /**

@@ -1,5 +1,5 @@
 /**
- * Starts the runs of one schedule on this node at their times. A missed run is skipped.
+ * Starts the runs of one schedule on this node at their times. A missed run is skipped (`missed_runs.ts`).
  * @module
  */
 import { backoffMs } from "../../base/platform/backoff.ts";
@@ -48,7 +48,6 @@ export class Planner {
   /** The offset of this node within the interval, as a fraction in [0, 1). */
   readonly #phase: number;
   readonly #runs: Runs;
-  /** Whether a run has started and is not published yet. */
   #isRunning = false;
   #disarm = () => {};
   /** Identifies the `#retry` loop that may still start a run. */
@@ -85,6 +84,11 @@ export class Planner {
   /** The time of the next run in Unix milliseconds; undefined if none is planned. */
   get nextRunAtMs(): number | undefined {
     return this.#nextRunAtMs;
+  }
+
+  /** Whether a run has started and is not published yet. */
+  get isRunning(): boolean {
+    return this.#isRunning;
   }
 
   /** Resolves when the present runs have ended, with their repairs. */
@@ -213,6 +217,7 @@ export class Planner {
     this.#runNowResult = undefined;
     void this.#runs.start(schedule, options).then((ran) => {
       urgent?.resolve(ran);
+      if (ran && !options.probesOnly) this.#host.missed.noteRun(this.#name);
       this.#isRunning = false;
       this.update(options.probesOnly && this.#takeCronTime(startMs) ? "undecided" : undefined);
     });

@@ -299,5 +299,14 @@ function describeMember(
   if (state === "none" || !isConcerned) return undefined;
   if (hasOwnFile) return { node, state: "own_file", version };
   const shown = state === "behind" ? "unreached" : state;
-  return { node, state: shown, version, reason, untilMs, changedAtMs };
+  const { isLongDown } = member;
+  return {
+    node,
+    state: shown,
+    version,
+    reason,
+    untilMs,
+    changedAtMs,
+    ...isLongDown && { isLongDown },
+  };
 }

@@ -27,6 +27,7 @@ import { shortenId } from "../../../operations/deployments/record.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { listSecretGaps } from "../../deploy/secret_gaps.ts";
 import { findSignatureRefusal } from "../../deploy/signature_refusals.ts";
+import { isIncompleteWithout } from "../../../model/views/long_down.ts";
 
 /** Plans the command `plan`. Its `send` only runs dry runs, and changes nothing. */
 export async function planPlan(given: ContextOf<"plan">): Promise<PlannedChange> {
@@ -54,7 +55,7 @@ export function planPreview(
       warnOfMistakes(context, compared);
       warnOfOldMembers(context, record);
       await warnOfRefusal(context, compared, previews);
-      return findExitCode(record, {
+      return findExitCode(record, compared.facts, {
         isStrict: context.settings.strict ?? false,
         isUnsure: compared.edits.some(({ plan }) => plan.isUnsure),
       });
@@ -109,10 +110,11 @@ async function warnOfRefusal(
 
 function findExitCode(
   { schedules, empty }: PlanRecord,
+  { members }: FileComparison["facts"],
   { isStrict, isUnsure }: { readonly isStrict: boolean; readonly isUnsure: boolean },
 ): number {
   const isImpossible = schedules.some(({ steps }) => steps.some((it) => it.kind === "impossible"));
   if (isImpossible || (isStrict && !empty)) return EXIT_CODE.failed;
-  const isIncomplete = schedules.some(({ unreached }) => unreached.length > 0);
+  const isIncomplete = schedules.some(({ unreached }) => isIncompleteWithout(unreached, members));
   return isIncomplete || (isStrict && isUnsure) ? EXIT_CODE.unanswered : EXIT_CODE.ok;
 }

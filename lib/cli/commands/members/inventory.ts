@@ -20,6 +20,7 @@ import type { CommandContext, ContextWith } from "../context.ts";
 import { deriveContext } from "../derived_context.ts";
 import { sendChecks } from "../batches/send_batch.ts";
 import { findCode } from "../../../model/outcome_code.ts";
+import { isIncompleteWithout } from "../../../model/views/long_down.ts";
 
 const PACKAGE = "package:";
 /** The batch expires soon, because nobody waits for the results of a late member. */
@@ -33,7 +34,8 @@ export async function showInventory(
 ): Promise<number> {
   const records = await readInventory(context, selected);
   printOutput(context, inventoryOutput(records, listColumns(context)));
-  return records.some(({ problem }) => problem) ? EXIT_CODE.unanswered : EXIT_CODE.ok;
+  const unknown = records.filter(({ problem }) => problem).map(({ name }) => name);
+  return isIncompleteWithout(unknown, selected) ? EXIT_CODE.unanswered : EXIT_CODE.ok;
 }
 
 /** The columns of `-columns`, or else the basic facts. */

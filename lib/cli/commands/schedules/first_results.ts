@@ -132,10 +132,14 @@ async function awaitResults(
     });
   }
   const failed = new Set(found.map(({ node }) => node));
+  const unanswered = new Set(nodes).difference(decided).difference(waiting);
+  for (const member of unanswered.size > 0 ? await apiOf(context).members() : []) {
+    if (member.isLongDown) unanswered.delete(member.name);
+  }
   return {
     passed: sortNames(decided.difference(failed)),
     failures,
-    unanswered: sortNames(new Set(nodes).difference(decided).difference(waiting)),
+    unanswered: sortNames(unanswered),
     ...waiting.size > 0 && { waiting: sortNames(waiting) },
   };
 }

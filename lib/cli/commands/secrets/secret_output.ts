@@ -123,7 +123,7 @@ export function secretChangeRecord(shown: ShownChange): SecretChangeRecord {
 export function secretChangeStatus({ secret: { members }, change, dryRun }: ShownChange): number {
   if (change === "skipped") return EXIT_CODE.unanswered;
   const has = (...states: SecretMember["state"][]) =>
-    !dryRun && members.some(({ state }) => states.includes(state));
+    !dryRun && members.some(({ state, isLongDown }) => states.includes(state) && !isLongDown);
   if (has("refused", "replaced", "lacking")) return EXIT_CODE.failed;
   return has("unreached", "too_old") ? EXIT_CODE.unanswered : EXIT_CODE.ok;
 }

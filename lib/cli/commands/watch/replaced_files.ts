@@ -2,7 +2,6 @@
  * `history -diff`: the differences of the files that members have replaced.
  * @module
  */
-import { EXIT_CODE } from "../../../base/errors.ts";
 import { foldNames } from "../../../model/views/name_list.ts";
 import { periodOf } from "../../../model/views/since.ts";
 import { replacedFilesText } from "../../../model/views/text/differences.ts";
@@ -10,8 +9,10 @@ import { warn } from "../../safety_checks.ts";
 import type { ContextOf } from "../context.ts";
 import { repliesTo } from "../daemon_replies.ts";
 
-/** Reads the files that the flags select. Returns a function that prints them and returns the exit code. */
-export async function readReplacedFiles(context: ContextOf<"history">): Promise<() => number> {
+/** Reads the files that the flags select. Returns a function that prints them and returns the members that have not answered. */
+export async function readReplacedFiles(
+  context: ContextOf<"history">,
+): Promise<() => readonly string[]> {
   const { argument: check, since, until, target: { nodes } } = context.settings;
   const query = { ...periodOf(context.clock.wallMs(), since, until), nodes, ...check && { check } };
   const pages = (await repliesTo(context, { type: "replaced_files", query }))
@@ -27,8 +28,9 @@ export async function readReplacedFiles(context: ContextOf<"history">): Promise<
     if (tooOld.length > 0) {
       warn(context, `some members are too old to keep replaced files: upgrade ${names(tooOld)}`);
     }
-    if (unanswered.length === 0) return EXIT_CODE.ok;
-    warn(context, `the files of members that do not answer are missing: ${names(unanswered)}`);
-    return EXIT_CODE.unanswered;
+    if (unanswered.length > 0) {
+      warn(context, `the files of members that do not answer are missing: ${names(unanswered)}`);
+    }
+    return unanswered;
   };
 }

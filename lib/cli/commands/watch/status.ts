@@ -43,6 +43,7 @@ import { requireKnownNames } from "../members/list_members.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { MemberNameError, readStatus, suggestNodesFlag } from "./read_status.ts";
 import { readReplacedFiles } from "./replaced_files.ts";
+import { isIncompleteWithout } from "../../../model/views/long_down.ts";
 
 /** The pause between two requests of `-watch`. */
 const WATCH_MS = 1_000;
@@ -118,9 +119,7 @@ export async function history(given: ContextOf<"history">): Promise<number> {
   const { argument: check, target: { nodes } } = given.settings;
   const context = sendAhead(given, (api) => [nodes && api.members(), check && api.schedules()]);
   const found = await readTimeline(context);
-  const printFiles = context.settings.showsFiles
-    ? await readReplacedFiles(context)
-    : () => EXIT_CODE.ok;
+  const printFiles = context.settings.showsFiles ? await readReplacedFiles(context) : () => [];
   const { events, unanswered, more } = found;
   // Check the names only if there are no events, since a forgotten member may still have some. Edits do not
   // count, because they are listed for any name.
@@ -136,15 +135,18 @@ export async function history(given: ContextOf<"history">): Promise<number> {
       hasNodes: Boolean(nodes),
     });
   printOutput(context, { text, document, lines: document.events });
-  const status = printFiles();
+  const missed = [...unanswered, ...printFiles()];
   const older = document.next_until ? `-until ${document.next_until}, ` : "";
   if (more) {
     warn(context, `only the newest events are shown: ${older}-nodes or a check can select others`);
   }
-  if (unanswered.length === 0) return status;
-  const names = foldNames(unanswered.map(printable)).join(", ");
-  warn(context, `the events of members that do not answer are missing: ${names}`);
-  return EXIT_CODE.unanswered;
+  if (unanswered.length > 0) {
+    const names = foldNames(unanswered.map(printable)).join(", ");
+    warn(context, `the events of members that do not answer are missing: ${names}`);
+  }
+  const isIncomplete = missed.length > 0 &&
+    isIncompleteWithout(missed, await apiOf(context).members());
+  return isIncomplete ? EXIT_CODE.unanswered : EXIT_CODE.ok;
 }
 
 /** Reads the events that the flags select. Raises `UsageError`. */

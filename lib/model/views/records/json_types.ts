@@ -568,6 +568,8 @@ export interface ReceiptRecord {
   readonly state: "held" | "replaced" | "refused" | "unreached" | "too_old" | "pending";
   /** Why the member refused the change, or which feature it lacks. */
   readonly reason?: string;
+  /** Present if the member has been down for over 24 hours, and so does not change the exit code. */
+  readonly long_down?: boolean;
 }
 
 /** A named token, without its secret. */

@@ -122,7 +122,7 @@ export function secretRecord(secret: SecretInfo): SecretRecord {
 
 /** The record of a member. */
 export function secretMemberRecord(
-  { untilMs, changedAtMs: _, ...member }: SecretMember,
+  { untilMs, changedAtMs: _, isLongDown: _long, ...member }: SecretMember,
 ): SecretMemberRecord {
   return { ...member, until: untilMs === undefined ? undefined : isoTime(untilMs) };
 }

@@ -15,7 +15,7 @@ import {
 import { RECHECK_MS } from "../../silences/holds.ts";
 import { findRules, isEvent } from "../kinds.ts";
 import { isAboutLines, type Observation } from "../observe/observation.ts";
-import { isFinal, type Resolution } from "../observe/proofs.ts";
+import { isDeliberate, isFinal, type Resolution } from "../observe/proofs.ts";
 import {
   type ComparedAlert,
   countMembers,
@@ -301,15 +301,11 @@ function isRecurrence(
 ): boolean {
   if (isEvent(subject)) return false;
   if (isAboutLines(subject, observation)) return false;
+  // If an operator has ended the alert, its next start is no flapping.
   if (isDeliberate(message?.resolution)) return false;
   return messageVersions.some((each) =>
     !ages.isInherited(each) && ages.ageMs(each) < FLAP_WINDOW_MS
   );
-}
-
-/** Whether an operator ended the alert. If the alert then starts again, that does not count as flapping. */
-function isDeliberate(resolution: Resolution | undefined): boolean {
-  return resolution !== undefined && (isFinal(resolution) || resolution === "accepted");
 }
 
 /** The update or reminder for an alert that the receiver knows to be firing. */

@@ -19,6 +19,7 @@ import {
 } from "../alert.ts";
 import { findRules, isEvent } from "../kinds.ts";
 import { isAboutLines, type Observation } from "../observe/observation.ts";
+import { isDeliberate } from "../observe/proofs.ts";
 import {
   type ComparedAlert,
   type IncidentGroup,
@@ -59,6 +60,8 @@ export interface ChangeContext {
   readonly ages: VersionAges;
   /** Whether this node has caught up with most members since its start. If not, it closes only what it has sent. */
   readonly isCurrent: boolean;
+  /** Whether a member that this node does not hear may send to the receiver too. */
+  readonly mayHaveRival?: boolean;
   /** Whether the receiver gets the beginning and the end of each incident. */
   readonly sendsEachIncident: boolean;
   /** Whether the receiver gets warnings, such as the log lines that were found during a silence. */
@@ -321,9 +324,10 @@ function nameCounted(
 }
 
 function closeIncidents(
-  { key, subject, groups }: ComparedAlert,
+  compared: ComparedAlert,
   context: ChangeContext,
 ): RecordEdits {
+  const { key, subject, groups } = compared;
   // A sender that reaches the receiver may still be partitioned from the members. Only a restart proves that
   // a member was really down.
   const isUncertain = ({ isTentative, node, stamp }: IncidentRecord) => {
@@ -339,11 +343,13 @@ function closeIncidents(
   // A member in an unknown state keeps a shared alert open, because it may bring the alert up to its
   // threshold.
   const hasUnknown = !context.sendsEachIncident && groups.some(({ state }) => state === "unknown");
+  const isShared = isSharedWithOtherSide(compared, context);
   const put = [] as IncidentRecord[];
   const drop = [] as IncidentRecord[];
   for (const group of groups) {
     const { record, resolution, isHeld } = group;
     if (resolution === undefined || (resolution === "below_threshold" && hasUnknown)) continue;
+    if (isShared && !isDeliberate(resolution) && record.delivery !== "waiting") continue;
     // Log lines are sent when their suppression ends.
     const owesLines = context.getsWarnings && isOwed(record.delivery) && record.hasLines;
     if (isHeld && owesLines && resolution === "passed") continue;
@@ -358,6 +364,20 @@ function closeIncidents(
     }
   }
   return { put, drop };
+}
+
+/**
+ * Whether a sender on the other side of a partition may have added members to a firing alert. The receiver has one
+ * alert for both sides, so its end would be false.
+ */
+function isSharedWithOtherSide(
+  { subject, message }: ComparedAlert,
+  { observation: { proofs }, sendsEachIncident, mayHaveRival }: ChangeContext,
+): boolean {
+  const { schedule, node } = subject;
+  if (!mayHaveRival || sendsEachIncident || isEvent(subject) || !isFiring(message)) return false;
+  return schedule !== undefined && node === undefined &&
+    proofs.mayLastElsewhere(schedule, message.startedAtMs ?? 0);
 }
 
 /** Withdraws the unsent incidents that had already ended when the receiver's match dropped them. */

@@ -44,6 +44,8 @@ const KEPT_WITH_GAPS_MS = 30_000;
 const HANDOVER_MS = 60_000;
 /** Replaces `HANDOVER_MS` while daemons lack CPU time. It then also applies to the first request. */
 const SLOW_HANDOVER_MS = 5 * 60_000;
+/** After this time a node has learned of every member, even of those that are down. */
+const UNLISTED_MS = 24 * 3_600_000;
 /** Maximum names of present and former members that are remembered. */
 const LISTED_MAX = 20_000;
 
@@ -173,6 +175,7 @@ export class Observer {
         former: () => [...this.#listed.keys(), ...this.#options.forgotten()],
         findSession: (node) => fleet.findSession(node),
         findReturnMs: (node) => fleet.findReturnMs(node),
+        downForMs: (node) => fleet.downForMs(node),
         wallMs: () => clock.wallMs(),
         latest: () => made.members,
       }),
@@ -301,11 +304,13 @@ export class Observer {
 
   /**
    * Whether a missing member is known to be forgotten. A new node may never learn of a member that was shut
-   * down, so absence alone proves nothing.
+   * down, so absence alone proves nothing. But a sender that has started after the crash of an ephemeral member
+   * never lists it, so a lasting absence counts.
    */
   #isForgotten(node: string | undefined): boolean {
     const { clock, forgotten, forgetAfterMs } = this.#options;
-    if (clock.nowMs() - this.#startMs > forgetAfterMs) return true;
+    const limitMs = forgetAfterMs === Infinity ? UNLISTED_MS : forgetAfterMs;
+    if (clock.nowMs() - this.#startMs > limitMs) return true;
     if (node === undefined) return false;
     const wasListed = this.#listed.get(node) !== undefined;
     return wasListed || forgotten().includes(node);

@@ -70,6 +70,8 @@ export interface ProofsOptions {
   readonly findSession: (node: string) => string | undefined;
   /** As in `ObservedFleet`. */
   readonly findReturnMs: (node: string) => number | undefined;
+  /** As in `ObservedFleet`. */
+  readonly downForMs: (node: string) => number;
   /** The present time, in Unix milliseconds. */
   readonly wallMs: () => number;
   /** The names of former members. */
@@ -130,6 +132,23 @@ export class Proofs {
   /** Whether this node has itself seen a member go down, and return since a time in Unix milliseconds. */
   hasSeenReturn(node: string | undefined, sinceMs = 0): boolean {
     return (this.#options.findReturnMs(node ?? "") ?? -1) >= sinceMs;
+  }
+
+  /**
+   * Whether the problem of a schedule's alert may last on the other side of a partition: since the alert began, this
+   * node has lost at least as many members as it still hears, and the schedule applies to one of them.
+   */
+  mayLastElsewhere(schedule: string, startedAtMs: number): boolean {
+    const { wallMs, downForMs } = this.#options;
+    const { members } = this.#status;
+    // A member that has just returned has not reported yet.
+    const isLost = ({ name, state, stale, schedules }: MemberStatus) =>
+      state === "failed"
+        ? wallMs() - downForMs(name) > startedAtMs
+        : state !== "left" && stale && schedules.length > 0;
+    const lost = members.filter(isLost);
+    return lost.some(({ schedules }) => schedules.includes(schedule)) &&
+      lost.length >= members.filter((each) => isUp(each) && !isLost(each)).length;
   }
 
   /** Whether the check of an acknowledged incident has passed only once, which does not end the incident. */
@@ -340,6 +359,11 @@ export function mayBeCutOff(state: MemberStatus["state"] | undefined): boolean {
 export function isFinal(resolution: Resolution): boolean {
   return ["forgotten", "schedule_removed", "check_removed", "not_targeted", "not_matched"]
     .includes(resolution);
+}
+
+/** Whether an operator has caused a resolution. */
+export function isDeliberate(resolution: Resolution | undefined): boolean {
+  return resolution !== undefined && (isFinal(resolution) || resolution === "accepted");
 }
 
 /** Whether a repair has made a check pass since a time, by the clock of its member. */

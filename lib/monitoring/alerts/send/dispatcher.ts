@@ -40,11 +40,11 @@ import { AlertPoster, type LogView } from "./alert_poster.ts";
 import type { ChannelHost, ChannelRound } from "./channel.ts";
 import { ReceiverHealth } from "./receiver_health.ts";
 import { Refusals } from "./refusals.ts";
-import { SENDERS_MAX } from "./senders.ts";
 import { type DeltaAnswer, SharedLog } from "../log/shared_log.ts";
 import { Stopwatches } from "../stopwatches.ts";
 import { type FailedTransmission, Transmitter } from "./transmitter.ts";
 import { RENEW_MS } from "./turns.ts";
+import { SENDERS_MAX } from "./senders.ts";
 import type { LogDelta } from "../log/log_delta.ts";
 
 /**
@@ -219,10 +219,14 @@ export class Dispatcher {
         ) => nameGroup(key, group))
       ),
     );
+    // In a larger cluster, members that are not senders take the places of those that they have lost.
+    const mayHaveRival = observation.status.members.length > SENDERS_MAX ||
+      this.#host.otherSenders(this.#receiver.name, { withLost: true }).length > 0;
     const findChanges = () =>
       findIncidentChanges(this.#compare(round), {
         observation,
         isCurrent,
+        mayHaveRival,
         ages: this.#log,
         sendsEachIncident: this.#sendsEachIncident,
         getsWarnings: this.#receiver.severity === "warning",

@@ -3,7 +3,7 @@
  * from the start of a partition until the senders have merged their logs. These apply instead:
  *
  * 1. No side ends the other side's alert that a member has failed.
- * 2. A sender that starts without a majority reports no false recovery for 10 minutes.
+ * 2. A sender without a majority reports no false recovery of an alert from before the partition, or before its start.
  * 3. Afterwards, exactly the lasting problems have an open alert.
  * @module
  */
@@ -12,8 +12,6 @@ import { listOpen, type Trace } from "./trace.ts";
 
 /** The time after a partition in which the members find each other, and the senders merge their logs. */
 export const HEALING_MS = 180_000;
-/** Allowance "no majority": a sender without a majority waits only so long. */
-const CATCH_UP_MS = 600_000;
 /** The manual says that a flapping alert is resolved so long after its problem. */
 export const FLAPPING_END_MS = 600_000;
 
@@ -64,33 +62,42 @@ function* keepsAlertsOfOtherSide(history: AlertHistory): Iterable<Finding> {
   }
 }
 
+/** Allowance "no majority": such a sender may leave an alert open although its problem has ended everywhere. */
 function* waitsForMajority(history: AlertHistory): Iterable<Finding> {
   const { subject, members, messages, story, trace, graceMs } = history;
   if (!subject.startsWith("check")) return;
   for (const { nodes, fromMs, untilMs } of listPartitions(trace)) {
-    if (2 * nodes.length > story.members.length) continue;
-    const starts = trace.facts.filter((it) => it.type === "started")
-      .filter((it) => it.atMs > fromMs && it.atMs < untilMs && nodes.includes(it.node));
-    for (const start of starts) {
-      // A member that has kept running brings it up to date, as far as its side knows.
-      if (nodes.some((node) => !starts.some((it) => it.node === node))) continue;
-      const endMs = Math.min(untilMs, start.atMs + CATCH_UP_MS);
-      const own = messages.filter(({ sender, atMs }) =>
-        sender === start.node && atMs > start.atMs && atMs < endMs
+    const sides = [nodes, story.members.filter((it) => !nodes.includes(it))];
+    const small = sides.filter(({ length }) => 2 * length <= story.members.length).flat();
+    const endMs = Math.min(untilMs, trace.endMs);
+    const listDue = (atMs: number) =>
+      [...members].filter(([, line]) =>
+        line.during(atMs - graceMs, atMs).every(({ is }) => is === "due")
       );
-      const verdicts = members.values().map((it) => it.during(start.atMs - graceMs, endMs));
-      if (verdicts.some((each) => each.every(({ is }) => is === "due"))) {
+    const wasOpen = listOpen(messages.filter(({ atMs }) => atMs <= fromMs)).length > 0;
+    for (const sender of small.filter((it) => story.senders.includes(it))) {
+      const start = trace.facts.findLast((it) =>
+        it.type === "started" && it.node === sender && it.atMs > fromMs && it.atMs < untilMs
+      );
+      if (!wasOpen && start === undefined) continue;
+      if (listDue(endMs).length > 0) {
         history.noteTested(
           "partition: a sender without a majority reports no false recovery",
           endMs,
         );
       }
-      // It may end what it has reported since its start.
-      if (own[0]?.state !== "resolved") continue;
-      const { atMs } = own[0];
-      for (const [node, line] of members) {
-        if (!line.during(atMs - graceMs, atMs).every((it) => it.is === "due")) continue;
-        yield { atMs, node, rule: "a sender without a majority reports a false recovery" };
+      const own = messages.filter((it) =>
+        it.sender === sender && it.atMs > fromMs && it.atMs < endMs
+      );
+      // It may end an alert that it has begun on its side.
+      const first = own.find(({ state }) => state === "firing" || state === "resolved");
+      if (first?.state !== "resolved") continue;
+      for (const [node] of listDue(first.atMs)) {
+        yield {
+          atMs: first.atMs,
+          node,
+          rule: "a sender without a majority reports a false recovery",
+        };
       }
     }
   }
