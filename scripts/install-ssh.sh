@@ -142,8 +142,8 @@ IS_OUTDATED=$(printf '%s ' \
   '*) ! cmp -s "/proc/$pid/exe" "$installed" ;;' \
   'esac')
 
-# A line of trusted keys: empty, a comment, or an Ed25519 key with or without a name before it.
-KEY_LINE='^[[:space:]]*(#|$|([^[:space:]]+[[:space:]]+)?ssh-ed25519[[:space:]]+'\
+# A line of trusted keys: empty, a comment, or an Ed25519 key with or without a name and a limit before it.
+KEY_LINE='^[[:space:]]*(#|$|([^[:space:]]+[[:space:]]+(target=".+"[[:space:]]+)?)?ssh-ed25519[[:space:]]+'\
 'AAAAC3NzaC1lZDI1NTE5AAAAI[A-P][A-Za-z0-9+/]{42}([[:space:]]|$))'
 # A line with an option of authorized_keys or known_hosts in place of the name.
 OPTION_LINE='^[[:space:]]*([^#[:space:]]*="|([^#[:space:]]*,)?(@?cert-authority|@revoked|restrict|'\

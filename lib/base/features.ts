@@ -37,6 +37,8 @@ export function isTooOld(
 
 /** The first release that has each feature. */
 export const FEATURES = {
+  /** Enforces the limit of a trusted key. */
+  keyLimits: "0.14.0",
   /** As a client: refuses a mistyped target itself, and so sends no `refusesMistyped`. */
   targetReview: "0.14.0",
   /** Keeps the answer of a health endpoint while its schedule is paused. */

@@ -140,7 +140,7 @@ export class Core {
         facts: facts.facts,
         http: resources.http?.endpoint(),
         requiresSignatures: trust.requiresSignatures,
-        keysDigest: abbreviateKeys(trust.trustedKeys),
+        keysDigest: abbreviateKeys(trust.trustedSigners),
         admit: (batch) => this.#admit(batch),
         strangerRefusal: trust.strangerRefusal,
         onMemberChange: (name, removed) => {

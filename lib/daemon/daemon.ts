@@ -39,6 +39,7 @@ import { Trust } from "../operations/security/trust.ts";
 import { Batches } from "./batches.ts";
 import { ClientAccess } from "./client_access.ts";
 import { openClusterState } from "./cluster_state.ts";
+import { findLimitExcess } from "./api/limited_entries.ts";
 import { Core, type Resources } from "./core.ts";
 import type { DaemonEvents } from "./events.ts";
 import { FactWatch } from "./fact_watch.ts";
@@ -109,6 +110,7 @@ export class Daemon {
     cleanup.defer(() => void state.close());
 
     const trust = new Trust({
+      findLimitExcess,
       name,
       bound: bound.sockets.datagrams.local,
       clients: bound.clients?.local,

@@ -17,7 +17,7 @@ import { sortNames } from "../model/views/name_list.ts";
 import type { NoticeRecord } from "../model/views/view/notices.ts";
 import { DEFINITIONS } from "../operations/schedules/definition.ts";
 import type { KeyListFollower } from "../operations/security/key_list_follower.ts";
-import { abbreviateKeys, TRUSTED_KEYS } from "../operations/security/key_survey.ts";
+import { abbreviateKeys, listSigners, TRUSTED_KEYS } from "../operations/security/key_survey.ts";
 import { NOTICE } from "./api/message_parts.ts";
 import { ACTIVE_COLLECTIONS, describeEntry } from "./api/operator_entries.ts";
 import type { Core } from "./core.ts";
@@ -80,7 +80,7 @@ export class Notices {
       ...unaccepted,
     ]);
     if (!this.#timers.closed) {
-      const keysDigest = abbreviateKeys(trust.trustedKeys);
+      const keysDigest = abbreviateKeys(trust.trustedSigners);
       node.updateSetup({ requiresSignatures, keysDigest, hasNotices: notices.length > 0 });
     }
     return notices;
@@ -126,14 +126,16 @@ export class Notices {
   async #findDifferingKeys(others: readonly Peer[]): Promise<(peer: Peer) => boolean> {
     const { common: { calls }, resources: { name, trust } } = this.#core;
     const digests = new Map(others.map((peer) => [peer.name, peer.keysDigest]))
-      .set(name, abbreviateKeys(trust.trustedKeys));
+      .set(name, abbreviateKeys(trust.trustedSigners));
     const asked = others.filter((peer) =>
       peer.state === "alive" && peer.requiresSignatures && peer.keysDigest === undefined
     );
     await Promise.all(
       asked.slice(0, ASKED_MAX).map(async ({ name }) => {
         const answer = await calls.call(name, TRUSTED_KEYS, {}, ANSWER_MS);
-        if (answer.ok) digests.set(name, abbreviateKeys(answer.response.keys));
+        if (answer.ok) {
+          digests.set(name, abbreviateKeys(answer.response.keys && listSigners(answer.response)));
+        }
       }),
     );
     const [first = [], second = []] = [

@@ -18,6 +18,7 @@ import { describeSilencedMembers } from "../model/views/text/silence_scopes.ts";
 import { silenceText, summarizeSilence } from "../model/views/text/silences.ts";
 import { isoSeconds } from "../model/views/text/times.ts";
 import type { Core } from "./core.ts";
+import { guardLimits } from "./limit_guard.ts";
 import { type DaemonSecrets, openSecrets } from "./secrets.ts";
 import type { ReplicatedMap } from "../gossip/replication/replicated_map.ts";
 import { openVersions } from "../operations/deployments/versions.ts";
@@ -47,6 +48,7 @@ export class Stores {
   /** Opens the stores. Raises `StoreError` and `WireError`. */
   constructor(core: Core) {
     const { node, events, common, resources: { name, runtime } } = core;
+    const { mayDecide } = guardLimits(core);
     this.silences = openSilences(core);
     this.drains = new Drains({
       ...common,
@@ -56,7 +58,7 @@ export class Stores {
     this.tokens = openTokens(core);
     this.keyLists = followKeyLists(core);
     this.secrets = openSecrets(core);
-    this.deployments = new DeploymentStore({ ...common, self: name });
+    this.deployments = new DeploymentStore({ ...common, self: name, mayDecide });
     this.originals = new Originals(common.records("run.originals"), common.clock);
     const restorations = new Restorations(common.records("schedules.restored"), this.originals);
     this.catalog = new Catalog({ ...common, self: name, verdicts: this.deployments, restorations });

@@ -75,6 +75,11 @@ export function mustCompile(target: Target): void {
   if (problem !== undefined) throw problem;
 }
 
+/** Whether a member meets one condition. Raises `UsageError` if that cannot be compiled. */
+export function matchesCondition(condition: TargetCondition, member: TargetedMember): boolean {
+  return compileCondition(condition)(member);
+}
+
 /** The compiled conditions of a target, or why they cannot be compiled. */
 interface Conditions {
   readonly match?: Predicate;

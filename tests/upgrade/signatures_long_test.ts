@@ -95,7 +95,7 @@ testLastRelease("a deploy sends nothing if a member of %s will refuse its key", 
 });
 
 testLastRelease(
-  "a removal reaches a member of %s, and a list of its gcheck restores no key",
+  "a removal reaches a member of %s, and a list of its gcheck restores no key and lifts no limit",
   async (release) => {
     await using fleet = await Fleet.create(release, { signed: true });
     const keygen = (name) => {
@@ -103,7 +103,7 @@ testLastRelease(
       return mustRun(CURRENT.command("gcheck", args));
     };
     const alice = Deno.readTextFileSync(fleet.path("trusted"));
-    const [bea, cy] = await Promise.all(["bea", "cy"].map(keygen));
+    const [bea, cy, ci] = await Promise.all(["bea", "cy", "ci"].map(keygen));
     // Each member has a file of its own.
     fleet.settings.flags.shift();
     for (const [name, programs] of [["a", CURRENT], ["b", release]]) {
@@ -125,9 +125,17 @@ testLastRelease(
     await trust(alice, 0, CURRENT, "-stolen");
     assertTrusted(alice);
     assertEquals(Deno.statSync(fleet.path("keys-a")).mode & 0o777, 0o644);
+    const limited = ci.replace(" ", ' target="role=web" ');
+    assertMatch(
+      await trust(alice + limited, 2, CURRENT),
+      /until all members run 0.14.0: upgrade b/,
+    );
     await upgrade("b");
-    await trust(alice + bea + cy, 1, release);
-    assertTrusted(alice + cy);
+    await trust(alice + limited, 0, CURRENT);
+    await trust(alice + bea + cy + ci, 1, release);
+    const names = (name) => Deno.readTextFileSync(fleet.path(`keys-${name}`)).split("\n").sort();
+    for (const name of NAMES) assertEquals(names(name), (alice + cy + limited).split("\n").sort());
+    await trust(alice + cy, 0, CURRENT);
     await fleet.node("b").leave();
     await fleet.restart("b", release);
     await fleet.converged();

@@ -1,6 +1,6 @@
 /**
  * Shows a stored entry to the operator who is about to sign it, and asks. Nobody has verified the entry, so
- * nothing in it is hidden or shortened, and no value can pose as another line.
+ * nothing that it runs is hidden or shortened, and no value can pose as another line.
  * @module
  */
 import { Buffer, isUtf8 } from "node:buffer";
@@ -12,6 +12,7 @@ import {
   unpackTemplate,
 } from "../../checks/templates/packed.ts";
 import type { Check, FieldValue } from "../../model/check.ts";
+import { type Deployment, shortenId } from "../../operations/deployments/record.ts";
 import { VERSIONS } from "../../operations/deployments/versions.ts";
 import { type Definition, DEFINITIONS } from "../../operations/schedules/definition.ts";
 import { checkValues, settingValues, writtenValue } from "../../operations/schedules/difference.ts";
@@ -52,6 +53,23 @@ export function listParts(collection: string, title: string, value: unknown): Re
     ),
     ...previous ? [part(`old version of ${title}`, formatDefinition(previous))] : [],
   ];
+}
+
+/** A deployment in one line, with all that its record decides. Its versions are entries of their own. */
+export function summarizeDeployment(
+  { id, state, steps, secrets, rolledBack }: Deployment,
+): ReviewedPart {
+  const effects = [
+    ...steps.map(({ schedule, to, isChanged }) =>
+      `${to === undefined ? "removes" : isChanged ? "changes" : "keeps"} schedule ${schedule}` +
+      (rolledBack.includes(schedule) ? " (rolled back)" : "")
+    ),
+    ...secrets.map(({ name }) => `sets secret ${name}`),
+  ];
+  return {
+    title: printable(`deployment ${shortenId(id)}, ${state}: ${effects.join(", ")}`),
+    text: "",
+  };
 }
 
 /** A part below its title. */

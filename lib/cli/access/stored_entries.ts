@@ -11,8 +11,14 @@ import { createHash } from "node:crypto";
 import { equals } from "@std/bytes";
 import { UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
+import { findLimitExcess, findOverreach } from "../../daemon/api/limited_entries.ts";
 import type { Entry } from "../../gossip/replication/entry.ts";
-import { fingerprint } from "../../operations/security/allowed_signers.ts";
+import {
+  type AllowedSigner,
+  findSigner,
+  fingerprint,
+  listUnlimited,
+} from "../../operations/security/allowed_signers.ts";
 import { readBatchSignature } from "../../operations/security/batch_signature.ts";
 import { verifySignature } from "../../operations/security/signing.ts";
 import type { ContextWith } from "../commands/context.ts";
@@ -72,7 +78,9 @@ export async function verifyStored(
 async function reviewEntry(context: Context, entry: Entry, asked: AskedEntry): Promise<void> {
   const trusted = await readTrustedKeys(context);
   const distrust = explainDistrust(entry, trusted);
-  if (distrust === undefined || await isCountersigned(context, entry, trusted)) return;
+  if (distrust === undefined || await isCountersigned(context, entry, listUnlimited(trusted))) {
+    return;
+  }
   const problem =
     `the stored ${asked.subject} ${distrust}, and this command would sign parts of it`;
   if (!context.interactive) {
@@ -113,20 +121,26 @@ export async function isCountersigned(
 }
 
 /** Why an entry is not known to come from an operator; undefined if it is. */
-function explainDistrust(entry: Entry, trusted: readonly Uint8Array[]): string | undefined {
+function explainDistrust(entry: Entry, trusted: readonly AllowedSigner[]): string | undefined {
   const signed = readBatchSignature(entry.signature);
   if (signed === undefined) return "is not signed";
   if (!verifySignature(entry.content, signed)) return "has an invalid signature";
-  if (trusted.some((key) => equals(key, signed.publicKey))) return undefined;
-  return `is signed by the unknown key ${fingerprint(signed.publicKey)}`;
+  const signer = findSigner(trusted, signed.publicKey);
+  if (signer === undefined) return `is signed by the unknown key ${fingerprint(signed.publicKey)}`;
+  const { name, limit } = signer;
+  if (limit === undefined) return undefined;
+  const excess = findLimitExcess(entry, limit) ??
+    findOverreach(entry, limit, { held: undefined, findSchedule: () => undefined });
+  return excess && `goes beyond the limit of the key ${name}`;
 }
 
-/** The public keys of `-sign` and `-trusted-keys`. */
-export async function readTrustedKeys(context: Context): Promise<Uint8Array[]> {
+/** The keys of `-sign` and `-trusted-keys`. */
+export async function readTrustedKeys(context: Context): Promise<AllowedSigner[]> {
   const { key } = (await signerOf(context))!;
   const { trustedKeysFile: path } = context.settings;
-  if (path === undefined) return [key.publicKey];
+  const own = { name: fingerprint(key.publicKey), publicKey: key.publicKey };
+  if (path === undefined) return [own];
   // A key of another type has signed nothing, and the status names its line.
   const others = await readTrustedKeysFile(path, context.readInput, { onSkipped: () => {} });
-  return [key.publicKey, ...others.map(({ publicKey }) => publicKey)];
+  return [own, ...others];
 }

@@ -53,10 +53,15 @@ export async function readKeysFile(
   return [...byKey.values()];
 }
 
-/** A key that is appended to a file without a final newline would count as a comment. */
+/** A key that is appended to a file without a final newline would count as a comment, as would a late limit. */
 function requireOneKeyPerLine(text: string, path: string): void {
   for (const [index, line] of text.split(/\r\n?|\n/).entries()) {
     const count = line.match(/ssh-ed25519\s+AAAA/g)?.length ?? 0;
+    if (/^\s*[^#\s].*\sAAAA\S+\s.*\btarget=/.test(line)) {
+      throw new UsageError(
+        `${path} line ${index + 1} has target= after the key: put it after the name`,
+      );
+    }
     if (count < 2 || line.trimStart().startsWith("#")) continue;
     throw new UsageError(`${path} line ${index + 1} has ${count} keys: put each on its own line`);
   }

@@ -3,10 +3,10 @@
  * @module
  */
 import type { Entry } from "../../gossip/replication/entry.ts";
-import { digestKeys } from "../../operations/security/allowed_signers.ts";
+import { digestSigners } from "../../operations/security/allowed_signers.ts";
 import { encodeKeyList, KEY_LISTS, verifyKeyList } from "../../operations/security/key_list.ts";
 import { listHeads } from "../../operations/security/key_list_rules.ts";
-import type { KeySurvey } from "../../operations/security/key_survey.ts";
+import { type KeySurvey, listSigners } from "../../operations/security/key_survey.ts";
 import { pollUntil } from "../poll.ts";
 import type { ShownReceipt } from "../schedule_output.ts";
 import type { CommandContext } from "./context.ts";
@@ -21,8 +21,8 @@ const POLL_MS = 200;
 /** The entry of the only head, if it says the same as the planned list, and all members have taken it. */
 export function findEqualList({ list, entries, members }: TrustPlan): Entry | undefined {
   // A member that has not answered may have taken the stored list, and have other keys by now.
-  const mayChange = members.some(({ isSelected, isChanged, before, requiresSignatures }) =>
-    isSelected && (isChanged || (!before && requiresSignatures !== false))
+  const mayChange = members.some(({ isChanged, before, requiresSignatures }) =>
+    isChanged || (!before && requiresSignatures !== false)
   );
   const [head, ...others] = listHeads(entries.flatMap((entry) => verifyKeyList(entry) ?? []));
   if (mayChange || head?.chain === undefined || others.length > 0) return undefined;
@@ -49,21 +49,21 @@ export async function putInForce(
       value,
     })).receipts;
   const byNode = new Map(receipts.map((receipt) => [receipt.node, receipt]));
-  const selected = members.filter(({ isSelected }) => isSelected);
   const isInForce = ({ groups }: KeySurvey, { name, after }: MemberPlan) =>
-    groups.some(({ members, keys }) =>
-      members.includes(name) && after !== undefined && digestKeys(keys) === digestKeys(after)
+    groups.some((group) =>
+      group.members.includes(name) && after !== undefined &&
+      digestSigners(listSigners(group)) === digestSigners(after)
     );
-  const awaited = selected.filter(({ name, after }) => after && byNode.get(name)?.state === "held");
+  const awaited = members.filter(({ name, after }) => after && byNode.get(name)?.state === "held");
   const survey = await pollUntil(context, {
     read: () => api.ask({ type: "trusted_keys" }),
     isDone: (survey) => awaited.every((member) => isInForce(survey, member)),
     timeoutMs: IN_FORCE_MS,
     intervalMs: POLL_MS,
   });
-  const isDone = selected.every((member) => isInForce(survey, member));
+  const isDone = members.every((member) => isInForce(survey, member));
   const { notices } = isDone ? { notices: [] } : await api.ask({ type: "notices" });
-  return selected.map((member): ShownReceipt => {
+  return members.map((member): ShownReceipt => {
     const { name: node, after, requiresSignatures } = member;
     if (isInForce(survey, member)) return { node, state: "held" };
     if (requiresSignatures === false) {

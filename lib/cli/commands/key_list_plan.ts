@@ -3,18 +3,21 @@
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
+import { supports } from "../../base/features.ts";
 import { NAME_MAX_BYTES } from "../../base/limits.ts";
 import { printable } from "../../base/printable.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import type { Entry } from "../../gossip/replication/entry.ts";
-import { matchesTarget, mustCompile } from "../../model/target.ts";
+import { mustCompile } from "../../model/target.ts";
+import { isLimit } from "../../model/target_limit.ts";
 import type { MemberInfo } from "../../model/views/read_model.ts";
 import {
   type AllowedSigner,
-  digestKeys,
+  digestSigners,
+  findSigner,
   fingerprint,
   hasKey,
-  listKeys,
+  listUnlimited,
 } from "../../operations/security/allowed_signers.ts";
 import {
   type KeyList,
@@ -23,12 +26,13 @@ import {
 } from "../../operations/security/key_list.ts";
 import { draftList, type ListDraft } from "../../operations/security/key_list_draft.ts";
 import { applyList } from "../../operations/security/key_list_rules.ts";
-import { findRefusing, type KeySurvey } from "../../operations/security/key_survey.ts";
+import { type KeySurvey, listSigners } from "../../operations/security/key_survey.ts";
 import { readKeysFile } from "../access/trusted_keys_file.ts";
 import type { Signer } from "../signed_submission.ts";
 import type { ContextOf } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 import {
+  isAccepted,
   listCandidates,
   readStoredEntries,
   requireSigner,
@@ -39,17 +43,16 @@ type Context = ContextOf<"keys">;
 
 /** What a list means for one member. */
 export interface MemberPlan extends Pick<MemberInfo, "name" | "version" | "requiresSignatures"> {
-  readonly isSelected: boolean;
   /** Its keys now, and with the list. Absent if it has not named its keys. */
-  readonly before?: readonly Uint8Array[];
-  readonly after?: readonly Uint8Array[];
+  readonly before?: readonly AllowedSigner[];
+  readonly after?: readonly AllowedSigner[];
   readonly isChanged: boolean;
 }
 
 /** The operator's key and file. */
 export interface TrustInput {
   readonly signer: Signer;
-  readonly file: readonly AllowedSigner[];
+  readonly lines: readonly AllowedSigner[];
 }
 
 /** What the command has found out, and is about to do. */
@@ -64,49 +67,63 @@ export interface TrustPlan extends ListDraft, TrustInput {
 
 /** Reads the key of `-sign` and the file. Rejects with `UsageError`. */
 export async function readTrustInput(context: Context): Promise<TrustInput> {
-  mustCompile(context.settings.target);
+  const { target, target: { where, nodes = [] } } = context.settings;
+  mustCompile(target);
+  if (nodes.length > 0) {
+    throw new UsageError(
+      "keys trust takes no -nodes, because all members get the same list: limit a new key with -target",
+    );
+  }
+  if (where !== undefined && !isLimit(where)) {
+    throw new UsageError("flag -target does not fit in a line of keys: write it on one line");
+  }
   const signer = await requireSigner(context);
-  return { signer, file: await readListedKeys(context, signer.key.publicKey) };
+  return { signer, lines: await readListedKeys(context, signer.key.publicKey) };
 }
 
 /** Asks the daemon, and drafts the list. Rejects with `UsageError` and `UnreachableError`. */
-export async function makePlan(context: Context, { signer, file }: TrustInput): Promise<TrustPlan> {
-  const { target, isStolen } = context.settings;
+export async function makePlan(
+  context: Context,
+  { signer, lines }: TrustInput,
+): Promise<TrustPlan> {
+  const { target: { where: limit }, isStolen } = context.settings;
   const signedBy = signer.key.publicKey;
-  const granted = findGranted(context, file);
+  const granted = findGranted(context, lines);
   const api = apiOf(context);
   const entries = await readStoredEntries(context);
   const [survey, all] = await Promise.all([api.ask({ type: "trusted_keys" }), api.members()]);
   const { cluster = "", groups } = survey;
   const known = all.filter(({ runsGossipcheck }) => runsGossipcheck);
-  const selected = known.filter((member) => matchesTarget(target, toTargeted(member)));
-  requireReady(known, selected, { survey, signedBy });
-  const draft = draftList({ cluster, signedBy, signers: file, target, isStolen, granted }, {
+  requireReady(known, { survey, signedBy });
+  const draft = draftList({ cluster, signedBy, signers: lines, isStolen, granted, limit }, {
     groups,
-    members: selected.filter((it) => it.requiresSignatures !== false).map(({ name }) => name),
+    members: known.filter((it) => it.requiresSignatures !== false).map(({ name }) => name),
+    enforcesLimits: known.every((member) => supports(member, "keyLimits")),
     lists: entries.flatMap((entry) => verifyKeyList(entry) ?? [])
       .filter((each) => each.cluster === cluster),
     wallMs: context.clock.wallMs(),
   });
+  if (limit !== undefined && !draft.file.some((signer) => signer.limit === limit)) {
+    throw new UsageError(
+      "flag -target limits the keys that the list adds, and it adds none: leave the flag out; to " +
+        `limit a trusted key, write target="${limit}" after its name in the file`,
+    );
+  }
   const members = known.map((member) => planMember(draft.list, member, survey));
-  const plan = { ...draft, signer, file, members, survey, entries };
+  const plan = { ...draft, signer, lines, members, survey, entries };
   return { ...plan, affected: await listAffected(context, plan) };
 }
 
 function planMember(list: KeyList, info: MemberInfo, { groups }: KeySurvey): MemberPlan {
   const { name, version, requiresSignatures } = info;
-  const member = toTargeted(info);
-  const known = {
-    name,
-    version,
-    requiresSignatures,
-    isSelected: matchesTarget(list.target, member),
-  };
-  const before = groups.find(({ members }) => members.includes(name))?.keys;
-  if (before === undefined) return { ...known, isChanged: false };
-  const signers = before.map((publicKey) => ({ name: "", publicKey }));
-  const after = listKeys(applyList(list, { member, signers, taken: undefined }));
-  return { ...known, before, after, isChanged: digestKeys(before) !== digestKeys(after) };
+  const known = { name, version, requiresSignatures };
+  const group = groups.find(({ members }) => members.includes(name));
+  if (group === undefined) return { ...known, isChanged: false };
+  const before = listSigners(group);
+  const member = { name, tags: new Map<string, string>() };
+  const after = applyList(list, { member, signers: before, taken: undefined })
+    .filter(({ limit }) => limit === undefined || supports(info, "keyLimits"));
+  return { ...known, before, after, isChanged: digestSigners(before) !== digestSigners(after) };
 }
 
 /** The entries of `plan.entries` that a member accepts now, and would refuse with the list. */
@@ -121,18 +138,13 @@ export async function listAffected(
     publicKey: list.signedBy,
     verifies: !context.settings.isStolen,
   });
-  const losing = members.filter(({ isSelected, before }) => isSelected && before);
-  return candidates.filter(({ signers }) =>
-    losing.some(({ before, after }) =>
-      signers.some((key) => hasKey(before!, key)) && !signers.some((key) => hasKey(after!, key))
-    )
+  const changed = Map.groupBy(
+    members.filter(({ isChanged }) => isChanged),
+    ({ before, after }) => digestSigners(before!) + digestSigners(after!),
+  ).values().map(([first]) => first!).toArray();
+  return candidates.filter((each) =>
+    changed.some(({ before, after }) => isAccepted(each, before!) && !isAccepted(each, after!))
   );
-}
-
-/** A member as targets see it. */
-function toTargeted(member: MemberInfo) {
-  const [tags, facts] = [member.tags, member.facts ?? {}].map((it) => new Map(Object.entries(it)));
-  return { ...member, tags: tags!, facts };
 }
 
 async function readListedKeys(context: Context, signedBy: Uint8Array): Promise<KeyList["signers"]> {
@@ -144,7 +156,13 @@ async function readListedKeys(context: Context, signedBy: Uint8Array): Promise<K
   if (signers.some(({ name }) => utf8Length(name) > NAME_MAX_BYTES)) {
     throw new UsageError(`${path} has a name of more than ${NAME_MAX_BYTES} bytes: shorten it`);
   }
-  if (signers.some(({ publicKey }) => hasKey([signedBy], publicKey))) return signers;
+  const own = findSigner(signers, signedBy);
+  if (own?.limit !== undefined) {
+    throw new UsageError(
+      `${path} limits the key of -sign, and such a key signs no list: sign with another`,
+    );
+  }
+  if (own !== undefined) return signers;
   throw new UsageError(
     `${path} lacks the key of -sign, ${fingerprint(signedBy)}, so you would lock yourself out: ` +
       "add it, or sign with a key that stays",
@@ -166,27 +184,24 @@ function findGranted(
   });
 }
 
-/** Raises `UsageError` if the list is for no member, or cannot be sent. */
+/** Raises `UsageError` if the list cannot be sent. */
 function requireReady(
   members: readonly MemberInfo[],
-  selected: readonly MemberInfo[],
   { survey, signedBy }: { readonly survey: KeySurvey; readonly signedBy: Uint8Array },
 ): void {
-  if (selected.length === 0) {
-    throw new UsageError("no member is in the target: correct -target or -nodes");
-  }
-  if (selected.every(({ requiresSignatures }) => requiresSignatures === false)) {
+  if (members.every(({ requiresSignatures }) => requiresSignatures === false)) {
     throw new UsageError(
       'no member requires signatures, and keys trust does not turn them on: run "gcheck keys ' +
         'sign", and then set trusted-keys on each member',
     );
   }
   const { name } = members.find(({ self }) => self)!;
-  if (!findRefusing(survey, [signedBy]).includes(name)) return;
+  const own = survey.groups.find((group) => group.members.includes(name));
+  if (own === undefined || hasKey(listUnlimited(listSigners(own)), signedBy)) return;
   throw new UsageError(
     `the key ${
       fingerprint(signedBy)
-    } is not trusted on ${name}: sign with a key that is, connect ` +
+    } is not trusted on ${name}, or is limited: sign with another key, connect ` +
       "to another member, or add the key to the trusted keys there and reload the daemon",
   );
 }

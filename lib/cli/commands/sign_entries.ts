@@ -3,7 +3,7 @@
  *
  * The daemon may be that of a stolen member, so `gcheck` signs an entry only if
  * - it has verified a signature of the entry against a key that the user names, or
- * - the user has seen its whole content and agreed, or has given `-force`.
+ * - the user has seen its content and agreed, or has given `-force`.
  *
  * It never signs an entry that a member refuses: that is what a planted entry looks like in a cluster that
  * already requires signatures.
@@ -17,14 +17,22 @@ import {
   describeEntry,
   type EntrySubject,
 } from "../../daemon/api/operator_entries.ts";
+import { findLimitExcess, findOverreach } from "../../daemon/api/limited_entries.ts";
 import type { Entry } from "../../gossip/replication/entry.ts";
 import { describeNames } from "../../model/views/name_list.ts";
 import type { SigningRecord } from "../../model/views/records/json_types.ts";
 import { plural } from "../../model/views/text/counts.ts";
 import type { TextOptions } from "../../model/views/text/table.ts";
+import { type Deployment, DEPLOYMENTS } from "../../operations/deployments/record.ts";
 import { VERSIONS } from "../../operations/deployments/versions.ts";
 import { DEFINITIONS } from "../../operations/schedules/definition.ts";
-import { fingerprint, hasKey } from "../../operations/security/allowed_signers.ts";
+import {
+  type AllowedSigner,
+  findSigner,
+  fingerprint,
+  hasKey,
+  listUnlimited,
+} from "../../operations/security/allowed_signers.ts";
 import {
   COUNTERSIGNATURES,
   Countersignatures,
@@ -34,8 +42,13 @@ import {
   verifySigner,
 } from "../../operations/security/countersignatures.ts";
 import { KEY_LISTS } from "../../operations/security/key_list.ts";
-import { findRefusing, type KeySurvey } from "../../operations/security/key_survey.ts";
-import { formatPart, listParts, type ReviewedPart } from "../access/entry_review.ts";
+import { findRefusing, type KeySurvey, listSigners } from "../../operations/security/key_survey.ts";
+import {
+  formatPart,
+  listParts,
+  type ReviewedPart,
+  summarizeDeployment,
+} from "../access/entry_review.ts";
 import { readTrustedKeys } from "../access/stored_entries.ts";
 import { printOutput } from "../output.ts";
 import { receiptsStatus, receiptsText } from "../schedule_output.ts";
@@ -51,9 +64,9 @@ type Context = ContextOf<"keys">;
 /** A stored entry that the key of `-sign` has not signed yet. */
 export interface SigningCandidate extends EntrySubject {
   readonly entry: Entry;
-  /** The keys that have signed or countersigned it. */
-  readonly signers: readonly Uint8Array[];
-  /** Whether the user names one of those keys. */
+  readonly signedBy: Uint8Array | undefined;
+  readonly countersigners: readonly Uint8Array[];
+  /** Whether the user names one of those keys, and its limit allows the entry. */
   readonly isVerified: boolean;
   readonly refusedBy: readonly string[];
 }
@@ -120,12 +133,29 @@ export async function listCandidates(
   const findSchedule = (name: string) =>
     entries.find(({ collection, key }) => collection === DEFINITIONS && key === name);
   return entries.filter(isSignable).flatMap((entry): SigningCandidate[] => {
-    const signers = [verifySigner(entry) ?? [], lists.findKeys(entry)].flat();
-    if (hasKey(signers, publicKey)) return [];
-    const isVerified = signers.some((key) => hasKey(named, key));
+    const signed = { entry, signedBy: verifySigner(entry), countersigners: lists.findKeys(entry) };
+    if (isAccepted(signed, [{ name: "", publicKey }])) return [];
+    const { limit } = (signed.signedBy && findSigner(named, signed.signedBy)) ?? {};
+    const isVerified = isAccepted(signed, named) &&
+      !(limit && findOverreach(entry, limit, { held: entry, findSchedule }));
+    const refusedBy = survey.groups.filter((group) => !isAccepted(signed, listSigners(group)))
+      .flatMap(({ members }) => members).sort();
     const subject = describeEntry(entry, { wallMs: context.clock.wallMs(), findSchedule });
-    return [{ ...subject, entry, signers, isVerified, refusedBy: findRefusing(survey, signers) }];
+    return [{ ...subject, ...signed, isVerified, refusedBy }];
   });
+}
+
+/** Whether a member with these keys accepts a stored entry. */
+export function isAccepted(
+  { entry, signedBy, countersigners }: Pick<
+    SigningCandidate,
+    "entry" | "signedBy" | "countersigners"
+  >,
+  trusted: readonly AllowedSigner[],
+): boolean {
+  if (countersigners.some((key) => hasKey(listUnlimited(trusted), key))) return true;
+  const signer = signedBy && findSigner(trusted, signedBy);
+  return signer !== undefined && !(signer.limit && findLimitExcess(entry, signer.limit));
 }
 
 /** Countersignatures and lists of keys count only with the signature of their own key. */
@@ -211,10 +241,12 @@ function isReadable({ entry }: SigningCandidate): boolean {
 /** Leaves out the author, because nobody has verified it. */
 function splitCandidate({ title, entry }: SigningCandidate): ReviewedPart[] {
   const { collection, key } = entry;
+  const value = decodeEntryValue(entry);
+  if (collection === DEPLOYMENTS && value) return [summarizeDeployment(value as Deployment)];
   const shown = collection === VERSIONS
     ? `old version of schedule ${findScheduleOfVersion(key)}`
     : title;
-  return listParts(collection, shown, decodeEntryValue(entry));
+  return listParts(collection, shown, value);
 }
 
 function findScheduleOfVersion(key: string): string {

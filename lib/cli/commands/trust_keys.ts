@@ -19,7 +19,7 @@ import type { ContextOf } from "./context.ts";
 import { Interrupted } from "./interrupted.ts";
 import { findEqualList, putInForce } from "./key_list_delivery.ts";
 import { listAffected, makePlan, readTrustInput, type TrustPlan } from "./key_list_plan.ts";
-import { explainWithheld, formatPlan, recordChanges } from "./key_list_text.ts";
+import { explainWithheld, formatPlan, listLinesToCommit, recordChanges } from "./key_list_text.ts";
 import {
   chooseCandidates,
   countersign,
@@ -140,18 +140,24 @@ function report(context: Context, plan: TrustPlan, outcome: TrustOutcome): numbe
       : "repeat the command on a terminal without -yes to review it, or name the key that has " +
         "signed it with -trusted-keys",
   });
+  const lines = outcome.receipts || dryRun ? listLinesToCommit(plan) : [];
+  const commit = lines.length === 0
+    ? []
+    : [`commit to ${context.settings.secondArgument}, in place of the same keys:`, ...lines];
   const record: KeyListRecord = {
     key: fingerprint(plan.list.signedBy),
     cluster: plan.list.cluster,
     ...dryRun && { dry_run: true },
     changes: recordChanges(plan),
+    ...lines.length > 0 && { lines_to_commit: lines },
     ...signing,
     members: receipts,
   };
   printOutput(context, {
     text: (options) =>
       listSigningLines(signing).map((line) => `${printable(line)}\n`).join("") +
-      (ending ? `${ending}\n` : receiptsText("the list is in force", receipts, options)),
+      (ending ? `${ending}\n` : receiptsText("the list is in force", receipts, options)) +
+      commit.map((line) => `${printable(line)}\n`).join(""),
     document: record,
   });
   const hasStopped = decided.some((each) => isNeeded(each) && !chosen!.has(each));

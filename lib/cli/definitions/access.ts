@@ -211,10 +211,21 @@ export const ACCESS_COMMANDS = {
             value: wordList({ placeholder: "NAME,…" }),
             unset: "none",
             meaning: "The names or fingerprints of keys in FILE that may come back after a " +
-              "removal, or reach the members that lack them.",
+              "removal, lose or widen a limit, or reach members that have fewer keys.",
           },
           "dry-run": { ...SHARED_FLAGS["dry-run"], meaning: "Show the changes, and make none." },
-          ...shared("target", "nodes", "trusted-keys"),
+          target: {
+            ...SHARED_FLAGS.target,
+            brief: "limit the added keys to these members",
+            meaning: "Limit the keys that the list adds to the members that meet these " +
+              "conditions, and print their lines for FILE.",
+          },
+          nodes: {
+            ...SHARED_FLAGS.nodes,
+            brief: "refused; use -target",
+            meaning: "Refused, because all members get the same list.",
+          },
+          ...shared("trusted-keys"),
         },
       },
     },

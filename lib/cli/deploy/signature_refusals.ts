@@ -6,8 +6,10 @@
 import { describeNames } from "../../model/views/name_list.ts";
 import { BATCH_LABEL } from "../../model/views/node_results.ts";
 import { isUp } from "../../model/views/read_model.ts";
-import { fingerprint } from "../../operations/security/allowed_signers.ts";
-import { findRefusing } from "../../operations/security/key_survey.ts";
+import { isWithinLimit } from "../../model/target_limit.ts";
+import { listDefinitions } from "../../operations/schedules/versions.ts";
+import { findSigner, fingerprint } from "../../operations/security/allowed_signers.ts";
+import { findRefusing, type KeySurvey, listSigners } from "../../operations/security/key_survey.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
 import type { FileComparison } from "./file_comparison.ts";
@@ -28,7 +30,9 @@ export async function findSignatureRefusal(
   previews: readonly SchedulePreview[],
 ): Promise<SignatureRefusal | undefined> {
   const { signer } = compared;
-  const refusing = await listRefusing(context, compared);
+  const { refusing, survey } = await listRefusing(context, compared);
+  const excess = signer && survey && findExcess(survey, signer.key.publicKey, previews);
+  if (excess !== undefined) return excess;
   const targeted = new Set(previews.flatMap((it) => [...it.targeted, ...it.targetedBefore]));
   const inside = refusing.filter((name) => targeted.has(name));
   // A member that is too old cannot be asked for its keys, but it refuses the dry run.
@@ -54,12 +58,39 @@ export async function findSignatureRefusal(
   };
 }
 
+/** The first schedule whose stored or new target goes beyond the limit of a key. */
+function findExcess(
+  { groups }: KeySurvey,
+  key: Uint8Array,
+  previews: readonly SchedulePreview[],
+): SignatureRefusal | undefined {
+  for (const limit of groups.flatMap((group) => findSigner(listSigners(group), key)?.limit ?? [])) {
+    for (const { plan: { name, versions, next } } of previews) {
+      const [isStoredWithin, isNewWithin] = [versions, next].map((each) =>
+        listDefinitions(each).every(({ target }) => isWithinLimit(target, limit))
+      );
+      if (isStoredWithin && isNewWithin) continue;
+      return {
+        problem: `the key is limited to ${
+          JSON.stringify(limit)
+        }, and schedule ${name} may target other members`,
+        remedy: isStoredWithin ? "add those conditions to its target" : "sign with another key",
+        mayBeForced: false,
+      };
+    }
+  }
+  return undefined;
+}
+
 async function listRefusing(
   context: CommandContext,
   { signer, facts: { members } }: FileComparison,
-): Promise<string[]> {
+): Promise<{ refusing: string[]; survey?: KeySurvey }> {
   const up = members.filter((member) => isUp(member) && member.runsGossipcheck);
-  if (signer === undefined) return up.filter((it) => it.requiresSignatures).map(({ name }) => name);
-  if (up.every(({ requiresSignatures }) => requiresSignatures === false)) return [];
-  return findRefusing(await apiOf(context).ask({ type: "trusted_keys" }), [signer.key.publicKey]);
+  if (signer === undefined) {
+    return { refusing: up.filter((it) => it.requiresSignatures).map(({ name }) => name) };
+  }
+  if (up.every(({ requiresSignatures }) => requiresSignatures === false)) return { refusing: [] };
+  const survey = await apiOf(context).ask({ type: "trusted_keys" });
+  return { refusing: findRefusing(survey, [signer.key.publicKey]), survey };
 }

@@ -72,6 +72,7 @@ import { REPLACED_FILE } from "../../model/replaced_file_codec.ts";
 import { SALTED_VALUE, SIGNED_COMPARISON } from "../../operations/secrets/entry.ts";
 import { DEPLOYMENT_RECORD } from "../../operations/deployments/history_codec.ts";
 import {
+  KEY_LIMITS,
   KEY_NAMES,
   PUBLIC_KEYS,
   type TrustingMembers,
@@ -582,7 +583,12 @@ export const REPLIES = {
   trusted_keys: {
     /** The members that trust the same keys, with those public keys. */
     groups: list(
-      record<TrustingMembers>({ members: list(NODE_NAME), keys: PUBLIC_KEYS, names: KEY_NAMES }),
+      record<TrustingMembers>({
+        members: list(NODE_NAME),
+        keys: PUBLIC_KEYS,
+        names: KEY_NAMES,
+        limits: KEY_LIMITS,
+      }),
     ),
     /** The members that are up, but have not answered. */
     unanswered: list(NODE_NAME),

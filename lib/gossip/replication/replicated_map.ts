@@ -85,6 +85,14 @@ export interface Receipt {
  */
 export type ChangeListener = (entry: Entry, isLocal: boolean, lost?: Entry) => void;
 
+/** Judges an operator's entry by the one that it replaces. */
+export interface EntryGuard {
+  /** Why a trusted entry may not replace `held`. */
+  refusal(entry: Entry, held: Entry | undefined): string | undefined;
+  /** Whether an entry may have to yield to an older one that this node has not seen. */
+  isProvisional(entry: Entry): boolean;
+}
+
 /** What a map needs of its node. */
 export interface MapHost {
   /** The name of this node. */
@@ -93,6 +101,7 @@ export interface MapHost {
   readonly log: Log;
   /** Why this node does not trust an operator's entry. */
   distrust(entry: Entry): string | undefined;
+  guard?(): EntryGuard | undefined;
   /** Sends an entry that was written here to the other members. */
   spread(entry: Entry): void;
 }
@@ -111,6 +120,8 @@ export class ReplicatedMap {
   readonly #distrustListeners: (() => void)[] = [];
   /** The keys whose present versions the disk has refused. */
   readonly #unstored = new Set<string>();
+  /** The keys of which this node has held only provisional versions. */
+  readonly #provisional = new Set<string>();
   #trusted = new WeakMap<Entry, boolean>();
   readonly #listeners: ChangeListener[] = [];
   /** Changes wait for each other, so that the disk gets the versions of a key in their order. */
@@ -212,6 +223,7 @@ export class ReplicatedMap {
     return this.#inTurn(async () => {
       if (!this.lacks(entry)) return this.get(entry.key)?.hash === entry.hash;
       if (distrust !== undefined) return this.#turnAway(entry, distrust);
+      if (!isNewer(entry, this.get(entry.key)) && !this.#yieldsTo(entry)) return false;
       const obsolete = this.#rules.isObsolete?.(entry) ?? false;
       const refusal = obsolete ? undefined : this.#refusal(entry);
       if (obsolete && this.#entries.has(entry.key) && this.#refusal(entry) === undefined) {
@@ -223,7 +235,8 @@ export class ReplicatedMap {
       if (obsolete || refusal !== undefined) {
         this.#refused.set(entry.hash, refusal ?? "it has expired");
         if (refusal !== undefined) this.#logRefusal(entry, refusal);
-        if (!obsolete && this.byOperators && !this.trusts(entry)) this.#noteDistrust(entry);
+        const isDistrusted = this.byOperators && (!this.trusts(entry) || this.#guardRefusal(entry));
+        if (!obsolete && isDistrusted) this.#noteDistrust(entry);
         return false;
       }
       // A removal must take effect even if the disk is full.
@@ -244,7 +257,9 @@ export class ReplicatedMap {
 
   /** Whether a version that a peer holds is worth fetching. */
   lacks(version: Version): boolean {
-    return isNewer(version, this.get(version.key)) &&
+    const held = this.get(version.key);
+    return (isNewer(version, held) ||
+      (version.hash !== held!.hash && this.#isProvisional(held!))) &&
       this.#refused.get(version.hash) === undefined && this.#rules.needs?.(version.key) !== false;
   }
 
@@ -345,8 +360,26 @@ export class ReplicatedMap {
     if (entry.collection !== name) return `the entry belongs to ${entry.collection}, not ${name}`;
     const excess = this.#findExcess(entry);
     if (excess !== undefined && !this.#rules.makesRoom?.(entry)) return excess;
-    return (this.byOperators ? this.#host.distrust(entry) : undefined) ??
+    return (this.byOperators
+      ? this.#host.distrust(entry) ?? this.#guardRefusal(entry)
+      : undefined) ??
       this.#rules.refusal(entry);
+  }
+
+  #guardRefusal(entry: Entry): string | undefined {
+    return this.#host.guard?.()?.refusal(entry, this.get(entry.key));
+  }
+
+  #isProvisional(entry: Entry): boolean {
+    return this.#provisional.has(entry.key) && !!this.#host.guard?.()?.isProvisional(entry);
+  }
+
+  /** Whether the provisional version of a key could not have replaced this older one. */
+  #yieldsTo(older: Entry): boolean {
+    const refusal = this.#host.guard?.()?.refusal(this.get(older.key)!, older);
+    const yields = refusal !== undefined && !this.#isProvisional(older);
+    if (!yields) this.#refused.set(older.hash, "a newer version replaces it");
+    return yields;
   }
 
   #findExcess(entry: Entry): string | undefined {
@@ -408,6 +441,9 @@ export class ReplicatedMap {
   }
 
   #apply(entry: Entry, isLocal: boolean, lost?: Entry): void {
+    if (!this.byOperators || !this.#host.guard?.()?.isProvisional(entry)) {
+      this.#provisional.delete(entry.key);
+    } else if (!this.#entries.has(entry.key)) this.#provisional.add(entry.key);
     this.#set(entry.key, entry);
     // An entry that was refused for a limit may fit after a removal.
     if (entry.value === undefined) this.reconsider();

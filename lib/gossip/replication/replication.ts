@@ -24,7 +24,13 @@ import { type Absence, CatchUp } from "./catch_up.ts";
 import { findBucket, listDifferences, LISTED_VERSIONS_MAX, sumBuckets } from "./differences.ts";
 import { type Entry, isNewer, type Version } from "./entry.ts";
 import { COMPARE, DIFFERENCES, FETCH, PUSH, PUSH_RECEIPT, VERSIONS } from "./methods.ts";
-import { KEYS_MAX, type MapRules, type Receipt, ReplicatedMap } from "./replicated_map.ts";
+import {
+  type EntryGuard,
+  KEYS_MAX,
+  type MapRules,
+  type Receipt,
+  ReplicatedMap,
+} from "./replicated_map.ts";
 import { within } from "../../base/platform/on_abort.ts";
 
 /** Time between two rounds of anti-entropy. Lower fills a gap sooner, and costs two packets a round. */
@@ -89,6 +95,7 @@ export class Replication {
   /** The hashes of the entries that were written since this node's start, until it has caught up. */
   readonly #fresh = new BoundedMap<string, true>({ max: KEYS_MAX });
   #hasFetched = false;
+  #guard: EntryGuard | undefined;
 
   constructor(options: ReplicationOptions) {
     this.#options = options;
@@ -163,12 +170,18 @@ export class Replication {
   map(rules: MapRules): ReplicatedMap {
     const { self, records, log, distrust = () => undefined } = this.#options;
     const spread = (entry: Entry) => this.#push(entry, this.#peers());
-    const host = { self, log, spread, distrust, records: records(`replica.${rules.name}`) };
+    const guard = () => this.#guard;
+    const host = { self, log, spread, distrust, guard, records: records(`replica.${rules.name}`) };
     const map = new ReplicatedMap(rules, host);
     if (rules.byOperators) map.onChange(() => this.#options.onOperatorEntry?.());
     map.onChange((entry, isLocal) => isLocal && this.#noteFresh(entry));
     this.#maps.set(rules.name, map);
     return map;
+  }
+
+  /** Sets the one guard of all maps that operators write. */
+  setGuard(guard: EntryGuard): void {
+    this.#guard = guard;
   }
 
   /** The open map of a collection. */

@@ -74,10 +74,14 @@ const NOTE = row<DeploymentNote>({
   hasReturned: trailing(boolean),
 });
 
+/** Whether the signer of a record may commit or remove a schedule. */
+export type MayDecide = (record: Entry, schedule: string, effect: "commit" | "removal") => boolean;
+
 /** The deployments of one node. */
 export class DeploymentStore {
   readonly #clock: Clock;
   readonly #self: string;
+  readonly #mayDecide: MayDecide;
   readonly #records: ReplicatedMap;
   readonly #notes: ReplicatedMap;
   /** By id: the record, with the aborts of members applied. */
@@ -90,13 +94,15 @@ export class DeploymentStore {
 
   /** Opens the maps. Raises `StoreError` and `WireError`. */
   constructor(
-    { replication, clock, self }: {
+    { replication, clock, self, mayDecide }: {
+      mayDecide: MayDecide;
       replication: Pick<Replication, "map">;
       clock: Clock;
       self: string;
     },
   ) {
     this.#self = self;
+    this.#mayDecide = mayDecide;
     this.#clock = clock;
     this.#notes = replication.map({
       name: DEPLOYMENT_NOTES,
@@ -149,6 +155,7 @@ export class DeploymentStore {
   isFinal(id: string, schedule: string): boolean {
     const deployment = this.get(id);
     if (deployment === undefined || !isDeployed(deployment, schedule)) return false;
+    if (!this.#mayDecide(this.#records.get(id)!, schedule, "commit")) return false;
     if (deployment.state === "committed") return true;
     return deployment.rollbackEnd !== undefined && !this.isOpen(id);
   }
@@ -161,7 +168,9 @@ export class DeploymentStore {
           .map((step) => [`${step.schedule}/${step.counter}`, id] as const)
       ),
     );
-    return this.#pruners.get(`${key}/${counter}`);
+    const id = this.#pruners.get(`${key}/${counter}`);
+    const record = id && this.#records.get(id);
+    return record && !this.#mayDecide(record, key, "removal") ? undefined : id;
   }
 
   /** A member's abort that has lost against the commit. */

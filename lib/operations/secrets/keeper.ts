@@ -82,7 +82,12 @@ export interface KeeperOptions extends Runtime, Pick<PullerOptions, "calls"> {
   readonly readOwnFiles: ReadSecrets | undefined;
   readonly trust: Pick<
     Trust,
-    "secretRefusal" | "handsOnSecrets" | "judgeEntry" | "secretMoving" | "secretDeleted"
+    | "secretRefusal"
+    | "handsOnSecrets"
+    | "judgeEntry"
+    | "mayAnswer"
+    | "secretMoving"
+    | "secretDeleted"
   >;
   /** Whether this node sends and accepts only encrypted traffic. */
   readonly isEncrypted: () => boolean;
@@ -396,7 +401,7 @@ export class SecretKeeper {
   #compare(signed: SignedComparison): boolean | undefined {
     const { map, trust } = this.#options;
     const comparison = readComparison(signed);
-    if (comparison === undefined || trust.judgeEntry(signed).refusal) return undefined;
+    if (comparison === undefined || !trust.mayAnswer(signed)) return undefined;
     const { name, salt, commitment, isOfStaged } = comparison;
     const entry = map.get(name);
     const held = this.#findCommitted(entry, isOfStaged ? "staged" : "current");

@@ -1,7 +1,8 @@
 /**
  * The file of `-trusted-keys`: the public keys whose batches run, in the form of ssh's allowed signers
  * (ssh-keygen(1), "ALLOWED SIGNERS"): `name ssh-ed25519 BASE64 [comment]`, one a line. The line of a `.pub` file
- * is accepted too: the first word of its comment is then the name.
+ * is accepted too: the first word of its comment is then the name. `target="CONDITIONS"` before the key type
+ * limits a key to some members.
  * @module
  */
 import { Buffer } from "node:buffer";
@@ -9,6 +10,7 @@ import { createHash } from "node:crypto";
 import { equals } from "@std/bytes";
 import { UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
+import { isLimit, joinLimits } from "../../model/target_limit.ts";
 import { PUBLIC_KEY_BYTES } from "./signing.ts";
 import { SSH_ED25519 as KEY_TYPE, sshNumber, sshString } from "./ssh_wire.ts";
 
@@ -19,9 +21,12 @@ const ENCODED_PREFIX = Buffer.concat([sshString(KEY_TYPE), sshNumber(PUBLIC_KEY_
 const SSH_OPTION =
   /="|(^|,)(@?cert-authority|@revoked|restrict|verify-required|no-(pty|user-rc|touch-required|\w+-forwarding))(,|$)/i;
 
+/** A line with a limit: its name, its conditions, and the rest. */
+const LIMITED_LINE = /^([^\s#]\S*\s+)??target="(.*?)"\s+(ssh-ed25519\s.*)$/;
+
 /** The types of OpenSSH's public keys, such as `ssh-rsa` and `sk-ssh-ed25519@openssh.com`. */
 const SSH_KEY_TYPE = /^(?:ssh|ecdsa|sk)-[\w.@-]{1,60}$/;
-/** Hexadecimal digits of `digestKeys`. */
+/** Hexadecimal digits of `digestSigners`. */
 const DIGEST_DIGITS = 32;
 
 /** A signer whose batches run. */
@@ -30,12 +35,15 @@ export interface AllowedSigner {
   readonly name: string;
   /** The signer's public key, 32 bytes. */
   readonly publicKey: Uint8Array;
+  /** The conditions of `-target` that select the members on which the key may act. Default: all. */
+  readonly limit?: string | undefined;
 }
 
 /** One line of the file, its key type included, so that `ssh-keygen` reads it as well. */
 export function formatAllowedSigner(signer: AllowedSigner): string {
   const encoded = Buffer.concat([ENCODED_PREFIX, signer.publicKey]).toString("base64");
-  return `${signer.name} ${KEY_TYPE} ${encoded}`;
+  const option = signer.limit === undefined ? "" : ` target="${signer.limit}"`;
+  return `${signer.name}${option} ${KEY_TYPE} ${encoded}`;
 }
 
 /** A key's fingerprint: `SHA256:` and a hash, as `ssh-keygen -l` shows it. */
@@ -64,9 +72,23 @@ export function listKeys(signers: readonly AllowedSigner[]): Uint8Array[] {
   return signers.map(({ publicKey }) => publicKey);
 }
 
-/** A hash of a set of public keys, in hexadecimal. Their order and repetitions do not count. */
-export function digestKeys(keys: readonly Uint8Array[]): string {
-  const distinct = [...new Set(keys.map((key) => key.toHex()))].sort();
+/** The signer with a public key. */
+export function findSigner(
+  signers: readonly AllowedSigner[],
+  key: Uint8Array,
+): AllowedSigner | undefined {
+  return signers.find(({ publicKey }) => equals(publicKey, key));
+}
+
+/** The public keys of the signers that have no limit. */
+export function listUnlimited(signers: readonly AllowedSigner[]): Uint8Array[] {
+  return listKeys(signers.filter(({ limit }) => limit === undefined));
+}
+
+/** A hash of some keys and their limits, in hexadecimal. Names, order and repetitions do not count. */
+export function digestSigners(signers: readonly AllowedSigner[]): string {
+  const lines = signers.map(({ publicKey, limit = "" }) => publicKey.toHex() + limit);
+  const distinct = [...new Set(lines)].sort();
   return createHash("sha256").update(distinct.join()).digest("hex").slice(0, DIGEST_DIGITS);
 }
 
@@ -84,14 +106,16 @@ export function parseAllowedSigners(
   const signers: AllowedSigner[] = [];
   const unusable: string[] = [];
   for (const [index, line] of text.split(/\r\n?|\n/).entries()) {
-    const words = line.trim().split(/\s+/);
+    const [, name = "", limit, rest] = LIMITED_LINE.exec(line.trim()) ?? [];
+    const words = (rest === undefined ? line.trim() : name + rest).split(/\s+/);
     if (words[0] === "" || words[0]?.startsWith("#")) continue;
     const where = `${source} line ${index + 1}`;
     const type = words.find((word, at) =>
       SSH_KEY_TYPE.test(word) && words[at + 1]?.startsWith("AAAA")
     );
-    if (type === undefined || type === KEY_TYPE) signers.push(parseLine(words, where));
-    else unusable.push(`${where} has a key of type ${type}; expected ${KEY_TYPE}`);
+    if (type === undefined || type === KEY_TYPE) {
+      signers.push({ ...parseLine(words, where), ...parseLimit(limit, where) });
+    } else unusable.push(`${where} has a key of type ${type}; expected ${KEY_TYPE}`);
   }
   if (unusable.length > 0 && (onSkipped === undefined || signers.length === 0)) {
     throw new UsageError(`${unusable[0]}: replace or remove the line`);
@@ -102,7 +126,14 @@ export function parseAllowedSigners(
     );
   }
   for (const problem of unusable) onSkipped!(problem);
-  return signers;
+  // A second line of a key must not lift the limit of the first.
+  const limited = signers.filter(({ limit }) => limit !== undefined);
+  return signers.map((signer) => {
+    const same = limited.filter(({ publicKey }) => equals(publicKey, signer.publicKey));
+    return same.length === 0
+      ? signer
+      : { ...signer, limit: joinLimits(same.map((it) => it.limit)) };
+  });
 }
 
 /**
@@ -117,6 +148,16 @@ export function describeSshOption(
   if (signer === undefined) return undefined;
   return `${source} has the ssh option ${printable(signer.name)} before a key, which does not ` +
     "restrict what the key may sign; replace the option with a name, or remove the line";
+}
+
+function parseLimit(limit: string | undefined, where: string): Pick<AllowedSigner, "limit"> {
+  if (limit === undefined) return {};
+  if (isLimit(limit)) return { limit };
+  throw new UsageError(
+    `${where} has target="${
+      printable(limit)
+    }"; expected conditions as for -target, such as role!=db`,
+  );
 }
 
 function parseLine(words: readonly string[], where: string): AllowedSigner {

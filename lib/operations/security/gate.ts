@@ -1,12 +1,19 @@
 /**
  * Authorization of batches by their signature: if the node has trusted keys, a batch must be signed by
  * one of them and be valid by this node's clock.
+ *
+ * If that key is limited, also:
+ * B1. The batch runs checks. So the key changes no tags, by which its limit selects, and no cluster key.
+ * B2. This node is within the limit, or outside the batch's target. It then only passes the batch on. The node
+ *     decides by its own tags and facts, when it accepts the batch and again before it runs it.
  * @module
  */
 import { NOT_SIGNED_BY } from "../../base/errors.ts";
 import { equals } from "@std/bytes";
 import { formatDuration } from "../../base/duration.ts";
 import type { Batch } from "../../model/batch.ts";
+import { readBody } from "../../model/body.ts";
+import { matchesTarget, type TargetedMember } from "../../model/target.ts";
 import { SIGNED_CLOCK_TOLERANCE_MS } from "../../base/limits.ts";
 import { inFlag } from "../../base/flag_errors.ts";
 import type { Refusal } from "../../gossip/batches/types.ts";
@@ -38,6 +45,8 @@ export interface Admission {
   readonly refusal?: Refusal;
   /** The name of the trusted key that signed it, verified. */
   readonly signer?: string;
+  /** The limit of that key. */
+  readonly limit?: string;
 }
 
 /** Judges batches by the trusted keys as they were last read. */
@@ -57,11 +66,6 @@ export class TrustGate {
   /** The file of the keys; undefined if every batch is accepted. */
   get file(): string | undefined {
     return this.#file;
-  }
-
-  /** The trusted public keys; undefined if every batch is accepted. */
-  get keys(): Uint8Array[] | undefined {
-    return this.#signers?.map(({ publicKey }) => publicKey);
   }
 
   /** The trusted keys with their names; undefined if every batch is accepted. */
@@ -105,15 +109,16 @@ export class TrustGate {
     };
   }
 
-  /** Whether a batch is accepted, and which key signed it. */
-  judge(batch: Batch): Admission {
+  /** Whether a batch is accepted, and which key signed it. Without `self`, a limited key signs nothing. */
+  judge(batch: Batch, self?: TargetedMember): Admission {
     const verdict = this.judgeSignature(batch);
-    const untimely = verdict.signer === undefined ? undefined : this.#untimely(batch);
-    return untimely === undefined ? verdict : { ...verdict, ...told(untimely) };
+    if (verdict.signer === undefined) return verdict;
+    const problem = this.#untimely(batch) ?? findBatchExcess(batch, verdict.limit, self);
+    return problem === undefined ? verdict : { ...verdict, ...told(problem) };
   }
 
   /**
-   * Whether a trusted key has signed a batch or a replicated entry. The time of the signature is not checked.
+   * Whether a trusted key has signed a batch or a replicated entry. Its time and its limit are not checked.
    */
   judgeSignature(batch: Signed): Admission {
     const signers = this.#signers;
@@ -137,7 +142,7 @@ export class TrustGate {
       // A forged batch was not sent by the origin that it names, so the origin is not notified.
       return { refusal: { reason } };
     }
-    return { signer: signer.name };
+    return { signer: signer.name, ...signer.limit !== undefined && { limit: signer.limit } };
   }
 
   /** The name of the key that an accepted batch is signed by. */
@@ -172,8 +177,27 @@ export class TrustGate {
   }
 }
 
+/** Rules B1 and B2: why a key with this limit may not sign a batch. */
+export function findBatchExcess(
+  { body, target }: Pick<Batch, "body" | "target">,
+  limit: string | undefined,
+  self: TargetedMember | undefined,
+): string | undefined {
+  if (limit === undefined) return undefined;
+  const problem = `its key is limited to ${JSON.stringify(limit)}`;
+  if (
+    self === undefined || (matchesTarget(target, self) && !matchesTarget({ where: limit }, self))
+  ) {
+    return `${problem}, which does not select this node`;
+  }
+  const { type } = readBody(body);
+  return type === "tags" || type === "keys"
+    ? `${problem}, and a limited key may not change ${type}`
+    : undefined;
+}
+
 /** A refusal whose reason is the same for the origin. */
-function told(reason: string): Pick<Admission, "refusal"> {
+export function told(reason: string): Pick<Admission, "refusal"> {
   return { refusal: { reason, toOrigin: reason } };
 }
 

@@ -9,13 +9,15 @@
  */
 import { createHash } from "node:crypto";
 import { equals } from "@std/bytes";
-import { NAME_MAX_BYTES } from "../../base/limits.ts";
+import { NAME_MAX_BYTES, TARGET_MAX_BYTES } from "../../base/limits.ts";
 import {
   boolean,
   bytes,
+  type Codec,
   count,
   encodeMessage,
   list,
+  mapped,
   optional,
   row,
   text,
@@ -25,7 +27,8 @@ import {
 import type { Entry } from "../../gossip/replication/entry.ts";
 import { KEYS_MAX, type MapRules } from "../../gossip/replication/replicated_map.ts";
 import { TARGET, type Target } from "../../model/target.ts";
-import { type AllowedSigner, hasKey, isSignerName, listKeys } from "./allowed_signers.ts";
+import { isLimit } from "../../model/target_limit.ts";
+import { type AllowedSigner, hasKey, isSignerName, listUnlimited } from "./allowed_signers.ts";
 import { verifySigner } from "./countersignatures.ts";
 import { PUBLIC_KEYS } from "./key_survey.ts";
 import { PUBLIC_KEY_BYTES } from "./signing.ts";
@@ -63,6 +66,7 @@ export interface KeyList {
   readonly signers: readonly AllowedSigner[];
   /** The keys that it takes away, and those that the lists before it have taken away. */
   readonly removed: readonly Uint8Array[];
+  /** The members that take it. Only a list of 0.13.0 selects some. */
   readonly target: Target;
   /** For the members that may lack keys on purpose. */
   readonly conditions: readonly GainCondition[];
@@ -83,17 +87,43 @@ const NAME = text({ min: 1, max: NAME_MAX_BYTES });
 /** The encoding of the id of a list. */
 export const LIST_ID = text({ max: 64 });
 
-/** The encoding of a list. */
-export const KEY_LIST = row<KeyList>({
+/** The limited keys come last, where 0.13.0 does not read them: it would trust them without their limits. */
+const STORED = row<KeyList & { readonly limited?: readonly AllowedSigner[] | undefined }>({
   cluster: NAME,
   atMs: count(),
   signedBy: PUBLIC_KEY,
-  signers: list(row<AllowedSigner>({ name: NAME, publicKey: PUBLIC_KEY }), LISTED_KEYS_MAX),
+  signers: list(
+    row<Omit<AllowedSigner, "limit">>({ name: NAME, publicKey: PUBLIC_KEY }),
+    LISTED_KEYS_MAX,
+  ),
   removed: PUBLIC_KEYS,
   target: TARGET,
   conditions: list(row<GainCondition>({ members: list(NAME), keys: PUBLIC_KEYS, atMs: count() })),
   isStolen: optional(boolean),
   chain: trailing(row<ListChain>({ replaces: list(LIST_ID), stolen: PUBLIC_KEYS })),
+  limited: trailing(list(
+    row<AllowedSigner>({
+      name: NAME,
+      publicKey: PUBLIC_KEY,
+      limit: optional(text({ max: TARGET_MAX_BYTES })),
+    }),
+    LISTED_KEYS_MAX,
+  )),
+});
+
+/** The encoding of a list. */
+export const KEY_LIST: Codec<KeyList> = mapped(STORED, {
+  write: (list: KeyList) => {
+    const { full = [], limited } = Object.groupBy(
+      list.signers,
+      (it) => it.limit ? "limited" : "full",
+    );
+    return { ...list, signers: full, limited };
+  },
+  read: ({ limited = [], ...list }): KeyList => ({
+    ...list,
+    signers: [...list.signers, ...limited],
+  }),
 });
 
 /** The rules of the map. A member with trusted keys also stores only the lists of signers that it trusts. */
@@ -120,7 +150,8 @@ export function decodeKeyList(
 }
 
 /**
- * The list in an entry, if the entry has a valid signature of `signedBy`, and that key is on the list. A
+ * The list in an entry, if the entry has a valid signature of `signedBy`, and that key is on the list
+ * without a limit. A
  * countersignature does not count.
  */
 export function verifyKeyList(entry: Entry): StoredKeyList | undefined {
@@ -129,8 +160,10 @@ export function verifyKeyList(entry: Entry): StoredKeyList | undefined {
   const { signedBy, signers } = stored;
   const signer = verifySigner(entry);
   const isValid = signer !== undefined && equals(signer, signedBy) &&
-    hasKey(listKeys(signers), signedBy) &&
-    signers.every(({ name }) => isSignerName(name));
+    hasKey(listUnlimited(signers), signedBy) &&
+    signers.every(({ name, limit }) =>
+      isSignerName(name) && (limit === undefined || isLimit(limit))
+    );
   return isValid ? stored : undefined;
 }
 

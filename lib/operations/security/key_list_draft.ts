@@ -10,17 +10,20 @@
  * D. Until the heads are all of the chain, members may have different keys on purpose. One that lacks a key in use
  *    then gains none, unless `-grant` names that key, or all that it would gain. A member that is down tests this
  *    itself. The next list repeats the condition for the members that are not known to meet it.
+ * E. A key keeps its limit, unless the file has a narrower one or `-grant` names the key. A new limit needs all
+ *    members to enforce it. Until then, the key stays as it is.
  * @module
  */
-import { type AllowedSigner, hasKey, listKeys } from "./allowed_signers.ts";
+import { isWithinLimit } from "../../model/target_limit.ts";
+import { type AllowedSigner, findSigner, hasKey, listKeys } from "./allowed_signers.ts";
 import {
   type GainCondition,
   type KeyList,
   LISTED_KEYS_MAX,
   type StoredKeyList,
 } from "./key_list.ts";
-import { compareLists, isFromFuture, listHeads } from "./key_list_rules.ts";
-import type { TrustingMembers } from "./key_survey.ts";
+import { compareLists, findLimit, isFromFuture, listHeads } from "./key_list_rules.ts";
+import { listSigners, type TrustingMembers } from "./key_survey.ts";
 
 /** Maximum removals that a list repeats. */
 const REMOVALS_MAX = 2_000;
@@ -30,10 +33,11 @@ const ANCESTORS_MAX = 200;
 const CONDITIONS_MAX = 32;
 
 /** What the operator asks for. */
-export interface WantedList
-  extends Pick<KeyList, "cluster" | "signedBy" | "signers" | "target" | "isStolen"> {
+export interface WantedList extends Pick<KeyList, "cluster" | "signedBy" | "signers" | "isStolen"> {
   /** The keys that `-grant` names. */
   readonly granted: readonly Uint8Array[];
+  /** The conditions of `-target`. They limit the keys that the list adds. */
+  readonly limit: string | undefined;
 }
 
 /** What the client knows. Except for the lists and the time, it is the unsigned word of a daemon. */
@@ -42,6 +46,8 @@ export interface ClusterKeys {
   readonly groups: readonly TrustingMembers[];
   /** The names of the members that may require signatures, also of those that are down. */
   readonly members: readonly string[];
+  /** Whether all members, also those that are down, enforce limits. */
+  readonly enforcesLimits: boolean;
   /** The stored lists of this cluster, verified. */
   readonly lists: readonly StoredKeyList[];
   /** The client's present Unix time. */
@@ -51,20 +57,25 @@ export interface ClusterKeys {
 /** A line of the operator's file that a list does not put in force. */
 export interface WithheldKey {
   readonly signer: AllowedSigner;
-  /** `lacking`: some members do not gain it. */
-  readonly cause: "stolen" | "removed" | "lacking";
+  /** `lacking`: some members do not gain it. `limited`: it keeps its limit. `too_old`: it gets none. */
+  readonly cause: "stolen" | "removed" | "lacking" | "limited" | "too_old";
 }
 
 /** A list, and how it differs from the operator's file. */
 export interface ListDraft {
   readonly list: KeyList;
   readonly withheld: readonly WithheldKey[];
+  /** The lines of the file with the limit of `-target` added. */
+  readonly file: readonly AllowedSigner[];
   /** Whether the file takes a key away. Nothing that is withheld may then stop the list. */
   readonly isRemoval: boolean;
 }
 
-/** Rules A to D. */
-export function draftList({ granted, ...wanted }: WantedList, cluster: ClusterKeys): ListDraft {
+/** Rules A to E. */
+export function draftList(
+  { granted, limit, ...wanted }: WantedList,
+  cluster: ClusterKeys,
+): ListDraft {
   const { groups, wallMs } = cluster;
   const lists = cluster.lists.toSorted((a, b) => compareLists(b, a));
   const heads = listHeads(lists);
@@ -75,16 +86,36 @@ export function draftList({ granted, ...wanted }: WantedList, cluster: ClusterKe
   const inFile = listKeys(wanted.signers);
 
   const past = readRemovals(heads, groups, wanted.isStolen ? inFile : [...trusted, ...inFile]);
-  const barred = wanted.signers.flatMap((signer): WithheldKey[] => {
-    const isIn = (keys: readonly Uint8Array[]) => hasKey(keys, signer.publicKey);
-    if (isIn([wanted.signedBy])) return [];
-    if (isIn(past.surelyStolen)) return [{ signer, cause: "stolen" }];
-    return isIn(past.removed) && !isIn(granted) ? [{ signer, cause: "removed" }] : [];
+  const onHeads = heads.flatMap((head) => listKeys(head.signers));
+  const isKnown = (key: Uint8Array) =>
+    hasKey([...trusted, ...onHeads], key) && !hasKey(past.removed, key);
+  const limiting = [...heads, ...groups.map((group) => ({ signers: listSigners(group) }))];
+  const chained = heads.filter(({ chain }) => chain);
+  const findPresent = (key: Uint8Array) =>
+    findLimit(chained.some(({ signers }) => findSigner(signers, key)) ? heads : limiting, key);
+
+  const file = wanted.signers.map((signer) => {
+    const isMeant = !isKnown(signer.publicKey) || findPresent(signer.publicKey) === limit;
+    return isMeant && limit ? { ...signer, limit: signer.limit ?? limit } : signer;
   });
-  const signers = wanted.signers.filter((each) => !barred.some(({ signer }) => signer === each));
+  const barred: WithheldKey[] = [];
+  const signers = file.flatMap((signer) => {
+    const isIn = (keys: readonly Uint8Array[]) => hasKey(keys, signer.publicKey);
+    const present = findPresent(signer.publicKey);
+    const withhold = (cause: WithheldKey["cause"]) => {
+      barred.push({ signer, cause });
+      return isKnown(signer.publicKey) ? { ...signer, limit: present } : [];
+    };
+    if (isIn([wanted.signedBy])) return { ...signer, limit: undefined };
+    if (isIn(past.surelyStolen)) return withhold("stolen");
+    if (isIn(past.removed) && !isIn(granted)) return withhold("removed");
+    if (signer.limit === present) return signer;
+    const isWider = present !== undefined && !isWithinLimit({ where: signer.limit }, present);
+    if (isWider && !isIn(granted)) return withhold("limited");
+    return signer.limit === undefined || cluster.enforcesLimits ? signer : withhold("too_old");
+  });
   const listed = listKeys(signers);
 
-  const onHeads = heads.flatMap((head) => listKeys(head.signers));
   const ending = [
     ...subtract(trusted, inFile, LISTED_KEYS_MAX),
     ...subtract(onHeads, [...inFile, ...past.removed], LISTED_KEYS_MAX),
@@ -116,11 +147,11 @@ export function draftList({ granted, ...wanted }: WantedList, cluster: ClusterKe
       atMs,
       removed: subtract([...ending, ...signing, ...stolen, ...past.removed], listed),
       conditions,
-      chain: wanted.target.where ?? wanted.target.nodes?.length
-        ? undefined
-        : { replaces: [...replaces], stolen },
+      target: {},
+      chain: { replaces: [...replaces], stolen },
     },
     withheld: [...barred, ...lacking.map((signer) => ({ signer, cause: "lacking" as const }))],
+    file,
     isRemoval: ending.length > 0 || !!wanted.isStolen,
   };
 }

@@ -20,7 +20,7 @@ import type { ReplicatedMap } from "../../gossip/replication/replicated_map.ts";
 import type { Replication } from "../../gossip/replication/replication.ts";
 import type { TargetedMember } from "../../model/target.ts";
 import type { NoticeRecord } from "../../model/views/view/notices.ts";
-import { digestKeys, fingerprint, listKeys } from "./allowed_signers.ts";
+import { digestSigners, fingerprint } from "./allowed_signers.ts";
 import {
   decodeKeyList,
   KEY_LIST_RULES,
@@ -136,8 +136,7 @@ export class KeyListFollower {
       );
     if (list === undefined) return [];
     const obstacle = findObstacle(list, reader);
-    const after = listKeys(applyList(list, reader));
-    if (digestKeys(after) === digestKeys(listKeys(reader.signers!))) return [];
+    if (digestSigners(applyList(list, reader)) === digestSigners(reader.signers!)) return [];
     if (obstacle === undefined && this.#failure === undefined) return [];
     const [cause, remedy] = obstacle ? describeObstacle(obstacle, list) : [
       this.#failure,
@@ -157,7 +156,7 @@ export class KeyListFollower {
     if (list !== undefined) this.#lists.set(list.id, list);
   }
 
-  /** Rule 12. */
+  /** Rule 13. */
   #makesRoom(entry: Entry): boolean {
     const list = verifyKeyList(entry);
     if (!list?.isStolen) return false;
@@ -209,7 +208,7 @@ export class KeyListFollower {
   async #takeAll(): Promise<void> {
     if (this.#lists.size === 0) return;
     const { trust, log, onKeysChange } = this.#options;
-    const before = digestKeys(listKeys(trust.trustedSigners ?? []));
+    const before = digestSigners(trust.trustedSigners ?? []);
     try {
       while (!this.#timers.closed && this.#choose() !== undefined) await this.#takeNext();
       this.#failure = undefined;
@@ -220,7 +219,7 @@ export class KeyListFollower {
     }
     if (this.#timers.closed) return;
     this.#delete(listUndeleted([...this.#lists.values()], this.#read()));
-    if (digestKeys(listKeys(trust.trustedSigners ?? [])) !== before) onKeysChange();
+    if (digestSigners(trust.trustedSigners ?? []) !== before) onKeysChange();
     this.#onReview();
     this.#cancelRetry();
     const pending = listPending([...this.#lists.values()], this.#read());

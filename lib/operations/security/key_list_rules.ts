@@ -9,10 +9,10 @@
  * 1. The member requires signatures already. A list never turns them on or off.
  * 2. The list names the member's cluster, and its target selects the member.
  * 3. The list is not from the future. Otherwise one list could be newer than all that follow it.
- * 4. The member trusts the signer now. (`verifyKeyList` has checked the signature, and that the signer is on the
- *    list. So a member is never left without a key.)
+ * 4. The member trusts the signer now, without a limit. (`verifyKeyList` has checked the signature, and that the
+ *    signer is on the list. So a member is never left without a key.)
  * 5. No list with an earlier date replaces it. So a wrong date does not put it in force later.
- * 6. No older head that is due removes the signer. This orders honest operators; a thief can backdate a list.
+ * 6. No older head that is due removes or limits the signer. This orders honest operators; a thief can backdate.
  *
  * A list that counts is _due_ if:
  * 7. It is newer than the member's last list, or a head that the member has not taken. So each list acts once,
@@ -25,17 +25,25 @@
  *    that was down.
  * 10. If the newest is newer than its last list, it then trusts exactly the keys on that one. But it gains no key
  *    that another head removes, and none at all if it fails the conditions of the list.
- * 11. If it has taken the removal of a stolen key, it deletes the lists of the signers that it no longer trusts
+ * 11. A key has all the limits that the heads give it. Only a newer list of the chain lifts one.
+ * 12. If it has taken the removal of a stolen key, it deletes the lists of the signers that it no longer trusts
  *    and that this removal leaves out. A member that was down could not tell them from an operator's.
- * 12. Such a removal is stored beyond the limits of the map, if rule 11 then frees at least its size.
+ * 13. Such a removal is stored beyond the limits of the map, if rule 12 then frees at least its size.
  *
- * 13. The member that a client writes through stores no list that fails rule 3, is older than its last one, or
+ * 14. The member that a client writes through stores no list that fails rule 3, is older than its last one, or
  *    does not replace all heads. A removal of a stolen key need only pass rule 3, so that no thief can delay it.
  * @module
  */
 import { SIGNED_CLOCK_TOLERANCE_MS } from "../../base/limits.ts";
 import { matchesTarget, type TargetedMember } from "../../model/target.ts";
-import { type AllowedSigner, hasKey, listKeys } from "./allowed_signers.ts";
+import { joinLimits } from "../../model/target_limit.ts";
+import {
+  type AllowedSigner,
+  findSigner,
+  hasKey,
+  listKeys,
+  listUnlimited,
+} from "./allowed_signers.ts";
 import type { KeyList, StoredKeyList } from "./key_list.ts";
 
 /** The position of a list in the order of all lists. The id decides between equal times. */
@@ -75,7 +83,7 @@ export interface ListStep {
 /** Why a member cannot take a list that is meant for it. */
 export type ListObstacle = "other_cluster" | "future" | "untrusted_signer";
 
-/** Rules 1 to 11; undefined if no list is due. `verified` are results of `verifyKeyList`. */
+/** Rules 1 to 12; undefined if no list is due. `verified` are results of `verifyKeyList`. */
 export function findNextStep(
   verified: readonly StoredKeyList[],
   reader: ListReader,
@@ -98,7 +106,13 @@ export function findNextStep(
     !dropped.has(publicKey.toHex()) || hasKey([list.signedBy], publicKey) ||
     (isLatest && !hasKey(listed, publicKey))
   );
-  const signers = isLatest ? applyList(list, { ...reader, signers: left }, heads) : left;
+  const keys = isLatest ? applyList(list, { ...reader, signers: left }, heads) : left;
+  const signers = keys.map((signer) => {
+    if (hasKey([list.signedBy], signer.publicKey)) return signer;
+    const limit = findLimit(heads, signer.publicKey) ??
+      (isLatest && list.chain ? signer : findSigner(left, signer.publicKey))?.limit;
+    return { ...signer, limit };
+  });
 
   const { atMs, id } = isLatest ? list : reader.taken!;
   const taken = heads.filter((each) => due.includes(each) || !open.includes(each));
@@ -122,7 +136,9 @@ function listCounting(verified: readonly StoredKeyList[], reader: ListReader): S
     if (isTaken(list)) return true;
     if (!matchesTarget(list.target, member) || findObstacle(list, reader)) return false;
     if (replaced.has(list.id)) return false;
-    if (due.some(({ removed }) => hasKey(removed, list.signedBy))) return false;
+    if (due.some((it) => hasKey(it.removed, list.signedBy) || findLimit([it], list.signedBy))) {
+      return false;
+    }
     for (const id of list.chain?.replaces ?? []) replaced.add(id);
     if (list.chain) due = due.filter(({ id }) => !replaced.has(id));
     if (isNewer(list, reader) || isUntaken(list, reader)) due.push(list);
@@ -137,7 +153,7 @@ export function findObstacle(
 ): ListObstacle | undefined {
   if (list.cluster !== cluster) return "other_cluster";
   if (isFromFuture(list, wallMs)) return "future";
-  return hasKey(listKeys(signers), list.signedBy) ? undefined : "untrusted_signer";
+  return hasKey(listUnlimited(signers), list.signedBy) ? undefined : "untrusted_signer";
 }
 
 /** Rule 10: the keys that a member trusts after it has taken a list. */
@@ -158,7 +174,7 @@ export function applyList(
   );
 }
 
-/** Rule 11 again, while the removal is the member's last list: a full disk may have lost the deletion. */
+/** Rule 12 again, while the removal is the member's last list: a full disk may have lost the deletion. */
 export function listUndeleted(
   lists: readonly StoredKeyList[],
   { signers, taken }: ListReader,
@@ -167,7 +183,7 @@ export function listUndeleted(
   return last?.isStolen && signers ? listSignedByOthers(lists, [...signers, ...last.signers]) : [];
 }
 
-/** Rule 13: why a member does not store the list of its client. */
+/** Rule 14: why a member does not store the list of its client. */
 export function findWriteRefusal(
   list: StoredKeyList,
   stored: readonly StoredKeyList[],
@@ -195,6 +211,14 @@ export function listPending(lists: readonly StoredKeyList[], reader: ListReader)
 export function listHeads(lists: readonly StoredKeyList[]): StoredKeyList[] {
   const replaced = collectReplaced(lists);
   return lists.filter(({ id }) => !replaced.has(id));
+}
+
+/** The limit that some lists together give a key. */
+export function findLimit(
+  lists: readonly Pick<KeyList, "signers">[],
+  key: Uint8Array,
+): string | undefined {
+  return joinLimits(lists.map(({ signers }) => findSigner(signers, key)?.limit));
 }
 
 /** Orders lists, the oldest first. */

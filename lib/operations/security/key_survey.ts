@@ -2,14 +2,14 @@
  * Asks the members which keys they trust, so that `gcheck` knows beforehand what they will refuse.
  * @module
  */
-import { NAME_MAX_BYTES } from "../../base/limits.ts";
+import { NAME_MAX_BYTES, TARGET_MAX_BYTES } from "../../base/limits.ts";
 import { bytes, list, optional, record, text } from "../../base/msgpack_codec.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import type { PeerView } from "../../gossip/batches/types.ts";
 import { askEach } from "../../gossip/transport/parallel_calls.ts";
 import type { Method, PeerCalls } from "../../gossip/transport/peer_calls.ts";
 import { isUp } from "../../model/views/read_model.ts";
-import { type AllowedSigner, digestKeys } from "./allowed_signers.ts";
+import { type AllowedSigner, digestSigners, fingerprint } from "./allowed_signers.ts";
 import { PUBLIC_KEY_BYTES } from "./signing.ts";
 
 /** Members that trust the same keys. */
@@ -18,6 +18,8 @@ export interface TrustingMembers {
   readonly keys: readonly Uint8Array[];
   /** The names that one of the members gives the keys, in the same order. */
   readonly names?: readonly string[] | undefined;
+  /** Their limits, in the same order. Absent if there is none. */
+  readonly limits?: readonly (string | undefined)[] | undefined;
 }
 
 /** What the members say about their trusted keys. Members that need no signature are left out. */
@@ -37,12 +39,15 @@ export const PUBLIC_KEYS = list(bytes({ min: PUBLIC_KEY_BYTES, max: PUBLIC_KEY_B
 /** The encoding of the names of keys. */
 export const KEY_NAMES = optional(list(text({ max: NAME_MAX_BYTES })));
 
+/** The encoding of the limits of keys. */
+export const KEY_LIMITS = optional(list(optional(text({ min: 1, max: TARGET_MAX_BYTES }))));
+
 /** Reads the trusted keys of a member; absent if it needs no signature. */
 export const TRUSTED_KEYS: Method<Record<never, never>, Partial<Omit<TrustingMembers, "members">>> =
   {
     name: "trust.keys",
     request: record({}),
-    response: record({ keys: optional(PUBLIC_KEYS), names: KEY_NAMES }),
+    response: record({ keys: optional(PUBLIC_KEYS), names: KEY_NAMES, limits: KEY_LIMITS }),
   };
 
 /** Hexadecimal digits of `abbreviateKeys`. */
@@ -62,6 +67,9 @@ export function serveKeySurvey(
   calls.serve(TRUSTED_KEYS, () => ({
     keys: listOwn()?.map(({ publicKey }) => publicKey),
     names: listOwn()?.map(({ name }) => truncateUtf8(name, NAME_MAX_BYTES).text),
+    limits: listOwn()?.some(({ limit }) => limit)
+      ? listOwn()!.map(({ limit }) => limit)
+      : undefined,
   }));
   return async () => {
     const asked = [peers.self, ...[...peers.peers()].filter(isUp)]
@@ -71,15 +79,24 @@ export function serveKeySurvey(
     await askEach(asked, async ({ name }) => {
       const answer = await calls.call(name, TRUSTED_KEYS, {}, ANSWER_MS);
       if (!answer.ok) return void failed[answer.failure].push(name);
-      const { keys, names } = answer.response;
+      const { keys, names, limits } = answer.response;
       if (keys === undefined) return;
-      const id = digestKeys(keys);
-      if (!groups.has(id)) groups.set(id, { members: [], keys, names });
+      const id = digestSigners(listSigners(answer.response));
+      if (!groups.has(id)) groups.set(id, { members: [], keys, names, limits });
       groups.get(id)!.members.push(name);
     });
     const { unanswered, unsupported: tooOld } = failed;
     return { groups: [...groups.values()], unanswered, tooOld, cluster: cluster() };
   };
+}
+
+/** The keys that a member has named. */
+export function listSigners(
+  { keys = [], names, limits }: Partial<TrustingMembers>,
+): AllowedSigner[] {
+  return keys.map((publicKey, at) => (
+    { name: names?.[at] || fingerprint(publicKey), publicKey, limit: limits?.[at] }
+  ));
 }
 
 /** The members that refuse what only these keys have signed. */
@@ -90,6 +107,6 @@ export function findRefusing({ groups }: KeySurvey, signers: readonly Uint8Array
 }
 
 /** The digest of trusted keys that a member publishes in its metadata. It finds a mistake, and not a liar. */
-export function abbreviateKeys(keys: readonly Uint8Array[] | undefined): string | undefined {
-  return keys && digestKeys(keys).slice(0, PUBLISHED_DIGITS);
+export function abbreviateKeys(signers: readonly AllowedSigner[] | undefined): string | undefined {
+  return signers && digestSigners(signers).slice(0, PUBLISHED_DIGITS);
 }

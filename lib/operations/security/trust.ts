@@ -5,6 +5,7 @@
  * Invariants:
  * - With trusted keys, a batch is accepted only if one of them has signed it, and the signature is currently
  *   valid. A refused batch is neither run nor forwarded.
+ * - A limited key counts only for what its limit allows, and countersigns nothing.
  * - If the node keeps an audit log, a batch that cannot be recorded there does not run.
  * - Unless `-insecure` is given, a node that accepts unencrypted traffic trusts only its own account on its host.
  *   If it is reachable from the network, it also runs no actions from other nodes.
@@ -13,6 +14,8 @@
  * @module
  */
 import type { Batch } from "../../model/batch.ts";
+import type { Entry } from "../../gossip/replication/entry.ts";
+import { matchesTarget, type TargetedMember } from "../../model/target.ts";
 import { formatAddress, isLoopback } from "../../base/address.ts";
 import { GossipcheckError, HostError, UsageError } from "../../base/errors.ts";
 import { FlagError } from "../../base/flag_errors.ts";
@@ -50,12 +53,14 @@ import {
   type PolicyFlags,
   strangerRefusal,
 } from "./node_policy.ts";
-import { type Admission, type Signed, TrustGate } from "./gate.ts";
+import { type Admission, findBatchExcess, type Signed, told, TrustGate } from "./gate.ts";
 import {
   type AllowedSigner,
+  findSigner,
   fingerprint,
   formatAllowedSigners,
   hasKey,
+  listUnlimited,
 } from "./allowed_signers.ts";
 import { Countersignatures } from "./countersignatures.ts";
 import { TakenListFile } from "./taken_list_file.ts";
@@ -124,6 +129,8 @@ export interface TrustOptions {
   readonly settings: TrustSettings;
   /** The check types of this version. */
   readonly checkTypes: readonly CheckTypeTraits[];
+  /** Why a key with a limit may not sign an entry. */
+  readonly findLimitExcess: (entry: Entry, limit: string) => string | undefined;
   /** What it runs on. */
   readonly runtime: TrustRuntime;
 }
@@ -140,6 +147,7 @@ export class Trust {
   readonly #networkActionsRefusal: string | undefined;
   /** Whether a reload waits for the file of the trusted keys. */
   #reloading = false;
+  #self: () => TargetedMember | undefined = () => undefined;
 
   /** The lists of `gcheck keys sign`. The owner of their replicated map adds them. */
   readonly countersignatures: Countersignatures = new Countersignatures([]);
@@ -191,12 +199,17 @@ export class Trust {
     return this.#gate.file !== undefined;
   }
 
-  /** The trusted public keys; undefined if this node requires no signatures. */
-  get trustedKeys(): readonly Uint8Array[] | undefined {
-    return this.#gate.keys;
+  /** Whether one of them has a limit. */
+  get hasLimitedKeys(): boolean {
+    return this.#gate.signers?.some(({ limit }) => limit !== undefined) ?? false;
   }
 
-  /** As `trustedKeys`, with their names. */
+  /** Sets the source of this node's tags and facts. Until then, a limited key signs no batch. */
+  describeMember(self: () => TargetedMember): void {
+    this.#self = self;
+  }
+
+  /** The trusted keys; undefined if this node requires no signatures. */
   get trustedSigners(): readonly AllowedSigner[] | undefined {
     return this.#gate.signers;
   }
@@ -220,13 +233,14 @@ export class Trust {
 
   /**
    * Call it before anything of an accepted batch runs. Raises `HostError` if nothing may run: the
-   * batch is not in the audit log, or it was held and its signer is no longer trusted.
+   * batch is not in the audit log, it was held and its signer is no longer trusted, or this node is outside the
+   * limit of its key by now.
    */
   authorize(batch: Batch): void {
-    const refusal = batch.held ? this.admit(batch) : undefined;
-    if (refusal !== undefined) {
-      throw new HostError(`this node refuses the batch: ${refusal.reason}`);
-    }
+    const limit = this.hasLimitedKeys ? this.#gate.judgeSignature(batch).limit : undefined;
+    const reason = batch.held ? this.admit(batch)?.reason : undefined;
+    const refusal = reason ?? findBatchExcess({ ...batch, target: {} }, limit, this.#self());
+    if (refusal !== undefined) throw new HostError(`this node refuses the batch: ${refusal}`);
     this.#trail.starting(batch);
   }
 
@@ -247,15 +261,28 @@ export class Trust {
 
   /** Why a batch is refused: neither run nor forwarded; undefined if it is accepted. */
   admit(batch: Batch): Refusal | undefined {
-    return this.#gate.judge(batch).refusal;
+    return this.#gate.judge(batch, this.#self()).refusal;
   }
 
   /** Whether a replicated entry of an operator is accepted, and which key signed or countersigned it. */
-  judgeEntry(entry: Signed): Admission {
+  judgeEntry(entry: Entry): Admission {
     const admission = this.#gate.judgeSignature(entry);
-    if (admission.refusal === undefined) return admission;
-    const signer = this.#gate.findName(this.countersignatures.findKeys(entry));
-    return signer === undefined ? admission : { signer };
+    const { refusal, limit } = admission;
+    if (refusal === undefined && limit === undefined) return admission;
+    const unlimited = listUnlimited(this.#gate.signers!);
+    const keys = this.countersignatures.findKeys(entry).filter((key) => hasKey(unlimited, key));
+    const signer = this.#gate.findName(keys);
+    if (signer !== undefined) return { signer };
+    const excess = limit && this.#options.findLimitExcess(entry, limit);
+    return excess ? told(excess) : admission;
+  }
+
+  /** Whether a signed question about this node may be answered. */
+  mayAnswer(question: Signed): boolean {
+    const { refusal, limit: where } = this.#gate.judgeSignature(question);
+    if (where === undefined) return refusal === undefined;
+    const self = this.#self();
+    return self !== undefined && matchesTarget({ where }, self);
   }
 
   /** As `contextOf`, for one run of a schedule. */
@@ -521,12 +548,15 @@ export class Trust {
   }
 }
 
-/** The names and fingerprints of the signers that `others` lacks. */
+/** The names, fingerprints and limits of the signers that `others` lacks, or has with another limit. */
 function listMissing(
   signers: readonly AllowedSigner[],
   others: readonly AllowedSigner[],
 ): string[] {
-  const keys = others.map(({ publicKey }) => publicKey);
-  return signers.filter(({ publicKey }) => !hasKey(keys, publicKey))
-    .map(({ name, publicKey }) => `${name} ${fingerprint(publicKey)}`);
+  return signers.filter(({ publicKey, limit }) => {
+    const other = findSigner(others, publicKey);
+    return other === undefined || other.limit !== limit;
+  }).map(({ name, publicKey, limit }) =>
+    `${name} ${fingerprint(publicKey)}${limit ? ` limited to ${limit}` : ""}`
+  );
 }

@@ -12,8 +12,9 @@ import { describeNames } from "../../../model/views/name_list.ts";
 import type { MemberInfo } from "../../../model/views/read_model.ts";
 import {
   type AllowedSigner,
+  digestSigners,
+  findSigner,
   formatAllowedSigners,
-  hasKey,
   parseAllowedSigners,
 } from "../../../operations/security/allowed_signers.ts";
 import { readTrustedKeysFile } from "../../access/trusted_keys_file.ts";
@@ -53,7 +54,7 @@ export function planTrustedKeys(
     return { setting: path, text: formatAllowedSigners(keys) };
   }
   const present = readKeys(path);
-  if (includesAll(present, keys) && includesAll(keys, present)) {
+  if (digestSigners(present) === digestSigners(keys)) {
     return configured === undefined ? { setting: path } : {};
   }
   throw new UsageError(
@@ -101,6 +102,8 @@ function readKeys(path: string): AllowedSigner[] {
 }
 
 function includesAll(keys: readonly AllowedSigner[], wanted: readonly AllowedSigner[]): boolean {
-  const present = keys.map(({ publicKey }) => publicKey);
-  return wanted.every(({ publicKey }) => hasKey(present, publicKey));
+  return wanted.every(({ publicKey, limit }) => {
+    const present = findSigner(keys, publicKey);
+    return present !== undefined && (limit === undefined || present.limit !== undefined);
+  });
 }

@@ -400,12 +400,14 @@ export interface KeyListRecord {
   /** The id of the cluster that the list names. */
   readonly cluster: string;
   readonly dry_run?: true;
-  /** The planned changes of the selected members that have answered. */
+  /** The planned changes of the members that have answered. */
   readonly changes: readonly KeyChangeRecord[];
+  /** The lines of the keys that `-target` has limited, for the team's file. */
+  readonly lines_to_commit?: readonly string[];
   /** The entries of removed keys that the command has signed. */
   readonly signed: readonly StoredEntryRecord[];
   readonly not_signed: readonly UnsignedEntryRecord[];
-  /** The selected members; `held` means that the keys are in force. Empty if the list was not sent. */
+  /** The members; `held` means that the keys are in force. Empty if the list was not sent. */
   readonly members: readonly ReceiptRecord[];
 }
 
@@ -414,6 +416,8 @@ export interface KeyChangeRecord {
   readonly members: readonly string[];
   readonly gains: readonly OperatorKeyRecord[];
   readonly loses: readonly OperatorKeyRecord[];
+  /** The keys that they keep with another limit, or with none. */
+  readonly new_limits?: readonly OperatorKeyRecord[];
   /** The keys in the file that they do not gain: removed ones, and those that need `-grant`. */
   readonly withheld: readonly OperatorKeyRecord[];
   /** If false, they cannot take the list. */
@@ -425,6 +429,8 @@ export interface OperatorKeyRecord {
   readonly name: string;
   /** As `ssh-keygen -l` shows it. */
   readonly fingerprint: string;
+  /** The conditions that select the members on which it may act. Absent without a limit. */
+  readonly limit?: string;
 }
 
 /** An entry that the cluster stores. */

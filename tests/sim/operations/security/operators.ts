@@ -1,6 +1,7 @@
 /**
  * Operators with signing keys, for the simulations of `keys trust`. A set of keys is written as `ada+bo`. That is
- * also the name of its file on the laptop, and a private key's file has its owner's name.
+ * also the name of its file on the laptop, and a private key's file has its owner's name. `ci@web` is the key of `ci`,
+ * limited to `role=web`.
  * @module
  */
 import { assertEquals } from "@std/assert";
@@ -9,7 +10,7 @@ import { createHash } from "node:crypto";
 import "../../../../lib/cli/access/signing_key.ts";
 import "../../../../lib/cli/commands/sign_entries.ts";
 import "../../../../lib/cli/commands/trust_keys.ts";
-import { encodeContent, entryOf } from "../../../../lib/gossip/replication/entry.ts";
+import { encodeContent, entryOf, nextContent } from "../../../../lib/gossip/replication/entry.ts";
 import { formatAllowedSigners } from "../../../../lib/operations/security/allowed_signers.ts";
 import { signBatch } from "../../../../lib/operations/security/batch_signature.ts";
 import { encodeKeyList, KEY_LISTS } from "../../../../lib/operations/security/key_list.ts";
@@ -30,7 +31,10 @@ export function keyOf(name) {
 }
 
 function listSigners(names) {
-  return names.split("+").map((name) => ({ name, publicKey: keyOf(name).publicKey }));
+  return names.split("+").map((word) => {
+    const [name, role] = word.split("@");
+    return { name, publicKey: keyOf(name).publicKey, limit: role && `role=${role}` };
+  });
 }
 
 /** The text of a file with some keys. */
@@ -40,7 +44,10 @@ export function formatKeys(names) {
 
 /** The names in the text of such a file, sorted. */
 export function parseNames(text) {
-  return text.trim().split("\n").map((line) => line.split(" ")[0]).sort().join("+");
+  return text.trim().split("\n").map((line) =>
+    line.replace(/ target="role=(\w+)"/, "@$1").split(" ")[0]
+  )
+    .sort().join("+");
 }
 
 /** The keys in the file of each member. */
@@ -48,16 +55,21 @@ export function listTrusted(daemons) {
   return daemons.map(({ files }) => parseNames(files.get(KEYS_FILE)));
 }
 
-/** A cluster with one member for each set of keys. */
-export async function startCluster(keys, { seed = 1 } = {}) {
+/** A cluster with one member for each set of keys. `roles` are their tags `role`. */
+export async function startCluster(keys, { seed = 1, roles = [] } = {}) {
   const encryptionKey = new Uint8Array(32).fill(1).toBase64();
   const settings = { encryptionKey, clusterId: CLUSTER };
   const world = new DaemonWorld({ seed, settings });
   for (const [index, names] of keys.entries()) {
-    await addMember(world, names, index === 0 ? notifying() : {});
+    await addMember(world, names, { ...index === 0 && notifying(), ...withRole(roles[index]) });
   }
   await world.pass(5_000);
   return world;
+}
+
+/** The settings of a member with the tag `role`. */
+export function withRole(role) {
+  return role ? { tags: new Map([["role", role]]) } : {};
 }
 
 /** Starts a new member that trusts some keys; with none, it requires no signatures. */
@@ -131,6 +143,12 @@ export function forgeList(world, { by, keys, signer = by, removes, ...fields }) 
   const version = { removals: 0, counter: 1, writer: "thief" };
   const content = encodeContent({ collection: KEY_LISTS, key, value, ...version });
   return entryOf(content, signBatch(content, keyOf(signer)));
+}
+
+/** The version after `base`, as the holder of a key can write it without `gcheck`. */
+export function forgeEntry(by, base, changes) {
+  const content = encodeContent(nextContent(base, { ...base, writer: "thief", ...changes }));
+  return entryOf(content, signBatch(content, keyOf(by)));
 }
 
 /** Gives an entry to a member, as any holder of the cluster key can. */
