@@ -173,7 +173,7 @@ Deno.test("a role keeps the settings of its schedule, and a terminal is asked", 
     undefined,
     "a",
   ]]);
-  await run("deploy web.json -every 1h");
+  await run("deploy web.json -every 1h -force");
   assertEquals([await show("web"), lab.texts("/srv/motd")], [[["n1"], 3_600_000, 7, 1], [
     undefined,
     "none",
