@@ -7,9 +7,9 @@ import { ipFromBytes, ipToBytes } from "../../base/address.ts";
 import { WireError } from "../../base/errors.ts";
 import {
   type Answer,
-  decode,
-  type DecodedPacket,
   encode,
+  ENTRY_CODECS,
+  type EntryCodec,
   RECURSION_DESIRED,
 } from "../../base/npm/dns_packet.ts";
 
@@ -46,10 +46,11 @@ export interface DnsAnswer {
   readonly records: readonly string[];
 }
 
+const HEADER_BYTES = 12;
 const RESPONSE = 0x8000;
+const AUTHORITATIVE = 0x0400;
 const TRUNCATED = 0x0200;
-/** The offset of the number of additional records in the header. */
-const ADDITIONAL_COUNT_AT = 10;
+const RECURSION_AVAILABLE = 0x0080;
 const CODES = ["NOERROR", "FORMERR", "SERVFAIL", "NXDOMAIN", "NOTIMP", "REFUSED"];
 /** Size of an answer by UDP that no network fragments (RFC 9715); longer ones come by TCP. */
 const UDP_PAYLOAD_BYTES = 1_232;
@@ -81,8 +82,7 @@ export function isTruncated([, , flags = 0]: Uint8Array): boolean {
 
 /** Decodes an answer, of which only records of the asked type count. Raises `WireError`. */
 export function decodeAnswer(bytes: Uint8Array, { name, type }: DnsQuestion): DnsAnswer {
-  const packet = decodePacket(bytes);
-  const { questions = [], answers = [], authorities = [], flags = 0 } = packet;
+  const { flags, questions, answers, authorities } = decodeSections(Buffer.from(bytes));
   if (
     questions.some((each) => each.name.toLowerCase() !== name.toLowerCase() || each.type !== type)
   ) {
@@ -92,25 +92,35 @@ export function decodeAnswer(bytes: Uint8Array, { name, type }: DnsQuestion): Dn
     section.some((record) => record.type === type);
   const records = answers.filter((record) => record.type === type).map(formatRecord);
   const code = CODES[flags & 0xf] ?? `code ${flags & 0xf}`;
-  const isAuthoritative = packet.flag_aa && !has(answers, "CNAME");
-  const hasRecursed = packet.flag_ra && !has(authorities, "NS");
+  const isAuthoritative = (flags & AUTHORITATIVE) !== 0 && !has(answers, "CNAME");
+  const hasRecursed = (flags & RECURSION_AVAILABLE) !== 0 && !has(authorities, "NS");
   const isDenial = code === "NXDOMAIN" || has(authorities, "SOA") || isAuthoritative || hasRecursed;
   return { code, isConclusive: records.length > 0 || isDenial, records };
 }
 
-function decodePacket(bytes: Uint8Array): DecodedPacket {
-  const message = Buffer.from(bytes);
-  let packet: DecodedPacket;
+/**
+ * Decodes all but the additional records, one entry at a time. The library's own loop continues after the
+ * end of a message, where it invents addresses and repeats records.
+ */
+function decodeSections(message: Buffer) {
+  let offset = HEADER_BYTES;
+  const readSection = <T>(countAt: number, { decode }: EntryCodec<T>) =>
+    Array.from({ length: message.readUInt16BE(countAt) }, () => {
+      const entry = decode(message, offset);
+      offset += decode.bytes;
+      if (offset <= message.length) return entry;
+      throw new RangeError("it ends within a record");
+    });
   try {
-    // No check reads the additional records, so a broken one must not fail it.
-    message.writeUInt16BE(0, ADDITIONAL_COUNT_AT);
-    packet = decode(message);
+    return {
+      flags: message.readUInt16BE(2),
+      questions: readSection(4, ENTRY_CODECS.question),
+      answers: readSection(6, ENTRY_CODECS.answer),
+      authorities: readSection(8, ENTRY_CODECS.answer),
+    };
   } catch {
-    throw malformed("it cannot be decoded");
+    throw malformed("it has a wrong length or name");
   }
-  // The library reads an address beyond the end of the message as zeros.
-  if (decode.bytes > bytes.length) throw malformed("it ends within a record");
-  return packet;
 }
 
 function formatRecord(record: Answer): string {
