@@ -76,7 +76,8 @@ export type BatchOperations =
   & BatchLookup
   & Pick<Dissemination, "submit" | "cancel" | "progress" | "hasSeen">;
 
-export interface RequestHandlerOptions extends BatchIssuerOptions, BatchResultsOptions {
+export interface RequestHandlerOptions
+  extends Omit<BatchIssuerOptions, "peers">, BatchResultsOptions {
   readonly batches: BatchOperations;
   readonly steering: Pick<Steering, "steer">;
   readonly schedules: Pick<ScheduleView, "list">;

@@ -28,7 +28,7 @@ async function partOf(world: OrderWorld, origin: WorldDaemon, batchId: string, n
   return part;
 }
 
-Deno.test("a node that was down and a new one run what they missed in order, whatever the clocks say", async () => {
+Deno.test("a node that was down runs what it missed in order, and a new one only what follows, whatever the clocks say", async () => {
   using world = await OrderWorld.named(1, ["a", "b", "c"]);
   const [a, b, c] = world.daemons as Three;
   a.host.jumpClock({ wallMs: 3_600_000 });
@@ -42,7 +42,8 @@ Deno.test("a node that was down and a new one run what they missed in order, wha
   await world.pass(1_500);
   await world.send(b, change("v4 10"));
   await world.pass(30_000);
-  for (const node of ["b", "c", "d"]) assertEquals(world.started(node), ["v1", "v2", "v3", "v4"]);
+  for (const node of ["b", "c"]) assertEquals(world.started(node), ["v1", "v2", "v3", "v4"]);
+  assertEquals(world.started("d"), ["v4"]);
   assertInOrder(world, ["v1", "v2", "v3", "v4"]);
 });
 
