@@ -1,6 +1,6 @@
 /**
  * Types the recipes of `docs/guide/team.md` on the cluster of the quick start, with real systemd and sshd. Two
- * operators and CI deploy; one leaves while a member is down; a server joins afterwards.
+ * operators and CI deploy; one leaves while a member is down; a server joins afterwards, and is replaced.
  */
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { exists } from "../../lib/base/deno/storage/exists.ts";
@@ -119,6 +119,42 @@ Deno.test(`a team changes its keys, and nothing stops${missing ? ` (needs ${miss
       assertMatch(await must("/", line, 4), /is not a key in this node's trusted keys/);
     }
     for (const host of members) await host.sh("test ! -e /by-bo");
+  });
+
+  await test.step("CI releases with its limited key, and a dead server's replacement serves that", async () => {
+    const asCi = (line) =>
+      `gcheck -server ssh://db-1 -sign ~/ci.key -trusted-keys operators ${line}`;
+    const site = (content) =>
+      JSON.stringify({
+        page: { type: "file_equals", path: "/srv/page", content, mode: "0644", repair: true },
+      });
+    await must(
+      "/root/fleet",
+      "gcheck schedule add backup -file web.yaml -target role=db -every 1h",
+    );
+    for (const content of ["one", "two"]) {
+      await laptop.sh(`echo '${site(content)}' >~/fleet/site.json`);
+      const flags =
+        "-target role=web -every 5s -max-repairing 1 -stage-delay 1s -canary-watch 1s -yes";
+      await must("/root/fleet", asCi(`deploy site.json ${flags}`));
+    }
+    await late.sh(
+      "systemctl kill -s KILL gossipcheck; systemctl stop gossipcheck; rm -rf /srv/page /etc/gossipcheck /var/lib/gossipcheck",
+    );
+    await eventually(() => must("/", "gcheck forget web-3"), WAIT);
+    await must(
+      PROJECT,
+      "scripts/install-ssh.sh web-3 join web-1 -node-name web-4 -tags role=web -trusted-keys ~/fleet/operators",
+    );
+    await must("/", "echo hunter2 | gcheck secret set db -target role=web");
+    await eventually(async () => assertEquals(await late.sh("cat /srv/page"), "two"), WAIT);
+    for (
+      const [line, status] of [["-nodes db-1 run touch /by-ci", 4], ["schedule remove backup", 2]]
+    ) {
+      assertMatch(await must("/root/fleet", asCi(line), status), /limited to "role=web"/);
+    }
+    await members[2].sh("test ! -e /by-ci; gcheck schedule show backup");
+    await assertRuns([web, down, late]);
   });
 
   await test.step("root brings in a new key when all are lost", async () => {

@@ -15,7 +15,7 @@ import type { ClusterFacts, Plan } from "./schedule_plan.ts";
 
 /**
  * The unchanged schedules that the daemon does not trust. If all members trust `signer`, also those that any other
- * member refuses, such as a database that lacks the key of CI.
+ * member refuses.
  */
 export async function findSchedulesToSign(
   context: ContextWith<"dryRun">,
