@@ -9,7 +9,6 @@ import { quote } from "../base/quote.ts";
 import {
   contradict,
   madeAndRemoved,
-  managedInPrunedFolder,
   managedTwice,
 } from "../checks/language/files/managed_twice.ts";
 import { listConditions } from "../checks/language/files/include_rules.ts";
@@ -59,8 +58,7 @@ export function sharedPathWarnings(
     members.some((member) => isTargeted(member, one) && isTargeted(member, other));
   const shown = (path: string) => quote(withoutMemberValues(path));
   const nameOf = ({ schedule, check }: typeof all[number]) => `${schedule.name}/${check.name}`;
-  // Two checks of one schedule are skipped here: the check file loader warns of those, and a folder check
-  // does not delete the files of another check in its schedule.
+  // Two checks of one schedule are skipped here: the check file loader warns of those.
   const meet = (a: typeof all[number], b: typeof all[number]) =>
     a.schedule !== b.schedule && overlap(a.schedule, b.schedule);
   // Schedules with -cron may take turns on purpose.
@@ -82,13 +80,6 @@ export function sharedPathWarnings(
           nameOf(second)
         } removes it on the ` +
         "same members, so each may revert the other's change: remove one",
-    })),
-    ...managedInPrunedFolder(all, meet).map(({ path, first, second }) => ({
-      message:
-        `the check ${nameOf(second)} manages ${shown(path)} in the folder of ${
-          nameOf(first)
-        }, which ` +
-        "deletes the files that are not in its source: exclude that path there, or put both into one schedule",
     })),
   ];
 }

@@ -130,8 +130,6 @@ export interface ManagedPath {
   readonly nameInside?: string | undefined;
   /** Present if the path must be a symbolic link. */
   readonly link?: { readonly replacesFile: boolean };
-  /** Whether the check removes extra files from its directory. */
-  readonly deletes?: boolean;
 }
 
 /** An action that is pending after a repair, until it has succeeded. */

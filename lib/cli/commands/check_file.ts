@@ -35,7 +35,7 @@ export async function readChecks(
 ): Promise<readonly Check[] | undefined> {
   const { file, found, problems } = await readCheckFiles(context, context.loadChecks);
   if (await findFleet(context, problems)) {
-    throw new UsageError(`${file} is a fleet file, not a check file: use "gcheck apply"`);
+    throw new UsageError(`${file} is a fleet file, not a check file: use "gcheck deploy"`);
   }
   printProblems(context, { file, problems });
   return found;

@@ -82,13 +82,18 @@ export function formatTargetFlags({ where, nodes }: Target): string {
     .filter(Boolean).join(" ");
 }
 
-/** The command that sends a secret again. */
-export function formatRepeatCommand(secret: SecretInfo): string {
+/** Names the command that sends a secret again, and no schedule. */
+function adviseSending(secret: SecretInfo): string {
   const { name, target = {}, fleetFile, isSigned } = secret;
+  // A fleet file with a `name` is recorded by that name.
+  const path = fleetFile && /\.(?:ya?ml|json|toml)$/i.test(fleetFile)
+    ? quoteWord(fleetFile)
+    : "FLEETFILE";
   const step = fleetFile === undefined
     ? `secret set ${name} ${formatTargetFlags(target)}`
-    : `apply ${quoteWord(fleetFile)}`;
-  return `gcheck ${step}${isSigned ? " -sign KEYFILE" : ""}`;
+    : `secret send ${path}`;
+  const verb = fleetFile === undefined ? "repeat" : "run";
+  return `${verb} "gcheck ${step}${isSigned ? " -sign KEYFILE" : ""}"`;
 }
 
 /** Describes a member's problem with a secret, to follow its name. Undefined if there is no problem. */
@@ -110,7 +115,7 @@ export function describeSecretMember(
       return `lacks version ${secret.stagedVersion ?? secret.version}${
         reason ? `: ${reason}` : ""
       }${uses}; ` +
-        `to send it, repeat "${formatRepeatCommand(secret)}"`;
+        `to send it, ${adviseSending(secret)}`;
     case "refused":
       return `refused${secret.target ? "" : " the removal"}: ${reason}${uses}`;
     case "outside":
@@ -130,7 +135,7 @@ export function describeSecretMember(
 function describeReturn(secret: SecretInfo): string {
   if (!secret.target) return "it deletes its value";
   if (secret.signer === undefined) return "it gets the value from the other members";
-  return `repeat "${formatRepeatCommand(secret)}" if it lacks the value`;
+  return `${adviseSending(secret)} if it lacks the value`;
 }
 
 /** Lines such as `web-3: lacks version 2`. Members with the same problem share a line. */
@@ -154,9 +159,7 @@ export function describeLoss(secret: SecretInfo): string[] {
   if (lostOrigin === undefined) return [];
   return [
     `secret ${name}: the value that was set through ${lostOrigin} is lost, since another one was ` +
-    `set through ${origin} during a network partition; to choose one, repeat "${
-      formatRepeatCommand(secret)
-    }"`,
+    `set through ${origin} during a network partition; to choose one, ${adviseSending(secret)}`,
   ];
 }
 

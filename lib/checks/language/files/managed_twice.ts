@@ -4,8 +4,6 @@
  * @module
  */
 import { join } from "@std/path";
-import { compileExclusions } from "../../../base/path_patterns.ts";
-import { isWithin } from "../../../base/paths.ts";
 import { isObject } from "../../../base/data_formats/json_values.ts";
 import type { Check } from "../../../model/check.ts";
 import type { ManagedPath } from "../../repairs/repair.ts";
@@ -82,28 +80,6 @@ export function madeAndRemoved<T extends { readonly check: Check }>(
     );
     return first === undefined ? [] : { subject, first: first.item, second };
   });
-}
-
-/**
- * Finds each path that one check (`second`) manages inside a folder from which another check (`first`) would
- * delete it.
- */
-export function managedInPrunedFolder<T extends { readonly check: Check }>(
-  checks: readonly T[],
-  shareMembers: (first: T, second: T) => boolean,
-): Conflict<T>[] {
-  const writers = listWriters(checks).filter(({ managed }) => managed.extent !== "absence");
-  return writers.filter(({ managed }) => managed.deletes).flatMap(
-    ({ item: first, managed: { path: top } }) => {
-      const isExcluded = compileExclusions([first.check.fields.exclude ?? []].flat().map(String));
-      return writers.flatMap(({ item: second, managed: { path } }) => {
-        if (path === top || !isWithin(path, top) || !shareMembers(first, second)) return [];
-        const names = path.slice(top.length + 1).split("/");
-        const isSafe = names.some((_, index) => isExcluded(names.slice(0, index + 1).join("/")));
-        return isSafe ? [] : { path, first, second };
-      });
-    },
-  );
 }
 
 function listWriters<T extends { readonly check: Check }>(

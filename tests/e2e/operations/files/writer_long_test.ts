@@ -1,11 +1,5 @@
 /** What the writer keeps and refuses on a real file system, for `copy` and each type that writes. */
-import {
-  assertArrayIncludes,
-  assertEquals,
-  assertLess,
-  assertMatch,
-  assertNotMatch,
-} from "@std/assert";
+import { assertArrayIncludes, assertEquals, assertLess, assertMatch } from "@std/assert";
 import { print } from "../../../../scripts/print.ts";
 import { withCluster } from "../../../support/cluster.ts";
 import { hasPrograms } from "../../../support/hosts/service_servers.ts";
@@ -317,7 +311,7 @@ Deno.test(
       });
 
       await t.step(
-        "a folder spares what its file keeps in it, and apply warns of two schedules",
+        "a folder spares what its file keeps in it",
         async () => {
           put(at("srv/stray"), "");
           const site = {
@@ -342,18 +336,6 @@ Deno.test(
             "pass",
           );
           assertEquals(await sh("ls -A srv"), "conf\npage");
-          const apply = (site: object) => {
-            const schedule = (name: string, check: object) => (
-              { file: cluster.writeChecks(`${name}.json`, { check }), every: "1h" }
-            );
-            const schedules = { a: schedule("a", site), b: schedule("b", conf) };
-            return gcheck("apply", "-dry-run", cluster.writeChecks("fleet.json", { schedules }));
-          };
-          assertMatch(
-            await apply(site),
-            /warning: the check b.check manages .* in the folder of a.check/,
-          );
-          assertNotMatch(await apply({ ...site, exclude: "/conf" }), /warning/);
         },
       );
 

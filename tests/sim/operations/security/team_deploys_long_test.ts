@@ -137,6 +137,8 @@ Deno.test("secret send gives a new member its secrets, and an outdated file chan
   assertStringIncludes((await send({ text: "stale" })).text, "no member lacks a secret");
   const n1 = await addMember(world, "ada");
   await world.pass(15_000);
+  const { text } = await run(n0, "status");
+  assertStringIncludes(text, 'to send it, run "gcheck secret send f.json -sign KEYFILE"');
   assertStringIncludes((await send({ text: "stale", status: 2 })).text, "has another value");
   assertStringIncludes(
     (await send({ input: fleet("1h", "n1"), status: 2 })).text,
