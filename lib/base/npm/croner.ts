@@ -1,6 +1,5 @@
 /**
- * `croner` (MIT): cron expressions in a time zone. Only its calculations are used. It stays at 11.0.0:
- * later versions refuse expressions such as `0 0 5L * *`, which stored schedules may have.
+ * `croner` (MIT): cron expressions in a time zone. Only its calculations are used.
  * @module
  */
-export { Cron } from "npm:croner@11.0.0";
+export { Cron } from "npm:croner@11.2.2";

@@ -1,7 +1,6 @@
 /**
  * `js-yaml` (MIT): a YAML 1.2 parser that passes the YAML test suite and gives events with their
- * offsets in the text. It stays at 5.6.1: in a double-quoted string, later versions keep the empty lines after
- * an escaped line break, which would change the content of a managed file.
+ * offsets in the text.
  * @module
  */
 export {
@@ -24,4 +23,4 @@ export {
   type SequenceEvent,
   strTag,
   YAMLException,
-} from "npm:js-yaml@5.6.1";
+} from "npm:js-yaml@5.7.0";

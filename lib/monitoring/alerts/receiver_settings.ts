@@ -346,15 +346,20 @@ function parseTimeout(text: string): number {
 }
 
 function parseMailbox(text: string): string {
-  if (MAILBOX.test(text.trim())) return text.trim();
+  if (MAILBOX.test(text.trim())) return withoutQuotes(text.trim());
   throw new UsageError(
     `bad address ${JSON.stringify(text)}: expected an address such as ops@example.com`,
   );
 }
 
+/** The mail library takes `"ops@example.com"` for a name without an address, and leaves it out. */
+function withoutQuotes(address: string): string {
+  return address.replace(/^"([^"]*)"$/, "$1");
+}
+
 function parseFrom(text: string): { readonly from: string; readonly fromName?: string } {
   const [, phrase = "", address = text] = NAMED_MAILBOX.exec(text.trim()) ?? [];
-  const from = address.trim();
+  const from = withoutQuotes(address.trim());
   if (!MAILBOX.test(from)) {
     const expected = 'expected an address such as ops@example.com or "Ops <ops@example.com>"';
     throw new UsageError(`bad address ${JSON.stringify(text)}: ${expected}`);

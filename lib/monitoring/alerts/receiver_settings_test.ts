@@ -11,6 +11,12 @@ Deno.test("a receiver gets all severities, and reminders every four hours", () =
   ]);
 });
 
+Deno.test("an address may be in quotes", () => {
+  const item = { name: "a", email: '"a@b", "c.d"@e', from: '"f@g"', smtp: "smtp://mail" };
+  const [{ to, from }] = parseReceivers(JSON.stringify([item]));
+  assertEquals([to, from], [["a@b", '"c.d"@e'], "f@g"]);
+});
+
 Deno.test("a bad receiver is refused without its secrets", () => {
   const cases: [unknown, string][] = [
     [HOOK, "expected a list"],

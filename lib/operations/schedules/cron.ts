@@ -41,7 +41,7 @@ export function cronTimes(expression: string, zone: string): CronTimes {
   });
   const times = {
     hasSeconds,
-    after: (ms: number) => nextRun(cron, ms, isFixed ? () => 0 : offsetAt),
+    after: (ms: number) => cron.nextRun(new Date(ms))?.getTime(),
     before: (ms: number) => cron.previousRuns(1, new Date(ms))[0]?.getTime(),
   };
   return isFixed ? inZone(times, offsetAt) : times;
@@ -50,19 +50,13 @@ export function cronTimes(expression: string, zone: string): CronTimes {
 /** The offset of a zone from UTC at a time, in milliseconds. */
 export type ZoneOffsets = (wallMs: number) => number;
 
-/**
- * Works around a bug: Croner 11.0.0 treats February 31 as March 3, and so skips the first days of March.
- * Later versions of Croner refuse expressions such as `0 0 5L * *`, which stored schedules may contain.
- */
-function nextRun(cron: Cron, wallMs: number, offsetAt: ZoneOffsets): number | undefined {
-  const after = (ms: number) => cron.nextRun(new Date(ms))?.getTime() ?? Infinity;
-  let nextMs = after(wallMs);
-  if (nextMs === Infinity) return undefined;
-  for (let year = new Date(wallMs).getUTCFullYear(); Date.UTC(year, 2, 0) < nextMs; year++) {
-    const marchMs = Date.UTC(year, 2) - offsetAt(Date.UTC(year, 2));
-    if (marchMs > wallMs) nextMs = Math.min(nextMs, after(marchMs - 1));
-  }
-  return nextMs;
+/** Writes a day such as `5L` as `5,L`. Stored schedules may have that spelling, which Croner refuses. */
+function separateLastDay(expression: string): string {
+  const fields = expression.trim().split(/\s+/);
+  const day = fields.length > 5 ? 3 : 2;
+  return fields.map((field, at) => at === day ? field.replace(/(?<=\d)L\b/gi, ",L") : field).join(
+    " ",
+  );
 }
 
 /**
@@ -132,7 +126,7 @@ function parse(
     if (expression.includes(":")) throw new Error("it has a colon");
     if (/\s#/.test(expression)) throw new Error("it has a comment");
     // Croner would treat the range from Sunday to Sunday as the whole week.
-    return new Cron(expression.replace(/\b(sun|0)-sun\b/gi, "0-0"), options);
+    return new Cron(separateLastDay(expression).replace(/\b(sun|0)-sun\b/gi, "0-0"), options);
   } catch (error) {
     const why = describeSyntaxError(expression) ?? errorText(error);
     throw new UsageError(

@@ -45,6 +45,13 @@ Deno.test("a day that February lacks does not hide the first of March", () => {
   assertTimes("0 */12 1,30 * *", "Asia/Tokyo", "02-02T00:00", ["02-28T15:00", "03-01T03:00"]);
 });
 
+Deno.test("a day with an L runs on that day and on the last one", () => {
+  for (const expression of ["0 0 5L * *", "0 0 0 5l * *"]) {
+    assertTimes(expression, "UTC", "01-06T00:00", ["01-31T00:00", "02-05T00:00", "02-28T00:00"]);
+  }
+  assertTimes("0 0 * * 5L", "UTC", "01-06T00:00", ["01-29T00:00", "02-26T00:00"]);
+});
+
 Deno.test("a fixed time that summer time skips runs at the change; a wildcard does not", () => {
   const spring = (expression, ...times) =>
     assertTimes(expression, "Europe/Berlin", "03-27T12:00", times);
