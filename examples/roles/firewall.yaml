@@ -18,7 +18,7 @@
 #                         agent-check.
 #   published_ports       What to do with the ports that containers publish, and with other DNAT
 #                         rules: "filter" them like the ports of the host, leave them "open", or
-#                         leave them open and "warn" of those that are not listed. Default: warn.
+#                         leave them open and "warn" of those that are not listed. Default: filter.
 #   container_interfaces  The bridges of local containers, which may use the host's DNS server and
 #                         all published ports. docker0 also opens those ports to Docker's other
 #                         bridges, such as those of Compose.
@@ -29,7 +29,7 @@ defaults:
   udp: []
   restricted: {}
   cluster_ports: [3505, 3508]
-  published_ports: warn
+  published_ports: filter
   container_interfaces: [docker0, "podman*", "cni-podman*"]
 
 nftables is installed: { type: package, name: nftables, repair: true }

@@ -39,6 +39,8 @@ export function isTooOld(
 export const FEATURES = {
   /** Enforces the limit of a trusted key. */
   keyLimits: "0.14.0",
+  /** Fetches the template of a private copy from the origin. */
+  storedTemplates: "0.14.0",
   /** As a client: refuses a mistyped target itself, and so sends no `refusesMistyped`. */
   targetReview: "0.14.0",
   /** Keeps the answer of a health endpoint while its schedule is paused. */

@@ -117,7 +117,7 @@ export const ACTION_OUTPUT_MAX_BYTES = 64 * 1024;
 export const SCRIPT_MAX_BYTES = 256 * 1024;
 /** Standard input of a command, and a file of `gcheck copy`. */
 export const INPUT_MAX_BYTES = 4 * 1024 * 1024;
-/** Input that is sent inside its batch. Members fetch a larger input from the origin. */
+/** Input that is sent inside its batch. Members fetch a larger or private one from the origin. */
 export const INPUT_IN_BATCH_MAX_BYTES = 1024 * 1024;
 /** One part of an input that members fetch from the origin. */
 export const INPUT_PART_BYTES = 512 * 1024;

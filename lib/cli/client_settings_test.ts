@@ -435,11 +435,11 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     secondArgument: "db",
     trustedKeysFile: "team",
   }],
-  [["token", "create", "ci", "-role=check", "-cluster=prod", "-ca-file=ca", "-server=tls://::1"], {
+  [["token", "create", "ci", "-role=view", "-cluster=prod", "-ca-file=ca", "-server=tls://::1"], {
     command: "token",
     argument: "create",
     secondArgument: "ci",
-    role: "check",
+    role: "view",
     cluster: "prod",
     caFile: "ca",
     credentialFlags: ["-ca-file=ca"],

@@ -1,5 +1,5 @@
 /**
- * Warns of what a folder picks up on a laptop: permissions that let others write, and the files of macOS's Finder.
+ * Warns of what a folder picks up on a laptop: permissions that let the group write, and the files of macOS's Finder.
  * @module
  */
 import { basename, join } from "@std/path";
@@ -30,14 +30,11 @@ export function listFolderWarnings(
 ): string[] {
   const { modes, exclude } = REMEDIES[syntax];
   const name = (found: readonly string[]) => listSome(found.map((path) => join(top, path)), 1);
-  const open = writable.filter(({ mode }) => mode & 0o002).map(({ path }) => path);
   const ignored = writable.filter(({ path }) => STRICT_PATH.test(join(destination, path)))
     .map(({ path }) => path);
   const litter = paths.filter((path) => basename(path) === FINDER_FILE);
   const warnings: string[] = [];
-  if (open.length > 0) {
-    warnings.push(`every user of a member could write to the copy of ${name(open)}: ${modes}`);
-  } else if (ignored.length > 0) {
+  if (ignored.length > 0) {
     warnings.push(
       `the group may write to ${
         name(ignored)

@@ -50,6 +50,7 @@ export class Batches {
     events.on("batch_accepted", ({ batch, body: sent, targeted, cancelled }) => {
       const body = withStoredChecks(sent, catalog);
       trust.accepted(batch, { runsHere: targeted, summary: summaryOf(body) });
+      if (batch.origin.name === name && "checks" in body) this.inputs.keep(batch.id, body.checks);
       this.order.accepted(batch, { body, targeted });
       if (targeted) this.runs.begin(batch, body, cancelled);
     });
@@ -58,7 +59,13 @@ export class Batches {
     events.on("batch_expired", ({ batchId }) => keys.expired(batchId));
     this.order = new BatchOrder({ ...common, node, events, hasState: !!state.wasInUse });
     const clocks = new OriginClocks({ node: name, clock, origins: dissemination });
-    this.inputs = new StoredInputs(calls, timers);
+    this.inputs = new StoredInputs({
+      calls,
+      timers,
+      records: records("batch_inputs"),
+      hasBatch: (id) => dissemination.batch(id) !== undefined,
+    });
+    events.on("batch_expired", () => this.inputs.prune());
     const firstJoin = new FirstJoin({
       records: records("first_start"),
       hadMembers: (state.known?.addresses().length ?? 0) > 0,

@@ -18,6 +18,7 @@ import type { NoticeRecord } from "../model/views/view/notices.ts";
 import { DEFINITIONS } from "../operations/schedules/definition.ts";
 import type { KeyListFollower } from "../operations/security/key_list_follower.ts";
 import { abbreviateKeys, listSigners, TRUSTED_KEYS } from "../operations/security/key_survey.ts";
+import { decodeStoredToken, TOKENS } from "../operations/security/tokens/token_entry.ts";
 import { NOTICE } from "./api/message_parts.ts";
 import { ACTIVE_COLLECTIONS, describeEntry } from "./api/operator_entries.ts";
 import type { Core } from "./core.ts";
@@ -111,6 +112,7 @@ export class Notices {
       ...withMembers(all.filter(isSelected).filter(await differing), KEYS_DIFFER),
       ...limitNotices(mergeNotices(answers)),
       ...withMembers(unread, OMITTED),
+      ...this.#listOpenTokens(),
     ];
   }
 
@@ -143,6 +145,23 @@ export class Notices {
     ].sort((a, b) => b.length - a.length);
     const usual = first.length > second.length ? first[0] : undefined;
     return ({ name }) => digests.get(name) !== undefined && digests.get(name) !== usual;
+  }
+
+  /** Every member stores the tokens, so this one answers for the cluster. */
+  #listOpenTokens(): NoticeRecord[] {
+    const { common: { clock, replication }, resources: { name: self } } = this.#core;
+    const names = replication.find(TOKENS)!.entries().filter(({ value }) => {
+      const { role, paths, expiresAtMs = Infinity } = value ? decodeStoredToken(value) : {};
+      return role === "check" && paths === undefined && expiresAtMs > clock.wallMs();
+    }).map(({ key }) => key);
+    return sortNames(names).slice(0, NOTICES_MAX).map((name) => ({
+      type: "token_without_paths",
+      members: [self],
+      kind: "token",
+      name,
+      problem: `token ${name} has no -paths, so its checks can read any file`,
+      remedy: "revoke it, and create it again with -paths; -paths / allows all files",
+    }));
   }
 
   #reviewSoon(): void {

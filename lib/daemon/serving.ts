@@ -84,6 +84,7 @@ export class Serving {
         peers,
         calls,
         listOwn: (before) => served.replaced.list(before),
+        trustsMembers: () => trust.handsOnSecrets,
       }),
       secrets: served.secrets,
       deployments: served.deployments,

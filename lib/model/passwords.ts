@@ -135,6 +135,11 @@ export function listUrlPasswords(text: string): string[] {
   return IN_URL.flatMap((form) => Array.from(text.matchAll(form), (match) => match[2]!));
 }
 
+/** Whether a parameter of a URL has the name of a password, such as `token`. */
+export function hasQueryPassword({ searchParams }: URL): boolean {
+  return [...searchParams.keys()].some((name) => PASSWORD_NAME.test(name));
+}
+
 /** The check with each private value replaced. */
 export function mapCheck(
   check: Check,

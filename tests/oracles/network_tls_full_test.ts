@@ -278,6 +278,8 @@ const FURTHER_ROWS: readonly Row[] = [
   { name: "another version", check: tls("web -tls1_2", { protocol: "TLSv1.3" }), outcome: 'fail: protocol is "TLSv1.2"' },
   { name: "a password for a self-signed server", outcome: "error: cannot send a password",
     check: { type: "http", url: `https://a:b@web.test:${portOf("own")}/`, address: "127.0.0.1", ca_file: "$PWD/own.crt", within: "40s" } },
+  { name: "a token in the query for a self-signed server", outcome: "error: cannot send a password",
+    check: { type: "http", url: `https://web.test:${portOf("own")}/?token=abc`, address: "127.0.0.1", ca_file: "$PWD/own.crt", within: "40s" } },
   unverified("expired", "pass"),
   unverified("v1", "pass"),
   unverified("web -tls1_1", "fail: speaks only TLSv1.1"),

@@ -80,7 +80,8 @@ containerTest(
     await startMember(host);
     await addClient(host);
     await addClient(host, "docker0", 3);
-    await assertSetsUp(host, "firewall", [RULES]);
+    const warn = { ...RULES, published_ports: "warn" };
+    await assertSetsUp(host, "firewall", [warn]);
     await host.sh(`${install("ufw")}
     sysctl -q net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1
     nft 'add table inet pods; add chain inet pods ports { type nat hook prerouting priority dstnat; }'
@@ -91,18 +92,17 @@ containerTest(
     nft add rule inet pods ports ip daddr 127.0.0.1 tcp dport 84 dnat ip to 192.0.3.2
     iptables -t nat -A PREROUTING -p udp --dport 85 -j DNAT --to-destination 192.0.3.2`);
     await assertOpen(host, "80 81 82 83 3508");
-    const { printed } = await run(host, "firewall", [RULES]);
+    const { printed } = await run(host, "firewall", [warn]);
     assertMatch(printed, /open to everyone: 81.tcp 82.tcp 83.tcp 85.udp;/);
 
-    const filter = { ...RULES, published_ports: "filter" };
-    assertEquals((await assertPasses(host, "firewall", filter)).warning, undefined);
+    assertEquals((await assertPasses(host, "firewall", RULES)).warning, undefined);
     await assertOpen(host, "80 81", "53 80 81 82 83");
     for (const address of ["192.0.3.1/53", "192.0.2.2/443"]) {
       const connect = `timeout 20 bash -c ': </dev/tcp/${address}' 2>&1 || :`;
       assertMatch(await host.sh(`nsenter --net=/run/netns/docker0 ${connect}`), /refused/);
     }
 
-    await assertRefuses(host, "firewall", filter, [
+    await assertRefuses(host, "firewall", RULES, [
       { tcp: ["22 accept\naccept #"] },
       { udp: ["53/udp"] },
       { cluster: ['0.0.0.0/0 accept comment "a"; ip saddr 10.0.0.1'] },

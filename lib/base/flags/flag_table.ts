@@ -100,6 +100,8 @@ export interface Switch extends FlagText {
   readonly on: unknown;
   /** The value of the field if the switch is off. Without `off`, the field is then not set. */
   readonly off?: unknown;
+  /** Whether the program takes an absent field as on. Only `=false` then sets `off`. */
+  readonly isOnByDefault?: true;
 }
 
 /** One entry of a flag table. */
@@ -151,6 +153,7 @@ export function resolveSettings<T extends FlagTable>(
     const given = texts.get(name) ?? [];
     if (!("value" in flag)) {
       checkOnce(name, given);
+      if (flag.isOnByDefault && given.length === 0) continue;
       if (withSource(sourceOf(name), () => isOn(given[0]))) settings[flag.field] = flag.on;
       else if ("off" in flag) settings[flag.field] = flag.off;
     } else if (given.length > 0 || "default" in flag) {

@@ -147,7 +147,7 @@ function describeFlag(flag: Flag, shownDefault: string): string {
 }
 
 function defaultText(flag: Flag): string {
-  if (!("value" in flag)) return "off";
+  if (!("value" in flag)) return flag.isOnByDefault ? "on" : "off";
   if ("unset" in flag) return flag.unset;
   return flag.default === "" ? "none" : flag.default;
 }

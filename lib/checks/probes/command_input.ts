@@ -7,6 +7,8 @@ import { HostError, UsageError } from "../../base/errors.ts";
 import { INPUT_MAX_BYTES, SCRIPT_MAX_BYTES } from "../../base/limits.ts";
 import { encodeUtf8, utf8Length } from "../../base/utf8.ts";
 import type { FieldValues, ProbeContext, StoredInput } from "../check_type.ts";
+import { isObject } from "../../base/data_formats/json_values.ts";
+import type { FieldValue } from "../../model/check.ts";
 import { isPackedTemplate } from "../templates/packed.ts";
 import { type Kind, TEXT } from "../fields/kinds.ts";
 import { type ArtifactName, readArtifactName } from "../../model/artifact.ts";
@@ -31,19 +33,28 @@ export const INPUT: Kind<Input> = {
   read(value) {
     if (typeof value === "string") return encodeUtf8(value);
     const fields = ((typeof value === "object" && value) || {}) as FieldValues;
-    const { base64, sha256, size } = fields;
+    const { base64 } = fields;
     const count = Object.keys(fields).length;
     if (count === 1 && typeof base64 === "string") return fromBase64(base64);
     // An unrendered template. The runner renders it before it is used for anything but a comparison.
     if (isPackedTemplate(value)) return fromBase64(value.template);
-    const isStored = count === 2 && typeof sha256 === "string" && SHA_256.test(sha256) &&
-      typeof size === "number" && Number.isInteger(size) && size > 0 && size <= INPUT_MAX_BYTES;
-    if (isStored) return { sha256, size };
-    const artifact = readArtifactName(value);
-    if (artifact !== undefined) return artifact;
+    const reference = readStoredInput(value) ?? readArtifactName(value);
+    if (reference !== undefined) return reference;
     throw new UsageError('must be a text, or an object such as {"base64": "AAE="}');
   },
 };
+
+/** What a field names at the origin: its input, or its template. */
+export function findStoredInput(value: FieldValue | undefined): StoredInput | undefined {
+  return readStoredInput(value !== undefined && isObject(value) ? value.stored ?? value : value);
+}
+
+function readStoredInput(value: FieldValue | undefined): StoredInput | undefined {
+  const { sha256, size, ...others } = ((typeof value === "object" && value) || {}) as FieldValues;
+  const isStored = typeof sha256 === "string" && SHA_256.test(sha256) && typeof size === "number" &&
+    Number.isInteger(size) && size > 0 && size <= INPUT_MAX_BYTES;
+  return isStored && Object.keys(others).length === 0 ? { sha256, size } : undefined;
+}
 
 function fromBase64(text: string): Uint8Array {
   try {
@@ -87,7 +98,7 @@ export function sha256Of(input: Input | string): string {
 /** The bytes of an input, fetched from the origin if they are stored there. Rejects with `HostError`. */
 export async function readInputBytes(
   input: Input,
-  { origin, signal }: ProbeContext,
+  { origin, signal }: Pick<ProbeContext, "origin" | "signal">,
 ): Promise<Uint8Array> {
   if ("list" in input) {
     throw new HostError("an input of over 4 MiB is supported only by gcheck copy");

@@ -5,15 +5,8 @@
 import { Buffer } from "node:buffer";
 import { HostError } from "../../base/errors.ts";
 import { decodeLatin1 } from "../../base/latin1.ts";
-import type { FieldValue } from "../../model/check.ts";
 import type { FileStatus } from "../../base/platform/host.ts";
-import {
-  type FieldProblem,
-  type FieldValues,
-  optional,
-  type ProbeContext,
-  withDefault,
-} from "../check_type.ts";
+import { optional, type ProbeContext, withDefault } from "../check_type.ts";
 import { ACCOUNT, FILE_MODE } from "../fields/file_kinds.ts";
 import { BOOLEAN } from "../fields/kinds.ts";
 import { sha256Of } from "../probes/command_input.ts";
@@ -32,7 +25,8 @@ import {
 } from "./whole_file.ts";
 
 /** Matches the start of `{{ secrets.NAME }}`. */
-const SECRET_REFERENCE = /\{\{-? *secrets\./;
+/** The mode of a new file with a secret, if its check has none. */
+const SECRET_FILE_MODE = 0o600;
 
 /** The fields that say how the file is written. */
 export const EDIT_FIELDS = {
@@ -43,7 +37,7 @@ export const EDIT_FIELDS = {
   mode: optional(
     FILE_MODE,
     "Permissions in octal. Default: the file keeps its permissions, and a new file gets " +
-      '"0644".',
+      '"0644", or "0600" if the check has a secret.',
   ),
   owner: optional(ACCOUNT, "Name or id of the user that owns the file."),
   group: optional(ACCOUNT, "Name or id of the group that owns the file."),
@@ -76,6 +70,8 @@ export interface EditableFile {
   readonly bytes: string;
   /** The file's owner and group, if they differ from the check's. */
   readonly otherAccounts: OtherAccounts;
+  /** Whether it is missing, and is to be created with a secret and without a given mode. */
+  readonly isNewSecret: boolean;
 }
 
 /** Reads a file without following a link. Rejects with `HostError`. */
@@ -93,8 +89,11 @@ export async function readEditable(
   }
   // Latin-1 maps each byte to one character and back, so untouched lines keep their bytes in any encoding.
   const bytes = decodeLatin1(content);
+  const hasSecret = wanted.secret ||
+    ["lines", "values"].some((field) => context.hasSecret?.(field));
   return {
     file,
+    isNewSecret: !file && wanted.mode === undefined && hasSecret && !context.createsReadable,
     linkEnd: await findLinkEnd(path, file, context),
     bytes,
     otherAccounts: isFile ? await compareAccounts(file, wanted, context) : {},
@@ -132,7 +131,9 @@ export function planEdit(
   const amount = `${count} ${unit}${count === 1 ? "" : "s"}`;
   let summary = wording("edit", `${amount} of ${path}`);
   if (file && count === 0) summary = wording("set", `mode and owner of ${path}`);
-  if (!file && create) summary = wording("create", `${path} with ${amount}`);
+  if (!file && create) {
+    summary = wording("create", `${path} with ${amount}${seen.isNewSecret ? " and mode 600" : ""}`);
+  }
   // Without `create`, a missing file is a prerequisite of the write, and not yet a refusal: in a dry run,
   // an earlier repair may create it.
   const refusal = `${path} does not exist; add create: true`;
@@ -146,20 +147,10 @@ export function planEdit(
     // The digest of what the probe has read. The writer does not replace a file that has changed since.
     edited: file ? sha256Of(Buffer.from(seen.bytes, "latin1")) : "",
     set: { mode: mode === undefined ? undefined : parseInt(mode, 8), owner, group },
+    ...seen.isNewSecret && { ifNew: { mode: SECRET_FILE_MODE } },
     ...validate !== undefined && { validate, isSecret: secret },
     ...!file && !create && { lacks },
   }];
-}
-
-/** Warns if a check would create a file with a secret and the default mode. */
-export function warnOfReadableSecret(
-  { repair, create, mode, secret }: FieldValues,
-  written: FieldValue = null,
-): Required<FieldProblem>[] {
-  const hasSecret = secret === true || SECRET_REFERENCE.test(JSON.stringify(written));
-  if (repair !== true || create !== true || mode !== undefined || !hasSecret) return [];
-  const message = 'makes a file with a secret that every user can read; add mode: "0600"';
-  return [{ field: "create", message }];
 }
 
 /** Describes a path that is missing, or is not a regular file. */

@@ -166,7 +166,7 @@ export class ActiveRun implements Disposable {
     const stopping = this.#stopping;
     const check = this.#checks[index]!;
     const mayChange = run.mode === "repair" && !this.#earlier.has(check.name);
-    return this.#factory.make(check, mayChange, {
+    return this.#factory.make(check, {
       run,
       index,
       stopping,

@@ -53,6 +53,8 @@ export interface FileText {
   readonly withheld?: WithheldContent | undefined;
   /** The size and modification time of a file on the host, which change when the file is replaced. */
   readonly stamp?: string | undefined;
+  /** Whether every user of the host may read it. */
+  readonly isPublic?: boolean;
 }
 
 /**
@@ -73,7 +75,7 @@ export async function readFileText(
     if (status.sizeBytes > KEPT_FILE_MAX_BYTES) return { stamp, withheld: "large" };
     const isKnown = hasStamp(status, present?.stamp);
     const bytes = isKnown ? present!.bytes : await smallFile(source, { host, signal });
-    return { stamp, ...judgeBytes(task, path, bytes) };
+    return { stamp, isPublic: (status.mode & 0o004) !== 0, ...judgeBytes(task, path, bytes) };
   } catch (error) {
     if (error instanceof HostError || signal.aborted) return { withheld: "unreadable" };
     throw error;

@@ -82,11 +82,13 @@ export class PathMarks {
     return this.#marks.size > 0 && this.#marks.has(join(path, "."));
   }
 
-  /** Resolves with the values of the secrets in the marked files. Never rejects. */
-  async listValues(): Promise<NamedValue[]> {
+  /** Resolves with the values of the secrets in the marked files, each with its file. Never rejects. */
+  async listValues(): Promise<(NamedValue & { readonly path: string })[]> {
     if (this.#marks.size === 0) return [];
     await (this.#loading ?? this.#load());
-    return [...this.#marks.values()].flatMap(({ values }) => values);
+    return [...this.#marks].flatMap(([path, { values }]) =>
+      values.map((each) => ({ ...each, path }))
+    );
   }
 
   /** Call this before a check writes or removes files. Resolves when their marks are durable. */

@@ -7,6 +7,7 @@
  * @module
  */
 import {
+  boolean,
   decodeMessage,
   encodeMessage,
   optional,
@@ -43,6 +44,8 @@ interface StoredFile extends FileReplacement {
   readonly after?: string | undefined;
   /** The id of the service's change that replaced the file. */
   readonly change?: string | undefined;
+  /** Whether every user of the host may read the file, before and after. */
+  readonly isPublic?: boolean | undefined;
 }
 
 const TEXT = optional(text({ max: KEPT_FILE_MAX_BYTES }));
@@ -51,6 +54,7 @@ const STORED_FILE = row<StoredFile>({
   after: TEXT,
   ...FILE_REPLACEMENT,
   change: optional(text({ max: 64 })),
+  isPublic: optional(boolean),
 });
 
 /** The desired state of a scheduled check when it last passed or wrote its file. */
@@ -75,6 +79,7 @@ export interface RecordedFile {
   /** A sequence number, which increases with each file. */
   readonly number: number;
   readonly replacement: FileReplacement;
+  readonly isPublic: boolean;
   /** As in `ReplacedFile`. */
   difference(): string;
 }
@@ -113,7 +118,9 @@ export class ReplacedFiles {
         ? [operation.path]
         : operation.replaces ?? [];
       const { present } = operation;
-      return paths.map((path) => ({ path, present, written: findWrittenText(task, operation) }));
+      const closes = operation.kind === "write" && ((operation.set?.mode ?? 0o004) & 0o004) === 0;
+      const written = () => findWrittenText(task, operation);
+      return paths.map((path) => ({ path, present, closes, written: written() }));
     }).slice(0, FILES_PER_CHANGE_MAX);
     if (changed.length === 0) return;
     const { run: { schedule }, check, revealed } = task;
@@ -125,7 +132,7 @@ export class ReplacedFiles {
     const all = await Promise.all(
       changed.map(({ path, present }) => readFileText(task, path, present)),
     );
-    const open = changed.flatMap(({ path, written = {} }, index): OpenRecord[] => {
+    const open = changed.flatMap(({ path, closes, written = {} }, index): OpenRecord[] => {
       const found = all[index]!;
       if (found.stamp === undefined) return [];
       const old = last?.isSecret ? { withheld: "secret" } as const : found;
@@ -136,6 +143,7 @@ export class ReplacedFiles {
         check: check.name,
         cause,
         change,
+        isPublic: found.isPublic && !closes,
       } as const;
       const file = withText({ ...facts, before: old.text, withheld: old.withheld }, written);
       return [{ key: keyOf(++this.#last), path, found, file }];
@@ -209,9 +217,10 @@ export class ReplacedFiles {
         [];
       if (bytes === undefined) return;
       number = Number(key);
-      const { before: from = "", after: to = "", change: _, ...replacement } = decodeFile(bytes);
+      const { before: from = "", after: to = "", change: _, isPublic = false, ...replacement } =
+        decodeFile(bytes);
       if (clock.wallMs() - replacement.atMs >= KEPT_MS) continue;
-      yield { number, replacement, difference: () => diffLines(from, to).join("\n") };
+      yield { number, replacement, isPublic, difference: () => diffLines(from, to).join("\n") };
     }
   }
 

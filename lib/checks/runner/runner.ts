@@ -91,7 +91,7 @@ export class Runner {
     using locks = new TaskLocks(this.#tasks.locks, { run, check: sent, stopping, mayChange: true });
     locks.resume(found);
     const allChecks = () => run.allChecks?.() ?? checks;
-    const task = await this.#tasks.make(sent, true, {
+    const task = await this.#tasks.make(sent, {
       ...{ run, redactor: new RunRedactor(allChecks), index, locks, stopping, hasRebooted },
       managedPaths: () => listManagedPaths(allChecks()),
       precedesRestart: precedesRestart(sent, checks),
@@ -149,7 +149,7 @@ export class Runner {
 
   /** Whether a check is valid, and the node's policy allows its probe. */
   async allows(check: Check): Promise<boolean> {
-    const revealed = await this.#tasks.reveal(check, { acts: false }, this.#closing.signal);
+    const revealed = await this.#tasks.reveal(check, {}, this.#closing.signal);
     return checkProblem(revealed, this.#pipeline.policy) === undefined;
   }
 

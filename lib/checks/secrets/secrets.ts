@@ -9,8 +9,7 @@
  *   `OTHER_LEAST_LENGTH`.
  * - A secret whose file has become unreadable is still redacted. So are the latest earlier values of a secret
  *   that has changed (`keepLatestValues`).
- * - A confined check cannot use secrets, and other checks' secrets are not searched for in its results, since
- *   it could guess them from what is redacted.
+ * - A confined check cannot use secrets. The results of every check are searched for all secrets.
  * - With secrets, `fingerprint` is a keyed hash or has only placeholders, so it can be stored.
  * @module
  */
@@ -80,9 +79,9 @@ export class Secrets {
   /** As `SecretValues.reveal`, with the values as they are now. Never rejects. */
   async reveal(
     check: Check,
-    options: { readonly acts: boolean; readonly versions?: readonly NamedVersion[] | undefined },
+    versions?: readonly NamedVersion[],
   ): Promise<Revealed> {
-    return (await this.#current(secretNames(check), options.versions)).reveal(check, options);
+    return (await this.#current(secretNames(check), versions)).reveal(check);
   }
 
   #current(
@@ -115,7 +114,7 @@ export class SecretValues {
     this.#files = files;
   }
 
-  /** All values to redact for a check that may read any file. */
+  /** The values to redact for every check. */
   get all(): Redacted[] {
     return [...this.#redacted.values(), ...this.#earlier.values()].map((each) => each.redacted);
   }
@@ -154,17 +153,10 @@ export class SecretValues {
     return next;
   }
 
-  /**
-   * Fills in the secrets of a check from `fillChecks`. A missing secret becomes the check's `problem`. `acts`
-   * says whether the check's action may run.
-   */
-  reveal(check: Check, { acts }: { readonly acts: boolean }): Revealed {
+  /** Fills in the secrets of a check from `fillChecks`. A missing secret becomes the check's `problem`. */
+  reveal(check: Check): Revealed {
     const { files, problem, directories } = this.#files;
-    // Do not redact for a confined check: its sender could guess secrets from what is redacted.
-    const type = checkType(check.type);
-    const readsAll = type?.runs.program === "user" ||
-      (("path" in check.fields || type?.readsFiles?.(check.fields)) && !("confinedTo" in check));
-    const redacted = acts || readsAll ? this.all : [];
+    const redacted = [...this.#listWritten(check), ...this.all];
     const names = secretNames(check);
     if (check.source === undefined || names.length === 0) {
       return new Revealed({ check, real: check, redacted });
@@ -227,6 +219,17 @@ export class SecretValues {
       digest: this.#files.digest,
       values: Array.from(secrets, ([name, value]) => ({ name, value })),
     });
+  }
+
+  /** The secrets in the file that a check reads. They are redacted as if it used them, even short ones. */
+  #listWritten({ fields }: Check): Redacted[] {
+    const { files, others = [] } = this.#files;
+    return others.filter((each) => "path" in each && each.path === fields.path)
+      .flatMap(({ name, value }) =>
+        files.get(name) === value
+          ? this.#listNamedForms(name)
+          : listNamedForms(value, formerOf(name))
+      );
   }
 
   /** The forms last as long as the value, since each compiles a large regular expression. */

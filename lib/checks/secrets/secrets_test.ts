@@ -102,7 +102,7 @@ Deno.test("a request has a secret encoded as its template says, or is not sent",
   const filled = (secret: string, fields: Check["fields"]) => {
     const check = { name: "a", type: "http", fields, templates: Object.keys(fields) };
     const values = new SecretValues({ directories: [], files: new Map([["s", secret]]) });
-    const { check: { problem }, real } = values.reveal(fillChecks([check], {})[0], { acts: false });
+    const { check: { problem }, real } = values.reveal(fillChecks([check], {})[0]);
     return problem ?? real.fields.request_body ?? real.fields.url;
   };
   const request_headers = { "Content-Type": "application/x-www-form-urlencoded" };
@@ -201,7 +201,7 @@ Deno.test("a cut text of the check is not taken for a secret that the check does
   const values = new SecretValues({ directories: [], files: new Map() })
     .after({ directories: [], files: new Map([["s", secret]]) });
   const reasonOf = (command: string, reason: string) =>
-    values.reveal({ name: "a", type: "command", fields: { command } }, { acts: false })
+    values.reveal({ name: "a", type: "command", fields: { command } })
       .reason(reason);
   const own = "curl http://127.0.0.1:8099/";
   assertEquals(reasonOf(own, '"curl http://127.0.0.1:80…"'), '"curl http://127.0.0.1:80…"');
@@ -227,7 +227,7 @@ Deno.test("a request is not sent if its header would lose blanks of a secret", (
     const fields = { request_headers: { "X-Token": header } };
     const check = { name: "a", type: "http", fields, templates: ["request_headers"] };
     const values = new SecretValues({ directories: [], files: new Map([["s", secret]]) });
-    const { check: { problem }, real } = values.reveal(fillChecks([check], {})[0], { acts: false });
+    const { check: { problem }, real } = values.reveal(fillChecks([check], {})[0]);
     return problem ?? real.fields.request_headers["X-Token"];
   };
   for (const [secret, header] of [[" ab", S], ["ab\t", S], ["ab ", `Bearer ${S}`]]) {
@@ -263,7 +263,7 @@ Deno.test("the value before a rotation is redacted in the checks that name the s
   const restarted = new SecretValues(read(""))
     .after({ ...read("word-2"), former: new Map([["s", ["word"]]]) });
   for (const values of [rotated.after(read("word-2")), restarted]) {
-    const output = values.reveal(check, { acts: false }).output("a word, a word-2.");
+    const output = values.reveal(check).output("a word, a word-2.");
     assertEquals(output, `a (former ${S}), a ${S}.`);
   }
 });
@@ -276,7 +276,7 @@ function listRedactors(...history: string[]) {
   );
   const sent = { name: "a", type: "command", fields: { command: "cat" } };
   const naming = { ...sent, fields: { command: "cat", stdin: S }, templates: ["stdin"] };
-  return fillChecks([naming, sent], {}).map((check) => values.reveal(check, { acts: false }));
+  return fillChecks([naming, sent], {}).map((check) => values.reveal(check));
 }
 
 Deno.test("the passwords among the settings of a secret are redacted, and ordinary values stay", () => {
@@ -317,7 +317,7 @@ Deno.test("an ordinary word of a secret stays in the reason of a check that has 
   const values = new SecretValues({ directories: [], files: new Map() })
     .after({ directories: [], files });
   const reasonOf = (path: string) =>
-    values.reveal({ name: "a", type: "file_exists", fields: { path } }, { acts: false })
+    values.reveal({ name: "a", type: "file_exists", fields: { path } })
       .reason("shopfront, sunshine");
   assertEquals(reasonOf("/srv/other"), `${S}, ${S}`);
   assertEquals(reasonOf("/srv/shopfront/sunshine"), `shopfront, ${S}`);

@@ -105,10 +105,9 @@ export const ACCESS_COMMANDS = {
             field: "paths",
             brief: "the only files that the token's checks may read",
             value: TOKEN_PATHS,
-            unset: "all files, except for the daemons' own files",
-            meaning: "With `-role check`: limit the token to these paths. A check that is sent " +
-              "with the token may read only the listed files, and the files in the listed " +
-              "directories.",
+            unset: "none",
+            meaning: "Required with `-role check`: the files and directories that the token's " +
+              "checks may read. `/` allows all but the daemons' own files.",
           },
           expires: {
             ...SHARED_FLAGS.expires,
@@ -127,6 +126,12 @@ export const ACCESS_COMMANDS = {
     validate({ args: [step], given, settings }) {
       if (step === "create" && !given.has("role")) {
         throw new UsageError(`token create needs -role: expected ${ROLES.join(", ")}`);
+      }
+      if (settings.role === "check" && !given.has("paths")) {
+        throw new UsageError(
+          "flag -role check needs -paths: name the files and directories that its checks may " +
+            "read, or give -paths / for all",
+        );
       }
       if (given.has("paths") && settings.role !== "check") {
         throw new UsageError(

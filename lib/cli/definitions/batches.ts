@@ -316,7 +316,7 @@ export const BATCH_COMMANDS = {
         field: "fileMode",
         brief: "permissions of the files of a folder",
         value: matching("MODE", /^0?[0-7]{3}X?$/, "an octal mode such as 644, or 644X"),
-        unset: "the same permissions as in the source",
+        unset: "as in the source, but others may not write",
         meaning: "For a folder: the permissions of all files, in octal. Add an X, as in `644X`, " +
           "to keep programs executable. A file that is executable in the source then becomes " +
           "executable for everyone who may read it.",
@@ -329,7 +329,7 @@ export const BATCH_COMMANDS = {
           /^0?[0-7]?[57][0-7]{2}$/,
           "an octal mode that lets the owner enter, such as 755",
         ),
-        unset: "the same permissions as in the source",
+        unset: "as in the source, but others may not write",
         meaning: "For a folder: permissions of all directories, in octal.",
       },
       owner: {

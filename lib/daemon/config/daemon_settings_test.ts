@@ -71,6 +71,7 @@ const ACCEPTED: readonly [string[], Partial<DaemonSettings>][] = [
   }],
   [["-allow-member-lists"], { allowsMemberLists: true }],
   [["-exact-commands"], { exactCommands: true }],
+  [["-exact-commands=false"], { exactCommands: false }],
   [["-insecure"], { insecure: true }],
   [["-no-actions", "-allow-commands=c"], { noActions: true, allowCommandsFile: "c" }],
   [["-insecure=false", "-no-actions=f", "-allow-actions", "a"], { allowActionsFile: "a" }],

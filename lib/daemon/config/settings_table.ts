@@ -340,11 +340,13 @@ export const DAEMON_SETTINGS = {
   "exact-commands": {
     field: "exactCommands",
     on: true,
+    off: false,
+    isOnByDefault: true,
     meaning: "With -allow-commands or -allow-actions: also restrict the `environment`, " +
       "`directory` and `user` with which an allowed command runs. A check that sets any of these " +
       "fields then needs a line `with:DIGEST COMMAND` in the file, where DIGEST is a checksum of " +
       "their values. When the member refuses a check, the result shows the digest to use. " +
-      "Without this flag, anyone who can send checks can run other programs through an allowed " +
+      "With `-exact-commands=false`, anyone who can send checks can run other programs through an allowed " +
       "command, for example by changing its PATH.",
   },
   "action-env": {

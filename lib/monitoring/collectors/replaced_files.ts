@@ -47,6 +47,7 @@ const PAGE: Codec<FilesPage> = row<FilesPage>({
 /** Reads the diffs of the files that a member has replaced. */
 export const REPLACED_FILES: Method<FilesRequest, FilesPage> = {
   name: "fleet.replaced",
+  needsTrust: "request",
   request: row<FilesRequest>({ query: QUERY, before: optional(count()) }),
   response: PAGE,
 };
@@ -68,20 +69,31 @@ export interface ReplacedFilesService {
   readonly calls: PeerCalls;
   /** This member's files below a number, the newest first. */
   readonly listOwn: (before: number | undefined) => Iterable<
-    { readonly number: number; readonly replacement: FileReplacement; difference(): string }
+    {
+      readonly number: number;
+      readonly replacement: FileReplacement;
+      readonly isPublic: boolean;
+      difference(): string;
+    }
   >;
+  /** Whether any member could run commands here, and so read any file anyway. */
+  readonly trustsMembers: () => boolean;
 }
 
 /** Answers other members, and returns the function that asks them. */
 export function serveReplacedFiles(
-  { peers, calls, listOwn }: ReplacedFilesService,
+  { peers, calls, listOwn, trustsMembers }: ReplacedFilesService,
 ): (query: HistoryQuery, signal: AbortSignal) => Promise<GatheredFiles> {
-  calls.serve(REPLACED_FILES, ({ query, before }) => {
+  calls.serve(REPLACED_FILES, ({ query, before }, from, distrust) => {
+    const showsAll = from === peers.self.name || (distrust === undefined && trustsMembers());
     const files: ReplacedFile[] = [];
     let length = 0;
-    for (const { number, replacement, difference } of listOwn(before)) {
+    for (const { number, replacement, isPublic, difference } of listOwn(before)) {
       if (!isSelected(replacement, query)) continue;
-      const file = { ...replacement, node: peers.self.name, difference: difference() };
+      const content = showsAll || (isPublic && distrust === undefined)
+        ? { difference: difference() }
+        : { difference: "", withheld: "secret" as const };
+      const file = { ...replacement, node: peers.self.name, ...content };
       length += file.difference.length;
       if (files.push(file) === PAGE_FILES || length >= PAGE_LENGTH) return { files, next: number };
     }

@@ -110,7 +110,7 @@ export class SourceListing {
   readonly tree: ListedTree;
   /** The paths of the files in a folder that were recognized as private keys. */
   readonly privateKeys: readonly string[];
-  /** The entries of a folder that keep the source's mode, which lets the group or others write. */
+  /** The entries of a folder that keep the source's mode, which lets the group write. */
   readonly writable: readonly { readonly path: string; readonly mode: number }[];
   /** A warning about the first path that a pattern may have excluded by mistake. */
   exclusionWarning: string | undefined;
@@ -226,7 +226,7 @@ export class SourceListing {
 
   /** Takes a segment from the cache if none of its entries has changed, and else reads its files. */
   #findSegment(found: readonly Found[], options: SourceOptions, known: Fingerprints): Segment {
-    const key = known.keyOfAll(found, `${options.fileMode} ${options.directoryMode}`);
+    const key = known.keyOfAll(found, `${options.fileMode} ${options.directoryMode} o-w`);
     const read = () => {
       this.#noted = [];
       return this.#readEntries(found, options, known);
@@ -272,11 +272,11 @@ export class SourceListing {
     const entries = found.map((each): ListEntry => {
       const { path, status, status: { type, sizeBytes: size, linkTarget } } = each;
       if (type === "directory") {
-        return { type, path, mode: chooseMode(status, options.directoryMode) };
+        return { type, path, mode: chooseMode(each, options.directoryMode) };
       }
       if (type === "symlink") return { type, path, target: linkTarget! };
       // Drop the set-ID bits: a set-user-ID file would run with the privileges of the daemon's user.
-      const mode = chooseMode(status, options.fileMode) & 0o777;
+      const mode = chooseMode(each, options.fileMode) & 0o777;
       if (size === 0) return { type: "file", path, mode, size, digests: [] };
       if (isPacked(each) && filled + size > CHUNK_BYTES) endPack();
       const ranges = listRanges(path, size);
@@ -331,7 +331,7 @@ function keepsWritableMode(
   { path, status: { type, mode } }: Found,
   options: SourceOptions,
 ): boolean {
-  if ((mode & 0o022) === 0) return false;
+  if ((mode & 0o020) === 0) return false;
   if (type === "directory") return options.directoryMode === undefined && (mode & 0o1000) === 0;
   return type === "file" && path !== "" && options.fileMode === undefined;
 }
@@ -350,10 +350,13 @@ function endsPart({ path }: ListEntry): boolean {
 
 /**
  * Returns the mode of an entry. With `X`, a file that its owner may execute becomes executable for everyone
- * who may read it.
+ * who may read it. Without a chosen mode, others may write only to a sticky directory: some drives show every
+ * file as 0777.
  */
-function chooseMode({ mode }: EntryStatus, chosen: string | undefined): number {
-  if (chosen === undefined) return mode;
+function chooseMode({ path, status: { type, mode } }: Found, chosen: string | undefined): number {
+  // The mode of a single file comes from its check.
+  const isKept = type === "directory" ? (mode & 0o1000) !== 0 : path === "";
+  if (chosen === undefined) return isKept ? mode : mode & ~0o002;
   const bits = parseInt(chosen, 8);
   return chosen.endsWith("X") && mode & 0o100 ? bits | (bits & 0o444) >> 2 : bits;
 }

@@ -114,8 +114,10 @@ const checkHashes = new WeakMap<Check, string>();
 
 /** Hashes everything about a check except its name. */
 export function hashCheck(check: Check): string {
+  // An upgrade adds this mark, and must not change the hash.
+  const { createsReadable: _, ...sent } = check;
   const content = checkHashes.get(check) ??
-    createHash("sha256").update(JSON.stringify([...checkValues(check)].sort())).digest("hex");
+    createHash("sha256").update(JSON.stringify([...checkValues(sent)].sort())).digest("hex");
   checkHashes.set(check, content);
   return content;
 }

@@ -21,7 +21,7 @@ async function fingerprint(stored: Map<string, string>, password: string): Promi
     fields,
     templates: ["content"],
   }], {});
-  const { fingerprint } = await secrets.reveal(check, { acts: true });
+  const { fingerprint } = await secrets.reveal(check);
   await held.settled;
   assertEquals(held.all(), []);
   return fingerprint;

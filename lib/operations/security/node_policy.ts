@@ -17,7 +17,7 @@ export interface PolicyFlags {
   readonly allowActionsFile?: string;
   /** The file of the commands that checks may run; absent if they may run what actions may. */
   readonly allowCommandsFile?: string;
-  /** Whether those files must also name the environment, directory and user of a command. */
+  /** Whether those files must also name the environment, directory and user of a command. Default true. */
   readonly exactCommands?: boolean;
   /** The check types that may run; absent if all may. */
   readonly checkTypes?: readonly string[];
@@ -43,7 +43,7 @@ export function nodePolicy(
   const allowed = (flag: string, file: string) =>
     inFlag(flag, () => parseAllowedCommands(options.readRulesFile(file), { source: file }));
   return new Policy({
-    exactCommands: flags.exactCommands ?? false,
+    exactCommands: flags.exactCommands ?? true,
     noActionsBecause: noActions ? "this node runs no actions (-no-actions)" : undefined,
     allowedActions: allowActionsFile === undefined
       ? undefined

@@ -154,14 +154,14 @@ Deno.test("a command needs the rights of an action, and is on record", async () 
   assertStringIncludes(log, '"check":"no","command":"echo no"');
 });
 
-Deno.test("with -exact-commands, a sender cannot change what an allowed command runs", async () => {
+Deno.test("a sender cannot change what an allowed command runs", async () => {
   await using cluster = new TestCluster();
   const allowed = cluster.path("allowed");
   await Deno.writeTextFile(allowed, "uname\n", { mode: 0o644 });
   await Deno.writeTextFile(cluster.path("uname"), "#!/bin/sh\necho other\n", { mode: 0o755 });
   const flags = ["-no-actions", `-allow-commands=${allowed}`];
-  await cluster.add("exact", { flags: [...flags, "-exact-commands"] });
-  await cluster.add("loose", { flags });
+  await cluster.add("exact", { flags });
+  await cluster.add("loose", { flags: [...flags, "-exact-commands=false"] });
   await cluster.together();
   const uname = { type: "command", command: "uname" };
   const other = { ...uname, environment: { PATH: cluster.path(""), A: "" }, stdout: "other" };

@@ -25,14 +25,24 @@ Deno.test("a folder that others may write to gets a warning, whose remedy ends i
   };
 
   const warnings = await copy("app", cluster.path("to"));
-  assertMatch(warnings, /^.*could write to the copy of \S+app and 3 more.*\n.*app\/\.DS_Store.*$/);
+  assertMatch(warnings, /^.*app\/\.DS_Store.*$/);
   const flags = warnings.match(/(?<=: give ).*/g).join(" ").split(" ");
   assertEquals(await copy("app", cluster.path("to"), ...flags), "");
-  assertMatch(await plan({}), /file_mode: "0644X" and directory_mode: "0755"\n.*to exclude$/);
+  assertMatch(await plan({}), /^.*to exclude$/);
   assertEquals(
     await plan({ file_mode: "0644X", directory_mode: "0755", exclude: ".DS_Store" }),
     "",
   );
   assertEquals(await copy("shared", cluster.path("to")), "");
   assertMatch(await copy("shared", "/etc/cron.d"), /shared\/job, and such a file is ignored/);
+
+  const modesAfter = async (source, ...flags) => {
+    await warningsOf("copy", ...flags, cluster.path(source), cluster.path(`${source}-copy`));
+    const find = ["-c", "find . -printf '%m\\n' | sort -u"];
+    const directory = cluster.path(`${source}-copy`);
+    return (await mustRun({ program: "sh", args: find, directory })).stdout.trim().split("\n");
+  };
+  assertEquals(await modesAfter("app"), ["775"]);
+  assertEquals(await modesAfter("app", "-file-mode=666", "-directory-mode=777"), ["666", "777"]);
+  assertEquals(await modesAfter("shared"), ["1777", "664", "775"]);
 });

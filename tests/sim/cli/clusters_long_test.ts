@@ -16,6 +16,7 @@ import { check, DaemonWorld, repaired } from "../simulator/daemons.ts";
 import { startCommand } from "../simulator/gcheck.ts";
 import { WorldPackages } from "../simulator/packages.ts";
 import { SeededRandom } from "../simulator/time.ts";
+import { roleFlags } from "../../support/role_flags.ts";
 
 async function twoClusters(names = { eu: ["a", "b"], us: ["a", "b"] }) {
   const world = new DaemonWorld();
@@ -363,7 +364,9 @@ Deno.test("a role that is too low for one cluster sends nothing to any", async (
   using sites = await twoClusters();
   const { eu, us, world, gcheck } = sites;
   const create = async (role) => ({
-    us: parseNamedToken((await us[0].gcheck(`token create t${role} -role ${role}`)).stdout.trim()),
+    us: parseNamedToken(
+      (await us[0].gcheck(`token create t${role} ${roleFlags(role)}`)).stdout.trim(),
+    ),
   });
   const [viewing, checking] = [await create("view"), await create("check")];
   eu[0].break("motd");

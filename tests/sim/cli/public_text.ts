@@ -12,6 +12,7 @@ import { ROUTES } from "../../../lib/daemon/http/api/routes.ts";
 import { bearer } from "../../support/http_client.ts";
 import { REQUESTS as SAMPLES } from "../../support/samples/client_samples.ts";
 import type { DaemonWorld } from "../simulator/daemons.ts";
+import { roleFlags } from "../../support/role_flags.ts";
 
 /** The setting that the daemons need. */
 export const HTTP = { http: { hostname: "127.0.0.1", port: 8080 } };
@@ -32,7 +33,7 @@ export async function readPublicText(world: DaemonWorld): Promise<[string, strin
   };
   const answers = [];
   for (const role of ROLES.filter((each) => each !== "admin")) {
-    const secret = (await member.gcheck(`token create ${role} -role ${role}`)).stdout.trim();
+    const secret = (await member.gcheck(`token create ${role} ${roleFlags(role)}`)).stdout.trim();
     const ask = async (request) => {
       const replies = await member.ask(request, { token: parseNamedToken(secret) }).catch(String);
       return [`${role}: ${request.type} ${request.collection ?? ""}`, stringify(replies)];

@@ -76,6 +76,7 @@ async function sendBatches({ files, run, start, world }) {
   await start("check -file once.json -nodes n0");
   await world.pass(200);
   await run("check -file once.json -batch-size 1");
+  await first.gcheck("copy -nodes n1 -mode 600 key /srv/key", { input: "private" });
 }
 
 async function moveSecret({ run, world }) {

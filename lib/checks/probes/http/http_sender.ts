@@ -34,6 +34,8 @@ export interface SenderOptions extends TlsTrust {
   call(): ServiceCall;
   /** The first request of the check, with all of its headers. */
   readonly first: HttpRequest;
+  /** Whether its URL has a secret, or a password in its query. */
+  readonly isUrlSecret?: boolean;
   /** Replaces the host of the first request as the one to connect to. */
   readonly address: string | undefined;
   readonly proxy: URL | undefined;
@@ -131,8 +133,11 @@ export class HttpSender {
   #verifiesAgain({ subject }: TlsServer, path: Chain): boolean {
     const obstacle = obstacleIn(path);
     if (obstacle === undefined) return true;
-    const { headers, body } = this.#options.first;
-    if (body === undefined && Object.keys(headers).every((name) => PUBLIC_HEADER.test(name))) {
+    const { first: { headers, body }, isUrlSecret } = this.#options;
+    if (
+      !isUrlSecret && body === undefined &&
+      Object.keys(headers).every((name) => PUBLIC_HEADER.test(name))
+    ) {
       return false;
     }
     throw new HostError(

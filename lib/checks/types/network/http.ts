@@ -3,6 +3,7 @@
  * @module
  */
 import type { FieldValue, Outcome } from "../../../model/check.ts";
+import { hasQueryPassword } from "../../../model/passwords.ts";
 import { HostError } from "../../../base/errors.ts";
 import {
   type CheckType,
@@ -147,6 +148,7 @@ export const HTTP: CheckType = defineCheckType({
     const sender = new HttpSender({
       services,
       first,
+      isUrlSecret: context.hasSecret?.("url") || hasQueryPassword(url),
       address,
       proxy,
       verify,

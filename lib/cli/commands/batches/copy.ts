@@ -81,20 +81,20 @@ export async function planCopy(context: ContextOf<"copy">): Promise<PlannedChang
   const { value: command, later } = fillIn(words, { names: NODE_NAMES, kind: COMMAND_LINE });
   const templates = later === undefined ? {} : { templates: ["command"] };
   const script = validateCommand === undefined ? COPY_SCRIPT : VALIDATING_COPY_SCRIPT;
+  const isPrivate = ((mode === undefined ? newMode : parseInt(mode, 8)) & 0o004) === 0;
   if (settings.isTemplate && bytes) {
-    const { templateInput } = await import("./copy_template.ts");
-    const stdin = await templateInput(context, source, bytes);
-    return await planCommand(
-      context,
-      { fields: { command, script, stdin }, ...templates },
-      undefined,
-    );
+    const { hideTemplate, templateInput } = await import("./copy_template.ts");
+    const packed = await templateInput(context, source, bytes);
+    const { stdin = packed, input } = isPrivate ? await hideTemplate(context, packed) : {};
+    const fields = { command, script, stdin };
+    return await planCommand(context, { fields, ...templates }, input, isPrivate);
   }
   const large = listing && { script: LARGE_COPY_SCRIPT, stdin: listing.name };
   return await planCommand(
     context,
     { fields: { command, script, ...large }, ...templates },
     bytes,
+    isPrivate,
   );
 }
 

@@ -3,9 +3,10 @@
  * @module
  */
 import { CheckFileError, UsageError, type Warning } from "../../../base/errors.ts";
+import { firstReleaseWith, supports } from "../../../base/features.ts";
 import { CHECK_FILE_MAX_BYTES } from "../../../base/limits.ts";
 import { shownPath } from "../../../base/paths.ts";
-import { packTemplate } from "../../../checks/templates/packed.ts";
+import { type PackedTemplate, packTemplate } from "../../../checks/templates/packed.ts";
 import { readTemplate } from "../../../checks/language/templates/read.ts";
 import { adviseForce, formatProblem } from "../../../checks/language/problems.ts";
 import { loadVariables } from "../../../checks/language/variables/load.ts";
@@ -13,6 +14,8 @@ import type { FieldValue } from "../../../model/check.ts";
 import { makeRefusal } from "../../safety_checks.ts";
 import { printWarning } from "../check_file.ts";
 import type { ContextOf } from "../context.ts";
+import { apiOf } from "../daemon_replies.ts";
+import { isTargeted } from "../../../model/views/member_selection.ts";
 
 /** The field `stdin` for a template, with the variables of the flags. Raises `UsageError`. */
 export async function templateInput(
@@ -44,4 +47,22 @@ export async function templateInput(
     const problem = cause.problems[0]!;
     throw new UsageError(`${problem.file}: ${formatProblem(problem)}`, { cause });
   }
+}
+
+/**
+ * Splits a private template into the input that stays at the origin, and the field `stdin` that stands in for
+ * it. The result is empty if a target cannot fetch a template. Raises as `repliesTo` does.
+ */
+export async function hideTemplate(
+  context: ContextOf<"copy">,
+  packed: FieldValue,
+): Promise<{ stdin?: FieldValue; input?: Uint8Array }> {
+  const targets = (await apiOf(context).members())
+    .filter((member) => member.runsGossipcheck && isTargeted(member, context.settings.target));
+  if (!targets.every((member) => supports(member, "storedTemplates"))) return {};
+  const text = `{{fail "it needs gossipcheckd ${firstReleaseWith("storedTemplates")} or later"}}`;
+  return {
+    stdin: packTemplate({ file: "a private template", text, variables: [] }),
+    input: Uint8Array.fromBase64((packed as PackedTemplate).template),
+  };
 }

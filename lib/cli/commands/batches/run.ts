@@ -124,34 +124,43 @@ async function readScript(context: CommandContext, path: string): Promise<string
   throw new UsageError(`flag -script: ${JSON.stringify(path)} ${problem}`);
 }
 
-/** Plans to send the check, with `input` as the stdin of its command. */
+/**
+ * Plans to send the check, with `input` as the stdin of its command. A private key, and an input with
+ * `isPrivate`, stay at the origin, from which only the targets fetch them.
+ */
 export async function planCommand(
   context: CommandContext,
   check: Pick<Check, "fields" | "skip" | "templates" | "detach">,
   input: Uint8Array | undefined,
+  isPrivate = false,
 ): Promise<PlannedChange> {
   const fields: Record<string, FieldValue> = { ...check.fields, output: true };
-  const hasKey = (input !== undefined && hasPrivateKey(input)) ||
-    privateKeyWarnings([{ name: "", type: "command", fields, actionTimeoutMs: 0 }]).length > 0;
-  if (hasKey) {
+  if (privateKeyWarnings([{ name: "", type: "command", fields, actionTimeoutMs: 0 }]).length > 0) {
     const { command, argument } = context.settings;
-    const what = command === "copy" ? shownPath(argument!) : "the command or its input";
+    const what = command === "copy" ? shownPath(argument!) : "the command";
     warn(context, `${what} ${PRIVATE_KEY_WARNING}`);
   }
-  const isLarge = input !== undefined && input.length > INPUT_IN_BATCH_MAX_BYTES;
-  const sha256 = isLarge ? createHash("sha256").update(input).digest("hex") : "";
+  const isStored = input !== undefined && input.length > 0 &&
+    (isPrivate || input.length > INPUT_IN_BATCH_MAX_BYTES || hasPrivateKey(input));
+  const sha256 = isStored ? createHash("sha256").update(input).digest("hex") : "";
   if (input !== undefined) {
-    fields.stdin = isLarge ? { sha256, size: input.length } : { base64: input.toBase64() };
+    const stdin: FieldValue = isStored
+      ? { sha256, size: input.length }
+      : { base64: input.toBase64() };
+    // A `stdin` beside an input is the template that stands in for it.
+    fields.stdin = fields.stdin === undefined
+      ? stdin
+      : { ...fields.stdin as object, stored: stdin };
   }
   const timeoutMs = killAfterMs(context.settings);
   const plan = await planChecks(context, [
     { ...check, name: "command", type: "command", fields, actionTimeoutMs: timeoutMs, timeoutMs },
   ]);
-  if (!isLarge || plan.isUnchanged) return plan;
+  if (!isStored || plan.isUnchanged) return plan;
   return { ...plan, send: () => storeInput(context, input, sha256).then(() => plan.send()) };
 }
 
-/** Stores a large input at the daemon. */
+/** Stores an input at the daemon. */
 async function storeInput(
   context: CommandContext,
   input: Uint8Array,

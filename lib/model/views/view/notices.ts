@@ -14,13 +14,14 @@ export interface NoticeRecord {
    * - `list_not_taken`: they cannot take a list of `gcheck keys trust`.
    * - `restart_needed`: a reload has not applied some of their settings.
    * - `not_accepted`: they do not accept the signature of a stored entry.
+   * - `token_without_paths`: they store a `check` token that was created without `-paths`.
    * - `omitted`: they have further notices.
    */
   readonly type: string;
   readonly members: readonly string[];
   /** For `not_accepted`: `schedule`, `pause`, `token`, `secret`, `silence`, `maintenance`, `ack` or `accept`. */
   readonly kind?: string;
-  /** For `not_accepted`: the name or id of the entry. */
+  /** The name or id of the entry or token. */
   readonly name?: string;
   readonly problem: string;
   readonly remedy: string;

@@ -16,6 +16,7 @@ import {
   ownToken,
 } from "../../../support/http_client.ts";
 import { eventually } from "../../../support/process.ts";
+import { roleFlags } from "../../../support/role_flags.ts";
 
 const patience = { timeoutMs: PATIENCE_MS };
 /** What differs between two readings. */
@@ -179,7 +180,12 @@ Deno.test("the API shows and steers a cluster", (t) =>
     await t.step("a token may do what its role allows", async () => {
       await eventually(() => api.ok("GET", staged), patience);
       for (const [role, may] of [["view", false], ["check", true]] as const) {
-        const { stdout } = await origin.gcheck(["token", "create", role, `-role=${role}`]);
+        const { stdout } = await origin.gcheck([
+          "token",
+          "create",
+          role,
+          ...roleFlags(role).split(" "),
+        ]);
         const user = new ApiClient(origin, bearer(stdout));
         const session = await user.ok("GET", "/session");
         assertEquals([session.name, session.role], [role, role]);

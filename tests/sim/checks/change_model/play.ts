@@ -13,6 +13,7 @@ import { DISTURBANCES } from "./disturbances.ts";
 import { FIRST_VERSIONS, makeRole, SHOP_CHECKS, ShopHost } from "./shop.ts";
 import type { Change, Disturbance, Moment, Round, Story } from "./story.ts";
 import { EVERY_MS, type Fact, listVersions, type Versions } from "./trace.ts";
+import { roleFlags } from "../../../support/role_flags.ts";
 
 const SETTINGS = {
   notifyWaitMs: 4_000,
@@ -77,7 +78,7 @@ export class Player {
     if (story.hasOutsider) await world.add("outsider", { receivers });
     world.web.onNotified = () => this.#recordNotification();
     await world.pass(4_000);
-    const created = await this.gcheck(`token create reader -role ${story.role ?? "view"}`);
+    const created = await this.gcheck(`token create reader ${roleFlags(story.role ?? "view")}`);
     this.#token = parseNamedToken(created.stdout.trim());
     await this.#setSecret();
     if (!story.isNew) await this.#sendSchedule();

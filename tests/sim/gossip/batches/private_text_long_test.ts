@@ -7,6 +7,11 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { parseNamedToken } from "../../../../lib/operations/security/tokens/named_token.ts";
+import {
+  decodeStoredToken,
+  encodeStoredToken,
+  TOKENS,
+} from "../../../../lib/operations/security/tokens/token_entry.ts";
 import { DaemonWorld, notifying, type WorldDaemon } from "../../simulator/daemons.ts";
 import { shopRole, WorldService } from "../../simulator/service.ts";
 
@@ -151,23 +156,42 @@ Deno.test("the values of several rotations are redacted until the secret is remo
   assertStringIncludes((await check(n0, it, "-v")).stdout, values.join(" "));
 });
 
-Deno.test("file_lines warns if it would create a file with a secret and the default mode", async () => {
+Deno.test("a file that is created with a secret gets mode 0600, unless it has a mode", async () => {
   using world = await DaemonWorld.of(1);
   const [n0] = world.daemons;
-  const it = { type: "file_lines", path: PATH, create: true, repair: true };
+  n0.ownSecrets.set("db", OLD);
   const lines = ["pw={{secrets.db}}"];
   for (
-    const [fields, warns] of [
-      [{ lines }, true],
-      [{ lines: ["a"], secret: true }, true],
-      [{ lines, mode: "0640" }, false],
-      [{ lines, create: false }, false],
-      [{ lines: ["a"] }, false],
-    ]
+    const [index, [fields, mode]] of [
+      [{ lines }, 0o600],
+      [{ lines: ["a"], secret: true }, 0o600],
+      [{ type: "json", values: { pw: "{{secrets.db}}" } }, 0o600],
+      [{ lines, mode: "0640" }, 0o640],
+      [{ lines: ["a"] }, 0o644],
+      // The file exists.
+      [{ lines, path: `${PATH}4` }, 0o644],
+    ].entries()
   ) {
-    const { stdout, stderr } = await check(n0, { ...it, ...fields }, "-dry-run");
-    assertEquals((stdout + stderr).includes("that every user can read"), warns, stderr);
+    const it = { type: "file_lines", path: PATH + index, create: true, repair: true, ...fields };
+    const { stdout } = await check(n0, it, "-dry-run");
+    assertEquals(stdout.includes("and mode 600"), mode === 0o600, stdout);
+    assertEquals((await check(n0, it)).status, 0);
+    assertEquals((await n0.machine.fileStatus(it.path, {}))?.mode, mode);
   }
+});
+
+Deno.test("a restricted member gives other members no diff of a file that its users may not read", async () => {
+  using world = await DaemonWorld.of(1);
+  const n1 = await world.add("n1", { checkTypes: ["file_equals"] });
+  await world.pass(5_000);
+  for (const mode of ["0600", "0644"]) {
+    for (const content of ["old\n", `text-${mode}\n`]) {
+      await check(n1, { ...MANAGED, path: PATH + mode, mode, content }, "-nodes n1");
+    }
+  }
+  const readAt = async (at) => (await at.gcheck("history -diff")).stdout.match(/text-\d+/g)?.sort();
+  assertEquals(await readAt(world.daemons[0]), ["text-0644"]);
+  assertEquals(await readAt(n1), ["text-0600", "text-0644"]);
 });
 
 Deno.test("admin finds a difference in the output of the action, and other tokens a notice", async () => {
@@ -242,3 +266,32 @@ for (const [word, written] of Object.entries(FAILURES)) {
     }
   });
 }
+
+Deno.test("a check token sees no secret, neither in its managed file nor in any other", async () => {
+  using world = await DaemonWorld.of(1);
+  const [n0] = world.daemons;
+  n0.ownSecrets.set("db", OLD).set("pin", "hush");
+  await check(n0, { ...MANAGED, content: '{"a": "{{secrets.db}}", "b": "{{secrets.pin}}"}' });
+  n0.machine.files.set("/srv/backup", `{"a": "${OLD}"}`);
+  const created = await n0.gcheck("token create ci -role check -paths /srv");
+  const token = parseNamedToken(created.stdout.trim());
+  for (
+    const [path, key, name] of [[PATH, "a", "db"], [PATH, "b", "pin"], ["/srv/backup", "a", "db"]]
+  ) {
+    const file = { it: { type: "json", path, values: { [key]: "other" } } };
+    const { stdout } = await n0.gcheck("check c.json -v", { file, token });
+    assertStringIncludes(stdout, `{{secrets.${name}}}`);
+    assertNotMatch(stdout, new RegExp(`${OLD}|hush`));
+  }
+});
+
+Deno.test("status names a stored check token that has no paths", async () => {
+  using world = await DaemonWorld.of(1);
+  const [n0] = world.daemons;
+  await n0.gcheck("token create wide -role check -paths /");
+  const tokens = n0.daemon.replication.find(TOKENS)!;
+  const stored = { ...decodeStoredToken(tokens.get("wide")!.value!), paths: undefined };
+  await world.until(tokens.write("old", encodeStoredToken(stored)), 1_000);
+  const { stdout, stderr } = await n0.gcheck("status");
+  assertEquals((stdout + stderr).match(/token \w+ has no -paths/g), ["token old has no -paths"]);
+});

@@ -4,6 +4,7 @@ import { parseNamedToken } from "../../../../lib/operations/security/tokens/name
 import { check, repaired } from "../../simulator/daemons.ts";
 import { shopRole } from "../../simulator/service.ts";
 import { fleetOf, managed, OLD, startLab } from "./deploy_lab.ts";
+import { roleFlags } from "../../../support/role_flags.ts";
 
 Deno.test("a plan shows equal members once, with lines, restarts, drift and what stays behind", async () => {
   using lab = await startLab(3);
@@ -95,7 +96,7 @@ Deno.test("a view token compares the definitions, and a check token sees no line
   };
   const planAs = async (role) => {
     const token = parseNamedToken(
-      (await n0.gcheck(`token create ${role} -role ${role}`)).stdout.trim(),
+      (await n0.gcheck(`token create ${role} ${roleFlags(role)}`)).stdout.trim(),
     );
     await run("deploy fleet.json", 4, { token });
     return await run("plan fleet.json", 0, { token });

@@ -14,6 +14,7 @@ import { bearer, httpUrlOf } from "../../../../support/http_client.ts";
 import { eventually } from "../../../../support/process.ts";
 import { isFullRun } from "../../../../support/seeds.ts";
 import { newSigner } from "../../../../support/samples/signers.ts";
+import { roleFlags } from "../../../../support/role_flags.ts";
 
 /** Where markers stand. The caller has written that of `configuration`. */
 export const PLACES = ["managed", "replaced", "copied", "stdin", "script", "configuration"];
@@ -201,7 +202,7 @@ export async function assertFilesHidden(
   });
 
   const answersTo = async (role: string) => {
-    await gcheck(`token create ${role} -role=${role} -out=@/${role}.token`);
+    await gcheck(`token create ${role} ${roleFlags(role)} -out=@/${role}.token`);
     const headers = bearer(Deno.readTextFileSync(cluster.path(`${role}.token`)).trim());
     const answers = new Map<string, string>();
     for (const [method, path] of requests(batches)) {

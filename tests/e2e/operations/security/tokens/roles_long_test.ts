@@ -70,7 +70,7 @@ Deno.test("roles mean what they say", (t) =>
     const json = (path: string) => ({ type: "json", path, values: { 0: "x" } });
     const exists = (path: string) => ({ type: "file_exists", path });
     const [ci, narrow, operator, metrics, brief] = [
-      await create("ci", "-role=check"),
+      await create("ci", "-role=check", "-paths=/"),
       await create("narrow", "-role=check", `-paths=${at("open")}/,${at("state")}`),
       await create("operator", "-role=operator"),
       await create("metrics", "-role=metrics"),
@@ -151,6 +151,7 @@ Deno.test("roles mean what they say", (t) =>
         2,
         "needs -role check",
       );
+      assertEnds(await node.gcheck([...token, "-role=check"]), 2, "needs -paths");
       assertEnds(await node.gcheck([...token, "-role=check", "-paths=/srv/*"]), 2, "bad path");
     });
 

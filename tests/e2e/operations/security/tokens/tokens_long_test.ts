@@ -36,7 +36,13 @@ Deno.test("named tokens in a cluster", (t) =>
     ];
 
     await t.step("a token is printed once, and no node stores it", async () => {
-      const { code, stdout, stderr } = await a.gcheck(["token", "create", "ci", "-role=check"]);
+      const { code, stdout, stderr } = await a.gcheck([
+        "token",
+        "create",
+        "ci",
+        "-role=check",
+        "-paths=/",
+      ]);
       assertEquals([code, stderr], [0, "token ci (check) created: on 2 of 2 members\n"]);
       assertMatch(stdout, /^gct_ci_[0-9a-f]{64}\n$/);
       Deno.writeTextFileSync(`${folder}/ci`, stdout, { mode: 0o600 });
