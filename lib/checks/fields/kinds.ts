@@ -26,7 +26,6 @@ import { pathPartProblem, pathPatternProblem, pathProblem } from "./path_fields.
 import {
   describeContradiction,
   parseQuantity,
-  portableQuantity,
   type Quantity,
   quantityWarning,
   type Unit,
@@ -75,8 +74,6 @@ export interface Kind<T> {
    * `must be a string, not a number`.
    */
   read(value: FieldValue): T;
-  /** Rewrites a valid value in a spelling that nodes of the previous release can parse. */
-  portable?(value: string | number | boolean): FieldValue;
   /**
    * Why this value must not be written literally in a check file. It is still valid if a member fills it in.
    */
@@ -308,7 +305,6 @@ export function quantity(...units: readonly [Unit, ...Unit[]]): Kind<Quantity> {
     name: "comparison",
     isNumeric: true,
     schema: MATCHER.schema,
-    portable: (value) => typeof value === "string" ? portableQuantity(value, units) : value,
     mistake: (value, field) => describeContradiction(String(value), { units, field }),
     warning: (value, field) => quantityWarning(String(value), { units, field }),
     read(value) {

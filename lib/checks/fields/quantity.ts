@@ -66,14 +66,6 @@ const OPERATORS: Readonly<Record<string, (one: number, other: number) => boolean
   "<=": (one, other) => one <= other,
 };
 
-/** The amounts that nodes before 0.2.0 read. */
-const PORTABLE: Readonly<Record<Unit, RegExp>> = {
-  number: /^\d/,
-  percent: /^\d/,
-  bytes: /^\d[\d.]*\s*(?:[KMGTP](?:i?B)?|B)?$/i,
-  ms: /^\d[\d.]*\s*(?:ms|[smhd])$/,
-};
-
 /** The fields in which an amount without an operator was probably meant as a minimum, or as a maximum. */
 const AT_LEAST = /free$|^available$|^days_left$|^uptime$/;
 const AT_MOST = /used$|^load\d+$|^(?:latency|offset|list_age|age|pending|security|succeeded)$/;
@@ -98,17 +90,6 @@ export function parseQuantity(text: string, units: readonly Unit[]): Quantity {
         return value !== undefined && OPERATORS[operator]!(value, bound);
       }),
   };
-}
-
-/** Valid comparisons in the spelling that nodes before 0.2.0 read: `<1h30m` becomes `<90m`. */
-export function portableQuantity(text: string, units: readonly Unit[]): string {
-  const comparisons = comparisonsOf(text, units);
-  const isPortable = ({ operator, amount, unit }: Comparison) =>
-    operator !== "==" && PORTABLE[unit].test(amount);
-  if (comparisons.every(isPortable)) return text;
-  return comparisons.map(({ operator, amount, unit, bound }) =>
-    operator.replace("==", "=") + (PORTABLE[unit].test(amount) ? amount : amountText(bound, unit))
-  ).join(",");
 }
 
 /** Describes comparisons that no value meets. The text follows the name of the field. */
@@ -210,19 +191,6 @@ function isSatisfiable(comparisons: readonly Comparison[], field: string): boole
   const most = bounds(/^(?:<|=|$)/).reduce((a, b) => Math.min(a, b), Infinity);
   return least < most ||
     comparisons.every(({ operator, bound }) => OPERATORS[operator]!(least, bound));
-}
-
-/** An amount in the largest unit in which it is a whole number. */
-function amountText(bound: number, unit: Unit): string {
-  const suffixes = {
-    number: [""],
-    percent: ["%"],
-    bytes: ["T", "G", "M", "K", "B"],
-    ms: ["d", "h", "m", "s", "ms"],
-  }[unit];
-  const countIn = (suffix: string) => bound / AMOUNTS[unit](`1${suffix}`)!;
-  const suffix = suffixes.find((each) => Number.isInteger(countIn(each))) ?? suffixes.at(-1)!;
-  return `${countIn(suffix)}${suffix}`;
 }
 
 /** Shows a time in whole seconds, from 2 days on in days: `1h5m`, `12.5d`. */

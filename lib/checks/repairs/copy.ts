@@ -1,5 +1,5 @@
 /**
- * `gcheck copy` of a single file. It is sent as a `command` check with one of `COPY_SCRIPTS`, which
+ * `gcheck copy` of a single file. It is sent as a `command` check with a script of `copy_script.ts`, which
  * identifies it in a policy and in the audit log. The script is not run: a repair does the work, and reports
  * the result that the script would have had.
  * @module
@@ -9,7 +9,7 @@ import { encodeUtf8 } from "../../base/utf8.ts";
 import type { Probed } from "../../model/check.ts";
 import type { CheckType, FieldValues, ProbeContext, ProbeOutcome } from "../check_type.ts";
 import { COMMAND_LINE, runCommand, statusText } from "../probes/command_line.ts";
-import { COPY_SCRIPTS, UNCHANGED } from "./copy_script.ts";
+import { findCopyScript, UNCHANGED } from "./copy_script.ts";
 import { INPUT } from "../probes/command_input.ts";
 import { OutputCapture } from "../probes/output_capture.ts";
 import { PRESENT, projectPlan } from "./projection.ts";
@@ -33,9 +33,9 @@ interface CopyArguments extends ManagedFile {
 }
 
 /** Whether a `command` is what `gcheck copy` sends for one file. */
-export function isCopy({ fields }: Probed): boolean {
+export function isCopy({ fields }: Pick<Probed, "fields">): boolean {
   const { command, script, stdin } = fields;
-  return COPY_SCRIPTS.includes(script as string) &&
+  return findCopyScript(script) !== undefined &&
     Array.isArray(command) && command.length >= 3 && stdin !== undefined &&
     Object.keys(fields).every((field) => FIELDS.includes(field));
 }

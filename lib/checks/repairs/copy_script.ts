@@ -6,6 +6,7 @@
  * @module
  */
 import { NEW_FILE_MODE, NOT_VALID } from "../writer/operations.ts";
+import { sha256Of } from "../probes/command_input.ts";
 
 /** What the script prints if the file is as wanted. */
 export const UNCHANGED = "unchanged";
@@ -65,12 +66,15 @@ ${
   })
 }`;
 
-/** All of these scripts. */
-export const COPY_SCRIPTS: readonly string[] = [
-  COPY_SCRIPT,
-  VALIDATING_COPY_SCRIPT,
-  LARGE_COPY_SCRIPT,
-];
+const COPY_SCRIPTS = [COPY_SCRIPT, VALIDATING_COPY_SCRIPT, LARGE_COPY_SCRIPT];
+/** Precedes the digest of one of these scripts in its short form, which a client may send in its place. */
+const SHORT_FORM = "# copy ";
+
+/** The script that a value is, or whose short form it is; undefined if it is none of these. */
+export function findCopyScript(value: unknown): string | undefined {
+  const isShort = typeof value === "string" && value.startsWith(SHORT_FORM);
+  return COPY_SCRIPTS.find((each) => value === (isShort ? SHORT_FORM + sha256Of(each) : each));
+}
 
 function copyScript(
   parts:

@@ -33,6 +33,8 @@ import type { Quantity } from "../fields/quantity.ts";
 import { makeDetachedStart } from "../probes/detached_start.ts";
 import { OutputCapture, withoutLineEnds } from "../probes/output_capture.ts";
 import { hiddenValue, sameField, shownValue, withCompared } from "../fields/same.ts";
+import { isCopy } from "../repairs/copy.ts";
+import { findCopyScript } from "../repairs/copy_script.ts";
 
 /** The definition of `command`. */
 export const COMMAND_TYPE: CheckType = defineCheckType({
@@ -222,7 +224,9 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
  * The command as the node's policy and audit log see it. The script and the input decide what the command
  * does, so their digests are included: `script:SHA256 stdin:SHA256 deploy.sh --now`.
  */
-function formatCommand({ command = null, script, stdin }: FieldValues): string {
+function formatCommand(fields: FieldValues): string {
+  const { command = null, stdin } = fields;
+  const script = isCopy({ fields }) ? findCopyScript(fields.script) : fields.script;
   return [
     ...(script === undefined ? [] : [`script:${sha256Of(SCRIPT.read(script))}`]),
     ...(stdin === undefined ? [] : [`stdin:${sha256Of(INPUT.read(stdin))}`]),

@@ -327,7 +327,6 @@ const IDENTITIES = [
   [{ executable: "/memfd:x (deleted)", command: "worker" }, "pid 7"],
   [{ executable: "/opt/other/worker", name: "worker", command: "worker" }, "fail"],
   [{ name: "worker", command: "idle" }, "only root can read the executable of pid 7"],
-  [{ executable: WORKER, command: "worker", hasEndedMainThread: true }, "pass"],
 ];
 
 Deno.test("a process that shows the program's name is absent only if it is another program", async () => {
@@ -430,7 +429,7 @@ Deno.test("a process that may run the script is an error", async () => {
   await assertRejects(() => probe(host, absent), HostError, "pid 7");
 });
 
-Deno.test("a server beside gcheck's log is found, and a failed scan is no error", async () => {
+Deno.test("a server beside gcheck's log is found", async () => {
   const host = new FakeHost();
   const log = { parentPid: 5, pipes: [undefined, "pipe:[1]"] };
   host.running.push(
@@ -439,9 +438,6 @@ Deno.test("a server beside gcheck's log is found, and a failed scan is no error"
     processEntry({ pid: 8, parentPid: 5, command: "logger", pipes: ["pipe:[1]"] }),
   );
   assertEquals(await verdict(host, { check: "--serve", absent: true }), "fail");
-  assertEquals(await verdict(host, { check: "blog" }), "fail");
-  const list = await host.processes();
-  host.processes = () => Promise.resolve({ ...list, hasScanFailed: true });
   assertEquals(await verdict(host, { check: "blog" }), "fail");
 });
 

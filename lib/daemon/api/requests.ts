@@ -527,7 +527,7 @@ export const REPLIES = {
     places: list(count(OFFERED_MAX), OFFERED_MAX),
     /** Whether `put_piece` may have `more`. */
     takesMore: optional(boolean),
-    /** The maximum size of the daemon's artifact cache. Absent before 0.9.0. */
+    /** The maximum size of the daemon's artifact cache. */
     cacheBytes: optional(count()),
   },
   /** The members that have started to download an artifact. */
@@ -594,7 +594,7 @@ export const REPLIES = {
     unanswered: list(NODE_NAME),
     /** The members whose release does not know the question. */
     tooOld: list(NODE_NAME),
-    /** The id of the cluster, which a list of keys names. Absent before 0.13.0. */
+    /** The id of the cluster, which a list of keys names. */
     cluster: optional(FREE_TEXT),
   },
   /** The state of one schedule on a member. */
@@ -699,7 +699,7 @@ export const REPLIES = {
     url: text({ max: 4_096 }),
     /** In Unix milliseconds. */
     expiresAtMs: count(8.64e15),
-    /** Where a program on the member reaches the web UI, which `url` may not say. Absent before 0.12.0. */
+    /** Where a program on the member reaches the web UI, which `url` may not say. */
     listens: optional(record({ host: text({ max: 255 }), port: count(65_535), tls: boolean })),
   },
   /** The cluster and the client, as the daemon knows them. */

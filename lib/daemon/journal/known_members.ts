@@ -82,7 +82,7 @@ export class KnownMembers {
   }
 
   /**
-   * The members from before the restart. If there are none, as in the state that 07511d8 wrote, the removed
+   * The members from before the restart. If there are none, as in the oldest layout of the state, the removed
    * members.
    */
   formerOrRemoved(): NodeReference[] {

@@ -101,7 +101,6 @@ export async function listProcesses(words?: readonly string[]): Promise<ProcessL
     processes: found.filter(isAlive).map(entryOf).sort((a, b) => comparePids(a.pid, b.pid)),
     ownPid: Deno.pid,
     hidesOthers: hidesOthers({ mounts, ownStatus: statusOf(Deno.pid), initStatus: statusOf(1) }),
-    ...isSelective && selection === undefined && { hasScanFailed: true },
   };
 }
 
@@ -229,7 +228,6 @@ function entryOf({ pid, commandLine, stat, name, status, links }: Found): Proces
     pipes: standard.map((link) => isPipe(link) ? link : undefined),
     isOwnShell: isOwnShell(words.join(" ")) || isDetachedShell(words.join(" ")),
     ...(decodeUtf8(name) === undefined && { nameBytes: name.slice() }),
-    ...(stat.isZombie && { hasEndedMainThread: true }),
     ...(inContainer !== undefined && { inContainer }),
     ...(links.exe !== undefined && { executable: links.exe }),
     ...(links.cwd !== undefined && { workingDirectory: links.cwd }),

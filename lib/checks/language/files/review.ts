@@ -2,7 +2,7 @@
  * The client's final pass over the fields of a check, after they were validated:
  * - It refuses patterns that never match and thresholds that never warn.
  * - It warns about values that are probably unintended.
- * - It rewrites spellings that nodes before 0.2.0 would refuse or misread.
+ * - It moves the flags of a pattern into its expression, so that no variable's value can make it a plain string.
  * @module
  */
 import type { Warning } from "../../../base/errors.ts";
@@ -87,7 +87,7 @@ export function reviewFields(fields: FieldValues, options: ReviewOptions): Field
     if (kind.name === "comparison" && !options.isCondition) {
       warn(warnOfDirection(field, kind.read(value) as Quantity));
     }
-    return [field, kind.portable?.(value) ?? value] as const;
+    return [field, value] as const;
   });
   for (const warning of options.type.findWarnings?.(fields) ?? []) options.warn(warning);
   const isSame = entries.every(([field, value]) => value === fields[field]);

@@ -15,28 +15,13 @@ async function load(fields: string) {
   return { ...check!, warnings };
 }
 
-Deno.test("durations and sizes are sent in a spelling that nodes of 0.1.0 read", async () => {
-  const times = {
-    "<1h30m": "<90m",
-    "> 5 min, <2 weeks": ">5m,<14d",
-    "<1.5 seconds": "<1500ms",
-    ">0": ">0d",
-    ">= 1.5 d, <0.5ms": ">= 1.5 d, <0.5ms",
-  };
-  for (const [time, sent] of Object.entries(times)) {
-    assertEquals((await load(`type: uptime, time: "${time}"`)).fields, { time: sent });
+Deno.test("durations and sizes are sent as they are written", async () => {
+  for (const time of ["<1h30m", "> 5 min, <2 weeks", "<1.5 seconds", ">0"]) {
+    assertEquals((await load(`type: uptime, time: "${time}"`)).fields, { time });
   }
-  const sizes = { ">10 GB": ">10 GB", "<1.5Gi": "<1536M", "==3 bytes": "=3B", ">.5k": ">512B" };
-  for (const [size, sent] of Object.entries(sizes)) {
-    assertEquals((await load(`type: file_exists, path: /, size: "${size}"`)).fields.size, sent);
+  for (const size of [">10 GB", "<1.5Gi", "==3 bytes", ">.5k"]) {
+    assertEquals((await load(`type: file_exists, path: /, size: "${size}"`)).fields.size, size);
   }
-  const check = await load(
-    'type: load, load1: "<1", timeout: 1d, only_if: {type: uptime, time: ">5 min"}',
-  );
-  assertEquals([check.timeoutMs, check.onlyIf], [86_400_000, {
-    type: "check",
-    check: { type: "uptime", fields: { time: ">5m" } },
-  }]);
 });
 
 Deno.test("a limit without an operator gets a warning with its likely meaning", async () => {

@@ -476,7 +476,7 @@ export interface MemberRecord {
   readonly ephemeral?: boolean;
   /**
    * Whether the member requires signatures (`-trusted-keys`), by its own claim. Absent if its tags leave no
-   * space for that, or if the member or the responding daemon is older than 0.12.0.
+   * space for that.
    */
   readonly requires_signatures?: boolean;
   /**
