@@ -6,10 +6,16 @@
  *
  * Check types and client requests declare their own `since`. `NODE_PROTOCOL` says which kinds of messages a
  * member can decode.
+ *
+ * Besides `FEATURES`, these exist only for members and clients of 0.13.0. Delete them when `OLDEST_PEER` rises:
+ * - the map `RENEWALS` (`operations/schedules/release_marks.ts`), and the empty list `older` that a mark is written
+ *   with. Stored marks must still decode;
+ * - the texts in `checks/repairs/copy_script.ts`, by which 0.13.0 recognizes a copy. Send their short form instead,
+ *   and keep their digests, which allowlists and stored batches have.
  * @module
  */
 
-/** The number of a release, such as `0.6.0`. */
+/** The number of a release, such as `1.2.3`. */
 export type Release = `${number}.${number}.${number}`;
 
 /** Something that members of earlier releases lack. */

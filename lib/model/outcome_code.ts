@@ -53,7 +53,7 @@ export type CodeData =
   | { readonly type: "transient"; readonly unsynced?: boolean | undefined }
   /** Nothing was run, because the member cannot write its audit log. */
   | { readonly type: "unaudited" }
-  /** Only members of 0.13.0 and stored results have it: the repair waits until its schedule is sent again. */
+  /** The check is held after an upgrade, until its schedule is deployed again. */
   | { readonly type: "awaits_resend" }
   /** A warning for `gcheck` that leaves the status unchanged, for example that a name matches another program too. */
   | { readonly type: "broad_match" }

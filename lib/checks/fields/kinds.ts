@@ -63,8 +63,6 @@ export interface Kind<T> {
   readonly urlKey?: string;
   /** Set if the value has special characters. Secrets are then escaped, so that they match literally. */
   readonly syntax?: Syntax | undefined;
-  /** Set if the value is a path that cannot be that of a directory. */
-  readonly isFilePath?: boolean;
   /** Set if numbers are used by their value and not by their spelling, so that `1e6` equals `1000000`. */
   readonly isNumeric?: boolean;
   /** Set if the value is a regular expression that is matched against each line. */
@@ -157,7 +155,6 @@ export const PATH: Kind<string> = {
 /** The path of a file. A slash at its end is ignored; see `trailing_slashes.ts`. */
 export const FILE_PATH: Kind<string> = {
   ...PATH,
-  isFilePath: true,
   read: (value) => trimDirectorySuffix(PATH.read(value)),
   warning(value, field) {
     const named = trimDirectorySuffix(String(value));

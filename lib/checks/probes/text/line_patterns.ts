@@ -41,7 +41,7 @@ export function linePatterns(value: FieldValue): readonly LinePattern[] {
     .map((each) => patternOf(textOf(each, "have-patterns: a pattern")));
 }
 
-/** Moves the flags into a pattern, as older nodes need it: `/a/i` becomes `/(?i)a/`. */
+/** Moves the flags into a pattern: `/a/i` becomes `/(?i)a/`. */
 export function withInlineFlags(text: string): string {
   const [, not, expression, flags = ""] = WITH_LETTERS.exec(text) ?? [];
   return FLAGS.test(flags) && !PATH.test(text) ? `${not}/(?${flags})${expression}/` : text;
