@@ -72,7 +72,8 @@ export const DISTURBANCES: Readonly<
   "apply": {
     command(_host, player) {
       const { old } = player.trace;
-      return player.start("apply fleet.json", {
+      // The old file may contradict a schedule that has been renamed since.
+      return player.start("apply fleet.json -force", {
         ...old,
         app: { ...old.app, conf: "hotfix-0-fine" },
       }, "bob");

@@ -195,7 +195,7 @@ Deno.test("a role keeps the settings of its schedule, and a terminal is asked", 
   assertStringIncludes(await run("deploy fleet.json -nodes n0", 2), "flag -nodes is for a role");
   const onTerminal = { context: { terminal: true } };
   assertStringIncludes(
-    await run("apply fleet.json", 0, onTerminal),
+    await run("apply fleet.json -force", 0, onTerminal),
     'not waited for results: "gcheck deploy"',
   );
 });
