@@ -4,7 +4,7 @@ import { TestCluster } from "../../support/cluster.ts";
 import { mustRun, runCommand } from "../../support/process.ts";
 import { commandOf } from "../../support/programs.ts";
 
-Deno.test("a folder that others may write to gets a warning, whose remedy ends it", async () => {
+Deno.test("a folder loses the write permission for others, and the remedy of a warning ends it", async () => {
   await using cluster = new TestCluster();
   const { clientAddress } = await cluster.add("a");
   const script = `mkdir -p app/bin shared/tmp; touch app/bin/job app/.DS_Store shared/job
@@ -40,7 +40,7 @@ Deno.test("a folder that others may write to gets a warning, whose remedy ends i
     await warningsOf("copy", ...flags, cluster.path(source), cluster.path(`${source}-copy`));
     const find = ["-c", "find . -printf '%m\\n' | sort -u"];
     const directory = cluster.path(`${source}-copy`);
-    return (await mustRun({ program: "sh", args: find, directory })).stdout.trim().split("\n");
+    return (await mustRun({ program: "sh", args: find, directory })).trim().split("\n");
   };
   assertEquals(await modesAfter("app"), ["775"]);
   assertEquals(await modesAfter("app", "-file-mode=666", "-directory-mode=777"), ["666", "777"]);
