@@ -3,6 +3,7 @@
  * @module
  */
 import { basename, join } from "@std/path";
+import type { Warning } from "../base/errors.ts";
 import { listSome } from "../base/lists.ts";
 import type { SourceListing } from "../operations/artifacts/source_listing.ts";
 
@@ -27,20 +28,24 @@ export function listFolderWarnings(
   { writable, paths, tree: { top } }: Pick<SourceListing, "writable" | "paths" | "tree">,
   destination: string,
   syntax: keyof typeof REMEDIES,
-): string[] {
+): Warning[] {
   const { modes, exclude } = REMEDIES[syntax];
   const name = (found: readonly string[]) => listSome(found.map((path) => join(top, path)), 1);
   const ignored = writable.filter(({ path }) => STRICT_PATH.test(join(destination, path)))
     .map(({ path }) => path);
   const litter = paths.filter((path) => basename(path) === FINDER_FILE);
-  const warnings: string[] = [];
+  const warnings: Warning[] = [];
   if (ignored.length > 0) {
-    warnings.push(
-      `the group may write to ${
+    warnings.push({
+      // Debian's sshd accepts a group that has only the user.
+      isCertain: ignored.some((path) => !path.endsWith("authorized_keys")),
+      message: `the group may write to ${
         name(ignored)
       }, and such a file is ignored in ${destination}: ${modes}`,
-    );
+    });
   }
-  if (litter.length > 0) warnings.push(`${name(litter)} from macOS would be sent too: ${exclude}`);
+  if (litter.length > 0) {
+    warnings.push({ message: `${name(litter)} from macOS would be sent too: ${exclude}` });
+  }
   return warnings;
 }

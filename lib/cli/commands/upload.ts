@@ -22,7 +22,7 @@ import { listFolderWarnings } from "../folder_warnings.ts";
 import { RedrawnLines } from "../redrawn_lines.ts";
 import type { CommandContext, ContextWith } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
-import { askOrWarn, warn } from "../safety_checks.ts";
+import { askOrWarn, refuseMistakes, warn, warnOfGuesses } from "../safety_checks.ts";
 
 /** The number of concurrent upload requests. */
 const PARALLEL_REQUESTS = 8;
@@ -55,7 +55,8 @@ export async function uploadArtifacts(
     const syntax = context.settings.command === "copy" ? "flags" : "fields";
     const warnings = checks.filter(({ fields }) => readArtifactName(fields.content)?.list === list)
       .flatMap(({ fields }) => listFolderWarnings(listing, String(fields.path), syntax));
-    for (const warning of new Set(warnings)) warn(context, warning);
+    const distinct = new Map(warnings.map((each) => [each.message, each]));
+    refuseMistakes(context, warnOfGuesses(context, [...distinct.values()]));
     await upload(context, listing);
   }
 }

@@ -34,7 +34,17 @@ Deno.test("a folder loses the write permission for others, and the remedy of a w
     "",
   );
   assertEquals(await copy("shared", cluster.path("to")), "");
-  assertMatch(await copy("shared", "/etc/cron.d"), /shared\/job, and such a file is ignored/);
+  assertMatch(
+    await copy("shared", "/etc/cron.d", "-force"),
+    /shared\/job, and such a file is ignored/,
+  );
+  const refused = await cluster.nodes[0].gcheck([
+    "copy",
+    "-dry-run",
+    cluster.path("shared"),
+    "/etc/cron.d",
+  ]);
+  assertEquals(refused.code, 2, refused.stderr);
 
   const modesAfter = async (source, ...flags) => {
     await warningsOf("copy", ...flags, cluster.path(source), cluster.path(`${source}-copy`));
