@@ -9,18 +9,26 @@ import { describeWanted, NOTHING } from "../writer/entry_states.ts";
 import type { Takeover } from "../path_history.ts";
 import type { ProbeContext } from "../probe_context.ts";
 import { readBlocks } from "../probes/text/file_blocks.ts";
+import { hasStamp } from "../../model/file_stamp.ts";
 import type { Operation } from "./repair.ts";
 
-/** Reads the state of a path, without following a link. Rejects with `HostError`. */
+/**
+ * Reads the state of a path, without following a link. `present` saves the read if the file has not changed
+ * since. Rejects with `HostError`.
+ */
 export async function readPathState(
   path: string,
   context: ProbeContext,
+  present?: Operation["present"],
 ): Promise<{ state: string; status: FileStatus | undefined }> {
   const status = await context.host.fileStatus(path, { ...context, follow: false });
   if (status?.type === "symlink") {
     return { status, state: describeWanted({ type: "symlink", target: status.linkTarget! }) };
   }
   if (status?.type !== "file") return { status, state: status?.type ?? NOTHING };
+  if (present && hasStamp(status, present.stamp)) {
+    return { status, state: describeBytes(present.bytes) };
+  }
   const digests: string[] = [];
   for await (const block of readBlocks(context.host, path, context)) {
     digests.push(digestOfChunk(block));
@@ -38,7 +46,10 @@ export function findWrittenState(operation: Operation): string | undefined {
   const { content } = operation;
   if ("pieces" in content) return describeWanted({ type: "file", digests: content.pieces });
   if (!("base64" in content)) return undefined;
-  const bytes = Uint8Array.fromBase64(content.base64);
+  return describeBytes(Uint8Array.fromBase64(content.base64));
+}
+
+function describeBytes(bytes: Uint8Array): string {
   const digests: string[] = [];
   for (let start = 0; start < bytes.length; start += CHUNK_BYTES) {
     digests.push(digestOfChunk(bytes.subarray(start, start + CHUNK_BYTES)));

@@ -142,12 +142,12 @@ export class Originals {
     const operation = operations.find((each) => "path" in each && paths.includes(each.path));
     const state = operation && findWrittenState(operation);
     if (!state || !("path" in operation) || purge?.archive === undefined) return;
-    const { path } = operation;
+    const { path, present } = operation;
     const shownPath = task.revealed.output(path);
     const earlier = this.#listRecords(shownPath).flatMap(([, bytes]) => decode(bytes));
     const mayBeOriginal = earlier.length === 0 || !isConfidential(task);
     if (mayBeOriginal && (operation.kind === "write" || replacesFile(operation))) {
-      const { state: before, status } = await readPathState(path, { host, signal });
+      const { state: before, status } = await readPathState(path, { host, signal }, present);
       if (status?.type === "file" && !earlier.some(({ written }) => written.includes(before))) {
         await this.#save(task, { archive: purge.archive, path, shownPath });
       }
