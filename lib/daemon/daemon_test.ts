@@ -47,7 +47,7 @@ function partsOf(replies: readonly Reply[]): Record<string, readonly CheckResult
 /** The records of batches in its audit log. */
 function audited({ audit }: WorldDaemon) {
   return audit.filter(({ event }) => event === "batch_accepted")
-    .map(({ runsHere, checks }) => ({ runsHere, checks }));
+    .map(({ runs_here: runsHere, checks }) => ({ runsHere, checks }));
 }
 
 Deno.test("a batch for another node is stored, recorded and forwarded, and not run", async () => {
