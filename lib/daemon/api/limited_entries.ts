@@ -16,6 +16,8 @@
  * L5. A deployment commits or removes a schedule only while it passes L3 for that schedule.
  * L6. A new member that has got such an entry first gives it up for an older one of a key without a limit, if L2
  *     would have protected that.
+ *
+ * L7. A member outside the limit runs no check of such a schedule, whatever asks for it (`schedules/schedules.ts`).
  * @module
  */
 import { equals } from "@std/bytes";

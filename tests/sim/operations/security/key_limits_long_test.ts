@@ -121,6 +121,12 @@ Deno.test("all members refuse what the holder of a limited key forges, also a ne
   const [db, web] = world.daemons;
   await must(db, `${BACKUP} -sign ada`, { file: check("backup") });
   await must(db, `${RELEASE} -sign ci`, { file: check("app") });
+  // A drain probes the schedule of its -healthy, also on a member that this does not target.
+  const active = web.daemon.schedules.findActive("app");
+  for (const [{ daemon }, count] of [[db, 0], [web, 1]]) {
+    const probing = daemon.schedules.probe(active, active.definition.checks);
+    assertEquals((await world.until(probing, 10_000)).results.length, count);
+  }
   const [backup, app] = ["backup", "app"].map((name) => find(db, "schedules", name));
   const [record] = db.daemon.replication.find("deployments").entries();
   const deployment = tryDecode(DEPLOYMENT, record.value);
