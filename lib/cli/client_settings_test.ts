@@ -173,6 +173,7 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     command: "join",
     nodeAgentCheck: { hostname: "", port: 3508 },
   }],
+  [["join", "-no-signatures"], { command: "join", needsNoSignatures: true }],
   [["join", "-allow-member-lists"], { command: "join", allowsMemberLists: true }],
   [["join", "-http=:3507"], { command: "join", nodeHttp: { hostname: "", port: 3507 } }],
   [["token", "create", "ci", "-role=check", "-paths=/a,/b"], {
@@ -317,11 +318,12 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
   }],
   [["-sign", "keygen"], { command: "keygen", signKeyFile: "" }],
   [["keygen", "-sign=false"], { command: "keygen" }],
-  [["keys", "trust", "team", "-stolen"], {
+  [["keys", "trust", "team", "-stolen", "-grant=a,b"], {
     command: "keys",
     argument: "trust",
     secondArgument: "team",
     isStolen: true,
+    grantedKeys: ["a", "b"],
   }],
   [["keys", "use", "abc", "-key-file", "-"], {
     command: "keys",

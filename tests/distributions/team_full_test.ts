@@ -134,8 +134,7 @@ Deno.test(`a team changes its keys, and nothing stops${missing ? ` (needs ${miss
     );
     for (const content of ["one", "two"]) {
       await laptop.sh(`echo '${site(content)}' >~/fleet/site.json`);
-      const flags =
-        "-target role=web -every 5s -max-repairing 1 -stage-delay 1s -canary-watch 1s -yes";
+      const flags = "-target role=web -every 5s -max-repairing 1 -stage-delay 1s -yes";
       await must("/root/fleet", asCi(`deploy site.json ${flags}`));
     }
     await late.sh(
