@@ -8,7 +8,8 @@ export const ALLOWANCES = {
   duplicate: "amid faults, a sender cannot know whether an attempt has arrived, and sends it again",
   unmatched_end: "amid faults, an attempt that may have arrived gets its end, also if it has not",
   partition: "a sender tells what its side of a partition sees",
-  false_recovery: "a sender ends an alert in which the other side of a partition has a member",
+  false_recovery:
+    "the larger side of a partition ends an alert in which the other side has a member",
   joined: "with -alert-after 1, a member that fails just after a message joins the alert unnamed",
   held_overdue: "a member is not told as overdue, since holds may cover all of its schedules",
   catching_up: "a sender that has been cut off since its start ends no alert for ten minutes",

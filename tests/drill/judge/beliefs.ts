@@ -24,6 +24,8 @@ export function saysFlapping({ state, namesFlapping }: Notice): boolean {
 export interface Belief extends Subject {
   /** By each member that was named since its last recovery: the last notice that named it. */
   readonly named: Map<string, Notice>;
+  /** When the first notice since its last end came. */
+  startMs: number;
   /** When its last notice came. */
   lastMs: number;
   /** Whether a notice since its start has said that it flaps, so that its recovery may wait. */
@@ -37,9 +39,11 @@ export class Beliefs {
   /** Reads the next notice. */
   add(notice: Notice): void {
     const { kind, about, state, nodes, atMs } = notice;
-    const belief: Belief = this.get(notice) ?? { kind, about, named: new Map(), lastMs: atMs };
+    const belief: Belief = this.get(notice) ??
+      { kind, about, named: new Map(), startMs: atMs, lastMs: atMs };
     this.#alerts.set(subjectText(notice), belief);
     belief.lastMs = atMs;
+    if (belief.named.size === 0) belief.startMs = atMs;
     if (state !== "resolved") { for (const node of nodes) belief.named.set(node, notice); }
     else for (const [node] of this.endedBy(notice)) belief.named.delete(node);
     belief.isFlapping = belief.named.size > 0 &&

@@ -240,6 +240,21 @@ Deno.test("the judge counts a false recovery in a partition apart", () => {
   assertEquals(verdict({ failures: [FAILURE], outages, notices }), ["1 false_recovery"]);
 });
 
+Deno.test("the judge accepts no false recovery of an older alert from the small side", () => {
+  const notices = [
+    notice(20, "firing", ["a"], { sender: "a" }),
+    notice(130, "resolved", [], { sender: "b" }),
+  ];
+  const judgeCut = (fromMs) =>
+    verdict({
+      failures: [FAILURE],
+      outages: [{ node: "b", kind: "cut", side: [], fromMs }],
+      notices,
+    });
+  assertEquals(judgeCut(15), ["1 false_recovery"]);
+  assertEquals(judgeCut(21).map((text) => text.split(":")[0]), ["untrue"]);
+});
+
 Deno.test("the judge counts a crash loop that a hold may keep from being told", () => {
   const outages = [{ node: "a", kind: "loop", fromMs: 5 }];
   const calms = [calm(50, { state: "unknown" })];

@@ -144,6 +144,16 @@ function repeated(allowance: Allowance, { notice: { atMs }, evidence }: Claim): 
   return { rule: "twice", text: "which it knew", allowance: isAmidFaults ? allowance : undefined };
 }
 
+/** Whether the sender has been on the small side of a partition since an alert began, and for long enough to know. */
+function hasLostMajority({ notice, told, truth, evidence }: Claim): boolean {
+  const { sender, atMs } = notice;
+  return evidence.outages.some((each) =>
+    each.node === sender && each.side !== undefined && overlaps(each, atMs) &&
+    told.get(notice)!.startMs < each.fromMs && each.fromMs + evidence.lagMs < atMs &&
+    2 * new Set([sender, ...each.side]).size <= truth.members(atMs).length
+  );
+}
+
 /** An alert ends on a member only if the problem that was told is over there, or was removed. */
 function flawsOfEnd(claim: Claim): Flaw[] {
   const { notice, told, truth } = claim;
@@ -166,7 +176,8 @@ function flawsOfEnd(claim: Claim): Flaw[] {
         )
       );
     const text = `which is not so on ${node}`;
-    return { rule: "untrue", text, allowance: isUnaware ? "false_recovery" : undefined };
+    const isAllowed = isUnaware && !hasLostMajority(claim);
+    return { rule: "untrue", text, allowance: isAllowed ? "false_recovery" : undefined };
   });
   if (notice.isExpired && notice.kind !== "repair") {
     return [...flaws, { rule: "untold", text: "by no sender" }];

@@ -87,9 +87,9 @@ Deno.test("a second daemon beside one that runs is a new node", async () => {
   await withCluster({ size: 2, flags: EAGER }, async (cluster) => {
     await cluster.check(cluster.writeStampCheck());
     await cluster.add("beside");
-    await eventually(() => assertEquals(cluster.stamps(), ["beside", "n00", "n01"]), {
-      timeoutMs: PATIENCE_MS,
-    });
+    await sees(cluster.origin, { n00: "alive", n01: "alive", beside: "alive" });
+    await cluster.check(cluster.writeStampCheck());
+    assertEquals(cluster.stamps(), ["beside", "n00", "n00", "n01", "n01"]);
   });
 });
 
