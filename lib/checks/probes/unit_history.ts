@@ -8,7 +8,6 @@ import { CHECK_TIMEOUT_MS } from "../../base/limits.ts";
 import type { ProbeContext } from "../check_type.ts";
 import { findPeriodMs, isCrashLoop, LOOP_OVER_MS, mayBeInCrashLoop } from "./crash_loop.ts";
 import { nonBlankLines } from "./programs.ts";
-import type { WorkloadEnd } from "./workloads/workload.ts";
 
 /** Properties of a unit, as `systemctl show` prints them in UTC; `Uptime` is that of the machine. */
 export type UnitProperties = Readonly<Record<string, string | undefined>>;
@@ -34,14 +33,22 @@ export const HISTORY_PROPERTIES: readonly string[] = [
 ];
 
 /** Ids of the messages of systemd (sd-messages.h). */
-const RESTART_SCHEDULED = "5eb03494b6584870a536b337290809b3";
-const UNIT_SUCCESS = "7ad2d189f7e94e70a38c781354912448";
-const UNIT_FAILURE = "d9b373ed55a64feb8242e02dbe79a49c";
-const UNIT_STARTING = "7d4958e842da4a758f6c1cdc7b36dcc5";
-const UNIT_STARTED = "39f53479d3a045ac8e11786248231fbf";
-const UNIT_STOPPING = "de5b426a63be47a7b6ac3eaac82e2f6f";
-const UNIT_STOPPED = "9d1aaa27d60140bd96365438aad20286";
-const STEPS = [UNIT_STARTING, UNIT_STARTED, UNIT_STOPPING, UNIT_STOPPED];
+export const MESSAGE_IDS = {
+  restartScheduled: "5eb03494b6584870a536b337290809b3",
+  success: "7ad2d189f7e94e70a38c781354912448",
+  failure: "d9b373ed55a64feb8242e02dbe79a49c",
+  starting: "7d4958e842da4a758f6c1cdc7b36dcc5",
+  started: "39f53479d3a045ac8e11786248231fbf",
+  stopping: "de5b426a63be47a7b6ac3eaac82e2f6f",
+  stopped: "9d1aaa27d60140bd96365438aad20286",
+  processExit: "98e322203f7a4ed290d09fe03c09fe15",
+} as const;
+const STEPS = [
+  MESSAGE_IDS.starting,
+  MESSAGE_IDS.started,
+  MESSAGE_IDS.stopping,
+  MESSAGE_IDS.stopped,
+];
 
 /** Results of runs that did not end by themselves, although systemd may call them a success. */
 const [STOPPED, KILLED, CUT_OFF] = ["a stop", "signal", "a reboot"];
@@ -74,7 +81,7 @@ export async function isInCrashLoop(unit: UnitProperties, context: ProbeContext)
   const restarts = Number(unit.NRestarts);
   const ranMs = uptimeMs(unit, context) ?? Infinity;
   if (!(restarts >= 2 && mayBeInCrashLoop(ranMs))) return false;
-  const periodMs = findPeriodMs(await messagesOf(unit, [RESTART_SCHEDULED], context));
+  const periodMs = findPeriodMs(await messagesOf(unit, [MESSAGE_IDS.restartScheduled], context));
   if (periodMs !== undefined) return isCrashLoop(periodMs, ranMs);
   const watchMs = Math.min(LOOP_OVER_MS - ranMs, (context.timeoutMs ?? CHECK_TIMEOUT_MS) / 2);
   for (let watchedMs = 0; watchedMs < watchMs; watchedMs += 1_000) {
@@ -86,17 +93,6 @@ export async function isInCrashLoop(unit: UnitProperties, context: ProbeContext)
     if (Number(/^NRestarts=(\d+)/m.exec(output)?.[1]) > restarts) return true;
   }
   return false;
-}
-
-/** The last ends of a unit that the journal has, the oldest first. */
-export async function listUnitEnds(name: string, context: ProbeContext): Promise<WorkloadEnd[]> {
-  const ids = [UNIT_STOPPING, UNIT_SUCCESS, UNIT_FAILURE];
-  const messages = await messagesOf({ Id: name }, ids, context);
-  return messages.flatMap(({ id, atMs }, index) => {
-    if (id === UNIT_STOPPING) return [];
-    if (messages[index - 1]?.id === UNIT_STOPPING) return { atMs, how: "requested" };
-    return { atMs, how: id === UNIT_SUCCESS ? "clean" : "error" };
-  });
 }
 
 /** How a run of a unit ended. */
@@ -167,7 +163,7 @@ async function lastLoggedRun(
 ): Promise<UnitRun | undefined> {
   // Query the ends separately, so that many skipped starts cannot push the last end out of the results.
   const [ends, steps, boot] = await Promise.all([
-    messagesOf(unit, [UNIT_SUCCESS, UNIT_FAILURE], context),
+    messagesOf(unit, [MESSAGE_IDS.success, MESSAGE_IDS.failure], context),
     messagesOf(unit, STEPS, context),
     context.host.kernelText("/proc/sys/kernel/random/boot_id", context),
   ]);
@@ -188,7 +184,11 @@ function judgeMessages(
   const end = ({ atMs, invocation }: UnitMessage, result: string) => (
     { endedMs: atMs, result, invocation }
   );
-  const [failure, success, started] = [UNIT_FAILURE, UNIT_SUCCESS, UNIT_STARTED].map(find);
+  const [failure, success, started] = [
+    MESSAGE_IDS.failure,
+    MESSAGE_IDS.success,
+    MESSAGE_IDS.started,
+  ].map(find);
   if (failure !== undefined) return end(failure, failure.result ?? "failed");
   // A start that a condition has skipped has the same message id as a finished start, so check the text.
   const hasStarted = started !== undefined && /^(?:Finished|Started) /.test(started.text);
@@ -198,24 +198,27 @@ function judgeMessages(
   }
   if (success !== undefined) {
     // If a unit is stopped while it is starting, systemd logs "stopped" without "stopping".
-    const wasStopped = find(UNIT_STOPPING) ??
-      (!started && find(UNIT_STARTING) && find(UNIT_STOPPED));
+    const wasStopped = find(MESSAGE_IDS.stopping) ??
+      (!started && find(MESSAGE_IDS.starting) && find(MESSAGE_IDS.stopped));
     return end(success, wasStopped ? STOPPED : "success");
   }
   if (hasStarted && unit.Type === "oneshot") return end(started, "success");
   const last = messages.at(-1)!;
-  const isStarting = !started && find(UNIT_STARTING);
+  const isStarting = !started && find(MESSAGE_IDS.starting);
   const isOpen = last.invocation !== undefined && (hasStarted || isStarting);
   return isOpen && boot !== undefined && last.boot !== boot ? end(last, CUT_OFF) : undefined;
 }
 
-interface UnitMessage {
+/** A message of systemd about a unit. */
+export interface UnitMessage {
   readonly id: string;
   readonly atMs: number;
   readonly text: string;
   readonly result: string | undefined;
   readonly invocation: string | undefined;
   readonly boot: string | undefined;
+  /** The exit code or the signal of a process that has failed. */
+  readonly exitStatus: string | undefined;
 }
 
 /** The oldest first; none if the journal cannot be read. */
@@ -226,14 +229,20 @@ async function messagesOf(
 ): Promise<UnitMessage[]> {
   const args = [unit.Id!, ...ids.map((id) => `MESSAGE_ID=${id}`)];
   const { code, output } = await context.host.inspect(MESSAGES_SCRIPT, { ...context, args });
-  return nonBlankLines(code === 0 ? output : "").map((line) => {
+  return parseUnitMessages(code === 0 ? output : "");
+}
+
+/** Parses the output of `journalctl --output=json`. */
+export function parseUnitMessages(output: string): UnitMessage[] {
+  return nonBlankLines(output).map((line) => {
     const entry = JSON.parse(line);
     return {
       id: entry.MESSAGE_ID,
       atMs: Math.floor(Number(entry.__REALTIME_TIMESTAMP) / 1_000),
       text: String(entry.MESSAGE),
       result: entry.UNIT_RESULT,
-      invocation: entry.INVOCATION_ID,
+      invocation: entry.INVOCATION_ID ?? entry.USER_INVOCATION_ID,
+      exitStatus: entry.EXIT_STATUS,
       boot: entry._BOOT_ID,
     };
   });

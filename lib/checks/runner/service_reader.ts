@@ -3,18 +3,24 @@
  * @module
  */
 import { ignoreHostError } from "../../base/errors.ts";
+import { pause } from "../../base/platform/on_abort.ts";
 import { withChangeOrder } from "../../model/change_groups.ts";
+import { findPeriodMs, isCrashLoop, mayBeInCrashLoop } from "../probes/crash_loop.ts";
 import { readUnitPorts, type UnitPorts } from "../probes/sockets.ts";
 import { readContainerLines } from "../probes/docker/containers.ts";
 import { DOCKER } from "../probes/workloads/docker.ts";
-import { SYSTEMD } from "../probes/workloads/systemd.ts";
+import { SYSTEMD, USER_SYSTEMD } from "../probes/workloads/systemd.ts";
 import {
+  countEnds,
   describeWorkload,
+  hasProcess,
   type Supervisor,
   type Workload,
+  WORKLOAD_KINDS,
   type WorkloadEnd,
   type WorkloadKind,
   type WorkloadName,
+  type WorkloadRun,
 } from "../probes/workloads/workload.ts";
 import type { UnitState } from "../repairs/units.ts";
 import {
@@ -32,8 +38,16 @@ import type { Run } from "./types.ts";
 const SUPERVISORS: Readonly<Record<WorkloadKind, Supervisor>> = {
   service: SYSTEMD,
   container: DOCKER,
+  "user service": USER_SYSTEMD,
 };
 
+/** The supervisor of a kind of workloads, as messages name it. */
+export function nameSupervisor(kind: WorkloadKind): string {
+  return SUPERVISORS[kind].name;
+}
+
+/** The journal may lag behind the state of a unit. */
+const HISTORY_DELAY_MS = 1_000;
 /** Docker may store the last lines of a container after its end. */
 const LOG_DELAY_MS = 50;
 /** The lines in which a crash is searched. Docker may have started the container again since. */
@@ -54,17 +68,72 @@ export class HostServiceReader {
     return this.#pipeline.units.ask((context) => readUnitPorts(unit, context));
   }
 
-  /** As `Supervisor.list`. */
-  listWorkloads(kind: WorkloadKind, names?: readonly string[]): Promise<Workload[]> {
-    const supervisor = SUPERVISORS[kind];
-    return this.#pipeline.units.ask((context) => supervisor.list(names, context), supervisor);
+  /** Reads all workloads of some `kinds`, or `only` these ones. `unread` are the kinds whose supervisor has not answered. */
+  async readWorkloads(
+    { kinds = WORKLOAD_KINDS, only }: {
+      readonly kinds?: readonly WorkloadKind[];
+      readonly only?: readonly WorkloadName[];
+    } = {},
+  ): Promise<{ workloads: Workload[]; unread: WorkloadKind[] }> {
+    const lists = await Promise.all(kinds.map((kind) => {
+      const supervisor = SUPERVISORS[kind];
+      const names = only &&
+        [...new Set(only.filter((it) => it.kind === kind).map((it) => it.name))];
+      if (names?.length === 0) return [];
+      return ignoreHostError(
+        this.#pipeline.units.ask((it) => supervisor.list(names, it), supervisor),
+      );
+    }));
+    return {
+      workloads: lists.flatMap((list) => list ?? []),
+      unread: kinds.filter((_, index) => lists[index] === undefined),
+    };
   }
 
-  /** As `Supervisor.listEnds`; empty if they cannot be read. */
-  async listEnds({ kind, name }: WorkloadName): Promise<WorkloadEnd[]> {
+  /** As `Supervisor.listEnds`; also `undefined` if the supervisor does not answer. */
+  async listEnds({ kind, name }: WorkloadName): Promise<WorkloadEnd[] | undefined> {
     const supervisor = SUPERVISORS[kind];
     const ends = this.#pipeline.units.ask((it) => supervisor.listEnds(name, it), supervisor);
-    return await ignoreHostError(ends) ?? [];
+    return await ignoreHostError(ends);
+  }
+
+  /**
+   * The ends of a workload whose state has changed since it was `last` read, at the Unix time `sinceMs`. If its history
+   * lacks that change, the result is not complete, and has an error only if the state itself shows one. `mayEnd`
+   * excuses one automatic restart then.
+   */
+  async explainEnds(
+    last: WorkloadRun,
+    now: Workload,
+    { sinceMs, mayEnd }: { readonly sinceMs: number; readonly mayEnd: boolean },
+  ): Promise<{ ends: readonly WorkloadEnd[]; isComplete: boolean }> {
+    const { clock, timers, closing } = this.#pipeline;
+    const count = countEnds(last, now);
+    // The stop of a workload that was `stopping` has begun earlier.
+    const hasChange = (ends: readonly WorkloadEnd[] | undefined) =>
+      (!hasProcess(last) && count <= 0) ||
+      ends?.some(({ atMs }) => atMs >= sinceMs || last.state === "stopping");
+    let ends = await this.listEnds(now);
+    if (!hasChange(ends) || (!hasProcess(now) && ends?.at(-1)?.how === "requested")) {
+      await pause(HISTORY_DELAY_MS, timers, closing);
+      ends = await this.listEnds(now);
+    }
+    if (hasChange(ends)) return { ends: ends ?? [], isComplete: true };
+    const add = (how: WorkloadEnd["how"]) => [...ends ?? [], { atMs: clock.wallMs(), how }];
+    // The systemd of a user logs no clean end.
+    if (ends && now.state === "ended") return { ends: add("clean"), isComplete: true };
+    const hasFailed = now.state === "failed" || count > Number(mayEnd);
+    return { ends: hasFailed ? add("error") : [], isComplete: false };
+  }
+
+  /** Whether a workload that is up keeps ending by itself, whoever starts it again. */
+  async isInCrashLoop(workload: Workload): Promise<boolean> {
+    const { state, restarts, trigger, uptimeMs = 0 } = workload;
+    if (state === "restarting") return true;
+    if (state !== "running" || trigger !== undefined || !mayBeInCrashLoop(uptimeMs)) return false;
+    const ends = await this.listEnds(workload);
+    const periodMs = findPeriodMs(ends?.filter(({ how }) => how !== "requested") ?? []);
+    return periodMs === undefined ? restarts >= 2 : isCrashLoop(periodMs, uptimeMs);
   }
 
   /** The state of a unit; `undefined` during its change or rollback. Rejects with `HostError`. */
@@ -91,7 +160,7 @@ export class HostServiceReader {
     const tasks = await Promise.all(checks.map((each) => this.#tasks.makeIdle(parts, each)));
     const task = tasks.find((each) => each.check.name === check)!;
     const untilMs = this.#pipeline.clock.wallMs();
-    const { output, exit } = workload.kind === "service"
+    const { output, exit } = workload.kind !== "container"
       ? await readServiceLog({ task, unit: workload.name }, { sinceMs, untilMs })
       : await this.#readContainerLog(task, workload, sinceMs);
     const sorted = redactor.serviceOutput(task, redactor.audience([task]), output);
@@ -104,7 +173,7 @@ export class HostServiceReader {
     sinceMs: number,
   ): Promise<ServiceLog> {
     const ends = await this.listEnds(workload);
-    const end = ends.findLast(({ atMs, how }) => atMs >= sinceMs && how !== "requested");
+    const end = ends?.findLast(({ atMs, how }) => atMs >= sinceMs && how !== "requested");
     const untilMs = (end?.atMs ?? Infinity) + LOG_DELAY_MS;
     const lines = await ignoreHostError(
       this.#pipeline.units.askDocker((context) =>

@@ -53,7 +53,6 @@ export class Deployments {
   readonly #order: StepOrder;
   readonly #rollbacks: MemberRollbacks;
   readonly #watches: Watches;
-  readonly #upkeep: UpkeepAnnouncer;
   readonly #reporters = new Map<string, Reporter>();
   readonly #guards = new Map<string, UnattendedGuard>();
 
@@ -77,10 +76,6 @@ export class Deployments {
           ...this.#runs.of(name).repairs.keys(),
         ]),
       isRegular: (name, check) => this.#runs.of(name).failedAtMs.has(check),
-      hasRepairedDrift: (name, check) =>
-        !host.schedules.findActive(name)?.isStaged && this.#runs.of(name).repairs.has(check),
-      isOutOfService: () =>
-        this.#upkeep.isRunning || findAbsenceReason(host, host.members.self) !== undefined,
       isDeploying: () => this.#isDeploying(),
     });
     host.schedules.attach({
@@ -119,8 +114,7 @@ export class Deployments {
       ASK_REPORT,
       async (query, from) => ({ report: await this.#report(query, from) }),
     );
-    this.#upkeep = new UpkeepAnnouncer(host, () => this.#isDeploying());
-    host.runner.upkeep.onUpkeep(() => void this.#watches.poll());
+    new UpkeepAnnouncer(host, () => this.#isDeploying());
     host.store.onChange((deployment) => this.#update(deployment));
     for (const deployment of host.store.all()) this.#guard(deployment);
   }

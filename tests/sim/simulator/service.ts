@@ -65,7 +65,9 @@ export class WorldService {
     machine.inspect = (script, call) => {
       if (call?.args?.includes("--unit=shop.service")) return this.readJournal().then(asEntries);
       const state = `ActiveState=${this.loaded === undefined ? "failed" : "active"}`;
-      if (script.includes("_PID=1")) return Promise.resolve({ code: 0, output: "" });
+      if (/_PID=1|setpriv/.test(`${script} ${call?.args}`)) {
+        return Promise.resolve({ code: 0, output: "" });
+      }
       if (script.includes("Transient")) {
         const unit = `Id=shop.service\nInvocationID=start-${this.starts.length}\n${state}\n`;
         return Promise.resolve({ code: 0, output: unit });

@@ -1,50 +1,124 @@
 /**
- * The services of systemd as workloads. A host without systemd has none.
+ * The services of systemd as workloads: those of the system, and those of each user's own systemd. A host without
+ * systemd has none.
  * @module
  */
+import { HostError } from "../../../base/errors.ts";
 import type { ProbeContext } from "../../check_type.ts";
 import { programError, runScript } from "../programs.ts";
-import { listUnitEnds, type UnitProperties, uptimeMs } from "../unit_history.ts";
-import type { Supervisor, Workload } from "./workload.ts";
+import { MESSAGE_IDS, parseUnitMessages, type UnitProperties, uptimeMs } from "../unit_history.ts";
+import { findUnitEnds } from "./unit_ends.ts";
+import {
+  splitUserUnit,
+  type Supervisor,
+  type Workload,
+  type WorkloadEnd,
+  type WorkloadKind,
+} from "./workload.ts";
 
 const PROPERTIES = "Id,Names,InvocationID,NRestarts,ActiveState,SubState,ActiveEnterTimestamp," +
-  "Transient,TriggeredBy,BusName,Slice,StateChangeTimestampMonotonic";
-
+  "Transient,TriggeredBy,BusName,Slice,StateChangeTimestampMonotonic,Type,RemainAfterExit," +
+  "UnitFileState";
+const ALL = "*.service";
 /** Each unit costs a call on the bus, so a pattern leaves out the inactive ones. */
+const SHOW = `show --state=active,reloading,activating,deactivating,failed -p ${PROPERTIES}`;
+
 const SHOW_SCRIPT = `
   [ -d /run/systemd/system ] || exit 0
-  TZ=UTC systemctl show --state=active,reloading,activating,deactivating,failed -p ${PROPERTIES} -- "$@"
+  TZ=UTC systemctl ${SHOW} -- "$@"
 `;
 
-/** Reads the services of systemd. */
+const USER_TIMEOUT_S = 4;
+/** The exit code of a program that `timeout` has killed. */
+const KILLED = 137;
+
+/**
+ * Asks each running systemd of a user, as that user. `systemctl --machine` would open a session for each call. The
+ * uid before each name is added here, since the user controls the answer.
+ */
+const USER_SHOW_SCRIPT = `
+  command -v setpriv >/dev/null || exit 0
+  show() {
+    uid=$1
+    shift
+    for name; do
+      shift
+      case $name in "$uid"/* | '${ALL}') set -- "$@" "\${name#*/}" ;; esac
+    done
+    [ $# != 0 ] || return 0
+    units=$(timeout -s KILL ${USER_TIMEOUT_S} setpriv --reuid "$uid" --regid "$(id -g "$uid")" --clear-groups \\
+      env -i PATH="$PATH" TZ=UTC XDG_RUNTIME_DIR="/run/user/$uid" systemctl --user ${SHOW} -- "$@")
+    [ $? != ${KILLED} ] || exit ${KILLED}
+    printf '%s\\n\\n' "$units" | sed "s|^Id=|Id=$uid/|"
+  }
+  for folder in /run/user/*; do
+    [ ! -S "$folder/systemd/private" ] || show "\${folder##*/}" "$@" 2>/dev/null
+  done
+`;
+
+/** The ends before a reboot say nothing about this boot. */
+const MESSAGES_SCRIPT =
+  'journalctl --quiet --no-pager --boot --output=json --lines=100 "$@" 2>/dev/null';
+
+/** Reads the services of the system. */
 export const SYSTEMD: Supervisor = {
   name: "systemd",
   async list(names, context) {
-    const output = await runScript(SHOW_SCRIPT, names ?? ["*.service"], context);
+    const output = await runScript(SHOW_SCRIPT, names ?? [ALL], context);
     if (output.code !== 0) throw programError("systemctl", output);
-    return output.stdout.split("\n\n").map(parseProperties)
-      .filter((unit) => unit.InvocationID).map((unit) => toWorkload(unit, context));
+    return parseUnits(output.stdout, "service", context);
   },
-  listEnds: listUnitEnds,
+  listEnds: (name, context) => readEnds(["_PID=1", `UNIT=${name}`], context),
 };
+
+/** Reads the services of users. */
+export const USER_SYSTEMD: Supervisor = {
+  name: "the systemd of a user",
+  async list(names, context) {
+    const args = names ?? [ALL];
+    const { code, output } = await context.host.inspect(USER_SHOW_SCRIPT, { ...context, args });
+    if (code === KILLED) throw new HostError(`no answer from ${this.name} in ${USER_TIMEOUT_S} s`);
+    return parseUnits(output, "user service", context);
+  },
+  listEnds(name, context) {
+    const { uid, unit } = splitUserUnit(name);
+    return readEnds([`_UID=${uid}`, `USER_UNIT=${unit}`], context);
+  },
+};
+
+async function readEnds(
+  matches: readonly string[],
+  context: ProbeContext,
+): Promise<WorkloadEnd[] | undefined> {
+  const args = [...matches, ...Object.values(MESSAGE_IDS).map((id) => `MESSAGE_ID=${id}`)];
+  const { code, output } = await context.host.inspect(MESSAGES_SCRIPT, { ...context, args });
+  return code === 0 ? findUnitEnds(parseUnitMessages(output)) : undefined;
+}
+
+function parseUnits(output: string, kind: WorkloadKind, context: ProbeContext): Workload[] {
+  return output.split("\n\n").map(parseProperties).filter((unit) => unit.Id)
+    .map((unit) => toWorkload(unit, kind, context));
+}
 
 function parseProperties(block: string): UnitProperties {
   return Object.fromEntries(Array.from(block.matchAll(/^(\w+)=(.*)$/gm), ([, ...pair]) => pair));
 }
 
-function toWorkload(unit: UnitProperties, context: ProbeContext): Workload {
+function toWorkload(unit: UnitProperties, kind: WorkloadKind, context: ProbeContext): Workload {
   return {
-    kind: "service",
+    kind,
     name: unit.Id!,
     aliases: unit.Names?.split(" "),
     state: readState(unit),
-    start: unit.InvocationID!,
+    start: unit.InvocationID ?? "",
     restarts: Number(unit.NRestarts) || 0,
     load: ["active", "reloading"].includes(unit.ActiveState!)
       ? unit.StateChangeTimestampMonotonic
       : undefined,
     uptimeMs: uptimeMs(unit, context),
     trigger: readTrigger(unit),
+    isEnabled: unit.UnitFileState?.startsWith("enabled"),
+    mayFinish: unit.RemainAfterExit === "yes",
   };
 }
 
@@ -62,5 +136,6 @@ function readTrigger(unit: UnitProperties): Workload["trigger"] {
   if (Transient === "yes" || isOfLogin || /\.(?:timer|path)(?: |$)/.test(TriggeredBy)) {
     return "task";
   }
-  return TriggeredBy || BusName ? "on demand" : undefined;
+  if (TriggeredBy || BusName) return "on demand";
+  return unit.Type === "oneshot" ? "one-shot" : undefined;
 }

@@ -6,7 +6,7 @@
 import type { ProbeContext } from "../../check_type.ts";
 
 /** The kinds of workloads, one for each supervisor. */
-export const WORKLOAD_KINDS = ["service", "container"] as const;
+export const WORKLOAD_KINDS = ["service", "container", "user service"] as const;
 
 /** One of `WORKLOAD_KINDS`. */
 export type WorkloadKind = typeof WORKLOAD_KINDS[number];
@@ -23,7 +23,7 @@ export const WORKLOAD_STATES = ["running", "stopping", "restarting", "failed", "
 /** Identifies a workload on its host. */
 export interface WorkloadName {
   readonly kind: WorkloadKind;
-  /** The id of the unit, or the name of the container. */
+  /** The id of the unit, or the name of the container. The unit of a user is named like `1000/shop.service`. */
   readonly name: string;
 }
 
@@ -58,8 +58,9 @@ export interface Workload extends WorkloadName, WorkloadRun {
    * Present if it may start without any change of the host.
    * - `task`: it does one piece of work, as the job of a timer or a container with `--rm` does.
    * - `on demand`: a socket or the bus starts it when it is needed.
+   * - `one-shot`: it is a unit of that type, which cron or a script may start.
    */
-  readonly trigger?: "task" | "on demand" | undefined;
+  readonly trigger?: "task" | "on demand" | "one-shot" | undefined;
   /** Whether it is meant to stay: an enabled unit, or a container with a restart policy. */
   readonly isEnabled?: boolean | undefined;
   /** Whether its supervisor takes a clean end for the end of its work. */
@@ -92,7 +93,41 @@ export interface Supervisor {
 
 /** Names a workload for people: `shop.service`, or `container shop-web-1`. */
 export function describeWorkload({ kind, name }: WorkloadName): string {
-  return kind === "service" ? name : `container ${name}`;
+  if (kind !== "user service") return kind === "service" ? name : `container ${name}`;
+  const { uid, unit } = splitUserUnit(name);
+  return `${unit} of user ${uid}`;
+}
+
+/** The command that shows the log of a workload. */
+export function formatLogCommand({ kind, name }: WorkloadName): string {
+  if (kind === "container") return `docker logs ${name}`;
+  if (kind === "service") return `journalctl -u ${name}`;
+  const { uid, unit } = splitUserUnit(name);
+  return `journalctl _UID=${uid} _SYSTEMD_USER_UNIT=${unit}`;
+}
+
+/** The parts of the name of a `user service`. */
+export function splitUserUnit(name: string): { uid: string; unit: string } {
+  const slash = name.indexOf("/");
+  return { uid: name.slice(0, slash), unit: name.slice(slash + 1) };
+}
+
+/**
+ * The number of times that a workload has ended between two readings, as far as its own state shows. An end counts
+ * at the reading that first shows it, and not again when the supervisor starts the workload.
+ */
+export function countEnds(before: WorkloadRun, now: WorkloadRun): number {
+  const isDown = ({ state }: WorkloadRun) => state === "restarting" || state === "failed";
+  if (now.start === before.start) return Number(isDown(now) && !isDown(before));
+  // A requested start resets the counter.
+  const starts = now.restarts >= before.restarts ? now.restarts - before.restarts : now.restarts;
+  const known = Number(before.state === "restarting" && now.restarts > before.restarts);
+  return starts - known + Number(isDown(now));
+}
+
+/** Whether a workload has a process. */
+export function hasProcess({ state }: WorkloadRun): boolean {
+  return state === "running" || state === "stopping";
 }
 
 /** Whether two names mean the same workload. */

@@ -4,7 +4,12 @@
  */
 import { truncateUtf8 } from "../../../base/utf8.ts";
 import { decodeJournalField } from "../../probes/logs/journal_log.ts";
-import type { WorkloadName } from "../../probes/workloads/workload.ts";
+import { MESSAGE_IDS } from "../../probes/unit_history.ts";
+import {
+  describeWorkload,
+  splitUserUnit,
+  type WorkloadName,
+} from "../../probes/workloads/workload.ts";
 import { endText } from "../../../model/check.ts";
 import { ServiceOutput, type SortedOutput } from "../service_output.ts";
 import { readContainerLog } from "./project_log.ts";
@@ -16,8 +21,6 @@ const LINE_MAX_BYTES = 400;
 const ENTRIES_MAX = 500;
 /** journald may store the last lines of a process after systemd's message about its end. */
 const ENTRIES_AFTER_CRASH = 5;
-/** The id of systemd's message about a process of a unit that has failed. */
-const PROCESS_EXIT = "98e322203f7a4ed290d09fe03c09fe15";
 /** The signals of Linux from 1 on. */
 const SIGNALS = "HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM".split(" ");
 
@@ -43,23 +46,27 @@ export type CrashLog = SortedOutput & Pick<ServiceLog, "exit"> & {
   readonly workload: WorkloadName;
 };
 
-/** Reads the journal between two Unix times. The output is empty if it cannot be read. Never rejects. */
+/**
+ * Reads the journal between two Unix times. The `unit` may be that of a user, named as in `WorkloadName`. The output
+ * is empty if it cannot be read. Never rejects.
+ */
 export async function readServiceLog(
   { task, unit }: Pick<ChangedService, "task" | "unit">,
   { sinceMs, untilMs }: { readonly sinceMs: number; readonly untilMs: number },
 ): Promise<ServiceLog> {
   const { pipeline: { host }, redactor, stopping: signal } = task;
   const [since, until] = [sinceMs, untilMs].map((timeMs) => `@${(timeMs / 1000).toFixed(3)}`);
-  const args = [`--unit=${unit}`, `--since=${since}`, `--until=${until}`];
+  const args = [...selectUnit(unit), `--since=${since}`, `--until=${until}`];
   const newestFirst = await host.inspect(NEWEST_ENTRIES, { args, signal })
     .then(({ output }) => parseEntries(output)).catch((): Entry[] => []);
-  const crash = newestFirst.find((entry) => entry.MESSAGE_ID === PROCESS_EXIT);
+  const crash = newestFirst.find((entry) => entry.MESSAGE_ID === MESSAGE_IDS.processExit);
   const newest = crash ? Math.max(0, newestFirst.indexOf(crash) - ENTRIES_AFTER_CRASH) : 0;
   const entries = newestFirst.slice(newest, newest + LINES_MAX).reverse();
+  const source = unit.includes("/") ? describeWorkload({ kind: "user service", name: unit }) : unit;
   const messages = entries.map((entry) => decodeJournalField(entry.MESSAGE));
   return {
-    output: toServiceOutput(task, unit, messages),
-    exit: crash && `${redactor.text(unit)} ended with ${describeExit(crash)}`,
+    output: toServiceOutput(task, source, messages),
+    exit: crash && `${redactor.text(source)} ended with ${describeExit(crash)}`,
   };
 }
 
@@ -87,6 +94,13 @@ export async function readProjectLog(
     output: toServiceOutput(service.task, source, [text]),
     exit: code === undefined ? code : `${source} ended with ${endText({ type: "exited", code })}`,
   };
+}
+
+/** `--user-unit` would select the units of the caller. */
+function selectUnit(name: string): string[] {
+  if (!name.includes("/")) return [`--unit=${name}`];
+  const { uid, unit } = splitUserUnit(name);
+  return [`_UID=${uid}`, `_SYSTEMD_USER_UNIT=${unit}`, "+", `_UID=${uid}`, `USER_UNIT=${unit}`];
 }
 
 /** Leaves out a last line that the timeout has cut. */

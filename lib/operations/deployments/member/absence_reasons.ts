@@ -38,7 +38,7 @@ export class UpkeepAnnouncer {
   }
 
   /** Whether a batch or a job is patching or rebooting this member. */
-  get isRunning(): boolean {
+  get #isRunning(): boolean {
     const { runner, catalog } = this.#host;
     return runner.upkeep.listUpkeep().some(({ schedule }) =>
       schedule === undefined || catalog.get(schedule)?.definition.job
@@ -47,7 +47,7 @@ export class UpkeepAnnouncer {
 
   #update(): void {
     const { store, members: { self }, timers } = this.#host;
-    if (this.isRunning) {
+    if (this.#isRunning) {
       this.#cancelEnd?.();
       this.#cancelEnd = undefined;
       const isDue = !store.isInUpkeep(self) && this.#isDeploying();
@@ -59,7 +59,7 @@ export class UpkeepAnnouncer {
 
   async #end(): Promise<void> {
     const { store, members, boot } = this.#host;
-    const isOver = !await boot.isBooting() && !this.isRunning;
+    const isOver = !await boot.isBooting() && !this.#isRunning;
     if (isOver) await store.noteUpkeep(members.self, { isOver });
     this.#cancelEnd = undefined;
     this.#update();

@@ -226,7 +226,7 @@ export class Reporter {
     const found = await this.#inspector.inspect(schedule, query);
     const { name } = schedule;
     const watch = this.#findWatch(name);
-    await watch?.poll();
+    await watch?.inspect();
     if (found.failures.length > 0) {
       const failures = await this.#explain(name, found.failures);
       return { ...found, failures: watch?.isUp ? adviseSlowStart(schedule, failures) : failures };

@@ -7,12 +7,15 @@ import { fleetOf, managed, startLab } from "./deploy_lab.ts";
 
 const FAST = "-canary-watch 0s";
 
+/** By release: after how many milliseconds it ends, and its exit code. */
+const LIVES = { late: [25_000, 1], early: [0, 1], quits: [25_000, 0], brief: [0, 0] };
+
 /** The action installs a release, and then runs `start`. */
 const scripted = (release: string, start = "systemctl restart shop") => ({
   release: { type: "command", command: `has ${release}`, action: `put ${release} && ${start}` },
 });
 
-/** The service reads /srv/release at its start. A `late` release dies after 25 s, and `end` ends any. `swap` loads a release into the running process. */
+/** The service reads /srv/release at its start. `end` ends it, by default as TERM does. `swap` loads a release into the running process. */
 function equip(member, world) {
   const linux = SimulatedLinux.under(member, world);
   serveFileActions(member, linux, world);
@@ -23,7 +26,7 @@ function equip(member, world) {
   Object.assign(linux.programs, {
     has: ({ args: [release] }) => Number(linux.read("/srv/release") !== release),
     put: ({ args: [release] }) => linux.write("/srv/release", release) ?? 0,
-    end: () => host.end() ?? 0,
+    end: ({ args: [code = 143] }) => host.end(Number(code)) ?? 0,
     swap() {
       host.started.push(linux.read("/srv/release"));
       if (host.started.at(-1) === "late") world.network.schedule.after(25_000, host.end);
@@ -37,14 +40,12 @@ function equip(member, world) {
     async serve({ signal, print }) {
       host.started.push(linux.read("/srv/release"));
       const ended = new Promise((resolve) => {
-        host.end = () => resolve(1);
+        host.end = (code = 1) => resolve(code);
       });
-      await Promise.race([
-        ended,
-        linux.sleep(host.started.at(-1) === "late" ? 25_000 : Infinity, signal),
-      ]);
+      const [lifeMs, code] = LIVES[host.started.at(-1)] ?? [Infinity];
+      const status = await Promise.race([ended, linux.sleep(lifeMs, signal).then(() => code)]);
       print("no such table\n");
-      return 1;
+      return status;
     },
   });
   void linux.systemd.boot();
@@ -109,7 +110,7 @@ Deno.test("the crash of a service that an action has only signalled counts if a 
 Deno.test("the crash of a service that nothing ties to the change only warns", async () => {
   using shop = await startShop(1);
   const text = await shop.deploy(scripted("late", "swap"), 0);
-  assertMatch(text, /warning: .*shop.service has crashed after the change/);
+  assertMatch(text, /warning: .*shop.service has failed after the change/);
 });
 
 Deno.test("the watch survives a restart of the canary's daemon", async () => {
@@ -127,24 +128,117 @@ Deno.test("the restart that an action causes is no crash, but the next one is", 
   using shop = await startShop(2);
   await shop.deploy(scripted("two", "end"), 0);
   assertEquals(shop.reached("two"), 2);
+  await shop.deploy(scripted("three", "end 137"), 0);
   await shop.world.pass(600_000);
   await shop.deploy(scripted("late", "end"), 1);
   assertEquals(shop.reached("late"), 1);
 });
 
-Deno.test("a restart by another schedule or by an operator is no crash", async () => {
+for (const [action, code] of [["systemctl restart shop", 0], ["end", 1]]) {
+  Deno.test(`an end during another repair is a crash unless a job asks for it: ${action}`, async () => {
+    using shop = await startShop(1);
+    const [{ linux, started }] = shop.hosts;
+    linux.write("/srv/rotated", "");
+    linux.programs.rotate = () => linux.write("/srv/rotated", "") ?? 0;
+    shop.files["logs.json"] = {
+      logs: { type: "file_exists", path: "/srv/rotated", action: `rotate; ${action}` },
+    };
+    await shop.run("schedule add logs -file logs.json -every 5s -nodes n0");
+    shop.later(10_000, () => linux.run("rm /srv/rotated"));
+    shop.later(40_000, () => linux.run("systemctl restart shop"));
+    assertNotMatch(await shop.deploy(scripted("two"), code), /warning/);
+    if (code === 0) assertEquals(started, ["one", "two", "two", "two"]);
+  });
+}
+
+/** Gives the service other settings, and adds units. */
+async function setUnits({ hosts }, settings: string, others = {}) {
+  for (const { linux } of hosts) {
+    for (
+      const [name, text] of Object.entries({ shop: `ExecStart=serve\n${settings}`, ...others })
+    ) {
+      linux.write(`${UNIT_FOLDER}/${name}.service`, `[Service]\n${text}\n`);
+    }
+    await linux.run("systemctl daemon-reload");
+  }
+}
+
+Deno.test("a started service must run at the end of the watch, whatever ends it", async () => {
+  const restart = "systemctl restart shop; sleep 1";
+  const rows = [
+    ["Restart=always\nRestartSec=300", "early", restart, /a crash after the change/],
+    ["Restart=always\nRestartSec=300", "two", "end", /shop.service has not started again/],
+    ["Restart=always\nRestartSec=100", "late", "end", /a crash after the change/],
+    ["", "quits", restart, /shop.service ended with exit 0/],
+    ["", "brief", restart, /shop.service ended with exit 0/],
+    ["", "two", "systemctl stop shop", /the change has left shop.service stopped/],
+    ["", "two", "end", /the change has left shop.service stopped/],
+    ["", "early", "systemctl start new; sleep 1", /a crash after the change: new.service/],
+  ];
   using shop = await startShop(1);
-  const [{ linux, started }] = shop.hosts;
-  linux.write("/srv/rotated", "");
-  linux.programs.rotate = () => linux.write("/srv/rotated", "") ?? 0;
-  shop.files["logs.json"] = {
-    logs: { type: "file_exists", path: "/srv/rotated", action: "rotate; end" },
-  };
-  await shop.run("schedule add logs -file logs.json -every 5s -nodes n0");
-  shop.later(10_000, () => linux.run("rm /srv/rotated"));
-  shop.later(40_000, () => linux.run("systemctl restart shop"));
-  await shop.deploy(scripted("two"), 0);
-  assertEquals(started, ["one", "two", "two", "two"]);
+  for (const [settings, release, action, cause] of rows) {
+    await setUnits(shop, settings, { new: "ExecStart=serve" });
+    await shop.hosts[0].linux.run("put one; systemctl reset-failed shop; systemctl restart shop");
+    await shop.world.pass(200_000);
+    assertMatch(await shop.deploy(scripted(release, action), 1), cause);
+  }
+});
+
+Deno.test("a crash counts if a script starts the service again before any reading", async () => {
+  using shop = await startShop(1);
+  await setUnits(shop, "");
+  const [{ linux }] = shop.hosts;
+  shop.later(20_000, () => linux.run("end 3; sleep 0.01; systemctl start shop"));
+  assertMatch(await shop.deploy(scripted("two"), 1), /a crash after the change/);
+});
+
+Deno.test("a stop is meant if another service takes over, or a check asks for it", async () => {
+  using shop = await startShop(1);
+  await setUnits(shop, "", { green: "ExecStart=serve" });
+  const swap = "systemctl start green; systemctl stop shop";
+  assertNotMatch(await shop.deploy(scripted("two", swap), 0), /warning/);
+  const off = { type: "service", name: "green", running: false, after: "release" };
+  await shop.deploy({ ...scripted("three", "systemctl stop green"), off }, 0);
+});
+
+Deno.test("a one-shot unit that fails only warns, unless a check names it", async () => {
+  using shop = await startShop(1);
+  const [{ linux }] = shop.hosts;
+  await setUnits(shop, "", { backup: "Type=oneshot\nExecStart=sleep 20; false" });
+  linux.programs.cron = () => void linux.run("systemctl start backup") ?? 0;
+  const role = (release) => scripted(release, "cron; systemctl restart shop");
+  assertMatch(await shop.deploy(role("two"), 0), /warning: .*backup.service has failed/);
+  const backup = { type: "service", name: "backup", enabled: true };
+  assertMatch(await shop.deploy({ ...role("three"), backup }, 1), /check backup: a crash/);
+});
+
+Deno.test("without a journal, only the state of a unit shows a crash, and deploy warns", async () => {
+  using shop = await startShop(1);
+  const [{ linux }] = shop.hosts;
+  linux.programs.journalctl = () => 1;
+  shop.later(20_000, () => linux.run("systemctl restart shop"));
+  assertMatch(await shop.deploy(scripted("two"), 0), /warning: .*the journal does not say why/);
+  await shop.deploy(scripted("three", "end"), 0);
+  assertMatch(await shop.deploy(scripted("late"), 1), /a crash after the change/);
+});
+
+Deno.test("if Docker does not answer, a schedule with a Compose project has not passed", async () => {
+  using shop = await startShop(1);
+  const [{ machine }] = shop.world.daemons;
+  const runShell = machine.runShell;
+  machine.inspections.set("docker", "/usr/bin/docker");
+  machine.runShell = (command, options) =>
+    command.includes("exec docker")
+      ? Promise.resolve({ end: { type: "timed_out" }, output: "", droppedBytes: 0 })
+      : runShell(command, options);
+  assertMatch(await shop.deploy(scripted("two"), 0), /warning: .*Docker has not answered/);
+  const project = { type: "compose", path: "/srv/compose.yaml" };
+  const text = await shop.deploy(
+    { ...scripted("three"), project },
+    1,
+    "-force -ignore shop/project",
+  );
+  assertMatch(text, /check release: Docker has not answered/);
 });
 
 Deno.test("an old crash loop counts only if the deploy restarts its service", async () => {
@@ -153,6 +247,8 @@ Deno.test("an old crash loop counts only if the deploy restarts its service", as
   await shop.world.pass(70_000);
   const slow = { slow: { type: "command", command: "test -e /a", action: "sleep 30; echo >/a" } };
   await shop.deploy({ ...scripted("late"), ...slow }, 0);
+  const reset = "systemctl reset-failed shop; sleep 30; echo >/c";
+  await shop.deploy({ reset: { type: "command", command: "test -e /c", action: reset } }, 0);
   const action = "systemctl restart shop; echo >/b";
   await shop.deploy({ release: { type: "command", command: "test -e /b", action } }, 1);
 });

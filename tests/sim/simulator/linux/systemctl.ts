@@ -73,10 +73,10 @@ export async function systemctl(systemd: Systemd, call: ProgramCall): Promise<nu
   throw new Error(`systemctl ${args.join(" ")} is not simulated`);
 }
 
-/** Runs `journalctl`. Of systemd's own messages it has only those about automatic restarts. */
+/** Runs `journalctl`. */
 export function journalctl({ journal }: Systemd, { args, print }: ProgramCall): number {
   const flags = parseArgs([...args], {
-    boolean: ["quiet", "sync", "reverse"],
+    boolean: ["quiet", "sync", "reverse", "boot"],
     string: ["output", "unit", "since", "until"],
     alias: { q: "quiet", o: "output", n: "lines", u: "unit" },
   });
@@ -87,12 +87,12 @@ export function journalctl({ journal }: Systemd, { args, print }: ProgramCall): 
   const untilMs = 1_000 * Number(flags.until?.slice(1) ?? Infinity);
   const lines = journal.filter((line) =>
     line.unit === unit && sinceMs <= line.wallMs && line.wallMs <= untilMs &&
-    (ids.length === 0 || ids.includes(line.messageId))
+    (ids.length === 0 ? line.text !== "" : ids.includes(line.messageId))
   );
   const newest = lines.slice(-(flags.lines ?? Infinity));
-  for (const { text, wallMs, messageId } of flags.reverse ? newest.reverse() : newest) {
+  for (const { text, wallMs, messageId, fields } of flags.reverse ? newest.reverse() : newest) {
     const time = String(Math.floor(1_000 * wallMs));
-    const entry = { MESSAGE: text, MESSAGE_ID: messageId, __REALTIME_TIMESTAMP: time };
+    const entry = { MESSAGE: text, MESSAGE_ID: messageId, __REALTIME_TIMESTAMP: time, ...fields };
     print(`${flags.output === "json" ? JSON.stringify(entry) : text}\n`);
   }
   return 0;

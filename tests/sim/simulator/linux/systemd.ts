@@ -5,14 +5,13 @@
  * `tests/oracles/simulated_systemd_long_test.ts` compares it with the real one.
  * @module
  */
+import { MESSAGE_IDS } from "../../../../lib/checks/probes/unit_history.ts";
 import type { MemoryFolders } from "../../../support/fakes/memory_folders.ts";
 import type { Schedule } from "../time.ts";
 import type { ProgramCall } from "./shell.ts";
 
 /** Where the files of the units are. */
 export const UNIT_FOLDER = "/etc/systemd/system";
-/** The id of the journal's message about an automatic restart. */
-const RESTART_SCHEDULED = "5eb03494b6584870a536b337290809b3";
 /** The defaults of `StartLimitBurst=`, `StartLimitIntervalSec=` and `RestartSec=`. */
 const START_BURST = 5;
 const START_INTERVAL_MS = 10_000;
@@ -72,6 +71,7 @@ export interface JournalLine {
   readonly text: string;
   /** Set if systemd itself has written it. */
   readonly messageId?: string;
+  readonly fields?: Readonly<Record<string, string>>;
 }
 
 /** What a `Systemd` needs of its host. */
@@ -241,6 +241,7 @@ export class Systemd {
       if (unit.result === "success") unit.result = "start-limit-hit";
       const socket = this.findSocket(unit);
       if (socket?.isUp) this.#enter(socket, "failed", "failed");
+      this.#log(unit, "failure", { UNIT_RESULT: unit.result });
       this.#enter(unit, "failed", "failed");
       return false;
     }
@@ -254,6 +255,7 @@ export class Systemd {
       return true;
     }
     this.#enter(unit, "activating", "start-pre");
+    this.#log(unit, "starting");
     const status = await this.#execute(unit, "ExecStartPre");
     if (signal.aborted) return false;
     if (status !== 0) {
@@ -267,6 +269,7 @@ export class Systemd {
     }
     unit.activeSinceMs = time.nowMs;
     this.#enter(unit, "active", "running");
+    this.#log(unit, "started");
     this.#execute(unit, "ExecStart").then((status) => signal.aborted || this.#exited(unit, status));
     return true;
   }
@@ -275,6 +278,8 @@ export class Systemd {
     for (const each of [...this.listDependents(unit), ...this.listParts(unit)]) this.#stop(each);
     unit.isArmed = false;
     unit.processes.abort();
+    if (unit.state[0] === "active") this.#log(unit, "stopping");
+    if (unit.isUp) this.#log(unit, "stopped");
     if (unit.isUp) this.#enter(unit, "inactive", "dead");
     return true;
   }
@@ -283,6 +288,8 @@ export class Systemd {
     const { Restart, RestartSec } = unit.settings ?? {};
     const { signal } = unit.processes;
     unit.result = status === 0 ? "success" : "exit-code";
+    if (status !== 0) this.#log(unit, "processExit", { EXIT_STATUS: String(status) });
+    this.#log(unit, status === 0 ? "success" : "failure", { UNIT_RESULT: unit.result });
     if (Restart !== "always" && (Restart !== "on-failure" || status === 0)) {
       if (status === 0) return this.#enter(unit, "inactive", "dead");
       return this.#enter(unit, "failed", "failed");
@@ -292,7 +299,7 @@ export class Systemd {
       if (signal.aborted) return;
       const text = `${unit.id}: Scheduled restart job, restart counter is at ${++unit.restarts}.`;
       const wallMs = this.#host.wallMs();
-      this.journal.push({ unit: unit.id, wallMs, text, messageId: RESTART_SCHEDULED });
+      this.journal.push({ unit: unit.id, wallMs, text, messageId: MESSAGE_IDS.restartScheduled });
       void this.restart(unit, unit.restarts);
     });
   }
@@ -304,6 +311,12 @@ export class Systemd {
       }
     };
     return this.#host.run(unit.settings?.[key] ?? "", { print, printError: print, signal });
+  }
+
+  /** Such a message has no text, so only a search for its id shows it. */
+  #log(unit: SimulatedUnit, event: keyof typeof MESSAGE_IDS, more = {}): void {
+    const [messageId, fields] = [MESSAGE_IDS[event], { INVOCATION_ID: unit.invocation, ...more }];
+    this.journal.push({ unit: unit.id, wallMs: this.#host.wallMs(), text: "", messageId, fields });
   }
 
   #enter(unit: SimulatedUnit, active: string, sub: string): void {

@@ -2,76 +2,71 @@
  * Compares the workloads of a host before and after a change, and selects those to watch.
  * @module
  */
-import { isSameWorkload, type Workload } from "../../../../checks/probes/workloads/workload.ts";
-import type { EarlierWorkload, WatchedChange, WatchedWorkload } from "./record.ts";
-import { judgeChange, type WorkloadEffect, type WorkloadRole } from "./verdict.ts";
+import {
+  hasProcess,
+  isSameWorkload,
+  type Workload,
+  type WorkloadEnd,
+} from "../../../../checks/probes/workloads/workload.ts";
+import type { WatchedChange, WatchedWorkload } from "./record.ts";
+import { judgeChange, wasUnsteady, type WorkloadEffect, type WorkloadRole } from "./verdict.ts";
 
-/** The unit of Docker itself. Its restart restarts the containers too. */
-const DOCKER_UNIT = "docker.service";
+/** If none of this many units has kept its start, the host has rebooted. */
+const BOOT_UNITS_MIN = 5;
 
-/** The workloads to compare. */
+/** The workloads to compare, after the repair of the check `repaired`. */
 export interface ComparedWorkloads extends Pick<WatchedChange, "before" | "isShared"> {
+  readonly repaired: string;
   readonly now: readonly Workload[];
+  /** The Unix time just before they were read. */
+  readonly sinceMs: number;
   /** Those that are watched since an earlier repair. */
   readonly watched: readonly WatchedWorkload[];
   /** Whether an action has run. It may change a program without a trace in its supervisor. */
   readonly hasRunAction: boolean;
+  findRole(workload: Workload): WorkloadRole;
+  /** The ends since the change began. */
+  listEnds(workload: Workload): Promise<readonly WorkloadEnd[]>;
 }
 
-/** What a change has started. */
-export interface WorkloadComparison {
-  /** All that are watched from now on. */
-  readonly watched: readonly WatchedWorkload[];
-  /** As in `WorkloadEffect`. */
-  readonly neverRan: readonly WatchedWorkload[];
-  /** Whether the last repair has left any workload running, watched or not. */
-  readonly hasLeftWorkload: boolean;
-}
-
-/** Compares the workloads after the repair of the check `repaired`. */
-export function compareWorkloads(
-  { before, isShared, now, watched, hasRunAction }: ComparedWorkloads,
-  repaired: string,
-  findRole: (workload: Workload) => WorkloadRole,
-): WorkloadComparison {
-  const findDocker = (some: readonly (EarlierWorkload | Workload)[]) =>
-    some.find((it) => isSameWorkload(it, { kind: "service", name: DOCKER_UNIT }))?.start;
-  const hasNewDocker = findDocker(now) !== findDocker(before);
-  // An ended workload may be missing, and its last start is then unknown.
-  const gone = before.filter((old) => old.isLasting && !now.some((it) => isSameWorkload(it, old)))
-    .map(({ kind, name }): Workload => ({ kind, name, state: "ended", start: "", restarts: 0 }));
-  const judged = [...now, ...gone].map((workload) => {
+/** Finds all workloads that are watched from now on, and whether the last repair has left any workload running. */
+export async function compareWorkloads(
+  compared: ComparedWorkloads,
+): Promise<{ watched: WatchedWorkload[]; hasLeftWorkload: boolean }> {
+  const { before, isShared, now, watched, repaired, sinceMs, hasRunAction } = compared;
+  const units = before.filter(({ kind }) => kind === "service");
+  const hasRebooted = units.length >= BOOT_UNITS_MIN &&
+    !units.some((old) => now.some(({ start }) => start === old.start));
+  const judged = await Promise.all(now.map(async (workload) => {
     const { kind, name, state, start, restarts } = workload;
     const old = before.find((it) => isSameWorkload(it, workload));
     const known = watched.find((it) => isSameWorkload(it, workload));
-    const role = findRole(workload);
-    const hasNewSupervisor = kind === "container" && hasNewDocker;
-    const effect = judgeChange(old, workload, role, { isShared, hasNewSupervisor });
+    const role = compared.findRole(workload);
+    const ends = wasUnsteady(old) ? await compared.listEnds(workload) : [];
+    const effect = judgeChange(old, workload, { role, isShared, hasRebooted, ends });
     const wasLasting = known?.wasLasting ?? old?.isLasting ?? false;
-    const isStillLooping = effect === "untouched" && old?.isLooping;
-    const reason = findReason(effect, known, hasRunAction && wasLasting && !isStillLooping);
+    const isDown = !hasProcess(workload) && (start !== old?.start || state !== old.state);
+    const reason = findReason(effect, known, wasLasting && (hasRunAction || isDown));
     // The check of a service in a crash loop has an old failure, which would exempt a new crash.
     const named = old?.isLooping && !role.isChanged ? undefined : role.check;
     const isKept = known?.start === start &&
       (known.reason !== "bystander" || reason === "bystander");
-    // The first reading after the change then finds its end.
-    const hasEnded = effect === "down" || (state === "ended" && old?.isLasting);
     const entry: WatchedWorkload = {
-      ...{ kind, name, start, restarts, wasLasting },
-      state: hasEnded ? "running" : state,
+      ...{ kind, name, start, restarts, wasLasting, sinceMs },
+      // The first reading after the change then finds its end.
+      state: isDown ? "running" : state,
       check: named ?? (isKept ? known.check : repaired),
       restartsBefore: known?.restartsBefore ?? old?.restarts ?? 0,
       reason: reason ?? "started",
       wasUnhealthy: known?.wasUnhealthy ?? old?.isUnhealthy ?? false,
-      mayEnd: state === "stopping",
+      mayEnd: hasRunAction && old !== undefined && hasProcess(old),
+      isOld: start === old?.start && !role.allowsRestarts,
     };
-    const isLeft = ["started", "noise"].includes(effect) && start !== old?.start &&
-      state === "running";
-    return { entry, effect, isLeft, isWatched: reason !== undefined };
-  });
+    const isLeft = effect !== "looping" && start !== old?.start && state === "running";
+    return { entry, isLeft, isWatched: reason !== undefined };
+  }));
   return {
     watched: judged.filter(({ isWatched }) => isWatched).map(({ entry }) => entry),
-    neverRan: judged.filter(({ effect }) => effect === "never ran").map(({ entry }) => entry),
     hasLeftWorkload: judged.some(({ entry, isLeft }) => isLeft && entry.check === repaired),
   };
 }
@@ -82,17 +77,8 @@ function findReason(
   known: WatchedWorkload | undefined,
   mayBeAffected: boolean,
 ): WatchedWorkload["reason"] | undefined {
-  switch (effect) {
-    case "started":
-    case "down":
-      return "started";
-    case "looping":
-      return known?.reason === "started" ? "started" : "looping";
-    case "untouched":
-      return known?.reason ?? (mayBeAffected ? "bystander" : undefined);
-    case "finished":
-      return mayBeAffected ? "bystander" : undefined;
-    default:
-      return undefined;
-  }
+  if (effect === "started") return effect;
+  if (effect === "looping") return known?.reason === "started" ? "started" : effect;
+  if (effect === "untouched" && known) return known.reason;
+  return effect === "neighbour" || mayBeAffected ? "bystander" : undefined;
 }

@@ -27,9 +27,9 @@ export const WATCH_RECORDS = "deployments.watches";
 /** A workload as it was before a change. */
 export interface EarlierWorkload extends WorkloadName, WorkloadRun {
   readonly instance?: string | undefined;
-  /** Whether its supervisor was restarting it again and again. */
+  /** Whether it was in a crash loop. */
   readonly isLooping: boolean;
-  /** Whether it was up, and has no trigger that starts it only when it is needed. */
+  /** Whether it ran steadily, and has no `trigger`. */
   readonly isLasting: boolean;
   /** As in `Workload`. */
   readonly load?: string | undefined;
@@ -40,7 +40,7 @@ export interface EarlierWorkload extends WorkloadName, WorkloadRun {
  * Why a workload is watched. Only the first reason starts the watch of a stage.
  * - `started`: the change has started or reloaded it.
  * - `looping`: as in `WorkloadEffect`.
- * - `bystander`: it ran before, and shows no new start. An action may still have changed it, as by a signal.
+ * - `bystander`: nothing ties it to the change. An action may still have changed it, as by a signal.
  */
 export const WATCH_REASONS = ["started", "looping", "bystander"] as const;
 
@@ -56,8 +56,12 @@ export interface WatchedWorkload extends WorkloadName, WorkloadRun {
   readonly wasUnhealthy: boolean;
   /** As in `Workload`. It is read only once the version has passed. */
   readonly failedProbes?: number | undefined;
-  /** Whether a repair may have asked for its next end. */
+  /** Whether it ran before an action, which may have asked its old process to end. */
   readonly mayEnd: boolean;
+  /** Whether it still has its start from before the change. Absent in 0.13.0. */
+  readonly isOld?: boolean | undefined;
+  /** The Unix time from which its ends count. Absent in 0.13.0. */
+  readonly sinceMs?: number | undefined;
 }
 
 /** A change that has not ended. */
@@ -152,6 +156,8 @@ export const WATCH_RECORD: Codec<WatchRecord> = record<WatchRecord>({
     wasUnhealthy: boolean,
     failedProbes: optional(count()),
     mayEnd: boolean,
+    isOld: optional(boolean),
+    sinceMs: optional(count()),
   })),
   actions: list(record<PastAction>({ check: TEXT, hasLeftProcess: boolean })),
   steady: optional(list(TEXT)),

@@ -11,33 +11,26 @@ import type { Schedule } from "../../../schedules/catalog.ts";
 import type { DeploymentHost } from "../host.ts";
 import type { WorkloadRole } from "./verdict.ts";
 
-/**
- * Returns the function that gives the roles for a schedule whose `repaired` checks have been changed. `hasRepairedDrift` is
- * as in `WatchParts`.
- */
+/** Returns the function that gives the roles for a schedule whose `repaired` checks have been changed. */
 export function readRoles(
   { catalog, schedules, fillPlain }: DeploymentHost,
   { definition: { checks } }: Schedule,
   repaired: ReadonlySet<string>,
-  hasRepairedDrift: (schedule: string, check: string) => boolean,
 ): (workload: Workload) => WorkloadRole {
   const listServices = (some: readonly Check[]) => fillPlain(some.filter(findServiceTraits));
   const own = listServices(checks);
-  const all = catalog.all().flatMap(({ name: schedule }) =>
-    listServices(schedules.findActive(schedule)?.definition.checks ?? [])
-      .map((check) => ({ schedule, check }))
-  );
+  const all = catalog.all()
+    .flatMap(({ name }) => listServices(schedules.findActive(name)?.definition.checks ?? []));
   const changed = new Set(listStartedServices(checks, repaired).map(({ name }) => name));
   return (workload) => {
     const naming = own.filter((check) => isAbout(check, workload)).map(({ name }) => name);
-    const about = all.filter(({ check }) => isAbout(check, workload));
+    const about = all.filter((check) => isAbout(check, workload));
     return {
       check: naming.find((name) => changed.has(name)) ?? naming[0],
       // The change of a project leaves some of its containers alone.
       isChanged: workload.kind === "service" && naming.some((name) => changed.has(name)),
-      allowsRestarts: about.some(({ check }) => allowsRestarts(check, workload)),
-      wasRepairedElsewhere: naming.length === 0 &&
-        about.some(({ schedule, check }) => hasRepairedDrift(schedule, check.name)),
+      allowsRestarts: about.some((check) => allowsRestarts(check, workload)),
+      mustStop: about.some((check) => !findServiceTraits(check)!.mayRun),
     };
   };
 }

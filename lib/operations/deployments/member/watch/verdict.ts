@@ -1,14 +1,13 @@
 /**
- * The rules of the watch: which workloads a change has started, and which of their ends are crashes. All functions
- * are pure.
+ * The rules of the watch: which workloads a change has started, and which of their ends are crashes. An end is a
+ * crash unless the supervisor's history shows that somebody has asked for it. All functions are pure.
  * @module
  */
-import type {
-  Workload,
-  WorkloadEnd,
-  WorkloadRun,
+import {
+  hasProcess,
+  type Workload,
+  type WorkloadEnd,
 } from "../../../../checks/probes/workloads/workload.ts";
-import { STABLE_MS } from "../../../../checks/runner/change/services.ts";
 import type { EarlierWorkload, WatchedWorkload } from "./record.ts";
 
 /** What the checks of a member say of a workload. */
@@ -19,97 +18,90 @@ export interface WorkloadRole {
   readonly isChanged?: boolean | undefined;
   /** Whether a check of any schedule has `allow_restarts` for it. */
   readonly allowsRestarts?: boolean | undefined;
-  /** Whether only other schedules have a check of it, and one of them has had to repair it as drift. */
-  readonly wasRepairedElsewhere?: boolean | undefined;
+  /** Whether a check of any schedule has `running: false` for it. */
+  readonly mustStop?: boolean | undefined;
 }
 
 /**
  * What a change has done to a workload. It is watched in the last three cases:
  * - `noise`: it has started for a reason of its own.
- * - `finished`: it has done its work, and ended well.
- * - `never ran`: it has failed before the change has ended, and did not run before. That only warns.
+ * - `finished`: it has ended well, or was stopped.
+ * - `neighbour`: it does one piece of work, and anybody may have started it.
  * - `looping`: it was broken or is restarted all the time, and the change has not touched it. It starts no watch.
- * - `down`: it ran before, and its new start has failed.
  */
 export type WorkloadEffect =
   | "untouched"
   | "noise"
   | "finished"
-  | "never ran"
+  | "neighbour"
   | "looping"
-  | "down"
   | "started";
 
-/** Only `crash` counts against a release. `suspect` is a crash that nothing ties to the change, and only warns. */
-export type EndVerdict =
-  | "crash"
-  | "suspect"
-  | "allowed"
-  | "requested"
-  | "routine"
-  | "old crash loop";
+/**
+ * - `suspect`: a crash that nothing ties to the change. It only warns.
+ * - `left stopped`: the change has stopped what is meant to stay.
+ */
+export type EndVerdict = "crash" | "suspect" | "left stopped" | "harmless";
 
 /** What the watch keeps of a workload from before a change. */
-export function rememberWorkload(workload: Workload, role: WorkloadRole = {}): EarlierWorkload {
-  const { kind, name, instance, state, start, restarts, uptimeMs = Infinity } = workload;
-  // Each repair of a service that keeps crashing resets its counter.
-  const hasCrashed = restarts >= 2 || !!role.wasRepairedElsewhere;
-  const isLooping = state === "restarting" ? restarts >= 1 : hasCrashed && uptimeMs < STABLE_MS;
+export function rememberWorkload(workload: Workload, isLooping: boolean): EarlierWorkload {
+  const { kind, name, instance, state, start, restarts, load } = workload;
   return {
-    ...{ kind, name, instance, state, start, restarts, isLooping, load: workload.load },
-    isLasting: isUp(workload) && workload.trigger === undefined,
+    ...{ kind, name, instance, state, start, restarts, isLooping, load },
+    isLasting: hasProcess(workload) && !isLooping && workload.trigger === undefined,
     isUnhealthy: workload.failedProbes !== undefined,
   };
 }
 
+/** Whether a workload may have ended by itself before a change, so that `judgeChange` needs its ends. */
+export function wasUnsteady(before: EarlierWorkload | undefined): boolean {
+  return before !== undefined && (before.isLooping || before.restarts >= 2);
+}
+
 /**
  * Compares a workload before and after a change. `before` is absent if it had ended, or did not exist. `isShared` is
- * as in `WatchedChange`.
- * `hasNewSupervisor` says that its supervisor has restarted, which resets the counter as a requested start does.
+ * as in `WatchedChange`, and the `ends` are those since the change began.
  */
 export function judgeChange(
   before: EarlierWorkload | undefined,
   now: Workload,
-  role: WorkloadRole,
-  { isShared = false, hasNewSupervisor = false } = {},
+  { role, isShared, hasRebooted, ends }: {
+    readonly role: WorkloadRole;
+    readonly isShared: boolean;
+    readonly hasRebooted: boolean;
+    readonly ends: readonly WorkloadEnd[];
+  },
 ): WorkloadEffect {
-  const wasUp = before !== undefined && isUp(before);
   // An action may end a service, and leave its start to the supervisor.
-  const isAboutToStart = before?.state === "running" && isUp(now) && now.state !== "running";
+  const isAboutToStart = before?.state === "running" &&
+    (now.state === "stopping" || now.state === "restarting");
   const hasStarted = now.start !== before?.start || isAboutToStart;
   const hasReloaded = !hasStarted && !!before?.load && !!now.load && now.load !== before.load;
   const isChanged = role.isChanged || hasReloaded;
   if (!hasStarted && !isChanged) return "untouched";
-  const isIncidental = now.trigger === "task" || (now.trigger === "on demand" && !wasUp);
-  if (isIncidental && role.check === undefined) return "noise";
-  if (now.state === "ended") return "finished";
-  if (before?.isLooping && !isChanged && now.instance === before.instance) {
-    const isCounterReset = now.start !== before.start && now.restarts <= before.restarts;
-    if (!isCounterReset || hasNewSupervisor) return "looping";
+  if (now.state === "ended" && (before?.isLasting || mayEndWell(now))) return "finished";
+  if (role.check === undefined && !before?.isLasting) {
+    const isWoken = now.trigger === "on demand" && !(before && hasProcess(before));
+    if (now.trigger === "task" || isWoken || hasRebooted) return "noise";
+    if (before?.isLooping && now.kind === "container" && !now.isEnabled) return "looping";
+    if (now.trigger === "one-shot" || (now.kind === "container" && !now.isEnabled)) {
+      return "neighbour";
+    }
   }
+  if (isChanged || now.instance !== before?.instance) return "started";
   // The schedule that keeps a broken service running tries to start it again and again.
   const wasBroken = before?.isLooping || before?.state === "failed";
   if (wasBroken && isShared && role.check === undefined) return "looping";
-  if (now.state === "failed") return wasUp ? "down" : "never ran";
-  return "started";
+  if (before?.state === "failed" || ends.some(({ how }) => how === "requested")) return "started";
+  return before?.isLooping || (wasUnsteady(before) && ends[0]?.how === "error")
+    ? "looping"
+    : "started";
 }
 
-/**
- * The number of times that a workload has ended between two readings without a visible request. An end counts at the
- * reading that first shows it, and not again when the supervisor starts the workload.
- */
-export function countEnds(before: WorkloadRun, now: WorkloadRun): number {
-  const isDown = ({ state }: WorkloadRun) => state === "restarting" || state === "failed";
-  if (now.start === before.start) return Number(isDown(now) && !isDown(before));
-  // A requested start resets the counter.
-  const starts = now.restarts >= before.restarts ? now.restarts - before.restarts : now.restarts;
-  const known = Number(before.state === "restarting" && now.restarts > before.restarts);
-  return starts - known + Number(isDown(now));
-}
-
-/** Judges the newest end of a watched workload. The `ends` are those that its supervisor remembers. */
-export function judgeEnd(
+/** Judges a watched workload that has ended or started again. The `ends` are those that its supervisor remembers. */
+export function judgeEnds(
   watched: WatchedWorkload,
+  now: Workload,
   { ends, beganAtMs, role }: {
     readonly ends: readonly WorkloadEnd[];
     /** The Unix time at which the change began. */
@@ -117,27 +109,37 @@ export function judgeEnd(
     readonly role: WorkloadRole;
   },
 ): EndVerdict {
-  if (role.allowsRestarts) return "allowed";
+  const { reason, mayEnd, wasLasting, sinceMs = beganAtMs } = watched;
   const recent = ends.filter(({ atMs }) => atMs >= beganAtMs);
-  // Many programs answer a stop with an error code.
-  if (watched.state === "failed" && recent.at(-1)?.how === "requested") return "requested";
-  const isOwn = ({ how }: WorkloadEnd) => how !== "requested";
-  const isClean = ({ how }: WorkloadEnd) => how === "clean";
-  const earlier = ends.filter(({ atMs }) => atMs < beganAtMs).filter(isOwn).slice(-2);
-  const wasWorker = Math.max(earlier.length, watched.restartsBefore) >= 2 && earlier.every(isClean);
-  const own = recent.filter(isOwn);
-  const isBystander = watched.reason === "bystander";
-  if ((wasWorker || isBystander) && own.length > 0 && own.every(isClean)) return "routine";
-  if (isBystander && role.check === undefined) return "suspect";
-  // A worker that has always ended cleanly was in no crash loop.
-  const wasHealthy = earlier.length > 0 && earlier.every(isClean);
-  return watched.reason === "looping" && !wasHealthy ? "old crash loop" : "crash";
-}
-
-/** Whether a workload that has `ended` was restarted since a Unix time, and has then ended by itself. */
-export function hasQuit(ends: readonly WorkloadEnd[], sinceMs: number): boolean {
-  const recent = ends.filter(({ atMs }) => atMs >= sinceMs);
-  return recent.at(-1)?.how === "clean" && recent.some(({ how }) => how === "requested");
+  const [first, last] = [recent[0], recent.at(-1)];
+  if (last === undefined || role.mustStop) return "harmless";
+  const staysDown = now.state === "ended" || now.state === "failed";
+  const hasReplacedOld = first!.atMs < sinceMs
+    ? mayEnd || wasLasting
+    : mayEnd && isGraceful(first!);
+  const old = hasReplacedOld && !(staysDown && last === first && last.how === "error") && first;
+  if (staysDown && (last === old || (last.how === "requested" && last.atMs < sinceMs))) {
+    const mustRun = now.isEnabled || (reason === "started" && isOwn(last));
+    return wasLasting && mustRun ? "left stopped" : "harmless";
+  }
+  // An end during the change counts only if the workload is still down.
+  const own = recent.filter((it) => it !== old && isOwn(it))
+    .filter((it) => it.atMs >= sinceMs || (it === last && !hasProcess(now)));
+  if (own.length === 0 || role.allowsRestarts) return "harmless";
+  const earlier = ends.filter((it) => it.atMs < beganAtMs && isOwn(it)).slice(-2);
+  const isTied = reason !== "bystander" || (wasLasting && !!old);
+  if (own.every(({ how }) => how === "clean")) {
+    const wasWorker = Math.max(earlier.length, watched.restartsBefore) >= 2 &&
+      earlier.every(isGraceful);
+    const isRoutine = staysDown
+      ? !isTied || (mayEndWell(now) && !wasLasting)
+      : wasWorker || reason === "bystander" || now.trigger !== undefined;
+    if (isRoutine) return "harmless";
+  }
+  if (!isTied && role.check === undefined) return "suspect";
+  // A worker that has always ended well was in no crash loop.
+  const wasHealthy = earlier.length > 0 && earlier.every(isGraceful);
+  return reason === "looping" && !wasHealthy ? "harmless" : "crash";
 }
 
 /**
@@ -149,6 +151,14 @@ export function hasBecomeUnhealthy(last: WatchedWorkload, now: Workload): boolea
     (now.failedProbes ?? 0) > (last.failedProbes ?? Infinity);
 }
 
-function isUp({ state }: WorkloadRun): boolean {
-  return state !== "ended" && state !== "failed";
+function mayEndWell({ trigger, mayFinish }: Workload): boolean {
+  return trigger !== undefined || !!mayFinish;
+}
+
+function isOwn({ how }: WorkloadEnd): boolean {
+  return how !== "requested";
+}
+
+function isGraceful({ how }: WorkloadEnd): boolean {
+  return how === "clean" || how === "signal";
 }

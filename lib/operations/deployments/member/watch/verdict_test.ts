@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { countEnds, judgeChange, judgeEnd, rememberWorkload } from "./verdict.ts";
+import { countEnds } from "../../../../checks/probes/workloads/workload.ts";
+import { judgeChange, judgeEnds, rememberWorkload } from "./verdict.ts";
 
 /** Reads `STATE START RESTARTS`. */
 function run(text: string, more = {}) {
@@ -7,72 +8,65 @@ function run(text: string, more = {}) {
   return { kind: "service", name: "a", state, start, restarts: Number(restarts), ...more };
 }
 
+/** Reads one end for each letter: clean, signal, error or requested. Its time is its position. */
+function readEnds(history: string) {
+  return [...history].flatMap((letter, atMs) => {
+    const how = { c: "clean", s: "signal", e: "error", r: "requested" }[letter];
+    return how ? { atMs, how } : [];
+  });
+}
+
 Deno.test("a change is credited with what has started, unless that has a reason of its own", () => {
-  const recent = { uptimeMs: 5_000 };
+  const [named, loop] = [{ role: { check: "runs" } }, { isLooping: true }];
+  const container = (instance, isEnabled) => ({ kind: "container", instance, isEnabled });
   const rows = [
     [run("running a 0"), run("running a 0"), {}, "untouched"],
-    [run("running a 0"), run("running a 0"), { isChanged: true }, "started"],
+    [run("running a 0"), run("running a 0"), { role: { isChanged: true } }, "started"],
     [undefined, run("running a 0"), {}, "started"],
+    [undefined, run("running a 0"), { hasRebooted: true }, "noise"],
+    [run("running a 0"), run("running b 0"), { hasRebooted: true }, "started"],
     [run("running a 0", { load: "1" }), run("running a 0", { load: "1" }), {}, "untouched"],
-    [run("running a 0", { load: "1" }), run("running a 0", { load: "2" }), {}, "started"],
-    [run("running a 5", recent), run("running a 5", { load: "2" }), {}, "untouched"],
-    [
-      run("running a 5", { ...recent, load: "1" }),
-      run("running a 5", { load: "2" }),
-      {},
-      "started",
-    ],
-    [
-      run("running a 5", { ...recent, load: "1" }),
-      run("running b 6", { load: "2" }),
-      {},
-      "looping",
-    ],
-    [run("running a 1", recent), run("running b 2"), {}, "started"],
+    [run("running a 5", { load: "1" }), run("running a 5", { load: "2" }), loop, "started"],
+    [run("running a 5", { load: "1" }), run("running b 6", { load: "2" }), loop, "looping"],
+    [run("running a 1"), run("running b 2"), { ends: "e" }, "started"],
+    [run("running a 5"), run("running b 6"), { ends: "e" }, "looping"],
+    [run("running a 5"), run("running b 6"), { ends: "s" }, "started"],
     [run("running a 0"), run("restarting a 0"), {}, "started"],
     [run("running a 0"), run("stopping a 0"), {}, "started"],
-    [run("running a 0"), run("failed b 0"), {}, "down"],
-    [undefined, run("failed b 0"), {}, "never ran"],
-    [undefined, run("ended b 0"), {}, "finished"],
-    [run("running a 0"), run("running b 0", { trigger: "task" }), {}, "noise"],
-    [undefined, run("running b 0", { trigger: "task" }), { check: "runs" }, "started"],
+    [undefined, run("failed b 0"), {}, "started"],
+    [undefined, run("ended b 0", { mayFinish: true }), {}, "finished"],
+    [undefined, run("running b 0", { trigger: "task" }), {}, "noise"],
+    [undefined, run("running b 0", { trigger: "task" }), named, "started"],
     [undefined, run("running b 0", { trigger: "on demand" }), {}, "noise"],
     [run("running a 0"), run("running b 0", { trigger: "on demand" }), {}, "started"],
-    [run("running a 5", recent), run("running b 6"), {}, "looping"],
-    [run("restarting a 5"), run("failed b 6"), {}, "looping"],
-    [run("running a 5", { uptimeMs: 3_600_000 }), run("running b 6"), {}, "started"],
-    [run("running a 5", recent), run("running b 0"), {}, "started"],
-    [run("running a 5", recent), run("running b 6", { instance: "new" }), {}, "started"],
-    [run("running a 5", recent), run("running b 6"), { isChanged: true }, "started"],
+    [undefined, run("failed b 0", { trigger: "one-shot" }), {}, "neighbour"],
+    [undefined, run("failed b 0", { trigger: "one-shot" }), named, "started"],
+    [undefined, run("running b 0", container("new", false)), {}, "neighbour"],
+    [undefined, run("running b 0", container("new", true)), {}, "started"],
+    [run("running a 0", container("old")), run("running b 0", container("new")), {}, "started"],
+    [run("running a 0", container("old")), run("running b 0", container("new")), loop, "looping"],
+    [
+      run("running a 5", container("old")),
+      run("running b 0", container("new", true)),
+      loop,
+      "started",
+    ],
+    [run("running a 5"), run("running b 0"), { ...loop, ends: "e" }, "looping"],
+    [run("running a 5"), run("running b 0"), { ...loop, ends: "r" }, "started"],
+    [run("running a 5"), run("running b 0"), { ...loop, ends: "r", isShared: true }, "looping"],
+    [run("failed a 4"), run("running b 0"), { isShared: true }, "looping"],
+    [run("failed a 4"), run("running b 0"), {}, "started"],
+    [run("failed a 4"), run("running b 0"), { ...named, isShared: true }, "started"],
+    [run("running a 0"), run("running b 0"), { isShared: true }, "started"],
   ];
-  for (const [index, [before, now, role, effect]] of rows.entries()) {
-    assertEquals(
-      judgeChange(before && rememberWorkload(before), now, role),
-      effect,
-      `row ${index}`,
-    );
+  for (const [index, [before, now, facts, effect]] of rows.entries()) {
+    const earlier = before && rememberWorkload(before, !!facts.isLooping);
+    const ends = readEnds(facts.ends ?? "");
+    assertEquals(judgeChange(earlier, now, { role: {}, ...facts, ends }), effect, `row ${index}`);
   }
 });
 
-Deno.test("a broken service that another schedule may have started is none of the change's", () => {
-  const judge = (before, role, isShared) =>
-    judgeChange(rememberWorkload(run(before)), run("running b 0"), role, { isShared });
-  assertEquals(judge("failed a 4", {}, true), "looping");
-  assertEquals(judge("failed a 4", {}, false), "started");
-  assertEquals(judge("failed a 4", { check: "runs" }, true), "started");
-  assertEquals(judge("running a 0", {}, true), "started");
-});
-
-Deno.test("a service that a repair has just started again is still in its crash loop", () => {
-  const role = { wasRepairedElsewhere: true };
-  const judge = (uptimeMs, now) =>
-    judgeChange(rememberWorkload(run("running a 0", { uptimeMs }), role), run(now), role);
-  assertEquals(judge(400, "failed b 5"), "looping");
-  assertEquals(judge(400, "running b 0"), "started");
-  assertEquals(judge(1_800_000, "failed b 5"), "down");
-});
-
-Deno.test("each end counts once, and a requested restart is none", () => {
+Deno.test("without a history, each end counts once, and a requested restart is none", () => {
   const rows = [
     ["running a 1", "running a 1", 0],
     ["running a 0", "restarting a 0", 1],
@@ -92,30 +86,56 @@ Deno.test("each end counts once, and a requested restart is none", () => {
   }
 });
 
-Deno.test("an end is a crash unless it is allowed, requested, or as before the change", () => {
-  // The ends before the change and after it: c for clean, e for an error, r for requested.
-  const judge = (history: string, watched = {}, role = {}) => {
-    const beganAtMs = history.indexOf("|");
-    const ends = [...history].flatMap((letter, atMs) => {
-      const how = { c: "clean", e: "error", r: "requested" }[letter];
-      return how ? { atMs, how } : [];
-    });
-    const last = { ...run("running b 1"), restartsBefore: 0, ...watched };
-    return judgeEnd(last, { ends, beganAtMs, role });
-  };
-  assertEquals(judge("|"), "crash");
-  assertEquals(judge("e|re", { restartsBefore: 1 }), "crash");
-  assertEquals(judge("|e", {}, { allowsRestarts: true }), "allowed");
-  assertEquals(judge("|r", { state: "failed" }), "requested");
-  assertEquals(judge("|er"), "crash");
-  assertEquals(judge("cc|rc"), "routine");
-  assertEquals(judge("|c", { restartsBefore: 9 }), "routine");
-  assertEquals(judge("c|c", { restartsBefore: 1 }), "crash");
-  assertEquals(judge("rr|c"), "crash");
-  assertEquals(judge("cc|ce", { reason: "looping" }), "crash");
-  assertEquals(judge("ee|e", { reason: "looping" }), "old crash loop");
-  assertEquals(judge("|e", { reason: "bystander" }), "suspect");
-  assertEquals(judge("|e", { reason: "bystander" }, { check: "runs" }), "crash");
-  assertEquals(judge("|c", { reason: "bystander" }, { check: "runs" }), "routine");
-  assertEquals(judge("ee|re"), "crash");
+Deno.test("an end is a crash unless it is requested, allowed, or as before the change", () => {
+  const [old, enabled] = [{ wasLasting: true, mayEnd: true }, { isEnabled: true }];
+  const [bystander, looping] = [{ ...old, reason: "bystander" }, { reason: "looping" }];
+  // The change is between the brackets. The facts are those of the watch, the workload and its checks.
+  const rows = [
+    ["[r]e", "running", old, "crash"],
+    ["[r]s", "running", old, "crash"],
+    ["[r]r", "failed", { ...old, ...enabled }, "harmless"],
+    ["[r]er", "running", old, "crash"],
+    ["[r]e", "running", { allowsRestarts: true }, "harmless"],
+    ["[re]", "running", old, "harmless"],
+    ["[re]", "restarting", old, "crash"],
+    ["[e]", "restarting", old, "harmless"],
+    ["[e]", "failed", {}, "crash"],
+    ["[]s", "running", old, "harmless"],
+    ["[]s", "running", { wasLasting: true }, "crash"],
+    ["[]ss", "running", old, "crash"],
+    ["[]e", "running", old, "crash"],
+    ["[]c", "ended", {}, "crash"],
+    ["[]c", "ended", { mayFinish: true }, "harmless"],
+    ["[r]c", "ended", { ...old, mayFinish: true }, "crash"],
+    ["[r]c", "ended", { mayEnd: true, trigger: "on demand" }, "harmless"],
+    ["[r]e", "running", { mayEnd: true, trigger: "on demand" }, "crash"],
+    ["[rc]", "ended", bystander, "crash"],
+    ["[r]", "ended", { ...bystander, ...enabled }, "left stopped"],
+    ["[]s", "failed", { ...bystander, ...enabled }, "left stopped"],
+    ["[r]", "ended", bystander, "harmless"],
+    ["[r]", "ended", { ...bystander, ...enabled, mustStop: true }, "harmless"],
+    ["[e]", "failed", { ...bystander, ...enabled }, "suspect"],
+    ["cc[r]c", "running", {}, "harmless"],
+    ["[]c", "running", { restartsBefore: 9 }, "harmless"],
+    ["c[]c", "running", { restartsBefore: 1 }, "crash"],
+    ["rr[]c", "running", {}, "crash"],
+    ["cc[]ce", "running", looping, "crash"],
+    ["ee[]e", "running", looping, "harmless"],
+    ["ee[r]e", "running", {}, "crash"],
+    ["[]e", "running", bystander, "suspect"],
+    ["[]se", "running", bystander, "crash"],
+    ["[]e", "running", { ...bystander, check: "runs" }, "crash"],
+    ["[]cc", "running", { ...bystander, check: "runs" }, "harmless"],
+  ];
+  for (const [history, state, facts, verdict] of rows) {
+    const watched = {
+      reason: "started",
+      restartsBefore: 0,
+      sinceMs: history.indexOf("]"),
+      ...facts,
+    };
+    const past = { ends: readEnds(history), beganAtMs: history.indexOf("["), role: facts };
+    const row = `${history} ${state} ${JSON.stringify(facts)}`;
+    assertEquals(judgeEnds(watched, { state, ...facts }, past), verdict, row);
+  }
 });

@@ -6,23 +6,23 @@
  *
  * Invariants:
  * - The workloads from before a repair are stored before it starts, so a restart of the daemon loses nothing.
- * - Readings do not overlap, and a repair of any schedule starts only after one. So each end lies either inside a
- *   repair, which may have asked for it, or outside all of them.
+ * - Readings do not overlap. They show that something has happened, and the supervisor's history says what.
  * - A finding is never withdrawn.
  * @module
  */
-import { ignoreHostError } from "../../../../base/errors.ts";
 import {
   describeWorkload,
+  hasProcess,
   isSameWorkload,
   type Workload,
   WORKLOAD_KINDS,
-  type WorkloadKind,
 } from "../../../../checks/probes/workloads/workload.ts";
 import { findServiceTraits, listStartedServices } from "../../../../checks/repairs/restarts.ts";
 import { findRepair, hasOwnAction } from "../../../../checks/repairs/traits.ts";
 import { hasSucceeded } from "../../../../checks/runner/actions/ended_action.ts";
+import { nameSupervisor } from "../../../../checks/runner/service_reader.ts";
 import type { CrashLog } from "../../../../checks/runner/change/service_log.ts";
+import { START_POLL_MS } from "../../../../checks/runner/change/services.ts";
 import { findWaiting } from "../../../../model/change_groups.ts";
 import { type Check, type CheckResult, isAtMostWarning } from "../../../../model/check.ts";
 import { embedReason, readPublicReason } from "../../../../model/private_span.ts";
@@ -30,11 +30,14 @@ import { describeStageFailure } from "../../../../model/views/stage_failure.ts";
 import type { Schedule } from "../../../schedules/catalog.ts";
 import { explainCrash, explainRepair, type FailureEvidence } from "../../cause.ts";
 import type { NewFailure } from "../../report.ts";
-import type { DeploymentHost } from "../host.ts";
+import { type DeploymentHost, sleep } from "../host.ts";
 import { compareWorkloads } from "./comparison.ts";
 import type { WatchedWorkload, WatchFinding, WatchRecord } from "./record.ts";
 import { readRoles } from "./roles.ts";
-import { countEnds, hasBecomeUnhealthy, hasQuit, judgeEnd, rememberWorkload } from "./verdict.ts";
+import { hasBecomeUnhealthy, judgeEnds, rememberWorkload } from "./verdict.ts";
+
+/** The longest wait for the start of a workload whose old process the change has ended. */
+const START_WAIT_MS = 120_000;
 
 /** What a watch needs beside its node. */
 export interface WatchParts {
@@ -42,18 +45,8 @@ export interface WatchParts {
   listRepaired(): ReadonlySet<string>;
   /** Whether a check has needed its action regularly before the deployment, as a clean-up does. */
   isRegular(check: string): boolean;
-  /** Whether the repair of a check has begun under a version that is not being deployed. */
-  hasRepairedDrift(schedule: string, check: string): boolean;
-  /** Whether this member is patched or in maintenance, so that anything may end. */
-  isOutOfService(): boolean;
   /** Never rejects. */
   store(record: WatchRecord): Promise<unknown>;
-}
-
-/** The workloads at one moment, and the kinds that could not be read. */
-interface Reading {
-  readonly workloads: readonly Workload[];
-  readonly unread: readonly WorkloadKind[];
 }
 
 /** One watch. Its methods never reject. */
@@ -62,6 +55,8 @@ export class Watch {
   readonly #schedule: Schedule;
   readonly #parts: WatchParts;
   #record: WatchRecord;
+  /** The Unix time just before the last reading. */
+  #readAtMs: number | undefined;
   /** The log of a workload that has ended without a crash, once a check has failed for that. */
   #clue: ((summary: string) => FailureEvidence) | undefined;
 
@@ -100,14 +95,16 @@ export class Watch {
   beforeRepair(found?: CheckResult): Promise<void> {
     return this.#enqueue(async () => {
       await this.#follow();
-      this.#update({ workloads: this.#record.workloads.map((it) => ({ ...it, mayEnd: true })) });
-      const { beganAtMs = Math.floor(this.#host.clock.wallMs()), change } = this.#record;
+      const { beganAtMs = this.#nowMs, change } = this.#record;
       if (found === undefined) {
         return this.#update({ change: change && { ...change, isShared: true } });
       }
       this.#noteRelapse(found);
+      const { catalog, schedules } = this.#host;
       const isShared = !!change?.isShared ||
-        this.#listRepairing().some((it) => it !== this.#schedule.name);
+        catalog.all().some(({ name }) =>
+          name !== this.#schedule.name && schedules.isRepairing(name)
+        );
       const { before, unread } = change ?? await this.#readBefore();
       this.#update({ beganAtMs, change: { before, unread, isShared, uncompared: found.check } });
     });
@@ -168,6 +165,21 @@ export class Watch {
     return this.#enqueue(() => this.#follow());
   }
 
+  /** As `poll`, but waits for the workloads that have not started the new version yet, as during `RestartSec`. */
+  async inspect(): Promise<void> {
+    for (const untilMs = this.#host.clock.nowMs() + START_WAIT_MS;;) {
+      await this.poll();
+      const late = this.#record.workloads.filter(isStarted)
+        .filter((it) => it.isOld && it.restartsBefore < 2)
+        .find(({ state }) => state === "restarting" || state === "stopping");
+      if (late === undefined || this.#record.failures.length > 0) return;
+      if (this.#host.clock.nowMs() >= untilMs) {
+        return await this.#fail(late, (what) => `${what} has not started again within 2m`);
+      }
+      await sleep(this.#host, START_POLL_MS);
+    }
+  }
+
   /** If a watched workload is down, adds its log to the first failure, unless one has a log already. */
   async explain(failures: readonly NewFailure[]): Promise<readonly NewFailure[]> {
     const own = this.#record.failures;
@@ -196,91 +208,132 @@ export class Watch {
     const { change } = this.#record;
     const repaired = change?.uncompared;
     if (repaired === undefined || this.#host.schedules.isRepairing(this.#schedule.name)) return;
-    const now = await this.#read({
-      kinds: WORKLOAD_KINDS.filter((it) => !change!.unread.includes(it)),
-    });
-    const { workloads: watched, actions } = this.#record;
-    const unread = [...change!.unread, ...now.unread];
-    const before = change!.before.filter(({ kind }) => !unread.includes(kind));
-    const hasRunAction = this.#schedule.definition.checks
-      .some((it) => hasOwnAction(it) && this.#parts.listRepaired().has(it.name));
-    const { watched: compared, neverRan, hasLeftWorkload } = compareWorkloads(
-      { ...change!, before, now: now.workloads, watched, hasRunAction },
-      repaired,
-      this.#readRoles(),
+    const { workloads: watched, actions, steady, beganAtMs = 0 } = this.#record;
+    const { checks } = this.#schedule.definition;
+    const hasRunAction = checks.some((it) =>
+      hasOwnAction(it) && this.#parts.listRepaired().has(it.name)
     );
-    for (const { check, ...workload } of neverRan) {
-      const summary = `${describeWorkload(workload)} was started by the change, and has failed`;
-      this.#add("warnings", { check, summary });
+    const hasProject = checks.some((check) => findServiceTraits(check)?.project);
+    const sinceMs = this.#nowMs;
+    // A hung supervisor would delay each repair.
+    const kinds = WORKLOAD_KINDS.filter((it) =>
+      hasRunAction || hasProject || !change!.unread.includes(it)
+    );
+    const listed = await this.#host.runner.services.readWorkloads({ kinds });
+    const unread = WORKLOAD_KINDS.filter((it) => !kinds.includes(it) || listed.unread.includes(it));
+    const gone = [...change!.before.filter(({ isLasting }) => isLasting), ...watched]
+      .filter((old) => !unread.includes(old.kind))
+      .filter((old) => !listed.workloads.some((it) => isSameWorkload(it, old)));
+    const now = [
+      ...listed.workloads,
+      ...(await this.#host.runner.services.readWorkloads({ only: gone })).workloads,
+    ];
+    const untouched = now.filter(({ kind, uptimeMs = 0 }) =>
+      change!.unread.includes(kind) && uptimeMs > sinceMs - beganAtMs
+    );
+    const { watched: compared, hasLeftWorkload } = await compareWorkloads({
+      ...{ repaired, now, sinceMs, watched, hasRunAction, isShared: change!.isShared },
+      before: [...change!.before, ...untouched.map((it) => rememberWorkload(it, false))],
+      findRole: this.#readRoles(),
+      listEnds: async (it) =>
+        (await this.#host.runner.services.listEnds(it) ?? []).filter(({ atMs }) =>
+          atMs >= beganAtMs
+        ),
+    });
+    for (const kind of unread) {
+      const isNeeded = kind === "container" && hasProject;
+      const summary = `${
+        nameSupervisor(kind)
+      } has not answered, so no crash of a ${kind} is noticed`;
+      this.#add(isNeeded ? "failures" : "warnings", { check: repaired, summary });
     }
-    for (const kind of unread) this.#add("warnings", { check: repaired, summary: UNREAD[kind] });
+    // Once the version has passed, a further repair excuses no end of what it has started.
+    const kept = watched.filter((it) => unread.includes(it.kind) || (steady && isStarted(it)));
     this.#update({
-      workloads: [...watched.filter(({ kind }) => unread.includes(kind)), ...compared],
+      workloads: [
+        ...kept,
+        ...compared.filter((it) => !kept.some((old) => isSameWorkload(it, old))),
+      ],
       actions: actions.map((it) =>
         it.check === repaired && hasLeftWorkload ? { ...it, hasLeftProcess: true } : it
       ),
       change: { ...change!, uncompared: undefined },
     });
+    this.#readAtMs = undefined;
   }
 
   /** Judges the ends since the last reading, unless a change is open and stays so. */
   async #follow({ endsChange = false } = {}): Promise<void> {
     if (this.#record.change !== undefined && !endsChange) return;
-    const { schedules } = this.#host;
-    const isRepairing = this.#listRepairing().length > 0;
-    const wasOutOfService = this.#parts.isOutOfService();
-    const { workloads: found, unread } = await this.#read({ only: this.#record.workloads });
-    const isJudged = !wasOutOfService && !this.#parts.isOutOfService() && !schedules.isStopping;
+    const { schedules, members, isInMaintenance } = this.#host;
+    const readAtMs = this.#nowMs;
+    const { workloads: found, unread } = await this.#host.runner.services.readWorkloads({
+      only: this.#record.workloads,
+    });
+    if (schedules.isStopping) return;
+    // An operator may end anything during a maintenance.
+    const isJudged = !isInMaintenance(members.self);
+    const hasStartedOther = this.#record.workloads.some((it) =>
+      isStarted(it) && !it.isOld && found.some((now) => isSameWorkload(it, now) && hasProcess(now))
+    );
     const workloads = await Promise.all(this.#record.workloads.map(async (last) => {
       if (unread.includes(last.kind)) return last;
-      const workload = found.find((it) => isSameWorkload(it, last));
-      const { state, start, restarts } = workload ?? { ...last, state: "ended" } as const;
-      const ends = countEnds(last, { state, start, restarts });
-      const mayEnd = !isJudged ||
-        (last.mayEnd && ends === 0 && (isRepairing || state === "stopping"));
+      const { kind, name, sinceMs = readAtMs } = last;
+      const now: Workload = found.find((it) => isSameWorkload(it, last)) ??
+        { kind, name, state: "ended", start: last.start, restarts: last.restarts, mayFinish: true };
+      const { state, start, restarts } = now;
       // Until the version has passed, its own checks decide how long a start may take.
-      const isSettled = isJudged && !isRepairing && this.#record.steady !== undefined;
-      const failedProbes = isSettled ? workload?.failedProbes : undefined;
-      const now = { ...last, state, start, restarts, mayEnd, failedProbes };
-      if (!isJudged) return now;
-      if (ends > Number(last.mayEnd)) await this.#judgeEnd(now, workload!);
-      else if (state === "ended" && last.state !== state) await this.#noteQuit(now);
-      else if (failedProbes && hasBecomeUnhealthy(last, workload!)) await this.#noteUnhealthy(now);
-      return now;
+      const failedProbes = isJudged && this.#record.steady ? now.failedProbes : undefined;
+      const isOld = last.isOld && start === last.start;
+      const next = { ...last, state, start, restarts, failedProbes, isOld, sinceMs };
+      if (!isJudged) return { ...next, sinceMs: this.#nowMs };
+      const hasEnded = start !== last.start || (hasProcess(last) && !hasProcess(now));
+      if (hasEnded) await this.#judgeEnds({ ...last, sinceMs }, now, hasStartedOther);
+      else if (failedProbes && hasBecomeUnhealthy(last, now)) await this.#noteUnhealthy(next);
+      return next;
     }));
+    if (unread.length === 0) this.#readAtMs = readAtMs;
     this.#update({ workloads, change: undefined });
   }
 
-  async #judgeEnd(watched: WatchedWorkload, workload: Workload): Promise<void> {
-    const { check } = watched;
+  async #judgeEnds(last: WatchedWorkload, now: Workload, hasStartedOther: boolean): Promise<void> {
+    const { check } = last;
     const { failures, beganAtMs = 0 } = this.#record;
     if (failures.some((it) => it.check === check && it.log)) return;
-    const ends = await this.#host.runner.services.listEnds(watched);
-    const verdict = judgeEnd(watched, { ends, beganAtMs, role: this.#readRoles()(workload) });
-    if (verdict === "suspect") {
-      const summary = `${describeWorkload(watched)} has crashed after the change, which has not ` +
-        "restarted it; if it belongs to this schedule, add a check of it, so that a crash rolls back";
+    const role = this.#readRoles()(now);
+    const { ends, isComplete } = await this.#host.runner.services.explainEnds(last, now, {
+      sinceMs: this.#readAtMs ?? beganAtMs,
+      mayEnd: !!last.isOld && last.mayEnd,
+    });
+    if (!isComplete) {
+      const history = last.kind === "container" ? "Docker's events do" : "the journal does";
+      const summary = `${describeWorkload(last)} has ended, and ${history} not say why`;
       this.#add("warnings", { check, summary });
     }
-    if (verdict !== "crash") return;
-    const log = await this.#readLog(watched);
-    const what = describeWorkload(log.workload);
-    const exit = ends.at(-1)?.how === "clean"
-      ? `${what} ended with exit 0 (if it exits by design, set allow_restarts in its check)`
-      : log.exit ?? `${what} ended`;
-    const evidence = explainCrash("", { ...log, exit: `a crash after the change: ${exit}` });
-    this.#add("failures", { check, summary: evidence.error!, ...evidence });
-  }
-
-  /** An end without an error may be by design, so it only warns. */
-  async #noteQuit(watched: WatchedWorkload): Promise<void> {
-    if (!watched.wasLasting) return;
-    const ends = await this.#host.runner.services.listEnds(watched);
-    if (!hasQuit(ends, this.#record.beganAtMs ?? 0)) return;
-    const summary = `${
-      describeWorkload(watched)
-    } ran before the change, and has ended with exit 0 after its restart`;
-    this.#add("warnings", { check: watched.check, summary });
+    const verdict = judgeEnds(last, now, { ends, beganAtMs, role });
+    if (verdict === "suspect") {
+      const summary =
+        `${describeWorkload(last)} has failed after the change, which may not be the ` +
+        "cause; if it belongs to this schedule, add a check of it, so that a crash rolls back";
+      this.#add("warnings", { check, summary });
+    } else if (verdict === "left stopped" && !hasStartedOther) {
+      const advice = last.kind === "container"
+        ? "remove it"
+        : 'disable it, or set "running: false"';
+      await this.#fail(
+        last,
+        (what) => `the change has left ${what} stopped (if that is meant, ${advice})`,
+      );
+    } else if (verdict === "crash") {
+      await this.#fail(last, (what, exit = `${what} ended`) => {
+        const clean = `${what} ended with exit 0 (if it exits by design, ${
+          now.state === "ended" ? "make it one-shot" : "set allow_restarts in its check"
+        })`;
+        return `a crash after the change: ${
+          ends.findLast((it) => it.how !== "requested")?.how === "clean" ? clean : exit
+        }`;
+      });
+    }
   }
 
   async #noteUnhealthy(watched: WatchedWorkload): Promise<void> {
@@ -288,11 +341,19 @@ export class Watch {
     // The check of a Compose project judges the health of its containers.
     const isJudged = findServiceTraits(this.#findCheck(check)!)?.project !== undefined;
     if (isJudged || this.#record.failures.some((it) => it.check === check)) return;
+    const advice = "if it is only slow to start, raise the start period of its health check";
+    await this.#fail(watched, (what) => `${what} is unhealthy after the change (${advice})`);
+  }
+
+  /** Adds a failure with the log of a workload. `describe` gets its redacted name, and how it has ended. */
+  async #fail(
+    watched: WatchedWorkload,
+    describe: (what: string, exit: string | undefined) => string,
+  ): Promise<void> {
     const log = await this.#readLog(watched);
-    const exit = `${describeWorkload(log.workload)} is unhealthy after the change ` +
-      "(if it is only slow to start, raise the start period of its health check)";
+    const exit = describe(describeWorkload(log.workload), log.exit);
     const evidence = explainCrash("", { ...log, exit });
-    this.#add("failures", { check, summary: evidence.error!, ...evidence });
+    this.#add("failures", { check: watched.check, summary: evidence.error!, ...evidence });
   }
 
   /** A program that an action has started, or a service that the change has started, is gone if it needs a repair. */
@@ -302,24 +363,6 @@ export class Watch {
     if (!steady.includes(check) || isOnlyWarning) return;
     const summary = `it failed after the change, and needed a repair: ${embedReason(outcome)}`;
     this.#add("failures", { check, summary });
-  }
-
-  /** Reads all workloads of some `kinds`, or `only` these ones. */
-  async #read(
-    { kinds = WORKLOAD_KINDS, only }: {
-      readonly kinds?: readonly WorkloadKind[];
-      readonly only?: readonly WatchedWorkload[];
-    } = {},
-  ): Promise<Reading> {
-    const lists = await Promise.all(kinds.map((kind) => {
-      const names = only?.filter((it) => it.kind === kind).map(({ name }) => name);
-      if (names?.length === 0) return [];
-      return ignoreHostError(this.#host.runner.services.listWorkloads(kind, names));
-    }));
-    return {
-      workloads: lists.flatMap((list) => list ?? []),
-      unread: kinds.filter((_, index) => lists[index] === undefined),
-    };
   }
 
   #readLog(workload: WatchedWorkload): Promise<CrashLog> {
@@ -334,24 +377,21 @@ export class Watch {
     return runner.services.readCrashLog(run, { check: workload.check, workload, sinceMs });
   }
 
-  #listRepairing(): string[] {
-    const { catalog, schedules } = this.#host;
-    return catalog.all().map(({ name }) => name).filter((name) => schedules.isRepairing(name));
-  }
-
   async #readBefore(): Promise<Pick<NonNullable<WatchRecord["change"]>, "before" | "unread">> {
-    const { workloads, unread } = await this.#read();
-    const findRole = this.#readRoles();
-    return { before: workloads.map((it) => rememberWorkload(it, findRole(it))), unread };
+    const { workloads, unread } = await this.#host.runner.services.readWorkloads();
+    const { services } = this.#host.runner;
+    const before = workloads.map(async (it) =>
+      rememberWorkload(it, await services.isInCrashLoop(it))
+    );
+    return { before: await Promise.all(before), unread };
   }
 
   #readRoles(): ReturnType<typeof readRoles> {
-    return readRoles(
-      this.#host,
-      this.#schedule,
-      this.#parts.listRepaired(),
-      this.#parts.hasRepairedDrift,
-    );
+    return readRoles(this.#host, this.#schedule, this.#parts.listRepaired());
+  }
+
+  get #nowMs(): number {
+    return Math.floor(this.#host.clock.wallMs());
   }
 
   /** The started workloads that belong to the check of a service or of a Compose project. */
@@ -375,11 +415,6 @@ export class Watch {
     this.#record = { ...this.#record, ...change };
   }
 }
-
-const UNREAD: Readonly<Record<WorkloadKind, string>> = {
-  service: "systemd has not answered, so no crash of a service is noticed",
-  container: "Docker has not answered, so no crash of a container is noticed",
-};
 
 function isStarted({ reason }: WatchedWorkload): boolean {
   return reason === "started";

@@ -11,13 +11,13 @@ import { digestVersion } from "../../../schedules/version_digest.ts";
 import type { Deployment } from "../../record.ts";
 import type { DeploymentHost } from "../host.ts";
 import { WATCH_RECORD, WATCH_RECORDS, type WatchRecord } from "./record.ts";
-import { Watch, type WatchParts } from "./watch.ts";
+import { Watch } from "./watch.ts";
 
 /** The pause between two readings of the watched workloads. */
 const POLL_MS = 3_000;
 
 /** What the watches need beside their node. */
-export interface WatchesParts extends Pick<WatchParts, "isOutOfService" | "hasRepairedDrift"> {
+export interface WatchesParts {
   /** As in `WatchParts`. */
   listRepaired(schedule: string): ReadonlySet<string>;
   isRegular(schedule: string, check: string): boolean;
@@ -124,8 +124,6 @@ export class Watches {
     const watch: Watch = new Watch(this.#host, schedule, record, {
       listRepaired: () => this.#parts.listRepaired(name),
       isRegular: (check) => this.#parts.isRegular(name, check),
-      hasRepairedDrift: this.#parts.hasRepairedDrift,
-      isOutOfService: this.#parts.isOutOfService,
       // A reboot resets what the supervisors count, so the write need not survive a loss of power.
       store: async (now) =>
         this.#watches.get(name) === watch &&
