@@ -27,11 +27,15 @@ const NOISE = {
   "each@.service": "[Service]\nExecStart=/bin/sh -c 'sleep 3; exit 1'",
   "worker.service": "[Service]\nExecStart=/bin/sleep 3\nRestart=always",
   "broken.service": "[Service]\nExecStart=/bin/sh -c 'sleep 3; exit 1'\nRestart=always",
+  "backup.service": "[Service]\nType=oneshot\nExecStart=/bin/sh -c 'sleep 4; exit 1'",
   "noise.service": `[Service]\nExecStart=/bin/sh -c 'while :; do \\
     systemd-run --collect sh -c "sleep 3; exit 1"; curl -s -m 1 127.0.0.1:7001; \\
     docker run --rm --network none noise:1; done'`,
 };
 const NOISY = "report.timer each.socket worker broken noise";
+
+/** A check of another schedule that fails for 10 seconds of every 20. */
+const MONITOR = { page: { type: "command", command: "[ $(($(date +%s) % 20)) -lt 10 ]" } };
 
 /** The releases of one way. */
 export class ReleaseTrial {
@@ -58,16 +62,17 @@ export class ReleaseTrial {
   }
 
   /** A good release is watched, and reaches both members. */
-  async deployGood(more = "true"): Promise<void> {
+  async deployGood(more = "true", tolerated = /^$/): Promise<void> {
     const { status, output } = await this.#deploy(this.#watchFlag, undefined, more);
     assertEquals(status, 0, output);
     this.#serving = this.#version;
     await this.#assertServing(output);
     assertMatch(output, /watching[^]*the last member serves the new version[^]*watching/);
-    assertNotMatch(output, /warning/);
+    assertNotMatch(output.replace(tolerated, ""), /warning/);
   }
 
-  /** The same beside `NOISE`. The release restarts the worker, and runs a container to its end. */
+  /** The same beside `NOISE` and `MONITOR`. The release restarts the worker, and runs a container to its end. The backup
+   * starts during the change, as if by cron. */
   async deployBesideNoise(): Promise<void> {
     const units = Object.entries(NOISE).map(([name, text]) =>
       writeFile(`/etc/systemd/system/${name}`, `${text}\n`)
@@ -75,11 +80,17 @@ export class ReleaseTrial {
     await this.#onAll(`${units.join("")}${makeImage("noise:1", { before: "sleep 3; exit 1" })}
       systemctl daemon-reload; systemctl start ${NOISY}
       until [ "$(systemctl show -P NRestarts broken)" -ge 2 ]; do sleep 1; done`);
+    await this.#hosts[0].sh(`${writeFile("/root/monitor.json", JSON.stringify(MONITOR))}
+      gcheck schedule add monitor -file /root/monitor.json -every 1h -nodes '*' >/dev/null || true
+      gcheck schedule list | grep -q monitor`);
     try {
       await this.deployGood(
-        "systemctl restart worker && docker run -d --network none noise:1 sleep 4",
+        "systemctl restart worker && docker run -d --network none noise:1 sleep 4 && " +
+          "systemctl --no-block start backup",
+        /warning: .*(?:backup\.service has failed|monitor\/page)/g,
       );
     } finally {
+      await this.#hosts[0].sh("gcheck schedule remove monitor");
       await this.#onAll(`systemctl stop ${NOISY} report`);
     }
   }

@@ -50,9 +50,9 @@ dockerTest("the watch follows reloads, exits and the health of containers", asyn
     await host.sh("systemctl is-active app");
   });
 
-  await t.step("a service that exits with 0 after its restart is named", async () => {
-    const text = await deploy("app", "exit 0", "systemctl restart app", { watch: "4s" });
-    assertMatch(text, /warning: .*app.service ran before the change, and has ended with exit 0/);
+  await t.step("a service that exits with 0 after its restart fails", async () => {
+    const text = await deploy("app", "exit 0", "systemctl restart app", { code: 1 });
+    assertMatch(text, /app.service ended with exit 0/);
   });
 
   const run = "docker rm -f web; docker run -d --name web --network none --health-interval 1s " +

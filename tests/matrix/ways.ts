@@ -27,8 +27,15 @@ const managed = (path: string, content: string) => (
   { type: "file_equals", path, content, mode: "0644", repair: true }
 );
 
+const UID = 1500;
+const AS_USER = `setpriv --reuid ${UID} --regid ${UID} --clear-groups ` +
+  `env XDG_RUNTIME_DIR=/run/user/${UID} systemctl --user`;
+
+const describeUnit = (program: string) =>
+  `[Service]\nExecStart=/bin/sh ${program}\nRestart=on-failure\nRestartSec=1\n`;
+
 function writeUnit(name: string, program: string): string {
-  const unit = `[Service]\nExecStart=/bin/sh ${program}\nRestart=on-failure\nRestartSec=1\n`;
+  const unit = describeUnit(program);
   return `${writeFile(`/etc/systemd/system/${name}.service`, unit)}systemctl daemon-reload\n`;
 }
 
@@ -200,5 +207,38 @@ export const WAYS: Record<string, (name: string, port: number) => Way> = {
         release: { type: "compose", path, repair: true, depends_on: "file", recheck: "5s" },
       };
     },
+  }),
+  // The unit has no `Restart=`, since each visitor of its socket starts it.
+  socket: (name, port) => ({
+    publish: () =>
+      Object.entries({
+        [`${name}.socket`]: `[Socket]\nListenDatagram=127.0.0.1:${port}`,
+        [`${name}.service`]:
+          `[Unit]\nStartLimitIntervalSec=0\n[Service]\nExecStart=/bin/sh /srv/${name}/app\nExecStopPost=sleep 0.3`,
+      }).map(([unit, text]) => writeFile(`/etc/systemd/system/${unit}`, `${text}\n`)).join("") +
+      "systemctl daemon-reload\n",
+    checks: ({ program, hook }) => ({
+      release: {
+        ...managed(`/srv/${name}/app`, program),
+        // Nothing reads this packet, so the socket starts the service after each end.
+        action: `systemctl start ${name}.socket; ${restart(name)} && ` +
+          `bash -c 'echo >/dev/udp/127.0.0.1/${port}' && ${hook}`,
+      },
+    }),
+  }),
+  "user-unit": (name) => ({
+    publish: () =>
+      writeFile(`/etc/systemd/user/${name}.service`, describeUnit(`/srv/${name}/app`)) +
+      writeFile(
+        "/etc/systemd/system/user@.service.d/runtime.conf",
+        "[Service]\nPAMName=\nEnvironment=XDG_RUNTIME_DIR=/run/user/%i\n",
+      ) + `id app || useradd -m -U -u ${UID} app; chmod 1777 /var/tmp/seen
+        systemctl daemon-reload; systemctl start user@${UID}`,
+    checks: ({ program, hook }) => ({
+      release: {
+        ...managed(`/srv/${name}/app`, program),
+        action: `${AS_USER} reset-failed; ${AS_USER} restart ${name} && ${hook}`,
+      },
+    }),
   }),
 };

@@ -19,6 +19,7 @@ export const FAILED_UNITS: CheckType = defineCheckType({
   readsFiles: () => false,
   hasParts: () => true,
   runs: { program: "own" },
+  seesNeighbours: true,
   comparedWith: {
     tools: ["systemd 252", "OpenRC 0.45"],
     notTried: ["OpenRC as PID 1"],

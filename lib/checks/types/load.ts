@@ -29,6 +29,7 @@ export const LOAD: CheckType = defineCheckType({
   readsFiles: () => false,
   atLeastOneOf: ["load1", "load5", "load15"],
   runs: { program: "own" },
+  seesNeighbours: true,
   describeValue: (_, { per_core }) =>
     per_core === false ? "Load of all CPU cores together" : "Load per CPU core; at 1 all are busy",
   example: { load5: "<2" },

@@ -112,7 +112,8 @@ const ROLLING = {
       "- A member outside the target refuses your key. It then keeps the old version.\n" +
       "- No member can test the change, for example because all are down. The schedule is " +
       "then stored untested.\n" +
-      "- A member is down that got this version from a deploy which did not succeed.\n" +
+      "- A member that got this version from a deploy which did not succeed is down, or in " +
+      "maintenance.\n" +
       "- A rollback restores the check of a file that another schedule now manages.",
   },
   ignore: {
@@ -127,8 +128,9 @@ const ROLLING = {
     field: "judgesAll",
     brief: "count failures of other schedules too",
     on: true,
-    meaning: "Also roll back if a check begins to fail in a schedule that is not in FILE. " +
-      "Without this flag, gcheck asks on a terminal, and warns otherwise.",
+    meaning: "Also roll back if a check of a schedule that is not in FILE begins to fail, and " +
+      "fails for 24 seconds. With `-judge-all=false`, gcheck asks on a terminal, and warns " +
+      "otherwise. `rollback` counts such a failure only if you give the flag.",
   },
   "batch-size": {
     ...SHARED_FLAGS["batch-size"],
@@ -234,11 +236,9 @@ export const DEPLOY_COMMANDS = {
       ...ROLLING,
       "keep-canary": {
         field: "keepsCanary",
-        brief: "let no maintenance skip a failed member",
+        brief: "no effect: only -force skips a canary",
         on: true,
-        meaning: "If a member has failed with this version in an earlier deploy, and is in " +
-          "maintenance now, change no member, and exit with 3. Without this flag, the maintenance " +
-          "skips that member, and another one becomes the canary.",
+        meaning: "Has no effect. Only -force gives a version another canary after it has failed.",
       },
       ...SELECTING,
       ...ROLE_FLAGS,

@@ -4,6 +4,7 @@
  */
 import { listSome } from "../../base/lists.ts";
 import { isWithin } from "../../base/paths.ts";
+import { quoteWord } from "../../base/quote.ts";
 import { checkType } from "../../checks/registry.ts";
 import { findManagedPath } from "../../checks/repairs/traits.ts";
 import { DEFAULT_CONFIG_FOLDER } from "../../daemon/config/settings_table.ts";
@@ -25,7 +26,7 @@ export const ADVICE_IF_UNRECOVERED =
 export function listAdvice(record: DeployRecord, file: FleetFile): string[] {
   const afterFailure = record.result === "deployed"
     ? []
-    : [...adviseRepair(record, file), adviseNext(record, file)];
+    : [...adviseRepair(record, file), ...adviseIgnore(record), adviseNext(record, file)];
   return [...adviseNotifyTest(record, file), ...afterFailure];
 }
 
@@ -77,6 +78,16 @@ function adviseRepair({ plan, schedules }: DeployRecord, file: FleetFile): strin
     `nothing repairs the ${subject} ${listSome(names, CHECKS_MAX)}: ` +
     `if deploy should make ${them} pass, add "repair: true"`,
   ];
+}
+
+/** Names the flags that exempt the failure of another schedule. */
+function adviseIgnore({ schedules }: DeployRecord): string[] {
+  return schedules.flatMap(({ failures }) => failures)
+    .filter((it) =>
+      it.check && it.schedule && !schedules.some((own) => own.schedule === it.schedule)
+    )
+    .slice(0, 1).map(({ schedule, check }) => quoteWord(`${schedule}/${check}`))
+    .map((name) => `if the change is not the cause, give -ignore ${name}, or -judge-all=false`);
 }
 
 /** The next command after a deployment that has failed, or is incomplete. */

@@ -25,7 +25,7 @@ export function listLostVictims(
 
 /** The reason to stop, if such a member is left out after the plan. */
 export function describeLeftOutVictim(node: string, isSilenced: boolean): string {
-  const advice = isSilenced ? "end its maintenance, or omit -keep-canary" : advise([node]);
+  const advice = isSilenced ? "end its maintenance, or give -force" : advise([node]);
   return `it got this version from an earlier deploy, and cannot be the canary now: ${advice}`;
 }
 

@@ -69,7 +69,7 @@ export function makeDeployment(
     readonly known: readonly DeploymentView[];
   },
 ): Deployment {
-  const { random, settings: { argument = "", ignored = [], judgesAll = false } } = context;
+  const { random, settings: { argument = "", ignored = [], judgesAll } } = context;
   const author = authorOf(context);
   const all = known.map(({ deployment }) => deployment);
   const continued = all
@@ -86,7 +86,7 @@ export function makeDeployment(
     observers: [],
     ignored,
     siblings: listSiblings(compared),
-    judgesAll,
+    judgesAll: judgesAll ?? compared.file.rollback === undefined,
     hasPlainCause: true,
     continues: continued.flatMap(({ id, continues }) => [...continues, id]),
     turn: 0,

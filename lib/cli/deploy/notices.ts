@@ -28,8 +28,7 @@ export class DeployNotices {
     }
     const outside = this.#takeNew(findings, "outside");
     for (const same of outside) {
-      const remark = "; that schedule is not being deployed; -judge-all makes it count";
-      this.#warn(same, "has begun to fail", remark);
+      this.#warn(same, "has begun to fail", "; that schedule is not being deployed");
     }
     const warnings = this.#takeNew(findings, "warnings");
     for (const [schedule, all] of Map.groupBy(warnings, ([first]) => first!.schedule)) {

@@ -16,7 +16,7 @@ import { TimerSet } from "../../base/platform/timer_set.ts";
 import type { DeploymentEnd, RepairEvent, ScheduleRan } from "../../model/views/schedule_model.ts";
 import { UNATTENDED_MS, UnattendedGuard } from "./member/guard.ts";
 import type { DeploymentHost } from "./member/host.ts";
-import { BASELINE_RECORDS } from "./member/inspector.ts";
+import { BASELINE_RECORDS } from "./member/baselines.ts";
 import { StepOrder } from "./member/order.ts";
 import { RecentRuns } from "./member/recent_runs.ts";
 import { Reporter } from "./member/reporter.ts";

@@ -248,19 +248,23 @@ export function isWithdrawnFrom(
   return schedules.includes(schedule) && nodes.includes(node);
 }
 
+/** Whether a schedule is not in the deployed file. */
+export function isOutside(deployment: Deployment, schedule: string): boolean {
+  return findStepIndex(deployment, schedule) < 0 && !deployment.siblings?.includes(schedule);
+}
+
 /** Whether the failures of a schedule can stop a deployment. */
 export function isJudged(deployment: Deployment, schedule: string): boolean {
-  const { judgesAll, siblings = [] } = deployment;
-  return judgesAll || findStepIndex(deployment, schedule) >= 0 || siblings.includes(schedule);
+  return deployment.judgesAll || !isOutside(deployment, schedule);
 }
 
 /**
  * Whether a step may end a failure in a schedule. A file sets up first what the later schedules need. A rollback
- * has another order, and the siblings have none.
+ * has another order, and the siblings have none. An old failure outside the file may have any cause.
  */
 export function mayFix(deployment: Deployment, step: number, schedule: string): boolean {
   const index = findStepIndex(deployment, schedule);
-  return index < 0 ? isJudged(deployment, schedule) : index >= step || !!deployment.isRollback;
+  return index < 0 ? !isOutside(deployment, schedule) : index >= step || !!deployment.isRollback;
 }
 
 /** Whether `-ignore` exempts a check. */

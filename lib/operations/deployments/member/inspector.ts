@@ -3,49 +3,28 @@
  * checks that fail because of the deployment. These runs repair nothing.
  * @module
  */
-import { encodeMessage, tryDecode } from "../../../base/msgpack_codec.ts";
 import { truncateUtf8 } from "../../../base/utf8.ts";
-import { type Check, type CheckResult, isAtMostWarning, isSuccess } from "../../../model/check.ts";
+import { type Check, type CheckResult, isAtMostWarning } from "../../../model/check.ts";
 import { findWaiting } from "../../../model/change_groups.ts";
 import { findCode } from "../../../model/outcome_code.ts";
 import { matchesTarget } from "../../../model/target.ts";
-import { readRecord, type Records } from "../../../base/platform/records.ts";
 import { findDeployment, type Schedule } from "../../schedules/catalog.ts";
-import { digestVersion } from "../../schedules/version_digest.ts";
 import { hashCheck } from "../../schedules/repair_log.ts";
 import { runsAtOnce } from "../../schedules/timing.ts";
-import {
-  type Deployment,
-  findStepIndex,
-  hasChanges,
-  isIgnored,
-  mayBreakAbsent,
-  mayFix,
-} from "../record.ts";
+import { type Deployment, findStepIndex, hasChanges, isIgnored, isOutside } from "../record.ts";
 import type { NewFailure, OldFailure, ReportQuery, Sighting } from "../report.ts";
-import {
-  BASELINES,
-  listWarned,
-  makeBaseline,
-  type ScheduleBaseline,
-  selectJudged,
-  withFixed,
-  withPasses,
-} from "./baseline.ts";
+import { selectJudged } from "./baseline.ts";
+import { Baselines, CONFIRM_MS } from "./baselines.ts";
 import { type DeploymentHost, sleep } from "./host.ts";
 import type { RecentRuns } from "./recent_runs.ts";
 import { readPublicReason } from "../../../model/private_span.ts";
 import { StatusFeed } from "./status_feed.ts";
 import type { FailureEvidence } from "../cause.ts";
 import { FailureStreaks, LASTING_MS } from "./streaks.ts";
-import { nameCheck, selectOpen } from "../open_failure.ts";
+import { selectOpen } from "../open_failure.ts";
 import { checkType } from "../../../checks/registry.ts";
 import { wantsRunningService } from "../../../checks/repairs/restarts.ts";
 
-/** The collection of the baselines, by the id of their deployment. */
-export const BASELINE_RECORDS = "deployments.baselines";
-/** The pause before a failing check is run again. */
-export const CONFIRM_MS = 3_000;
 /** An inspection ends after this many runs, even if its checks keep changing. */
 const RUNS_MAX = LASTING_MS / CONFIRM_MS + 4;
 /** A report has this many failures of each schedule. Those that are certain to count come first. */
@@ -71,24 +50,15 @@ export class Inspector {
   readonly #host: DeploymentHost;
   readonly #runs: RecentRuns;
   readonly #hasLeftNothing: (schedule: string, check: string) => boolean;
-  readonly #records: Records;
-  readonly #baselines = new Map<string, ScheduleBaseline>();
+  readonly baselines: Baselines;
   /** The failures in scheduled runs whose checks have since passed an inspection. */
   readonly #recovered = new WeakSet<CheckResult>();
-  /** By schedule: the checks that have passed since its baseline was taken or refreshed. */
-  readonly #passes = new Map<string, Set<string>>();
   readonly #streaks = new Map<string, FailureStreaks>();
   readonly #feeds = new Map<string, StatusFeed>();
   /** The warnings that a second run has confirmed, as `SCHEDULE/CHECK`. */
   readonly #warned = new Set<string>();
 
-  /** Why the last write of the baseline has failed. The member could then record no repair either. */
-  storeError: string | undefined;
-
-  /**
-   * Reads the stored baseline, or that of a deployment that this one continues. `hasLeftNothing` is as in `Watch`.
-   * Raises `StoreError`.
-   */
+  /** `hasLeftNothing` is as in `Watch`. Raises `StoreError`. */
   constructor(
     deployment: Deployment,
     host: DeploymentHost,
@@ -99,31 +69,22 @@ export class Inspector {
     this.#deployment = deployment;
     this.#host = host;
     this.#runs = runs;
-    this.#records = host.records(BASELINE_RECORDS);
-    for (const id of [...deployment.continues, deployment.id]) {
-      const stored = readRecord(this.#records, id);
-      for (const each of (stored && tryDecode(BASELINES, stored)) || []) {
-        this.#baselines.set(each.schedule, each);
-      }
-    }
+    this.baselines = new Baselines(deployment, host, runs);
   }
 
   /** Takes or refreshes the baseline, and stores it. The client asks for that just before each change. */
   async prepare(query: ReportQuery): Promise<void> {
-    await Promise.all(this.#listSchedules(query.isChanged).map((it) => this.#prepare(it, query)));
-    await this.store();
-  }
-
-  /** Writes the baseline, and so finds out whether the state can be written. */
-  async store(): Promise<void> {
-    const value = encodeMessage(BASELINES, [...this.#baselines.values()]);
-    this.storeError = (await this.#records.put(this.#deployment.id, value))?.message;
+    const schedules = this.#listSchedules(query.isChanged)
+      .filter(({ name, isStaged }) => !isStaged || findStepIndex(this.#deployment, name) < 0);
+    for (const { name } of schedules) this.#feed(name);
+    await Promise.all(schedules.map((it) => this.baselines.prepare(it, query)));
+    await this.baselines.store();
   }
 
   /** The schedules that an inspection covers. */
   listInspected({ isChanged, schedule: only, runsOnce }: ReportQuery): Schedule[] {
     const known = this.#listSchedules(isChanged)
-      .filter((schedule) => this.#baselines.has(schedule.name) || this.isStaged(schedule));
+      .filter((schedule) => this.baselines.has(schedule.name) || this.isStaged(schedule));
     if (runsOnce) {
       const inFile = known.filter(({ name }) => findStepIndex(this.#deployment, name) >= 0);
       return inFile.filter((schedule) => !this.isStaged(schedule));
@@ -143,7 +104,7 @@ export class Inspector {
     return steps.filter(({ secrets }) => secrets.some((name) => sent.has(name)))
       .flatMap(({ schedule }) => schedules.findActive(schedule) ?? [])
       .filter(({ definition, control }) => runsAtOnce(definition) && !control.paused)
-      .filter((schedule) => !this.#baselines.has(schedule.name) && !this.isStaged(schedule));
+      .filter((schedule) => !this.baselines.has(schedule.name) && !this.isStaged(schedule));
   }
 
   /** Whether this member runs a version of this deployment. */
@@ -151,30 +112,10 @@ export class Inspector {
     return findDeployment(schedule) === this.#deployment.id;
   }
 
-  /** Whether the baseline of a schedule has been taken. */
-  hasBaseline(name: string): boolean {
-    return this.#baselines.has(name);
-  }
-
   /** Whether a check did not pass in the baseline, and the deployment has left it as it was. */
   hasFailedBefore(schedule: Schedule, check: string): boolean {
-    return !!this.#baselines.get(schedule.name)?.failing.includes(check) &&
+    return !!this.baselines.get(schedule.name)?.failing.includes(check) &&
       this.#compare(schedule, check) === "same";
-  }
-
-  /** The checks, in all schedules, that an inspection would judge if they had not failed before. */
-  listOldFailures(): OldFailure[] {
-    return [...this.#baselines.values()].flatMap(({ schedule: name, failing }) => {
-      const schedule = this.#host.catalog.get(name);
-      if (schedule === undefined || failing.length === 0) return [];
-      const failed = new Set(failing);
-      const judged = selectJudged(schedule, { isWhole: true });
-      return judged.filter((check) => failed.has(check.name)).map((check) => ({
-        schedule: name,
-        check: check.name,
-        isOfService: checkType(check.type)?.seesOtherHosts ?? wantsRunningService(check),
-      }));
-    });
   }
 
   /** Whether an old failure shows that this member is broken, rather than that it is still being set up. */
@@ -187,13 +128,6 @@ export class Inspector {
     return hasRun || !schedules.isNew(catalog.get(name)!, check);
   }
 
-  /** As `ScheduleProgress.fixed`. */
-  listFixed(by: string): string[] {
-    return this.#baselines.values().flatMap(({ schedule, fixed = [] }) =>
-      fixed.filter((each) => each.by === by).map(({ check }) => nameCheck({ schedule, check }))
-    ).take(FAILURES_MAX).toArray();
-  }
-
   /**
    * Whether a check may fail after its schedule has repaired: it is ignored, or has failed all along. A member
    * that an earlier failure has drained returns only with the failures that it had in service.
@@ -204,7 +138,7 @@ export class Inspector {
     if (isOut && !this.#runs.of(name).servedWith.has(check)) return false;
     if (isIgnored(this.#deployment, name, check)) return true;
     const step = this.#record.steps.find((it) => it.schedule === name);
-    const oldFailures = this.#baselines.get(name)?.lasting ?? step?.oldFailures ?? [];
+    const oldFailures = this.baselines.get(name)?.lasting ?? step?.oldFailures ?? [];
     return oldFailures.includes(check) && this.#compare(schedule, check) === "same";
   }
 
@@ -219,7 +153,7 @@ export class Inspector {
   ): NewFailure[] {
     const { name } = schedule;
     const { failing = [], lasting = [], flaky = [], fixed = [], isLate } =
-      this.#baselines.get(name) ?? {};
+      this.baselines.get(name) ?? {};
     const failed = results.filter(({ outcome }) => !isAtMostWarning(outcome));
     // A failed repair of old drift must not keep back the change of another schedule.
     const isBystander = !this.isStaged(schedule) && hasChanges(this.#deployment);
@@ -316,8 +250,8 @@ export class Inspector {
       // If someone else has replaced the version, the baseline does not apply.
       const isReplaced = this.#host.catalog.get(name)?.entry !== schedule.entry && !hasRepaired;
       if (isReplaced || this.#host.schedules.isStopping) return { failures: [], warnings: [] };
-      this.#notePasses(name, probed.results);
-      this.#noteFixed(schedule, results);
+      this.baselines.notePasses(name, probed.results);
+      this.baselines.noteFixed(schedule, results);
       const warning = this.#findWarnings(schedule, probed.results);
       const warnings = warning.filter(({ check, isNew }) =>
         isNew || warnedBefore.includes(check) || this.#warned.has(`${name}/${check}`)
@@ -360,55 +294,20 @@ export class Inspector {
     return selectOpen(this.#record, { schedule, check }).some((it) => it.nodes.includes(self));
   }
 
-  /** Whether a failure counts only if it lasts: its check is flaky, or may reach a member that was broken before. */
+  /**
+   * Whether a failure counts only if it lasts: its check is flaky, belongs to another schedule, or may reach a member
+   * that was broken before.
+   */
   #mayFailByChance({ name, definition }: Schedule, failure: NewFailure): boolean {
     const { check, isFlaky, isOfOwnService } = failure;
     if (isFlaky) return true;
     // After a boot, a service may still be starting.
     if (this.listWithOldSecret().some((each) => each.name === name)) return true;
-    if (!this.#record.hasOutage || isOfOwnService || this.#isOpen(name, check)) return false;
+    if (this.#isOpen(name, check)) return false;
+    if (this.#record.judgesAll && isOutside(this.#record, name)) return true;
+    if (!this.#record.hasOutage || isOfOwnService) return false;
     const { type } = definition.checks.find((each) => each.name === check)!;
     return checkType(type)?.seesOtherHosts === true;
-  }
-
-  /**
-   * A pass ends an old failure at the next `prepare`. Scheduled runs do not count: during a stage, a load balancer's
-   * check may pass only because the broken server is restarting.
-   */
-  #notePasses(schedule: string, results: readonly CheckResult[]): void {
-    const { failing = [], warned = [] } = this.#baselines.get(schedule) ?? {};
-    const open = new Set([...failing, ...warned]);
-    const passes = this.#passes.get(schedule) ?? new Set();
-    for (const { check, outcome } of results) {
-      if (open.has(check) && isSuccess(outcome)) passes.add(check);
-    }
-    this.#passes.set(schedule, passes);
-  }
-
-  #noteFixed({ name, definition: { checks } }: Schedule, results: readonly CheckResult[]): void {
-    const known = this.#baselines.get(name);
-    const changed = this.#deployment.steps.flatMap((it) =>
-      this.#host.catalog.get(it.schedule) ?? []
-    )
-      .findLast((schedule) => this.isStaged(schedule) && !this.#isOlderThanSteps(schedule));
-    if (known === undefined || changed === undefined) return;
-    // The reason for a rollback may show in any schedule.
-    const step = findStepIndex(this.#deployment, changed.name);
-    if (!this.#deployment.isRollback && !mayFix(this.#deployment, step, name)) return;
-    const baseline = withFixed(known, results, { by: changed.name, checks });
-    this.#baselines.set(name, baseline);
-    if (baseline !== known) void this.store();
-  }
-
-  /** Whether this member only keeps an earlier version of a schedule, while the deployment has begun to change others. */
-  #isOlderThanSteps({ name, definition }: Schedule): boolean {
-    const { self } = this.#host.members;
-    const begun = this.#record.steps.filter(({ stages }) => stages !== undefined);
-    const hasHadTurn = begun.some(({ schedule, stages }) =>
-      schedule === name && stages!.some(({ nodes }) => nodes.includes(self))
-    );
-    const { to } = this.#record.steps[findStepIndex(this.#record, name)]!;
-    return begun.length > 0 && !hasHadTurn && digestVersion(definition) !== to;
   }
 
   /**
@@ -417,7 +316,7 @@ export class Inspector {
    */
   #takeRetried(schedule: string, streaks: FailureStreaks): string[] {
     const { retried } = this.#runs.of(schedule);
-    const { flaky = [] } = this.#baselines.get(schedule) ?? {};
+    const { flaky = [] } = this.baselines.get(schedule) ?? {};
     const taken = [...retried];
     retried.clear();
     return taken.filter((check) => !flaky.includes(check) && !streaks.isIntermittent(check));
@@ -435,55 +334,6 @@ export class Inspector {
     return this.judge(schedule, results, { hasRepaired: false }).filter((it) => !it.isFlaky);
   }
 
-  async #prepare(schedule: Schedule, { isChanged, withWarnings }: ReportQuery): Promise<void> {
-    const { name, definition, isStaged } = schedule;
-    const isStep = findStepIndex(this.#deployment, name) >= 0;
-    if (isStaged && isStep) return;
-    this.#feed(name);
-    const known = this.#baselines.get(name);
-    if (known && (known.isWhole || !isChanged)) {
-      return await this.#refresh(schedule, known, !!withWarnings && !known.withWarnings);
-    }
-    // A schedule that is going to repair must also know which of its files could not be repaired before.
-    const runsAll = isChanged && isStep;
-    const scope = { isWhole: isChanged, withWarnings: runsAll || withWarnings };
-    const checks = runsAll ? definition.checks : selectJudged(schedule, scope);
-    const { results } = await this.#host.schedules.probe(schedule, checks);
-    const isLate = mayBreakAbsent(this.#record) && this.#record.steps.some(({ stages }) => stages);
-    const taken = makeBaseline(schedule, { ...scope, results }, this.#runs.of(name));
-    const baseline = isLate ? { ...taken, isLate } : taken;
-    this.#baselines.set(name, baseline);
-    this.#passes.delete(name);
-    if (isStep) this.#runs.forgetRepairs(name);
-    // One unlucky run must not make a member broken, which would put it first. A slow failure has lasted.
-    const failed = results.filter(({ check }) => baseline.lasting.includes(check));
-    const isBrief = failed.length > 0 && failed.every(({ durationMs }) => durationMs < CONFIRM_MS);
-    if (isBrief) await this.#refresh(schedule, baseline, false);
-  }
-
-  /** Runs the old failures again. It adds none, since an earlier stage may have caused them. */
-  async #refresh(
-    schedule: Schedule,
-    known: ScheduleBaseline,
-    addsWarnings: boolean,
-  ): Promise<void> {
-    const { name } = schedule;
-    const failing = new Set(known.failing);
-    const checks = selectJudged(schedule, { isWhole: known.isWhole, withWarnings: addsWarnings })
-      .filter((check) => failing.has(check.name) || check.severity === "warning");
-    const { results } = await this.#host.schedules.probe(schedule, checks);
-    this.#notePasses(name, results);
-    const warning = listWarned(results);
-    // An old failure that has become a warning no longer exempts a failure.
-    const moved = withPasses(known, new Set([...this.#passes.get(name)!, ...warning]));
-    this.#passes.delete(name);
-    this.#baselines.set(name, {
-      ...moved,
-      warned: moved.warned && [...moved.warned, ...warning],
-      withWarnings: known.withWarnings || addsWarnings,
-    });
-  }
-
   /**
    * The checks of an inspection, and those whose failures are `counting`. An error of a check with
    * `severity: warning` counts only against the step of its own schedule.
@@ -492,27 +342,32 @@ export class Inspector {
     schedule: Schedule,
     query: ReportQuery,
   ): { checks: Check[]; counting: Set<string> } {
-    const baseline = this.#baselines.get(schedule.name);
+    const baseline = this.baselines.get(schedule.name);
     const { turn } = this.#record;
     const isOnTrial = schedule.isStaged && findStepIndex(this.#deployment, schedule.name) >= turn;
     const checks = selectJudged(schedule, {
       isWhole: query.isChanged && baseline?.isWhole !== false,
       withWarnings: isOnTrial || (query.withWarnings && baseline?.withWarnings),
     });
-    const counting = checks.filter(({ severity }) => isOnTrial || severity !== "warning");
+    const counting = checks.filter(({ severity }) => isOnTrial || severity !== "warning")
+      .filter((check) => !this.#onlyWarns(schedule, check));
     return { checks, counting: new Set(counting.map(({ name }) => name)) };
   }
 
   #findWarnings(schedule: Schedule, results: readonly CheckResult[]): NewFailure[] {
     const { name } = schedule;
     // An adopted stage has no baseline. The client then knows the old warnings from other members.
-    const { warned, failing } = this.#baselines.get(name) ?? { warned: [], failing: [] };
+    const { warned, failing } = this.baselines.get(name) ?? { warned: [], failing: [] };
     const old = new Set([...warned ?? [], ...failing]);
     return results.values().flatMap(({ check, outcome }) => {
       const isLost = outcome.status === "skipped" && outcome.planned &&
         this.#hasVerified(schedule, check);
       const isCleanUp = this.#isCleanUp(schedule, { check, outcome });
-      if ((outcome.status !== "warning" && !isLost && !isCleanUp) || old.has(check)) return [];
+      const isWarning = outcome.status === "warning" || (outcome.status === "fail" &&
+        schedule.definition.checks.some((it) =>
+          it.name === check && this.#onlyWarns(schedule, it)
+        ));
+      if ((!isWarning && !isLost && !isCleanUp) || old.has(check)) return [];
       if (isIgnored(this.#deployment, name, check) || this.#host.isAccepted(name, check)) return [];
       const isNew = this.#compare(schedule, check) === "added";
       const prefix = isLost
@@ -526,9 +381,14 @@ export class Inspector {
     }).take(FAILURES_MAX).toArray();
   }
 
+  /** Whether a check of another schedule may fail because of any program, as `load` does. */
+  #onlyWarns({ name }: Schedule, { type }: Check): boolean {
+    return !!checkType(type)?.seesNeighbours && isOutside(this.#deployment, name);
+  }
+
   /** Whether an unchanged check ran in the baseline. One with an action may stop applying when its work is done. */
   #hasVerified(schedule: Schedule, name: string): boolean {
-    const { skipped } = this.#baselines.get(schedule.name) ?? {};
+    const { skipped } = this.baselines.get(schedule.name) ?? {};
     if (skipped === undefined || skipped.includes(name)) return false;
     const { action, severity } = schedule.definition.checks.find((it) => it.name === name)!;
     return action === undefined && severity !== "warning" &&

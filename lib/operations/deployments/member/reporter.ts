@@ -17,7 +17,8 @@ import { isIrreversible } from "../rollback/scope.ts";
 import type { MemberRollbacks } from "../rollback/member_rollbacks.ts";
 import type { StagedChanges } from "../rollback/staged_changes.ts";
 import { type DeploymentHost, sleep } from "./host.ts";
-import { CONFIRM_MS, type InspectionFindings, Inspector } from "./inspector.ts";
+import { CONFIRM_MS } from "./baselines.ts";
+import { type InspectionFindings, Inspector } from "./inspector.ts";
 import { adviseSlowStart } from "./slow_start.ts";
 import { findLostPorts } from "./listeners.ts";
 import type { RecentRuns } from "./recent_runs.ts";
@@ -121,7 +122,7 @@ export class Reporter {
       return { isLive: store.isLive(this.#id), schedules: [], regressions: [], sightings };
     }
     const names = this.#listReported(query);
-    const oldFailures = this.#inspector.listOldFailures();
+    const oldFailures = this.#inspector.baselines.listOldFailures();
     const breaking = oldFailures.filter((it) => this.#inspector.isBrokenBy(it));
     const round = this.#rounds.state;
     const schedules = await Promise.all(names.map((name) => this.#readProgress(name)));
@@ -131,7 +132,7 @@ export class Reporter {
       ...(state === "aborted" || partialAbort) && { isAborted: true },
       ...round,
       schedules,
-      storeError: this.#inspector.storeError,
+      storeError: this.#inspector.baselines.storeError,
       oldFailureCount: oldFailures.length,
       ...query.prepares && { oldFailures: breaking.slice(0, OLD_FAILURES_MAX) },
     };
@@ -141,7 +142,7 @@ export class Reporter {
   async testDrain(
     { schedule: name = "", isAlone }: ReportQuery,
   ): Promise<DeploymentReport["drainTest"]> {
-    await this.#inspector.store();
+    await this.#inspector.baselines.store();
     const test = this.#drainTests.get(name) ?? this.#host.schedules.isLastServer(name, { isAlone });
     this.#drainTests.set(name, test);
     if (!await within(test, CHANGE_WAIT_MS, this.#host.timers)) return "running";
@@ -168,7 +169,8 @@ export class Reporter {
   openWatch(schedule: Schedule): Watch | undefined {
     const { name, definition } = schedule;
     const { steps } = this.#deployment;
-    const mayRepairDrift = this.#host.store.isLive(this.#id) && this.#inspector.hasBaseline(name) &&
+    const mayRepairDrift = this.#host.store.isLive(this.#id) &&
+      this.#inspector.baselines.has(name) &&
       steps[findStepIndex(this.#deployment, name)]?.to === digestVersion(definition);
     const isOwn = this.#inspector.isStaged(schedule) || mayRepairDrift;
     if (schedule.isWithdrawn) return undefined;
@@ -216,7 +218,7 @@ export class Reporter {
     const { failures } = this.#readOutcome(schedule).outcome;
     // A member that cannot write its state starts no repair, which is no fault of the version.
     if (failures.length > 0 && this.#listRepaired(name).size === 0) {
-      this.#testWrite = this.#inspector.store();
+      this.#testWrite = this.#inspector.baselines.store();
     }
   }
 
@@ -283,7 +285,7 @@ export class Reporter {
       hasRestarted: !!this.#findWatch(name)?.hasStartedWorkload || changed.some(hasOwnAction) ||
         listStartedServices(checks, repaired).length > 0,
       drain: this.#readDrain(name),
-      fixed: hasRegression ? [] : this.#inspector.listFixed(name),
+      fixed: hasRegression ? [] : this.#inspector.baselines.listFixed(name),
       hasEarlierFix: stage && hasFormerFix(stage, members.self),
       isIrreversible: changed.some((check) => isIrreversible(check, oldChecks)),
       rollback,
@@ -300,7 +302,7 @@ export class Reporter {
     const { schedule, repairs, failures } = progress;
     if (repairs > 0) return { ...progress, failures: await this.#explain(schedule, failures) };
     await this.#testWrite;
-    return this.#inspector.storeError ? { ...progress, phase: "blocked" } : progress;
+    return this.#inspector.baselines.storeError ? { ...progress, phase: "blocked" } : progress;
   }
 
   #readOutcome(schedule: Schedule): ReturnType<typeof readOutcome> {

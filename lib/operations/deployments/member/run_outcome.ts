@@ -33,7 +33,7 @@ export interface RunEvidence {
   /** A check of the schedule in `-healthy` that has failed in its last run. */
   readonly unhealthy: CheckResult | undefined;
   /** Leaves out the failures that do not count, such as old and ignored ones. */
-  readonly baseline: Pick<Inspector, "judge" | "hasFailedBefore" | "listFixed">;
+  readonly baseline: Pick<Inspector, "judge" | "hasFailedBefore" | "baselines">;
 }
 
 /** The failures that count in a finished run. */
@@ -193,6 +193,6 @@ function describeFailedDrain({ schedule, repairs, drain, baseline }: RunEvidence
     reason: `${STAYS_DRAINED}: ${drain?.failure}`,
     summary: STAYS_DRAINED,
     // The old version would not return a fixed member to service either.
-    isNew: baseline.listFixed(schedule.name).length > 0,
+    isNew: baseline.baselines.listFixed(schedule.name).length > 0,
   };
 }

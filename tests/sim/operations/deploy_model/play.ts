@@ -157,8 +157,6 @@ export class Player implements Estate {
       ignores && flaw === "no answer" && "-ignore app/answers",
       confirms && "-yes -confirm-canary",
       isPartial && "-only app",
-      // A colleague's maintenance is no order to go on without that member.
-      involves(this.story, "silence") && "-keep-canary",
     ];
     return this.start(words.filter(Boolean).join(" "), source, user);
   }

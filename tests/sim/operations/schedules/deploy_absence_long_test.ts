@@ -56,15 +56,15 @@ Deno.test("a repeated deploy does not go past the dead canary of the interrupted
   assertNotMatch(await (await site.deploy({ app: app("two") })).end(3), /canary of/);
 });
 
-Deno.test("a maintenance skips the failed canary of a repeated deploy, except with -keep-canary", async () => {
+Deno.test("a maintenance does not skip the failed canary of a repeated deploy, but -force does", async () => {
   using site = await watchCanary();
   site.canary.break("health");
   await site.client.end(1);
   await site.run(`maintenance start -nodes ${site.canary.name}`);
   const repeat = async (flags) => await (await site.deploy({ app: app("two") }, flags)).end(3);
-  assertMatch(await repeat("-keep-canary"), /end its maintenance, or omit -keep-canary/);
+  assertMatch(await repeat(""), /end its maintenance, or give -force/);
   assertEquals(site.versions(), "one one");
-  await repeat("-stage-delay 0s");
+  await repeat("-stage-delay 0s -force");
   assertEquals(site.versions(), "one two");
 });
 

@@ -162,7 +162,7 @@ Deno.test("after each verified rollback the status passes at once, and no alert 
 Deno.test("a failure that only the judge has seen is shown, raises no alert, and ends by itself", async () => {
   using site = await startSite(1, { settings: notifying() });
   await site.install({ app: app("one") });
-  const client = await site.deploy({ db: db("one") }, "-stage-delay 40s");
+  const client = await site.deploy({ db: db("one") }, "-stage-delay 40s -judge-all=false");
   await client.printed(/watching/);
   site.webs[0].break("health");
   assertMatch(await client.end(0), /app\/answers has begun to fail/);
@@ -171,4 +171,51 @@ Deno.test("a failure that only the judge has seen is shown, raises no alert, and
   await site.world.pass(20_000);
   await site.run("status");
   assertEquals(site.world.web.take().filter((text) => /CRITICAL/.test(text)), []);
+});
+
+/** A site whose schedule `monitor` is not deployed again. Its check fails while `isDown`. */
+async function startMonitored(isDown) {
+  const site = await startSite(2);
+  site.programs.page = (member) => !isDown(site.read(member), site.world.nowMs);
+  await site.install({ app: app("one") });
+  site.files["monitor.json"] = { page: ask("page") };
+  await site.run("schedule add monitor -file monitor.json -every 1m -nodes n1,n2");
+  return site;
+}
+
+Deno.test("a lasting failure of another schedule fails a deploy, unless a flag turns that off", async () => {
+  using site = await startMonitored((release) => release.startsWith("two"));
+  const deploy = async (release, flags, code) =>
+    await (await site.deploy({ app: app(release) }, flags)).end(code);
+  const text = await deploy("two", "", 1);
+  assertMatch(text, /give -ignore monitor\/page, or -judge-all=false/);
+  assertNotMatch(text, /stage 2/);
+  assertEquals(site.versions(), "one one");
+  assertMatch(await deploy("two", "-judge-all=false", 0), /warning: monitor\/page has begun/);
+  await deploy("three", "", 0);
+  assertMatch(await site.run("rollback app -yes"), /warning: monitor\/page has begun/);
+  await deploy("four", "", 0);
+  await deploy("two again", "-ignore monitor", 0);
+});
+
+Deno.test("the load in another schedule only warns", async () => {
+  using site = await startSite(1);
+  const setLoad = (load) =>
+    site.webs[0].machine.kernelTexts.set("/proc/loadavg", `${load} 0 0 1/9 9\n`);
+  setLoad(0);
+  const load = { type: "load", load1: "<4", per_core: false };
+  await site.install({ app: app("one"), host: { load } });
+  const client = await site.deploy({ app: app("two") }, "-stage-delay 1m");
+  await client.printed(/watching/);
+  setLoad(99);
+  assertMatch(await client.end(0), /warning: host\/load/);
+});
+
+Deno.test("a failure of another schedule that ends within 24 seconds fails no deploy", async () => {
+  let sinceMs;
+  using site = await startMonitored((release, nowMs) => {
+    if (release === "two") sinceMs ??= nowMs;
+    return nowMs - sinceMs < 20_000;
+  });
+  await (await site.deploy({ app: app("two") })).end(0);
 });

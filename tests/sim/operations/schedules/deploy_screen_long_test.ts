@@ -130,7 +130,7 @@ for (const isLasting of [false, true]) {
     let isOver = false;
     site.programs.page = () => isOver || site.versions() === "one";
     await site.install({ app: app("one"), db: { page: ask("page") } });
-    const client = await site.deploy({ app: app("two") }, "-stage-delay 1m");
+    const client = await site.deploy({ app: app("two") }, "-stage-delay 1m -judge-all=false");
     await client.printed(/db\/page has begun to fail/);
     await site.world.pass(25_000);
     isOver = !isLasting;

@@ -8,8 +8,13 @@ import {
   type Workload,
   type WorkloadEnd,
 } from "../../../../checks/probes/workloads/workload.ts";
-import type { WatchedChange, WatchedWorkload } from "./record.ts";
-import { judgeChange, wasUnsteady, type WorkloadEffect, type WorkloadRole } from "./verdict.ts";
+import type { WatchedWorkload } from "../../../../checks/probes/workloads/watched.ts";
+import type { WatchedChange } from "./record.ts";
+import {
+  judgeChange,
+  type WorkloadEffect,
+  type WorkloadRole,
+} from "../../../../checks/probes/workloads/verdict.ts";
 
 /** If none of this many units has kept its start, the host has rebooted. */
 const BOOT_UNITS_MIN = 5;
@@ -17,6 +22,7 @@ const BOOT_UNITS_MIN = 5;
 /** The workloads to compare, after the repair of the check `repaired`. */
 export interface ComparedWorkloads extends Pick<WatchedChange, "before" | "isShared"> {
   readonly repaired: string;
+  readonly beganAtMs: number;
   readonly now: readonly Workload[];
   /** The Unix time just before they were read. */
   readonly sinceMs: number;
@@ -25,15 +31,14 @@ export interface ComparedWorkloads extends Pick<WatchedChange, "before" | "isSha
   /** Whether an action has run. It may change a program without a trace in its supervisor. */
   readonly hasRunAction: boolean;
   findRole(workload: Workload): WorkloadRole;
-  /** The ends since the change began. */
-  listEnds(workload: Workload): Promise<readonly WorkloadEnd[]>;
+  listEnds(workload: Workload): Promise<readonly WorkloadEnd[] | undefined>;
 }
 
 /** Finds all workloads that are watched from now on, and whether the last repair has left any workload running. */
 export async function compareWorkloads(
   compared: ComparedWorkloads,
 ): Promise<{ watched: WatchedWorkload[]; hasLeftWorkload: boolean }> {
-  const { before, isShared, now, watched, repaired, sinceMs, hasRunAction } = compared;
+  const { before, now, watched, repaired, sinceMs, hasRunAction } = compared;
   const units = before.filter(({ kind }) => kind === "service");
   const hasRebooted = units.length >= BOOT_UNITS_MIN &&
     !units.some((old) => now.some(({ start }) => start === old.start));
@@ -42,10 +47,11 @@ export async function compareWorkloads(
     const old = before.find((it) => isSameWorkload(it, workload));
     const known = watched.find((it) => isSameWorkload(it, workload));
     const role = compared.findRole(workload);
-    const ends = wasUnsteady(old) ? await compared.listEnds(workload) : [];
-    const effect = judgeChange(old, workload, { role, isShared, hasRebooted, ends });
+    const hasChanged = start !== old?.start || state !== old.state;
+    const ends = old && hasChanged ? await compared.listEnds(workload) ?? [] : [];
+    const effect = judgeChange(old, workload, { ...compared, role, hasRebooted, ends });
     const wasLasting = known?.wasLasting ?? old?.isLasting ?? false;
-    const isDown = !hasProcess(workload) && (start !== old?.start || state !== old.state);
+    const isDown = !hasProcess(workload) && hasChanged;
     const reason = findReason(effect, known, wasLasting && (hasRunAction || isDown));
     // The check of a service in a crash loop has an old failure, which would exempt a new crash.
     const named = old?.isLooping && !role.isChanged ? undefined : role.check;

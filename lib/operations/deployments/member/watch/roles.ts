@@ -9,7 +9,7 @@ import { findServiceTraits, listStartedServices } from "../../../../checks/repai
 import type { Check } from "../../../../model/check.ts";
 import type { Schedule } from "../../../schedules/catalog.ts";
 import type { DeploymentHost } from "../host.ts";
-import type { WorkloadRole } from "./verdict.ts";
+import type { WorkloadRole } from "../../../../checks/probes/workloads/verdict.ts";
 
 /** Returns the function that gives the roles for a schedule whose `repaired` checks have been changed. */
 export function readRoles(

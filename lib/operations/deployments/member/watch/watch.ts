@@ -32,9 +32,14 @@ import { explainCrash, explainRepair, type FailureEvidence } from "../../cause.t
 import type { NewFailure } from "../../report.ts";
 import { type DeploymentHost, sleep } from "../host.ts";
 import { compareWorkloads } from "./comparison.ts";
-import type { WatchedWorkload, WatchFinding, WatchRecord } from "./record.ts";
+import type { WatchedWorkload } from "../../../../checks/probes/workloads/watched.ts";
+import type { WatchFinding, WatchRecord } from "./record.ts";
 import { readRoles } from "./roles.ts";
-import { hasBecomeUnhealthy, judgeEnds, rememberWorkload } from "./verdict.ts";
+import {
+  hasBecomeUnhealthy,
+  judgeEnds,
+  rememberWorkload,
+} from "../../../../checks/probes/workloads/verdict.ts";
 
 /** The longest wait for the start of a workload whose old process the change has ended. */
 const START_WAIT_MS = 120_000;
@@ -232,13 +237,10 @@ export class Watch {
       change!.unread.includes(kind) && uptimeMs > sinceMs - beganAtMs
     );
     const { watched: compared, hasLeftWorkload } = await compareWorkloads({
-      ...{ repaired, now, sinceMs, watched, hasRunAction, isShared: change!.isShared },
+      ...{ repaired, now, beganAtMs, sinceMs, watched, hasRunAction, isShared: change!.isShared },
       before: [...change!.before, ...untouched.map((it) => rememberWorkload(it, false))],
       findRole: this.#readRoles(),
-      listEnds: async (it) =>
-        (await this.#host.runner.services.listEnds(it) ?? []).filter(({ atMs }) =>
-          atMs >= beganAtMs
-        ),
+      listEnds: (it) => this.#host.runner.services.listEnds(it),
     });
     for (const kind of unread) {
       const isNeeded = kind === "container" && hasProject;

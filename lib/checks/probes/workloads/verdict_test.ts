@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { countEnds } from "../../../../checks/probes/workloads/workload.ts";
+import { countEnds } from "./workload.ts";
 import { judgeChange, judgeEnds, rememberWorkload } from "./verdict.ts";
 
 /** Reads `STATE START RESTARTS`. */
@@ -29,8 +29,8 @@ Deno.test("a change is credited with what has started, unless that has a reason 
     [run("running a 5", { load: "1" }), run("running a 5", { load: "2" }), loop, "started"],
     [run("running a 5", { load: "1" }), run("running b 6", { load: "2" }), loop, "looping"],
     [run("running a 1"), run("running b 2"), { ends: "e" }, "started"],
-    [run("running a 5"), run("running b 6"), { ends: "e" }, "looping"],
-    [run("running a 5"), run("running b 6"), { ends: "s" }, "started"],
+    [run("running a 5"), run("running b 6"), { ends: "e[e" }, "looping"],
+    [run("running a 5"), run("running b 6"), { ends: "e[s" }, "started"],
     [run("running a 0"), run("restarting a 0"), {}, "started"],
     [run("running a 0"), run("stopping a 0"), {}, "started"],
     [undefined, run("failed b 0"), {}, "started"],
@@ -62,7 +62,12 @@ Deno.test("a change is credited with what has started, unless that has a reason 
   for (const [index, [before, now, facts, effect]] of rows.entries()) {
     const earlier = before && rememberWorkload(before, !!facts.isLooping);
     const ends = readEnds(facts.ends ?? "");
-    assertEquals(judgeChange(earlier, now, { role: {}, ...facts, ends }), effect, `row ${index}`);
+    const beganAtMs = facts.ends?.indexOf("[") ?? 0;
+    assertEquals(
+      judgeChange(earlier, now, { role: {}, ...facts, ends, beganAtMs }),
+      effect,
+      `row ${index}`,
+    );
   }
 });
 
@@ -121,6 +126,7 @@ Deno.test("an end is a crash unless it is requested, allowed, or as before the c
     ["rr[]c", "running", {}, "crash"],
     ["cc[]ce", "running", looping, "crash"],
     ["ee[]e", "running", looping, "harmless"],
+    ["e[e]e", "running", { ...looping, wasLasting: true }, "suspect"],
     ["ee[r]e", "running", {}, "crash"],
     ["[]e", "running", bystander, "suspect"],
     ["[]se", "running", bystander, "crash"],

@@ -3,12 +3,11 @@
  * crash unless the supervisor's history shows that somebody has asked for it. All functions are pure.
  * @module
  */
-import {
-  hasProcess,
-  type Workload,
-  type WorkloadEnd,
-} from "../../../../checks/probes/workloads/workload.ts";
-import type { EarlierWorkload, WatchedWorkload } from "./record.ts";
+import { hasProcess, type Workload, type WorkloadEnd } from "./workload.ts";
+import type { EarlierWorkload, WatchedWorkload } from "./watched.ts";
+
+/** A crash during a change is no restart by that change if the workload has also crashed within this time before. */
+const RELAPSE_MS = 5 * 60_000;
 
 /** What the checks of a member say of a workload. */
 export interface WorkloadRole {
@@ -53,23 +52,19 @@ export function rememberWorkload(workload: Workload, isLooping: boolean): Earlie
   };
 }
 
-/** Whether a workload may have ended by itself before a change, so that `judgeChange` needs its ends. */
-export function wasUnsteady(before: EarlierWorkload | undefined): boolean {
-  return before !== undefined && (before.isLooping || before.restarts >= 2);
-}
-
 /**
- * Compares a workload before and after a change. `before` is absent if it had ended, or did not exist. `isShared` is
- * as in `WatchedChange`, and the `ends` are those since the change began.
+ * Compares a workload before and after a change. `before` is absent if it had ended, or did not exist. `isShared` says
+ * that another schedule has repaired meanwhile. The `ends` are those that its supervisor remembers.
  */
 export function judgeChange(
   before: EarlierWorkload | undefined,
   now: Workload,
-  { role, isShared, hasRebooted, ends }: {
+  { role, isShared, hasRebooted, ends, beganAtMs }: {
     readonly role: WorkloadRole;
     readonly isShared: boolean;
     readonly hasRebooted: boolean;
     readonly ends: readonly WorkloadEnd[];
+    readonly beganAtMs: number;
   },
 ): WorkloadEffect {
   // An action may end a service, and leave its start to the supervisor.
@@ -92,10 +87,12 @@ export function judgeChange(
   // The schedule that keeps a broken service running tries to start it again and again.
   const wasBroken = before?.isLooping || before?.state === "failed";
   if (wasBroken && isShared && role.check === undefined) return "looping";
-  if (before?.state === "failed" || ends.some(({ how }) => how === "requested")) return "started";
-  return before?.isLooping || (wasUnsteady(before) && ends[0]?.how === "error")
-    ? "looping"
-    : "started";
+  const recent = ends.filter(({ atMs }) => atMs >= beganAtMs);
+  if (before?.state === "failed" || !recent.every(isOwn)) return "started";
+  const previous = ends.findLast((it) => it.atMs < beganAtMs && isOwn(it));
+  const hasRelapsed = previous?.how === "error" && recent[0]?.how === "error" &&
+    recent[0].atMs - previous.atMs < RELAPSE_MS;
+  return before?.isLooping || hasRelapsed ? "looping" : "started";
 }
 
 /** Judges a watched workload that has ended or started again. The `ends` are those that its supervisor remembers. */
@@ -139,7 +136,8 @@ export function judgeEnds(
   if (!isTied && role.check === undefined) return "suspect";
   // A worker that has always ended well was in no crash loop.
   const wasHealthy = earlier.length > 0 && earlier.every(isGraceful);
-  return reason === "looping" && !wasHealthy ? "harmless" : "crash";
+  if (reason !== "looping" || wasHealthy) return "crash";
+  return wasLasting ? "suspect" : "harmless";
 }
 
 /**
