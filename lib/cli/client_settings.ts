@@ -95,7 +95,6 @@ export function parseClientArguments(words: readonly string[]): ClientSettings |
     ...(command.describesSchedule && given.has("max-failures") &&
       { haltAfter: failureCount(settings.maxFailures) }),
     ...(command.hasDefaultStages && given.has("stage-delay") && { watchMs: settings.stageDelayMs }),
-    ...(given.has("judge-all") && { judgesAll: !!settings.judgesAll }),
     ...(given.has("server") && { namesServer: true }),
     ...(credentialFlags.length > 0 && { credentialFlags }),
     waitsForMissing: given.has("timeout"),

@@ -128,6 +128,8 @@ const ROLLING = {
     field: "judgesAll",
     brief: "count failures of other schedules too",
     on: true,
+    off: false,
+    isOnByDefault: true,
     meaning: "Also roll back if a check of a schedule that is not in FILE begins to fail, and " +
       "fails for 24 seconds. With `-judge-all=false`, gcheck asks on a terminal, and warns " +
       "otherwise. `rollback` counts such a failure only if you give the flag.",
