@@ -238,9 +238,11 @@ export const DEPLOY_COMMANDS = {
       ...ROLLING,
       "keep-canary": {
         field: "keepsCanary",
-        brief: "no effect: only -force skips a canary",
+        brief: "let not even -force skip a failed member",
         on: true,
-        meaning: "Has no effect. Only -force gives a version another canary after it has failed.",
+        meaning:
+          "Even with -force, give a version no other canary while a member that has failed " +
+          "with it is down or in maintenance.",
       },
       ...SELECTING,
       ...ROLE_FLAGS,

@@ -77,7 +77,7 @@ export class DeploymentCollision extends Error {}
 
 /** The deployment of one file. */
 export class DeployTransaction {
-  readonly #context: ContextWith<"forces">;
+  readonly #context: ContextWith<"forces" | "keepsCanary">;
   readonly #compared: FileComparison;
   readonly #steps: readonly ScheduleStep[];
   /** The index of the step in progress. */
@@ -91,7 +91,7 @@ export class DeployTransaction {
   #history: readonly Deployment[] = [];
 
   constructor(
-    context: ContextWith<"forces">,
+    context: ContextWith<"forces" | "keepsCanary">,
     compared: FileComparison,
     previews: readonly SchedulePreview[],
   ) {
@@ -134,7 +134,8 @@ export class DeployTransaction {
     ];
     const deployment = makeDeployment(context, this.#compared, { plans, changing, known });
     this.#history = known.map((view) => view.deployment);
-    const victims = context.settings.forces ? [] : listVictims(this.#history, deployment);
+    const { forces, keepsCanary } = context.settings;
+    const victims = forces && !keepsCanary ? [] : listVictims(this.#history, deployment);
     const lost = listLostVictims(
       victims,
       this.#compared.facts.members,

@@ -63,6 +63,7 @@ Deno.test("a maintenance does not skip the failed canary of a repeated deploy, b
   await site.run(`maintenance start -nodes ${site.canary.name}`);
   const repeat = async (flags) => await (await site.deploy({ app: app("two") }, flags)).end(3);
   assertMatch(await repeat(""), /end its maintenance, or give -force/);
+  await repeat("-force -keep-canary");
   assertEquals(site.versions(), "one one");
   await repeat("-stage-delay 0s -force");
   assertEquals(site.versions(), "one two");
