@@ -16,6 +16,7 @@ import { WireError } from "../../lib/base/errors.ts";
 
 /** The kinds that the last release never reads, and why that does no harm. Review them with each release. */
 const UNREAD = {
+  "batch_inputs": "the last release does not open it",
   "fleet.test_writes": "no version reads it",
   "schedules.upgrade_holds": "the last release does not open it",
 };

@@ -47,9 +47,9 @@ Deno.test("a folder loses the write permission for others, and the remedy of a w
   assertEquals(refused.code, 2, refused.stderr);
 
   const modesAfter = async (source, ...flags) => {
-    await warningsOf("copy", ...flags, cluster.path(source), cluster.path(`${source}-copy`));
+    const directory = cluster.path(`${source}-${flags.length}`);
+    await warningsOf("copy", ...flags, cluster.path(source), directory);
     const find = ["-c", "find . -printf '%m\\n' | sort -u"];
-    const directory = cluster.path(`${source}-copy`);
     return (await mustRun({ program: "sh", args: find, directory })).trim().split("\n");
   };
   assertEquals(await modesAfter("app"), ["775"]);
