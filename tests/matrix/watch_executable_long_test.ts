@@ -67,7 +67,8 @@ dockerTest("the watch follows reloads, exits and the health of containers", asyn
   });
 
   await t.step("old faults of containers do not fail a restart of Docker", async () => {
-    await host.sh(`echo false >/srv/sick; ${run.replaceAll("web", "sick")}
+    // Without a restart policy, `web` would stay down, which `deploy` names.
+    await host.sh(`gcheck schedule remove web; docker rm -f web; echo false >/srv/sick; ${run.replaceAll("web", "sick")}
       docker update --restart always sick
       docker run -d --name loop --network none --restart always app:1 sh -c 'sleep 2; exit 1'
       until [ "$(docker inspect -f '{{.RestartCount}}' loop)" -ge 3 ]; do sleep 1; done`);

@@ -307,7 +307,7 @@ export class Watch {
       sinceMs: this.#readAtMs ?? beganAtMs,
       mayEnd: !!last.isOld && last.mayEnd,
     });
-    if (!isComplete) {
+    if (!isComplete && last.reason !== "looping") {
       const history = last.kind === "container" ? "Docker's events do" : "the journal does";
       const summary = `${describeWorkload(last)} has ended, and ${history} not say why`;
       this.#add("warnings", { check, summary });
