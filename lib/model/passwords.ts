@@ -62,8 +62,9 @@ const IN_URL = [
 ];
 /** The query of a URL in free text. It ends before any punctuation that follows the URL. */
 const URL_QUERY = /(:\/\/[^\s?"']{1,2000}\?)([^\s"']+?)(?=[:;,)\\]{0,4}(?:[\s"']|$))/g;
-/** A value that each node fills in, or one that is hidden already. */
-const REFERENCE = /\{\{(?:secrets|env)\.[^\s}|]+(?: *\| *(?:json|url))?(?:\}\}|$)|^\(hidden\)?$/;
+/** A value that each node fills in, one that is hidden already, or a variable such as `${PASSWORD}`. */
+const REFERENCE =
+  /\{\{(?:secrets|env)\.[^\s}|]+(?: *\| *(?:json|url))?(?:\}\}|$)|^\(hidden\)?$|^\$\{\w+(?::?\?[\w ]*)?\}$/;
 
 /** Limits the search for passwords in the variants of a value to this multiple of the value's length. */
 const FORMS_LENGTH_FACTOR = 20;

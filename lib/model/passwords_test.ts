@@ -16,6 +16,7 @@ Deno.test("the passwords of commands are hidden", () => {
       "PGPASSWORD=«'a b'» psql; x --db-password «pw» --api-key=«pw»",
       'curl -H "Authorization: Bearer «pw»" -u \'me:«pw»\' "http://me:«pw»@h/a?k=«pw»&«pw»" -v',
       "mysql -u me -P3306 -p«pw» -e 'select 1'",
+      "x postgres://a:${PW}@db postgres://a:«${PW:-pw}»@db",
       'x --password "$A" --token={{secrets.a}} --password-file /a --token --next; docker run -u 1:1',
       "/lib/check_mysql -H db -u me -d shop -p «pw» -P 3306; x -p «'a b'» \\\n --username=me",
       "sudo -u app x --pass «pw» --db-pass=«pw»; sshpass -p «pw» ssh -p 22 h; docker login -u a -p «b»",

@@ -111,6 +111,8 @@ export interface UnitBefore extends UnitState {
   readonly hasOutsideSource: boolean;
   /** Whether the unit or one of its instances is starting. A change must not interrupt that. */
   readonly isStarting: boolean;
+  /** Set for a project of which some services do not run as its files say. */
+  readonly isPartial?: boolean;
 }
 
 /** Reads the state of a unit. Rejects with `HostError`. */

@@ -119,7 +119,13 @@ export async function previewAction(
   assumed: readonly string[],
 ): Promise<ActionResult> {
   const sparesServices = needsNoRestart(plan?.operations ?? []);
-  const serviceSteps = sparesServices ? "" : await describeServiceSteps?.(plan) ?? "";
+  let serviceSteps: string;
+  try {
+    serviceSteps = sparesServices ? "" : await describeServiceSteps?.(plan) ?? "";
+  } catch (error) {
+    if (error instanceof RepairRefusal) return refusedAction(revealed.reason(error.message));
+    throw error;
+  }
   const command = revealed.reason(actionText(check) ?? "");
   if (plan === undefined && assumed.length === 0 && !serviceSteps) return plannedAction(command);
   const names = assumed.map((name) => JSON.stringify(name)).join(" and ");

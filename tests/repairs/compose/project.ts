@@ -50,6 +50,7 @@ export class TestProject {
   /** Removes the project, its files and its volumes. */
   async reset() {
     await this.host.sh(`docker ps -aq | xargs -r docker rm -f; docker volume prune -af
+      docker network prune -f
       rm -rf /srv/shop /srv/runs; mkdir -p /srv/shop /srv/runs; touch /srv/runs/count`);
   }
 

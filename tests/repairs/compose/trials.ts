@@ -35,6 +35,12 @@ export const MAIN_TRIALS: Record<string, (project: TestProject) => Promise<void>
       "one",
       db,
     ]);
+
+    const web = await project.starts("web");
+    const { file } = await project.release(shop("shop:2", { migration: "exit 4" }));
+    assertMatch(file, /was undone: the step "run migrate" .*migrate ended with exit 4$/);
+    assertEquals([await project.starts("web"), await project.countMigrations()], [web, 4]);
+    await project.expect(/^pass/);
   },
 
   async "drift is repaired without a one-shot service, and a moved tag stays"(project) {
@@ -156,25 +162,27 @@ export const FURTHER_TRIALS: typeof MAIN_TRIALS = {
     const site = { type: "http", url: "http://localhost:8080/", depends_on: "shop" };
     const silent = { command: ["sh", "-c", "echo no listener; sleep 999"], init: true };
     const releases = [
-      ["services: { web: { imag: x } }", /validate failed/, /imag/, "kept"],
-      [shop("127.0.0.1:9/shop:4"), /"pull the image of migrate and web"/, /refused/, "kept"],
+      ["services: { web: { imag: x } }", /validate failed/, /imag/, "web migrate"],
+      [shop("127.0.0.1:9/shop:4"), /"pull the image of migrate and web"/, /refused/, "web migrate"],
       [
         shop("shop:2", { migration: "echo bad column; exit 4" }),
         /migrate ended with exit 4/,
         /bad c/,
+        "web",
       ],
       [shop("shop:3", { web: { restart: "no" } }), /web ended with exit 37/, /no such table/],
       [shop("shop:2", { web: unhealthy }), /web is unhealthy/, /./],
       [shop("shop:2", { web: silent }), /"site" failed/, /no listener/],
     ];
-    for (const [file, reason, output, isKept] of releases) {
-      const before = await project.starts("web", "migrate");
+    for (const [file, reason, output, kept] of releases) {
+      const readKept = async () => kept && await project.starts(...kept.split(" "));
+      const before = await readKept();
       const result = await project.release(file, { checks: { site } });
       assertMatch(result.file, /^fail: .* was undone/);
       assertMatch(result.file, reason);
       assertMatch(result.all, output);
       assertEquals([result.shop, result.site, await project.page()], ["pass: ", "pass: ", "one"]);
-      if (isKept) assertEquals(await project.starts("web", "migrate"), before);
+      assertEquals(await readKept(), before);
     }
   },
 
@@ -234,6 +242,7 @@ export const FURTHER_TRIALS: typeof MAIN_TRIALS = {
 
   async "a change that the daemon's crash has interrupted is rolled back"(project) {
     await project.release(shop("shop:1"));
+    const web = await project.starts("web");
     const sent = project.release(shop("shop:2", { migration: "exec sleep 600", web: {} }));
     await eventually(async () => assertEquals(await project.countMigrations(), 2), WAIT);
     await project.host.sh("systemctl kill -s KILL member");
@@ -241,6 +250,7 @@ export const FURTHER_TRIALS: typeof MAIN_TRIALS = {
     await project.host.sh("systemctl restart member");
     await eventually(async () => assertEquals(await project.page(), "one"), WAIT);
     await eventually(() => project.expect(/^pass/), WAIT);
+    assertEquals([await project.starts("web"), await project.countMigrations()], [web, 2]);
   },
 
   // community.docker#802.
@@ -434,4 +444,15 @@ export async function tryBuild(project: TestProject): Promise<void> {
     assertMatch(recipe, /^repaired/);
     assertEquals([shop, await project.page()], ["pass: ", page]);
   }
+}
+
+/** Like `tryBuild`, for a service that runs the image which another one builds. */
+export async function trySharedImage(project: TestProject): Promise<void> {
+  const image = "127.0.0.1:9/built:1";
+  await project.write("FROM shop:2\n", "Dockerfile");
+  const { file } = await project.release({
+    services: { builder: { image, build: "." }, ...single({ image }).services },
+  });
+  assertMatch(file, /^repaired/);
+  assertEquals(await project.page(), "two");
 }

@@ -1,5 +1,5 @@
 /**
- * Warns of managed files that cron, sudo or apt will ignore. They skip such a file without failing, so its check
+ * Warns of managed files that cron, sudo, apt or Compose will ignore. They skip such a file without failing, so its check
  * passes while its job never runs, or its rule never applies.
  * @module
  */
@@ -10,7 +10,7 @@ import { isObject } from "../../../base/data_formats/json_values.ts";
 import { decodeLatin1 } from "../../../base/latin1.ts";
 import type { Check, FieldValue } from "../../../model/check.ts";
 import { INPUT } from "../../probes/command_input.ts";
-import { findManagedPath } from "../../repairs/traits.ts";
+import { findManagedPath, findRepair } from "../../repairs/traits.ts";
 import { isPackedTemplate, unpackTemplate } from "../../templates/packed.ts";
 import { judgeCrontab, judgeSystemCrontab } from "./crontab.ts";
 
@@ -114,9 +114,20 @@ export interface IgnoredFile extends Warning {
 
 /** Returns a warning for each reason why its reader will ignore the file of a check. */
 export function warnOfIgnoredFiles(checks: readonly Check[]): IgnoredFile[] {
-  return checks.flatMap((check) => {
+  const omitting = new Map(checks.flatMap((check) => {
+    const paths = check.skip ? [] : findRepair(check)?.listOmittedFiles?.(check.fields) ?? [];
+    return paths.map((path) => [path, check.name]);
+  }));
+  return checks.flatMap((check): IgnoredFile[] => {
     const managed = check.skip || check.action === undefined ? undefined : findManagedPath(check);
     if (managed === undefined || ["absence", "folder"].includes(managed.extent)) return [];
+    const project = omitting.get(managed.path);
+    if (project !== undefined) {
+      const message = `is an override file that the check ${
+        quote(project)
+      } does not read; add it to its "path"`;
+      return [{ check: check.name, field: "path", message }];
+    }
     const path = fillReferences(managed.path);
     const reader = READERS.find((each) => each.path.test(path));
     if (reader === undefined) return [];
@@ -222,7 +233,8 @@ function lacksLastNewline(content: FieldValue | undefined): boolean {
 }
 
 /** Empty if the text is not at hand. */
-function readText(content: FieldValue | undefined): string {
+/** The text of a field `content`; empty for an artifact. */
+export function readText(content: FieldValue | undefined): string {
   if (content === undefined || typeof content === "string") return content ?? "";
   if (isPackedTemplate(content)) return unpackTemplate(content).text;
   const bytes = INPUT.read(content);

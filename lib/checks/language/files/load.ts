@@ -45,6 +45,7 @@ import { type LoneName, type SharedVariables, warnOfLoneNames } from "../variabl
 import type { WrittenCheck } from "./extend.ts";
 import { fieldValueOf, listLongIntegers, withVariableIntegers } from "./field_value.ts";
 import { warnOfIgnoredFiles } from "./ignored_files.ts";
+import { subscribeMounted } from "./subscriptions.ts";
 import { listConditions } from "./include_rules.ts";
 import { type FileUse, IncludeReader } from "./include_reader.ts";
 import { type FileAccess, filesAt } from "./paths.ts";
@@ -77,6 +78,8 @@ export interface LoadOptions extends VariableSources {
   readonly refusesMistakes?: boolean;
   /** If set, the caller warns of unused variables, once it has loaded all schedules of a fleet file. */
   readonly sharedVariables?: SharedVariables;
+  /** The names of those `variables` that the files need not use. */
+  readonly optionalVariables?: readonly string[];
   readonly onVariables?: (variables: GivenVariables) => void;
 }
 
@@ -323,7 +326,9 @@ class Loader {
       }
     }
     if (this.#problems.length === 0) this.#warnOfIgnoredFiles(checks);
-    if (this.#problems.length === 0) checks = await this.#spreadFiles(given, checks);
+    if (this.#problems.length === 0) {
+      checks = subscribeMounted(await this.#spreadFiles(given, checks), checks);
+    }
     if (this.#problems.length === 0) this.#warnOfUnusedNames();
     for (const mistake of this.#mistakes) {
       this.refuse({ ...mistake, message: adviseForce(mistake.message) });
@@ -410,7 +415,7 @@ class Loader {
   /** Refuses a `-var` that no file uses. A misspelled variable would silently leave a default in effect. */
   #mustUseVariables(): void {
     const unused = Object.keys(this.#options.variables ?? {}).find((name) =>
-      !this.#files.named.has(name)
+      !this.#files.named.has(name) && !this.#options.optionalVariables?.includes(name)
     );
     if (unused === undefined || this.#problems.length > 0) return;
     throw new UsageError(

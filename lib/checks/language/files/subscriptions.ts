@@ -17,7 +17,8 @@ import { isPattern } from "../../../model/node_patterns.ts";
 import { canMatch } from "../common.ts";
 import type { FieldProblem } from "../../fields/fields.ts";
 import { findType } from "../../registry.ts";
-import { findRepair, managesPartOf } from "../../repairs/traits.ts";
+import { findManagedPath, findRepair, hasOwnAction, managesPartOf } from "../../repairs/traits.ts";
+import { readText } from "./ignored_files.ts";
 
 /** An error in a field of a check. */
 export interface SubscriptionProblem extends FieldProblem {
@@ -50,6 +51,37 @@ function withOwnFiles(service: Check, checks: readonly Check[]): Check {
   ).map(({ name }) => name);
   if (added.length === 0) return service;
   return { ...service, fields: { ...service.fields, reload_after: [...named, ...added] } };
+}
+
+/**
+ * Adds the checks of the files that a service mounts alone to its `restart_after`. A write replaces such a file, and
+ * the running container keeps the old one. A check that has an action, or cannot be a part of the change, is left out.
+ * `whole` are the same checks with the contents of their files.
+ */
+export function subscribeMounted(given: readonly Check[], whole: readonly Check[]): Check[] {
+  let checks = [...given];
+  const listWriting = (path: string) =>
+    whole.filter((check) => {
+      const managed = check.skip ? undefined : findManagedPath(check);
+      return managed?.path === path && ["file", "lines"].includes(managed.extent);
+    });
+  const read = (path: string) =>
+    listWriting(path).map((it) => readText(it.fields.content)).join("\n");
+  const names = new Set(given.map(({ name }) => name));
+  for (const [index, service] of given.entries()) {
+    if (service.action === undefined) continue;
+    const paths = findRepair(service)?.listMountedFiles?.(service.fields, read) ?? [];
+    for (const file of paths.flatMap(listWriting)) {
+      const named = listPatterns(checks[index]!, "restart");
+      if (findObstacle(file) || hasOwnAction(file) || file.serial || file.detach) continue;
+      if (named.some((pattern) => namesCheck(pattern, file.name, names))) continue;
+      const fields = { ...service.fields, restart_after: [...named, file.name] };
+      const next = checks.with(index, { ...service, fields })
+        .map((check) => check.name === file.name ? { ...check, isFollowed: true as const } : check);
+      if (findGroupCycle(next) === undefined) checks = next;
+    }
+  }
+  return checks;
 }
 
 /** Validates the checks that `markSubscribed` has returned. See `expandDependencies` for `unmade`. */

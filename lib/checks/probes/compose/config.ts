@@ -18,8 +18,23 @@ export interface ServiceConfig {
   readonly build?: { readonly context?: string };
   readonly profiles?: readonly string[];
   readonly scale?: number;
-  readonly deploy?: { readonly replicas?: number };
-  readonly depends_on?: ByName<{ readonly condition?: string }>;
+  readonly deploy?: {
+    readonly replicas?: number;
+    readonly update_config?: { readonly order?: string };
+  };
+  readonly depends_on?: ByName<{ readonly condition?: string; readonly restart?: boolean }>;
+  readonly restart?: string;
+  readonly healthcheck?: { readonly disable?: boolean };
+  readonly container_name?: string;
+  readonly mac_address?: string;
+  readonly ports?: readonly { readonly published?: string | number }[];
+  readonly networks?: ByName<
+    { ipv4_address?: string; ipv6_address?: string; mac_address?: string } | null
+  >;
+  readonly ulimits?: ByName<number | { readonly soft?: number; readonly hard?: number }>;
+  readonly memswap_limit?: string | number;
+  readonly use_api_socket?: boolean;
+  readonly label_file?: readonly string[];
   /** Only if the variables are not resolved. */
   readonly env_file?: readonly (string | { readonly path: string })[];
   readonly volumes?: readonly { type?: string; source?: string; read_only?: boolean }[];
@@ -31,11 +46,26 @@ export interface ServiceConfig {
   readonly volumes_from?: readonly string[];
 }
 
+/** The parts of a network or a volume in that output that are read here. */
+export interface ResourceConfig {
+  readonly name?: string;
+  readonly external?: unknown;
+  readonly driver?: string;
+  readonly driver_opts?: ByName<string>;
+  readonly internal?: boolean;
+  readonly attachable?: boolean;
+  readonly enable_ipv6?: boolean;
+  readonly ipam?: {
+    readonly config?: readonly { subnet?: string; gateway?: string; ip_range?: string }[];
+  };
+}
+
 /** The output of `docker compose config`. It has only the active services. */
 export interface ProjectConfig {
   readonly name: string;
   readonly services: ByName<ServiceConfig>;
-  readonly volumes?: ByName<{ readonly name?: string } | null>;
+  readonly networks?: ByName<ResourceConfig | null>;
+  readonly volumes?: ByName<ResourceConfig | null>;
   readonly configs?: ByName<{ readonly file?: string }>;
   readonly secrets?: ByName<{ readonly file?: string }>;
 }
@@ -67,7 +97,7 @@ function runConfig(
 ) {
   const folder = findFolder(spec);
   const paths = spec.paths.map((path) => path === draft?.path ? "-" : path);
-  const args = [...selectProject({ ...spec, paths }), `--project-directory=${folder}`];
+  const args = selectProject({ ...spec, paths, folder });
   return runDocker([...args, "config", ...flags], context, { folder, stdin: draft?.text });
 }
 
@@ -94,45 +124,95 @@ export async function listAllServices(
   return output.code === 0 ? nonBlankLines(output.stdout) : undefined;
 }
 
+/** The hash that Compose would give the containers of a service now. */
+export interface ServiceHash {
+  readonly hash: string;
+  /** False if `up` may compute another one, so that only a match says something. */
+  readonly isExact: boolean;
+}
+
 /**
- * By service: the hash that Compose would give its containers now. Empty if Compose cannot say. Rejects with
- * `HostError`.
+ * The hashes by service. A service has none if Compose cannot say. Rejects with `HostError`.
  *
  * `config --hash` on the files differs from `up`: it ignores env files, and does not replace the names of joined
- * services by the ids of their containers. So it gets the resolved configuration. Some releases also hash the
- * dependencies that `up` has selected, which do not affect a container. Each service keeps those of its container.
+ * services by the ids of their containers. So it gets the resolved configuration, unless Compose cannot read that
+ * back. Some releases also hash the dependencies that `up` has selected, which do not affect a container. Each service
+ * keeps those of its container.
  */
 export async function hashServices(
-  config: ProjectConfig,
+  { spec, config, draft }: {
+    readonly spec: ProjectSpec;
+    readonly config: ProjectConfig;
+    readonly draft: ComposeDraft | undefined;
+  },
   containers: readonly ComposeContainer[],
   context: ProbeContext,
-): Promise<ReadonlyMap<string, string>> {
+): Promise<ReadonlyMap<string, ServiceHash>> {
   const find = (service: string) => containers.find((each) => each.service === service);
   const services = Object.entries(config.services).map(([name, service]) => {
     const dependencies = Object.entries(service.depends_on ?? {})
       .filter(([on]) => on in config.services && find(name)?.dependencies.includes(on));
     const namespaces = NAMESPACES.flatMap((field) => {
-      const joined = find(findJoined(service[field]) ?? "");
+      const joined = find(findJoined(service[field], "service") ?? "");
       return joined ? [[field, `container:${joined.id}`]] : [];
     });
+    const volumes_from = service.volumes_from?.map((entry) => {
+      const [first = "", second] = entry.split(":");
+      return first === "container" ? second : find(first)?.id ?? entry;
+    });
     const depends_on = Object.fromEntries(dependencies);
-    return [name, { ...service, depends_on, ...Object.fromEntries(namespaces) }];
+    const resolved = { depends_on, volumes_from, ...Object.fromEntries(namespaces) };
+    return [name, { ...makeReadable(service), ...resolved }];
   });
   const stdin = JSON.stringify({ ...config, services: Object.fromEntries(services) })
     .replace(NOT_YAML, (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`);
   const args = ["compose", "--file=-", "--profile=*", "config", "--no-normalize", "--hash=*"];
-  const { code, stdout } = await runDocker(args, context, { stdin });
-  const lines = nonBlankLines(code === 0 ? stdout : "");
-  return new Map(lines.map((line) => line.split(" ") as [string, string]));
+  const readBack = await runDocker(args, context, { stdin });
+  const isReadBack = readBack.code === 0;
+  const output = isReadBack ? readBack : await runConfig(spec, ["--hash=*"], context, draft);
+  const raw = isReadBack ? config : await readConfig(spec, context, { draft, isRaw: true });
+  return new Map(
+    nonBlankLines(output.code === 0 ? output.stdout : "").flatMap((line) => {
+      const [name = "", hash = ""] = line.split(" ");
+      const service = config.services[name];
+      const written = raw?.services[name];
+      if (!service || !written || (!isReadBack && written.env_file?.length)) return [];
+      const refers = service.volumes_from || service.depends_on;
+      const isExact = !service.use_api_socket && !service.label_file && (isReadBack || !refers);
+      return [[name, { hash, isExact }]];
+    }),
+  );
 }
 
-function findJoined(mode: string | undefined): string | undefined {
-  return /^service:(.+)/.exec(mode ?? "")?.[1];
+/** Rewrites the values that Compose prints in a form that it refuses to read. */
+function makeReadable(service: ServiceConfig): ServiceConfig {
+  const ulimits = Object.entries(service.ulimits ?? {})
+    .map(([name, it]) => [name, typeof it === "object" ? { soft: 0, hard: 0, ...it } : it]);
+  return {
+    ...service,
+    ...service.ulimits && { ulimits: Object.fromEntries(ulimits) },
+    ...service.memswap_limit === "-1" && { memswap_limit: -1 },
+  };
 }
 
-/** The services whose namespaces a service joins. Its containers do not outlast theirs. */
-export function listJoined(service: ServiceConfig): string[] {
-  return NAMESPACES.flatMap((field) => findJoined(service[field]) ?? []);
+function findJoined(mode: string | undefined, by: "service" | "container"): string | undefined {
+  return mode?.startsWith(`${by}:`) ? mode.slice(by.length + 1) : undefined;
+}
+
+/** The services, or the containers, whose namespaces a service joins. Its containers do not outlast theirs. */
+export function listJoined(service: ServiceConfig, by: "service" | "container"): string[] {
+  return NAMESPACES.flatMap((field) => findJoined(service[field], by) ?? []);
+}
+
+/** These services and all that they depend on, each after its dependencies. */
+export function listNeeded({ services }: ProjectConfig, names: readonly string[]): string[] {
+  const seen = new Set<string>();
+  const visit = (name: string): string[] => {
+    if (seen.has(name) || !(name in services)) return [];
+    seen.add(name);
+    return [...Object.keys(services[name]!.depends_on ?? {}).flatMap(visit), name];
+  };
+  return names.flatMap(visit);
 }
 
 /** The definitions of the configs and secrets that a service gets. Compose's hash leaves them out. */

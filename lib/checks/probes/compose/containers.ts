@@ -2,9 +2,11 @@
  * Reads the containers of Compose projects from Docker.
  * @module
  */
+import { resolve } from "@std/path";
 import type { ProbeContext } from "../../probe_context.ts";
 import {
   type DockerContainer,
+  type InspectedObject,
   inspectObjects,
   LABEL,
   listComposeFiles,
@@ -18,23 +20,32 @@ export interface ComposeContainer extends DockerContainer {
   readonly service: string;
   /** The Compose files that it was created from. */
   readonly files: readonly string[];
+  /** The files of `--env-file`, and the directory of the project, at its creation. */
+  readonly envFiles: readonly string[];
+  readonly folder: string | undefined;
   /** Compose's hash of its configuration, and the version of that Compose. */
   readonly hash: string;
   readonly version: string;
   /** The services that it depended on when it was created. */
   readonly dependencies: readonly string[];
+  /** The ids of its networks, by their names. An id is empty before its first start. */
+  readonly networks: ReadonlyMap<string, string>;
+  /** The containers whose namespaces it joins, by id or by name. */
+  readonly joins: readonly string[];
+  /** The Unix time of its last end. */
+  readonly endedMs: number;
 }
 
 /** What `readContainers` has found. */
 export interface FoundContainers {
   readonly containers: readonly ComposeContainer[];
-  /** The other objects that exist, by name; an image has its id. */
-  readonly objects: ReadonlyMap<string, string | undefined>;
+  /** The other objects that exist, by name. */
+  readonly objects: ReadonlyMap<string, InspectedObject>;
 }
 
 /**
  * Reads the containers with a label, such as `project=shop`, apart from those of `compose run`. The same call looks
- * up the images and volumes `names`. Rejects with `HostError`.
+ * up the objects `names`. Rejects with `HostError`.
  */
 export async function readContainers(
   label: string,
@@ -46,15 +57,27 @@ export async function readContainers(
   const ids = await listContainerIds(labels, context);
   const found = await inspectObjects([...ids, ...new Set(names)], context);
   return {
-    containers: ids.flatMap((id) => found.get(id) ?? []).map(toContainer).map(addService),
-    objects: new Map(names.flatMap((it) => found.has(it) ? [[it, found.get(it)!.Id]] : [])),
+    containers: ids.flatMap((id) => found.get(id) ?? []).map(toComposeContainer),
+    objects: new Map(names.flatMap((it) => found.has(it) ? [[it, found.get(it)!]] : [])),
   };
 }
 
-function addService(container: DockerContainer): ComposeContainer {
+function toComposeContainer(inspected: InspectedObject): ComposeContainer {
+  const container = toContainer(inspected);
+  const { HostConfig: { NetworkMode, IpcMode, PidMode }, NetworkSettings, State } = inspected;
+  const networks = Object.entries(NetworkSettings?.Networks ?? {});
   const label = (name: string) => container.composeLabels[name] ?? "";
+  const folder = label("project.working_dir");
   return {
     ...container,
+    envFiles: label("project.environment_file").split(/,(?=\/)/).filter(Boolean)
+      .map((path) => resolve("/", folder, path)),
+    folder: folder ? resolve("/", folder) : undefined,
+    networks: new Map(networks.map(([name, { NetworkID }]) => [name, NetworkID])),
+    joins: [NetworkMode, IpcMode, PidMode].flatMap((it) =>
+      /^container:(.+)/.exec(it ?? "")?.[1] ?? []
+    ),
+    endedMs: Date.parse(State.FinishedAt),
     project: label("project"),
     service: label("service"),
     files: listComposeFiles(container),

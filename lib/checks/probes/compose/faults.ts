@@ -3,6 +3,7 @@
  * @module
  */
 import { quote } from "../../../base/quote.ts";
+import { describeDifference } from "./resources.ts";
 import type { ProjectSpec } from "./spec.ts";
 import { isOutdated, type Project, type ProjectService, type ServiceContainer } from "./project.ts";
 
@@ -60,16 +61,21 @@ export function describeState(
   }
 }
 
-/** One clause for each service that runs, but perhaps not as its files say. No repair acts on these. */
-export function listDoubts({ services }: Project): string[] {
-  return services.filter(({ run }) => !run).flatMap(({ name, containers }) => {
+/** One clause for each part of a project that works, but perhaps not as its files say. No repair acts on these. */
+export function listDoubts({ services, resources }: Project): string[] {
+  const doubts = services.filter(({ run }) => !run).flatMap(({ name, containers }) => {
     if (containers.some(({ hasMovedTag }) => hasMovedTag)) {
       return `${name} runs another image than its tag names now`;
+    }
+    if (containers.some(({ difference }) => difference === "unknown")) {
+      return `Compose cannot say whether ${name} has its present configuration`;
     }
     return containers.some(({ difference }) => difference === "doubtful")
       ? `${name} has another hash than Compose computes, although it was brought up with these files`
       : [];
   });
+  const differing = resources.filter(({ differing }) => differing.length > 0);
+  return [...doubts, ...differing.map(describeDifference)];
 }
 
 /** One clause for each profile of the check that activates nothing. Compose accepts any name. */

@@ -6,7 +6,6 @@
  * Compose computes differently: a container that is known to come from these files is not replaced for it.
  * @module
  */
-import { HostError } from "../../../base/errors.ts";
 import type { ProbeContext } from "../../probe_context.ts";
 import {
   type ComposeDraft,
@@ -15,15 +14,24 @@ import {
   listAllServices,
   listGranted,
   listJoined,
+  listNeeded,
   listOneShots,
   listVolumes,
   nameImage,
   type ProjectConfig,
   readConfig,
   type ServiceConfig,
+  type ServiceHash,
 } from "./config.ts";
 import { type ComposeContainer, readContainers } from "./containers.ts";
-import { isInCrashLoop } from "../docker/containers.ts";
+import {
+  type DockerContainer,
+  isInCrashLoop,
+  listContainerEnds,
+  toContainer,
+} from "../docker/containers.ts";
+import { refuseOtherOrigin } from "./origin.ts";
+import { listWantedResources, type ProjectResource, readResource } from "./resources.ts";
 import { isOldCompose, requireCompose } from "./version.ts";
 import { findFolder, type ProjectSpec } from "./spec.ts";
 
@@ -37,13 +45,14 @@ export interface ServiceContainer extends ComposeContainer {
    * - `outdated`: Compose would replace it.
    * - `unnoticed`: it must be replaced for a change that Compose's hash leaves out.
    * - `doubtful`: its hash differs, although it is known to come from these files.
+   * - `unknown`: Compose cannot say which hash it should have, and it is not known to come from these files.
    */
-  readonly difference: "outdated" | "unnoticed" | "doubtful" | undefined;
+  readonly difference: "outdated" | "unnoticed" | "doubtful" | "unknown" | undefined;
   /** Whether the tag of its image now names another one. */
   readonly hasMovedTag: boolean;
   readonly isLooping: boolean;
   readonly isStarting: boolean;
-  /** A service whose namespace it joins, and that has started anew. That leaves it in the old namespace. */
+  /** A service or a container whose namespace it joins, and that has started anew. That leaves it in the old namespace. */
   readonly detachedFrom: string | undefined;
 }
 
@@ -54,7 +63,9 @@ export interface ProjectService {
   readonly containers: readonly ServiceContainer[];
   readonly replicas: number;
   readonly hasImage: boolean;
-  /** Present for a one-shot service: how its run with these files has gone. */
+  /** The services whose namespaces it joins, also by the name of a container. */
+  readonly joined: readonly string[];
+  /** Present for a one-shot service, and for a set-up service that has ended: how its run with these files has gone. */
   readonly run?: "pending" | "running" | "done" | "failed";
   /** A digest of what its containers get beside the configuration that Compose hashes. */
   readonly extras: string;
@@ -67,6 +78,9 @@ export interface Project {
   readonly services: readonly ProjectService[];
   /** The containers of the services that have left the files. */
   readonly orphans: readonly ComposeContainer[];
+  readonly resources: readonly ProjectResource[];
+  /** Those of them that have come to differ from the files since the project was last up. */
+  readonly changedResources: readonly ProjectResource[];
   /** Whether the project has been up with these files; `undefined` if the member remembers nothing. */
   readonly isApplied: boolean | undefined;
 }
@@ -88,6 +102,10 @@ interface AppliedProject {
   readonly digest: string;
   /** By the id of a container: the `extras` of its service. */
   readonly containers: Readonly<Record<string, string>>;
+  /** The digests of the networks and volumes that differed from the files. Absent in older records. */
+  readonly differences?: readonly string[];
+  /** The services that had ended by design. Absent in older records. */
+  readonly ended?: readonly string[];
 }
 
 /** Reads a project. If nothing is amiss, that takes four calls of `docker`. Rejects with `HostError`. */
@@ -100,18 +118,22 @@ export async function readProject(
   if (config === undefined) return await readWithoutFiles(spec, context);
   const names = Object.keys(config.services);
   const volumes = listVolumes(config);
-  const { containers, objects } = await readContainers(
-    `project=${config.name}`,
-    [...names.map((name) => nameImage(config, name)), ...volumes],
-    context,
+  const wanted = listWantedResources(config);
+  const { containers, objects } = await readContainers(`project=${config.name}`, [
+    ...names.map((name) => nameImage(config, name)),
+    ...volumes,
+    ...wanted.map(({ name }) => name),
+    ...Object.values(config.services).flatMap((service) => listJoined(service, "container")),
+  ], context);
+  const resources = await Promise.all(
+    wanted.map((each) => readResource(each, objects.get(each.name), context)),
   );
-  await refuseForeignFiles(spec, containers, context);
   if (containers.some(({ version }) => isOldCompose(version))) await requireCompose(context);
   const others = containers.filter(({ service }) => !names.includes(service));
   const all = others.length > 0 ? await listAllServices(spec, context, draft) : undefined;
   const hashes = containers.length > others.length
-    ? await hashServices(config, containers, context)
-    : new Map<string, string>();
+    ? await hashServices({ spec, config, draft }, containers, context)
+    : new Map<string, ServiceHash>();
   const applied = findMemory(config, context)?.read();
   // Without its volumes, as after `down --volumes`, a project starts from the beginning.
   const isApplied = applied &&
@@ -121,15 +143,22 @@ export async function readProject(
 
   const readService = async (name: string): Promise<ProjectService> => {
     const service = config.services[name]!;
-    const image = objects.get(nameImage(config, name));
-    const joined = containers.filter((each) => listJoined(service).includes(each.service));
+    const image = objects.get(nameImage(config, name))?.Id;
+    const joined = containers.filter((it) => listJoined(service, "service").includes(it.service));
+    const named = listJoined(service, "container").flatMap((it) => objects.get(it) ?? [])
+      .filter(({ State }) => State).map(toContainer);
     const extras = digestConfig([listGranted(config, service), joined.map(({ id }) => id)]);
     const isOneShot = oneShots.includes(name);
     const own = containers.filter((each) => each.service === name).map(async (each) => ({
       ...each,
-      difference: compare(each, { hash: hashes.get(name), extras, applied, isApplied }),
+      difference: hasLostPeer(each, named, resources)
+        ? "unnoticed" as const
+        : compare(each, { expected: hashes.get(name), extras, applied, isApplied }),
       hasMovedTag: image !== undefined && image !== each.image.id,
-      detachedFrom: findDetachment(each, joined),
+      detachedFrom: findDetachment(each, [
+        ...joined,
+        ...named.map((it) => ({ ...it, service: it.name })),
+      ]),
       isLooping: !spec.restarting.includes(name) && await isInCrashLoop(each, context),
       isStarting: each.status === "running" && (isOneShot || each.health === "starting") &&
         each.restarts < 2 && nowMs - each.startedMs < START_MAX_MS,
@@ -140,35 +169,85 @@ export async function readProject(
         dependencies.includes(name) && startedMs > 0
       );
     const found = await Promise.all(own);
+    const isSetUp = !isOneShot && mayBeSetUp(service) &&
+      (found.length > 0
+        ? await haveEnded(found, context)
+        : hasRun && applied?.ended?.includes(name));
+    // A container of other files says nothing about a run with these.
+    const runs = isApplied ? found.filter((each) => !isOutdated(each)) : found;
+    const owners = containers.filter(({ id }) => named.some((it) => it.id === id));
     return {
+      joined: [...listJoined(service, "service"), ...owners.map((it) => it.service)],
+      ...isSetUp && { run: "done" },
       ...{ name, config: service, containers: found, extras, hasImage: image !== undefined },
       replicas: service.scale ?? service.deploy?.replicas ?? 1,
-      ...isOneShot && { run: judgeRun(found, hasRun) },
+      ...isOneShot && { run: judgeRun(runs, hasRun) },
     };
   };
   const services = await Promise.all(names.map(readService));
   const orphans = others.filter(({ service }) => all?.includes(service) === false);
-  return { spec, config, services, orphans, isApplied };
+  const unexplained = services.flatMap((service) => service.containers)
+    .filter(({ id, difference }) => difference !== undefined && !applied?.containers[id]);
+  await refuseOtherOrigin(spec, { containers, unexplained }, context);
+  const changedResources = resources.filter(({ differing, digest }) =>
+    differing.length > 0 && applied?.differences?.includes(digest) === false
+  );
+  return { spec, config, services, orphans, resources, changedResources, isApplied };
 }
 
 function compare(
   { id, hash }: ComposeContainer,
-  now: { hash?: string | undefined; extras: string; applied?: AppliedProject | undefined } & {
-    isApplied: boolean | undefined;
+  now: {
+    readonly expected: ServiceHash | undefined;
+    readonly extras: string;
+    readonly applied: AppliedProject | undefined;
+    readonly isApplied: boolean | undefined;
   },
 ): ServiceContainer["difference"] {
   const extras = now.applied?.containers[id];
   const isKnown = now.isApplied && extras === now.extras;
-  if (hash !== now.hash) return isKnown ? "doubtful" : "outdated";
-  return extras === undefined || extras === now.extras ? undefined : "unnoticed";
+  const matches = hash === now.expected?.hash;
+  if (!matches && now.expected?.isExact) return isKnown ? "doubtful" : "outdated";
+  if (extras !== undefined && extras !== now.extras) return "unnoticed";
+  return matches || isKnown ? undefined : "unknown";
+}
+
+/** Whether a container refers to a network, or to one of the `named` containers, that has since been replaced. */
+function hasLostPeer(
+  { networks, joins }: ComposeContainer,
+  named: readonly DockerContainer[],
+  resources: readonly ProjectResource[],
+): boolean {
+  const hasLostNetwork = ({ kind, name, id }: ProjectResource) =>
+    kind === "network" && /^[\da-f]{64}$/.test(networks.get(name) ?? "") &&
+    networks.get(name) !== id;
+  return resources.some(hasLostNetwork) ||
+    named.some(({ id, name }) => !joins.some((it) => it === name || id.startsWith(it)));
+}
+
+/** Whether a service may end by design, although no other one awaits that. */
+function mayBeSetUp({ restart, ports, healthcheck }: ServiceConfig): boolean {
+  return restart === "no" && !ports && (!healthcheck || !!healthcheck.disable);
+}
+
+/** Whether all containers have ended well, soon after their start, and without being stopped. */
+async function haveEnded(
+  containers: readonly ComposeContainer[],
+  context: ProbeContext,
+): Promise<boolean> {
+  for (const { id, status, exitCode, startedMs, endedMs } of containers) {
+    if (status !== "exited" || exitCode !== 0 || endedMs - startedMs >= START_MAX_MS) return false;
+    if ((await listContainerEnds(id, context))?.at(-1)?.how === "requested") return false;
+  }
+  return true;
 }
 
 function findDetachment(
   { status, startedMs }: ComposeContainer,
-  joined: readonly ComposeContainer[],
+  joined: readonly Pick<ComposeContainer, "service" | "status" | "startedMs">[],
 ): string | undefined {
   if (status !== "running" && status !== "paused") return undefined;
-  const isNewer = (other: ComposeContainer) =>
+  const isNewer = (other: typeof joined[number]) =>
     other.status === "running" && other.startedMs > startedMs;
   // It joins only one container of a service that has several.
   const byService = Map.groupBy(joined, ({ service }) => service);
@@ -198,56 +277,38 @@ async function readWithoutFiles(spec: ProjectSpec, context: ProbeContext): Promi
   };
 }
 
-/** The paths at which something exists. Rejects with `HostError`. */
-export async function listExisting(
-  paths: readonly string[],
-  context: ProbeContext,
-): Promise<string[]> {
-  const found = await Promise.all(paths.map((path) => context.host.fileStatus(path, context)));
-  return paths.filter((_, index) => found[index] !== undefined);
-}
-
-/** Rejects with `HostError` if containers come from an existing file that the check omits. */
-async function refuseForeignFiles(
-  { paths }: ProjectSpec,
-  containers: readonly ComposeContainer[],
-  context: ProbeContext,
-): Promise<void> {
-  const others = new Set(containers.flatMap(({ files }) => files)).difference(new Set(paths));
-  if (others.size === 0) return;
-  const own = await Promise.all(paths.map((path) => context.host.realPath(path, context)));
-  for (const path of await listExisting([...others], context)) {
-    if (own.includes(await context.host.realPath(path, context))) continue;
-    throw new HostError(
-      `containers of the project ${
-        containers[0]!.project
-      } come from ${path}, which "path" omits; ` +
-        'add that file or remove it, or choose another name with "project"',
-    );
-  }
-}
-
 /** Whether a container must be replaced to match the files. */
 export function isOutdated({ difference }: ServiceContainer): boolean {
   return difference === "outdated" || difference === "unnoticed";
 }
 
-/** Whether the files have something that only a whole `up` brings about, with its one-shot services. */
-export function needsWholeUp({ services, isApplied }: Project): boolean {
-  return !isApplied &&
-    services.some(({ run, containers }) => run === "pending" || containers.some(isOutdated));
+/**
+ * Whether the files have something that only a whole `up` brings about, with its one-shot services. That is not so
+ * if one of those has failed, and neither it nor what it needs has changed since.
+ */
+export function needsWholeUp({ config, services, isApplied }: Project): boolean {
+  const outdated = services.filter(({ containers }) => containers.some(isOutdated));
+  const isStuck = services.some(({ name, run }) =>
+    run === "failed" && !outdated.some((it) => listNeeded(config, [name]).includes(it.name))
+  );
+  return !isApplied && !isStuck &&
+    (outdated.length > 0 || services.some(({ run }) => run === "pending"));
 }
 
 /** Remembers that the present containers come from the present files. Never rejects. */
 export async function rememberProject(
-  { config, services }: Project,
+  { config, services, resources }: Project,
   context: ProbeContext,
 ): Promise<void> {
   const ids = services.flatMap(({ containers, extras }) =>
     containers.map(({ id }) => [id, extras])
   );
-  await findMemory(config, context)
-    ?.write({ digest: digestConfig(config), containers: Object.fromEntries(ids.sort()) });
+  await findMemory(config, context)?.write({
+    digest: digestConfig(config),
+    containers: Object.fromEntries(ids.sort()),
+    differences: resources.flatMap(({ differing, digest }) => differing.length > 0 ? digest : []),
+    ended: services.flatMap(({ name, run }) => run === "done" ? name : []),
+  });
 }
 
 function findMemory({ name }: ProjectConfig, { memory }: ProbeContext) {

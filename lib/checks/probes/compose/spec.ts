@@ -7,7 +7,7 @@ import { quoteWord } from "../../../base/quote.ts";
 
 /** A Compose project, as its check names it. A change stores it. */
 export interface ProjectSpec {
-  /** Its Compose files. The folder of the first one is the project's. */
+  /** Its Compose files. */
   readonly paths: readonly string[];
   readonly profiles: readonly string[];
   /** Set if it has another name than Compose would choose. */
@@ -16,20 +16,32 @@ export interface ProjectSpec {
   readonly restarting: readonly string[];
   /** False if the check wants its containers stopped. */
   readonly mayRun: boolean;
+  /** Set if other files than `.env` have its variables. */
+  readonly envFiles?: readonly string[] | undefined;
+  /** Set if its folder is not that of its first file. */
+  readonly folder?: string | undefined;
 }
 
 /** The folder of a project. */
-export function findFolder({ paths }: ProjectSpec): string {
-  return dirname(paths[0]!);
+export function findFolder({ paths, folder }: ProjectSpec): string {
+  return folder ?? dirname(paths[0]!);
+}
+
+/** The files from which Compose takes the variables of a project. */
+export function listVariableFiles(spec: ProjectSpec): readonly string[] {
+  return spec.envFiles ?? [`${findFolder(spec)}/.env`];
 }
 
 /** The arguments of `docker` that select a project. */
-export function selectProject({ paths, profiles, name }: ProjectSpec): string[] {
+export function selectProject(spec: ProjectSpec): string[] {
+  const { paths, profiles, name, envFiles = [], folder } = spec;
   return [
     "compose",
     ...paths.map((path) => `--file=${path}`),
     ...profiles.map((profile) => `--profile=${profile}`),
     ...name === undefined ? [] : [`--project-name=${name}`],
+    ...envFiles.map((path) => `--env-file=${path}`),
+    ...folder === undefined ? [] : [`--project-directory=${folder}`],
   ];
 }
 

@@ -19,13 +19,13 @@ const [NOT_INSTALLED, STOPPED] = [127, 123];
 
 /**
  * Shell commands that enter the folder `$1`, and shift it. Compose files may use `$PWD` and `$HOME`, which must be
- * the same in each call.
+ * the same in each call. The repair removes orphans itself, whatever `.env` says.
  */
 export const ENTER_PROJECT = `${TOOL_ENVIRONMENT}
 cd -- "$1" 2>/dev/null || cd /
 shift
 [ -n "\${HOME:-}" ] || HOME=$(getent passwd "$(id -u)" | cut -d : -f 6)
-export HOME COMPOSE_IGNORE_ORPHANS=1`;
+export HOME COMPOSE_IGNORE_ORPHANS=1 COMPOSE_REMOVE_ORPHANS=0`;
 
 /** A connection to Docker's socket would start a Docker that somebody has stopped. Even `compose config` connects. */
 const REQUIRE_STARTED = `

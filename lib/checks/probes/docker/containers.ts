@@ -56,12 +56,19 @@ export interface InspectedObject {
   };
   readonly HostConfig: {
     readonly AutoRemove: boolean;
+    readonly NetworkMode?: string;
+    readonly IpcMode?: string;
+    readonly PidMode?: string;
     readonly RestartPolicy: { readonly Name: DockerContainer["restartPolicy"] | "" };
+  };
+  readonly NetworkSettings?: {
+    readonly Networks: Readonly<Record<string, { readonly NetworkID: string }>> | null;
   };
   readonly State: {
     readonly Status: DockerContainer["status"];
     readonly ExitCode: number;
     readonly StartedAt: string;
+    readonly FinishedAt: string;
     readonly Health?:
       | { readonly Status: DockerContainer["health"]; readonly FailingStreak: number }
       | null;
@@ -77,18 +84,24 @@ export async function listContainerIds(
   return nonBlankLines(await askDocker(["ps", "-aq", "--no-trunc", ...filters], context));
 }
 
-/** Those of the objects `names` that exist. Without a `type`, they may be containers, images or volumes. */
+/** Those of the objects `names` that exist. Without a `type`, they may be of any type. */
 export async function inspectObjects(
   names: readonly string[],
   context: ProbeContext,
-  type?: "container",
+  type?: "container" | "network" | "volume",
 ): Promise<Map<string, InspectedObject>> {
   if (names.length === 0) return new Map();
   const flags = type ? [`--type=${type}`] : [];
   const output = await runDocker(["inspect", ...flags, "--", ...names], context);
   // Docker prints the objects that exist in their order, and names each other one in an error.
   const errors = nonBlankLines(output.stderr);
-  const existing = names.filter((name) => !errors.some((line) => line.endsWith(`: ${name}`)));
+  const isMissing = (name: string) =>
+    errors.some((line) =>
+      [`: ${name}`, ` ${name} not found`, ` ${name}: no such volume`].some((it) =>
+        line.endsWith(it)
+      )
+    );
+  const existing = names.filter((name) => !isMissing(name));
   const all = parseOutput<InspectedObject[]>(output.stdout || "[]");
   if (all.length === existing.length) return new Map(existing.map((it, at) => [it, all[at]!]));
   throw programError("docker inspect failed", output);

@@ -8,7 +8,13 @@ import { ENTER_PROJECT } from "../../probes/docker/client.ts";
 import { findFolder, type ProjectSpec, selectProject } from "../../probes/compose/spec.ts";
 import type { Project } from "../../probes/compose/project.ts";
 import { programShell } from "../plan_text.ts";
-import type { ProgramOperation } from "../repair.ts";
+import type { Operation, ProgramOperation } from "../repair.ts";
+
+/** A program of a plan. */
+export type ProjectStep = Operation & ProgramOperation;
+
+/** The end of the name of a container that is being stopped for its successors. */
+export const RETIRING = "-retiring";
 
 /** Defines `list FILTER...`, which prints the ids of the containers of the project `$1`, and shifts that. */
 const LIST = `project=$1
@@ -49,6 +55,63 @@ while list --filter health=starting --filter status=running |
   xargs -r docker inspect -f '{{.RestartCount}}' 2>/dev/null | grep -qx 0; do sleep 1; done`,
 };
 
+/** Waits for the end of the one-shot services `$3` and following. If one fails, prints its log. */
+const FINISH = {
+  name: "await-one-shots",
+  text: `${ENTER_PROJECT}
+${LIST}
+for service; do
+  ids=$(list -a --filter "label=${LABEL}.service=$service") || exit
+  for id in $ids; do
+    status=$(docker wait "$id") || exit
+    [ "$status" != 0 ] || continue
+    echo '${SERVICE_LOG_HEAD.trim()}'
+    docker logs --tail 15 "$id" 2>&1
+    exit 1
+  done
+done`,
+};
+
+/**
+ * Waits until the containers of the service `$3` are healthy, apart from the old ones `$4`, and then stops and removes
+ * those. Without a health check, they must run for three seconds. If one fails, the new ones are removed instead,
+ * apart from `$5`. `$6` is set if the service may restart.
+ */
+const SWITCH = {
+  name: "switch-containers",
+  text: `${ENTER_PROJECT}
+${LIST}
+service=$1 old=$2 kept=$3 may_restart=$4
+others() { for id in $all; do case " $1 " in *" $id "*) ;; *) echo "$id" ;; esac; done; }
+all=$(list -a --no-trunc --filter "label=${LABEL}.service=$service") || exit
+new=$(others "$old $kept")
+[ -n "$new$kept" ] || exit 1
+[ -z "$new" ] || sleep 3
+for id in $(others "$old"); do
+  while :; do
+    state=$(docker inspect -f '{{.State.Status}},{{.RestartCount}},{{with .State.Health}}{{.Status}}{{end}}' "$id") || exit
+    case " $kept " in *" $id "*) tolerant=1 ;; *) tolerant=$may_restart ;; esac
+    case $tolerant:$state in
+    :running,0, | :running,0,healthy | 1:running,*, | 1:running,*,healthy) break ;;
+    :running,0,starting | 1:running,*,starting | 1:restarting,*) sleep 1 && continue ;;
+    *:running,*,unhealthy) fault='is unhealthy' ;;
+    *) fault='has ended' ;;
+    esac
+    echo '${SERVICE_LOG_HEAD.trim()}'
+    docker logs --tail 15 "$id" 2>&1
+    echo "the new container of $service $fault; the old one has not stopped"
+    printf '%s\\n' "$new" | xargs -r docker stop | xargs -r docker rm --force >/dev/null
+    exit 1
+  done
+done
+for id in $old; do
+  name=$(docker inspect -f '{{.Name}}' "$id") || exit
+  case $name in *${RETIRING}) ;; *) docker rename "$id" "\${name#/}${RETIRING}" || exit ;; esac
+done
+printf '%s\\n' "$old" | xargs -r docker stop >/dev/null || exit
+printf '%s\\n' "$old" | xargs -r docker rm --force >/dev/null`,
+};
+
 const RUN = { name: "in-project", text: `${ENTER_PROJECT}\nexec docker "$@"` };
 
 /** The program that runs a command of Docker for a project. */
@@ -72,6 +135,25 @@ export function composeProgram(
 /** The program that waits until the containers have started, and at least `seconds`. */
 export function awaitProgram({ spec, config }: Project, seconds: number): ProgramOperation {
   return { kind: "run", script: AWAIT, command: [findFolder(spec), config.name, String(seconds)] };
+}
+
+/** The program that waits for the end of one-shot services, and fails if one of them does. */
+export function finishProgram(
+  { spec, config }: Project,
+  services: readonly string[],
+): ProgramOperation {
+  return { kind: "run", script: FINISH, command: [findFolder(spec), config.name, ...services] };
+}
+
+/** The program that removes the `old` containers of a service once the others are healthy. The lists have ids. */
+export function switchProgram(
+  { spec, config }: Project,
+  service: string,
+  { old, kept }: Record<"old" | "kept", readonly string[]>,
+): ProgramOperation {
+  const mayRestart = spec.restarting.includes(service) ? "1" : "";
+  const args = [service, old.join(" "), kept.join(" "), mayRestart];
+  return { kind: "run", script: SWITCH, command: [findFolder(spec), config.name, ...args] };
 }
 
 /** The shell command by which Compose validates the files. */

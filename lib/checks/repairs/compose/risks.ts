@@ -1,9 +1,12 @@
 /**
- * Says in a plan what the rollback of a Compose project cannot restore.
+ * Says which changes of a Compose project are refused, and which risks the others have.
  * @module
  */
 import { listOneShots, nameImage, type ProjectConfig } from "../../probes/compose/config.ts";
 import type { ComposeContainer } from "../../probes/compose/containers.ts";
+import type { Project } from "../../probes/compose/project.ts";
+import { describeDifference } from "../../probes/compose/resources.ts";
+import { findStartFirstObstacle, wantsStartFirst } from "./start_first.ts";
 
 /** A tag without a digit, such as `latest` or `stable`, is meant to move. */
 const MOVING_TAG = /:[^\d/:$]+$/;
@@ -33,6 +36,51 @@ export function describeRisks(
     ...oneShots.length > 0
       ? [`a rollback runs the old one-shot services again, such as ${oneShots[0]}`]
       : [],
+    ...Object.entries(config.services).filter(([, service]) => wantsStartFirst(service))
+      .flatMap(([name, { volumes = [], healthcheck }]) => [
+        ...volumes.some(({ type, read_only }) => type !== "tmpfs" && !read_only)
+          ? [`with start-first, the old and the new ${name} write to their volumes at once`]
+          : [],
+        ...!healthcheck || healthcheck.disable
+          ? [
+            `${name} has start-first but no healthcheck in the file, so it may get requests too early`,
+          ]
+          : [],
+      ]),
   ];
   return risks.length === 0 ? "" : ` (warning: ${risks.join("; ")})`;
+}
+
+/** Why a plan refuses the `start-first` of a service; `undefined` if it refuses none. */
+export function findStartFirstRefusal({ services }: ProjectConfig): string | undefined {
+  return Object.entries(services).values().map(([name, service]) => {
+    const obstacle = wantsStartFirst(service) && findStartFirstObstacle(service);
+    return obstacle ? `${name} cannot have start-first with ${obstacle}` : undefined;
+  }).find(Boolean);
+}
+
+/**
+ * Why the changed networks and volumes of a project cannot be replaced; `undefined` if they can. `raw` is the
+ * configuration with its variables, if the plan may not have known their new values.
+ */
+export function findResourceRefusal(
+  { changedResources, services, orphans }: Project,
+  raw?: ProjectConfig,
+): string | undefined {
+  const own = [...services.flatMap(({ containers }) => containers), ...orphans].map(({ id }) => id);
+  return changedResources.values().map((resource) => {
+    const { kind, key, attached } = resource;
+    const difference = describeDifference(resource);
+    if (kind === "volume") {
+      return `${difference}, and is never removed; give the new one another name, and copy the data`;
+    }
+    const foreign = attached.entries().find(([id]) => !own.includes(id))?.[1];
+    if (foreign !== undefined) {
+      return `${difference}, but the container ${foreign} uses it; ` +
+        "disconnect that, or give the network another name";
+    }
+    return JSON.stringify(raw?.networks?.[key] ?? {}).includes("$")
+      ? `${difference}, but no plan can show that outage for a network with variables; give it another name`
+      : undefined;
+  }).find(Boolean);
 }

@@ -2,7 +2,7 @@
  * Says in a dry run what the subscribed services would do after a repair.
  * @module
  */
-import { HostError, ignoreHostError } from "../../../base/errors.ts";
+import { HostError } from "../../../base/errors.ts";
 import { unitName } from "../../probes/service_managers.ts";
 import { listDependents } from "../../probes/unit_relations.ts";
 import { findServiceTraits } from "../../repairs/restarts.ts";
@@ -10,7 +10,7 @@ import { findChangeGroups } from "../../../model/change_groups.ts";
 import type { Check } from "../../../model/check.ts";
 import { findUserProgram } from "../../probe_runs.ts";
 import { findType } from "../../registry.ts";
-import type { RepairPlan } from "../../repairs/repair.ts";
+import { type RepairPlan, RepairRefusal } from "../../repairs/repair.ts";
 import { findManagedPath } from "../../repairs/traits.ts";
 import { checkProblem } from "../authorize.ts";
 import { forecastProject, type ProjectCause } from "./project_forecast.ts";
@@ -30,7 +30,7 @@ export class ServiceForecast {
     this.#units = units;
   }
 
-  /** Such as `, then reload nginx`, or `, then restart db with shop.service`. */
+  /** Such as `, then reload nginx`, or `, then restart db with shop.service`. Rejects with `RepairRefusal`. */
   async describe(check: Check, plan: RepairPlan | undefined): Promise<string> {
     const { name, isFollowed } = check;
     const groups = isFollowed ? findChangeGroups(this.#checks) : [];
@@ -40,7 +40,7 @@ export class ServiceForecast {
       const verb = verbs.get(name);
       if (verb === undefined || traits === undefined) continue;
       if (traits.project) {
-        const cause = { verb, path: findManagedPath(check)?.path, plan };
+        const cause = { check: name, verb, path: findManagedPath(check)?.path, plan };
         const steps = traits.mayRun ? await this.#describeProject(service, cause) : "";
         text += `, then ${traits.mayRun ? "update" : "validate"} ${traits.name}${steps}`;
         continue;
@@ -61,10 +61,14 @@ export class ServiceForecast {
     const command = findUserProgram(findType(check))!.formatCommand(check.fields);
     run.audit?.before({ event: "command_started", check: check.name, command });
     const project = findServiceTraits(revealed.real)!.project!;
-    // The check of the project reports a Docker that does not answer.
-    return await ignoreHostError(
-      this.#units.askDocker((context) => forecastProject(project, cause, context)),
-    ) ?? "";
+    const isRollback = run.isRollback?.(cause.check) ?? false;
+    return await this.#units.askDocker((context) =>
+      forecastProject(project, { ...cause, isRollback }, context)
+    ).catch((error) => {
+      // The check of the project reports a Docker that does not answer.
+      if (error instanceof HostError && !(error instanceof RepairRefusal)) return "";
+      throw error;
+    });
   }
 
   #listDependents(unit: string): Promise<string[]> {

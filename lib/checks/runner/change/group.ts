@@ -378,11 +378,13 @@ class GroupChange {
   #hasWorked(services: readonly ChangedService[], { differing }: ChangeSubject): boolean {
     const { run: { limits }, pipeline: { owed } } = this.#members[0]!;
     const affected = services.filter((each) => chooseVerb(each, differing));
-    const serves = (each: ChangedService) => isWorking(each, each) || each.sockets.length > 0;
+    const isUnstarted = this.#parts.some(({ check }) => owed.findRestart(check, ["unstarted"]));
+    // A first installation that has failed may leave some containers of a project running.
+    const serves = (each: ChangedService) =>
+      (isWorking(each, each) && !(isUnstarted && each.isPartial)) || each.sockets.length > 0;
     if (affected.length === 0 || affected.some(serves)) return true;
     return this.#listUnended().length > 0 ||
-      (!this.#parts.some(({ check }) => owed.findRestart(check, ["unstarted"])) &&
-        affected.some(({ task }) => limits?.hasPassed(task.check.name)));
+      (!isUnstarted && affected.some(({ task }) => limits?.hasPassed(task.check.name)));
   }
 
   async #informLimits(

@@ -9,27 +9,41 @@ import type { ProbeContext } from "../../check_type.ts";
 import { type ComposeDraft, readConfig } from "../../probes/compose/config.ts";
 import type { ProjectSpec } from "../../probes/compose/spec.ts";
 import { readProject } from "../../probes/compose/project.ts";
-import { listEnvFiles, listReaders, NO_PATH, planProject } from "../../repairs/compose/plan.ts";
-import { describeRisks } from "../../repairs/compose/risks.ts";
-import type { RepairPlan } from "../../repairs/repair.ts";
+import { planProject, planRestart } from "../../repairs/compose/plan.ts";
+import { listEnvFiles, listReaders, NO_PATH } from "../../repairs/compose/readers.ts";
+import {
+  describeRisks,
+  findResourceRefusal,
+  findStartFirstRefusal,
+} from "../../repairs/compose/risks.ts";
+import { type RepairPlan, RepairRefusal } from "../../repairs/repair.ts";
 
 /** The repair of a check that a project subscribes to. */
 export interface ProjectCause {
+  readonly check: string;
+  /** Set if it restores an earlier file, which is never refused. */
+  readonly isRollback?: boolean;
   readonly verb: Verb;
   /** The path that the check manages. */
   readonly path: string | undefined;
   readonly plan: RepairPlan | undefined;
 }
 
-/** Such as `: create cache, replace web`, to follow the name of the project. Rejects with `HostError`. */
+/**
+ * Such as `: create cache, replace web`, to follow the name of the project. Rejects with `HostError`, and with
+ * `RepairRefusal` if the new file cannot work.
+ */
 export async function forecastProject(
   spec: ProjectSpec,
-  { verb, path = NO_PATH, plan }: ProjectCause,
+  { verb, path = NO_PATH, plan, isRollback }: ProjectCause,
   context: ProbeContext,
 ): Promise<string> {
   const draft = spec.paths.includes(path) ? findDraft(path, plan) : undefined;
   const project = await readProject(spec, context, draft);
   const raw = await readConfig(spec, context, { draft, isRaw: true });
+  const refusal = draft && !isRollback && project.config &&
+    (findStartFirstRefusal(project.config) ?? findResourceRefusal(project, raw));
+  if (refusal) throw new RepairRefusal(refusal);
   if (project.config === undefined) {
     // An env file may still be missing, so only the names of the services are known.
     if (draft === undefined) return "";
@@ -44,7 +58,7 @@ export async function forecastProject(
   const containers = project.services.flatMap((service) => service.containers);
   const risks = describeRisks(project.config, containers);
   if (draft !== undefined) {
-    const { preparations, changes } = planProject(project, { isChange: true });
+    const { preparations, changes } = planProject(project, "change");
     const steps = join([...preparations, ...changes].map(({ words }) => words));
     return steps ? steps + risks : ", which changes no container";
   }
@@ -54,7 +68,10 @@ export async function forecastProject(
   ).map(({ name }) => name);
   const readers = verb === "restart" ? listReaders(project, [path], raw) : [];
   const restarted = readers.filter((name) => !replaced.includes(name));
-  return join([phrase("replace", replaced), phrase("restart", restarted)]);
+  return join([
+    phrase("replace", replaced),
+    ...planRestart(project, restarted).map(({ words }) => words),
+  ]);
 }
 
 function findDraft(path: string, plan: RepairPlan | undefined): ComposeDraft | undefined {

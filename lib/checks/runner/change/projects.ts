@@ -8,22 +8,18 @@ import type { ProbeContext } from "../../check_type.ts";
 import { readConfig } from "../../probes/compose/config.ts";
 import type { ComposeContainer } from "../../probes/compose/containers.ts";
 import type { ProjectSpec } from "../../probes/compose/spec.ts";
-import { describeState } from "../../probes/compose/faults.ts";
+import { describeState, listFaults } from "../../probes/compose/faults.ts";
+import { listExisting } from "../../probes/compose/origin.ts";
 import {
-  listExisting,
   type Project,
   readProject,
   rememberProject,
   type UnreadProject,
 } from "../../probes/compose/project.ts";
-import {
-  listReaders,
-  planProject,
-  planRestart,
-  planStop,
-  type ProjectStep,
-} from "../../repairs/compose/plan.ts";
-import { awaitProgram } from "../../repairs/compose/programs.ts";
+import { planProject, planRestart, planStop } from "../../repairs/compose/plan.ts";
+import { awaitProgram, type ProjectStep } from "../../repairs/compose/programs.ts";
+import { listReaders } from "../../repairs/compose/readers.ts";
+import { findResourceRefusal } from "../../repairs/compose/risks.ts";
 import type { UnitBefore, UnitPart } from "../../repairs/units.ts";
 
 /** A project in the record of a change. */
@@ -62,6 +58,7 @@ export class Projects {
     const isAwaitingRestart = !runs && containers.some(({ status }) => status === "restarting");
     return {
       ...{ unit, parts, isAwaitingRestart, restarts: 0, uptimeMs: undefined },
+      isPartial: !project.config || listFaults(project).length > 0,
       state: runs ? "running" : isAwaitingRestart ? "crashed" : "stopped",
       isStarting: !!project.config &&
         project.services.some(({ containers }) => containers.some((it) => it.isStarting)),
@@ -71,20 +68,39 @@ export class Projects {
   }
 
   /** Makes the containers match the files, and restarts those that read a changed path. It is safe to repeat. */
-  async bringUp(recorded: RecordedProject, { run, announce }: ProjectRunner): Promise<void> {
+  async bringUp(
+    recorded: RecordedProject,
+    { run, announce }: ProjectRunner,
+    cause: "change" | "rollback",
+  ): Promise<void> {
     if (!recorded.mayRun) return;
     let before = await this.#require(recorded);
-    const { preparations } = planProject(before, { isChange: true });
+    const { preparations } = planProject(before, cause);
     for (const step of preparations) await run(step);
     if (preparations.length > 0) before = await this.#require(recorded);
+    if (cause === "change") await this.#refuseResources(before);
+    // What a rollback cannot replace must not keep it from restoring the containers.
+    else if (findResourceRefusal(before)) before = { ...before, changedResources: [] };
     await announce?.();
-    for (const step of planProject(before, { isChange: true }).changes) await run(step);
+    for (const step of planProject(before, cause).changes) await run(step);
     const after = await this.#require(recorded);
     await this.#ask((context) => rememberProject(after, context));
-    for (const step of planRestart(after, await this.#listUnrestarted(recorded, before, after))) {
-      await run(step);
+    const restarts = planRestart(after, await this.#listUnrestarted(recorded, before, after));
+    for (const step of restarts) await run(step);
+    if (restarts.length > 0) {
+      const restarted = await this.#require(recorded);
+      await this.#ask((context) => rememberProject(restarted, context));
     }
     await run(awaitProgram(after, 0));
+  }
+
+  /** Whether somebody has run `docker compose down`. No step of a change removes both containers and networks. */
+  async isTakenDown(spec: ProjectSpec): Promise<boolean> {
+    const project = await this.#read(spec);
+    if (project.config === undefined) return false;
+    const networks = project.resources.filter(({ kind }) => kind === "network");
+    return networks.length > 0 && networks.every(({ exists }) => !exists) &&
+      project.orphans.length + listParts(project).length === 0;
   }
 
   /** Stops the containers. A rollback may have removed the files by then. */
@@ -96,6 +112,13 @@ export class Projects {
       const ids = project.containers.map(({ id }) => id);
       await run({ kind: "run", command: ["docker", "stop", ...ids] });
     }
+  }
+
+  async #refuseResources(project: Project): Promise<void> {
+    if (project.changedResources.length === 0) return;
+    const raw = await this.#ask((context) => readConfig(project.spec, context, { isRaw: true }));
+    const refusal = findResourceRefusal(project, raw);
+    if (refusal !== undefined) throw new HostError(refusal);
   }
 
   async #listUnrestarted(

@@ -129,17 +129,20 @@ export async function restartServices(
   }
   const errors: unknown[] = [];
   await units.recoverSockets(record.services, run).catch((error) => errors.push(error));
+  const restarts: RecordedService[] = [];
   for (const service of sortForRestart(record.restarts)) {
+    if (service.project && await units.projects.isTakenDown(service.project)) continue;
+    restarts.push(service);
     if (hasStartedSince(service, await units.readService(service))) continue;
     const recovered = service.project
-      ? units.projects.bringUp(service.project, runSteps(service))
+      ? units.projects.bringUp(service.project, runSteps(service), "rollback")
       : units.recover(service, run);
     await recovered.catch((error) => service.wasDown || errors.push(error));
   }
   if (errors.length > 0) throw errors[0];
   await units.startDependents(record.restarts, run);
   if (record.restarts.length > 0 && !closing.aborted) await pause(SETTLE_MS, timers, closing);
-  for (const service of record.restarts) {
+  for (const service of restarts) {
     const now = await units.readService(service);
     const isComing = now.state === "starting" || now.isAwaitingRestart;
     if (service.project?.mayRun === false) continue;

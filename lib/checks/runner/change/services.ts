@@ -10,7 +10,7 @@ import { pause } from "../../../base/platform/on_abort.ts";
 import type { Task } from "../task.ts";
 import { isWorking, type RecordedService } from "./states.ts";
 import type { ProjectSpec } from "../../probes/compose/spec.ts";
-import { NO_PATH } from "../../repairs/compose/plan.ts";
+import { NO_PATH } from "../../repairs/compose/readers.ts";
 import { findManagedPath } from "../../repairs/traits.ts";
 import { findServiceTraits } from "../../repairs/restarts.ts";
 

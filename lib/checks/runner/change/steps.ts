@@ -6,7 +6,7 @@
  */
 import { quote } from "../../../base/quote.ts";
 import { messageOf } from "../../outcomes.ts";
-import type { ProjectStep } from "../../repairs/compose/plan.ts";
+import type { ProjectStep } from "../../repairs/compose/programs.ts";
 import { planCall } from "../../repairs/calls.ts";
 import { describeCall, programShell } from "../../repairs/plan_text.ts";
 import { needsNoRestart, type Operation, type ProgramOperation } from "../../repairs/repair.ts";
@@ -284,7 +284,7 @@ export class ChangeSteps {
     const announce = () => changes.record(this.#change, { type: "restarting", service: recorded });
     if (recorded.project) {
       const run = (step: ProjectStep) => this.#runProjectStep(service, step);
-      return await units.projects.bringUp(recorded.project, { run, announce });
+      return await units.projects.bringUp(recorded.project, { run, announce }, "change");
     }
     if (isUp || !recorded.wasDown || recorded.runsOnce) {
       await announce();

@@ -6,12 +6,13 @@
 import { literalPath } from "../../../base/paths.ts";
 import type { FieldValue } from "../../../model/check.ts";
 import type { FieldValues } from "../../check_type.ts";
-import { findFolder, type ProjectSpec } from "../../probes/compose/spec.ts";
+import { findFolder, listVariableFiles, type ProjectSpec } from "../../probes/compose/spec.ts";
 import { needsWholeUp, type Project, type UnreadProject } from "../../probes/compose/project.ts";
 import { planProject, planStop } from "../../repairs/compose/plan.ts";
 import { awaitProgram, formatValidation } from "../../repairs/compose/programs.ts";
 import { describeRisks } from "../../repairs/compose/risks.ts";
 import { type RepairPlan, type RepairTraits } from "../../repairs/repair.ts";
+import { listMounts } from "./mounts.ts";
 
 /** The wait after a start, so that the recheck sees a container that ends at once. */
 const SETTLE_SECONDS = 3;
@@ -25,6 +26,8 @@ export function readSpec(fields: FieldValues): ProjectSpec {
     name: fields.project === undefined ? undefined : String(fields.project),
     restarting: list(fields.allow_restarts),
     mayRun: fields.running !== false,
+    envFiles: list(fields.env_file).length > 0 ? list(fields.env_file).map(literalPath) : undefined,
+    folder: list(fields.project_directory).map(literalPath)[0],
   };
 }
 
@@ -52,7 +55,17 @@ export const COMPOSE_REPAIR: RepairTraits = {
   },
   listOwnFiles(fields) {
     const spec = readSpec(fields);
-    return [...spec.paths, `${findFolder(spec)}/.env`];
+    return [...spec.paths, ...listVariableFiles(spec)];
+  },
+  listMountedFiles(fields, read) {
+    const spec = readSpec(fields);
+    return spec.paths.flatMap((path) => listMounts(read(path), findFolder(spec)));
+  },
+  listOmittedFiles(fields) {
+    const { paths } = readSpec(fields);
+    const base = /^(.*\/(?:docker-)?compose)\.ya?ml$/.exec(paths[0] ?? "")?.[1];
+    const overrides = base ? [`${base}.override.yaml`, `${base}.override.yml`] : [];
+    return overrides.filter((path) => !paths.includes(path));
   },
 };
 
@@ -60,7 +73,7 @@ export const COMPOSE_REPAIR: RepairTraits = {
 export function planRepair(project: Project | UnreadProject): RepairPlan {
   if (project.config === undefined) return planWithoutFiles(project);
   if (!project.spec.mayRun) return { operations: planStop(project) };
-  const { preparations, changes } = planProject(project, { isChange: false });
+  const { preparations, changes } = planProject(project, "drift");
   const failed = project.services.find(({ run }) => run === "failed");
   if (changes.length > 0) {
     const containers = project.services.flatMap((service) => service.containers);

@@ -55,7 +55,15 @@ const FIELDS = {
   path: required(
     listOf(PATH),
     "The Compose file, followed by any override files. Compose finds no other file by itself, " +
-      "apart from `.env` beside the first one.",
+      "apart from `.env` in the project directory.",
+  ),
+  env_file: optional(
+    listOf(PATH),
+    "The files with the variables of the Compose files, in place of `.env`, as with `--env-file`.",
+  ),
+  project_directory: optional(
+    PATH,
+    "The directory that relative paths start from. By default, it is that of the first file.",
   ),
   profiles: optional(listOf(NAME), "The profiles to activate."),
   project: optional(
@@ -78,13 +86,14 @@ const FIELDS = {
   reload_after: optional(
     listOf(NAME),
     "Names of the checks of further files that Compose reads, such as included ones. They " +
-      "change and roll back with the project. The checks of `path` and of `.env` are added " +
+      "change and roll back with the project. The checks of `path`, `env_file` and `.env` are added " +
       "automatically. Requires `repair`.",
   ),
   restart_after: optional(
     listOf(NAME),
     "Like `reload_after`, but the services that mount a changed file also restart. If " +
-      "neither Compose nor a mount uses the file, all services restart.",
+      "neither Compose nor a mount uses the file, all services restart. The checks of files that are " +
+      "mounted alone are added automatically, unless they have an `action`.",
   ),
 };
 
@@ -94,6 +103,7 @@ export const COMPOSE: CheckType = defineCheckType({
   summary: "Passes if the containers of a Docker Compose project match its files, run, and are " +
     "not unhealthy.",
   fields: FIELDS,
+  addedFields: { "0.14.0": ["env_file", "project_directory"] },
   readsFiles: () => true,
   // A Compose file can read any file, and reach the network.
   runs: { program: "user", formatCommand: (fields) => formatConfigCommand(readSpec(fields)) },
@@ -141,7 +151,8 @@ async function readStarted(
     const project = await readProject(spec, context);
     if (project.config === undefined) return project;
     const containers = project.services.flatMap((service) => service.containers);
-    const isComplete = containers.length > 0 && !containers.some(isOutdated) &&
+    const isComplete = containers.length > 0 &&
+      !containers.some((each) => isOutdated(each) || each.difference === "unknown") &&
       project.services.every(({ run = "done" }) => run === "done");
     if (isComplete || isRepaired) await rememberProject(project, context);
     if (isRepaired && !isComplete) {

@@ -1,0 +1,120 @@
+/**
+ * Compares the networks and volumes of a Compose project with its files. `up` keeps one that exists, whatever the
+ * files say.
+ * @module
+ */
+import type { ProbeContext } from "../../probe_context.ts";
+import { inspectObjects } from "../docker/containers.ts";
+import { digestConfig, type ProjectConfig, type ResourceConfig } from "./config.ts";
+
+/** The parts of a network or a volume in the output of `docker inspect` that are read here. */
+interface InspectedResource {
+  readonly Id?: string;
+  readonly Driver?: string;
+  readonly Options?: Readonly<Record<string, string>> | null;
+  readonly Internal?: boolean;
+  readonly Attachable?: boolean;
+  readonly EnableIPv6?: boolean;
+  readonly IPAM?: {
+    readonly Config: readonly { Subnet?: string; Gateway?: string; IPRange?: string }[] | null;
+  };
+  readonly Containers?: Readonly<Record<string, { readonly Name: string }>> | null;
+  readonly Mountpoint?: string;
+}
+
+/** A network or a volume that Compose creates for the active services. */
+export interface WantedResource {
+  readonly kind: "network" | "volume";
+  /** Its key in the files, and Docker's name for it. */
+  readonly key: string;
+  readonly name: string;
+  readonly config: ResourceConfig;
+  /** The services that use it. */
+  readonly users: readonly string[];
+}
+
+/** Such a network or volume, and what Docker has. */
+export interface ProjectResource extends WantedResource {
+  readonly exists: boolean;
+  /** Only a network has one. */
+  readonly id: string | undefined;
+  /** The names of the running containers in a network, by their ids. */
+  readonly attached: ReadonlyMap<string, string>;
+  /** The fields of the files that Docker has otherwise. */
+  readonly differing: readonly string[];
+  /** Identifies the definition and its difference from Docker. */
+  readonly digest: string;
+}
+
+/** The networks and volumes of the active services, apart from the external ones. */
+export function listWantedResources(project: ProjectConfig): WantedResource[] {
+  const services = Object.entries(project.services);
+  return (["network", "volume"] as const).flatMap((kind) =>
+    Object.entries(project[`${kind}s`] ?? {}).flatMap(([key, config]) => {
+      const users = services.filter(([, { networks = {}, volumes = [] }]) =>
+        kind === "network"
+          ? key in networks
+          : volumes.some(({ type, source }) => type === "volume" && source === key)
+      ).map(([name]) => name);
+      const isOwn = config?.name !== undefined && !config.external && users.length > 0;
+      return isOwn ? { kind, key, name: config.name, config, users } : [];
+    })
+  );
+}
+
+/** Compares a resource with what an inspection without a type has `found` by its name. Rejects with `HostError`. */
+export async function readResource(
+  wanted: WantedResource,
+  found: InspectedResource | undefined,
+  context: ProbeContext,
+): Promise<ProjectResource> {
+  const { kind, name, config } = wanted;
+  // An object of another kind may have the same name.
+  const isOther = found && !((kind === "network" ? "IPAM" : "Mountpoint") in found);
+  const actual: InspectedResource | undefined = isOther
+    ? (await inspectObjects([name], context, kind)).get(name)
+    : found;
+  const differing = actual ? listDiffering(wanted, actual) : [];
+  // An overlay network also lists its load balancer.
+  const attached = Object.entries(actual?.Containers ?? {}).filter(([id]) => !id.startsWith("lb-"));
+  return {
+    ...wanted,
+    exists: actual !== undefined,
+    id: actual?.Id,
+    attached: new Map(attached.map(([id, { Name }]) => [id, Name])),
+    differing,
+    digest: digestConfig([kind, config, differing]),
+  };
+}
+
+/** Docker may add options and addresses to a network, so only those of the files are compared. */
+function listDiffering({ kind, config }: WantedResource, actual: InspectedResource): string[] {
+  const { driver, driver_opts: options = {}, ipam } = config;
+  const keys = Object.keys({ ...options, ...kind === "volume" && actual.Options });
+  const isSame = (wanted: string | undefined, found: string | undefined) =>
+    wanted === undefined || normalizeAddress(wanted) === normalizeAddress(found ?? "");
+  const matches = {
+    driver: [undefined, "default"].includes(driver) ||
+      [driver, `${driver}:latest`].includes(actual.Driver),
+    driver_opts: keys.every((key) => options[key] === actual.Options?.[key]),
+    internal: !!config.internal === !!actual.Internal,
+    attachable: !config.attachable || actual.Attachable,
+    enable_ipv6: !config.enable_ipv6 || actual.EnableIPv6,
+    ipam: (ipam?.config ?? []).every(({ subnet, gateway, ip_range }) =>
+      actual.IPAM?.Config?.some(({ Subnet, Gateway, IPRange }) =>
+        isSame(subnet, Subnet) && isSame(gateway, Gateway) && isSame(ip_range, IPRange)
+      )
+    ),
+  };
+  return Object.entries(matches).flatMap(([field, isMet]) => isMet ? [] : field);
+}
+
+/** An IPv6 address has several spellings. */
+function normalizeAddress(text: string): string {
+  return text.replace(/^[^/]*:[^/]*/, (it) => URL.parse(`http://[${it}]`)?.hostname ?? it);
+}
+
+/** Such as `the network back differs from the file in internal`. */
+export function describeDifference({ kind, key, differing }: ProjectResource): string {
+  return `the ${kind} ${key} differs from the file in ${differing.join(" and ")}`;
+}

@@ -1,0 +1,85 @@
+/**
+ * Replaces the containers of a service with `deploy.update_config.order: start-first`: the new ones start beside the
+ * old ones, which stop only when the new ones are healthy. Compose itself ignores that field.
+ *
+ * The steps follow from the containers alone, so the next plan completes or reverts an interrupted replacement.
+ * @module
+ */
+import { listNeeded, type ServiceConfig } from "../../probes/compose/config.ts";
+import type { Project, ProjectService, ServiceContainer } from "../../probes/compose/project.ts";
+import { wording } from "../steps.ts";
+import {
+  composeProgram,
+  dockerProgram,
+  type ProjectStep,
+  RETIRING,
+  switchProgram,
+} from "./programs.ts";
+
+/** Whether the files ask for `start-first`. */
+export function wantsStartFirst({ deploy }: ServiceConfig): boolean {
+  return deploy?.update_config?.order === "start-first";
+}
+
+/** Why two containers of a service cannot run at once, and the remedy; `undefined` if they can. */
+export function findStartFirstObstacle(service: ServiceConfig): string | undefined {
+  const { ports = [], networks = {}, network_mode: mode = "", container_name } = service;
+  const useProxy = "put a proxy in front of it, in a network that they share";
+  if (container_name !== undefined) return "a container_name; remove that";
+  if (/^(?:host$|service:|container:)/.test(mode)) return `a shared network_mode; ${useProxy}`;
+  // Docker chooses a free port for 0, and from a range.
+  if (ports.some(({ published }) => /^[1-9]\d*$/.test(String(published)))) {
+    return `a fixed host port; ${useProxy}, and publish the port there`;
+  }
+  const isFixed = service.mac_address ||
+    Object.values(networks).some((it) => it?.ipv4_address || it?.ipv6_address || it?.mac_address);
+  return isFixed ? "a fixed address; remove that, and reach it by its name" : undefined;
+}
+
+/** Whether new containers of a service can start beside some that run. */
+export function startsFirst({ config, containers, replicas, run }: ProjectService): boolean {
+  return wantsStartFirst(config) && !findStartFirstObstacle(config) && !run && replicas > 0 &&
+    containers.some(({ status }) => status === "running");
+}
+
+/** Whether a container was being stopped for its successors. Docker completes that stop without its client. */
+export function isRetiring({ name }: ServiceContainer): boolean {
+  return name.endsWith(RETIRING);
+}
+
+/** Plans the steps that leave a service with as many containers as it asks for, none of which `isStale`. */
+export function planSwitch(
+  project: Project,
+  { name, containers, replicas }: ProjectService,
+  { isStale, verb }: {
+    readonly isStale: (container: ServiceContainer) => boolean;
+    readonly verb: "replace" | "restart";
+  },
+): ProjectStep[] {
+  const running = containers.filter(({ status }) => status === "running");
+  const working = running.filter(({ health }) => health !== "unhealthy");
+  const serving = working.length > 0 ? working : running;
+  const kept = working.filter((each) => !isStale(each) && !isRetiring(each))
+    .sort((a, b) => a.createdMs - b.createdMs).slice(0, replicas);
+  const listIds = (all: readonly ServiceContainer[], but: readonly ServiceContainer[]) =>
+    all.filter((each) => !but.includes(each)).map(({ id }) => id);
+  const idle = listIds(containers, serving);
+  const scale = `--no-recreate --scale=${name}=${serving.length + replicas - kept.length}`;
+  const needed = listNeeded(project.config, [name]);
+  const lasting = project.services.filter((it) => !it.run && needed.includes(it.name));
+  return [
+    ...idle.length === 0 ? [] : [
+      dockerProgram(project, ["stop", ...idle]),
+      dockerProgram(project, ["rm", "--force", ...idle]),
+    ],
+    ...kept.length === replicas ? [] : [
+      // With `--no-deps`, some releases of Compose would give the containers another hash.
+      composeProgram(project, `up --no-start ${scale}`, [name]),
+      composeProgram(project, `up --detach --no-deps ${scale}`, lasting.map((it) => it.name)),
+    ],
+    {
+      ...switchProgram(project, name, { old: listIds(serving, kept), kept: listIds(kept, []) }),
+      ...wording(verb, `${name} (start-first)`),
+    },
+  ];
+}
