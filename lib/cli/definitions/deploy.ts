@@ -20,7 +20,7 @@ export const LAST_WATCH_MS = 30_000;
 
 const { "batch-size": _size, "stage-delay": _delay, ...SETTINGS } = SCHEDULE_FLAGS;
 
-/** The flags that turn a role into a schedule. A fleet file uses keys instead. */
+/** The flags that turn a role into a schedule. A fleet file uses keys instead, and takes only `-var`. */
 export const ROLE_FLAGS = {
   name: {
     field: "name",
@@ -165,7 +165,8 @@ const ABOUT_FILE = "FILE is a fleet file or a role. A role becomes one schedule,
   "after the file. If that schedule already exists, it keeps its current settings, such as its " +
   "interval, and the flags that you give override them. Variables are not kept, so give -var and " +
   "-vars again each time. If the schedule is new and gcheck is not running on a terminal, as in " +
-  "a script, you must select the members with -target or -nodes.";
+  "a script, you must select the members with -target or -nodes. With a fleet file, -var " +
+  "overrides that variable in each schedule that uses it.";
 
 /** The commands, in the order in which help lists them. */
 export const DEPLOY_COMMANDS = {

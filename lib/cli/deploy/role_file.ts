@@ -45,7 +45,7 @@ export async function readWanted(
   const { argument: path = "", prunes } = context.settings;
   const source = path === "-" ? undefined : await readIfFleet(context, path);
   if (source !== undefined) {
-    const [flag] = listGivenFlags(context.settings);
+    const flag = listGivenFlags(context.settings).find((each) => each !== "var");
     if (flag !== undefined) {
       throw new UsageError(
         `flag -${flag} is for a role, and ${shownPath(path)} is a fleet file: set it in that file`,
@@ -77,7 +77,9 @@ export async function readWanted(
   const wanted = await readSchedule(own, { name, place: shownPath(path) });
   const isNamedByFile = context.settings.name === undefined;
   const origin = { ...await locateFile(context), isRole: true, isNamedByFile };
-  return wanted && { file: { wanted: [wanted], listsAllSchedules: false, origin }, ...state };
+  const overridden = Object.keys(context.settings.variables ?? {});
+  return wanted &&
+    { file: { wanted: [{ ...wanted, overridden }], listsAllSchedules: false, origin }, ...state };
 }
 
 /**

@@ -101,6 +101,8 @@ export interface ScheduleOrigin {
   readonly fleet?: string | undefined;
   /** The names of the variables that it was given. */
   readonly variables: readonly string[];
+  /** Those that came from `-var`, if any. A fleet file must not replace them unnoticed. */
+  readonly overridden?: readonly string[] | undefined;
 }
 
 /** The outcome of a deployment, for a notification. */

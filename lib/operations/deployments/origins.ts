@@ -27,6 +27,7 @@ export const ORIGIN: Codec<ScheduleOrigin> = record<ScheduleOrigin>({
   path: text({ max: PATH_MAX_BYTES }),
   fleet: optional(SCHEDULE_NAME),
   variables: list(text({ max: PATH_MAX_BYTES })),
+  overridden: optional(list(text({ max: PATH_MAX_BYTES }))),
 });
 
 /** Opens the map. Raises `StoreError`. */

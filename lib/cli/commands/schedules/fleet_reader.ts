@@ -23,11 +23,13 @@ import type { Deployment } from "../../../operations/deployments/record.ts";
 /** A schedule of a fleet file, with its checks. */
 export interface Wanted {
   /** A context whose settings come from the keys of this schedule. */
-  readonly context: ContextWith<"rollout">;
+  readonly context: ContextWith<"rollout" | "variables">;
   /** For messages. */
   readonly place: ValueSource;
   readonly draft: Draft;
   readonly variables?: GivenVariables | undefined;
+  /** The names of the variables that `-var` has set on the command line. */
+  readonly overridden?: readonly string[] | undefined;
   /** As in `DeploymentStep`. */
   readonly restoredKey?: string | undefined;
 }
@@ -82,24 +84,36 @@ export async function readFleetFile(
  * check files. Raises `UsageError`.
  */
 export async function readFleet(
-  context: ContextWith<"rollout" | WatchSetting>,
+  context: ContextWith<"rollout" | "variables" | WatchSetting>,
   path: string,
   source: SourceText,
 ): Promise<Wanted[] | undefined> {
   const listed = await parseFleetFile(shownPath(path), source, (text) => warn(context, text));
   const wanted: Wanted[] = [];
   const sharedVariables = new SharedVariables();
+  const overrides = context.settings.variables ?? {};
+  const overridden = Object.keys(overrides);
   for (const { name, place, settings } of listed) {
     const { rollout = settings.rollout } = context.settings;
     const watch = chooseWatchSettings(context.settings, settings);
+    const variables = { ...settings.variables, ...overrides };
     const own = deriveContext(context, {
-      settings: { ...context.settings, ...settings, rollout, ...watch },
-      loadChecks: (options) => context.loadChecks({ ...options, sharedVariables }),
+      settings: { ...context.settings, ...settings, rollout, ...watch, variables },
+      loadChecks: (options) =>
+        context.loadChecks({ ...options, sharedVariables, optionalVariables: overridden }),
     });
     const read = await withSource(place, () => readSchedule(own, { name, place }));
-    if (read !== undefined) wanted.push(read);
+    if (read !== undefined) wanted.push({ ...read, overridden });
   }
   if (wanted.length < listed.length) return undefined;
+  const unused = overridden.find((it) => !wanted.some(({ variables }) => variables?.used.has(it)));
+  if (unused !== undefined) {
+    throw new UsageError(
+      `no schedule of ${
+        shownPath(path)
+      } uses vars.${unused}: leave out -var ${unused}, or correct it`,
+    );
+  }
   for (const each of sharedVariables.listWarnings()) printWarning(context, shownPath(path), each);
   return wanted;
 }

@@ -6,6 +6,7 @@
 import { quoteWord } from "../../../base/quote.ts";
 import { isTargeted } from "../../../model/views/member_selection.ts";
 import type { MemberInfo } from "../../../model/views/read_model.ts";
+import { hasSecretFile } from "../../../checks/file_fields.ts";
 import { sharedPathWarnings } from "../../managed_files.ts";
 import { warn } from "../../safety_checks.ts";
 import type { CommandContext } from "../context.ts";
@@ -21,7 +22,7 @@ export function listOmissions(
   plans: readonly Plan[],
   cluster: Pick<ClusterFacts, "schedules" | "members">,
 ): string[] {
-  return wanted.flatMap(({ draft: { name, target }, variables }) => {
+  return wanted.flatMap(({ context, draft: { name, target, checks }, variables, overridden }) => {
     const plan = plans.find((each) => each.name === name)!;
     const before = plan.versions.present?.target;
     if (origin === undefined || before === undefined || plan.change.change === "unchanged") {
@@ -47,6 +48,17 @@ export function listOmissions(
       found.push(
         `schedule ${name} was last deployed with variables that are not given now: ` +
           `repeat ${flags}, or the -vars that had them`,
+      );
+    }
+    const replaced = (origin.isRole ? [] : last?.overridden ?? []).filter((each) =>
+      variables?.used.has(each) && !overridden?.includes(each) && !missing.includes(each)
+    );
+    for (const each of replaced) {
+      const value = checks.some(hasSecretFile) ? undefined : context.settings.variables?.[each];
+      const own = value === undefined ? "its own value" : JSON.stringify(value);
+      found.push(
+        `schedule ${name} was last deployed with -var ${quoteWord(each)}, which the fleet file ` +
+          `would replace by ${own}: repeat -var ${quoteWord(each)}=VALUE`,
       );
     }
     const members = cluster.members.filter((each) =>

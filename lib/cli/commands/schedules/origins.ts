@@ -33,6 +33,7 @@ interface SentFile {
   readonly wanted: readonly {
     readonly draft: Draft;
     readonly variables?: GivenVariables | undefined;
+    readonly overridden?: readonly string[] | undefined;
   }[];
 }
 
@@ -82,11 +83,17 @@ export async function recordOrigins(
 ): Promise<void> {
   if (origin === undefined) return;
   for (const { name: key, current: { entry } } of plans.filter(({ next }) => next.present)) {
-    const { names = [], used } = wanted.find(({ draft }) => draft.name === key)?.variables ?? {};
+    const sent = wanted.find(({ draft }) => draft.name === key);
+    const { names = [], used } = sent?.variables ?? {};
     const variables = names.filter((name) => used?.has(name)).sort();
-    const value = encodeMessage(ORIGIN, { ...origin, variables, removals: entry?.removals ?? 0 });
+    const overridden = variables.filter((name) => sent?.overridden?.includes(name));
     const last = findRecordedOrigin(cluster, key);
-    if (origin.isRole && last?.fleet !== undefined) continue;
+    const value = encodeMessage(ORIGIN, {
+      ...origin.isRole && last?.fleet !== undefined
+        ? last
+        : { ...origin, variables, removals: entry?.removals ?? 0 },
+      overridden: overridden.length > 0 ? overridden : undefined,
+    });
     if (last !== undefined && equals(value, encodeMessage(ORIGIN, last))) continue;
     try {
       const current = await apiOf(context).entry(ORIGINS, key);

@@ -88,6 +88,35 @@ Deno.test("an omitted variable that the role still uses needs -force", async () 
   }
 });
 
+Deno.test("-var overrides a fleet file, whose next deploy must repeat it or force it", async () => {
+  using lab = await startHosts(1);
+  const { files, run } = lab;
+  files["app.json"] = role("{{vars.tag}}");
+  files["other.json"] = { motd: managed("/srv/motd", "plain") };
+  files["fleet.json"] = {
+    name: "site",
+    schedules: {
+      app: { file: "app.json", every: "1m", var: { tag: "old" } },
+      other: { file: "other.json", every: "1m" },
+    },
+  };
+  assertMatch(
+    await run("deploy fleet.json -var tga=new", 2),
+    /no schedule of fleet.json uses vars.tga/,
+  );
+  for (const file of ["fleet.json", "app.json"]) {
+    await run(`deploy ${file} -var tag=new`);
+    assertMatch(await run("deploy fleet.json", 1), /would replace by "old": repeat -var tag=/);
+    assertEquals(lab.texts(PATH), ["new"]);
+    await run("plan fleet.json -var tag=new -strict");
+    await run("deploy fleet.json -force");
+    assertEquals(lab.texts(PATH), ["old"]);
+  }
+  files["app.json"] = { conf: { ...managed(PATH, "{{vars.tag}}"), secret: true, mode: "0600" } };
+  await run("deploy fleet.json -var tag=new");
+  assertMatch(await run("plan fleet.json"), /would replace by its own value/);
+});
+
 Deno.test("another file of the same name takes a schedule from all its members only with -name", async () => {
   using lab = await startHosts(2);
   const { files, run } = lab;
