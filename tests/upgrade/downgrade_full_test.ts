@@ -18,23 +18,24 @@ import { WireError } from "../../lib/base/errors.ts";
 const UNREAD = {
   "batch_inputs": "the last release does not open it",
   "fleet.test_writes": "no version reads it",
-  "schedules.upgrade_holds": "the last release does not open it",
 };
 
 /** The kinds that the story does not store, and why the last release cannot misread them. */
 const UNSAMPLED = {
   "replica.notify_ledgers": "it is written only for senders that are older than the last release",
-  "replica.renamed": "the last release does not open it",
-  "replica.countersignatures": "the last release does not open it",
-  "replica.key_lists": "the last release does not open it",
-  "trust.taken_list": "the last release does not open it",
-  "members.expired": "the last release does not open it",
+  "replica.schedule_marks": "only a client of the last release writes it",
+  "replica.renamed": "its form is that of the last release",
+  "replica.countersignatures": "its form is that of the last release",
+  "replica.key_lists": "signatures_long_test.ts gives such lists to the last release",
+  "trust.taken_list": "this version only appends fields",
+  "members.expired": "its form is that of the last release",
   "fetch.served": "it is a set of ids without values",
   "cancelled_batches": "it is a set of ids without values",
   "orphaned_rollouts": "it is a set of ids without values",
   "order.open_targets": "it is a set of ids without values",
   "order.ended_rollouts": "it is a set of ids without values",
-  "order.underway": "the last release does not open it",
+  "order.underway": "its form is that of the last release",
+  "schedules.upgrade_holds": "the last release does not open it",
   "schedules.cron": "the last release does not open it",
   "queued_runs": "it is a set of ids without values",
   "aside/": "it lists the ids of clusters, whose state consists of the other kinds",
@@ -141,7 +142,8 @@ function parseView(json: string, startedAt: string) {
         delete value[field];
       }
     }
-    return key in CORRECTED ? undefined : value;
+    // 0.13.0 prints some keys in camelCase too.
+    return key in CORRECTED || /^[a-z]+[A-Z]/.test(key) ? undefined : value;
   });
 }
 

@@ -7,8 +7,7 @@ import { fleetOf, managed, startLab } from "../../sim/operations/schedules/deplo
 import { check, notifying, repaired, WorldDaemon } from "../../sim/simulator/daemons.ts";
 import { shopRole } from "../../sim/simulator/service.ts";
 import { StateSampler } from "./samples.ts";
-import { encodeMessage, tryDecode } from "../../../lib/base/msgpack_codec.ts";
-import { RUN_STATE } from "../../../lib/monitoring/collectors/codec.ts";
+import { encodeMessage } from "../../../lib/base/msgpack_codec.ts";
 import { CUTOFF } from "../../../lib/daemon/order/batch_order.ts";
 import { newBatchId } from "../../../lib/model/id.ts";
 
@@ -118,15 +117,9 @@ async function administer({ run, world }, sampler: StateSampler) {
   await world.pass(30_000);
 }
 
-/** Writes the records that would need an upgrade, or a batch that is lost for good. */
-async function plantRare({ world }) {
+/** Writes the record that would need a batch that is lost for good. */
+function plantRare({ world }) {
   const [first] = world.daemons;
-  await world.until(first.stop({ graceMs: 0 }), 60_000);
-  const where = "collection = 'fleet.runs' AND key = 'audit'";
-  const [{ value }] = first.disk.query(`SELECT value FROM record WHERE ${where}`);
-  const run = encodeMessage(RUN_STATE, { ...tryDecode(RUN_STATE, value), release: undefined });
-  first.disk.query(`UPDATE record SET value = x'${run.toHex()}' WHERE ${where}`);
-  await world.until(first.start(), 10_000);
   const by = newBatchId({ wallMs: 1, random: world.random });
   const cutoff = encodeMessage(CUTOFF, { by, rank: 1, wallMs: 1 });
   first.disk.query(`INSERT INTO record VALUES ('order', 'cutoff', x'${cutoff.toHex()}')`);

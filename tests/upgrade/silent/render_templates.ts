@@ -10,8 +10,7 @@ const values = { node: new Map([["name", "a"]]), facts: new Map([["memory", "4G"
 print(JSON.stringify(texts.map((text) => {
   const template = { file: "t", text, variables: [structuredClone(variables)] };
   try {
-    // As a schedule that an earlier release has stored.
-    const rendering = { template, values, members: [], encodesCollections: true };
+    const rendering = { template, values, members: [] };
     return [text, JSON.stringify(renderFile(rendering))];
   } catch {
     return [text, "an error"];
