@@ -131,8 +131,11 @@ export class HostServiceReader {
     const { state, restarts, trigger, uptimeMs = 0 } = workload;
     if (state === "restarting") return true;
     if (state !== "running" || trigger !== undefined || !mayBeInCrashLoop(uptimeMs)) return false;
-    const ends = await this.listEnds(workload);
-    const periodMs = findPeriodMs(ends?.filter(({ how }) => how !== "requested") ?? []);
+    const ends = await this.listEnds(workload) ?? [];
+    // A requested restart ends a loop.
+    const periodMs = findPeriodMs(
+      ends.slice(ends.findLastIndex((it) => it.how === "requested") + 1),
+    );
     return periodMs === undefined ? restarts >= 2 : isCrashLoop(periodMs, uptimeMs);
   }
 

@@ -226,7 +226,7 @@ export class Watch {
     );
     const listed = await this.#host.runner.services.readWorkloads({ kinds });
     const unread = WORKLOAD_KINDS.filter((it) => !kinds.includes(it) || listed.unread.includes(it));
-    const gone = [...change!.before.filter(({ isLasting }) => isLasting), ...watched]
+    const gone = [...change!.before.filter((it) => it.isLasting || it.isLooping), ...watched]
       .filter((old) => !unread.includes(old.kind))
       .filter((old) => !listed.workloads.some((it) => isSameWorkload(it, old)));
     const now = [
@@ -303,6 +303,9 @@ export class Watch {
     const { failures, beganAtMs = 0 } = this.#record;
     if (failures.some((it) => it.check === check && it.log)) return;
     const role = this.#readRoles()(now);
+    // A check whose own start of a service has failed says more about that.
+    const isFirstReading = this.#readAtMs === undefined && this.#record.change !== undefined;
+    if (isFirstReading && role.isChanged && !last.wasLasting && now.state === "failed") return;
     const { ends, isComplete } = await this.#host.runner.services.explainEnds(last, now, {
       sinceMs: this.#readAtMs ?? beganAtMs,
       mayEnd: !!last.isOld && last.mayEnd,
