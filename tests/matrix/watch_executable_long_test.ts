@@ -68,10 +68,14 @@ dockerTest("the watch follows reloads, exits and the health of containers", asyn
 
   await t.step("old faults of containers do not fail a restart of Docker", async () => {
     // Without a restart policy, `web` would stay down, which `deploy` names.
-    await host.sh(`gcheck schedule remove web; docker rm -f web; echo false >/srv/sick; ${run.replaceAll("web", "sick")}
+    await host.sh(
+      `gcheck schedule remove web; docker rm -f web; echo false >/srv/sick; ${
+        run.replaceAll("web", "sick")
+      }
       docker update --restart always sick
       docker run -d --name loop --network none --restart always app:1 sh -c 'sleep 2; exit 1'
-      until [ "$(docker inspect -f '{{.RestartCount}}' loop)" -ge 3 ]; do sleep 1; done`);
+      until [ "$(docker inspect -f '{{.RestartCount}}' loop)" -ge 3 ]; do sleep 1; done`,
+    );
     assertNotMatch(await deploy("engine", "1", "systemctl restart docker"), /warning/);
   });
 });

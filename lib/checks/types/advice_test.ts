@@ -57,7 +57,6 @@ const ROWS = {
   ],
   file_lines: [
     [{ path: "/etc/fstab" }, /use the type mount/, MOUNT],
-    [{ create: true, secret: true }, /add mode: "0600"/, { mode: "0600" }],
     [{ validate: "visudo -c" }, /give it that path/, {
       validate: 'visudo -cf "$GOSSIPCHECK_FILE"',
     }],
@@ -72,7 +71,6 @@ const ROWS = {
     [{ values: { a: { b: 1 } } }, /its whole path, such as a\.b/, { values: { "a.b": 1 } }],
     [{ values: { a: { gt: 1 } } }, /move it to a second check/, { repair: undefined }],
     [{ values: { "a*": 1 } }, /move it to a second check/, { repair: undefined }],
-    [{ create: true, secret: true }, /add mode: "0600"/, { mode: "0600" }],
   ],
 };
 

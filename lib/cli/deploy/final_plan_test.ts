@@ -28,6 +28,7 @@ Deno.test("a deploy is complete only if the final plan finds nothing to do on an
       silenced: [],
       ...found,
     };
-    assertEquals(findResult([withFinalPlan(step, final)], {}), result, JSON.stringify(found));
+    const records = [withFinalPlan(step, final)];
+    assertEquals(findResult(records, { facts: { members: [] } }), result, JSON.stringify(found));
   }
 });

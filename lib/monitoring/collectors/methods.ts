@@ -70,10 +70,7 @@ export interface ChecksRequest {
   readonly schedule?: string;
   /** The number of its checks to skip. */
   readonly skip: number;
-  /**
-   * Whether to leave out the checks that pass, and measured values. A member before
-   *
-   */
+  /** Whether to leave out the checks that pass, and measured values. */
   readonly findings?: boolean;
 }
 

@@ -30,6 +30,7 @@ function nodeWith(severities = { motd: "critical" }) {
     crashes,
     clock,
     overdueAfterMs,
+    isRunMissed: () => false,
     record() {},
   });
   const node = { clock, own, infos: [], silences: [], stopping: false, commit: (_: Commit) => {} };
