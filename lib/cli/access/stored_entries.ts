@@ -11,7 +11,7 @@ import { createHash } from "node:crypto";
 import { equals } from "@std/bytes";
 import { UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
-import { findLimitExcess, findOverreach } from "../../daemon/api/limited_entries.ts";
+import { findLimitExcess } from "../../daemon/api/limited_entries.ts";
 import type { Entry } from "../../gossip/replication/entry.ts";
 import {
   type AllowedSigner,
@@ -128,10 +128,7 @@ function explainDistrust(entry: Entry, trusted: readonly AllowedSigner[]): strin
   const signer = findSigner(trusted, signed.publicKey);
   if (signer === undefined) return `is signed by the unknown key ${fingerprint(signed.publicKey)}`;
   const { name, limit } = signer;
-  if (limit === undefined) return undefined;
-  const excess = findLimitExcess(entry, limit) ??
-    findOverreach(entry, limit, { held: undefined, findSchedule: () => undefined });
-  return excess && `goes beyond the limit of the key ${name}`;
+  return limit && findLimitExcess(entry, limit) && `goes beyond the limit of the key ${name}`;
 }
 
 /** The keys of `-sign` and `-trusted-keys`. */

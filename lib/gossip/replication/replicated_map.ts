@@ -89,8 +89,10 @@ export type ChangeListener = (entry: Entry, isLocal: boolean, lost?: Entry) => v
 export interface EntryGuard {
   /** Why a trusted entry may not replace `held`. */
   refusal(entry: Entry, held: Entry | undefined): string | undefined;
-  /** Whether an entry may have to yield to an older one that this node has not seen. */
-  isProvisional(entry: Entry): boolean;
+  /** Called when this node begins to hold an entry. */
+  noteHeld(entry: Entry, replaced: Entry | undefined): void;
+  /** Whether a held entry may have to yield to an older one that this node has not seen. */
+  isProvisional(held: Entry): boolean;
 }
 
 /** What a map needs of its node. */
@@ -120,8 +122,6 @@ export class ReplicatedMap {
   readonly #distrustListeners: (() => void)[] = [];
   /** The keys whose present versions the disk has refused. */
   readonly #unstored = new Set<string>();
-  /** The keys of which this node has held only provisional versions. */
-  readonly #provisional = new Set<string>();
   #trusted = new WeakMap<Entry, boolean>();
   readonly #listeners: ChangeListener[] = [];
   /** Changes wait for each other, so that the disk gets the versions of a key in their order. */
@@ -258,8 +258,8 @@ export class ReplicatedMap {
   /** Whether a version that a peer holds is worth fetching. */
   lacks(version: Version): boolean {
     const held = this.get(version.key);
-    return (isNewer(version, held) ||
-      (version.hash !== held!.hash && this.#isProvisional(held!))) &&
+    const mayYield = held && held.hash !== version.hash && this.#guard?.isProvisional(held);
+    return (isNewer(version, held) || !!mayYield) &&
       this.#refused.get(version.hash) === undefined && this.#rules.needs?.(version.key) !== false;
   }
 
@@ -366,18 +366,17 @@ export class ReplicatedMap {
       this.#rules.refusal(entry);
   }
 
-  #guardRefusal(entry: Entry): string | undefined {
-    return this.#host.guard?.()?.refusal(entry, this.get(entry.key));
+  get #guard(): EntryGuard | undefined {
+    return this.byOperators ? this.#host.guard?.() : undefined;
   }
 
-  #isProvisional(entry: Entry): boolean {
-    return this.#provisional.has(entry.key) && !!this.#host.guard?.()?.isProvisional(entry);
+  #guardRefusal(entry: Entry): string | undefined {
+    return this.#guard?.refusal(entry, this.get(entry.key));
   }
 
   /** Whether the provisional version of a key could not have replaced this older one. */
   #yieldsTo(older: Entry): boolean {
-    const refusal = this.#host.guard?.()?.refusal(this.get(older.key)!, older);
-    const yields = refusal !== undefined && !this.#isProvisional(older);
+    const yields = this.#guard?.refusal(this.get(older.key)!, older) !== undefined;
     if (!yields) this.#refused.set(older.hash, "a newer version replaces it");
     return yields;
   }
@@ -441,9 +440,7 @@ export class ReplicatedMap {
   }
 
   #apply(entry: Entry, isLocal: boolean, lost?: Entry): void {
-    if (!this.byOperators || !this.#host.guard?.()?.isProvisional(entry)) {
-      this.#provisional.delete(entry.key);
-    } else if (!this.#entries.has(entry.key)) this.#provisional.add(entry.key);
+    this.#guard?.noteHeld(entry, this.get(entry.key));
     this.#set(entry.key, entry);
     // An entry that was refused for a limit may fit after a removal.
     if (entry.value === undefined) this.reconsider();

@@ -233,13 +233,15 @@ export class Trust {
 
   /**
    * Call it before anything of an accepted batch runs. Raises `HostError` if nothing may run: the
-   * batch is not in the audit log, it was held and its signer is no longer trusted, or this node is outside the
-   * limit of its key by now.
+   * batch is not in the audit log, its signer is no longer trusted, this node is outside the limit of its key by
+   * now, or it was held and has expired.
    */
   authorize(batch: Batch): void {
-    const limit = this.hasLimitedKeys ? this.#gate.judgeSignature(batch).limit : undefined;
-    const reason = batch.held ? this.admit(batch)?.reason : undefined;
-    const refusal = reason ?? findBatchExcess({ ...batch, target: {} }, limit, this.#self());
+    const verdict = batch.held
+      ? this.#gate.judge(batch, this.#self())
+      : this.#gate.judgeSignature(batch);
+    const refusal = verdict.refusal?.reason ??
+      findBatchExcess({ ...batch, target: {} }, verdict.limit, this.#self());
     if (refusal !== undefined) throw new HostError(`this node refuses the batch: ${refusal}`);
     this.#trail.starting(batch);
   }

@@ -4,6 +4,12 @@ import { encodeMessage, tryDecode } from "../../../../lib/base/msgpack_codec.ts"
 import { DEPLOYMENT } from "../../../../lib/operations/deployments/record.ts";
 import { encodeDefinition } from "../../../../lib/operations/schedules/definition.ts";
 import { decodeVersions, encodeVersions } from "../../../../lib/operations/schedules/versions.ts";
+import {
+  encodeComparison,
+  readSecretDefinition,
+} from "../../../../lib/operations/secrets/entry.ts";
+import { COMPARE_VALUE } from "../../../../lib/operations/secrets/methods.ts";
+import { signBatch } from "../../../../lib/operations/security/batch_signature.ts";
 import { check, repaired } from "../../simulator/daemons.ts";
 import {
   addMember,
@@ -11,10 +17,12 @@ import {
   forgeEntry,
   forgeList,
   formatKeys,
+  keyOf,
   listNotices,
   listTrusted,
   must,
   offer,
+  onLaptop,
   run,
   startCluster,
   withRole,
@@ -83,6 +91,7 @@ Deno.test("a limited key changes and reads nothing outside its limit, and cannot
   const [id] = /\b[0-9a-f]{8}\b/.exec(stdout);
   const listStored = () => db.daemon.replication.listOperatorEntries().map(({ hash }) => hash);
   const before = listStored();
+  const openDownloadFolder = () => Promise.resolve({ has: () => false, close() {} });
   for (
     const line of [
       "check b.json -nodes n0",
@@ -90,6 +99,7 @@ Deno.test("a limited key changes and reads nothing outside its limit, and cannot
       "tags set role=web -nodes n0",
       "tags set x=y -nodes n1",
       "keys list",
+      "fetch -nodes n0 /srv/none out",
       "keys trust ada+ci -yes -grant ci",
       "token create x -role admin",
       "secret set new -nodes n0",
@@ -107,7 +117,9 @@ Deno.test("a limited key changes and reads nothing outside its limit, and cannot
     ]
   ) {
     for (const at of [db, web]) {
-      const { status, text } = await run(at, `${line} -sign ci`, { file });
+      const { context } = onLaptop();
+      const options = { file, context: { ...context, openDownloadFolder } };
+      const { status, text } = await run(at, `${line} -sign ci`, options);
       assert(status !== 0 && /limited/.test(text), `${line}: ${status} ${text}`);
     }
   }
@@ -139,12 +151,16 @@ Deno.test("all members refuse what the holder of a limited key forges, also a ne
   };
   const previous = encodeDefinition(decodeVersions(backup.value).present);
   const removal = forgeEntry("ci", backup, { value: undefined });
+  const number = Number.MAX_SAFE_INTEGER;
   for (
     const entry of [
       removal,
       forgeEntry("ci", backup, { value: app.value }),
       forgeEntry("ci", app, { value: backup.value }),
       forgeEntry("ci", app, { value: encodeVersions({ ...decodeVersions(app.value), previous }) }),
+      forgeEntry("ci", { ...app, counter: number - 1 }, {}),
+      forgeEntry("ci", { ...app, removals: number }, {}),
+      forgeEntry("ci", record, { value: encodeMessage(DEPLOYMENT, { ...deployment, number }) }),
       prune("a", "backup"),
       forgeList(world, { by: "ci", keys: "ci" }),
     ]
@@ -163,6 +179,91 @@ Deno.test("all members refuse what the holder of a limited key forges, also a ne
   await world.pass(90_000);
   for (const daemon of world.daemons) {
     assertEquals(listSchedules(daemon), ["app", "backup", "later"]);
+  }
+});
+
+Deno.test("a new member gets a schedule that an operator has narrowed, after a limited key's failed release", async () => {
+  using world = await startLimited();
+  const [db, web] = world.daemons;
+  for (const target of ["-nodes n1,n2", "-target role=web"]) {
+    await must(db, `deploy app.json ${target} -every 10s -canary-watch 0s -yes -force -sign ada`, {
+      file: check("one"),
+    });
+  }
+  web.break("bad");
+  web.machine.onRepaired = () => web.break("one");
+  const file = { ...check("one"), ...repaired("bad") };
+  await must(db, "deploy app.json -target role=web -every 10s -yes -sign ci", { file, status: 1 });
+  const late = await addMember(world, "ada+ci@web", withRole("web"));
+  await world.pass(30_000);
+  assertEquals(late.runs.at(-1)?.results.map((it) => it.check), ["one"]);
+});
+
+Deno.test("a forged removal that overtakes a new schedule hides it from no member", async () => {
+  using world = await startCluster(["ada", "ada"], { roles: ["db", "web"] });
+  const [db, web] = world.daemons;
+  await must(db, "keys trust ada+ci@web+bo@db -sign ada -yes");
+  await world.pass(600_000);
+  world.partition([db]);
+  await world.pass(30_000);
+  for (const name of ["ada", "bo"]) {
+    await run(web, `${BACKUP.replace("backup", name)} -force -sign ${name}`, { file: check("ok") });
+    const removal = forgeEntry("ci", find(web, "schedules", name), { value: undefined });
+    assert(await offer(world, db, removal));
+  }
+  world.heal();
+  await world.pass(90_000);
+  assertEquals(listSchedules(db), ["ada", "bo"]);
+});
+
+Deno.test("a replay of an older, wider version does not replace the version of a limited key", async () => {
+  using world = await startLimited();
+  const [, web] = world.daemons;
+  const add = (words, name) =>
+    must(web, `schedule add app -file b.json -every 1h -force ${words}`, { file: check(name) });
+  await add("-nodes * -sign ada", "one");
+  const wide = find(web, "schedules", "app");
+  await add("-target role=web -sign ada", "one");
+  await add("-target role=web -sign ci", "two");
+  assertEquals(await offer(world, web, wide), false);
+  const late = await addMember(world, "ada+ci@web", withRole("web"));
+  await world.pass(630_000);
+  assertEquals(await offer(world, late, wide), false);
+});
+
+Deno.test("a queued batch does not run after its key is removed, or limited to other members", async () => {
+  for (const [keys, count] of [["ada+ci", 2], ["ada -stolen", 1], ["ada+ci@db", 1]]) {
+    using world = await startCluster(["ada+ci", "ada+ci"], { roles: ["db", "web"] });
+    const [db, web] = world.daemons;
+    web.machine.repairMs = () => 25_000;
+    web.break("ada", "ci");
+    world.partition([web]);
+    await world.pass(30_000);
+    for (const key of ["ada", "ci"]) {
+      await run(db, `check b.json -nodes n1 -sign ${key}`, { file: repaired(key) });
+    }
+    world.heal();
+    await world.passUntil(() => world.repairs.length > 0, 90_000);
+    await world.pass(5_000);
+    await must(db, `keys trust ${keys} -sign ada -yes`);
+    await world.pass(30_000);
+    assertEquals(world.repairs.length, count, keys);
+  }
+});
+
+Deno.test("a member outside the limit answers no comparison of a secret", async () => {
+  using world = await startLimited();
+  const [db, web] = world.daemons;
+  await must(db, "secret set api -nodes n0,n1 -sign ada");
+  const { commitment } = readSecretDefinition(find(db, "secrets", "api"));
+  const content = encodeComparison({ name: "api", salt: new Uint8Array(32), commitment });
+  const signed = { content, signature: signBatch(content, keyOf("ci")) };
+  for (const [{ name }, answer] of [[db, undefined], [web, false]]) {
+    const asked = world.daemons[2].daemon.calls.call(name, COMPARE_VALUE, signed);
+    assertEquals(await world.until(asked, 5_000).then((it) => [it.ok, it.response]), [
+      true,
+      answer,
+    ]);
   }
 });
 
