@@ -48,7 +48,7 @@ export async function abortTransaction(
   }
   await recordRecovery(session, recoveries);
   await closeStages(session);
-  await transaction.store(kept.filter(({ state }) => state === "unsent"));
+  await transaction.store(kept.filter(({ entry: { state } }) => state === "unsent"));
   const staged = session.deployment.secrets.map(({ name }) => name);
   await secrets?.drop(staged.filter((name) => !promotesSecret(session.deployment, name)));
   await secrets?.promote();
@@ -80,7 +80,7 @@ async function rollBack(
   // A step that has fixed a member stays, with those before it.
   const first = steps.findLastIndex((step) => step.hasFixed) + 1;
   const hasEarlier = listKept(transaction).some((it) =>
-    it.state === "staged" && steps.indexOf(it) >= first
+    it.entry.state === "staged" && steps.indexOf(it) >= first
   );
   if (!blamesEarlier || !hasEarlier) return withUnrecovered(recoveries, unrecovered);
   const all = await abort(session, { from: first, cause }, recoveries);
@@ -96,11 +96,11 @@ async function completeRollback(
   step: ScheduleStep,
   reported: Recovery | undefined,
 ): Promise<Recovery | undefined> {
-  const isRestored = step.state === "stored" && await step.restore();
+  const isRestored = step.entry.state === "stored" && await step.entry.restore();
   const recovery = isRestored ? { failures: [], lasting: [] } : reported;
   if (recovery === undefined) return undefined;
   const lasting = [
-    ...step.leftBehind,
+    ...step.holders.leftBehind,
     ...recovery.lasting,
     ...listUnrestorable(step.plan.versions),
   ];

@@ -27,22 +27,22 @@ export class KeptVersionWatch implements KeptVersions {
   }
 
   isKept(node: string, schedule: string): boolean {
-    return !!this.#findStep(schedule)?.isKeeping(node);
+    return !!this.#findStep(schedule)?.holders.isKeeping(node);
   }
 
   isAdopted(node: string, schedule: string): boolean {
-    return !!this.#findStep(schedule)?.isAdopted(node);
+    return !!this.#findStep(schedule)?.holders.isAdopted(node);
   }
 
   /** Inspects the members before anything changes. If a check fails, they have no state to return to. */
   async begin(): Promise<void> {
     const { judge, steps } = this.#running;
     // A fix stays whatever an inspection finds, and its correction must not wait.
-    const nodes = steps.flatMap(({ inherited, fixed }) =>
+    const nodes = steps.flatMap(({ holders: { inherited, fixed } }) =>
       inherited.filter((it) => !fixed.includes(it))
     );
     // A repeated command has changed members already, and its first try has made this inspection.
-    const isRepeat = steps.some(({ changed }) => changed.length > 0);
+    const isRepeat = steps.some(({ holders: { changed } }) => changed.length > 0);
     if (nodes.length === 0 || isRepeat || this.#isInRotation) return;
     const members = await judge.survey([...new Set(nodes)]);
     const hasFailed = members.some(({ report }) => report?.regressions.some((it) => !it.isNew));
@@ -53,10 +53,12 @@ export class KeptVersionWatch implements KeptVersions {
   async review(): Promise<void> {
     const { judge, steps, session } = this.#running;
     if (session.deployment.state !== "running" || this.#isInRotation) return;
-    for (const step of steps.filter(({ waiting }) => waiting.length > 0)) {
+    for (const step of steps.filter(({ holders: { waiting } }) => waiting.length > 0)) {
       // Otherwise a failure may be the work of this deployment, and is judged as such.
-      const isAlone = steps.every((other) => other === step || other.changed.length === 0);
-      if (isAlone) await this.#judge(step, await judge.survey(step.waiting, step.plan.name));
+      const isAlone = steps.every((other) => other === step || other.holders.changed.length === 0);
+      if (isAlone) {
+        await this.#judge(step, await judge.survey(step.holders.waiting, step.plan.name));
+      }
     }
   }
 
@@ -65,7 +67,7 @@ export class KeptVersionWatch implements KeptVersions {
   }
 
   async #judge(step: ScheduleStep, members: readonly Participant[]): Promise<void> {
-    const waiting = members.filter(({ node }) => step.isWaiting(node));
+    const waiting = members.filter(({ node }) => step.holders.isWaiting(node));
     const failures = waiting.flatMap((member) => this.#listFailures(step, member));
     if (failures.length > 0) await this.#rollBack(this.#running.steps.indexOf(step), failures);
   }
@@ -76,7 +78,7 @@ export class KeptVersionWatch implements KeptVersions {
     const [{ name }, { node, report }] = [step.plan, member];
     // Any other check may reach a member with the new version.
     const own = (report?.regressions ?? []).filter(({ schedule, isOfOwnService, hasRepair }) =>
-      schedule === name && (isOfOwnService || hasRepair || step.changed.length === 0)
+      schedule === name && (isOfOwnService || hasRepair || step.holders.changed.length === 0)
     );
     return [...findProgress(member, name)?.failures ?? [], ...own]
       .filter((it) => !it.isNew && selectOpen(deployment, it).length === 0)
@@ -88,14 +90,16 @@ export class KeptVersionWatch implements KeptVersions {
   async #rollBack(from: number, failures: readonly DeployFailure[]): Promise<void> {
     const running = this.#running;
     const { session: { context }, judge } = running;
-    const holding = running.steps.slice(from).filter(({ waiting }) => waiting.length > 0);
-    const nodes = [...new Set(holding.flatMap(({ waiting }) => waiting))];
+    const holding = running.steps.slice(from).filter(({ holders: { waiting } }) =>
+      waiting.length > 0
+    );
+    const nodes = [...new Set(holding.flatMap(({ holders: { waiting } }) => waiting))];
     const [names, cause] = [listNames(nodes, context), describeCause(failures)];
     warn(context, `the unfinished deployment is rolled back on ${names} first, because ${cause}`);
     await judge.forbidReturn();
     const recoveries = new Map<string, Recovery>();
     for (const step of holding) {
-      recoveries.set(step.plan.name, (await step.drop(running, step.waiting))!);
+      recoveries.set(step.plan.name, (await step.holders.drop(running, step.holders.waiting))!);
     }
     // Gives a load balancer time to notice.
     const inspect = () => findUnrecovered(running, recoveries, { step: from, changed: [] });
@@ -106,8 +110,10 @@ export class KeptVersionWatch implements KeptVersions {
       const failing = unrecovered.filter(({ schedule }) => schedule === name).map(({ node }) =>
         node
       );
-      const stale = step.fixed.filter((node) => nodes.includes(node) && failing.includes(node));
-      const recovery = await step.drop(running, stale);
+      const stale = step.holders.fixed.filter((node) =>
+        nodes.includes(node) && failing.includes(node)
+      );
+      const recovery = await step.holders.drop(running, stale);
       if (recovery === undefined) continue;
       recoveries.set(name, recovery);
       unrecovered = await inspect();

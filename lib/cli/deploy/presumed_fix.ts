@@ -31,7 +31,7 @@ export function planFixTrial(
 ): FixTrial | undefined {
   const { session: { deployment }, judge, steps } = running;
   const fix = steps[fixed.step]!;
-  const keepers = [...fixed.nodes, ...fix.fixed];
+  const keepers = [...fixed.nodes, ...fix.holders.fixed];
   const open = (deployment.open ?? [])
     .filter((it) => mayOutlastRollback(it) && spansStep(it, fixed.step));
   const isOld = (it: OpenFailure) =>
@@ -40,14 +40,16 @@ export function planFixTrial(
 
   const first = Math.min(fixed.step, ...open.map(({ since }) => since));
   const hit = open.flatMap(({ nodes }) => nodes);
-  const isCause = ({ tried, inherited }: ScheduleStep) =>
+  const isCause = ({ holders: { tried, inherited } }: ScheduleStep) =>
     keepers.some((node) => tried.includes(node) || inherited.includes(node));
   const causes = steps.slice(first, fixed.step).filter(isCause);
   // A version of an unfinished deployment is only known to be the cause where the failure was seen.
-  const hasHad = (node: string, { tried, inherited }: ScheduleStep) =>
+  const hasHad = (node: string, { holders: { tried, inherited } }: ScheduleStep) =>
     tried.includes(node) ||
     (hit.includes(node) && inherited.includes(node) && !keepers.some((it) => tried.includes(it)));
-  const witnesses = causes.slice(0, 1).flatMap(({ tried, inherited }) => [...tried, ...inherited])
+  const witnesses = causes.slice(0, 1).flatMap((
+    { holders: { tried, inherited } },
+  ) => [...tried, ...inherited])
     .filter((node) => !keepers.includes(node) && causes.every((step) => hasHad(node, step)));
   // The other members depend on a server that has the new value of a secret.
   const hasSecret = deployment.steps.slice(first, fixed.step).some((it) => it.secrets.length > 0);
@@ -56,7 +58,7 @@ export function planFixTrial(
     unrecovered.some((it) => it.node === node && selectOpen({ open }, it).length > 0);
   return {
     // A member that only returns to a kept fix shows nothing.
-    witnesses: steps.some(({ fixed }) => fixed.length > 0) ? [] : witnesses,
+    witnesses: steps.some(({ holders: { fixed } }) => fixed.length > 0) ? [] : witnesses,
     causes,
     listStranded: (unrecovered) =>
       [...new Set(witnesses)].filter((node) => isStranded(node, unrecovered)),
@@ -65,7 +67,7 @@ export function planFixTrial(
 
 /** Whether members keep the version of an unfinished deployment for more than a presumption. */
 function hasProvenKeepers({ session, judge, steps, history }: RunningDeployment): boolean {
-  return steps.some(({ fixed, plan: { name } }) =>
+  return steps.some(({ holders: { fixed }, plan: { name } }) =>
     fixed.length > 0 &&
     (judge.listFixed(name, fixed).length > 0 ||
       !needsUnfinishedVersion(history, session.deployment, name))

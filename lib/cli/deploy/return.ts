@@ -29,7 +29,7 @@ export async function returnToUnfinished(
     return steps.filter(({ plan }) => names.includes(plan.name));
   };
   let toRollBack = select(order.from);
-  const hasVersions = toRollBack.some((step) => step.inherited.length > 0);
+  const hasVersions = toRollBack.some((step) => step.holders.inherited.length > 0);
   if (deployment.state !== "running" || !judge.mayReturn || !hasVersions) return false;
   const { failures = [] } = order;
   if (failures.length > 0 && isAsItWas(toRollBack, failures)) return false;
@@ -37,11 +37,11 @@ export async function returnToUnfinished(
   const recoveries = new Map<string, Recovery>();
   const changed = new Set<string>();
   const rollBack = async () => {
-    for (const node of toRollBack.flatMap((step) => step.changed)) changed.add(node);
+    for (const node of toRollBack.flatMap((step) => step.holders.changed)) changed.add(node);
     {
       using _lookout = judge.startLookout([...changed]);
       for (const step of toRollBack) {
-        const recovery = await step.withdraw(running, step.changed);
+        const recovery = await step.holders.withdraw(running, step.holders.changed);
         if (recovery) recoveries.set(step.plan.name, recovery);
       }
     }
@@ -53,7 +53,7 @@ export async function returnToUnfinished(
     !recoveries.has(schedule) && failures.some((each) => each.schedule === schedule)
   );
   const first = Math.min(order.from, steps.findLastIndex((step) => step.hasFixed) + 1);
-  if (blamesEarlier && select(first).some((step) => step.changed.length > 0)) {
+  if (blamesEarlier && select(first).some((step) => step.holders.changed.length > 0)) {
     toRollBack = select(first);
     unrecovered = await rollBack();
   }
@@ -74,7 +74,7 @@ export async function returnToUnfinished(
 
 /** Whether the deployment has changed nothing in these steps, and their versions fail all the same. */
 function isAsItWas(steps: readonly ScheduleStep[], failures: readonly DeployFailure[]): boolean {
-  const inherited = new Set(steps.flatMap((step) => step.inherited));
-  return steps.every((step) => step.changed.length === 0) &&
+  const inherited = new Set(steps.flatMap((step) => step.holders.inherited));
+  return steps.every((step) => step.holders.changed.length === 0) &&
     failures.some(({ node, check }) => check !== undefined || inherited.has(node));
 }

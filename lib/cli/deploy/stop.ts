@@ -36,7 +36,9 @@ export async function stopTransaction(
   if (fixed === undefined) return false;
   const fix = steps[fixed.step]!;
   const trial = planFixTrial(running, fixed);
-  const hasOwnFix = steps.some(({ changed }) => fixed.nodes.some((node) => changed.includes(node)));
+  const hasOwnFix = steps.some(({ holders: { changed } }) =>
+    fixed.nodes.some((node) => changed.includes(node))
+  );
   // A return leaves the members with what they had, and so with any fix of an unfinished deployment.
   if (trial !== undefined && running.judge.mayReturn && !hasOwnFix) return false;
   const recoveries = new Map<string, Recovery>();
@@ -46,7 +48,7 @@ export async function stopTransaction(
     nodes: readonly string[],
     how: "withdraw" | "drop" = "withdraw",
   ) => {
-    const recovery = await step[how](running, nodes);
+    const recovery = await step.holders[how](running, nodes);
     if (recovery === undefined) return;
     withdrawn.push(...nodes);
     recoveries.set(step.plan.name, recovery);
@@ -54,17 +56,19 @@ export async function stopTransaction(
   let first = Math.min(turn, fixed.step);
   for (const step of steps.slice(first).toReversed()) {
     const except = steps.indexOf(step) <= fixed.step ? fixed.nodes : [];
-    const holders = running.judge.mayReturn ? step.changed : step.tried;
+    const holders = running.judge.mayReturn ? step.holders.changed : step.holders.tried;
     await withdraw(step, holders.filter((node) => !except.includes(node)));
   }
   const reach = { step: fixed.step, changed: withdrawn };
   let unrecovered = await findUnrecovered(running, recoveries, reach);
   // An earlier fix has worked without the earlier steps, so they are to blame if it fails now.
-  const suspects = steps.slice(order.from, first).filter(({ changed }) => changed.length > 0);
-  const hasBrokenFix = unrecovered.some(({ node }) => fix.fixed.includes(node));
+  const suspects = steps.slice(order.from, first).filter(({ holders: { changed } }) =>
+    changed.length > 0
+  );
+  const hasBrokenFix = unrecovered.some(({ node }) => fix.holders.fixed.includes(node));
   if (fixed.nodes.length === 0 && hasBrokenFix && suspects.length > 0) {
     first = order.from;
-    for (const step of suspects.toReversed()) await withdraw(step, step.changed);
+    for (const step of suspects.toReversed()) await withdraw(step, step.holders.changed);
     unrecovered = await findUnrecovered(running, recoveries, reach);
   }
   const stranded = trial?.listStranded(unrecovered) ?? [];
@@ -93,8 +97,8 @@ export async function stopTransaction(
     };
   }
   noteUnfinished(steps.slice(first));
-  const keepers = sortNames(new Set([...fixed.nodes, ...fix.fixed]));
-  const version = fix.fixed.length > 0 ? "a fixed version" : "this version";
+  const keepers = sortNames(new Set([...fixed.nodes, ...fix.holders.fixed]));
+  const version = fix.holders.fixed.length > 0 ? "a fixed version" : "this version";
   warn(
     context,
     `${version} of ${fix.plan.name} stays on ${listNames(keepers, context)}, where the ` +
@@ -106,8 +110,8 @@ export async function stopTransaction(
 
 /** Adds to the outcomes of these steps which members have the version of an unfinished deployment. */
 export function noteUnfinished(steps: readonly ScheduleStep[]): void {
-  for (const step of steps.filter(({ unfinishedOn }) => unfinishedOn.length > 0)) {
-    step.outcome = { ...step.outcome, unfinished_on: step.unfinishedOn };
+  for (const step of steps.filter(({ holders: { unfinishedOn } }) => unfinishedOn.length > 0)) {
+    step.outcome = { ...step.outcome, unfinished_on: step.holders.unfinishedOn };
   }
 }
 
@@ -135,7 +139,7 @@ function findEarlierFix(
 ): FixedMembers | undefined {
   const toRollBack = listRolledBack(session.deployment, from);
   const step = steps.findLastIndex((it) =>
-    it.fixed.length > 0 && toRollBack.includes(it.plan.name)
+    it.holders.fixed.length > 0 && toRollBack.includes(it.plan.name)
   );
   return step < 0 ? undefined : { step, nodes: [], isPresumed: judge.helped.size === 0 };
 }

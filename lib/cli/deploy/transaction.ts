@@ -120,7 +120,7 @@ export class DeployTransaction {
   /** The last schedule that has a stage, unless all have passed. */
   get unfinished(): string | undefined {
     if (this.deployment?.state === "committed") return undefined;
-    return this.#steps.findLast(({ state }) => state === "staged")?.plan.name;
+    return this.#steps.findLast(({ entry: { state } }) => state === "staged")?.plan.name;
   }
 
   /** Rejects with `DeploymentCollision` and `Overtaken`. */
@@ -182,7 +182,7 @@ export class DeployTransaction {
     const storeAll = async () => {
       for (const [index, step] of this.#steps.entries()) {
         this.#turn = index;
-        await step.store();
+        await step.entry.store();
         this.#pass(step);
       }
     };
@@ -229,7 +229,7 @@ export class DeployTransaction {
   async #takeOver(running: RunningDeployment): Promise<void> {
     const { context, signer, deployment: { continues } } = running.session;
     const earlier = continues.length > 0 ? await readOpenDeployments(context) : [];
-    for (const step of this.#steps) await step.adopt(running);
+    for (const step of this.#steps) await step.holders.adopt(running);
     for (const { deployment, entries } of earlier) {
       const isTaken = continues.includes(deployment.id) &&
         entries.every(({ schedule, hasStage }) =>
@@ -244,8 +244,8 @@ export class DeployTransaction {
   /** Lets the members of the adopted stages keep their versions, unless those fail. */
   async #keepVersions(running: RunningDeployment): Promise<void> {
     const { steps, judge } = running;
-    for (const step of steps) await step.keepVersions(running);
-    if (!steps.some(({ inherited }) => inherited.length > 0)) return;
+    for (const step of steps) await step.holders.keepVersions(running);
+    if (!steps.some(({ holders: { inherited } }) => inherited.length > 0)) return;
     const watch = new KeptVersionWatch(running);
     judge.kept = watch;
     await watch.begin();
@@ -299,7 +299,7 @@ export class DeployTransaction {
       if (!isOpen || !isTested) return [];
       return {
         ...describeLaterStep(index, preview),
-        reached: new Set([...step.record.reached, ...step.changed]),
+        reached: new Set([...step.record.reached, ...step.holders.changed]),
       };
     });
   }
@@ -335,10 +335,10 @@ export class DeployTransaction {
       printProgress(context, describeResult(step.record, step.preview)!);
       return false;
     }
-    if (step.state === "unsent") await this.#sendUntested(running, index);
+    if (step.entry.state === "unsent") await this.#sendUntested(running, index);
     // The stage that it has taken over may have another version.
-    else if (step.state === "staged" && !hasPassed) await step.stageForCommit(running);
-    if (step.state !== "unsent") this.#pass(step);
+    else if (step.entry.state === "staged" && !hasPassed) await step.stageForCommit(running);
+    if (step.entry.state !== "unsent") this.#pass(step);
     return true;
   }
 
@@ -351,7 +351,7 @@ export class DeployTransaction {
       ? running.session.deployment.steps[index]!.secrets.length > 0
       : later.every(({ draft }) => !draft);
     if (awaitsCommit) return;
-    await step.store();
+    await step.entry.store();
     running.judge.entries.delete(step.plan.name);
   }
 
@@ -408,7 +408,7 @@ export class DeployTransaction {
   }
 
   async #resetFailures(session: DeploymentSession): Promise<void> {
-    for (const { replacesFailure, plan, preview } of this.#steps) {
+    for (const { entry: { replacesFailure }, plan, preview } of this.#steps) {
       if (replacesFailure && isDeployed(session.deployment, plan.name)) {
         await resetFailures(session, preview);
       }
@@ -416,9 +416,9 @@ export class DeployTransaction {
   }
 
   async #store(steps: readonly ScheduleStep[]): Promise<void> {
-    for (const step of steps.filter(({ state }) => state !== "stored")) {
+    for (const step of steps.filter(({ entry: { state } }) => state !== "stored")) {
       this.#turn = this.#steps.indexOf(step);
-      await step.store();
+      await step.entry.store();
       if (step.outcome.result === "skipped") this.#pass(step);
     }
   }
@@ -426,7 +426,7 @@ export class DeployTransaction {
   /** Also waits for the members that have joined too late for a stage, and get the version now. */
   async #awaitFinalRuns(session: DeploymentSession): Promise<void> {
     const members = await untilAnswered(this.#context, () => apiOf(this.#context).members());
-    for (const { hasWritten, preview: { draft, state }, record } of this.#steps) {
+    for (const { entry: { hasWritten }, preview: { draft, state }, record } of this.#steps) {
       if (!hasWritten || state || draft === undefined) continue;
       const targeted = selectMembers(members, draft.target).map(({ name }) => name);
       const nodes = targeted.filter((node) => !record.left_out.includes(node));
