@@ -37,6 +37,8 @@ export interface FileComparison
   /** In the order in which they are sent. */
   readonly edits: readonly ScheduleEdit[];
   readonly file: FleetFile;
+  /** Set for `-batch-size` of `apply` and `schedule`, which gives way to no deployment, and makes no final plan. */
+  readonly isWithoutPlan?: true;
   readonly caller: Caller;
   readonly facts: PreviewFacts;
   /** By schedule whose entry a rollback has written: who has deployed the restored version, if that is known. */

@@ -30,6 +30,7 @@ export async function makeFinalPlan(
   steps: readonly { readonly preview: SchedulePreview }[],
 ): Promise<SchedulePreview[]> {
   const before = steps.map(({ preview }) => preview);
+  if (compared.isWithoutPlan) return before.map((it) => ({ ...it, steps: [], results: new Map() }));
   const isOpen = ({ plan, steps, unreached, silenced, state }: SchedulePreview) =>
     plan.change.change !== "unchanged" || compared.secrets?.isUnchanged === false ||
     state !== undefined || [steps, unreached, silenced].some(({ length }) => length > 0);

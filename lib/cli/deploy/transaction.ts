@@ -204,7 +204,7 @@ export class DeployTransaction {
     await session.write();
     const names = this.#steps.map(({ plan }) => plan.name);
     const views = await readOpenDeployments(this.#context);
-    if (!findRunning(views, names, session.deployment.id)) return;
+    if (this.#compared.isWithoutPlan || !findRunning(views, names, session.deployment.id)) return;
     await this.#recordRefusal(session, "another deploy came first", { hasGivenWay: true });
     throw new DeploymentCollision();
   }

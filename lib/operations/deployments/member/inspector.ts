@@ -415,8 +415,10 @@ export class Inspector {
   #listSchedules(isChanged: boolean): Schedule[] {
     const { catalog, schedules, members } = this.#host;
     const { steps, observers } = this.#deployment;
-    return catalog.all().filter(({ name, definition, control }) =>
-      schedules.findActive(name) && runsAtOnce(definition) && !control.paused &&
+    // Only `-batch-size` of `apply` and `schedule` gives stages to a job or a cron schedule.
+    const all = catalog.all().filter((it) => runsAtOnce(it.definition) || this.isStaged(it));
+    return all.filter(({ name, control }) =>
+      schedules.findActive(name) && !control.paused &&
       !steps.some(({ schedule, to }) => schedule === name && to === undefined) &&
       (isChanged || observers.some((it) => it.schedule === name && it.nodes.includes(members.self)))
     );
