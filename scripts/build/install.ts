@@ -5,7 +5,7 @@
  */
 import { join, resolve } from "@std/path";
 import configuration from "../../deno.json" with { type: "json" };
-import { SCRIPT_FILES } from "./bundle.ts";
+import { SCRIPTS } from "./bundle.ts";
 import { BUNDLE, compile, EXECUTABLE, NoRuntimeError } from "./compile.ts";
 import { engineFlags } from "./engine_flags.ts";
 import { smokeTest } from "./smoke.ts";
@@ -39,7 +39,7 @@ exec "$folder/deno" run --quiet --no-prompt --no-lock --no-code-cache \\
 export async function writeLaunched(folder: string): Promise<void> {
   await Deno.remove(folder, { recursive: true }).catch(() => {});
   await Deno.mkdir(folder);
-  const unused = SCRIPT_FILES.map((name) => `${name}.gz`);
+  const unused = SCRIPTS.map((name) => `${name}.gz`);
   for await (const { name, isFile } of Deno.readDir(BUNDLE)) {
     if (!isFile || name.endsWith(".map") || unused.includes(name)) continue;
     await Deno.copyFile(join(BUNDLE, name), join(folder, name));

@@ -10,6 +10,7 @@ import { describeTree, put } from "../support/trees.ts";
 const executable = Deno.env.get("GCHECK") ?? "";
 /** What the programs look for beside their modules; the executable does not hold all of them. */
 const FILES = [
+  "attachment.json",
   "main.js.gz",
   "main.cache.gz",
   "cli.js.gz",
