@@ -63,7 +63,7 @@ export function unexpandedPart(path: string): string | undefined {
 
 /** Removes the backslashes of escapes from a path that `unexpandedPart` has accepted. */
 export function literalPath(path: string): string {
-  return path.replace(ESCAPED, "$1");
+  return path.includes("\\") ? path.replace(ESCAPED, "$1") : path;
 }
 
 /** Escapes the special characters of a path. It is the reverse of `literalPath`. */
@@ -89,6 +89,7 @@ export function splitAtLastParent(path: string): { before: string; after: string
 
 /** Removes each `/` and `/.` from the end of a path. They require it to be a directory. */
 export function trimDirectorySuffix(path: string): string {
+  if (!path.endsWith("/") && !path.endsWith("/.")) return path;
   const names = path.split("/");
   const last = names.findLastIndex((name) => name !== "" && name !== ".");
   return last === -1 ? path : names.slice(0, last + 1).join("/");

@@ -84,11 +84,12 @@ export const CHECK_TYPES: readonly CheckType[] = [
   INVALID,
 ];
 
+const BY_NAME = new Map(CHECK_TYPES.map((type) => [type.name, type]));
 const COPY: CheckType = { ...COMMAND_TYPE, ...COPY_TRAITS };
 
 /** The check type with a name; `undefined` if this version has none. */
 export function checkType(name: string): CheckType | undefined {
-  return CHECK_TYPES.find((type) => type.name === name);
+  return BY_NAME.get(name);
 }
 
 /**

@@ -31,6 +31,9 @@ export function unknownDependencies(
 
 /** Sorts checks so that each comes after those that it depends on; unknown names are passed over. */
 export function dependencyOrder(checks: readonly Dependent[]): DependencyOrder {
+  if (checks.every((check) => listAwaited(check).length === 0)) {
+    return { order: [...checks.keys()] };
+  }
   const indexes = new Map(checks.map(({ name }, index) => [name, index]));
   const order = new Set<number>();
   /**

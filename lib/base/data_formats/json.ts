@@ -83,11 +83,11 @@ function parse(
 }
 
 function keepNumberTexts(node: Node, text: string): void {
-  const { type, value, offset, length, children = [] } = node;
+  const { type, value, offset, length, children } = node;
   if (type === "number") {
     Object.assign(node, numberNode(value, text.slice(offset, offset + length)));
   }
-  for (const child of children) keepNumberTexts(child, text);
+  children?.forEach((child) => keepNumberTexts(child, text));
 }
 
 /**

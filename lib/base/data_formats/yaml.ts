@@ -148,7 +148,8 @@ class Reader {
 
   #findAnchors(): void {
     const anchors = new Map<string, number>();
-    for (const [index, event] of this.#events.entries()) {
+    for (let index = 0; index < this.#events.length; index++) {
+      const event = this.#events[index]!;
       if (!("anchorStart" in event) || event.anchorStart < 0) continue;
       const name = this.#source.text.slice(event.anchorStart, event.anchorEnd);
       if (event.type !== EVENT_ID.ALIAS) {
@@ -263,7 +264,7 @@ class Reader {
         : isPlain
         ? this.#cutComment(event)
         : undefined;
-      return { ...typed(value, text), ...(lost !== undefined && { lost }) };
+      return lost === undefined ? typed(value, text) : { ...typed(value, text), lost };
     }
     if (this.#isData) return { type: "string", value: text };
     throw this.#wrongTag(event);
@@ -337,7 +338,8 @@ function expandedSize(
     outer.size.length += size.length;
     outer.size.depth = Math.max(outer.size.depth, size.depth);
   };
-  for (const [index, event] of events.entries()) {
+  for (let index = 0; index < events.length; index++) {
+    const event = events[index]!;
     if (event.type === EVENT_ID.SCALAR) {
       add(index, { values: 1, length: event.valueEnd - event.valueStart, depth: 0 });
     } else if (event.type === EVENT_ID.ALIAS) {

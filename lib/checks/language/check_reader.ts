@@ -8,7 +8,7 @@ import { nearWord } from "../../base/near_word.ts";
 import { quote } from "../../base/quote.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import type { Check, Condition, FieldValue } from "../../model/check.ts";
-import type { CheckType } from "../check_type.ts";
+import type { CheckType, FieldValues } from "../check_type.ts";
 import { commonOf } from "./common.ts";
 import { type Clause, isCompound, readBoolean } from "./conditions.ts";
 import { COMMON_FIELDS, type FieldProblem, fieldProblems, valueProblem } from "../fields/fields.ts";
@@ -102,7 +102,8 @@ export class CheckReader {
   /** Returns a check, or records its errors and returns undefined. */
   read({ source, property, names }: CheckInstance): ValidCheck | undefined {
     const { entry } = source;
-    const [key, body] = property.children ?? [];
+    const key = property.children?.[0];
+    const body = property.children?.[1];
     if (key === undefined || body === undefined) return undefined;
     const before = this.#problems.count;
     const name = this.#readName(source, key, names);
@@ -116,7 +117,7 @@ export class CheckReader {
       });
       return undefined;
     }
-    const { clauses, ...filled } = this.#fillWithClauses({
+    const { filled, clauses } = this.#fillWithClauses({
       name,
       keyOffset: key.offset,
       fields: this.#readFields(source, body, name),
@@ -127,9 +128,8 @@ export class CheckReader {
     // `applyIncludeRules` validates the order of an include.
     if (isListed) this.#found.push(entry ? { ...found, fields: new Map() } : found);
     const type = this.#readType(found);
-    this.#checkCommonFields(found);
-    const own = [...found.fields].filter(([field]) => !isCommon(field));
-    const ownFields = Object.fromEntries(own.map(([field, { value }]) => [field, value]));
+    const { ownFields, commonFields } = splitFields(found);
+    if (Object.keys(commonFields).length > 0) this.#checkCommonFields(found);
     if (type !== undefined) {
       for (const problem of fieldProblems(type, ownFields)) {
         const { field = "" } = problem;
@@ -138,8 +138,6 @@ export class CheckReader {
       }
     }
     if (type === undefined || this.#problems.count > before) return undefined;
-    const common = [...found.fields].filter(([field]) => field !== "type" && isCommon(field));
-    const commonFields = Object.fromEntries(common.map(([field, { value }]) => [field, value]));
     const { onlyIf, ...settings } = commonOf(commonFields);
     const message = COMMON_FIELDS.action.kind.warning?.(settings.action ?? "", "action");
     if (message !== undefined) this.#problems.warnAtField(found, { field: "action", message });
@@ -171,7 +169,7 @@ export class CheckReader {
   #fillWithClauses(
     found: FoundCheck,
     names: Names | undefined,
-  ): FoundCheck & { readonly clauses: readonly Clause[] } {
+  ): { readonly filled: FoundCheck; readonly clauses: readonly Clause[] } {
     const without = (each: FoundCheck) => ({
       ...each,
       fields: new Map(each.fields.entries().filter(([field]) => field !== "only_if")),
@@ -179,12 +177,12 @@ export class CheckReader {
     const written = found.fields.get("only_if");
     if (written && isCompound(written.value)) {
       const clauses = this.#readClauses(found, written.value, names);
-      return { ...this.#fill(without(found), names), clauses };
+      return { filled: this.#fill(without(found), names), clauses };
     }
     const filled = this.#fill(found, names);
     const value = filled.fields.get("only_if")?.value;
-    if (!isCompound(value)) return { ...filled, clauses: [] };
-    return { ...without(filled), clauses: this.#readClauses(found, value!, undefined) };
+    if (!isCompound(value)) return { filled, clauses: [] };
+    return { filled: without(filled), clauses: this.#readClauses(found, value!, undefined) };
   }
 
   /**
@@ -306,6 +304,7 @@ export class CheckReader {
 
   #readName(source: CheckSource, key: Node, names: Names | undefined): string {
     const name = String(key.value);
+    if (!hasBraces(name)) return name;
     try {
       const { value, later, isOmitted } = fillIn(name, { names, kind: NAME });
       if (isOmitted) throw new UsageError("has omit in its name; write skip to leave out a check");
@@ -319,8 +318,6 @@ export class CheckReader {
   }
 
   #checkCommonFields(found: FoundCheck): void {
-    // Fast path: most checks have no common field other than `type`.
-    if (!found.fields.keys().some((field) => field !== "type" && isCommon(field))) return;
     for (const [field, { kind }] of Object.entries(COMMON_FIELDS)) {
       const { value, isOpen = false } = found.fields.get(field) ?? {};
       const message = value === undefined || isOpen ? undefined : valueProblem(kind, value);
@@ -380,7 +377,8 @@ export class CheckReader {
   #readFields(source: CheckSource, body: Node, check: string): Map<string, FoundField> {
     const found = new Map<string, FoundField>();
     for (const property of body.children ?? []) {
-      const [key, value] = property.children ?? [];
+      const key = property.children?.[0];
+      const value = property.children?.[1];
       if (key === undefined || value === undefined) continue;
       const field = String(key.value);
       if (field === "for") continue;
@@ -398,10 +396,13 @@ export class CheckReader {
           message: "appears twice; remove one",
         });
       } else {
-        const entry = { keyOffset: key.offset, valueOffset: value.offset };
         const warn = (message: string) =>
           this.#problems.warn(source, value.offset, { check, field, message });
-        found.set(field, { value: fieldValueOf(value, { field, warn }), ...entry });
+        found.set(field, {
+          value: fieldValueOf(value, { field, warn }),
+          keyOffset: key.offset,
+          valueOffset: value.offset,
+        });
       }
     }
     return found;
@@ -463,8 +464,14 @@ function nameProblem(name: string): string | undefined {
   return `has a name of ${bytes} bytes; maximum ${CHECK_NAME_MAX_BYTES}`;
 }
 
-function isCommon(field: string): boolean {
-  return Object.hasOwn(COMMON_FIELDS, field);
+/** Separates the values of the `COMMON_FIELDS`, without `type`, from the others. */
+function splitFields({ fields }: FoundCheck): Record<"ownFields" | "commonFields", FieldValues> {
+  const own: [string, FieldValue][] = [];
+  const common: [string, FieldValue][] = [];
+  fields.forEach(({ value }, field) => {
+    if (field !== "type") (Object.hasOwn(COMMON_FIELDS, field) ? common : own).push([field, value]);
+  });
+  return { ownFields: Object.fromEntries(own), commonFields: Object.fromEntries(common) };
 }
 
 /** The type of a value for messages, such as `an array`. */

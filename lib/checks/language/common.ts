@@ -51,6 +51,8 @@ export function dependencyProblems<T extends { readonly name: string }>(
   valueOf: (check: T, field: string) => FieldValue | undefined,
   unmade: readonly string[],
 ): readonly DependencyProblem[] {
+  const hasOrder = (check: T) => ORDER_FIELDS.some((field) => valueOf(check, field) !== undefined);
+  if (!checks.some(hasOrder)) return [];
   const names = checks.map(({ name }) => name);
   const known = new Set(names);
   const read = (check: T, field: DependencyProblem["field"]) => {

@@ -68,7 +68,7 @@ class CheckFileReader {
     if (sources[0] !== undefined) this.#checkSize(definitions, sources[0]);
     for (const definition of definitions) this.#checkWriting(definition);
     const instances = definitions.flatMap(instancesOf);
-    const read = new Map<string, ValidCheck & { readonly instances: CheckInstance[] }>();
+    const read = new Map<string, { made: ValidCheck; instances: CheckInstance[] }>();
     const includes = new Map<IncludeEntry, IncludeRules>();
     for (const instance of instances) {
       const whole = this.#reader.read(instance);
@@ -77,10 +77,10 @@ class CheckFileReader {
       if (entry) includes.set(entry, this.#toRules(whole, instance));
       if (entry && !entry.isNamed) continue;
       const made = entry ? withoutRules(whole) : whole;
-      const { check, clauses } = made;
+      const { check } = made;
       const first = read.get(check.name);
-      if (first === undefined) read.set(check.name, { ...made, instances: [instance] });
-      else if (JSON.stringify([first.check, first.clauses]) === JSON.stringify([check, clauses])) {
+      if (first === undefined) read.set(check.name, { made, instances: [instance] });
+      else if (formatCheck(first.made) === formatCheck(made)) {
         first.instances.push(instance);
       } else {
         const problem = { check: check.name, message: DIFFERS_BY_INCLUDE };
@@ -92,14 +92,19 @@ class CheckFileReader {
     this.#problems.throwIfAny();
     const { names } = this.#reader;
     const marked = markSubscribed(
-      Array.from(read.values(), ({ check }) => withDependencies(check, names, unmade)),
+      Array.from(read.values(), ({ made }) => withDependencies(made.check, names, unmade)),
     );
-    const included = Array.from(read.values(), ({ instances, ...made }, index) => ({
-      ...this.#toRules(made, instances[0]!),
-      check: marked[index]!,
-      uses: instances.map(({ source }) => (source.within ?? []).map((each) => includes.get(each)!)),
-      isInclude: instances[0]!.source.entry !== undefined,
-    }));
+    const included = Array.from(
+      read.values(),
+      ({ instances, made }, index) =>
+        Object.assign(this.#toRules(made, instances[0]!), {
+          check: marked[index]!,
+          uses: instances.map(({ source }) =>
+            (source.within ?? []).map((each) => includes.get(each)!)
+          ),
+          isInclude: instances[0]!.source.entry !== undefined,
+        }),
+    );
     const ruled = applyIncludeRules(included, unmade);
     this.#problems.throwIfAny();
     const all = ruled.flatMap(({ check, newGates }) => [...newGates, check]);
@@ -260,8 +265,9 @@ class CheckFileReader {
     if (body?.type !== "object") return;
     const check = String(key?.value);
     let loops = 0;
-    for (const { offset, children: [name, value] = [] } of body.children ?? []) {
-      const field = String(name?.value);
+    for (const { offset, children } of body.children ?? []) {
+      const field = String(children?.[0]?.value);
+      const value = children?.[1];
       if (field === "for" && ++loops > 1) {
         this.#problems.add(source, offset, { check, field, message: "appears twice; remove one" });
       }
@@ -271,6 +277,11 @@ class CheckFileReader {
       }
     }
   }
+}
+
+/** A string that is the same for two equal checks. */
+function formatCheck({ check, clauses }: ValidCheck): string {
+  return JSON.stringify([check, clauses]);
 }
 
 /** Expands the patterns in `depends_on` and `after` to the names of checks. */
@@ -309,6 +320,6 @@ function instancesOf({ source, property, items }: Definition): readonly CheckIns
 }
 
 /** Whether a property of the file names its JSON Schema, for editors. */
-function isSchema({ children: [key, value] = [] }: Node): boolean {
-  return key?.value === "$schema" && value?.type === "string";
+function isSchema({ children }: Node): boolean {
+  return children?.[0]?.value === "$schema" && children[1]?.type === "string";
 }

@@ -154,7 +154,8 @@ export class Shortcut implements Disposable {
   #mayProbe(check: Check): boolean {
     const { schedule, mode } = this.#run;
     // The outcome of a scheduled check also depends on the release that sent it.
-    if (schedule !== undefined || !hasDeclaredInputs(check)) return false;
+    if (schedule !== undefined) return false;
+    if (!hasDeclaredInputs(check) && !findType(check)?.isLookup?.(check.fields)) return false;
     if (!isSelfContained(check) || hasFileTemplate(check)) return false;
     // An action matters to a pass only if it has a place in a queue, or if a dry run shows its refusal.
     const needsTask = check.serial !== undefined || mode === "dry_run";

@@ -1,7 +1,9 @@
 /** File systems that do not answer cost only the checks that name them. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
-import { eventually, mustRun } from "../../support/process.ts";
+import { eventually, mustRun, runCommand } from "../../support/process.ts";
+import { commandOf } from "../../support/programs.ts";
+import { inTemporaryFolder } from "../../support/temporary_folder.ts";
 import { GossipcheckNode } from "../../support/gossipcheck_node.ts";
 import {
   LeasedFiles,
@@ -278,3 +280,33 @@ Deno.test("what is no file of text is refused, and nothing outlives the check", 
     }
     assertEquals(await helpersOf(daemon.pid), []);
   }));
+
+Deno.test({
+  name: "a large local-check times out on a hung mount and a leased file, also behind links",
+  ignore: (await missingForHungMount() ?? await missingForLeases()) !== undefined,
+  fn: () =>
+    inTemporaryFolder(async (folder) => {
+      const at = (name: string) => join(folder, name);
+      for (const name of ["healthy", "leased"]) Deno.writeTextFileSync(at(name), "all is well\n");
+      Deno.mkdirSync(at("hung"));
+      Deno.symlinkSync("hung", at("folder-link"));
+      Deno.symlinkSync(at("hung/file"), at("file-link"));
+      await mustRun({ program: "mkfifo", args: [at("fifo")] });
+      await using _ = await LeasedFiles.hold([at("leased")]);
+      const search = (name: string) => ({ type: "file_contains", path: at(name), check: "well" });
+      const bad = ["hung", "hung/file", "folder-link/file", "file-link", "leased", "fifo"];
+      const checks = Object.fromEntries([
+        ...Array.from({ length: 200 }, (_, index) => [index, search("healthy")]),
+        ...bad.map((name) => [name, { ...search(name), timeout: "2s" }]),
+      ]);
+      const line = commandOf("gcheck", ["-file=-", "-output=json", "local-check"]);
+      const { stdout } = await runCommand(withHungMount(line, { directory: at("hung") }), {
+        input: JSON.stringify(checks),
+      });
+      const failed = JSON.parse(stdout).nodes[0].results.filter(({ status }) => status !== "pass");
+      assertEquals(
+        failed.map(({ check, status }) => [check, status]),
+        bad.map((name) => [name, "error"]),
+      );
+    }),
+});

@@ -1,5 +1,6 @@
 /** On real files, a large run finds exactly what its checks find in runs that are too small for the shortcut. */
 import { assertEquals, assertGreater } from "@std/assert";
+import { dirname, relative } from "@std/path";
 import type { Check, CheckResult } from "../../../lib/model/check.ts";
 import { SeededRandom } from "../../sim/simulator/time.ts";
 import { makeCheck, WitnessBench } from "../../support/hosts/witness_bench.ts";
@@ -23,6 +24,8 @@ async function makePath(random: SeededRandom, stem: string, earlier: string[]): 
     () => Deno.mkdir(path),
     () => Deno.symlink(random.pick(earlier), path),
     () => Deno.symlink(path, path),
+    () => Deno.symlink(`../${relative(dirname(dirname(path)), random.pick(earlier))}`, path),
+    () => Deno.symlink(".", path),
     () => Deno.symlink("missing", path),
     () => mustRun({ program: "mkfifo", args: [path] }),
     () => {},
@@ -47,6 +50,15 @@ function makeRandomCheck(random: SeededRandom, path: string): Check {
     ["file_lines", { lines: [GOOD.trim()] }],
     ["json", { values: { a: "good" } }],
   ]);
+  const [name, port] = [random.pick(["root", "no-such-name"]), 1 + random.below(3)];
+  const lookup = random.pick<[string, Check["fields"]]>([
+    ["user", { name, absent }],
+    ["user", { name, uid: 0, groups: ["root"] }],
+    ["group", { name, absent }],
+    ["listening", { port, absent }],
+    ["kernel_param", { name: "kernel.ostype", value: random.pick(["Linux", "other"]) }],
+  ]);
+  if (random.chance(0.15)) return makeCheck(...lookup);
   const more = random.pick<Partial<Check>>([
     { action: "true" },
     { severity: "warning", title: "a title" },
@@ -86,8 +98,8 @@ for (const seed of seeds(20)) {
           name: `c${index}`,
         }));
         const bench = new CountingBench();
-        const run = async (some: readonly Check[]) =>
-          (await bench.run(some, { usesWitnesses: false })).map((it) => ({ ...it, durationMs: 0 }));
+        const run = async (some: readonly Check[], host: WitnessBench = bench) =>
+          (await host.run(some, { usesWitnesses: false })).map((it) => ({ ...it, durationMs: 0 }));
         const expected: CheckResult[] = [];
         for (let start = 0; start < checks.length; start += SMALL_RUN) {
           expected.push(...await run(checks.slice(start, start + SMALL_RUN)));
@@ -95,6 +107,7 @@ for (const seed of seeds(20)) {
         assertEquals(bench.quickCalls, 0);
         assertEquals(await run(checks), expected);
         assertGreater(bench.quickCalls, 0);
+        assertEquals(await run(checks, new WitnessBench({ mayBlock: true })), expected);
         assertGreater(expected.filter(({ outcome }) => outcome.status === "pass").length, 50);
       }),
   });

@@ -20,8 +20,8 @@ export class WitnessBench extends DenoHost {
     maxParallel: 10,
   });
 
-  constructor() {
-    super({ environment: {} });
+  constructor({ mayBlock = false } = {}) {
+    super({ environment: {}, mayBlock });
   }
 
   /** Runs checks, by default with witnesses. */

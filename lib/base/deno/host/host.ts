@@ -4,7 +4,7 @@
  *
  * Invariants:
  * - A hanging file system delays only the checks that use it, and never blocks the event loop
- *   (`stall_guard.ts`).
+ *   (`stall_guard.ts`). Only with `mayBlock`, a large run makes blocking calls (`nearby_files.ts`).
  * - Costly computations run in worker threads, and cheap ones in time slices (`computer.ts`).
  * - Batched requests are not cached: each answer is newer than its request (`batcher.ts`).
  * - This process never opens a file on which it has a lock, since closing it would release the lock
@@ -40,6 +40,7 @@ import { BatchedHelper, END_FRAME } from "./batched_helper.ts";
 import { Computer } from "./computer.ts";
 import { DenoFileSurvey } from "./file_survey.ts";
 import { HostFiles, PRINT_FILES } from "./files.ts";
+import { NearbyFiles } from "./nearby_files.ts";
 import { listProcesses } from "./processes.ts";
 import { DenoServices } from "../net/services.ts";
 import { runAction } from "../process/shell.ts";
@@ -75,6 +76,14 @@ const INSPECT_EACH = `
 const MISSING = 3;
 const PRINT_ONE_FILE = `[ -e "$1" ] || exit ${MISSING}; cat -- "$1"`;
 
+/** Options of `DenoHost`. */
+export interface DenoHostOptions extends ActionShellsOptions {
+  /** Starts a writer; only a daemon has one. */
+  readonly writerCommand?: readonly string[];
+  /** Whether the event loop may wait for the disk that holds `/`. A daemon's must not. */
+  readonly mayBlock?: boolean;
+}
+
 /** The host that this program runs on; `Host` documents the methods. */
 export class DenoHost implements Host {
   /** The network services that checks look at. */
@@ -83,12 +92,10 @@ export class DenoHost implements Host {
   readonly accounts: DenoAccounts = new DenoAccounts({ mayAsk: () => mayStart(SHELL_PATH) });
   readonly #burst = new CheckBurst({ nowMs: () => performance.now() }, new DenoTimers());
   readonly #gather = () => this.#burst.awaitEnd();
-  readonly #files = new HostFiles({ gather: this.#gather });
+  readonly #nearby: NearbyFiles | undefined;
+  readonly #files: HostFiles;
   /** Examines files in batches. */
-  readonly survey: FileSurvey = new DenoFileSurvey(
-    this.#files,
-    () => this.#burst.awaitEnd(SURVEY_WAIT),
-  );
+  readonly survey: FileSurvey;
   readonly #processes = new Batcher<ProcessCall["words"], ProcessList>({
     most: Infinity,
     answer: async (requests) => {
@@ -109,8 +116,10 @@ export class DenoHost implements Host {
   readonly #shells: ActionShells;
   readonly #writers: Writers;
 
-  /** `writerCommand` starts a writer; only a daemon has one. */
-  constructor(options: ActionShellsOptions & { readonly writerCommand?: readonly string[] }) {
+  constructor(options: DenoHostOptions) {
+    this.#nearby = options.mayBlock ? new NearbyFiles() : undefined;
+    this.#files = new HostFiles({ gather: this.#gather, nearby: this.#nearby });
+    this.survey = new DenoFileSurvey(this.#files, () => this.#burst.awaitEnd(SURVEY_WAIT));
     this.#shells = new ActionShells(options);
     this.#writers = new Writers({
       command: options.writerCommand ?? [],
@@ -182,6 +191,7 @@ export class DenoHost implements Host {
 
   /** Runs a command with `/bin/sh` in its own session. */
   runShell(command: string, options: ShellOptions): Promise<ShellResult> {
+    this.#nearby?.stop();
     return runAction(command, { ...options, shells: this.#shells });
   }
 

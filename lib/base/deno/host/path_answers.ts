@@ -16,8 +16,8 @@ export interface PathValues {
 export type PathQuestion = readonly [call: keyof PathValues, path: string];
 
 /** The answer to a question. It has no value if the path does not exist. */
-export interface PathAnswer<Call extends keyof PathValues = keyof PathValues> {
-  readonly value?: PathValues[Call];
+export interface PathAnswer<Value = PathValues[keyof PathValues]> {
+  readonly value?: Value;
 }
 
 /** Answers a question. Returns `undefined` after an error, which the caller meets again in its own call. */

@@ -33,8 +33,8 @@ export class PathThread {
   ask<Call extends keyof PathValues>(
     call: Call,
     path: string,
-  ): Promise<PathAnswer<Call> | undefined> {
-    return this.#batches.ask([call, path]) as Promise<PathAnswer<Call> | undefined>;
+  ): Promise<PathAnswer<PathValues[Call]> | undefined> {
+    return this.#batches.ask([call, path]) as Promise<PathAnswer<PathValues[Call]> | undefined>;
   }
 
   async #answer(questions: readonly PathQuestion[]): Promise<Answers> {

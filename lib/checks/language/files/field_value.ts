@@ -17,6 +17,7 @@ export function fieldValueOf(
   node: SourceNode,
   { field, warn }: { readonly field: string; readonly warn?: (message: string) => void },
 ): FieldValue {
+  if (node.type === "string" && node.written === undefined) return node.value as string;
   return mapNode(node, ({ value, written }, key = "") => {
     if (written === undefined) return value as FieldValue;
     // A mode is compared digit by digit.

@@ -26,7 +26,7 @@ export function mistakesIn(node: SourceNode, { isPrivate = false } = {}): readon
 }
 
 function collect(node: SourceNode, found: Mistake[], isPrivate: boolean): void {
-  const { offset, value, lost, children = [] } = node;
+  const { offset, value, lost, children } = node;
   if (lost === "!") {
     const whole = typeof value === "string" && !isPrivate ? quote(`! ${value}`) : "the whole value";
     const message = `has a "!" that YAML drops as a tag; put ${whole} in quotes`;
@@ -41,6 +41,7 @@ function collect(node: SourceNode, found: Mistake[], isPrivate: boolean): void {
       "if that is part of the value, put the whole value in quotes";
     found.push({ offset, message, isWarning: true });
   }
+  if (children === undefined) return;
   if (node.type === "object") collectRepeatedKeys(children, found);
   for (const child of children) collect(child, found, isPrivate);
 }

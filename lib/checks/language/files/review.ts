@@ -43,55 +43,61 @@ export interface ReviewOptions {
 
 /** The fields as they are sent: the same object if none is rewritten. */
 export function reviewFields(fields: FieldValues, options: ReviewOptions): FieldValues {
-  const entries = Object.entries(fields).map(([field, value]) => {
-    const { kind } = options.type.fields[field]!;
-    const warn = (message: string | undefined, isCertain?: boolean) => {
-      if (message !== undefined) options.warn({ field, message, isCertain });
-    };
-    const why = whyIgnored(field, fields, options.type);
-    if (why !== undefined) warn(`has no effect ${why}; remove it`);
-    const reviewLine = (sought: SoughtLine) => {
-      const message = lineProblem(sought);
-      if (message !== undefined) return options.refuse({ field, message });
-      warn(lineMistake(sought), true);
-      warn(lineWarning(sought));
-    };
-    if (kind.isLineExpression) {
-      for (const expression of [value].flat().map(String)) {
-        reviewLine({ expression });
-        if (field === "except" && !options.isTemplate(field)) {
-          warn(everyLineProblem(expression), true);
-        }
-      }
-    }
-    if (field === "warn" && !options.isTemplate(field)) {
-      for (const name of Object.keys(value as FieldValues)) {
-        const problem = whyNeverWarns(name, fields, options);
-        if (problem !== undefined) options.refuse({ field, message: `${name} ${problem}` });
-      }
-      const inner = (each: Warning) => warn(`${each.field} ${each.message}`, each.isCertain);
-      return [field, reviewFields(value as FieldValues, { ...options, warn: inner })] as const;
-    }
-    if (typeof value === "object") {
-      const review = (pattern: string) => {
-        reviewLine(soughtBy(pattern));
-        warn(patternWarning(pattern));
-      };
-      return [field, withPatterns(value, { isPatterns: kind.name === "lines", review })] as const;
-    }
-    if (options.isTemplate(field)) return [field, value] as const;
-    const message = kind.refusal?.(value);
-    if (message !== undefined) options.refuse({ field, message });
-    warn(kind.mistake?.(value, field), true);
-    warn((kind.isShell && !kind.warning ? COMMAND : kind).warning?.(value, field));
-    if (kind.name === "comparison" && !options.isCondition) {
-      warn(warnOfDirection(field, kind.read(value) as Quantity));
-    }
-    return [field, value] as const;
-  });
+  let reviewed = fields;
+  for (const field in fields) {
+    const value = reviewField(field, fields, options);
+    if (value !== fields[field]) reviewed = { ...reviewed, [field]: value };
+  }
   for (const warning of options.type.findWarnings?.(fields) ?? []) options.warn(warning);
-  const isSame = entries.every(([field, value]) => value === fields[field]);
-  return isSame ? fields : Object.fromEntries(entries);
+  return reviewed;
+}
+
+function reviewField(field: string, fields: FieldValues, options: ReviewOptions): FieldValue {
+  const value = fields[field]!;
+  const { kind } = options.type.fields[field]!;
+  const warn = (message: string | undefined, isCertain?: boolean) => {
+    if (message !== undefined) options.warn({ field, message, isCertain });
+  };
+  const why = whyIgnored(field, fields, options.type);
+  if (why !== undefined) warn(`has no effect ${why}; remove it`);
+  const reviewLine = (sought: SoughtLine) => {
+    const message = lineProblem(sought);
+    if (message !== undefined) return options.refuse({ field, message });
+    warn(lineMistake(sought), true);
+    warn(lineWarning(sought));
+  };
+  if (kind.isLineExpression) {
+    for (const expression of [value].flat().map(String)) {
+      reviewLine({ expression });
+      if (field === "except" && !options.isTemplate(field)) {
+        warn(everyLineProblem(expression), true);
+      }
+    }
+  }
+  if (field === "warn" && !options.isTemplate(field)) {
+    for (const name of Object.keys(value as FieldValues)) {
+      const problem = whyNeverWarns(name, fields, options);
+      if (problem !== undefined) options.refuse({ field, message: `${name} ${problem}` });
+    }
+    const inner = (each: Warning) => warn(`${each.field} ${each.message}`, each.isCertain);
+    return reviewFields(value as FieldValues, { ...options, warn: inner });
+  }
+  if (typeof value === "object") {
+    const review = (pattern: string) => {
+      reviewLine(soughtBy(pattern));
+      warn(patternWarning(pattern));
+    };
+    return withPatterns(value, { isPatterns: kind.name === "lines", review });
+  }
+  if (options.isTemplate(field)) return value;
+  const message = kind.refusal?.(value);
+  if (message !== undefined) options.refuse({ field, message });
+  warn(kind.mistake?.(value, field), true);
+  warn((kind.isShell && !kind.warning ? COMMAND : kind).warning?.(value, field));
+  if (kind.name === "comparison" && !options.isCondition) {
+    warn(warnOfDirection(field, kind.read(value) as Quantity));
+  }
+  return value;
 }
 
 /** Returns why a field has no effect, such as `with "absent"`; undefined if it has an effect. */

@@ -91,8 +91,9 @@ function propertiesOf(
 ): readonly Property[] {
   if (type !== "object") return [];
   const found = new Map<string, Property>();
-  for (const { children: [key, value] = [], offset } of children) {
-    const name = String(key?.value);
+  for (const { children: parts, offset } of children) {
+    const name = String(parts?.[0]?.value);
+    const value = parts?.[1];
     if (value === undefined) continue;
     if (found.has(name)) refuse(offset, `${quote(name)} appears twice; merge the two`);
     found.set(name, { name, value, offset });

@@ -44,8 +44,9 @@ export function existing(
 
 /** The values of the fields that are present. */
 export function valuesOf(fields: NativeFields): Readonly<Record<string, FieldValue>> {
-  const present = Object.entries(fields).filter(([, field]) => field !== undefined);
-  return Object.fromEntries(present.map(([name, field]) => [name, valueOf(field)]));
+  const values: Record<string, FieldValue> = {};
+  for (const name in fields) if (fields[name] !== undefined) values[name] = valueOf(fields[name]);
+  return values;
 }
 
 /** The offset of a field in the Goss file; `undefined` if it does not come from an attribute. */
@@ -58,11 +59,13 @@ export function propertyOf(
   name: string,
   { check: { type, fields }, offset }: { readonly check: NativeCheck; readonly offset: number },
 ): SourceNode {
-  const present = Object.entries({ type, ...fields }).filter(([, field]) => field !== undefined);
-  const children = present.map(([key, field]) => {
+  const children = [property("type", { value: nodeOf(type, offset), offset })];
+  for (const key in fields) {
+    const field = fields[key];
+    if (field === undefined) continue;
     const at = offsetOf(field) ?? offset;
-    return property(key, { value: nodeOf(valueOf(field), at), offset: at });
-  });
+    children.push(property(key, { value: nodeOf(valueOf(field), at), offset: at }));
+  }
   return property(name, { value: { type: "object", offset, children }, offset });
 }
 

@@ -43,6 +43,8 @@ export function isGossFile(written: string): boolean {
   let inner: number | undefined;
   for (const line of text.split("\n")) {
     if (line.startsWith("type") && TYPE.test(line)) return false;
+    // Only the two outer levels count.
+    if (inner !== undefined && line.search(/[^ ]/) > inner) continue;
     const [, indent, key = "", value] = YAML_KEY.exec(line) ?? [];
     if (indent === undefined) continue;
     outermost ??= indent.length;

@@ -86,6 +86,7 @@ function retryOf(resource: Resource): NativeFields[string] {
     const expected = `expected a whole number, at most ${RETRY_ATTEMPTS_MAX - 1}`;
     throw new AttributeError("retry_count", `is ${JSON.stringify(count)}; ${expected}`);
   }
+  if (count <= 0 && delay === 0) return undefined;
   const written = String(delay).trim();
   const delayNs = parseGoDuration(written) ?? parseGoDuration(`${written || 0}ms`);
   if (delayNs === undefined || typeof delay === "object") {

@@ -119,6 +119,8 @@ export class Expansion {
   lengthOf(node: SourceNode, scope: Scope, items?: Items): number {
     const counts = new Map<string, number>();
     let each = ownLength(node, counts);
+    const times = items?.written.length ?? 1;
+    if (counts.size === 0) return each * times;
     let ofItems = 0;
     const paths = new Map<string, number>();
     for (const [name, count] of counts) {
@@ -127,7 +129,6 @@ export class Expansion {
       else each += count * this.#variableLength(scope, path);
     }
     // If the maximum is already exceeded, skip the loop over the items, which may take long.
-    const times = items?.written.length ?? 1;
     if (each * times > CHECKS_MAX_LENGTH) return each * times;
     for (const [path, count] of paths) {
       for (const item of items?.written ?? []) {
@@ -168,12 +169,16 @@ function refuseReference(value: FieldValue): void {
 
 /** Returns the length of a value as it is written, excluding its `for`. Adds its references to `counts`. */
 function ownLength(node: SourceNode, counts: Map<string, number>): number {
-  const { type, value, children = [] } = node;
-  if (type === "property" && children[0]?.value === "for" && children[1]?.type !== "object") {
+  const { type, value, children } = node;
+  if (type === "property" && children?.[0]?.value === "for" && children[1]?.type !== "object") {
     return 0;
   }
   if (typeof value !== "string") {
-    return children.reduce((sum, child) => sum + ownLength(child, counts), 1);
+    let length = 1;
+    for (let at = 0; at < (children?.length ?? 0); at++) {
+      length += ownLength(children![at]!, counts);
+    }
+    return length;
   }
   if (!value.includes("{{")) return value.length;
   for (const [name] of value.matchAll(CLIENT_NAME)) counts.set(name, (counts.get(name) ?? 0) + 1);

@@ -17,11 +17,17 @@ function found(haystack: string, options: { needle: string; chunkLength: number 
 function foundIn(haystack: string, options: { needle: string; chunkLength: number }): boolean {
   const encoder = new TextEncoder();
   const bytes = encoder.encode(haystack);
-  const finder = new ByteFinder(encoder.encode(options.needle));
-  for (let start = 0; start < bytes.length; start += options.chunkLength) {
-    if (finder.push(bytes.subarray(start, start + options.chunkLength))) return true;
-  }
-  return false;
+  // Only a long chunk makes a finder use its table of skips.
+  const [plain, skipping] = [0, 4_096].map((padding) => {
+    const finder = new ByteFinder(encoder.encode(options.needle));
+    finder.push(new Uint8Array(padding).fill(0xff));
+    for (let start = 0; start < bytes.length; start += options.chunkLength) {
+      if (finder.push(bytes.subarray(start, start + options.chunkLength))) return true;
+    }
+    return false;
+  });
+  assertEquals(skipping, plain);
+  return plain;
 }
 
 Deno.test("a needle is found for every split into chunks", () => {

@@ -46,6 +46,7 @@ export const GROUP: CheckType = defineCheckType({
   },
   readsFiles: () => false,
   runs: { program: "own" },
+  isLookup: () => true,
   addition: {
     fieldsOf: (name) => ({ name }),
     observed: ["gid"],

@@ -26,15 +26,15 @@ import { sameField, shownValue, withCompared } from "../../fields/same.ts";
 import { KERNEL_PARAM_REPAIR, type SeenParameter } from "./plan.ts";
 
 /** Parts with dots or slashes in between. */
-const NAME_PATTERN = "^[\\w-]+([./][\\w:@-]+)+$";
+const NAME_PATTERN = /^[\w-]+([./][\w:@-]+)+$/;
 
 /** The name of a parameter, as a path below /proc/sys. */
 const PARAMETER: Kind<string> = {
   name: "name",
-  schema: { type: "string", pattern: NAME_PATTERN },
+  schema: { type: "string", pattern: NAME_PATTERN.source },
   read(value) {
     const name = NAME.read(value);
-    if (new RegExp(NAME_PATTERN).test(name)) return parameterPath(name);
+    if (NAME_PATTERN.test(name)) return parameterPath(name);
     throw new UsageError(`is ${quote(name)}; expected a name such as "net.ipv4.ip_forward"`);
   },
 };
@@ -67,6 +67,7 @@ export const KERNEL_PARAM: CheckType = defineCheckType({
   },
   atLeastOneOf: ["value", "same"],
   runs: { program: "own" },
+  isLookup: () => true,
   readsFiles: ({ repair }) => repair === true,
   addition: { fieldsOf: (name) => ({ name }), observed: ["value"] },
   comparedWith: { tools: ["sysctl of procps 4.0"] },

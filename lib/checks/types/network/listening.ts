@@ -61,6 +61,7 @@ export const LISTENING: CheckType = defineCheckType({
   },
   readsFiles: () => false,
   runs: { program: "own" },
+  isLookup: ({ process }) => process === undefined,
   addition: {
     fieldsOf(named) {
       const [, protocol, port] = /^(tcp|udp):(.*)$/.exec(named) ?? [, , named];
