@@ -191,7 +191,10 @@ export interface RepairTraits {
   /** The files of a service that subscribes to their checks without naming them. The fields may have variables. */
   listOwnFiles?(fields: FieldValues): readonly string[];
   /** The files that such a service sees only after a restart. `read` returns the text that the role gives a path. */
-  listMountedFiles?(fields: FieldValues, read: (path: string) => string): readonly string[];
+  listMountedFiles?(
+    fields: FieldValues,
+    read: (path: string) => string,
+  ): Promise<readonly string[]>;
   /** The files that its program would read by default, but that `path` omits. */
   listOmittedFiles?(fields: FieldValues): readonly string[];
   /** Repairs with the same queue run one at a time on a node, and each reads the state again first. */

@@ -24,10 +24,13 @@ Deno.test("members pick their values, and gcheck names what they would leave out
   write("v.yaml", "end: com\ntarget env=test: { end: test, port: 81 }");
 
   for (const command of ["check", "schedule add web -every=1h"]) {
-    const { code, stderr } = await gcheck(`${command} -file=@/c.json -vars=@/v.yaml`);
+    const line = `${command} -file=@/c.json -vars=@/v.yaml`;
+    const refused = await gcheck(line);
+    assertEquals(refused.code, 2, refused.stderr);
+    assertMatch(refused.stderr, /t: line 1: the template treats the string "off" of tags.tls as/);
+    const { code, stderr } = await gcheck(`${line} -force`);
     assertEquals(code, 0, stderr);
     assertMatch(stderr, /check "never" is left out on every member: .*nearest known one is "env"/);
-    assertMatch(stderr, /t: line 1: the template treats the string "off" of tags.tls as true/);
   }
   assertEquals(["a.com", "b.com", "b.test"].map(read), ["a:80 tls", "b:80 tls", "b:81"]);
   assertEquals((await gcheck("schedule export @/exported")).code, 0);

@@ -327,7 +327,7 @@ class Loader {
     }
     if (this.#problems.length === 0) this.#warnOfIgnoredFiles(checks);
     if (this.#problems.length === 0) {
-      checks = subscribeMounted(await this.#spreadFiles(given, checks), checks);
+      checks = await subscribeMounted(await this.#spreadFiles(given, checks), checks);
     }
     if (this.#problems.length === 0) this.#warnOfUnusedNames();
     for (const mistake of this.#mistakes) {

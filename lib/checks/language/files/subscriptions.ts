@@ -58,7 +58,10 @@ function withOwnFiles(service: Check, checks: readonly Check[]): Check {
  * the running container keeps the old one. A check that has an action, or cannot be a part of the change, is left out.
  * `whole` are the same checks with the contents of their files.
  */
-export function subscribeMounted(given: readonly Check[], whole: readonly Check[]): Check[] {
+export async function subscribeMounted(
+  given: readonly Check[],
+  whole: readonly Check[],
+): Promise<Check[]> {
   let checks = [...given];
   const listWriting = (path: string) =>
     whole.filter((check) => {
@@ -70,7 +73,7 @@ export function subscribeMounted(given: readonly Check[], whole: readonly Check[
   const names = new Set(given.map(({ name }) => name));
   for (const [index, service] of given.entries()) {
     if (service.action === undefined) continue;
-    const paths = findRepair(service)?.listMountedFiles?.(service.fields, read) ?? [];
+    const paths = await findRepair(service)?.listMountedFiles?.(service.fields, read) ?? [];
     for (const file of paths.flatMap(listWriting)) {
       const named = listPatterns(checks[index]!, "restart");
       if (findObstacle(file) || hasOwnAction(file) || file.serial || file.detach) continue;

@@ -12,7 +12,6 @@ import { planProject, planStop } from "../../repairs/compose/plan.ts";
 import { awaitProgram, formatValidation } from "../../repairs/compose/programs.ts";
 import { describeRisks } from "../../repairs/compose/risks.ts";
 import { type RepairPlan, type RepairTraits } from "../../repairs/repair.ts";
-import { listMounts } from "./mounts.ts";
 
 /** The wait after a start, so that the recheck sees a container that ends at once. */
 const SETTLE_SECONDS = 3;
@@ -57,7 +56,8 @@ export const COMPOSE_REPAIR: RepairTraits = {
     const spec = readSpec(fields);
     return [...spec.paths, ...listVariableFiles(spec)];
   },
-  listMountedFiles(fields, read) {
+  async listMountedFiles(fields, read) {
+    const { listMounts } = await import("./mounts.ts"); // It loads the YAML parser.
     const spec = readSpec(fields);
     return spec.paths.flatMap((path) => listMounts(read(path), findFolder(spec)));
   },

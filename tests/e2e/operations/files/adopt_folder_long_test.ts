@@ -76,8 +76,8 @@ Deno.test("nothing is guessed in silence", async (test) => {
     }
   });
 
-  await test.step("copy warns of a -max-size that cannot apply", async () => {
-    assertMatch(await gcheck("copy -max-size 65G @app/word @copy"), /65G; maximum 64G/);
+  await test.step("copy refuses a -max-size that cannot apply", async () => {
+    assertMatch(await gcheck("copy -max-size 65G @app/word @copy", 2), /65G; maximum 64G/);
   });
 
   await test.step("three commands warn of an item that replaces another setting", async () => {
