@@ -16,13 +16,13 @@ testLastRelease("nodes of %s and of this version are one cluster", async (releas
   const step = async (name: string, body: () => Promise<void>) => {
     if (!await test.step(name, body)) throw new Error("the further steps build on this one");
   };
-  await step("a new node fetches a batch that only old nodes have", async () => {
+  await step("a new node fetches an earlier batch from old nodes, and skips it", async () => {
     for (const name of OLD) await fleet.add(name, release);
     await fleet.converged();
     const id = await fleet.send("old1", [fleet.repair("early", ONCE)]);
     await fleet.ran("early", OLD);
     for (const name of NEW) await fleet.add(name, CURRENT);
-    await fleet.results("old1", id, onEach(ALL, "fail exited"));
+    await fleet.results("old1", id, { ...onEach(NEW, "skipped"), ...onEach(OLD, "fail exited") });
     await fleet.converged();
   });
   for (const origin of ["old2", "new2"]) {
@@ -33,7 +33,8 @@ testLastRelease("nodes of %s and of this version are one cluster", async (releas
   }
   await test.step("no node was sent what it cannot read", () => fleet.assertAllRead());
   await step("the cluster is upgraded node by node", () => upgrade(fleet, release));
-  for (const name of ["early", "small-old2", "small-new2", "stages-old2", "stages-new2"]) {
+  assertEquals(fleet.runs("early"), OLD);
+  for (const name of ["small-old2", "small-new2", "stages-old2", "stages-new2"]) {
     assertEquals(fleet.runs(name), ALL, `starts of the action ${name}`);
   }
 });
