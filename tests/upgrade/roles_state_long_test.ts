@@ -60,7 +60,11 @@ testState("what %s stored of contents, templates, jobs and logs opens whole", {
     assertEquals(code, 0, stderr);
   });
   await test.step("a folder, a large file and a template are restored without their sources", () =>
-    eventually(() => assertKept(fleet, site)));
+    eventually(async () => {
+      // They went missing between two versions, so their repairs are held.
+      await fleet.gcheck("a", ["schedule", "run", "role", "-retry"]);
+      assertKept(fleet, site);
+    }));
   await test.step("a log keeps its place and its counted line", () =>
     eventually(async () => assertMatch((await readErrors(fleet)).reason, /^2 lines .*meanwhile/)));
   await test.step("a paused roll-out of a folder goes on", async () => {

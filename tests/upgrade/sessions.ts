@@ -28,7 +28,11 @@ export interface Cast {
 export function testSessions(
   what: string,
   session: (cast: Cast) => Promise<Transcript>,
-  { id }: { id: string },
+  { id, dropped = {} }: {
+    id: string;
+    /** By step, the statements of the last release that are gone on purpose. */
+    dropped?: Readonly<Record<string, RegExp>>;
+  },
 ): void {
   const transcripts = new Map<string, Promise<Transcript>>();
   const runOnce = (cast: Cast) => {
@@ -48,7 +52,8 @@ export function testSessions(
   ) => {
     const last = await programsOf(RELEASES.at(-1)!.version);
     const transcript = await runOnce({ release: last, client, daemon });
-    for (const [subject, before] of Object.entries(original)) {
+    for (const [subject, stated] of Object.entries(original)) {
+      const before = stated.filter((text) => !dropped[subject]?.test(text));
       const after = transcript.get(subject) ?? [];
       await test.step(subject, () => assertStillStated({ version, subject, before, after }));
     }

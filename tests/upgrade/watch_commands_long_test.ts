@@ -32,6 +32,8 @@ const OF_HTTP = new RegExp(
 
 testSessions("schedules, alerts, tokens and routes", session, {
   id: "watch_commands",
+  // A pause leaves the health endpoints at their last answer, so there is nothing to warn of.
+  dropped: { "POST /api/v1/schedules/base/pause": /^\.body\.warnings(: list|.* with 503 )/ },
 });
 
 async function session(cast: Cast): Promise<Transcript> {
