@@ -111,7 +111,7 @@ testLastRelease(
       await fleet.add(name, programs, {}, [`-trusted-keys=${fleet.path(`keys-${name}`)}`]);
     }
     await fleet.converged();
-    const { run, upgrade } = operate(fleet);
+    const { run } = operate(fleet);
     const trust = (text, status, client, ...flags) => {
       Deno.writeTextFileSync(fleet.path("team"), text);
       const args = ["keys", "trust", fleet.path("team"), ...fleet.signing, "-yes", ...flags];
@@ -126,11 +126,12 @@ testLastRelease(
     assertTrusted(alice);
     assertEquals(Deno.statSync(fleet.path("keys-a")).mode & 0o777, 0o644);
     const limited = ci.replace(" ", ' target="role=web" ');
-    assertMatch(
-      await trust(alice + limited, 2, CURRENT),
-      /until all members run 0.14.0: upgrade b/,
-    );
-    await upgrade("b");
+    const tooOld = /until all members run 0.14.0: upgrade b/;
+    assertMatch(await trust(alice + limited, 2, CURRENT), tooOld);
+    await fleet.node("b").leave();
+    assertMatch(await trust(alice + limited, 2, CURRENT), tooOld);
+    await fleet.restart("b", CURRENT);
+    await fleet.converged();
     await trust(alice + limited, 0, CURRENT);
     await trust(alice + bea + cy + ci, 1, release);
     const names = (name) => Deno.readTextFileSync(fleet.path(`keys-${name}`)).split("\n").sort();
