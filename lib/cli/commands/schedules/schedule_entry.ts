@@ -11,6 +11,7 @@ import {
   encodeVersions,
   listDefinitions,
 } from "../../../operations/schedules/versions.ts";
+import { AgentError } from "../../../operations/security/ssh_agent.ts";
 import type { Signer } from "../../signed_submission.ts";
 import type { CommandContext } from "../context.ts";
 import { writerOf } from "../entries.ts";
@@ -28,7 +29,8 @@ export async function writeVersions(
     return await writerOf(context, signer).write(current, change);
   } catch (error) {
     // A limited key may not sign a previous version that is for other members. Only the daemon knows the limit.
-    if (!(error instanceof UsageError && signer && hasChangedTarget(versions))) throw error;
+    const isRefusal = error instanceof UsageError && !(error instanceof AgentError);
+    if (!(isRefusal && signer && hasChangedTarget(versions))) throw error;
     const rest = { ...versions, previous: undefined, previousNumber: undefined };
     return await writeVersions(context, { name, current }, rest, signer);
   }
