@@ -7,7 +7,7 @@ import { UsageError } from "../../base/errors.ts";
 import {
   type AgentConnection,
   AgentError,
-  hasKey,
+  isKeyInAgent,
   signWithAgent,
 } from "../../operations/security/ssh_agent.ts";
 import { Interrupted } from "../commands/interrupted.ts";
@@ -45,7 +45,7 @@ export class SigningAgent {
   /** A locked agent lists no key, but may offer to unlock when it is asked to sign. */
   async #choose(publicKey: Uint8Array): Promise<AgentConnection> {
     for (const agent of this.#agents.length > 1 ? this.#agents : []) {
-      if (await hasKey(agent, publicKey)) return agent;
+      if (await isKeyInAgent(agent, publicKey)) return agent;
     }
     return this.#agents[0]!;
   }

@@ -8,7 +8,6 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { equals } from "@std/bytes";
 import { UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
 import { findLimitExcess } from "../../daemon/api/limited_entries.ts";
@@ -17,6 +16,7 @@ import {
   type AllowedSigner,
   findSigner,
   fingerprint,
+  hasKey,
   listUnlimited,
 } from "../../operations/security/allowed_signers.ts";
 import { readBatchSignature } from "../../operations/security/batch_signature.ts";
@@ -115,7 +115,7 @@ export async function isCountersigned(
   for (const key of keys) {
     const { entry: list } = await api.entry(COUNTERSIGNATURES, fingerprint(key));
     const signers = new Countersignatures(list ? [list] : []).findKeys(entry);
-    if (signers.some((signer) => equals(signer, key))) return true;
+    if (hasKey(signers, key)) return true;
   }
   return false;
 }

@@ -15,6 +15,7 @@ import type { MemberInfo } from "../../model/views/read_model.ts";
 import {
   type AllowedSigner,
   formatAllowedSigner,
+  hasKey,
   parseAllowedSigners,
 } from "../../operations/security/allowed_signers.ts";
 import { findRefusing, type KeySurvey } from "../../operations/security/key_survey.ts";
@@ -69,7 +70,7 @@ async function describeCluster(context: ContextOf<"connect">) {
   const survey = await surveyKeys(context);
   const trusted = survey?.groups.flatMap(({ keys }) => keys) ?? [];
   const key = await findOwnKey(context, listed ?? trusted);
-  if (listed && !(key && includes(listed, key.publicKey))) {
+  if (listed && !(key && hasKey(listed, key.publicKey))) {
     throw new UsageError(
       `${list} has ${key ? "not the key of -sign" : "no key of ~/.ssh/*.pub"}: add your public ` +
         "key to it, or name your key with -sign",
@@ -142,7 +143,7 @@ async function findOwnKey(
   const names = exists(folder) ? CONFIG_MACHINE.list(folder).sort() : [];
   for (const path of names.filter((name) => name.endsWith(".pub")).map((it) => `${folder}/${it}`)) {
     const key = await readPublicKey(context, path);
-    if (key === undefined || !includes(wanted, key.publicKey)) continue;
+    if (key === undefined || !hasKey(wanted, key.publicKey)) continue;
     // The private file also works without an agent.
     const secret = path.slice(0, -".pub".length);
     return { ...key, path: exists(secret) ? secret : path };
@@ -162,10 +163,6 @@ async function readPublicKey(
     if (error instanceof UsageError) return undefined;
     throw error;
   }
-}
-
-function includes(keys: readonly Uint8Array[], key: Uint8Array): boolean {
-  return keys.some((each) => equals(each, key));
 }
 
 function save({ createFolder }: ContextOf<"connect">, path: string, text: string): void {

@@ -147,6 +147,11 @@ export async function listAffected(
   );
 }
 
+/** Whether an entry must stay accepted. A member that has missed a removal keeps what that has ended. */
+export function isNeeded({ state, refusedBy }: SigningCandidate): boolean {
+  return state === "active" || (state === "removal" && refusedBy.length === 0);
+}
+
 async function readListedKeys(context: Context, signedBy: Uint8Array): Promise<KeyList["signers"]> {
   const path = context.settings.secondArgument!;
   const signers = await readKeysFile(path, context.readInput);

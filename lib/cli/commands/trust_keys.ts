@@ -9,25 +9,21 @@
 import { EXIT_CODE, UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
 import type { Entry } from "../../gossip/replication/entry.ts";
-import type { KeyListRecord } from "../../model/views/records/json_types.ts";
-import { fingerprint } from "../../operations/security/allowed_signers.ts";
 import { KEY_LISTS } from "../../operations/security/key_list.ts";
-import { printOutput } from "../output.ts";
 import { warn } from "../safety_checks.ts";
-import { receiptsStatus, receiptsText, type ShownReceipt } from "../schedule_output.ts";
 import type { ContextOf } from "./context.ts";
 import { Interrupted } from "./interrupted.ts";
 import { findEqualList, putInForce } from "./key_list_delivery.ts";
-import { listAffected, makePlan, readTrustInput, type TrustPlan } from "./key_list_plan.ts";
-import { explainWithheld, formatPlan, listLinesToCommit, recordChanges } from "./key_list_text.ts";
 import {
-  chooseCandidates,
-  countersign,
-  listSigningLines,
-  readStoredEntries,
-  recordSigning,
-  type SigningCandidate,
-} from "./sign_entries.ts";
+  isNeeded,
+  listAffected,
+  makePlan,
+  readTrustInput,
+  type TrustPlan,
+} from "./key_list_plan.ts";
+import { reportOutcome } from "./key_list_report.ts";
+import { explainWithheld, formatPlan } from "./key_list_text.ts";
+import { chooseCandidates, countersign, readStoredEntries } from "./sign_entries.ts";
 
 type Context = ContextOf<"keys">;
 
@@ -39,7 +35,9 @@ export async function trustKeys(context: Context): Promise<number> {
   const stored = findEqualList(plan);
   const asks = !dryRun && !isConfirmed && stored === undefined;
   showPlan(context, plan, { asks });
-  if (dryRun) return report(context, plan, { ending: "nothing was changed: this is a dry run" });
+  if (dryRun) {
+    return reportOutcome(context, plan, { ending: "nothing was changed: this is a dry run" });
+  }
   if (asks && !await askForList(context)) return EXIT_CODE.failed;
 
   const review = () => chooseCandidates(context, affected);
@@ -48,19 +46,22 @@ export async function trustKeys(context: Context): Promise<number> {
     const receipts = await putInForce(context, plan, stored);
     const chosen = await review();
     if (chosen.size > 0) await countersign(context, signer, chosen, entries);
-    return report(context, plan, { chosen, receipts });
+    return reportOutcome(context, plan, { chosen, receipts });
   }
   const chosen = await review();
   if (affected.some((each) => isNeeded(each) && !chosen.has(each))) {
     const ending = "nothing was changed, because the entries above would stop; -stolen removes " +
       "the key anyway";
-    return report(context, plan, { chosen: new Set(), declined: chosen, ending });
+    return reportOutcome(context, plan, { chosen: new Set(), declined: chosen, ending });
   }
   const present = await readStoredEntries(context);
   if (hasOtherLists(plan, present)) return replan(context, plan);
   await requireNoNewEntries(context, plan, present);
   if (chosen.size > 0) await countersign(context, signer, chosen, entries);
-  return report(context, plan, { chosen, receipts: await putInForce(context, plan, stored) });
+  return reportOutcome(context, plan, {
+    chosen,
+    receipts: await putInForce(context, plan, stored),
+  });
 }
 
 /** Raises `UsageError` if a line of the file is withheld, unless the list is needed for a removal. */
@@ -83,13 +84,8 @@ async function replan(context: Context, outdated: TrustPlan): Promise<number> {
   context.printError("gcheck: another list has come since the plan; this is the new plan\n");
   const plan = await makePlan(context, outdated);
   showPlan(context, plan, { asks: false });
-  report(context, plan, { ending: "nothing was changed: repeat the command" });
+  reportOutcome(context, plan, { ending: "nothing was changed: repeat the command" });
   return EXIT_CODE.failed;
-}
-
-/** Whether an entry must stay accepted. A member that has missed a removal keeps what that has ended. */
-function isNeeded({ state, refusedBy }: SigningCandidate): boolean {
-  return state === "active" || (state === "removal" && refusedBy.length === 0);
 }
 
 /** Raises `UsageError` if a key that is about to be removed has signed more while the user was asked. */
@@ -116,50 +112,4 @@ async function askForList(context: Context): Promise<boolean> {
   if (context.interrupted.aborted) throw new Interrupted("interrupted; nothing was changed");
   context.printError("gcheck: nothing was changed\n");
   return false;
-}
-
-/** How the command has ended. */
-interface TrustOutcome {
-  /** The entries that it has signed; absent in a dry run. */
-  readonly chosen?: ReadonlySet<SigningCandidate>;
-  /** The entries that it would have signed if it had gone on. */
-  readonly declined?: ReadonlySet<SigningCandidate>;
-  /** Absent if the list was not sent. */
-  readonly receipts?: readonly ShownReceipt[];
-  /** Why it was not sent. */
-  readonly ending?: string;
-}
-
-function report(context: Context, plan: TrustPlan, outcome: TrustOutcome): number {
-  const { chosen, declined, receipts = [], ending } = outcome;
-  const { isStolen, dryRun } = context.settings;
-  const decided = chosen ? plan.affected.filter((each) => !declined?.has(each)) : [];
-  const signing = recordSigning(decided, chosen ?? new Set(), {
-    unverified: isStolen
-      ? "send it again from your own source with -sign, or remove it"
-      : "repeat the command on a terminal without -yes to review it, or name the key that has " +
-        "signed it with -trusted-keys",
-  });
-  const lines = outcome.receipts || dryRun ? listLinesToCommit(plan) : [];
-  const commit = lines.length === 0
-    ? []
-    : [`commit to ${context.settings.secondArgument}, in place of the same keys:`, ...lines];
-  const record: KeyListRecord = {
-    key: fingerprint(plan.list.signedBy),
-    cluster: plan.list.cluster,
-    ...dryRun && { dry_run: true },
-    changes: recordChanges(plan),
-    ...lines.length > 0 && { lines_to_commit: lines },
-    ...signing,
-    members: receipts,
-  };
-  printOutput(context, {
-    text: (options) =>
-      listSigningLines(signing).map((line) => `${printable(line)}\n`).join("") +
-      (ending ? `${ending}\n` : receiptsText("the list is in force", receipts, options)) +
-      commit.map((line) => `${printable(line)}\n`).join(""),
-    document: record,
-  });
-  const hasStopped = decided.some((each) => isNeeded(each) && !chosen!.has(each));
-  return hasStopped ? EXIT_CODE.failed : receiptsStatus(receipts);
 }

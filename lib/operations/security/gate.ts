@@ -9,7 +9,6 @@
  * @module
  */
 import { NOT_SIGNED_BY } from "../../base/errors.ts";
-import { equals } from "@std/bytes";
 import { formatDuration } from "../../base/duration.ts";
 import type { Batch } from "../../model/batch.ts";
 import { readBody } from "../../model/body.ts";
@@ -21,7 +20,9 @@ import type { Clock } from "../../base/platform/runtime.ts";
 import {
   type AllowedSigner,
   describeSshOption,
+  findSigner,
   fingerprint,
+  hasKey,
   parseAllowedSigners,
 } from "./allowed_signers.ts";
 import { readBatchSignature } from "./batch_signature.ts";
@@ -131,7 +132,7 @@ export class TrustGate {
     }
     const read = readBatchSignature(batch.signature);
     if (read === undefined) return told("its signature has a format that this node does not know");
-    const signer = signers.find(({ publicKey }) => equals(publicKey, read.publicKey));
+    const signer = findSigner(signers, read.publicKey);
     if (signer === undefined) {
       const claimed = `its signer, ${fingerprint(read.publicKey)}, is not`;
       return { refusal: { reason: `${claimed} ${keys}`, toOrigin: `${claimed} ${trusted}` } };
@@ -153,7 +154,7 @@ export class TrustGate {
 
   /** The name of the first trusted key among some public keys. */
   findName(keys: readonly Uint8Array[]): string | undefined {
-    return this.#signers?.find(({ publicKey }) => keys.some((key) => equals(publicKey, key)))?.name;
+    return this.#signers?.find(({ publicKey }) => hasKey(keys, publicKey))?.name;
   }
 
   /**

@@ -151,8 +151,7 @@ export function decodeKeyList(
 
 /**
  * The list in an entry, if the entry has a valid signature of `signedBy`, and that key is on the list
- * without a limit. A
- * countersignature does not count.
+ * without a limit. A countersignature does not count.
  */
 export function verifyKeyList(entry: Entry): StoredKeyList | undefined {
   const stored = entry.collection === KEY_LISTS ? decodeKeyList(entry) : undefined;

@@ -27,7 +27,10 @@ export type AgentConnection = Pick<ByteStream, "read" | "write">;
 export class AgentError extends UsageError {}
 
 /** Whether the agent lists this key. False if it does not answer. */
-export async function hasKey(agent: AgentConnection, publicKey: Uint8Array): Promise<boolean> {
+export async function isKeyInAgent(
+  agent: AgentConnection,
+  publicKey: Uint8Array,
+): Promise<boolean> {
   try {
     await agent.write(sshString(Uint8Array.of(REQUEST_IDENTITIES)));
     return Buffer.from(await readResponse(agent, IDENTITIES_MAX_BYTES)).includes(
