@@ -24,7 +24,8 @@
  * 9. It drops each key that one of them removes. So a removal holds on both sides of a partition, and on a member
  *    that was down.
  * 10. If the newest is newer than its last list, it then trusts exactly the keys on that one. But it gains no key
- *    that another head removes, and none at all if it fails the conditions of the list.
+ *    that another head removes, or that a signer on the list has ever marked as stolen. It gains none at all if it
+ *    fails the conditions of the list.
  * 11. A key has all the limits that the heads give it. Only a newer list of the chain lifts one.
  * 12. If it has taken the removal of a stolen key, it deletes the lists of the signers that it no longer trusts
  *    and that this removal leaves out. A member that was down could not tell them from an operator's.
@@ -106,7 +107,9 @@ export function findNextStep(
     !dropped.has(publicKey.toHex()) || hasKey([list.signedBy], publicKey) ||
     (isLatest && !hasKey(listed, publicKey))
   );
-  const keys = isLatest ? applyList(list, { ...reader, signers: left }, heads) : left;
+  const barred = collectRemoved(heads.filter((head) => head !== list))
+    .union(collectStolen(verified, list));
+  const keys = isLatest ? applyList(list, { ...reader, signers: left }, barred) : left;
   const signers = keys.map((signer) => {
     if (hasKey([list.signedBy], signer.publicKey)) return signer;
     const limit = findLimit(heads, signer.publicKey) ??
@@ -156,11 +159,11 @@ export function findObstacle(
   return hasKey(listUnlimited(signers), list.signedBy) ? undefined : "untrusted_signer";
 }
 
-/** Rule 10: the keys that a member trusts after it has taken a list. */
+/** Rule 10: the keys that a member trusts after it has taken a list. It gains none of `barred`, in hexadecimal. */
 export function applyList(
   list: KeyList,
   { member, signers = [], taken }: Pick<ListReader, "member" | "signers" | "taken">,
-  heads: readonly KeyList[] = [],
+  barred: ReadonlySet<string> = new Set(),
 ): AllowedSigner[] {
   const present = listKeys(signers);
   const own = list.conditions.filter(({ members }) => members.includes(member.name));
@@ -168,7 +171,6 @@ export function applyList(
     own.some(({ keys, atMs }) =>
       atMs > (taken?.atMs ?? 0) && keys.every((key) => hasKey(present, key))
     );
-  const barred = collectRemoved(heads.filter((head) => head !== list));
   return list.signers.filter(({ publicKey }) =>
     hasKey(present, publicKey) || (mayGain && !barred.has(publicKey.toHex()))
   );
@@ -247,6 +249,13 @@ function collectReplaced(lists: readonly KeyList[]): Set<string> {
 /** In hexadecimal. */
 function collectRemoved(lists: readonly KeyList[]): Set<string> {
   return new Set(lists.flatMap(({ removed }) => removed.map((key) => key.toHex())));
+}
+
+/** In hexadecimal. Replaced lists count too: a daemon can hide them from the client that drafts `next`. */
+function collectStolen(lists: readonly KeyList[], next: KeyList): Set<string> {
+  const staying = listUnlimited(next.signers);
+  const honest = lists.filter((it) => it.cluster === next.cluster && hasKey(staying, it.signedBy));
+  return new Set(honest.flatMap(({ chain }) => chain?.stolen.map((key) => key.toHex()) ?? []));
 }
 
 function listSignedByOthers(

@@ -41,6 +41,21 @@ Deno.test("a removed key comes back only with -grant, and a stolen one never", a
   assertAllTrust(world, "ada+cy+ed");
 });
 
+Deno.test("members regain no stolen key if a stranger's list hides the removal from gcheck", async () => {
+  using world = await startCluster(["ada+bo", "ada+bo"]);
+  const signed = world.daemons.slice();
+  await must(signed[0], "keys trust ada -sign ada -yes -stolen");
+  const unsigned = await addMember(world, undefined);
+  await world.pass(15_000);
+  const replaces = unsigned.daemon.replication.find("key_lists").entries().map(({ key }) => key);
+  const chain = { replaces, stolen: [] };
+  await offer(world, unsigned, forgeList(world, { by: "eve", keys: "eve", chain }));
+  for (const added of ["cy", "di"]) {
+    await must(unsigned, `keys trust ada+bo+${added} -sign ada -yes -timeout 30s`, { status: 1 });
+    assertEquals(listTrusted(signed), [`ada+${added}`, `ada+${added}`]);
+  }
+});
+
 Deno.test("a list that comes during the question ends the command with the new plan", async () => {
   for (const flag of ["", " -stolen"]) {
     using world = await startCluster(["ada+bo+cy", "ada+bo+cy"]);
