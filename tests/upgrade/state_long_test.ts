@@ -72,9 +72,9 @@ testState("the state of %s opens whole", { id: "batches", produce: fill }, async
     assertEquals(fleet.runs("detached"), BOTH);
   };
   if (open.detached !== undefined) await test.step("a detached action is waited for", fn);
-  await test.step("a new node gets the stored batch that its tags select", async () => {
+  await test.step("a new node gets the stored batch that its tags select, and skips it", async () => {
     await fleet.add("c", CURRENT, { role: "web server" });
-    await fleet.ran("finished", [...BOTH, "c"]);
+    await fleet.results("a", ended[0]!, { ...onEach(BOTH, "fail exited"), c: "skipped" });
   });
   await test.step("token and audit log are kept, and no action ran twice", async () => {
     const there = fleet.file("there", { there: { type: "file_exists", path: "/" } });
@@ -84,7 +84,7 @@ testState("the state of %s opens whole", { id: "batches", produce: fill }, async
       assert(text.startsWith(audits[index]!) && text.length > audits[index]!.length);
     });
     for (const name of ["cancelled", "running", "staged"]) assertEquals(fleet.runs(name), BOTH);
-    assertEquals([fleet.runs("finished"), fleet.runs("undelivered")], [[...BOTH, "c"], ["b"]]);
+    assertEquals([fleet.runs("finished"), fleet.runs("undelivered")], [BOTH, ["b"]]);
   });
 });
 
