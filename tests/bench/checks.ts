@@ -5,11 +5,12 @@
  */
 import { join } from "@std/path";
 import { buildGoss, missingForGo } from "../support/go_tools.ts";
-import { type CommandLine, mustRun } from "../support/process.ts";
+import { mustRun } from "../support/process.ts";
 import { commandOf } from "../support/programs.ts";
 import { inTemporaryFolder } from "../support/temporary_folder.ts";
-import { median, type Section } from "./figure.ts";
+import type { Section } from "./figure.ts";
 import { mixedGossFile } from "./mixed_goss_file.ts";
+import { timeInTurn } from "./timing.ts";
 
 const ROUNDS = 9;
 /** Files, users, ports and kernel parameters: so many of each. */
@@ -28,7 +29,8 @@ export const CHECKS: Section = {
       Deno.writeTextFileSync(converted, await mustRun(convert));
       const goss = { program, args: [`--gossfile=${file}`, "validate"] };
       const local = (path: string) => commandOf("gcheck", [`-file=${path}`, "local-check"]);
-      const [gossMs, fileMs, convertedMs] = await timesOf([goss, local(file), local(converted)]);
+      const jobs = [goss, local(file), local(converted)].map((line) => () => mustRun(line));
+      const [gossMs, fileMs, convertedMs] = await timeInTurn(jobs, ROUNDS);
       const floor = { what: "goss validate", value: gossMs ?? NaN };
       const what = `${4 * RESOURCES} mixed checks`;
       tell({ what: `${what} of a Goss file`, value: fileMs ?? NaN, unit: "ms", floor });
@@ -36,16 +38,3 @@ export const CHECKS: Section = {
     });
   },
 };
-
-/** The median time of each program, in milliseconds. */
-async function timesOf(lines: readonly CommandLine[]): Promise<readonly number[]> {
-  const times = lines.map((): number[] => []);
-  for (let round = 0; round < ROUNDS; round++) {
-    for (const [index, line] of lines.entries()) {
-      const startedAtMs = performance.now();
-      await mustRun(line);
-      times[index]?.push(performance.now() - startedAtMs);
-    }
-  }
-  return times.map(median);
-}

@@ -17,11 +17,16 @@ export function readChildrenCpuMs(): number {
   return sumCpuMs(readTicks(Deno.pid).slice(2));
 }
 
-/** The user and system time of a process, and then those of its children. */
 function readTicks(pid: number): string[] {
-  return Deno.readTextFileSync(`/proc/${pid}/stat`).split(") ").at(-1)!.split(" ").slice(11, 15);
+  return splitTicks(Deno.readTextFileSync(`/proc/${pid}/stat`));
 }
 
-function sumCpuMs(ticks: readonly string[]): number {
+/** The user and system time in the text of `/proc/PID/stat`, and then those of the process's children. */
+export function splitTicks(stat: string): string[] {
+  return stat.split(") ").at(-1)!.split(" ").slice(11, 15);
+}
+
+/** The sum of such times. */
+export function sumCpuMs(ticks: readonly string[]): number {
   return TICK_MS * ticks.reduce((sum, each) => sum + Number(each), 0);
 }

@@ -12,6 +12,7 @@ import { commandOf } from "../support/programs.ts";
 import { inTemporaryFolder } from "../support/temporary_folder.ts";
 import { readChildrenCpuMs, readCpuMs } from "./cpu_time.ts";
 import type { Figure, Section } from "./figure.ts";
+import { mixedGossFile } from "./mixed_goss_file.ts";
 import { missingExecutables, ofRelease } from "./release.ts";
 
 /** After this time a daemon has stored a batch, and has ended the thread that it started for it. */
@@ -50,6 +51,14 @@ export function once(release: string | undefined, rounds: number): Section {
           lines: 3_000,
           searchEvery: 1,
         });
+        const few = writeWorkload(join(folder, "few"), { files: 3, lines: 60, searchEvery: 2 });
+        const mixed = join(folder, "goss.yaml");
+        Deno.writeTextFileSync(mixed, mixedGossFile(500));
+        await compare("local-check, 3 file checks", locally(few), 3 * rounds);
+        await compare(
+          "local-check, 2,000 mixed checks of a Goss file",
+          locally({ checkFile: mixed, gossFile: mixed }),
+        );
         await compare("local-check, 2,000 file checks", locally(small));
         await compare("file_contains on 100 files of 50 kB", locally(large));
 

@@ -48,6 +48,7 @@ export class SshServer implements AsyncDisposable {
         // Root's own start-up files may be slow.
         `SetEnv HOME=${folder}\n` +
         "PasswordAuthentication no\nKbdInteractiveAuthentication no\n" +
+        "Subsystem sftp /usr/lib/openssh/sftp-server\n" +
         'ForceCommand HOME=$HOST_FOLDER PATH=$HOST_FOLDER:/usr/bin:/bin sh -c "$SSH_ORIGINAL_COMMAND"\n',
     );
     this.write("known_hosts", `* ${Deno.readTextFileSync(`${folder}/host.pub`)}`);
