@@ -57,7 +57,7 @@ async function missingPyinfra(): Promise<string | undefined> {
 }
 
 async function startHosts(host: Container): Promise<void> {
-  await host.sh(`systemctl stop docker.socket docker containerd
+  await host.sh(`systemctl stop docker.socket docker containerd; rm /usr/bin/docker
     ${writeFile("/etc/systemd/system/shop@.service", UNIT)}systemctl daemon-reload`);
   for (const [index, name] of NAMES.entries()) {
     const more = index === 0 ? "" : "-peers 127.0.0.10:3505 -no-cli";

@@ -2,7 +2,8 @@
  * `keys trust` and `keys sign` on three members, with few and with many schedules.
  * @module
  */
-import { mustRun } from "../support/process.ts";
+import { assertEquals } from "@std/assert";
+import { runCommand } from "../support/process.ts";
 import { commandOf } from "../support/programs.ts";
 import { nodeName } from "../support/cluster.ts";
 import { SignedCluster } from "../support/signed_cluster.ts";
@@ -33,7 +34,10 @@ async function timeCommands(size: number): Promise<Record<string, number>> {
   const server = `-server=${cluster.origin.clientAddress}`;
   const gcheck = ({ keyFile }: typeof alice, ...args: string[]) => {
     const line = commandOf("gcheck", [server, `-sign=${keyFile}`, ...cluster.trusting, ...args]);
-    return timeMs(() => mustRun(line, { timeoutMs: 600_000 }));
+    return timeMs(async () => {
+      const { code, stdout, stderr } = await runCommand(line, { timeoutMs: 600_000 });
+      assertEquals(code, 0, stdout + stderr);
+    });
   };
   const trust = (signer: typeof alice, operators: readonly typeof alice[]) => {
     const path = cluster.path("operators");

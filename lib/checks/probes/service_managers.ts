@@ -109,7 +109,7 @@ const SHOWN = [
 
 /**
  * Prints `KEY=VALUE` lines about the service $1, whose unit is $2; with $3, also the exit code of
- * `systemctl is-enabled`. An init script gets 5 s, since
+ * `systemctl is-enabled`. If $3 is `unread`, it leaves out the unit file. An init script gets 5 s, since
  * other checks wait for it.
  */
 const SCRIPT = `
@@ -166,6 +166,7 @@ const SCRIPT = `
   if [ -n "$shown" ]; then
     printf '%s\\n' "$shown"
     read -r seconds _ </proc/uptime && echo "Uptime=$seconds"
+    [ "$3" != unread ] || exit 0
     set -f
     for line in $shown; do case $line in Id=*) unit=\${line#Id=} ;; esac; done
     set +f
@@ -234,15 +235,15 @@ export async function serviceManager(
 /**
  * The status of a service; `undefined` if there is none of this name. Rejects with `HostError`.
  *
- * @param enabledAs whether a unit of systemd is enabled if a boot starts it, or if systemctl says so
+ * @param enabledAs whether a unit of systemd is enabled if a boot starts it, or if systemctl says so. `unread` saves a call, and leaves that unknown.
  */
 export async function serviceStatus(
   name: string,
   context: ProbeContext,
-  enabledAs: "boot" | "systemctl" = "boot",
+  enabledAs: "boot" | "systemctl" | "unread" = "boot",
 ): Promise<ServiceStatus | undefined> {
   const args = [name.replace(/\.service$/, ""), unitName(name)];
-  if (enabledAs === "systemctl") args.push(enabledAs);
+  if (enabledAs !== "boot") args.push(enabledAs);
   const output = await runScript(SCRIPT, args, context);
   if (output.code === MISSING) return undefined;
   if (output.code === NO_MANAGER) throw new HostError(NO_MANAGER_MESSAGE);
@@ -270,7 +271,8 @@ export async function serviceStatus(
 
   const levels = values("Link").map((link) => RUNLEVEL.exec(link)?.slice(1).join(""));
   const isLinked = levels.some((level = "") => !SPECIAL_RUNLEVELS.includes(level));
-  const isUnknown = unitFileState === "bad" || (unitFileState === "" && !hasNoFile(output.stderr));
+  const isUnknown = enabledAs === "unread" || unitFileState === "bad" ||
+    (unitFileState === "" && !hasNoFile(output.stderr));
   const [exitCode] = values("IsEnabled");
   const startsAtBoot = unitFileState === "enabled" || isLinked;
   const isStarting = state === "starting" ||

@@ -212,6 +212,8 @@ function judgeMessages(
 /** A message of systemd about a unit. */
 export interface UnitMessage {
   readonly id: string;
+  /** Absent for a unit of a user. */
+  readonly unit?: string | undefined;
   readonly atMs: number;
   readonly text: string;
   readonly result: string | undefined;
@@ -238,6 +240,7 @@ export function parseUnitMessages(output: string): UnitMessage[] {
     const entry = JSON.parse(line);
     return {
       id: entry.MESSAGE_ID,
+      unit: entry.UNIT,
       atMs: Math.floor(Number(entry.__REALTIME_TIMESTAMP) / 1_000),
       text: String(entry.MESSAGE),
       result: entry.UNIT_RESULT,

@@ -117,7 +117,7 @@ export interface UnitBefore extends UnitState {
 
 /** Reads the state of a unit. Rejects with `HostError`. */
 export async function readUnit(name: string, context: ProbeContext): Promise<UnitState> {
-  return toUnitState(name, await serviceStatus(name, context));
+  return toUnitState(name, await serviceStatus(name, context, "unread"));
 }
 
 /** Reads a service before a change. Rejects with `HostError` if the service cannot be changed now. */
@@ -128,7 +128,7 @@ export async function readUnitBefore(
 ): Promise<UnitBefore> {
   const { manager } = await serviceManager(context);
   if (manager !== "systemd") throw new HostError(`it needs systemd, and this host has ${manager}`);
-  const status = await serviceStatus(name, context);
+  const status = await serviceStatus(name, context, "unread");
   const state = toUnitState(name, status);
   const { unit } = state;
   if (verbs.includes("restart") && await isOwnUnit(unit, context)) {

@@ -13,6 +13,7 @@ import { SYSTEMD, USER_SYSTEMD } from "../probes/workloads/systemd.ts";
 import {
   countEnds,
   describeWorkload,
+  type EndsByName,
   hasProcess,
   type Supervisor,
   type Workload,
@@ -57,6 +58,11 @@ const LOG_LINES = 500;
 export class HostServiceReader {
   readonly #tasks: TaskFactory;
   readonly #pipeline: RunnerParts;
+  /** The readings of histories that have not started yet. */
+  readonly #asked = new Map<
+    WorkloadKind,
+    { names: Set<string>; ends: Promise<EndsByName | undefined> }
+  >();
 
   constructor(tasks: TaskFactory) {
     this.#tasks = tasks;
@@ -90,10 +96,23 @@ export class HostServiceReader {
     };
   }
 
-  /** As `Supervisor.listEnds`; also `undefined` if the supervisor does not answer. */
+  /**
+   * As in `EndsByName`; also `undefined` if the supervisor does not answer. The workloads that are asked for at
+   * the same moment share one call.
+   */
   async listEnds({ kind, name }: WorkloadName): Promise<WorkloadEnd[] | undefined> {
+    const names = new Set<string>();
+    const asked = this.#asked.get(kind) ?? { names, ends: this.#readEnds(kind, names) };
+    this.#asked.set(kind, asked);
+    asked.names.add(name);
+    return (await asked.ends)?.get(name);
+  }
+
+  async #readEnds(kind: WorkloadKind, names: ReadonlySet<string>): Promise<EndsByName | undefined> {
+    await Promise.resolve();
+    this.#asked.delete(kind);
     const supervisor = SUPERVISORS[kind];
-    const ends = this.#pipeline.units.ask((it) => supervisor.listEnds(name, it), supervisor);
+    const ends = this.#pipeline.units.ask((it) => supervisor.listEnds([...names], it), supervisor);
     return await ignoreHostError(ends);
   }
 

@@ -6,7 +6,7 @@ import { resolve } from "@std/path";
 import type { ProbeContext } from "../../probe_context.ts";
 import { findPeriodMs, isCrashLoop, mayBeInCrashLoop } from "../crash_loop.ts";
 import { nonBlankLines, programError } from "../programs.ts";
-import type { WorkloadEnd } from "../workloads/workload.ts";
+import type { EndsByName, WorkloadEnd } from "../workloads/workload.ts";
 import { askDocker, parseOutput, runDocker } from "./client.ts";
 
 /** The prefix of the labels that Compose gives its containers. */
@@ -150,17 +150,30 @@ export async function listContainerEnds(
   container: string,
   context: ProbeContext,
 ): Promise<WorkloadEnd[] | undefined> {
+  return (await listEndsOfContainers([container], context)).get(container);
+}
+
+/** As `listContainerEnds`, for several containers in one call. */
+export async function listEndsOfContainers(
+  containers: readonly string[],
+  context: ProbeContext,
+): Promise<EndsByName> {
   // The client would cut a relative time to whole seconds.
   const until = (context.host.services.clock.wallMs() / 1_000).toFixed(3);
   const output = await askDocker([
-    ...["events", "--since=1", `--until=${until}`, `--filter=container=${container}`],
+    ...["events", "--since=1", `--until=${until}`],
+    ...containers.map((container) => `--filter=container=${container}`),
     ...["start", "kill", "die", "stop"].map((action) => `--filter=event=${action}`),
     "--format={{json .}}",
   ], context);
-  // The filter also matches longer names.
-  const events = nonBlankLines(output).map(parseOutput<ContainerEvent>)
-    .filter(({ Actor }) => [Actor?.ID, Actor?.Attributes.name].includes(container));
-  return events.length > 0 ? findContainerEnds(events) : undefined;
+  const all = nonBlankLines(output).map(parseOutput<ContainerEvent>);
+  return new Map(containers.map((container) => {
+    // The filter also matches longer names.
+    const events = all.filter(({ Actor }) =>
+      [Actor?.ID, Actor?.Attributes.name].includes(container)
+    );
+    return [container, events.length > 0 ? findContainerEnds(events) : undefined];
+  }));
 }
 
 /** The ends in the events of a container. `stop` comes before or after its `die`, or alone between two runs. */

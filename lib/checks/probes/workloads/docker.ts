@@ -10,8 +10,8 @@ import {
   type DockerContainer,
   inspectObjects,
   listComposeFiles,
-  listContainerEnds,
   listContainerIds,
+  listEndsOfContainers,
   toContainer,
 } from "../docker/containers.ts";
 import type { Supervisor, Workload } from "./workload.ts";
@@ -34,7 +34,7 @@ export const DOCKER: Supervisor = {
     return containers.filter(({ status }) => status !== "created")
       .map((each) => toWorkload(each, nowMs));
   },
-  listEnds: (name, context) => listContainerEnds(name, limitCalls(context, TIMEOUT_MS)),
+  listEnds: (names, context) => listEndsOfContainers(names, limitCalls(context, TIMEOUT_MS)),
 };
 
 async function readAll(

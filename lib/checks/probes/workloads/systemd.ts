@@ -6,15 +6,15 @@
 import { HostError } from "../../../base/errors.ts";
 import type { ProbeContext } from "../../check_type.ts";
 import { programError, runScript } from "../programs.ts";
-import { MESSAGE_IDS, parseUnitMessages, type UnitProperties, uptimeMs } from "../unit_history.ts";
-import { findUnitEnds } from "./unit_ends.ts";
 import {
-  splitUserUnit,
-  type Supervisor,
-  type Workload,
-  type WorkloadEnd,
-  type WorkloadKind,
-} from "./workload.ts";
+  MESSAGE_IDS,
+  parseUnitMessages,
+  type UnitMessage,
+  type UnitProperties,
+  uptimeMs,
+} from "../unit_history.ts";
+import { findUnitEnds } from "./unit_ends.ts";
+import { splitUserUnit, type Supervisor, type Workload, type WorkloadKind } from "./workload.ts";
 
 const PROPERTIES = "Id,Names,InvocationID,NRestarts,ActiveState,SubState,ActiveEnterTimestamp," +
   "Transient,TriggeredBy,BusName,Slice,StateChangeTimestampMonotonic,Type,RemainAfterExit," +
@@ -56,9 +56,10 @@ const USER_SHOW_SCRIPT = `
   done
 `;
 
+/** The history of a unit is its last messages, up to this number. */
+const MESSAGES_MAX = 100;
 /** The ends before a reboot say nothing about this boot. */
-const MESSAGES_SCRIPT =
-  'journalctl --quiet --no-pager --boot --output=json --lines=100 "$@" 2>/dev/null';
+const MESSAGES_SCRIPT = 'journalctl --quiet --no-pager --boot --output=json "$@" 2>/dev/null';
 
 /** Reads the services of the system. */
 export const SYSTEMD: Supervisor = {
@@ -68,7 +69,17 @@ export const SYSTEMD: Supervisor = {
     if (output.code !== 0) throw programError("systemctl", output);
     return parseUnits(output.stdout, "service", context);
   },
-  listEnds: (name, context) => readEnds(["_PID=1", `UNIT=${name}`], context),
+  async listEnds(names, context) {
+    const matches = ["_PID=1", ...names.map((it) => `UNIT=${it}`)];
+    const all = await readMessages(matches, names.length, context);
+    // The messages of one unit may have displaced those of the others.
+    if (names.length > 1 && all.length === names.length * MESSAGES_MAX) {
+      const each = await Promise.all(names.map((name) => SYSTEMD.listEnds([name], context)));
+      return new Map(each.flatMap((ends) => [...ends]));
+    }
+    const listOwn = (name: string) => all.filter(({ unit }) => unit === name).slice(-MESSAGES_MAX);
+    return new Map(names.map((name) => [name, findUnitEnds(listOwn(name))]));
+  },
 };
 
 /** Reads the services of users. */
@@ -80,19 +91,26 @@ export const USER_SYSTEMD: Supervisor = {
     if (code === KILLED) throw new HostError(`no answer from ${this.name} in ${USER_TIMEOUT_S} s`);
     return parseUnits(output, "user service", context);
   },
-  listEnds(name, context) {
-    const { uid, unit } = splitUserUnit(name);
-    return readEnds([`_UID=${uid}`, `USER_UNIT=${unit}`], context);
+  async listEnds(names, context) {
+    const read = async (name: string) => {
+      const { uid, unit } = splitUserUnit(name);
+      const messages = await readMessages([`_UID=${uid}`, `USER_UNIT=${unit}`], 1, context);
+      return [name, findUnitEnds(messages)] as const;
+    };
+    return new Map(await Promise.all(names.map(read)));
   },
 };
 
-async function readEnds(
+/** The last messages about a number of `units`; none if the journal cannot be read. */
+async function readMessages(
   matches: readonly string[],
+  units: number,
   context: ProbeContext,
-): Promise<WorkloadEnd[] | undefined> {
-  const args = [...matches, ...Object.values(MESSAGE_IDS).map((id) => `MESSAGE_ID=${id}`)];
+): Promise<UnitMessage[]> {
+  const ids = Object.values(MESSAGE_IDS).map((id) => `MESSAGE_ID=${id}`);
+  const args = [`--lines=${units * MESSAGES_MAX}`, ...matches, ...ids];
   const { code, output } = await context.host.inspect(MESSAGES_SCRIPT, { ...context, args });
-  return code === 0 ? findUnitEnds(parseUnitMessages(output)) : undefined;
+  return code === 0 ? parseUnitMessages(output) : [];
 }
 
 function parseUnits(output: string, kind: WorkloadKind, context: ProbeContext): Workload[] {

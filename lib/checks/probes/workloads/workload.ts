@@ -87,9 +87,11 @@ export interface Supervisor {
   readonly name: string;
   /** All workloads that have started, or those of `names`. One that has `ended` may be missing. */
   list(names: readonly string[] | undefined, context: ProbeContext): Promise<Workload[]>;
-  /** The last ends that the supervisor remembers, the oldest first; `undefined` if it has no history of the workload. */
-  listEnds(name: string, context: ProbeContext): Promise<WorkloadEnd[] | undefined>;
+  listEnds(names: readonly string[], context: ProbeContext): Promise<EndsByName>;
 }
+
+/** The last ends that a supervisor remembers, the oldest first; `undefined` if it has no history of a workload. */
+export type EndsByName = ReadonlyMap<string, WorkloadEnd[] | undefined>;
 
 /** Names a workload for people: `shop.service`, or `container shop-web-1`. */
 export function describeWorkload({ kind, name }: WorkloadName): string {

@@ -81,18 +81,26 @@ export function journalctl({ journal }: Systemd, { args, print }: ProgramCall): 
     alias: { q: "quiet", o: "output", n: "lines", u: "unit" },
   });
   const matches = args.map((each) => each.split("="));
-  const unit = flags.unit ?? matches.find(([key]) => key === "UNIT")?.[1];
+  const units = [flags.unit, ...matches.filter(([key]) => key === "UNIT").map(([, unit]) => unit)];
   const ids = matches.filter(([key]) => key === "MESSAGE_ID").map(([, id]) => id);
   const sinceMs = 1_000 * Number(flags.since?.slice(1) ?? 0);
   const untilMs = 1_000 * Number(flags.until?.slice(1) ?? Infinity);
   const lines = journal.filter((line) =>
-    line.unit === unit && sinceMs <= line.wallMs && line.wallMs <= untilMs &&
+    units.includes(line.unit) && sinceMs <= line.wallMs && line.wallMs <= untilMs &&
     (ids.length === 0 ? line.text !== "" : ids.includes(line.messageId))
   );
   const newest = lines.slice(-(flags.lines ?? Infinity));
-  for (const { text, wallMs, messageId, fields } of flags.reverse ? newest.reverse() : newest) {
+  for (
+    const { unit, text, wallMs, messageId, fields } of flags.reverse ? newest.reverse() : newest
+  ) {
     const time = String(Math.floor(1_000 * wallMs));
-    const entry = { MESSAGE: text, MESSAGE_ID: messageId, __REALTIME_TIMESTAMP: time, ...fields };
+    const entry = {
+      MESSAGE: text,
+      MESSAGE_ID: messageId,
+      UNIT: messageId && unit,
+      __REALTIME_TIMESTAMP: time,
+      ...fields,
+    };
     print(`${flags.output === "json" ? JSON.stringify(entry) : text}\n`);
   }
   return 0;
